@@ -17,6 +17,7 @@
 mod bug;
 mod config;
 mod donor;
+mod invariants;
 mod node;
 mod pairs;
 mod receiver;

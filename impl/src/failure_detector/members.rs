@@ -8,7 +8,16 @@ use proofmark_core::{NodeId, Time, Wait};
 pub(super) struct Suspicion {
     since: Time,
     /// The nodes whose probes have failed, in the order in which that became known.
+    ///
+    /// Invariant: there is a first one, and at most `confirmations` others.
     accusers: Vec<NodeId>,
+}
+
+impl Suspicion {
+    pub(super) fn check_invariants(&self, confirmations: usize) {
+        assert!(!self.accusers.is_empty(), "a suspicion has no accuser");
+        assert!(self.accusers.len() - 1 <= confirmations, "a suspicion has too many confirmations");
+    }
 }
 
 impl Detector {
@@ -24,7 +33,7 @@ impl Detector {
     }
 
     /// Takes a rumour of another node, or the result of this node's own probe.
-    pub(super) fn hear(&mut self, rumour: Rumour, out: &mut Outbox) {
+    pub(super) fn apply_rumour(&mut self, rumour: Rumour, out: &mut Outbox) {
         let said = Member { incarnation: rumour.incarnation, status: rumour.claim.status() };
         if rumour.about == self.id {
             return self.refute(said, out);
@@ -32,7 +41,7 @@ impl Detector {
         let held = self.members.get(&rumour.about).copied();
         let is_news = self.is_news(held, said);
         if is_news {
-            self.set(rumour.about, said, out);
+            self.set_member(rumour.about, said, out);
         }
         if let Claim::Suspect(accuser) = rumour.claim
             && (is_news || held == Some(said))
@@ -82,18 +91,18 @@ impl Detector {
         let mut is_suspect = member.status == Status::Suspect;
         mutate!(self.settings, TimerOutlivesSuspicion if member.status == Status::Alive => is_suspect = true);
         if is_suspect {
-            self.set(node, Member { status: Status::Dead, ..member }, out);
+            self.set_member(node, Member { status: Status::Dead, ..member }, out);
         }
     }
 
     pub(super) fn remove(&mut self, node: NodeId, out: &mut Outbox) {
         let Some(&member) = self.members.get(&node).filter(|member| member.status == Status::Dead) else { return };
-        self.set(node, Member { status: Status::Removed, ..member }, out);
+        self.set_member(node, Member { status: Status::Removed, ..member }, out);
         mutate!(self.settings, NoTombstone => self.members.remove(&node));
     }
 
     /// Changes a member. Its probe, its suspicion and its timers were about its old state, so they end.
-    fn set(&mut self, node: NodeId, member: Member, out: &mut Outbox) {
+    fn set_member(&mut self, node: NodeId, member: Member, out: &mut Outbox) {
         let status = member.status;
         let before = self.members.insert(node, member).map(|member| member.status);
         if self.probe.as_ref().is_some_and(|probe| probe.id().target == node) {

@@ -13,18 +13,29 @@ use std::time::Duration;
 pub struct Detector {
     pub(super) id: NodeId,
     pub(super) settings: Settings,
+    /// Invariant: it never decreases.
     pub(super) incarnation: u64,
     /// The other members.
+    ///
+    /// Invariant: the node itself is not among them.
     pub(super) members: BTreeMap<NodeId, Member>,
+    /// Invariant: each is about a member that is suspect.
     pub(super) suspicions: BTreeMap<NodeId, Suspicion>,
-    /// The other members that are alive or suspect, in the order in which they are probed.
+    /// The members in the order in which they are probed.
+    ///
+    /// Invariant: they are those of `members` that are alive or suspect.
     pub(super) live: Vec<NodeId>,
     /// The number of them that have been probed in this round.
+    ///
+    /// Invariant: `probed <= live.len()`.
     pub(super) probed: usize,
+    /// Invariant: it is the latest probe, and its target is alive or suspect.
     pub(super) probe: Option<Probe>,
     /// The number of probes that have begun.
     pub(super) probes: u64,
     /// The factor by which it slows its probes down: Lifeguard's local health multiplier, plus one.
+    ///
+    /// Invariant: `1 <= slowdown <= settings.slowdown`.
     pub(super) slowdown: u32,
     pub(super) round_trips: Accrual,
     pub(super) news: News,
@@ -59,6 +70,9 @@ impl Core for Detector {
             round_trips: Accrual::new(ROUND_TRIPS),
             news: News::default(),
         };
+        if cfg!(debug_assertions) && settings.planted.is_none() {
+            detector.check_invariants();
+        }
         // Nodes that start together must not act in step.
         let soon = Wait { least: Duration::ZERO, most: settings.period };
         let effects = Effects::none().arm(Timer::Probe, soon);
@@ -68,6 +82,7 @@ impl Core for Detector {
     fn step(&mut self, now: Time, input: Input<Self>) -> Effects<Self> {
         let mut effects = Effects::none();
         let out = &mut Outbox::new(now, &mut effects);
+        let incarnation = self.incarnation;
         match input {
             Input::Receive { from, message } => self.receive(from, message, out),
             Input::Request(Join(node)) if node == self.id => {}
@@ -78,6 +93,10 @@ impl Core for Detector {
             Input::Fired(Timer::Removal(node)) => self.remove(node, out),
             Input::Fired(Timer::Gossip) => self.gossip(out),
             Input::Fired(Timer::Sync) => self.sync(out),
+        }
+        if cfg!(debug_assertions) && self.settings.planted.is_none() {
+            self.check_invariants();
+            assert!(self.incarnation >= incarnation, "the incarnation has decreased");
         }
         effects
     }
@@ -119,7 +138,7 @@ impl Detector {
     /// Rumours go first, so that an answer carries the refutation that they cause.
     fn receive(&mut self, from: NodeId, Message { kind, rumours }: Message, out: &mut Outbox) {
         for rumour in rumours {
-            self.hear(rumour, out);
+            self.apply_rumour(rumour, out);
         }
         match kind {
             Kind::Ping(id, stage) => self.send(from, Kind::Ack(id, stage), out),
@@ -136,6 +155,24 @@ impl Detector {
             Kind::Nack(id) => self.handle_nack(from, id),
             Kind::Gossip => {}
             Kind::Sync => self.send_members(from, Kind::Gossip, out),
+        }
+    }
+
+    /// Checks one member of each list, so that the time does not depend on the size of the cluster.
+    fn check_invariants(&self) {
+        let is_live = |node| self.status(node).is_some_and(Status::is_live);
+        assert!(!self.members.contains_key(&self.id), "the node is among the other members");
+        assert!(self.live.len() <= self.members.len(), "a member is probed twice in a round");
+        assert!(self.live.last().is_none_or(|&node| is_live(node)), "a dead member would be probed");
+        assert!(self.probed <= self.live.len(), "the round of probes is beyond its end");
+        assert!((1..=self.settings.slowdown).contains(&self.slowdown), "the slowdown is out of range");
+        if let Some(probe) = &self.probe {
+            assert!(probe.id().number == self.probes, "an earlier probe has not ended");
+            assert!(is_live(probe.id().target), "a dead member is being probed");
+        }
+        if let Some((&node, suspicion)) = self.suspicions.last_key_value() {
+            assert!(self.status(node) == Some(Status::Suspect), "a suspicion has outlived its status");
+            suspicion.check_invariants(self.settings.confirmations);
         }
     }
 

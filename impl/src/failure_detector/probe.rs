@@ -51,7 +51,8 @@ impl Detector {
         };
         self.probed += 1;
         self.probes += 1;
-        let (id, timeout) = (ProbeId { origin: self.id, target, number: self.probes }, self.ping_timeout());
+        let id = ProbeId { origin: self.id, target, number: self.probes };
+        let timeout = self.ping_timeout();
         self.probe = Some(Probe { id, begun: out.now, timeout, helpers: None, has_nack: false });
         self.send(target, Kind::Ping(id, Stage::Direct), out);
         out.arm(Timer::Probe, Wait::of(timeout));
@@ -84,7 +85,7 @@ impl Detector {
         self.end_probe(out);
         let target = probe.id.target;
         let incarnation = self.members[&target].incarnation;
-        self.hear(Rumour { about: target, incarnation, claim: Claim::Suspect(self.id) }, out);
+        self.apply_rumour(Rumour { about: target, incarnation, claim: Claim::Suspect(self.id) }, out);
         self.send(target, Kind::Gossip, out);
     }
 

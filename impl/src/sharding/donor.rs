@@ -14,7 +14,9 @@ use std::collections::{BTreeMap, BTreeSet};
 pub struct Outgoing {
     /// The first key that no receipt has covered yet. `None` when all are covered.
     cursor: Option<Key>,
-    /// The keys before the cursor that were written after they were copied.
+    /// The keys that were written after they were copied.
+    ///
+    /// Invariant: they are before the cursor.
     dirty: BTreeSet<Key>,
     /// The number of retries since the last receipt.
     retries: u32,
@@ -39,6 +41,10 @@ impl Outgoing {
         if self.has_passed(key) {
             self.dirty.insert(key.clone());
         }
+    }
+
+    pub(super) fn check_invariants(&self) {
+        assert!(self.dirty.last().is_none_or(|key| self.has_passed(key)), "a key is dirty before it was copied");
     }
 }
 
@@ -88,9 +94,9 @@ impl<S: StateMachine + Default> Shard<S> {
             return;
         };
         let mut entries = BTreeMap::new();
-        self.fill(&mut entries, dirty.iter().filter_map(|key| state.entries.get_key_value(key)));
+        self.add_to_copy(&mut entries, dirty.iter().filter_map(|key| state.entries.get_key_value(key)));
         let span = cursor.clone().map(|start| {
-            let end = self.fill(&mut entries, state.entries.range::<Key, _>(&start..));
+            let end = self.add_to_copy(&mut entries, state.entries.range::<Key, _>(&start..));
             Span { start, end }
         });
         out.send(self.owner(handoff), Message::Copy { handoff, span, entries });
@@ -98,7 +104,7 @@ impl<S: StateMachine + Default> Shard<S> {
     }
 
     /// Adds keys to a copy up to the limits, and returns the first one that is left.
-    fn fill<'a>(
+    fn add_to_copy<'a>(
         &self,
         copy: &mut BTreeMap<Key, Entry<S>>,
         entries: impl Iterator<Item = (&'a Key, &'a Entry<S>)>,
@@ -122,7 +128,8 @@ impl<S: StateMachine + Default> Shard<S> {
         versions: &BTreeMap<Key, u64>,
         out: &mut Outbox<S>,
     ) {
-        let (is_current, settings) = (self.outgoing(handoff.arc) == Some(handoff), self.settings);
+        let is_current = self.outgoing(handoff.arc) == Some(handoff);
+        let settings = self.settings;
         let ArcState { outgoing, entries, .. } = self.arc_mut(handoff.arc);
         let Some(outgoing) = outgoing.as_mut().filter(|_| is_current) else { return };
         let is_copied = |key: &Key| {
@@ -131,7 +138,9 @@ impl<S: StateMachine + Default> Shard<S> {
             is_copied
         };
         let cleaned = versions.keys().filter(|key| is_copied(key) && outgoing.dirty.remove(*key)).count();
-        match span.filter(|span| outgoing.cursor.as_ref() == Some(&span.start)) {
+        // No copy has an empty range, which could move the cursor back.
+        let is_next = |span: &Span| outgoing.cursor.as_ref() == Some(&span.start) && span.contains(&span.start);
+        match span.filter(is_next) {
             Some(span) => {
                 outgoing.dirty.extend(span.of(entries).map(|(key, _)| key).filter(|key| !is_copied(key)).cloned());
                 outgoing.cursor = span.end;
@@ -165,7 +174,9 @@ impl<S: StateMachine + Default> Shard<S> {
     /// Repeats a copy, or aborts the handoff if its receiver seems to be down and a later view tells what to do
     /// instead.
     pub(super) fn retry_copy(&mut self, arc: ArcId, out: &mut Outbox<S>) {
-        let (Some(handoff), newest, settings) = (self.outgoing(arc), self.newest(), self.settings) else { return };
+        let Some(handoff) = self.outgoing(arc) else { return };
+        let newest = self.newest();
+        let settings = self.settings;
         let ArcState { role, outgoing: slot, .. } = self.arc_mut(arc);
         let Some(outgoing) = slot else { return };
         let mut keeps_trying = outgoing.retries < settings.patience || handoff.view == newest;

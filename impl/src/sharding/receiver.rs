@@ -2,7 +2,7 @@
 
 use super::shard::Outbox;
 use super::{ArcState, Bug, Entry, Handoff, Key, Message, Phase, Record, Shard, Span};
-use crate::replicated::StateMachine;
+use crate::replicated::{MAX_COUNTER, StateMachine};
 use proofmark_core::NodeId;
 use std::collections::BTreeMap;
 
@@ -17,7 +17,11 @@ impl<S: StateMachine + Default> Shard<S> {
         copies: BTreeMap<Key, Entry<S>>,
         out: &mut Outbox<S>,
     ) {
-        let (settings, ArcState { role, entries, .. }) = (self.settings, self.arc(handoff.arc));
+        if copies.values().any(|copy| copy.version > MAX_COUNTER) {
+            return;
+        }
+        let settings = self.settings;
+        let ArcState { role, entries, .. } = self.arc(handoff.arc);
         let is_later = role.view < handoff.view && role.phase != Phase::Serving;
         let is_expected = is_later || role.is(Phase::Receiving, handoff.view);
         let mut is_overtaken =

@@ -24,10 +24,16 @@ pub struct Role {
     /// The phase.
     pub phase: Phase,
     /// The view of that phase.
+    ///
+    /// Invariant: the shard knows it. In the phase `Receiving` it is not the first.
     pub view: u64,
     /// The views of this shard's aborted handoffs whose receivers have not confirmed the abort.
+    ///
+    /// Invariant: none is after `view`.
     pub aborts: BTreeSet<u64>,
     /// The latest view in which a handoff to this shard was aborted, or 0. Late copies of it are ignored.
+    ///
+    /// Invariant: unless it is 0, the shard knows a later view.
     pub given_up: u64,
 }
 

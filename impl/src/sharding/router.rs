@@ -17,7 +17,9 @@ pub struct Router<S: StateMachine> {
     last_ticket: Ticket,
     /// The views that it was told of, by their numbers. They are used only if an owner does not answer.
     views: Vec<View>,
+    /// Invariant: there is one for each arc.
     routes: Vec<Route>,
+    /// Invariant: none is empty.
     queues: BTreeMap<Key, Queue<S::Command>>,
 }
 
@@ -53,6 +55,7 @@ pub struct Route {
 /// The commands for a key. The first one has been sent.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 struct Queue<C> {
+    /// Invariant: their tickets ascend, up to the router's `last_ticket`.
     commands: VecDeque<Pending<C>>,
     /// The number of retries since the route changed, or a shard answered or refused.
     silence: u32,
@@ -94,7 +97,10 @@ impl<S: StateMachine> Core for Router<S> {
             routes: views[0].owners().iter().map(|&owner| Route { view: 0, owner }).collect(),
             queues: BTreeMap::new(),
         };
-        router.skip(gone);
+        router.skip_owners(gone);
+        if cfg!(debug_assertions) && settings.planted.is_none() {
+            router.check_invariants();
+        }
         (router, Effects::none().write(start))
     }
 
@@ -120,6 +126,9 @@ impl<S: StateMachine> Core for Router<S> {
             (true, false) => out.arm((), Wait::of(self.settings.retry)),
             (false, true) => out.disarm(()),
             _ => {}
+        }
+        if cfg!(debug_assertions) && self.settings.planted.is_none() {
+            self.check_invariants();
         }
         effects
     }
@@ -148,6 +157,15 @@ impl<S: StateMachine> Router<S> {
     /// Returns the operations that wait for an answer.
     pub fn pending(&self) -> impl Iterator<Item = &Operation<S::Command>> {
         self.queues.values().flat_map(|queue| &queue.commands).map(|pending| &pending.operation)
+    }
+
+    /// Checks one queue, so that the time does not depend on their number.
+    fn check_invariants(&self) {
+        assert!(self.routes.len() == self.views[0].owners().len(), "an arc has no route");
+        if let Some((_, Queue { commands, .. })) = self.queues.last_key_value() {
+            let (first, last) = commands.front().zip(commands.back()).expect("an empty queue is kept");
+            assert!(first.ticket <= last.ticket && last.ticket <= self.last_ticket, "the tickets are not in order");
+        }
     }
 
     fn enqueue(&mut self, key: &Key, operation: Operation<S::Command>, out: &mut Outbox<S>) {
@@ -214,14 +232,14 @@ impl<S: StateMachine> Router<S> {
                 silent.insert(self.routes[usize::from(self.views[0].arc_of(key))].owner);
             }
         }
-        self.skip(&silent);
+        self.skip_owners(&silent);
         for key in self.queues.keys().cloned().collect::<Vec<_>>() {
             self.send(&key, out);
         }
     }
 
     /// Routes all arcs of some owners to their next other owner, if they have one.
-    fn skip(&mut self, owners: &BTreeSet<NodeId>) {
+    fn skip_owners(&mut self, owners: &BTreeSet<NodeId>) {
         for (arc, route) in (0..=u16::MAX).zip(&mut self.routes).filter(|(_, route)| owners.contains(&route.owner)) {
             let later = (0..).zip(&self.views).skip(route.view as usize);
             let mut later = later.map(|(view, owners)| Route { view, owner: owners.owner(arc) });

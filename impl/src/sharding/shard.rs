@@ -17,6 +17,8 @@ pub struct Shard<S: StateMachine> {
     pub(super) id: NodeId,
     pub(super) settings: Settings,
     /// All views, by their numbers.
+    ///
+    /// Invariant: there is at least one, and each has an owner for each of `arcs`.
     pub(super) views: Vec<View>,
     pub(super) arcs: Vec<ArcState<S>>,
 }
@@ -28,8 +30,12 @@ pub struct ArcState<S: StateMachine> {
     /// The shard's role.
     pub role: Role,
     /// The handoff to the owner in the next view, until the switch.
+    ///
+    /// Invariant: there is one only in the phase `Serving`, and only if the next view names another owner.
     pub outgoing: Option<Outgoing>,
     /// The keys.
+    ///
+    /// Invariant: there are none in the phase `Away`.
     pub entries: BTreeMap<Key, Entry<S>>,
 }
 
@@ -60,12 +66,17 @@ impl<S: StateMachine + Default> Core for Shard<S> {
             shard.schedule(arc, out);
         }
         shard.advance_all(out);
+        if cfg!(debug_assertions) && shard.settings.planted.is_none() {
+            shard.check_invariants(None);
+        }
         (shard, effects)
     }
 
     fn step(&mut self, now: Time, input: Input<Self>) -> Effects<Self> {
         let mut effects = Effects::none();
         let out = &mut Outbox::new(now, &mut effects);
+        let is_checked = cfg!(debug_assertions) && self.settings.planted.is_none();
+        let named = if is_checked { self.named_arc(&input) } else { None };
         match input {
             Input::Receive { from, message } => self.receive(from, message, out),
             Input::Request(Published { number, view }) => {
@@ -77,6 +88,9 @@ impl<S: StateMachine + Default> Core for Shard<S> {
             }
             Input::Fired(arc) if usize::from(arc) < self.arcs.len() => self.retry(arc, out),
             Input::Fired(_) => {}
+        }
+        if is_checked {
+            self.check_invariants(named);
         }
         effects
     }
@@ -144,7 +158,8 @@ impl<S: StateMachine + Default> Shard<S> {
 
     /// A message about a view that the shard does not know yet is dropped. Its sender repeats it.
     fn receive(&mut self, from: NodeId, message: Message<S>, out: &mut Outbox<S>) {
-        let (arcs, newest) = (self.arcs.len(), self.newest());
+        let arcs = self.arcs.len();
+        let newest = self.newest();
         let knows = |handoff: Handoff| usize::from(handoff.arc) < arcs && handoff.view <= newest;
         match message {
             Message::Request { key, ticket, view, command } => self.serve(from, key, ticket, view, &command, out),
@@ -259,7 +274,8 @@ impl<S: StateMachine + Default> Shard<S> {
     /// Arms the retry of an arc if it has unfinished work, and disarms it otherwise. An abort is repeated less often,
     /// since its receiver seemed to be down.
     pub(super) fn schedule(&self, arc: ArcId, out: &mut Outbox<S>) {
-        let (ArcState { role, outgoing, .. }, settings) = (self.arc(arc), self.settings);
+        let ArcState { role, outgoing, .. } = self.arc(arc);
+        let settings = self.settings;
         if outgoing.is_some() || matches!(role.phase, Phase::Switched | Phase::Gone) {
             out.arm(arc, Wait::of(settings.retry));
         } else if !role.aborts.is_empty() {

@@ -22,13 +22,17 @@ pub struct CoordinatorConfig {
 /// A coordinator of any number of transactions at once.
 #[derive(Clone, PartialEq, Eq, Hash)]
 pub struct Coordinator {
-    config: CoordinatorConfig,
+    pub(super) config: CoordinatorConfig,
     incarnation: u64,
     /// Number of transactions that it has begun in this incarnation.
     begun: u64,
     /// The transactions that wait for votes. They are only in memory, so a crash aborts them.
+    ///
+    /// Invariant: each was begun in this incarnation, and none is in `committed`.
     undecided: BTreeMap<TransactionId, Undecided>,
     /// The committed transactions, each with the participants that have not acknowledged it. Each has a record.
+    ///
+    /// Invariant: each is before the next transaction, so no identifier is used twice.
     committed: BTreeMap<TransactionId, BTreeSet<NodeId>>,
 }
 
@@ -38,6 +42,8 @@ struct Undecided {
     ticket: u64,
     work: BTreeMap<NodeId, Work>,
     /// The participants that have voted yes, and what they have read.
+    ///
+    /// Invariant: each has work, and some participant is still missing.
     votes: BTreeMap<NodeId, Reads>,
 }
 
@@ -127,6 +133,20 @@ impl Coordinator {
             self.send_commit(transaction)
         } else {
             Effects::none()
+        }
+    }
+
+    /// Checks the latest transactions, so that the time does not depend on their number.
+    pub(super) fn check_invariants(&self) {
+        let next = self.transaction_id(self.begun);
+        if let Some((transaction, Undecided { work, votes, .. })) = self.undecided.last_key_value() {
+            assert!((self.transaction_id(0)..next).contains(transaction), "an undecided transaction was not begun");
+            assert!(!self.committed.contains_key(transaction), "a committed transaction is undecided");
+            assert!(votes.keys().all(|voter| work.contains_key(voter)), "a vote is not from a participant");
+            assert!(votes.len() < work.len(), "a unanimous transaction is undecided");
+        }
+        if let Some((transaction, _)) = self.committed.last_key_value() {
+            assert!(*transaction < next, "the identifier of a committed transaction would be used again");
         }
     }
 

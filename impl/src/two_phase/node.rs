@@ -30,7 +30,7 @@ impl Core for Node {
     type Timer = Timer;
 
     fn recover(config: &Config, records: &[Record]) -> (Self, Effects<Self>) {
-        match config {
+        let (node, effects) = match config {
             Config::Coordinator(config) => {
                 let (coordinator, effects) = Coordinator::recover(config, records);
                 (Node::Coordinator(coordinator), effects)
@@ -39,12 +39,16 @@ impl Core for Node {
                 let (participant, effects) = Participant::recover(config, records);
                 (Node::Participant(participant), effects)
             }
+        };
+        if cfg!(debug_assertions) {
+            node.check_invariants();
         }
+        (node, effects)
     }
 
-    /// Sends every input to the function that it is for. What is for the other role changes nothing.
+    /// An input for the other role changes nothing.
     fn step(&mut self, _: Time, input: Input<Self>) -> Effects<Self> {
-        match (self, input) {
+        let effects = match (&mut *self, input) {
             (Node::Coordinator(node), Input::Receive { from, message }) => node.receive(from, message),
             (Node::Coordinator(node), Input::Request(request)) => node.begin(request),
             (Node::Coordinator(node), Input::Fired(Timer::Votes(transaction))) => node.handle_vote_timeout(transaction),
@@ -55,6 +59,20 @@ impl Core for Node {
             | (Node::Participant(_), Input::Request(_) | Input::Fired(Timer::Votes(_) | Timer::Resend(_))) => {
                 Effects::none()
             }
+        };
+        if cfg!(debug_assertions) {
+            self.check_invariants();
+        }
+        effects
+    }
+}
+
+impl Node {
+    fn check_invariants(&self) {
+        match self {
+            Node::Coordinator(node) if node.config.planted.is_none() => node.check_invariants(),
+            Node::Participant(node) if node.config.planted.is_none() => node.check_invariants(),
+            _ => {}
         }
     }
 }

@@ -18,11 +18,15 @@ pub struct ParticipantConfig {
 /// A participant in any number of transactions at once, of any number of coordinators.
 #[derive(Clone, PartialEq, Eq, Hash)]
 pub struct Participant {
-    config: ParticipantConfig,
+    pub(super) config: ParticipantConfig,
     store: BTreeMap<Key, Value>,
     /// The locked keys, each with the prepared transaction that holds it.
+    ///
+    /// Invariant: a prepared transaction holds all keys of its work, and no other transaction holds any.
     locks: BTreeMap<Key, TransactionId>,
     /// The prepared transactions, which it may not abort on its own. Each has a record.
+    ///
+    /// Invariant: none is in `finished`.
     prepared: BTreeMap<TransactionId, Prepared>,
     /// The outcomes of finished transactions, kept to answer late messages. Each has a record.
     finished: BTreeMap<TransactionId, Decision>,
@@ -114,6 +118,18 @@ impl Participant {
     /// Returns the outcome of a transaction, if it has finished here and is not forgotten.
     pub fn outcome_of(&self, transaction: TransactionId) -> Option<Decision> {
         self.finished.get(&transaction).copied()
+    }
+
+    /// Checks one transaction and one lock, so that the time does not depend on their number.
+    pub(super) fn check_invariants(&self) {
+        if let Some((transaction, Prepared { work, .. })) = self.prepared.last_key_value() {
+            assert!(!self.finished.contains_key(transaction), "a finished transaction is in doubt");
+            let is_locked = |operation: &Operation| self.locks.get(operation.key()) == Some(transaction);
+            assert!(work.iter().all(is_locked), "a prepared transaction has lost a lock");
+        }
+        if let Some((_, holder)) = self.locks.last_key_value() {
+            assert!(self.prepared.contains_key(holder), "a lock has outlived its transaction");
+        }
     }
 
     /// Votes on a transaction. A repeated request gets the same vote.

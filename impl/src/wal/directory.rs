@@ -127,7 +127,7 @@ impl Directory {
             BulkWriter { file: file.as_mut(), is_awaited, written: FILE_HEADER_BYTES, synced: 0, error: None };
         let result = body(&mut out);
         out.error.map_or(result, Err)?;
-        assert_eq!(out.written, header.file_bytes);
+        assert_eq!(out.written, header.file_bytes, "a file would not have the length in its header");
         mutate!(self, SnapshotRenamedBeforeSync if name == Name::Snapshot => return self.rename_now(file, &temporary));
         file.sync()?;
         self.file_system.rename(&temporary, &self.path(name))?;

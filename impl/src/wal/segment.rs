@@ -17,6 +17,8 @@ pub(super) struct Segment {
     /// End of the durable frames.
     synced: Position,
     /// Encoded frames that the next sync writes.
+    ///
+    /// Invariant: they end within `capacity`, and all but the seal leave room for it. All builds assert that.
     group: Vec<u8>,
 }
 
@@ -48,7 +50,8 @@ impl Segment {
     /// Gives a free segment a new header and sector table. Returns `None` if there is none, or it had to be deleted.
     fn reuse(directory: &Directory, start: Position) -> Result<Option<Self>, Error> {
         let Some(free) = directory.pool.take() else { return Ok(None) };
-        let (name, capacity) = (Name::Segment(start.segment), directory.segment_bytes);
+        let name = Name::Segment(start.segment);
+        let capacity = directory.segment_bytes;
         // These contents are durable: every write to the file was either synced or repeated by recovery.
         let Some(table) = directory.read(free).ok().and_then(|(_, old)| old.get(..capacity).map(SectorTable::new))
         else {
@@ -93,13 +96,14 @@ impl Segment {
             stale::mask(payload.to_mut(), self.synced.salt);
         }
         let frame = Frame::data(self.synced.offset, &payload);
-        assert!(frame.encoded_bytes() <= self.room());
+        assert!(frame.encoded_bytes() <= self.room(), "a frame would leave no room for the seal");
         frame.encode(self.end(), &mut self.group);
     }
 
     /// Appends the last frame, which refers to the `next` segment.
     pub(super) fn seal(&mut self, next: &Self) {
-        assert_eq!(next.synced.segment, self.synced.segment + 1);
+        assert_eq!(next.synced.segment, self.synced.segment + 1, "a seal would skip a segment");
+        assert_eq!(next.end().offset, FILE_HEADER_BYTES, "a seal would lead to a segment that is not empty");
         Frame::seal(self.synced.offset, &next.synced.salt.to_le_bytes()).encode(self.end(), &mut self.group);
     }
 
@@ -108,7 +112,9 @@ impl Segment {
         if self.group.is_empty() {
             return Ok(());
         }
-        let (offset, end) = (self.synced.offset, self.end());
+        let offset = self.synced.offset;
+        let end = self.end();
+        assert!(end.offset <= self.capacity, "a group would be cut off at the end of its segment");
         // A sector must not mix new and stale bytes, so zeros fill the last one.
         self.group.resize(end.offset.next_multiple_of(SECTOR_BYTES).min(self.capacity) - offset, 0);
         let written = self.file.write(offset as u64, &self.group);

@@ -38,9 +38,10 @@ impl Spare {
 
     /// Starts to create the segment in the background.
     pub(super) fn prepare(&mut self) {
-        assert!(self.ready.is_none() && self.job.is_none());
+        assert!(self.ready.is_none() && self.job.is_none(), "a segment would be created twice");
         let (sender, receiver) = mpsc::sync_channel(1);
-        let (directory, number) = (Arc::clone(&self.directory), self.number);
+        let directory = Arc::clone(&self.directory);
+        let number = self.number;
         let job = Box::new(move || {
             let result = Segment::create(&directory, number, 0);
             // Once the result is received, this thread must no longer keep the directory locked.

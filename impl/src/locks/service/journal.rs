@@ -22,6 +22,11 @@ impl Journal {
         self.end += 1;
     }
 
+    /// Returns the name of the lock that has changed last.
+    pub(super) fn last(&self) -> Option<&Name> {
+        self.recent.back()
+    }
+
     pub(super) fn end(&self) -> u64 {
         self.end
     }

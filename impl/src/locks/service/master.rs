@@ -20,11 +20,16 @@ use std::time::Duration;
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
 pub struct Master {
     /// The end of each countdown. Some may have been stopped.
+    ///
+    /// Invariant: no countdown is after `seen`.
     deadlines: BTreeMap<u64, Time>,
     /// The countdowns by the time of their next command.
+    ///
+    /// Invariant: each has a deadline, and is here at most once.
     agenda: BTreeSet<(Time, u64)>,
     /// The latest countdown that has got a deadline.
     seen: u64,
+    /// Invariant: with the watchers, they are at most [`MOST_WAITING`].
     waiters: BTreeMap<OwnerId, Waiting<Ticket>>,
     watchers: BTreeMap<(Name, u64), Waiting<View>>,
     position: Position,
@@ -82,6 +87,9 @@ impl Master {
         if self.deadlines.len() > 2 * locks.countdowns.len() {
             self.deadlines.retain(|number, _| locks.countdowns.get(*number).is_some());
             self.agenda.retain(|(_, number)| self.deadlines.contains_key(number));
+        }
+        if cfg!(debug_assertions) && self.planted.is_none() {
+            self.check_invariants();
         }
         let Position(position) = std::mem::replace(&mut self.position, Position(locks.journal.end()));
         let Some(changed) = locks.journal.since(position) else { return self.end_waits(NEVER, locks) };
@@ -152,6 +160,17 @@ impl Master {
         self.waiters.get(&ticket.owner()).is_some_and(|waiter| waiter.about == ticket)
     }
 
+    fn check_invariants(&self) {
+        assert!(self.waiters.len() + self.watchers.len() <= MOST_WAITING, "too many calls wait");
+        assert!(self.agenda.len() <= self.deadlines.len(), "a countdown is twice on the agenda");
+        if let Some((_, next)) = self.agenda.first() {
+            assert!(self.deadlines.contains_key(next), "a countdown on the agenda has no deadline");
+        }
+        if let Some((&latest, _)) = self.deadlines.last_key_value() {
+            assert!(latest <= self.seen, "a countdown would be started twice");
+        }
+    }
+
     fn start(&mut self, now: Time, number: u64, left: Duration, first_checkpoint: Duration) {
         self.deadlines.insert(number, now + left);
         self.agenda.insert((now + left.min(first_checkpoint), number));
@@ -162,7 +181,8 @@ impl Master {
         let holdings = locks.by_name.get(name).into_iter().flat_map(|lock| lock.entry.holdings());
         let granted = holdings.filter_map(|holding| self.waiters.remove(&holding.owner));
         answers.extend(granted.map(|waiter| (waiter.call, locks.position(waiter.about))));
-        let (view, all) = (locks.view(name), (name.clone(), 0)..=(name.clone(), u64::MAX));
+        let view = locks.view(name);
+        let all = (name.clone(), 0)..=(name.clone(), u64::MAX);
         let outdated = self.watchers.extract_if(all, |_, watcher| watcher.about != view);
         answers.extend(outdated.map(|(_, watcher)| (watcher.call, Response::View(view.clone()))));
     }

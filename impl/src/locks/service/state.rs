@@ -14,16 +14,24 @@ use std::collections::BTreeMap;
 /// The state machine of the lock service. A clone shares its sessions and locks, so it is cheap.
 #[derive(Clone, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 pub struct Locks {
+    /// Invariant: no number is above `last_session`.
     sessions: Tree<u64, Session>,
-    /// The locks that are held, awaited or delayed, or have data.
+    /// Invariant: each lock is held, awaited or delayed, or has data. One with waiters is held or delayed.
     pub(super) by_name: Tree<Name, Lock>,
+    /// Invariant: one runs for each session and each lock-delay.
     pub(super) countdowns: Countdowns,
     last_session: u64,
     /// The greatest sequencer so far.
+    ///
+    /// Invariant: no holder has a greater one.
     generation: u64,
     /// The number of attempts that hold or wait.
+    ///
+    /// Invariant: it counts the holders and waiters of all locks, and is at most [`ATTEMPTS`].
     attempts: u64,
     /// The size of all data, as [`data_size`] counts it.
+    ///
+    /// Invariant: it counts the data of all locks.
     data_bytes: u64,
     #[serde(skip)]
     pub(super) journal: Journal,
@@ -90,6 +98,9 @@ impl StateMachine for Locks {
             Command::Expire(countdown) => self.expire(*countdown),
             Command::Checkpoint { countdown, left_ms } => self.countdowns.checkpoint(*countdown, *left_ms),
         }
+        if cfg!(debug_assertions) && self.planted.is_none() {
+            self.check_invariants();
+        }
         Response::Done
     }
 
@@ -136,7 +147,7 @@ impl Locks {
         if let Some(response) = self.answer(request) {
             return response;
         }
-        match request {
+        let response = match request {
             Request::Open { nonce, lease_ms } => self.open(*nonce, *lease_ms),
             Request::KeepAlive(session) => {
                 self.renew(session.number);
@@ -154,7 +165,11 @@ impl Locks {
             }
             Request::Write { ticket, number, data } => self.write(*ticket, *number, data),
             Request::Read(_) | Request::Watch(_) => unreachable!("reads change nothing"),
+        };
+        if cfg!(debug_assertions) && self.planted.is_none() {
+            self.check_invariants();
         }
+        response
     }
 
     fn open(&mut self, nonce: u64, lease_ms: u64) -> Response {
@@ -169,7 +184,8 @@ impl Locks {
 
     fn renew(&mut self, number: u64) {
         let session = self.sessions.get_mut(&number).expect("the session is open");
-        let (old, mut left_ms) = (session.countdown, session.lease_ms);
+        let old = session.countdown;
+        let mut left_ms = session.lease_ms;
         mutate!(self, RenewalKeepsCheckpoint => left_ms = self.countdowns.get(old).map_or(left_ms, |old| old.left_ms));
         self.countdowns.stop(old);
         session.countdown = self.countdowns.start(Subject::Session(number), left_ms);
@@ -225,7 +241,8 @@ impl Locks {
         if data_bytes > DATA_BYTES {
             return Response::Full;
         }
-        (lock.data, self.data_bytes) = (data.clone(), data_bytes);
+        lock.data = data.clone();
+        self.data_bytes = data_bytes;
         self.journal.push(attempt.name.clone());
         self.handle_mut(ticket).attempt = Some(Attempt { written: number, ..attempt });
         Response::Done
@@ -296,6 +313,31 @@ impl Locks {
         }
         mutate!(self, SequencersRestart if self.by_name.is_empty() => self.generation = 0);
         self.journal.push(name);
+    }
+}
+
+/// Invariants.
+impl Locks {
+    /// Checks the newest session and the lock that has changed last, so that the time does not depend on their numbers.
+    fn check_invariants(&self) {
+        assert!(self.attempts <= ATTEMPTS, "there are too many attempts");
+        assert!(self.countdowns.len() >= self.sessions.len(), "a session has no lease");
+        let next_session = self.last_session + 1;
+        assert!(self.sessions.rank(&next_session) == self.sessions.len(), "the number of a session would be reused");
+        if let Some(session) = self.sessions.get(&self.last_session) {
+            assert!(self.countdowns.get(session.countdown).is_some(), "the lease of a session does not run");
+        }
+
+        let Some(name) = self.journal.last() else { return };
+        let Some(lock) = self.by_name.get(name) else { return };
+        let holdings = lock.entry.holdings();
+        let waiters = lock.entry.waiter_count();
+        assert!(!lock.is_unused(), "an unused lock is kept");
+        assert!(waiters == 0 || !holdings.is_empty() || lock.delay.is_some(), "a free lock has waiters");
+        assert!(lock.delay.is_none_or(|delay| self.countdowns.get(delay).is_some()), "a lock-delay does not run");
+        assert!(holdings.last().is_none_or(|held| held.sequencer <= self.generation), "a sequencer would be reused");
+        assert!((holdings.len() + waiters) as u64 <= self.attempts, "an attempt is not counted");
+        assert!(data_size(name, &lock.data) <= self.data_bytes, "the data of a lock is not counted");
     }
 }
 

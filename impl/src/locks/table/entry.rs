@@ -60,15 +60,23 @@ pub struct Waiting<W> {
 /// An entry with several holders, or with waiters.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 pub struct Crowd<W> {
+    /// Invariant: their owners differ, and their modes are compatible.
     holdings: Vec<Holding>,
-    /// In the order in which they are served: upgraders come first.
+    /// The queue, in the order in which it is served.
+    ///
+    /// Invariant: upgraders come first.
     waiters: VecDeque<Waiting<W>>,
+    /// The sequencer of the latest grant.
+    ///
+    /// Invariant: no holding has a greater one.
     generation: u64,
     /// The modes in which a holding of this generation was ever granted.
     granted: Modes,
     /// Whether the queue has eventual fairness.
     eventual: bool,
     /// The waiter that was woken and has not retried yet. Only upgraders can be ahead of it.
+    ///
+    /// Invariant: there is none in strict order.
     woken: Option<OwnerId>,
 }
 
@@ -95,7 +103,7 @@ pub enum Answer {
 }
 
 impl Ledger {
-    fn next(&mut self) -> u64 {
+    fn next_generation(&mut self) -> u64 {
         self.generation += 1;
         self.generation
     }
@@ -105,7 +113,7 @@ impl<W> Entry<W> {
     /// The entry of a key that nobody held or waited for.
     #[inline]
     pub fn of(owner: OwnerId, mode: Mode, ledger: &mut Ledger) -> (Self, u64) {
-        let sequencer = ledger.next();
+        let sequencer = ledger.next_generation();
         (Entry::Sole(Holding { owner, sequencer, mode, since: ledger.now }), sequencer)
     }
 
@@ -145,6 +153,9 @@ impl<W> Entry<W> {
         mutate!(ledger, UpgradeQueuesLast => place = waiters.len());
         waiters.insert(place, waiting);
         mutate!(ledger, UpgradeReleasesFirst if upgrades => crowd.release_and_requeue(owner, place));
+        if cfg!(debug_assertions) && ledger.planted.is_none() {
+            crowd.check_invariants();
+        }
     }
 
     /// A change to a weaker mode, which cannot fail; the new sequencer. `None` when the owner does not hold the key in a
@@ -439,29 +450,35 @@ impl<W> Crowd<W> {
         mut accept: impl FnMut(&W, &Holding) -> bool,
     ) {
         while let Some(first) = self.waiters.front().filter(|first| is_eligible(first) && self.admits(first)) {
-            let (generation, granted) = self.present(first.owner, first.mode, ledger);
+            let (generation, granted) = self.generation_for(first.owner, first.mode, ledger);
             let holding = Holding { owner: first.owner, sequencer: generation, mode: first.mode, since: ledger.now };
             let accepted = accept(&first.waiter, &holding);
             self.waiters.pop_front();
             if accepted {
-                self.begin(holding, granted, ledger);
+                self.begin_holding(holding, granted, ledger);
             }
             mutate!(ledger, ServesOne => break);
             mutate!(ledger, ServeEndsAtDeadWaiter if !accepted => break);
+        }
+        if cfg!(debug_assertions) && ledger.planted.is_none() {
+            self.check_invariants();
         }
     }
 
     /// Grants a request, and returns its sequencer.
     fn grant(&mut self, owner: OwnerId, mode: Mode, ledger: &mut Ledger) -> u64 {
-        let (mut sequencer, granted) = self.present(owner, mode, ledger);
+        let (mut sequencer, granted) = self.generation_for(owner, mode, ledger);
         mutate!(ledger, ConversionKeepsSequencer => sequencer = self.sequencer_of(owner).unwrap_or(sequencer));
-        self.begin(Holding { owner, sequencer, mode, since: ledger.now }, granted, ledger);
+        self.begin_holding(Holding { owner, sequencer, mode, since: ledger.now }, granted, ledger);
+        if cfg!(debug_assertions) && ledger.planted.is_none() {
+            self.check_invariants();
+        }
         sequencer
     }
 
     /// Returns the generation of a new holding, and the modes granted in it. A holder that joins others and conflicts
     /// with no mode of their generation shares it. The holding that a conversion replaces does not count.
-    fn present(&self, owner: OwnerId, mode: Mode, ledger: &Ledger) -> (u64, Modes) {
+    fn generation_for(&self, owner: OwnerId, mode: Mode, ledger: &Ledger) -> (u64, Modes) {
         let joins = self.holdings.iter().any(|holding| holding.owner != owner);
         let mut conflicts = self.granted.conflict_with(mode);
         mutate!(ledger, JoinerKeepsGeneration => conflicts = false);
@@ -473,13 +490,31 @@ impl<W> Crowd<W> {
     }
 
     /// Begins a holding in place of the one that its owner has, if any.
-    fn begin(&mut self, holding: Holding, granted: Modes, ledger: &mut Ledger) {
+    fn begin_holding(&mut self, holding: Holding, granted: Modes, ledger: &mut Ledger) {
         ledger.generation = ledger.generation.max(holding.sequencer);
         (self.generation, self.granted) = (holding.sequencer, granted);
         match self.holdings.iter_mut().find(|other| other.owner == holding.owner) {
             Some(converted) => *converted = holding,
             None => self.holdings.push(holding),
         }
+    }
+
+    /// Checks the last few holdings and the end of the queue, so that the time does not depend on their numbers. Each
+    /// change of an entry ends with this, unless it only removes or wakes an owner.
+    fn check_invariants(&self) {
+        const CHECKED_HOLDINGS: usize = 4;
+        let holdings = &self.holdings[self.holdings.len().saturating_sub(CHECKED_HOLDINGS)..];
+        for (place, holding) in holdings.iter().enumerate() {
+            assert!(holding.sequencer <= self.generation, "a holding is of a future generation");
+            for other in &holdings[..place] {
+                assert!(holding.owner != other.owner, "an owner holds a key twice");
+                assert!(holding.mode.is_compatible_with(other.mode), "two holders conflict");
+            }
+        }
+        if self.waiters.back().is_some_and(|last| last.upgrades) {
+            assert!(self.waiters[0].upgrades, "an upgrader waits behind a first request");
+        }
+        assert!(self.eventual || self.woken.is_none(), "a waiter was woken in strict order");
     }
 }
 
