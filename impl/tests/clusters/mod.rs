@@ -1,5 +1,6 @@
-//! Clusters of failure detectors and of shards, mostly in virtual time.
+//! Clusters of cores, mostly in virtual time.
 
+mod corruption;
 mod failure_detector;
 mod sharding;
 mod virtual_time;

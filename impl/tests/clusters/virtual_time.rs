@@ -71,6 +71,18 @@ impl<C: Core> Cluster<C> {
         }
     }
 
+    /// Returns a copy of a random message that is on its way, with its receiver.
+    pub(crate) fn any_message(&mut self) -> Option<(NodeId, Input<C>)> {
+        self.random.choice(self.messages.values()).cloned()
+    }
+
+    /// Returns a random node with the input of one of its armed timers.
+    pub(crate) fn any_timer(&mut self) -> Option<(NodeId, Input<C>)> {
+        let id = NodeId(self.random.u16(..self.nodes.len() as u16));
+        let timer = self.random.choice(self.nodes[id.index()].timers.keys())?;
+        Some((id, Input::Fired(timer.clone())))
+    }
+
     pub(crate) fn run_for(&mut self, duration: Duration) {
         let end = self.now + duration;
         loop {
