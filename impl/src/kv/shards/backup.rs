@@ -88,9 +88,17 @@ impl Backups {
 
     /// Begins a download, and answers operation `id` with its first part.
     ///
-    /// The locks must have been read after the shards were pinned. Then no key has a later sequencer than they do.
-    pub(super) fn start(&mut self, now: Time, id: u64, pinned: (AttemptId, Vec<NodeId>), locks: &Locks) -> Outputs {
-        let ((attempt, nodes), mut outputs) = (pinned, Outputs::default());
+    /// `nodes` has the node with the clone of each shard. `locks` must have been read after the shards were pinned, so
+    /// that no key holds a later sequencer than the lock service in the same file.
+    pub(super) fn start(
+        &mut self,
+        now: Time,
+        id: u64,
+        attempt: AttemptId,
+        nodes: Vec<NodeId>,
+        locks: &Locks,
+    ) -> Outputs {
+        let mut outputs = Outputs::default();
         let mut download = Download {
             attempt,
             nodes,
@@ -103,14 +111,14 @@ impl Backups {
             reminded: now,
         };
         if self.downloads.len() >= DOWNLOADS {
-            download.tell_all(&Body::Release, &mut outputs);
+            download.broadcast(&Body::Release, &mut outputs);
             outputs.replies.push(replicated::Response::Busy { id });
             return outputs;
         }
         download.writer.begin(&mut download.buffer, locks, download.nodes.len());
-        download.tell_all(&Body::Keep, &mut outputs);
+        download.broadcast(&Body::Keep, &mut outputs);
         self.downloads.insert(id, download);
-        self.advance(id, &mut outputs);
+        self.reply_or_fetch(id, &mut outputs);
         outputs
     }
 
@@ -125,9 +133,12 @@ impl Backups {
             return outputs;
         };
         download.buffer.drain(..(offset - download.offset) as usize);
-        (download.offset, download.used) = (offset, now);
-        outputs.replies.extend(download.waiting.replace(id).map(|id| replicated::Response::Busy { id }));
-        self.advance(snapshot, &mut outputs);
+        download.offset = offset;
+        download.used = now;
+        if let Some(id) = download.waiting.replace(id) {
+            outputs.replies.push(replicated::Response::Busy { id });
+        }
+        self.reply_or_fetch(snapshot, &mut outputs);
         outputs
     }
 
@@ -139,14 +150,14 @@ impl Backups {
                 let chunk = store.map(|store| Chunk::read(store, position.key.clone(), PART_BYTES as u64));
                 outputs.messages.push((from, Message { attempt, body: Body::Fetched(position, chunk) }));
             }
-            Body::Fetched(position, chunk) => self.take_chunk(attempt, &position, chunk, &mut outputs),
+            Body::Fetched(position, chunk) => self.handle_chunk(attempt, &position, chunk, &mut outputs),
             Body::Keep => drop(self.pins.keep(now, attempt)),
             Body::Release => self.pins.remove(attempt),
         }
         outputs
     }
 
-    /// Drops what nobody asks for any more, and repeats messages.
+    /// Drops idle clones and downloads, and repeats messages.
     pub(super) fn tick(&mut self, now: Time) -> Outputs {
         let mut outputs = Outputs::default();
         self.pins.expire(now);
@@ -155,13 +166,13 @@ impl Backups {
         }
         for download in self.downloads.values_mut().filter(|download| now - download.reminded >= REMINDER) {
             download.reminded = now;
-            download.tell_all(&Body::Keep, &mut outputs);
+            download.broadcast(&Body::Keep, &mut outputs);
             download.fetch(&mut outputs);
         }
         outputs
     }
 
-    fn take_chunk(&mut self, attempt: AttemptId, position: &Position, chunk: Option<Chunk>, outputs: &mut Outputs) {
+    fn handle_chunk(&mut self, attempt: AttemptId, position: &Position, chunk: Option<Chunk>, outputs: &mut Outputs) {
         let expects = |download: &Download| {
             download.attempt == attempt && download.waiting.is_some() && download.next.as_ref() == Some(position)
         };
@@ -174,15 +185,15 @@ impl Backups {
             Some(key) => Position { shard: position.shard, key },
             None => Position { shard: ShardId(position.shard.0 + 1), key: Bytes::new() },
         };
-        download.next = Some(next).filter(|next| next.shard.index() < download.nodes.len());
+        download.next = (next.shard.index() < download.nodes.len()).then_some(next);
         if download.next.is_none() {
             download.writer.end(&mut download.buffer);
         }
-        self.advance(snapshot, outputs);
+        self.reply_or_fetch(snapshot, outputs);
     }
 
     /// Answers the operation that waits, or asks for the chunk that it needs.
-    fn advance(&mut self, snapshot: u64, outputs: &mut Outputs) {
+    fn reply_or_fetch(&mut self, snapshot: u64, outputs: &mut Outputs) {
         let Some(download) = self.downloads.get_mut(&snapshot) else { return };
         if download.buffer.is_empty() && download.next.is_some() {
             return download.fetch(outputs);
@@ -190,8 +201,9 @@ impl Backups {
         let (part, rest) = download.buffer.split_at(download.buffer.len().min(PART_BYTES));
         let remaining_bytes = rest.len() as u64 + u64::from(download.next.is_some());
         let part = SnapshotResponse { id: snapshot, blob: Bytes::copy_from_slice(part), remaining_bytes };
-        let output = Ok(Response::Snapshot(part));
-        outputs.replies.extend(download.waiting.take().map(|id| replicated::Response::Done { id, output }));
+        if let Some(id) = download.waiting.take() {
+            outputs.replies.push(replicated::Response::Done { id, output: Ok(Response::Snapshot(part)) });
+        }
         if remaining_bytes == 0 {
             self.end(snapshot, outputs);
         }
@@ -205,31 +217,38 @@ impl Backups {
 }
 
 impl Outputs {
-    pub(super) fn pass_on(self, step: &mut Step) {
-        self.messages.into_iter().for_each(|(to, message)| step.send(to, Item::Backup(message)));
-        self.replies.into_iter().for_each(|reply| step.reply(reply));
+    pub(super) fn send(self, step: &mut Step) {
+        for (to, message) in self.messages {
+            step.send(to, Item::Backup(message));
+        }
+        for reply in self.replies {
+            step.reply(reply);
+        }
     }
 }
 
 impl Download {
     /// Asks for the next chunk, if an operation waits for it.
     fn fetch(&self, outputs: &mut Outputs) {
-        if let Some(next) = self.next.clone().filter(|_| self.waiting.is_some()) {
+        if self.waiting.is_some()
+            && let Some(next) = self.next.clone()
+        {
             let node = self.nodes[next.shard.index()];
             outputs.messages.push((node, Message { attempt: self.attempt, body: Body::Fetch(next) }));
         }
     }
 
-    fn tell_all(&self, body: &Body, outputs: &mut Outputs) {
-        let nodes: BTreeSet<_> = self.nodes.iter().copied().collect();
-        outputs
-            .messages
-            .extend(nodes.into_iter().map(|to| (to, Message { attempt: self.attempt, body: body.clone() })));
+    fn broadcast(&self, body: &Body, outputs: &mut Outputs) {
+        for &to in self.nodes.iter().collect::<BTreeSet<_>>() {
+            outputs.messages.push((to, Message { attempt: self.attempt, body: body.clone() }));
+        }
     }
 
     fn end(self, outputs: &mut Outputs) {
-        self.tell_all(&Body::Release, outputs);
-        outputs.replies.extend(self.waiting.map(not_found));
+        self.broadcast(&Body::Release, outputs);
+        if let Some(id) = self.waiting {
+            outputs.replies.push(not_found(id));
+        }
     }
 }
 
@@ -250,8 +269,8 @@ pub(in crate::kv) fn split(backup: Backup, shards: u16, quota_bytes: u64) -> Res
         kvs[shard_of(&kv.key, shards).index()].push(kv.clone());
     }
     let stores: Vec<_> = kvs.into_iter().map(|kvs| store_of(kvs, backup.revision())).collect();
-    if let Some((size, shard)) =
-        stores.iter().map(Store::size).zip(0..shards).max().filter(|&(size, _)| size > quota_bytes)
+    if let Some((size, shard)) = stores.iter().map(Store::size).zip(0..shards).max()
+        && size > quota_bytes
     {
         return Err(format!(
             "shard {shard} would get {size} bytes of the snapshot, but the quota is {quota_bytes}; use more shards or \

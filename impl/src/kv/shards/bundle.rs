@@ -59,7 +59,7 @@ pub(super) struct Lead {
     pub(super) node: NodeId,
 }
 
-/// One step of a node: what all its parts need to know, and the work that they leave for its end.
+/// The context of one step of a node, and the work that its parts defer to the end of the step.
 pub(super) struct Step<'a> {
     pub(super) settings: Arc<Settings>,
     pub(super) now: Time,
@@ -73,9 +73,23 @@ pub(super) struct Step<'a> {
     /// The operations for the control group.
     pub(super) for_control: Vec<Operation<Call>>,
     /// The clones that leaders have made for backups.
-    pub(super) pins: Vec<(AttemptId, ShardId, Store)>,
-    /// The messages for each node, apart by whether they may leave before the records are durable.
-    outgoing: BTreeMap<(NodeId, bool), Vec<Item>>,
+    pub(super) pins: Vec<Pin>,
+    outgoing: BTreeMap<Destination, Vec<Item>>,
+}
+
+/// The clone of a shard's store that its leader has made for a backup.
+pub(super) struct Pin {
+    pub(super) attempt: AttemptId,
+    pub(super) shard: ShardId,
+    pub(super) store: Store,
+}
+
+/// The key by which the messages of a step are bundled.
+#[derive(PartialEq, Eq, PartialOrd, Ord)]
+struct Destination {
+    to: NodeId,
+    /// Whether the messages may leave before the records of the step are durable.
+    is_early: bool,
 }
 
 impl Bundle {
@@ -94,8 +108,8 @@ impl Bundle {
 }
 
 impl Item {
-    /// Returns whether the item may complete a snapshot. A node screens a whole bundle before it takes the first item,
-    /// so it would not recognize a last part behind other parts.
+    /// Returns whether the item may complete a snapshot. Such an item must be the first of its bundle: a node screens
+    /// a whole bundle before it handles any item, so it would not recognize a last part that follows other parts.
     fn ends_snapshot(&self) -> bool {
         matches!(
             self,
@@ -107,8 +121,17 @@ impl Item {
 
 impl<'a> Step<'a> {
     pub(super) fn new(settings: Arc<Settings>, now: Time, ticks: u64, effects: &'a mut Effects<Node>) -> Self {
-        let (local, queued, for_control, pins, outgoing) = Default::default();
-        Self { settings, now, ticks, effects, local, queued, for_control, pins, outgoing }
+        Self {
+            settings,
+            now,
+            ticks,
+            effects,
+            local: VecDeque::new(),
+            queued: Vec::new(),
+            for_control: Vec::new(),
+            pins: Vec::new(),
+            outgoing: BTreeMap::new(),
+        }
     }
 
     /// Sends a message that promises nothing about this node's disk.
@@ -121,7 +144,7 @@ impl<'a> Step<'a> {
         if is_early && to == self.settings.id {
             self.local.push_back(item);
         } else {
-            self.outgoing.entry((to, is_early)).or_default().push(item);
+            self.outgoing.entry(Destination { to, is_early }).or_default().push(item);
         }
     }
 
@@ -142,7 +165,7 @@ impl<'a> Step<'a> {
 
     /// Puts the messages into bundles.
     pub(super) fn finish(self, declines: bool) {
-        for ((to, is_early), items) in self.outgoing {
+        for (Destination { to, is_early }, items) in self.outgoing {
             for items in split(items) {
                 let message = Bundle { declines, items };
                 if is_early {

@@ -21,8 +21,8 @@ pub struct Config {
     /// The number of shards that move at once while this node leads the control group.
     pub moves: usize,
     /// The time after which this node removes a voter that the failure detector holds dead, or that has never answered
-    /// it. Only the time for which this node has led the control group counts. It leaves at least three voters. It
-    /// removes one at a time, unless the replicas of that one would have to move to another dead voter.
+    /// it. Only the time for which this node has led the control group counts. At least three voters stay. Dead
+    /// voters are removed one at a time, unless the replicas of the first would have to move to the second.
     pub remove_dead_after: Option<Duration>,
     /// The planted bug.
     pub planted: Planted<Bug>,
@@ -63,8 +63,10 @@ impl Settings {
         let divide = |limit: u64, least: u64| (limit / u64::from(config.shards)).max(least.min(limit));
         let mut log = server.log.clone();
         log.members = raft::Membership::new((0..founders.len().min(REPLICAS) as u16).map(NodeId), []);
-        // A timer that counts ticks can fire early, which would break a lease. Only leaders take reads.
-        (log.lease, log.follower_reads) = (None, false);
+        // A timer that counts ticks can fire early, which would break a lease.
+        log.lease = None;
+        // Gateways send all reads to leaders.
+        log.follower_reads = false;
         let of_log = &mut log.limits;
         for entries in [&mut of_log.keep_entries, &mut of_log.uncommitted_entries, &mut of_log.reads] {
             *entries = divide(*entries, LEAST_ENTRIES);
@@ -118,5 +120,5 @@ impl Settings {
 
 /// The least share of a limit on entries that a shard gets, so that one busy shard among many still works in batches.
 const LEAST_ENTRIES: u64 = 2_048;
-/// The same for a limit on bytes.
+/// The least share of a limit on bytes that a shard gets.
 const LEAST_BYTES: u64 = 2 << 20;

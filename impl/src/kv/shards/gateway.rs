@@ -35,18 +35,19 @@ impl Gateway {
         self.calls.len()
     }
 
-    /// Takes the preferred leaders as a guess for the shards whose leaders are unknown.
-    pub(super) fn guess(&mut self, preferred: &[NodeId]) {
+    /// Uses the preferred leaders as a guess for the shards whose leaders are unknown.
+    pub(super) fn guess_leaders(&mut self, preferred: &[NodeId]) {
         for (shard, &node) in (0..).map(ShardId).zip(preferred) {
             self.leaders.entry(Target::Shard(shard)).or_insert(Lead { term: 0, node });
         }
     }
 
     pub(super) fn start(&mut self, id: u64, target: Target, call: Call, step: &mut Step) {
-        if self.calls.len() >= MOST {
+        if self.calls.len() >= MOST_CALLS {
             return step.reply(Response::Busy { id });
         }
-        let (repeat_at, deadline) = (step.now + patience(&call), step.now + TIMEOUT);
+        let repeat_at = step.now + retransmission_delay(&call);
+        let deadline = step.now + TIMEOUT;
         self.send(target, Item::Forward { to: target, id, call: call.clone() }, step);
         self.calls.insert(id, Pending { target, call, is_repeated: false, repeat_at, deadline });
     }
@@ -61,11 +62,11 @@ impl Gateway {
         }
     }
 
-    /// Takes a leader's answer to a call.
+    /// Handles a leader's answer to a call.
     ///
     /// A refusal is about one copy of the call, and another copy may have taken effect. So the client of a write gets
     /// only a result, or *unknown*.
-    pub(super) fn answer(&mut self, from: NodeId, id: u64, answer: Answer, step: &mut Step) {
+    pub(super) fn handle_answer(&mut self, from: NodeId, id: u64, answer: Answer, step: &mut Step) {
         let Some(pending) = self.calls.get_mut(&id) else { return };
         let mut is_in_doubt = pending.call.request.writes();
         mutate!(step.settings, RefusesAfterSend => is_in_doubt = false);
@@ -79,7 +80,7 @@ impl Gateway {
         };
         pending.repeat_at = step.now;
         let target = pending.target;
-        self.hear(target, from);
+        self.note_heard_from(target, from);
         if let Some(reply) = reply {
             self.calls.remove(&id);
             step.reply(reply);
@@ -92,16 +93,16 @@ impl Gateway {
     }
 
     /// Learns of a group's leader from a node. If that leader is new, it gets the group's calls.
-    pub(super) fn learn(&mut self, target: Target, leader: Lead, from: NodeId, step: &mut Step) {
+    pub(super) fn learn_leader(&mut self, target: Target, leader: Lead, from: NodeId, step: &mut Step) {
         if self.leaders.get(&target).is_none_or(|known| known.term < leader.term) {
             self.leaders.insert(target, leader);
-            self.repeat(|pending| pending.target == target, step);
+            self.retransmit(|pending| pending.target == target, step);
         } else if self.leaders[&target] == leader {
-            self.hear(target, from);
+            self.note_heard_from(target, from);
         }
     }
 
-    /// Gives up and repeats calls, and looks for the leaders of silent shards.
+    /// Times out or retransmits the calls that are due, and looks for the leaders of silent shards.
     pub(super) fn tick(&mut self, placement: &Placement, step: &mut Step) {
         let now = step.now;
         for (id, _) in self.calls.extract_if(.., |_, pending| pending.deadline <= now) {
@@ -109,8 +110,9 @@ impl Gateway {
             mutate!(step.settings, RefusesAfterSend => reply = Response::Busy { id });
             step.reply(reply);
         }
-        self.repeat(|pending| pending.repeat_at <= now, step);
-        let (ticks, most) = (step.ticks, step.settings.ticks(TIMEOUT));
+        self.retransmit(|pending| pending.repeat_at <= now, step);
+        let ticks = step.ticks;
+        let most = step.settings.ticks(TIMEOUT);
         self.silent.retain(|_, since| ticks - *since <= most);
         for (&shard, _) in self.silent.iter().filter(|(_, since)| ticks - **since >= SILENT_TICKS) {
             for (_, node) in placement.get(shard).into_iter().flat_map(Replicas::all) {
@@ -119,7 +121,7 @@ impl Gateway {
         }
     }
 
-    fn hear(&mut self, target: Target, from: NodeId) {
+    fn note_heard_from(&mut self, target: Target, from: NodeId) {
         if let Target::Shard(shard) = target
             && self.leaders.get(&target).is_some_and(|leader| leader.node == from)
         {
@@ -127,10 +129,11 @@ impl Gateway {
         }
     }
 
-    fn repeat(&mut self, is_due: impl Fn(&Pending) -> bool, step: &mut Step) {
+    fn retransmit(&mut self, is_due: impl Fn(&Pending) -> bool, step: &mut Step) {
         let mut calls = std::mem::take(&mut self.calls);
         for (&id, pending) in calls.iter_mut().filter(|(_, pending)| is_due(pending)) {
-            (pending.is_repeated, pending.repeat_at) = (true, step.now + patience(&pending.call));
+            pending.is_repeated = true;
+            pending.repeat_at = step.now + retransmission_delay(&pending.call);
             mutate!(step.settings, ForwardsWithNewNumber => pending.call.session.iter_mut().for_each(|id| id.1 += 1));
             self.send(pending.target, Item::Forward { to: pending.target, id, call: pending.call.clone() }, step);
         }
@@ -139,7 +142,7 @@ impl Gateway {
 }
 
 /// Returns the time after which a call is repeated. A leader holds a watch back on purpose.
-fn patience(call: &Call) -> Duration {
+fn retransmission_delay(call: &Call) -> Duration {
     match *call.request {
         Request::Watch(_) | Request::WatchWithPrevious(_) => REPEAT + watches::WAIT,
         _ => REPEAT,
@@ -147,9 +150,9 @@ fn patience(call: &Call) -> Duration {
 }
 
 /// The number of calls without an answer at which more are refused as busy.
-const MOST: usize = 16_384;
+const MOST_CALLS: usize = 16_384;
 const REPEAT: Duration = Duration::from_millis(500);
 /// The time after which the outcome of a call is unknown.
 const TIMEOUT: Duration = Duration::from_secs(10);
-/// The number of ticks without a word from a shard's leader after which its replicas are asked.
+/// The number of ticks without a message from a shard's leader after which its replicas are asked.
 const SILENT_TICKS: u64 = 2;

@@ -14,17 +14,34 @@ use crate::replicated::Bytes;
 use proofmark_core::{NodeId, Time};
 use std::collections::{BTreeMap, BTreeSet};
 
-#[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
+#[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub(super) struct Mover {
+    /// The term in which the node leads the control group.
+    pub(super) term: u64,
+    /// The time at which the mover began.
+    pub(super) since: Time,
     /// The domains that nodes have announced since the last plan.
     pub(super) announced: Domains,
     /// The version that the leader of each shard has reported since the last plan.
     pub(super) moved: BTreeMap<ShardId, u64>,
-    /// The last ring, with the targets of the shards on it.
-    cache: (Domains, Vec<Vec<NodeId>>),
+    /// The ring of the last plan.
+    ring: Domains,
+    /// The nodes that `ring` wants for each shard.
+    targets: Vec<Vec<NodeId>>,
 }
 
 impl Mover {
+    pub(super) fn new(term: u64, since: Time) -> Self {
+        Self {
+            term,
+            since,
+            announced: Domains::new(),
+            moved: BTreeMap::new(),
+            ring: Domains::new(),
+            targets: Vec::new(),
+        }
+    }
+
     /// Returns the next request for the control group. `placement` is the one in `store`, or else the first one. `dead`
     /// has the nodes that are held dead, each with the time since which they are.
     pub(super) fn plan(
@@ -42,20 +59,22 @@ impl Mover {
             next.finish_move(shard, version);
         }
 
-        // A member that was added, but has never announced its domain, has no replicas and no vote.
-        let (draining, is_dead) = (draining(store), |node| dead.contains_key(&node));
+        let draining = draining(store);
+        let is_dead = |node| dead.contains_key(&node);
         let is_dead_for = |node, duration| dead.get(&node).is_some_and(|since| now - *since >= duration);
+        // A member that was added, but has never announced its domain, has no replicas and no vote.
         let listed: Vec<_> = voters(store).filter(|node| next.domains.contains_key(node)).collect();
         let staying: Vec<_> = listed.iter().copied().filter(|node| !draining.contains(node)).collect();
         // Until all founders have announced their domains, the ring would move replicas that must then move again.
         let ring: Option<Domains> = staying.iter().map(|node| Some((*node, next.domains[node].clone()?))).collect();
         if let Some(ring) = ring {
-            if self.cache.0 != ring {
-                self.cache = (ring.clone(), targets(&ring, settings.shards));
+            if self.ring != ring {
+                self.targets = targets(&ring, settings.shards);
+                self.ring = ring;
             }
             // A move that waits for a dead node copies nothing, and must not hold up the repair of other shards.
             let active = next.active_moves(|node| is_dead_for(node, settings.election_timeout()));
-            next.begin_moves(&ring, &self.cache.1, settings.moves.saturating_sub(active), is_dead);
+            next.begin_moves(&self.ring, &self.targets, settings.moves.saturating_sub(active), is_dead);
         }
 
         if next != *placement || next.number == 0 {
@@ -69,17 +88,20 @@ impl Mover {
         if let Some(node) = draining.iter().copied().filter(is_drained).find(leaves_quorum) {
             return Some(Request::MemberRemove(node));
         }
-        let patience = settings.remove_dead_after.filter(|_| staying.len() > REPLICAS)?;
-        let mut overdue = staying.into_iter().filter(|node| is_dead_for(*node, patience));
-        overdue.find(|node| draining.is_empty() || self.holds_up(*node, placement, &draining)).map(drain)
+        if staying.len() <= REPLICAS {
+            return None;
+        }
+        let remove_after = settings.remove_dead_after?;
+        let mut overdue = staying.into_iter().filter(|node| is_dead_for(*node, remove_after));
+        overdue.find(|node| draining.is_empty() || self.blocks_drain(*node, placement, &draining)).map(drain)
     }
 
     /// Returns whether a drain cannot end without a node: as the target of a replica, or as a founder without a domain.
-    fn holds_up(&self, node: NodeId, placement: &Placement, draining: &BTreeSet<NodeId>) -> bool {
+    fn blocks_drain(&self, node: NodeId, placement: &Placement, draining: &BTreeSet<NodeId>) -> bool {
         let waits = |(replicas, target): (&Replicas, &Vec<NodeId>)| {
             target.contains(&node) && replicas.all().any(|(_, holder)| draining.contains(&holder))
         };
-        placement.domains.get(&node) == Some(&None) || placement.shards.iter().zip(&self.cache.1).any(waits)
+        placement.domains.get(&node) == Some(&None) || placement.shards.iter().zip(&self.targets).any(waits)
     }
 }
 

@@ -8,11 +8,11 @@ mod status;
 mod tests;
 
 use super::backup::Backups;
-use super::bundle::{Item, Lead, Step, Target};
+use super::bundle::{Item, Lead, Pin, Step, Target};
 use super::config::Settings;
 use super::gateway::Gateway;
 use super::placement::{Placement, ReplicaId};
-use super::record::Sorted;
+use super::record::RecordsByGroup;
 use super::replica::{Entry, Replica};
 use super::validate::unsupported;
 use super::{Answer, Bug, Bundle, Config, Group, MAX_SHARDS, Message, Origin, Record, ShardId, route};
@@ -37,7 +37,7 @@ pub struct Node {
     backups: Backups,
     /// The preferred leader of each shard.
     preferred: Vec<NodeId>,
-    /// The tick at which these are computed again, if replicas have moved. A series of moves then changes them once.
+    /// The tick at which `preferred` is computed again. Each move postpones it, so a series changes the leaders once.
     rebalance_at: Option<u64>,
     /// The tick of the last bundle from each peer, unless that declined to lead.
     willing: BTreeMap<NodeId, u64>,
@@ -47,11 +47,12 @@ pub struct Node {
     now: Time,
     ticks: u64,
     is_disk_full: bool,
-    /// Whether a replica applies a long log in steps. As a leader, it would apply the rest at once.
+    /// Whether a replica is applying a long log in steps. The node then declines to lead, since a leader would have to
+    /// apply the rest at once.
     is_replaying: bool,
     /// The tick until which the node declines to lead, because its driver has asked it to hand over.
     declines_until: u64,
-    /// The shards that it has handed over then.
+    /// The shards whose leadership it began to transfer at that request.
     handed_over: Vec<ShardId>,
     /// The groups whose snapshots the next step installs.
     installing: Vec<Target>,
@@ -83,7 +84,7 @@ impl Core for Node {
     /// If the configuration is invalid.
     fn recover(config: &Config, records: &[Record]) -> (Self, Effects<Self>) {
         assert!((1..=MAX_SHARDS).contains(&config.shards), "the number of shards must be from 1 to {MAX_SHARDS}");
-        let Sorted { placement, control, replicas } = Sorted::new(records.iter().cloned());
+        let RecordsByGroup { placement, control, replicas } = RecordsByGroup::new(records.iter().cloned());
         let first = || Arc::new(Placement::first(config.control.founders.keys().copied(), config.shards));
         let (control, recovered) = RaftNode::recover(&config.of_control_group(), &control);
         let mut node = Self {
@@ -108,7 +109,7 @@ impl Core for Node {
         };
         let mut effects = Effects::none().arm(Timer::Tick, Wait::of(node.settings.tick()));
         node.run(Time::default(), &mut effects, |node, step| {
-            node.update_replicas(|key| replicas.get(&key).map_or(&[], Vec::as_slice), step);
+            node.update_replicas(|shard, id| replicas.get(&(shard, id)).map_or(&[], Vec::as_slice), step);
             node.react_to_control(recovered, step);
         });
         (node, effects)
@@ -131,9 +132,9 @@ impl Core for Node {
     }
 
     fn compact(records: &mut Vec<Record>) {
-        let mut sorted = Sorted::new(std::mem::take(records));
-        sorted.compact();
-        *records = sorted.into_records();
+        let mut groups = RecordsByGroup::new(std::mem::take(records));
+        groups.compact();
+        *records = groups.into_records();
     }
 }
 
@@ -145,7 +146,11 @@ impl Service for Node {
     const MESSAGE_BYTES: usize = 32 << 20;
 
     fn submit(&mut self, now: Time, operations: impl IntoIterator<Item = Self::Request>, effects: &mut Effects<Self>) {
-        self.run(now, effects, |node, step| operations.into_iter().for_each(|operation| node.admit(operation, step)));
+        self.run(now, effects, |node, step| {
+            for operation in operations {
+                node.admit(operation, step);
+            }
+        });
     }
 
     fn writes(&self, call: &Call) -> bool {
@@ -192,9 +197,12 @@ impl Service for Node {
         self.declines_until = self.ticks + DECLINE_PAUSE * self.settings.election_ticks();
         self.run(now, effects, |node, step| {
             let is_fit = |peer| to.contains(&peer) && is_willing(&node.willing, peer, node.ticks);
-            let leading = node.replicas.iter_mut().filter(|(_, replica)| replica.leads());
-            node.handed_over =
-                leading.filter_map(|(shard, replica)| replica.hand_over(is_fit, step).then_some(*shard)).collect();
+            node.handed_over.clear();
+            for (&shard, replica) in &mut node.replicas {
+                if replica.leads() && replica.hand_over(is_fit, step) {
+                    node.handed_over.push(shard);
+                }
+            }
             node.with_control(step, |control, inner| control.hand_over(now, to, inner))
         })
     }
@@ -217,7 +225,9 @@ impl Service for Node {
         }
         self.dead.entry(peer).or_insert(now);
         self.run(now, effects, |node, step| {
-            node.replicas.values_mut().for_each(|replica| replica.node_failed(peer, wait, step));
+            for replica in node.replicas.values_mut() {
+                replica.node_failed(peer, wait, step);
+            }
         });
     }
 
@@ -266,28 +276,31 @@ impl Node {
         self.replicas.iter().map(|(shard, replica)| (*shard, &replica.server))
     }
 
-    /// Takes a step: does `work`, then all that this leaves for the node itself, and sends the bundles.
+    /// Takes a step: runs `work`, then the work that it has deferred, and sends the bundles.
     fn run<T>(&mut self, now: Time, effects: &mut Effects<Self>, work: impl FnOnce(&mut Self, &mut Step) -> T) -> T {
         self.now = now;
         let mut step = Step::new(self.settings.clone(), now, self.ticks, effects);
         let result = work(self, &mut step);
-        self.settle(&mut step);
+        self.run_deferred_work(&mut step);
         step.finish(self.declines());
         result
     }
 
-    /// Takes the node's messages to itself first, so that each log gets as many operations at once as possible.
-    fn settle(&mut self, step: &mut Step) {
+    /// Handles the node's messages to itself first, so that each log gets as many operations at once as possible.
+    fn run_deferred_work(&mut self, step: &mut Step) {
         loop {
-            for (attempt, shard, store) in step.pins.drain(..) {
+            for Pin { attempt, shard, store } in step.pins.drain(..) {
                 self.backups.pin(step.now, attempt, shard, store);
             }
             if let Some(item) = step.local.pop_front() {
-                self.take(self.settings.id, item, step);
+                self.handle_item(self.settings.id, item, step);
             } else if let Some(shard) = step.queued.pop() {
-                self.replicas.get_mut(&shard).into_iter().for_each(|replica| replica.submit_queued(step));
+                if let Some(replica) = self.replicas.get_mut(&shard) {
+                    replica.submit_queued(step);
+                }
             } else if !step.for_control.is_empty() {
-                let (operations, now) = (std::mem::take(&mut step.for_control), step.now);
+                let operations = std::mem::take(&mut step.for_control);
+                let now = step.now;
                 self.with_control(step, |control, inner| control.submit(now, operations, inner));
             } else {
                 return;
@@ -295,9 +308,9 @@ impl Node {
         }
     }
 
-    /// Takes an operation of one of the node's clients.
+    /// Routes an operation of one of the node's clients.
     fn admit(&mut self, Operation { id, command: call }: Operation<Call>, step: &mut Step) {
-        // Drivers refuse such calls before. Others must not reach the keys of the control group either.
+        // The driver has refused these calls already. Without one, they could reach the keys of the control group.
         if let Some(problem) = unsupported(&call) {
             return step.reply(Reply::Done { id, output: Err(Rejection::Members(problem.to_owned())) });
         }
@@ -310,7 +323,7 @@ impl Node {
             | Request::WatchWithPrevious(_)
             | Request::Snapshot => route(&call.request, self.settings.shards),
             &Request::SnapshotPart { id: snapshot, offset } => {
-                return self.backups.part(step.now, id, snapshot, offset).pass_on(step);
+                return self.backups.part(step.now, id, snapshot, offset).send(step);
             }
             Request::Shards => {
                 return step.reply(Reply::Done { id, output: Ok(Response::Shards(Box::new(self.describe()))) });
@@ -342,11 +355,11 @@ impl Node {
             self.willing.insert(from, self.ticks);
         }
         for item in items {
-            self.take(from, item, step);
+            self.handle_item(from, item, step);
         }
     }
 
-    fn take(&mut self, node: NodeId, item: Item, step: &mut Step) {
+    fn handle_item(&mut self, node: NodeId, item: Item, step: &mut Step) {
         match item {
             Item::Control(message) => self.step_control(Input::Receive { from: node, message }, step),
             Item::Raft { shard, from, to, message } => {
@@ -354,54 +367,58 @@ impl Node {
                     replica.receive(node, from, message, step);
                 }
             }
-            // The rest of the disk is needed to hand over. The gateway repeats the call.
+            // The remaining disk space is reserved for handing over. The gateway repeats the call.
             Item::Forward { to: Target::Control, .. } if self.is_disk_full => {}
-            Item::Forward { to: Target::Control, id, call } => self.control.serve(Origin { node, id }, call, step),
-            Item::Forward { to: Target::Shard(shard), id, call } => self.serve(shard, Origin { node, id }, call, step),
+            Item::Forward { to: Target::Control, id, call } => {
+                self.control.handle_forwarded(Origin { node, id }, call, step)
+            }
+            Item::Forward { to: Target::Shard(shard), id, call } => {
+                self.handle_forwarded(shard, Origin { node, id }, call, step)
+            }
             // Once all shards are pinned, a backup needs the current data of the locks.
             Item::Answer { id, answer: Answer::Pinned { attempt, nodes } } if self.gateway.end(id) => {
                 self.control.catch_up(id, Continuation::Download(attempt, nodes), step);
             }
-            Item::Answer { id, answer } => self.gateway.answer(node, id, answer, step),
+            Item::Answer { id, answer } => self.gateway.handle_answer(node, id, answer, step),
             Item::Transaction { from, sender, to, hops, message } => {
-                self.gateway.learn(Target::Shard(from), sender, sender.node, step);
-                self.pass_on((from, sender), to, hops, message, step);
+                self.gateway.learn_leader(Target::Shard(from), sender, sender.node, step);
+                self.relay(from, sender, to, hops, message, step);
             }
-            Item::FindLeader(shard) => self.name_leader(shard, node, step),
-            Item::Leader(shard, leader) => self.gateway.learn(Target::Shard(shard), leader, node, step),
+            Item::FindLeader(shard) => self.send_leader_hint(shard, node, step),
+            Item::Leader(shard, leader) => self.gateway.learn_leader(Target::Shard(shard), leader, node, step),
             Item::Announce(domain) => self.control.note_domain(node, domain),
             Item::Moved { shard, version } => self.control.note_move(shard, version),
-            Item::Backup(message) => self.backups.receive(step.now, node, message).pass_on(step),
+            Item::Backup(message) => self.backups.receive(step.now, node, message).send(step),
         }
     }
 
-    /// Takes a call that a gateway has forwarded.
-    fn serve(&mut self, shard: ShardId, origin: Origin, call: Call, step: &mut Step) {
+    /// Handles a call that a gateway has forwarded to a shard.
+    fn handle_forwarded(&mut self, shard: ShardId, origin: Origin, call: Call, step: &mut Step) {
         match self.replicas.get_mut(&shard).filter(|replica| replica.leads()) {
-            // The rest of the disk is needed to hand over, and to finish transactions.
+            // The remaining disk space is reserved for handing over, and for finishing transactions.
             Some(_) if self.is_disk_full && call.request.writes() => {
                 step.send(origin.node, Item::Answer { id: origin.id, answer: Answer::Busy });
             }
             Some(replica) => replica.request(origin, call, step),
-            None => self.name_leader(shard, origin.node, step),
+            None => self.send_leader_hint(shard, origin.node, step),
         }
     }
 
-    /// Takes a message between shards to the leader of `to`. A node that gets it by mistake passes it on once, so that
+    /// Delivers a message between shards to the leader of `to`. A node that gets it by mistake passes it on once, so that
     /// a change of leaders does not delay the transaction until the message is repeated.
-    fn pass_on(&mut self, (from, sender): (ShardId, Lead), to: ShardId, hops: u8, message: Message, step: &mut Step) {
+    fn relay(&mut self, from: ShardId, sender: Lead, to: ShardId, hops: u8, message: Message, step: &mut Step) {
         if let Some(replica) = self.replicas.get_mut(&to).filter(|replica| replica.leads()) {
             return replica.deliver(from, message, step);
         }
         if hops > 0 {
-            self.name_leader(to, sender.node, step);
+            self.send_leader_hint(to, sender.node, step);
         }
         if hops < 2 {
             self.gateway.send(Target::Shard(to), Item::Transaction { from, sender, to, hops: hops + 1, message }, step);
         }
     }
 
-    fn name_leader(&self, shard: ShardId, to: NodeId, step: &mut Step) {
+    fn send_leader_hint(&self, shard: ShardId, to: NodeId, step: &mut Step) {
         if let Some(leader) = self.replicas.get(&shard).and_then(Replica::leader) {
             step.send(to, Item::Leader(shard, leader));
         }
@@ -412,20 +429,26 @@ impl Node {
         if self.rebalance_at.take_if(|due| *due <= self.ticks).is_some() {
             self.preferred = self.placement.preferred_leaders();
         }
-        let (id, declines, control_leader) = (self.settings.id, self.declines(), self.control().log().leader());
+        let id = self.settings.id;
+        let declines = self.declines();
+        let control_leader = self.control().log().leader();
         let is_fit = |node| if node == id { !declines } else { is_willing(&self.willing, node, self.ticks) };
         for (&shard, replica) in &mut self.replicas {
-            let (replicas, preferred) = (&self.placement.shards[shard.index()], self.preferred[shard.index()]);
+            let replicas = &self.placement.shards[shard.index()];
+            let preferred = self.preferred[shard.index()];
             self.applied += replica.count_applied();
             replica.tick(preferred == id && replicas.version == 0, step);
-            replica.lead(replicas, Some(preferred).filter(|_| self.rebalance_at.is_none()), &is_fit, step);
-            if let Some(to) = control_leader.filter(|_| replicas.is_moving && replica.has_moved_to(replicas.version)) {
+            replica.tick_leader(replicas, self.rebalance_at.is_none().then_some(preferred), &is_fit, step);
+            if replicas.is_moving
+                && replica.has_moved_to(replicas.version)
+                && let Some(to) = control_leader
+            {
                 step.send(to, Item::Moved { shard, version: replicas.version });
             }
         }
         self.gateway.tick(&self.placement, step);
         self.tick_control(step);
-        self.backups.tick(step.now).pass_on(step);
+        self.backups.tick(step.now).send(step);
     }
 
     /// Continues with a later placement. Its record precedes those of the new replicas, so a restart finds these.
@@ -434,15 +457,15 @@ impl Node {
             self.rebalance_at = Some(self.ticks + self.settings.election_ticks());
         }
         self.placement = Arc::new(placement);
-        mutate!(self.settings, PlacementNotWritten => return self.update_replicas(|_| &[], step));
+        mutate!(self.settings, PlacementNotWritten => return self.update_replicas(|_, _| &[], step));
         step.effects.push_record(Record::of_placement(self.placement.clone()));
-        self.update_replicas(|_| &[], step);
+        self.update_replicas(|_, _| &[], step);
     }
 
     /// Deletes and creates replicas, so that the node has those that the placement lists for it.
     fn update_replicas<'a>(
         &mut self,
-        records: impl Fn((ShardId, ReplicaId)) -> &'a [raft::Record<Entry>],
+        records: impl Fn(ShardId, ReplicaId) -> &'a [raft::Record<Entry>],
         step: &mut Step,
     ) {
         for (shard, replicas) in self.placement.iter() {
@@ -450,13 +473,17 @@ impl Node {
             mutate!(self.settings, ReplicaDeletedEarly => wanted.take_if(|id| replicas.leaving.contains_key(id)));
             if self.replicas.get(&shard).map(|replica| replica.id) != wanted {
                 replicated::discard(self.replicas.remove(&shard));
-                self.replicas.extend(wanted.map(|id| (shard, Replica::recover(shard, id, records((shard, id)), step))));
+                if let Some(id) = wanted {
+                    self.replicas.insert(shard, Replica::recover(shard, id, records(shard, id), step));
+                }
             }
-            self.replicas.get_mut(&shard).into_iter().for_each(|replica| replica.place(replicas));
+            if let Some(replica) = self.replicas.get_mut(&shard) {
+                replica.update_nodes(replicas);
+            }
         }
         if self.preferred.is_empty() {
             self.preferred = self.placement.preferred_leaders();
-            self.gateway.guess(&self.preferred);
+            self.gateway.guess_leaders(&self.preferred);
         }
     }
 
@@ -474,8 +501,10 @@ fn is_willing(willing: &BTreeMap<NodeId, u64>, peer: NodeId, ticks: u64) -> bool
 /// Code that only planted bugs call.
 impl Node {
     fn read_locally(&self, id: u64, shard: ShardId, request: &Request, step: &mut Step) -> bool {
-        let is_one_key = matches!(request, Request::Range(read) if read.range.range_end.is_empty());
-        let Some(replica) = self.replicas.get(&shard).filter(|_| is_one_key) else { return false };
+        if !matches!(request, Request::Range(read) if read.range.range_end.is_empty()) {
+            return false;
+        }
+        let Some(replica) = self.replicas.get(&shard) else { return false };
         step.reply(Reply::Done { id, output: replica.server.machine().store().read(request) });
         true
     }

@@ -35,7 +35,7 @@ pub(super) struct Replicas {
     pub(super) leaving: BTreeMap<ReplicaId, NodeId>,
     /// Whether the shard's leader has yet to report that the group has these voters.
     pub(super) is_moving: bool,
-    /// The replicas from this one on were added since the shard last stood still.
+    /// The first replica that the current move has added. All later ones are new too.
     first_added: u16,
     next_id: u16,
 }
@@ -116,20 +116,23 @@ impl Placement {
     /// Returns the node that should lead each shard.
     ///
     /// A hash picks one of each shard's voters, so that a small change of the placement changes few leaders. Shards then
-    /// pass along chains of voters until the numbers are as even as the placement allows.
+    /// pass along chains of voters until the leaders are spread as evenly as the placement allows.
     pub(super) fn preferred_leaders(&self) -> Vec<NodeId> {
         let mut led = BTreeMap::<NodeId, Vec<usize>>::new();
         for (shard, replicas) in self.iter() {
-            replicas.voters.values().for_each(|node| _ = led.entry(*node).or_default());
+            for node in replicas.voters.values() {
+                led.entry(*node).or_default();
+            }
             let rank = |node: &NodeId| hash([shard.0.to_le_bytes(), node.0.to_le_bytes()].as_flattened());
             let leader = replicas.voters.values().copied().min_by_key(rank).expect("a shard has a voter");
             led.entry(leader).or_default().push(shard.index());
         }
-        // Each chain lowers the sum of the squares of the numbers, so this ends.
-        let (nodes, mut has_changed) = (led.keys().copied().collect::<Vec<_>>(), true);
+        let nodes: Vec<_> = led.keys().copied().collect();
+        let mut has_changed = true;
+        // Each chain lowers the sum of the squares of the nodes' numbers of shards, so this ends.
         while std::mem::take(&mut has_changed) {
             for node in &nodes {
-                has_changed |= self.relieve(*node, &mut led);
+                has_changed |= self.shift_leaders_from(*node, &mut led);
             }
         }
         let mut leaders = vec![NodeId::default(); self.shards.len()];
@@ -143,12 +146,14 @@ impl Placement {
 
     /// Looks for the shortest chain from a node to one that leads at least two shards fewer, in which each node leads a
     /// shard with a voter on the next. Passes these shards on, and returns whether there is such a chain.
-    fn relieve(&self, first: NodeId, led: &mut BTreeMap<NodeId, Vec<usize>>) -> bool {
+    fn shift_leaders_from(&self, first: NodeId, led: &mut BTreeMap<NodeId, Vec<usize>>) -> bool {
         let is_end = |shards: &Vec<usize>| shards.len() + 2 <= led[&first].len();
-        let (mut queue, mut reached) = (VecDeque::from([first]), BTreeMap::from([(first, None)]));
         if !led.values().any(is_end) {
             return false;
         }
+        let mut queue = VecDeque::from([first]);
+        // For each node that the search has reached, the node and the shard through which it has.
+        let mut reached = BTreeMap::from([(first, None)]);
         let mut last = loop {
             let Some(node) = queue.pop_front() else { return false };
             if is_end(&led[&node]) {
@@ -321,7 +326,8 @@ mod tests {
     fn a_move_whose_destination_dies_frees_its_place_and_takes_a_target_without_that_node() {
         let mut placement = Placement::first((0..3).map(NodeId), 16);
         begin(&mut placement, &ring(0..4), 16);
-        let (moves, is_dead) = (placement.moves(), |node| node == NodeId(3));
+        let moves = placement.moves();
+        let is_dead = |node| node == NodeId(3);
         // A dead replica that stays or leaves does not block a move.
         assert_eq!(placement.active_moves(|node| node == NodeId(0)), moves);
         assert_eq!(placement.active_moves(is_dead), 0);

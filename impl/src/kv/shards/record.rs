@@ -27,9 +27,9 @@ enum Kind {
     Placement(Arc<Placement>),
 }
 
-/// The records of a log, by their owners.
+/// The records of a log, by the group that has written them.
 #[derive(Default)]
-pub(super) struct Sorted {
+pub(super) struct RecordsByGroup {
     pub(super) placement: Option<Arc<Placement>>,
     pub(super) control: Vec<raft::Record<kv::Entry>>,
     pub(super) replicas: BTreeMap<(ShardId, ReplicaId), Vec<raft::Record<Entry>>>,
@@ -49,20 +49,20 @@ impl Record {
     }
 }
 
-impl Sorted {
+impl RecordsByGroup {
     pub(super) fn new(records: impl IntoIterator<Item = Record>) -> Self {
-        let mut sorted = Self::default();
+        let mut groups = Self::default();
         for Record(kind) in records {
             match kind {
-                Kind::Control(record) => sorted.control.push(record),
-                Kind::Replica(shard, id, record) => sorted.replicas.entry((shard, id)).or_default().push(record),
-                Kind::Placement(placement) => sorted.placement = Some(placement),
+                Kind::Control(record) => groups.control.push(record),
+                Kind::Replica(shard, id, record) => groups.replicas.entry((shard, id)).or_default().push(record),
+                Kind::Placement(placement) => groups.placement = Some(placement),
             }
         }
-        sorted
+        groups
     }
 
-    /// Removes the records of deleted replicas, and those that the other groups do not need.
+    /// Removes the records of deleted replicas, and compacts those of the other groups.
     pub(super) fn compact(&mut self) {
         if let Some(placement) = &self.placement {
             let is_listed = |shard, id| placement.get(shard).is_some_and(|all| all.all().any(|(other, _)| other == id));
@@ -90,19 +90,21 @@ impl Node {
     /// If there is not one state for each shard.
     pub(in crate::kv) fn first_records(config: &Config, shards: &[Shard], control: Option<Store>) -> Vec<Record> {
         assert_eq!(shards.len(), usize::from(config.shards), "each shard needs a state");
-        let (settings, mut sorted) = (Settings::new(config), Sorted::default());
+        let settings = Settings::new(config);
+        let mut groups = RecordsByGroup::default();
         if let Some(store) = control {
             let snapshot = encode_snapshot(&Sessions::new(store));
-            sorted.control = Raft::<kv::Entry>::restore(&config.control.server.log, snapshot);
+            groups.control = Raft::<kv::Entry>::restore(&config.control.server.log, snapshot);
         }
         let placement = Placement::first(config.control.founders.keys().copied(), config.shards);
         for ((shard, replicas), state) in placement.iter().zip(shards) {
             let Some(id) = replicas.on(settings.id) else { continue };
-            let (members, snapshot) = (Box::new((0, settings.of_replica(id).log.members)), encode_snapshot(state));
+            let members = Box::new((0, settings.of_replica(id).log.members));
+            let snapshot = encode_snapshot(state);
             let vote = raft::Record::Vote { term: 1, voted_for: None };
             let records = vec![vote, raft::Record::Snapshot { index: 1, term: 1, members, snapshot }];
-            sorted.replicas.insert((shard, id), records);
+            groups.replicas.insert((shard, id), records);
         }
-        sorted.into_records()
+        groups.into_records()
     }
 }

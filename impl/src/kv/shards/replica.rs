@@ -36,14 +36,22 @@ pub(super) struct Replica {
 impl Replica {
     pub(super) fn recover(shard: ShardId, id: ReplicaId, records: &[raft::Record<Entry>], step: &mut Step) -> Self {
         let (server, recovered) = Group::recover(&step.settings.of_replica(id), records);
-        let (nodes, timers, counted) = (BTreeMap::new(), BTreeMap::new(), server.log().commit());
-        let mut replica = Self { shard, id, server, nodes, timers, reported_term: 0, counted, leadership: None };
-        replica.react(recovered, step);
+        let mut replica = Self {
+            shard,
+            id,
+            counted: server.log().commit(),
+            server,
+            nodes: BTreeMap::new(),
+            timers: BTreeMap::new(),
+            reported_term: 0,
+            leadership: None,
+        };
+        replica.handle_effects(recovered, step);
         replica
     }
 
     /// Learns where the other replicas are.
-    pub(super) fn place(&mut self, replicas: &Replicas) {
+    pub(super) fn update_nodes(&mut self, replicas: &Replicas) {
         let members = self.server.log().members();
         self.nodes.retain(|id, _| members.is_member(*id));
         self.nodes.extend(replicas.all());
@@ -67,7 +75,7 @@ impl Replica {
 
     pub(super) fn receive(&mut self, node: NodeId, from: ReplicaId, message: raft::Message<Entry>, step: &mut Step) {
         self.nodes.entry(from).or_insert(node);
-        self.input(Input::Receive { from, message }, step);
+        self.step_server(Input::Receive { from, message }, step);
     }
 
     /// Fires the timers that are due. The preferred leader of a new shard does not wait for its election timeout.
@@ -78,7 +86,7 @@ impl Replica {
         }
         while let Some(timer) = self.timers.iter().find(|(_, due)| **due <= step.ticks).map(|(timer, _)| *timer) {
             self.timers.remove(&timer);
-            self.input(Input::Fired(timer), step);
+            self.step_server(Input::Fired(timer), step);
         }
         self.server.machine_mut().tick();
     }
@@ -106,19 +114,19 @@ impl Replica {
     ) -> T {
         let mut inner = Effects::none();
         let result = act(&mut self.server, &mut inner);
-        self.react(inner, step);
+        self.handle_effects(inner, step);
         result
     }
 
-    fn input(&mut self, input: Input<Group>, step: &mut Step) {
+    fn step_server(&mut self, input: Input<Group>, step: &mut Step) {
         let now = step.now;
         self.with_server(step, |server, inner| server.step_into(now, input, inner));
     }
 
-    fn react(&mut self, inner: Effects<Group>, step: &mut Step) {
+    fn handle_effects(&mut self, inner: Effects<Group>, step: &mut Step) {
         self.server.machine_mut().plant(step.settings.planted);
         self.update_leadership(step);
-        let (shard, from) = (self.shard, self.id);
+        let Self { shard, id: from, .. } = *self;
         for (output, is_early) in step.take_outputs(inner, |record| Record::of_replica(shard, from, record)) {
             match output {
                 Output::Send { to, message } => {
@@ -126,9 +134,11 @@ impl Replica {
                         step.send_as(node, Item::Raft { shard, from, to, message }, is_early);
                     }
                 }
-                Output::Arm { timer, wait } => drop(self.timers.insert(timer, step.ticks + self.draw(wait, step))),
+                Output::Arm { timer, wait } => {
+                    drop(self.timers.insert(timer, step.ticks + self.draw_ticks(wait, step)))
+                }
                 Output::Disarm(timer) => drop(self.timers.remove(&timer)),
-                Output::Reply(reply) => self.complete(reply, step),
+                Output::Reply(reply) => self.handle_log_reply(reply, step),
             }
         }
         self.poll_watches(step);
@@ -150,7 +160,7 @@ impl Replica {
     }
 
     /// Draws a number of ticks from a range. A core has no random numbers, but no two replicas hash the same values.
-    fn draw(&self, wait: Wait, step: &Step) -> u64 {
+    fn draw_ticks(&self, wait: Wait, step: &Step) -> u64 {
         let least = step.settings.ticks(wait.least);
         if wait.least == wait.most {
             return least;

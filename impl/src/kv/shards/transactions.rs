@@ -89,7 +89,7 @@ pub struct Finish {
     pub attempt: AttemptId,
     /// The branch whose writes take effect. Without one, the attempt has aborted, or writes nothing in this shard.
     pub commit: Option<Branch>,
-    /// The same as in [`Prepare`].
+    /// The coordinator's horizon, as in [`Prepare`].
     pub horizon: AttemptId,
 }
 
@@ -200,7 +200,7 @@ pub struct Operation {
     pub command: Command,
 }
 
-/// The things that a leader asks its replica to do. None of them has to wait for a disk.
+/// The outputs of a leader, which its replica carries out. None of them has to wait for a disk.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
 pub struct Actions {
     /// Operations for the shard's log, in this order. Each goes back to [`Leader::completed`], at most once.

@@ -20,7 +20,8 @@ struct Pinned {
 }
 
 impl Pins {
-    /// Keeps a clone, unless the attempt already has one of this shard. A later one may be from after its locks.
+    /// Keeps a clone, unless the attempt already has one of this shard. A later clone may have been made after the
+    /// attempt released its locks.
     pub(super) fn insert(&mut self, now: Time, attempt: AttemptId, shard: ShardId, store: Store) {
         let pinned = self.0.entry(attempt).or_default();
         pinned.stores.entry(shard).or_insert(store);
@@ -35,7 +36,8 @@ impl Pins {
     /// Returns the clones of an attempt, and keeps them for longer.
     pub(super) fn keep(&mut self, now: Time, attempt: AttemptId) -> Option<&BTreeMap<ShardId, Store>> {
         let pinned = self.0.get_mut(&attempt)?;
-        (pinned.is_wanted, pinned.used) = (true, now);
+        pinned.is_wanted = true;
+        pinned.used = now;
         Some(&pinned.stores)
     }
 
@@ -50,5 +52,6 @@ impl Pins {
 
 /// The number of attempts whose clones a node keeps. Each can hold as much memory as has changed since.
 pub(super) const ATTEMPTS: usize = 8;
-/// It exceeds the time for which a transaction waits for the locks of other shards.
+/// The time after which unused clones are dropped. It exceeds the time for which a transaction waits for the locks
+/// of other shards.
 pub(super) const IDLE: Duration = Duration::from_secs(15);

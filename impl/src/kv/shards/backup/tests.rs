@@ -16,14 +16,15 @@ struct Cluster {
 impl Cluster {
     /// Pins the shards, and begins download 1.
     fn start(seed: u64, control: &Store, shards: &[Store]) -> Self {
-        let (now, rng) = (Time::default(), Rng::with_seed(seed));
+        let now = Time::default();
+        let rng = Rng::with_seed(seed);
         let mut this = Self { nodes: Default::default(), network: Vec::new(), replies: Vec::new(), now, rng };
         let holders: Vec<_> = (0..shards.len() as u16).map(|shard| NodeId(1 + shard % 2)).collect();
         for ((shard, store), holder) in (0..).map(ShardId).zip(shards).zip(&holders) {
             this.nodes[usize::from(holder.0)].pin(now, attempt(0), shard, store.clone());
             this.nodes[usize::from(holder.0)].pin(now, attempt(0), shard, Store::default());
         }
-        this.step(0, |node| node.start(now, 1, (attempt(0), holders), control.locks()));
+        this.step(0, |node| node.start(now, 1, attempt(0), holders, control.locks()));
         this
     }
 
@@ -62,7 +63,8 @@ impl Cluster {
 
     /// Downloads the file slowly, and loses some answers.
     fn download(&mut self) -> Vec<u8> {
-        let (mut file, mut answer) = (Vec::new(), self.answer());
+        let mut file = Vec::new();
+        let mut answer = self.answer();
         loop {
             let Ok(Response::Snapshot(part)) = answer else { panic!("{answer:?}") };
             assert!((1..=PART_BYTES).contains(&part.blob.len()));
@@ -86,7 +88,8 @@ fn execute(store: &mut Store, request: Request) {
 
 /// Returns a control group that has used locks, and shards with these many keys in all.
 fn stores(shards: u16, keys: u32, value_bytes: usize) -> (Store, Vec<Store>) {
-    let (mut control, mut stores) = (Store::default(), vec![Store::default(); shards.into()]);
+    let mut control = Store::default();
+    let mut stores = vec![Store::default(); shards.into()];
     execute(&mut control, Request::Lock(service::Request::Open { nonce: 1, lease_ms: 1_000 }));
     for key in (0..keys).map(|number| Bytes::from(number.to_string())) {
         let store = &mut stores[shard_of(&key, shards).index()];
@@ -100,7 +103,8 @@ fn the_file_has_the_first_clone_of_each_shard_whatever_happens_to_messages() {
     for (seed, (count, keys, value_bytes)) in (0..).zip([(1, 0, 0), (16, 5, 1), (2, 9_000, 1), (2, 5, 1_500_000)]) {
         let (control, shards) = stores(count, keys, value_bytes);
         let mut cluster = Cluster::start(seed, &control, &shards);
-        let (file, revision) = (cluster.download(), shards.iter().map(Store::revision).max().unwrap());
+        let file = cluster.download();
+        let revision = shards.iter().map(Store::revision).max().unwrap();
         assert_eq!(Backup::verify(&file[..]).unwrap(), (revision, keys.into()));
         let (restored_control, restored) = split(Backup::read(&file).unwrap(), count, u64::MAX).unwrap();
         assert_eq!(*restored_control.locks(), Locks::restore(control.locks().save()));
@@ -137,7 +141,8 @@ fn a_lost_clone_or_a_wrong_offset_is_not_found() {
 
 #[test]
 fn aborted_attempts_do_not_displace_the_clones_of_a_download() {
-    let (mut pins, now) = (Pins::default(), Time::default());
+    let mut pins = Pins::default();
+    let now = Time::default();
     pins.insert(now, attempt(0), ShardId(0), Store::default());
     pins.keep(now, attempt(0));
     (1..100).for_each(|number| pins.insert(now + REMINDER, attempt(number), ShardId(0), Store::default()));

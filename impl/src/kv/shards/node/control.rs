@@ -14,8 +14,8 @@ use std::sync::Arc;
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub(super) struct Control {
     pub(super) node: RaftNode,
-    /// The mover while the node leads, with the term and the time at which it began.
-    mover: Option<(Mover, u64, Time)>,
+    /// The mover, while the node leads.
+    mover: Option<Mover>,
     /// The mover's operation, until it has an answer.
     plan: Option<u64>,
     /// The operations that other nodes have forwarded.
@@ -43,22 +43,21 @@ pub(super) enum Continuation {
 
 impl Control {
     pub(super) fn new(node: RaftNode) -> Self {
-        let (forwarded, removals, catching_up) = Default::default();
         Self {
             node,
             mover: None,
             plan: None,
-            forwarded,
-            removals,
-            catching_up,
+            forwarded: BTreeMap::new(),
+            removals: BTreeMap::new(),
+            catching_up: BTreeMap::new(),
             operations: 0,
             placement_revision: 0,
             reported_term: 0,
         }
     }
 
-    /// Takes a call that a gateway has forwarded.
-    pub(super) fn serve(&mut self, origin: Origin, call: Call, step: &mut Step) {
+    /// Handles a call that a gateway has forwarded to the control group.
+    pub(super) fn handle_forwarded(&mut self, origin: Origin, call: Call, step: &mut Step) {
         if self.node.log().leads() {
             let id = self.submit(call, step);
             self.forwarded.insert(id, origin);
@@ -74,20 +73,21 @@ impl Control {
     /// Returns whether a call is a write in a session that the node's log has not opened. The identifier of a session is
     /// at most the index of the entry that opens it.
     ///
-    /// A shard takes any session that it has not ended, and ends all before one that it evicts. So a made-up identifier
-    /// could end all sessions for good. A node with other roles also changes the identifier, and would repeat the write.
+    /// A shard accepts any session that it has not ended, and evicting one ends all unknown ones with lower identifiers.
+    /// So a made-up, large identifier could end all sessions for good. A node with other roles also derives another
+    /// identifier from the same call, under which a repeated write would take effect again.
     pub(super) fn lacks_session(&self, call: &Call) -> bool {
         call.request.writes() && call.session.is_some_and(|(session, _)| session > self.node.log().log().last())
     }
 
     pub(super) fn note_domain(&mut self, node: NodeId, domain: String) {
-        if let Some((mover, ..)) = &mut self.mover {
+        if let Some(mover) = &mut self.mover {
             mover.announced.insert(node, domain);
         }
     }
 
     pub(super) fn note_move(&mut self, shard: ShardId, version: u64) {
-        if let Some((mover, ..)) = &mut self.mover {
+        if let Some(mover) = &mut self.mover {
             mover.moved.insert(shard, version);
         }
     }
@@ -108,9 +108,10 @@ impl Control {
 }
 
 impl Node {
-    /// Takes an operation of a client that is not about keys.
+    /// Routes an operation of a client that is not about keys.
     pub(super) fn admit_to_control(&mut self, id: u64, mut call: Call, step: &mut Step) {
-        let (log, store) = (self.control.node.log(), self.control.node.store());
+        let log = self.control.node.log();
+        let store = self.control.node.store();
         match *call.request {
             // A redirection would bring all clients to one node.
             Request::SessionOpen | Request::SessionClose(_)
@@ -136,20 +137,21 @@ impl Node {
 
     /// Announces the node's domain until the placement has it, and lets the mover take its next step.
     pub(super) fn tick_control(&mut self, step: &mut Step) {
-        let (control, settings) = (&mut self.control, &self.settings);
+        let Self { control, settings, .. } = self;
         let is_announced = self.placement.domains.get(&settings.id).and_then(Option::as_ref) == Some(&settings.domain);
-        if let Some(leader) = control.node.log().leader().filter(|_| !is_announced) {
+        if !is_announced && let Some(leader) = control.node.log().leader() {
             step.send(leader, Item::Announce(settings.domain.clone()));
         }
-        let (log, is_current) = (control.node.log(), control.is_current());
-        control.mover.take_if(|(_, term, _)| !is_current || *term != log.term());
+        let log = control.node.log();
+        let is_current = control.is_current();
+        control.mover.take_if(|mover| !is_current || mover.term != log.term());
         if is_current && control.plan.is_none() {
-            let (mover, _, since) = control.mover.get_or_insert_with(|| (Mover::default(), log.term(), step.now));
+            let mover = control.mover.get_or_insert_with(|| Mover::new(log.term(), step.now));
             // A failure detector knows only the nodes that it has seen alive since it has started.
             let is_silent = |node: &&NodeId| log.progress(**node).is_some_and(|peer| peer.matched == 0);
-            let silent = self.placement.domains.keys().filter(is_silent).map(|node| (*node, *since));
+            let silent = self.placement.domains.keys().filter(is_silent).map(|node| (*node, mover.since));
             // After a loss of the quorum, the nodes return one by one, and the first ones must not remove the others.
-            let declared = self.dead.iter().map(|(node, time)| (*node, *time.max(since)));
+            let declared = self.dead.iter().map(|(node, time)| (*node, mover.since.max(*time)));
             let dead = silent.chain(declared).collect();
             let request = mover.plan(control.node.store(), &self.placement, &dead, step.now, settings);
             control.plan = request.map(|request| control.submit(request.into(), step));
@@ -179,16 +181,19 @@ impl Node {
                 Output::Send { to, message } => step.send_as(to, Item::Control(message), is_early),
                 Output::Arm { timer, wait } => step.effects.push(Output::Arm { timer: Timer::Control(timer), wait }),
                 Output::Disarm(timer) => step.effects.push(Output::Disarm(Timer::Control(timer))),
-                Output::Reply(reply) => self.answer_for_control(reply, step),
+                Output::Reply(reply) => self.handle_control_reply(reply, step),
             }
         }
         let Control { node, reported_term, placement_revision, .. } = &mut self.control;
-        let (term, revision) = (node.log().term(), mover::stored_revision(node.store()));
-        if let Some(leader) = node.log().leader().filter(|_| term > *reported_term) {
+        let term = node.log().term();
+        if term > *reported_term
+            && let Some(leader) = node.log().leader()
+        {
             *reported_term = term;
-            self.gateway.learn(Target::Control, Lead { term, node: leader }, leader, step);
+            self.gateway.learn_leader(Target::Control, Lead { term, node: leader }, leader, step);
         }
-        // After a restart, the store goes through placements that the node has left behind.
+        // After a restart, the control group replays placements that are older than the node's own.
+        let revision = mover::stored_revision(node.store());
         if std::mem::replace(placement_revision, revision) != revision
             && let Some(placement) = mover::stored(node.store()).filter(|stored| stored.number > self.placement.number)
         {
@@ -196,10 +201,10 @@ impl Node {
         }
     }
 
-    fn continue_with(&mut self, id: u64, continuation: Continuation, step: &mut Step) {
+    fn run_continuation(&mut self, id: u64, continuation: Continuation, step: &mut Step) {
         match continuation {
             Continuation::Download(attempt, nodes) => {
-                self.backups.start(step.now, id, (attempt, nodes), self.control.node.store().locks()).pass_on(step);
+                self.backups.start(step.now, id, attempt, nodes, self.control.node.store().locks()).send(step);
             }
             Continuation::Write(_, call) if self.control.lacks_session(&call) => {
                 step.reply(Reply::Done { id, output: Err(Rejection::SessionExpired) });
@@ -208,14 +213,14 @@ impl Node {
         }
     }
 
-    fn answer_for_control(&mut self, reply: Reply, step: &mut Step) {
+    fn handle_control_reply(&mut self, reply: Reply, step: &mut Step) {
         let (Reply::Done { id, .. } | Reply::Busy { id } | Reply::NotLeader { id, .. } | Reply::Unknown { id }) = reply;
         if self.control.plan.take_if(|plan| *plan == id).is_some() {
             return;
         }
         if let Some(continuation) = self.control.catching_up.remove(&id) {
             let Reply::Done { .. } = reply else { return step.reply(reply) };
-            return self.continue_with(id, continuation, step);
+            return self.run_continuation(id, continuation, step);
         }
         if let Some(Origin { node, id }) = self.control.forwarded.remove(&id) {
             let answer = if let Reply::Done { output, .. } = reply { Answer::Done(output) } else { Answer::Busy };
@@ -226,7 +231,8 @@ impl Node {
                 Reply::Done { id, output: mover::removal_outcome(node, output) }
             }
             (Reply::Done { output: Ok(Response::Status(mut status)), .. }, None) => {
-                (status.revision, status.db_size) = (0, self.size());
+                status.revision = 0;
+                status.db_size = self.size();
                 Reply::Done { id, output: Ok(Response::Status(status)) }
             }
             (reply, _) => reply,

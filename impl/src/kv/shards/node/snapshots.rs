@@ -4,7 +4,7 @@
 use super::Node;
 use crate::kv::shards::bundle::{Item, Step, Target};
 use crate::kv::shards::placement::ReplicaId;
-use crate::kv::shards::record::Sorted;
+use crate::kv::shards::record::RecordsByGroup;
 use crate::kv::shards::replica::Entry;
 use crate::kv::shards::{Bundle, Record, ShardId};
 use crate::replicated::{Prepared, Service, Task, discard};
@@ -28,7 +28,7 @@ impl Node {
         let replicas = self.replicas.iter_mut().map(|(shard, replica)| {
             ((*shard, replica.id), replica.with_server(step, |server, inner| server.checkpoint(now, inner)))
         });
-        Sorted { placement: Some(self.placement.clone()), control, replicas: replicas.collect() }.into_records()
+        RecordsByGroup { placement: Some(self.placement.clone()), control, replicas: replicas.collect() }.into_records()
     }
 
     pub(super) fn checkpoint_task(&mut self, step: &mut Step) -> Task<Vec<Record>> {
@@ -37,18 +37,21 @@ impl Node {
         let replicas = self.replicas.iter_mut().map(|(shard, replica)| {
             ((*shard, replica.id), replica.with_server(step, |server, inner| server.begin_checkpoint(now, inner)))
         });
-        let (replicas, placement) = (replicas.collect::<Vec<_>>(), Some(self.placement.clone()));
+        let replicas: Vec<_> = replicas.collect();
+        let placement = Some(self.placement.clone());
         Box::new(move || {
             let replicas = replicas.into_iter().map(|(key, task)| (key, task())).collect();
-            Sorted { placement, control: control(), replicas }.into_records()
+            RecordsByGroup { placement, control: control(), replicas }.into_records()
         })
     }
 
     pub(super) fn maintain_snapshots(&mut self, step: &mut Step) -> Option<Task<Prepared<Bundle>>> {
-        let (now, mut tasks) = (step.now, Tasks::default());
+        let now = step.now;
+        let mut tasks = Tasks::default();
         tasks.add(self.with_control(step, |control, inner| control.maintain(now, inner)), Finished::Control);
         for (&shard, replica) in &mut self.replicas {
-            let (id, task) = (replica.id, replica.with_server(step, |server, inner| server.maintain(now, inner)));
+            let id = replica.id;
+            let task = replica.with_server(step, |server, inner| server.maintain(now, inner));
             tasks.add(task, move |prepared| Finished::Replica(shard, id, prepared));
         }
         self.is_replaying = self.replicas.values().any(|replica| replica.server.is_replaying());
@@ -94,8 +97,10 @@ impl Node {
                     (Target::Shard(shard), last_part.map(|(from, message)| Item::Raft { shard, from, to, message }))
                 }
             };
-            self.installing.extend(last_part.is_some().then_some(target));
-            items.extend(last_part);
+            if let Some(last_part) = last_part {
+                self.installing.push(target);
+                items.push(last_part);
+            }
         }
         let declines = !self.willing.contains_key(&node);
         (!items.is_empty()).then_some((node, Bundle { declines, items }))
@@ -104,7 +109,7 @@ impl Node {
     /// Frees the groups' copies of the snapshots that the last step has installed.
     ///
     /// Their records go to the write-ahead log like any others, since a checkpoint would have to encode all other groups
-    /// while the node waits. That is done only for snapshots that may not fit into a frame.
+    /// while the node waits. Returns a checkpoint only if the snapshots may not fit into a frame of that log.
     pub(super) fn installed_checkpoint(&mut self) -> Option<Vec<Record>> {
         let mut bytes = 0;
         for target in std::mem::take(&mut self.installing) {

@@ -82,7 +82,8 @@ fn a_leader_keeps_few_large_writes_for_a_full_log() {
     let mut cluster = Cluster::new(3, |config| config.control.server.log.limits.uncommitted_entries = 1);
     cluster.write_all(NodeId(0), "first");
     cluster.run_for(Duration::from_secs(2));
-    let (leader, request) = (cluster.leader(ShardId(0)), Request::Put(put(0, &"x".repeat(1 << 20))));
+    let leader = cluster.leader(ShardId(0));
+    let request = Request::Put(put(0, &"x".repeat(1 << 20)));
     let calls = [(); 24].map(|()| cluster.in_session(leader, request.clone()));
     let ids = calls.map(|call| cluster.submit(leader, call));
     cluster.deliver();
@@ -193,7 +194,8 @@ fn a_founder_that_never_starts_is_removed() {
 #[test]
 fn a_dead_target_does_not_hold_up_the_removal_of_a_dead_node() {
     let mut cluster = Cluster::new(5, |config| {
-        (config.shards, config.remove_dead_after) = (1, Some(Duration::from_secs(1)));
+        config.shards = 1;
+        config.remove_dead_after = Some(Duration::from_secs(1));
     });
     cluster.write_all(NodeId(0), "kept");
     cluster.wait_until_announced();

@@ -3,7 +3,8 @@
 
 use super::Replica;
 use crate::Planted;
-use crate::kv::shards::bundle::{Item, Lead, Step};
+use crate::kv::shards::bundle::{Item, Lead, Pin, Step};
+use crate::kv::shards::config::Settings;
 use crate::kv::shards::placement::{ReplicaId, Replicas};
 use crate::kv::shards::{
     Actions, Answer, AttemptId, Branch, Command, Leader, LeaderConfig, Message, Operation, Origin, Output, Shard,
@@ -30,9 +31,10 @@ pub(super) struct Leadership {
     queued: Vec<replicated::Operation<Command>>,
     /// The operations without a result.
     pending: BTreeMap<u64, Operation>,
-    /// Their names. A repetition takes no other entry, or a slow log would fall further behind with each one.
+    /// The names of the pending operations. A repetition is dropped, or each would put a slow log further behind.
     names: BTreeSet<Name>,
-    /// Those of them for which the log had no room. A transaction would keep its locks until they are sent again.
+    /// The pending operations for which the log had no room. If they were dropped, their transactions would keep
+    /// their locks until the next retransmission.
     postponed: Vec<u64>,
     /// The size of their commands.
     postponed_bytes: u64,
@@ -48,7 +50,7 @@ pub(super) struct Leadership {
     settled_version: u64,
 }
 
-/// That which an operation has in common with its repetitions.
+/// The identity of an operation, which its repetitions share.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 enum Name {
     Execute(Origin),
@@ -73,8 +75,7 @@ impl Name {
 
 impl Leadership {
     pub(super) fn new(shard: ShardId, term: u64, step: &mut Step) -> Self {
-        let settings = &step.settings;
-        let (shards, node, limits, planted) = (settings.shards, settings.id, settings.limits, settings.planted);
+        let Settings { shards, id: node, limits, planted, .. } = *step.settings;
         let mut actions = Actions::default();
         let mut leadership = Self {
             shard,
@@ -99,15 +100,19 @@ impl Leadership {
     }
 
     fn carry_out(&mut self, actions: Actions, step: &mut Step) {
-        actions.operations.into_iter().for_each(|operation| self.begin(operation, step));
-        let (from, sender) = (self.shard, Lead { term: self.term, node: step.settings.id });
-        for (to, message) in actions.messages {
-            step.local.push_back(Item::Transaction { from, sender, to, hops: 0, message });
+        for operation in actions.operations {
+            self.propose(operation, step);
         }
-        actions.answers.into_iter().for_each(|(origin, answer)| send_answer(origin, answer, step));
+        let sender = Lead { term: self.term, node: step.settings.id };
+        for (to, message) in actions.messages {
+            step.local.push_back(Item::Transaction { from: self.shard, sender, to, hops: 0, message });
+        }
+        for (origin, answer) in actions.answers {
+            send_answer(origin, answer, step);
+        }
     }
 
-    fn begin(&mut self, operation: Operation, step: &mut Step) {
+    fn propose(&mut self, operation: Operation, step: &mut Step) {
         if Name::of(&operation).is_some_and(|name| !self.names.insert(name)) {
             return;
         }
@@ -119,14 +124,17 @@ impl Leadership {
     /// Keeps an operation for which the log had no room, unless too many wait already. Returns whether it does.
     fn postpone(&mut self, id: u64) -> bool {
         let has_room = self.postponed.len() < MOST_POSTPONED && self.postponed_bytes < MOST_POSTPONED_BYTES;
-        let Some(operation) = self.pending.get(&id).filter(|_| has_room) else { return false };
+        if !has_room {
+            return false;
+        }
+        let Some(operation) = self.pending.get(&id) else { return false };
         self.postponed_bytes += replicated::size(&operation.command);
         self.postponed.push(id);
         true
     }
 
     /// Offers the postponed operations to the log again, ahead of new ones.
-    fn resume(&mut self, step: &mut Step) {
+    fn resubmit_postponed(&mut self, step: &mut Step) {
         self.postponed_bytes = 0;
         for id in std::mem::take(&mut self.postponed) {
             self.queue(id, self.pending[&id].command.clone(), step);
@@ -164,7 +172,8 @@ impl Leadership {
 /// The inputs of a leader. A replica that does not lead ignores them.
 impl Replica {
     pub(in crate::kv::shards) fn request(&mut self, origin: Origin, call: Call, step: &mut Step) {
-        let (Some(leadership), store) = (&mut self.leadership, self.server.machine().store()) else { return };
+        let Some(leadership) = &mut self.leadership else { return };
+        let store = self.server.machine().store();
         match &*call.request {
             Request::Watch(watch) => leadership.watch(origin, watch, false, store, step),
             Request::WatchWithPrevious(watch) => leadership.watch(origin, watch, true, store, step),
@@ -179,7 +188,8 @@ impl Replica {
     /// Gives the log all operations of the step at once, so that they share records and messages.
     pub(in crate::kv::shards) fn submit_queued(&mut self, step: &mut Step) {
         let Some(leadership) = &mut self.leadership else { return };
-        let (operations, now) = (std::mem::take(&mut leadership.queued), step.now);
+        let operations = std::mem::take(&mut leadership.queued);
+        let now = step.now;
         self.with_server(step, |server, inner| server.submit(now, operations, inner));
     }
 
@@ -193,26 +203,29 @@ impl Replica {
     }
 
     /// Does a leader's work of one tick. `is_fit` tells whether a node is up and willing to lead.
-    pub(in crate::kv::shards) fn lead(
+    pub(in crate::kv::shards) fn tick_leader(
         &mut self,
         replicas: &Replicas,
         preferred: Option<NodeId>,
         is_fit: &dyn Fn(NodeId) -> bool,
         step: &mut Step,
     ) {
-        let (Some(leadership), log) = (&mut self.leadership, self.server.log()) else { return };
-        leadership.resume(step);
+        let Some(leadership) = &mut self.leadership else { return };
+        let log = self.server.log();
+        leadership.resubmit_postponed(step);
         leadership.end_watches(self.server.machine().store(), step);
         let age = step.ticks - leadership.since;
         let caught_up = std::mem::replace(&mut leadership.recent_commit, log.commit());
         // Until it has committed an entry of its own term, its state machine may lack the latest `Place`.
         if log.log().term(log.commit()) == log.term() && log.transferee().is_none() {
-            if self.server.machine().placed().0 < replicas.version {
+            let (placed_version, _) = *self.server.machine().placed();
+            if placed_version < replicas.version {
                 let voters = replicas.voters.keys().copied().collect();
-                leadership.begin(Command::Place { version: replicas.version, voters }.into(), step);
+                leadership.propose(Command::Place { version: replicas.version, voters }.into(), step);
             }
             // Two nodes whose placements differ must not pass the leadership to and fro.
-            let preferred = preferred.filter(|_| !replicas.is_moving && age >= step.settings.election_ticks());
+            let is_stable = !replicas.is_moving && age >= step.settings.election_ticks();
+            let preferred = if is_stable { preferred } else { None };
             match self.successor(preferred, is_fit, caught_up, step) {
                 Some(successor) => self.transfer(successor, step),
                 None => self.change_members(step),
@@ -227,11 +240,11 @@ impl Replica {
     }
 
     /// Gives the leader the log's reply to one of its operations.
-    pub(super) fn complete(&mut self, reply: Response<Output>, step: &mut Step) {
+    pub(super) fn handle_log_reply(&mut self, reply: Response<Output>, step: &mut Step) {
         let Some(leadership) = &mut self.leadership else { return };
         let (id, output) = match reply {
             Response::Done { id, output } => {
-                leadership.resume(step);
+                leadership.resubmit_postponed(step);
                 (id, Some(output))
             }
             Response::Busy { id } if leadership.postpone(id) => return,
@@ -248,7 +261,8 @@ impl Replica {
     }
 
     pub(super) fn poll_watches(&mut self, step: &mut Step) {
-        let (Some(leadership), store) = (self.leadership.as_deref_mut(), self.server.machine().store()) else { return };
+        let Some(leadership) = self.leadership.as_deref_mut() else { return };
+        let store = self.server.machine().store();
         let Leadership { watches, watchers, revision, .. } = leadership;
         if std::mem::replace(revision, store.revision()) != store.revision() {
             watches.poll(store, Planted::none(), |id, outcome| answer_watch(watchers, id, outcome, step));
@@ -260,7 +274,7 @@ impl Replica {
         let mut actions = Actions::default();
         act(&mut leadership.leader, self.server.machine(), &mut actions);
         let store = self.server.machine().store();
-        step.pins.extend(actions.pins.iter().map(|attempt| (*attempt, self.shard, store.clone())));
+        step.pins.extend(actions.pins.iter().map(|&attempt| Pin { attempt, shard: self.shard, store: store.clone() }));
         leadership.carry_out(actions, step);
     }
 
@@ -273,8 +287,11 @@ impl Replica {
         caught_up: u64,
         step: &Step,
     ) -> Option<ReplicaId> {
-        self.leadership.as_ref().filter(|leadership| step.ticks >= leadership.next_transfer)?;
-        let (log, (version, voters)) = (self.server.log(), self.server.machine().placed());
+        if step.ticks < self.leadership.as_ref()?.next_transfer {
+            return None;
+        }
+        let log = self.server.log();
+        let (version, voters) = self.server.machine().placed();
         let stays = |id: ReplicaId| *version == 0 || voters.contains(&id);
         let must_go = !stays(self.id) || !is_fit(step.settings.id);
         let has_entries = |id| log.progress(id).is_some_and(|peer| peer.matched >= caught_up);
@@ -288,19 +305,19 @@ impl Replica {
         let Some(leadership) = &mut self.leadership else { return };
         leadership.next_transfer = step.ticks + TRANSFER_PAUSE * step.settings.election_ticks();
         let inner = self.server.transfer(step.now, successor);
-        self.react(inner, step);
+        self.handle_effects(inner, step);
     }
 
     /// Moves the members of the log towards those of the last `Place`. The leader itself stays until it has handed over.
     fn change_members(&mut self, step: &mut Step) {
-        let (version, voters) = self.server.machine().placed();
-        if self.has_moved_to(*version) {
+        let &(version, ref voters) = self.server.machine().placed();
+        if self.has_moved_to(version) {
             return;
         }
-        let (version, voters) = (*version, voters.clone());
+        let voters = voters.clone();
         let with_leader = voters.iter().copied().chain([self.id]).collect();
         let inner = self.server.set_members(step.now, with_leader, BTreeSet::new());
-        self.react(inner, step);
+        self.handle_effects(inner, step);
         let status = self.server.status();
         if let Some(leadership) = &mut self.leadership
             && status.is_settled
@@ -324,11 +341,11 @@ fn send_answer(Origin { node, id }: Origin, answer: Answer, step: &mut Step) {
 
 /// The number of postponed operations at which more are refused.
 const MOST_POSTPONED: usize = 1_024;
-/// The same for their size.
+/// The size of the postponed operations at which more are refused.
 const MOST_POSTPONED_BYTES: u64 = 16 << 20;
 /// The ticks between two calls of [`Leader::repeat`].
 const REPEAT_TICKS: u64 = 5;
-/// The time between two calls of [`Leader::expire`], unless messages are repeated only rarely.
+/// The time between two calls of [`Leader::expire`], unless three calls of [`Leader::repeat`] take longer.
 const EXPIRE: Duration = Duration::from_secs(3);
 /// The election timeouts between two transfers that a leader begins.
 const TRANSFER_PAUSE: u64 = 5;

@@ -13,6 +13,7 @@ use crate::kv::shards::{Bug, ShardId};
 use crate::kv::{Call, Outcome, Rejection, Request};
 use proofmark_core::NodeId;
 use std::collections::{BTreeMap, BTreeSet};
+use std::fmt;
 use std::sync::Arc;
 
 /// The coordinator of one epoch. All that it loses in a failover has aborted, or is in [`Shard`].
@@ -32,8 +33,8 @@ pub(super) struct Attempt {
     pub(super) origin: Origin,
     pub(super) call: Call,
     pub(super) parts: Parts,
-    /// The participants that have voted yes, with their results and the node of a pinned copy.
-    pub(super) votes: BTreeMap<ShardId, (Arc<Reads>, Option<NodeId>)>,
+    /// The participants that have voted yes.
+    votes: BTreeMap<ShardId, YesVote>,
     /// Whether it asks the participants in order, and waits for locks.
     pub(super) is_ordered: bool,
     /// Whether it has stopped collecting votes, and waits for its own log.
@@ -42,14 +43,21 @@ pub(super) struct Attempt {
     pub(super) has_news: bool,
 }
 
+/// The contents of [`Vote::Yes`].
+#[derive(Clone, PartialEq, Eq, Hash)]
+struct YesVote {
+    reads: Arc<Reads>,
+    pinned_at: Option<NodeId>,
+}
+
 impl Coordinator {
     pub(super) fn new(config: LeaderConfig, epoch: u64) -> Self {
         let next = AttemptId { coordinator: config.shard, epoch, number: 0 };
         Self { config, next, attempts: BTreeMap::new(), acknowledged: BTreeSet::new() }
     }
 
-    /// Begins an attempt, unless the request has one. Then that keeps its place in the queues.
-    pub(super) fn request(&mut self, origin: Origin, call: Call, actions: &mut Actions) {
+    /// Begins an attempt, unless the request has one already, which then keeps its place in the queues.
+    pub(super) fn handle_request(&mut self, origin: Origin, call: Call, actions: &mut Actions) {
         // A read may only share the attempt of the same operation, since an earlier one can return stale values.
         let is_same = |other: &&mut Attempt| {
             other.call.session == call.session && (call.session.is_some() || other.origin == origin)
@@ -59,7 +67,8 @@ impl Coordinator {
         } else if self.attempts.len() >= MOST_ATTEMPTS {
             actions.answers.push((origin, Answer::Busy));
         } else {
-            let (parts, votes) = (split(&call.request, self.config.shards), BTreeMap::new());
+            let parts = split(&call.request, self.config.shards);
+            let votes = BTreeMap::new();
             self.begin(
                 Attempt { origin, call, parts, votes, is_ordered: false, is_deciding: false, has_news: true },
                 actions,
@@ -67,16 +76,16 @@ impl Coordinator {
         }
     }
 
-    pub(super) fn count(&mut self, from: ShardId, id: AttemptId, vote: Vote, actions: &mut Actions) {
+    pub(super) fn handle_vote(&mut self, from: ShardId, id: AttemptId, vote: Vote, actions: &mut Actions) {
         let awaits = |attempt: &&mut Attempt| {
             !attempt.is_deciding && attempt.parts.contains_key(&from) && !attempt.votes.contains_key(&from)
         };
         let Some(attempt) = self.attempts.get_mut(&id).filter(awaits) else { return };
         attempt.has_news = true;
         match vote {
-            Vote::No => self.try_again(id, actions),
+            Vote::No => self.abort_and_retry(id, actions),
             Vote::Yes { reads, pinned_at } => {
-                attempt.votes.insert(from, (reads, pinned_at));
+                attempt.votes.insert(from, YesVote { reads, pinned_at });
                 let mut is_complete = attempt.votes.len() == attempt.parts.len();
                 mutate!(self.config, DecidesAtFirstVote => is_complete = true);
                 if is_complete {
@@ -88,8 +97,8 @@ impl Coordinator {
         }
     }
 
-    /// Takes the result of `Decide` or `Confirm`, and answers the client.
-    pub(super) fn completed(&mut self, command: Command, output: Option<Output>, actions: &mut Actions) {
+    /// Handles the result of `Decide` or `Confirm`, and answers the client.
+    pub(super) fn handle_output(&mut self, command: Command, output: Option<Output>, actions: &mut Actions) {
         let (id, decision) = match command {
             Command::Decide { attempt, decision, .. } => (attempt, decision),
             Command::Confirm(attempt) => (attempt, Decision::none()),
@@ -101,24 +110,30 @@ impl Coordinator {
         self.send_finish(id, commit, others, actions);
         let answer = match output {
             Some(Output::Answered(outcome) | Output::AnsweredBefore(outcome)) => Answer::Done(outcome),
-            Some(Output::Done) if *attempt.call.request == Request::Snapshot => {
-                Answer::Pinned { attempt: id, nodes: attempt.votes.values().filter_map(|(_, node)| *node).collect() }
+            Some(Output::Done) if *attempt.call.request == Request::Snapshot => Answer::Pinned {
+                attempt: id,
+                nodes: attempt.votes.values().filter_map(|vote| vote.pinned_at).collect(),
+            },
+            Some(Output::Done) => {
+                let (outcome, _) = attempt.merge(self.config.shards);
+                Answer::Done(outcome)
             }
-            Some(Output::Done) => Answer::Done(attempt.merge(self.config.shards).0),
             _ => Answer::Busy,
         };
         actions.answers.push((attempt.origin, answer));
     }
 
-    pub(super) fn acknowledge(&mut self, shard: &Shard, from: ShardId, id: AttemptId) {
+    pub(super) fn handle_acknowledgement(&mut self, shard: &Shard, from: ShardId, id: AttemptId) {
         if shard.decisions.contains_key(&id) {
             self.acknowledged.insert((id, from));
         }
     }
 
-    /// An attempt of this epoch or an earlier one that has no decision and is not running can never commit. If its
-    /// decision is forgotten, the participant no longer needs one.
-    pub(super) fn answer_inquiry(&self, shard: &Shard, from: ShardId, id: AttemptId, actions: &mut Actions) {
+    /// Tells a participant the outcome of an attempt, if that is certain.
+    ///
+    /// An attempt of this epoch or an earlier one that has no decision and is not running can never commit. A forgotten
+    /// commit is reported as an abort too, which is harmless, since all its writers have logged the commit.
+    pub(super) fn handle_inquiry(&self, shard: &Shard, from: ShardId, id: AttemptId, actions: &mut Actions) {
         let mut may_commit = id >= self.next || self.attempts.contains_key(&id);
         mutate!(self.config, InquiryAbortsUndecided => may_commit = id >= self.next);
         mutate!(self.config, SuccessorIgnoresInquiries if id.epoch < self.next.epoch => return);
@@ -128,8 +143,11 @@ impl Coordinator {
         }
     }
 
-    pub(super) fn repeat(&mut self, shard: &Shard, actions: &mut Actions) {
-        self.attempts.keys().for_each(|&id| self.send_prepares(id, actions));
+    /// Repeats unanswered prepares and unacknowledged commits, and forgets the commits that all writers have.
+    pub(super) fn retransmit(&mut self, shard: &Shard, actions: &mut Actions) {
+        for &id in self.attempts.keys() {
+            self.send_prepares(id, actions);
+        }
         self.acknowledged.retain(|(id, _)| shard.decisions.contains_key(id));
         let mut ended = Vec::new();
         for (&id, Decision { branch, writers }) in &shard.decisions {
@@ -147,13 +165,15 @@ impl Coordinator {
         }
     }
 
-    /// An attempt must not keep its locks in other shards while a participant is unavailable, or waits for a
-    /// coordinator that is.
+    /// Aborts the attempts that have got no vote since the last call. They must not keep their locks in other shards
+    /// while a participant is unavailable, or is blocked by a coordinator that is.
     pub(super) fn expire(&mut self, actions: &mut Actions) {
         let mut silent = Vec::new();
         for (&id, attempt) in self.attempts.iter_mut().filter(|(_, attempt)| !attempt.is_deciding) {
-            if !std::mem::take(&mut attempt.has_news) {
-                silent.extend(attempt.awaited().next().map(|shard| (id, shard)));
+            if !std::mem::take(&mut attempt.has_news)
+                && let Some(shard) = attempt.awaited().next()
+            {
+                silent.push((id, shard));
             }
         }
         for (id, shard) in silent {
@@ -163,14 +183,16 @@ impl Coordinator {
     }
 
     fn begin(&mut self, attempt: Attempt, actions: &mut Actions) {
-        let (id, has_participants) = (self.next, !attempt.parts.is_empty());
+        let id = self.next;
+        let has_participants = !attempt.parts.is_empty();
         self.next.number += 1;
         self.attempts.insert(id, attempt);
         if has_participants { self.send_prepares(id, actions) } else { self.conclude(id, actions) }
     }
 
-    /// Aborts an attempt after a no. An ordered one gets that only from a full queue, or after a takeover.
-    fn try_again(&mut self, id: AttemptId, actions: &mut Actions) {
+    /// Aborts an attempt after a no vote, and begins an ordered one. If it was ordered already, the cause is a full queue
+    /// or a takeover, and the client is told to repeat its request.
+    fn abort_and_retry(&mut self, id: AttemptId, actions: &mut Actions) {
         let Some(attempt) = self.attempts.remove(&id) else { return };
         // The shard that has refused may accept another copy of the prepare, so it is told too.
         self.send_finish(id, None, attempt.asked(), actions);
@@ -193,11 +215,11 @@ impl Coordinator {
         // A successor may have released some of the locks before the last one was taken. Confirming rules that out.
         self.release(id, &[], actions);
         let confirm = Command::Confirm(id);
-        mutate!(self.config, ReadNotConfirmed => return self.completed(confirm, Some(Output::Done), actions));
+        mutate!(self.config, ReadNotConfirmed => return self.handle_output(confirm, Some(Output::Done), actions));
         actions.operations.push(confirm.into());
     }
 
-    /// Logs the outcome. That of an abort is only for the client, whose repetitions must not commit after it.
+    /// Logs the outcome. An abort is logged only for the client's sake: a repetition must not commit after it.
     fn decide(&mut self, id: AttemptId, outcome: Outcome, decision: Decision, actions: &mut Actions) {
         self.release(id, &decision.writers, actions);
         let Attempt { origin, call: Call { session, .. }, .. } = self.attempts[&id];
@@ -207,15 +229,19 @@ impl Coordinator {
 
     /// Stops collecting votes, and releases the participants that write nothing.
     fn release(&mut self, id: AttemptId, writers: &[ShardId], actions: &mut Actions) {
-        self.attempts.entry(id).and_modify(|attempt| attempt.is_deciding = true);
+        self.attempts.get_mut(&id).expect("the attempt is running").is_deciding = true;
         self.send_finish(id, None, self.attempts[&id].asked().filter(|shard| !writers.contains(shard)), actions);
     }
 
     fn send_prepares(&self, id: AttemptId, actions: &mut Actions) {
-        let (attempt, horizon) = (&self.attempts[&id], self.horizon());
+        let attempt = &self.attempts[&id];
+        if attempt.is_deciding {
+            return;
+        }
+        let horizon = self.horizon();
         let mut waits = attempt.is_ordered;
         mutate!(self.config, WaitsInParallel => waits = true);
-        for shard in attempt.awaited().filter(|_| !attempt.is_deciding) {
+        for shard in attempt.awaited() {
             let prepare = Prepare { attempt: id, work: attempt.parts[&shard].clone(), waits, horizon };
             actions.messages.push((shard, Message::Prepare(prepare)));
         }
@@ -239,6 +265,11 @@ impl Coordinator {
 }
 
 impl Attempt {
+    /// Returns the participants that have voted yes, with their results.
+    pub(super) fn reads(&self) -> Vec<(ShardId, &Reads)> {
+        self.votes.iter().map(|(shard, vote)| (*shard, &*vote.reads)).collect()
+    }
+
     /// Returns the participants that were asked, and have not voted.
     fn awaited(&self) -> impl Iterator<Item = ShardId> {
         self.asked().filter(|shard| !self.votes.contains_key(shard))
@@ -249,8 +280,14 @@ impl Attempt {
     }
 
     fn merge(&self, shards: u16) -> (Outcome, Decision) {
-        let votes: Vec<_> = self.votes.iter().map(|(shard, (reads, _))| (*shard, &**reads)).collect();
-        merge(&self.call.request, shards, &self.parts, &votes)
+        merge(&self.call.request, shards, &self.parts, &self.reads())
+    }
+}
+
+/// Prints a tuple, as stored counterexamples have it.
+impl fmt::Debug for YesVote {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        (&self.reads, self.pinned_at).fmt(f)
     }
 }
 

@@ -38,7 +38,7 @@ impl Shard {
 
     /// Returns the ID of each session, in ascending order, with its last answer.
     pub fn answers(&self) -> impl Iterator<Item = (u64, &Outcome)> {
-        self.sessions.last.iter().map(|(session, (_, outcome, _))| (*session, &**outcome))
+        self.sessions.last.iter().map(|(session, last)| (*session, &*last.outcome))
     }
 }
 
@@ -53,7 +53,7 @@ impl Leader {
         self.coordinator.iter().flat_map(|coordinator| &coordinator.attempts).map(|(&id, attempt)| AttemptView {
             id,
             origin: attempt.origin,
-            votes: attempt.votes.iter().map(|(shard, (reads, _))| (*shard, &**reads)).collect(),
+            votes: attempt.reads(),
             is_ordered: attempt.is_ordered,
             is_deciding: attempt.is_deciding,
         })

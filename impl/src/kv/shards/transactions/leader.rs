@@ -11,7 +11,7 @@ use proofmark_core::NodeId;
 use std::sync::Arc;
 
 /// The state of a replica while it leads in one term. Drop it as soon as the replica stops leading, together with its
-/// operations that are not completed. Those who wait for it repeat their requests and messages to its successor.
+/// operations that are not completed. Gateways and other shards repeat their requests and messages to its successor.
 ///
 /// Each method takes the replica's state machine. That may be ahead of the operations that are completed, and behind
 /// those of earlier leaders.
@@ -49,7 +49,9 @@ impl Leader {
 
     /// Takes a request that [`route`](super::route) sends to this shard. A write needs a session to be repeatable.
     pub fn request(&mut self, shard: &Shard, origin: Origin, mut call: Call, actions: &mut Actions) {
-        call.session = call.session.filter(|_| call.request.writes());
+        if !call.request.writes() {
+            call.session = None;
+        }
         if is_local(&call.request, self.config.shards) {
             return self.submit(Operation { origin: Some(origin), command: Command::Execute(call) }, actions);
         }
@@ -57,7 +59,7 @@ impl Leader {
         mutate!(self.config, RetryCommitsAgain => earlier = None);
         match (earlier, &mut self.coordinator) {
             (Some(outcome), _) => actions.answers.push((origin, Answer::Done(outcome))),
-            (None, Some(coordinator)) => coordinator.request(origin, call, actions),
+            (None, Some(coordinator)) => coordinator.handle_request(origin, call, actions),
             (None, None) => actions.answers.push((origin, Answer::Busy)),
         }
     }
@@ -65,11 +67,13 @@ impl Leader {
     /// Takes a message from the leader of a shard.
     pub fn receive(&mut self, shard: &Shard, from: ShardId, message: Message, actions: &mut Actions) {
         match (message, &mut self.coordinator) {
-            (Message::Prepare(prepare), _) => self.prepare(shard, prepare, actions),
-            (Message::Finish(finish), _) => self.finish(shard, finish, actions),
-            (Message::Vote(attempt, vote), Some(coordinator)) => coordinator.count(from, attempt, vote, actions),
-            (Message::Acknowledge(attempt), Some(coordinator)) => coordinator.acknowledge(shard, from, attempt),
-            (Message::Inquire(attempt), Some(coordinator)) => coordinator.answer_inquiry(shard, from, attempt, actions),
+            (Message::Prepare(prepare), _) => self.handle_prepare(shard, prepare, actions),
+            (Message::Finish(finish), _) => self.handle_finish(shard, finish, actions),
+            (Message::Vote(attempt, vote), Some(coordinator)) => coordinator.handle_vote(from, attempt, vote, actions),
+            (Message::Acknowledge(attempt), Some(coordinator)) => {
+                coordinator.handle_acknowledgement(shard, from, attempt)
+            }
+            (Message::Inquire(attempt), Some(coordinator)) => coordinator.handle_inquiry(shard, from, attempt, actions),
             (_, None) => {}
         }
     }
@@ -78,15 +82,18 @@ impl Leader {
     pub fn completed(&mut self, shard: &Shard, operation: Operation, output: Option<Output>, actions: &mut Actions) {
         match operation.command {
             Command::Execute(_) | Command::Prepare(_) if output == Some(Output::Locked) => {
-                self.wait(&operation, actions);
+                self.enqueue_or_refuse(&operation, actions);
             }
             Command::Execute(_) | Command::Prepare(_) => {
                 let has_waited = self.queue.remove(&operation);
-                // Without its lock, the store may already have later writes.
-                if let Command::Prepare(Prepare { attempt, work, .. }) = &operation.command {
-                    actions.pins.extend((work.is_backup && shard.prepared.contains_key(attempt)).then_some(*attempt));
+                // A backup is pinned only while it has its lock. After that, the store may have later writes.
+                if let Command::Prepare(Prepare { attempt, work, .. }) = &operation.command
+                    && work.is_backup
+                    && shard.prepared.contains_key(attempt)
+                {
+                    actions.pins.push(*attempt);
                 }
-                self.report(&operation, output, actions);
+                self.send_result(&operation, output, actions);
                 if !has_waited {
                     return;
                 }
@@ -98,7 +105,7 @@ impl Leader {
             },
             command @ (Command::Decide { .. } | Command::Confirm(_)) => {
                 if let Some(coordinator) = &mut self.coordinator {
-                    coordinator.completed(command, output, actions);
+                    coordinator.handle_output(command, output, actions);
                 }
             }
             Command::Finish(_) | Command::Forget(_) | Command::Place { .. } => return,
@@ -112,7 +119,7 @@ impl Leader {
             actions.operations.push(Command::TakeOver(self.config.limits).into());
         }
         if let Some(coordinator) = &mut self.coordinator {
-            coordinator.repeat(shard, actions);
+            coordinator.retransmit(shard, actions);
         }
         self.queue.wake(shard, actions);
         mutate!(self.config, HeuristicAbort => return abort_prepared(shard, actions));
@@ -129,7 +136,7 @@ impl Leader {
         self.queue.wake(shard, actions);
     }
 
-    fn prepare(&mut self, shard: &Shard, prepare: Prepare, actions: &mut Actions) {
+    fn handle_prepare(&mut self, shard: &Shard, prepare: Prepare, actions: &mut Actions) {
         mutate!(self.config, VotesBeforeLogging => self.vote_early(shard, &prepare, actions));
         let attempt = prepare.attempt;
         let operation = Command::Prepare(prepare).into();
@@ -141,7 +148,7 @@ impl Leader {
         }
     }
 
-    fn finish(&mut self, shard: &Shard, finish: Finish, actions: &mut Actions) {
+    fn handle_finish(&mut self, shard: &Shard, finish: Finish, actions: &mut Actions) {
         self.queue.remove_attempt(finish.attempt);
         if shard.has_ended(finish.attempt) {
             acknowledge(finish, actions);
@@ -157,31 +164,34 @@ impl Leader {
             return;
         }
         if self.queue.blocks(&operation) {
-            self.wait(&operation, actions);
+            self.enqueue_or_refuse(&operation, actions);
         } else {
             actions.operations.push(operation);
         }
     }
 
-    fn wait(&mut self, operation: &Operation, actions: &mut Actions) {
+    fn enqueue_or_refuse(&mut self, operation: &Operation, actions: &mut Actions) {
         let may_wait = !matches!(operation.command, Command::Prepare(Prepare { waits: false, .. }));
-        if !(may_wait && self.queue.wait(operation)) {
-            self.report(operation, Some(Output::Locked), actions);
+        if !(may_wait && self.queue.enqueue(operation)) {
+            self.send_result(operation, Some(Output::Locked), actions);
         }
     }
 
     /// Answers a request or a prepare.
-    fn report(&self, operation: &Operation, output: Option<Output>, actions: &mut Actions) {
-        match (&operation.command, output) {
-            (Command::Prepare(prepare), Some(Output::Prepared(reads))) => self.vote_yes(prepare, reads, actions),
+    fn send_result(&self, operation: &Operation, output: Option<Output>, actions: &mut Actions) {
+        let answer = match (&operation.command, output) {
+            (Command::Prepare(prepare), Some(Output::Prepared(reads))) => {
+                return self.vote_yes(prepare, reads, actions);
+            }
             (Command::Prepare(Prepare { attempt, .. }), Some(_)) => {
-                actions.messages.push((attempt.coordinator, Message::Vote(*attempt, Vote::No)));
+                return actions.messages.push((attempt.coordinator, Message::Vote(*attempt, Vote::No)));
             }
-            (_, Some(Output::Answered(outcome))) => {
-                actions.answers.extend(operation.origin.map(|origin| (origin, Answer::Done(outcome))));
-            }
-            // The coordinator repeats a prepare that the log has refused.
-            _ => actions.answers.extend(operation.origin.map(|origin| (origin, Answer::Busy))),
+            (_, Some(Output::Answered(outcome))) => Answer::Done(outcome),
+            _ => Answer::Busy,
+        };
+        // A prepare has no origin. If the log has refused it, the coordinator repeats it.
+        if let Some(origin) = operation.origin {
+            actions.answers.push((origin, answer));
         }
     }
 
@@ -191,9 +201,11 @@ impl Leader {
     }
 }
 
-/// Aborts are presumed, so only commits are acknowledged.
+/// Acknowledges a commit. Aborts are presumed, so they need no acknowledgement.
 fn acknowledge(Finish { attempt, commit, .. }: Finish, actions: &mut Actions) {
-    actions.messages.extend(commit.map(|_| (attempt.coordinator, Message::Acknowledge(attempt))));
+    if commit.is_some() {
+        actions.messages.push((attempt.coordinator, Message::Acknowledge(attempt)));
+    }
 }
 
 /// Code that only planted bugs call.

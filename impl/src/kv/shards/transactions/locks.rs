@@ -62,7 +62,7 @@ impl<'a> Locks<'a> {
 }
 
 impl Lock<'_> {
-    /// Two ranges overlap if one has the first key of the other.
+    /// Returns whether two ranges overlap, which they do if one has the first key of the other.
     fn overlaps(&self, other: &Lock) -> bool {
         self.covers(other.key) || other.covers(self.key)
     }

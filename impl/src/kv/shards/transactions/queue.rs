@@ -23,9 +23,11 @@ impl Queue {
         must_follow(&self.0, operation)
     }
 
-    /// Takes a repetition of an operation. Returns false if the operation does not wait.
+    /// Notes that the sender of a waiting operation has repeated it. Returns false if the operation does not wait.
     pub(super) fn renew(&mut self, operation: &Operation) -> bool {
-        self.position(operation).map(|position| self.0[position].is_wanted = true).is_some()
+        let Some(position) = self.position(operation) else { return false };
+        self.0[position].is_wanted = true;
+        true
     }
 
     /// Drops the operations whose senders have given up or failed, so that they do not fill the queue.
@@ -34,18 +36,20 @@ impl Queue {
     }
 
     /// Lets an operation wait, at its old place if it has one. Returns false if the queue is full.
-    pub(super) fn wait(&mut self, operation: &Operation) -> bool {
+    pub(super) fn enqueue(&mut self, operation: &Operation) -> bool {
         match self.position(operation) {
             Some(position) => self.0[position].is_running = false,
-            None if self.0.len() >= MOST => return false,
+            None if self.0.len() >= MOST_WAITERS => return false,
             None => self.0.push(Waiter { operation: operation.clone(), is_running: false, is_wanted: true }),
         }
         true
     }
 
-    /// Returns whether the operation was waiting.
+    /// Removes an operation. Returns whether it was waiting.
     pub(super) fn remove(&mut self, operation: &Operation) -> bool {
-        self.position(operation).map(|position| self.0.remove(position)).is_some()
+        let Some(position) = self.position(operation) else { return false };
+        self.0.remove(position);
+        true
     }
 
     pub(super) fn remove_attempt(&mut self, attempt: AttemptId) {
@@ -72,12 +76,14 @@ impl Queue {
     }
 }
 
-/// Requests within the shard keep no locks, so they need not wait for each other.
+/// Returns whether an operation conflicts with an earlier waiter. Requests within the shard keep no locks, so they need
+/// not wait for each other.
 fn must_follow(earlier: &[Waiter], operation: &Operation) -> bool {
     if earlier.is_empty() {
         return false;
     }
-    let (needed, is_prepare) = (Locks::of_command(&operation.command), attempt_of(operation).is_some());
+    let needed = Locks::of_command(&operation.command);
+    let is_prepare = attempt_of(operation).is_some();
     let mut rivals = earlier.iter().filter(|waiter| is_prepare || attempt_of(&waiter.operation).is_some());
     rivals.any(|waiter| Locks::of_command(&waiter.operation.command).conflict_with(&needed))
 }
@@ -87,4 +93,4 @@ fn attempt_of(operation: &Operation) -> Option<AttemptId> {
 }
 
 /// The number of operations that can wait.
-const MOST: usize = 1_024;
+const MOST_WAITERS: usize = 1_024;

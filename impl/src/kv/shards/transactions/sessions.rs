@@ -8,12 +8,13 @@ use crate::kv::{Outcome, Rejection};
 use crate::replicated::size;
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
+use std::fmt;
 use std::sync::Arc;
 
 #[derive(Clone, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 pub(super) struct Sessions {
-    /// The number of each session's last request, with its answer and its key in `order`.
-    pub(super) last: BTreeMap<u64, (u64, Arc<Outcome>, u64)>,
+    /// The last request of each session.
+    pub(super) last: BTreeMap<u64, LastRequest>,
     /// The sessions in the order of their last requests.
     order: BTreeMap<u64, u64>,
     /// All unknown sessions before this one may have ended.
@@ -22,12 +23,21 @@ pub(super) struct Sessions {
     bytes: u64,
 }
 
+#[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
+pub(super) struct LastRequest {
+    /// Its number in its session.
+    number: u64,
+    pub(super) outcome: Arc<Outcome>,
+    /// The session's key in `order`.
+    position: u64,
+}
+
 impl Sessions {
     /// Returns the answer to a request that must not be executed, because it was before or may have been.
     pub(super) fn answer(&self, (session, number): (u64, u64)) -> Option<Outcome> {
         match self.last.get(&session) {
-            Some((last, outcome, _)) if *last == number => Some(Outcome::clone(outcome)),
-            Some((last, ..)) => (*last > number).then_some(Err(Rejection::SessionExpired)),
+            Some(last) if last.number == number => Some(Outcome::clone(&last.outcome)),
+            Some(last) => (last.number > number).then_some(Err(Rejection::SessionExpired)),
             None => (session < self.first).then_some(Err(Rejection::SessionExpired)),
         }
     }
@@ -36,19 +46,26 @@ impl Sessions {
         self.bytes += size(&outcome);
         let position = self.order.last_key_value().map_or(0, |(latest, _)| latest + 1);
         self.order.insert(position, session);
-        if let Some((_, old, position)) = self.last.insert(session, (number, outcome, position)) {
-            self.bytes -= size(&old);
-            self.order.remove(&position);
+        if let Some(old) = self.last.insert(session, LastRequest { number, outcome, position }) {
+            self.bytes -= size(&old.outcome);
+            self.order.remove(&old.position);
         }
-        while (self.last.len() > MOST || self.bytes > MOST_BYTES)
+        while (self.last.len() > MOST_SESSIONS || self.bytes > MOST_BYTES)
             && let Some((_, idle)) = self.order.pop_first()
         {
-            self.bytes -= self.last.remove(&idle).map_or(0, |(_, outcome, _)| size(&outcome));
+            self.bytes -= self.last.remove(&idle).map_or(0, |last| size(&last.outcome));
             self.first = self.first.max(idle.saturating_add(1));
         }
     }
 }
 
-const MOST: usize = 4_096;
+/// Prints a tuple, as stored counterexamples have it.
+impl fmt::Debug for LastRequest {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        (self.number, &self.outcome, self.position).fmt(f)
+    }
+}
+
+const MOST_SESSIONS: usize = 4_096;
 /// The limit for all answers. It has room for the largest one.
 const MOST_BYTES: u64 = 16 << 20;

@@ -57,7 +57,11 @@ impl StateMachine for Shard {
                 return self.decide(*attempt, *session, outcome, decision);
             }
             Command::Confirm(attempt) => return self.confirm(*attempt),
-            Command::Forget(attempts) => attempts.iter().for_each(|attempt| drop(self.decisions.remove(attempt))),
+            Command::Forget(attempts) => {
+                for attempt in attempts {
+                    self.decisions.remove(attempt);
+                }
+            }
             Command::Place { version, voters } if *version > self.placed.0 => self.placed = (*version, voters.clone()),
             Command::Place { .. } => {}
         }
@@ -164,7 +168,8 @@ impl Shard {
         Output::Answered(outcome)
     }
 
-    /// A repeated prepare reads the same values, since their keys are locked.
+    /// Takes the locks of an attempt, and returns its results. A repeated prepare reads the same values, since their keys
+    /// are locked.
     fn prepare(&mut self, command: &Command, Prepare { attempt, work, horizon, .. }: &Prepare) -> Output {
         self.raise_horizon(*horizon);
         let mut has_ended = self.has_ended(*attempt);
@@ -181,7 +186,7 @@ impl Shard {
         output
     }
 
-    /// An abort that overtakes its prepare is recorded too, so that the prepare is refused.
+    /// Ends an attempt. An abort that overtakes its prepare is recorded too, so that the prepare is refused.
     fn finish(&mut self, attempt: AttemptId, mut commit: Option<Branch>) {
         mutate!(self, AbortLeavesLocks if commit.is_none() && self.prepared.contains_key(&attempt) => return);
         let work = self.prepared.remove(&attempt);
@@ -222,10 +227,10 @@ impl Shard {
             }
             self.sessions.record(session, outcome.clone());
         }
-        let (own, writers): (Vec<_>, _) = decision.writers.iter().partition(|&&shard| shard == attempt.coordinator);
-        if !own.is_empty() {
+        if decision.writers.contains(&attempt.coordinator) {
             self.finish(attempt, Some(decision.branch));
         }
+        let writers: Vec<_> = decision.writers.iter().copied().filter(|shard| *shard != attempt.coordinator).collect();
         if !writers.is_empty() {
             self.decisions.insert(attempt, Decision { branch: decision.branch, writers });
         }

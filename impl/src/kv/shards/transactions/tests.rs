@@ -14,7 +14,8 @@ use std::collections::{BTreeMap, VecDeque};
 #[test]
 fn requests_have_the_results_that_one_store_gives() {
     for seed in 0..40 {
-        let (mut rng, mut store) = (Rng::with_seed(seed), Store::default());
+        let mut rng = Rng::with_seed(seed);
+        let mut store = Store::default();
         let mut cluster = Cluster::new(rng.u16(1..6));
         for _ in 0..60 {
             let request = random_request(&mut rng);
@@ -34,7 +35,8 @@ fn pages_of_a_range_have_no_gaps() {
     for (_, key) in &keys {
         cluster.call(Request::Put(PutRequest { key: key.clone(), ..PutRequest::default() })).unwrap();
     }
-    let (mut found, mut range) = (Vec::new(), KeyRange::prefix(""));
+    let mut found = Vec::new();
+    let mut range = KeyRange::prefix("");
     loop {
         let Ok(Response::Range(page)) = cluster.call(Request::Range(range.clone().into())) else { panic!() };
         found.extend(page.kvs.iter().map(|kv| kv.key.clone()));
@@ -68,7 +70,8 @@ fn a_transaction_over_two_shards_is_answered_after_two_rounds() {
 #[test]
 fn conflicting_transactions_all_commit_without_a_timer() {
     for seed in 0..100 {
-        let (mut rng, mut cluster) = (Rng::with_seed(seed), Cluster::new(4));
+        let mut rng = Rng::with_seed(seed);
+        let mut cluster = Cluster::new(4);
         let requests = (0..8).map(|_| writing_to(&[rng.u16(..4), rng.u16(..4), rng.u16(..4)], 4));
         let ids: Vec<_> = requests.map(|request| cluster.start(request)).collect();
         while cluster.step_randomly(&mut rng) {}
@@ -101,7 +104,8 @@ fn an_unavailable_participant_aborts_the_transaction_for_good() {
 #[test]
 fn a_repeated_request_takes_effect_once_whenever_a_leader_fails() {
     for seed in 0..300 {
-        let (mut rng, mut cluster) = (Rng::with_seed(seed), Cluster::new(3));
+        let mut rng = Rng::with_seed(seed);
+        let mut cluster = Cluster::new(3);
         let request = writing_to(&[0, 1, 2], 3);
         let id = cluster.start(request.clone());
         for _ in 0..3 {
@@ -176,7 +180,8 @@ fn a_request_waits_only_as_long_as_it_is_repeated() {
     cluster.deliver_all();
     cluster.sites[0].log.clear();
     let read = Request::Range(KeyRange::key(key_in(1, 2)).into());
-    let (repeated, _) = (cluster.start(read.clone()), cluster.start(read.clone()));
+    let repeated = cluster.start(read.clone());
+    cluster.start(read.clone());
     cluster.settle();
     for waiting in [2, 1, 1] {
         cluster.with_leader(1, Leader::expire);
@@ -239,15 +244,21 @@ impl Cluster {
     }
 
     fn send(&mut self, id: u64, request: Request) {
-        let (to, origin) = (route(&request, self.shards()), Origin { node: NodeId(1), id });
+        let to = route(&request, self.shards());
+        let origin = Origin { node: NodeId(1), id };
         let call = Call { session: Some((id, 1)), request: Arc::new(request) };
         self.with_leader(to.0, |leader, shard, actions| leader.request(shard, origin, call, actions));
     }
 
     /// Replaces a leader by one that starts from a snapshot. The operations of the old one may still be committed.
     fn fail_over(&mut self, id: u16, keeps_log: bool) {
-        let (shards, site) = (self.shards(), &mut self.sites[usize::from(id)]);
-        site.log.iter().filter(|_| keeps_log).for_each(|operation| drop(site.shard.apply(&operation.command)));
+        let shards = self.shards();
+        let site = &mut self.sites[usize::from(id)];
+        if keeps_log {
+            for operation in &site.log {
+                site.shard.apply(&operation.command);
+            }
+        }
         *site = Site::new(id, shards, postcard::from_bytes(&postcard::to_allocvec(&site.shard).unwrap()).unwrap());
     }
 
@@ -303,7 +314,8 @@ impl Cluster {
     }
 
     fn with_leader(&mut self, id: u16, step: impl FnOnce(&mut Leader, &Shard, &mut Actions)) {
-        let (site, mut actions) = (&mut self.sites[usize::from(id)], Actions::default());
+        let site = &mut self.sites[usize::from(id)];
+        let mut actions = Actions::default();
         step(&mut site.leader, &site.shard, &mut actions);
         site.log.extend(actions.operations);
         self.network.extend(actions.messages.into_iter().map(|(to, message)| (ShardId(id), to, message)));
@@ -317,9 +329,10 @@ impl Cluster {
 
 impl Site {
     fn new(id: u16, shards: u16, shard: Shard) -> Self {
-        let (limits, planted, mut actions) = (Limits::default(), Planted::none(), Actions::default());
-        let leader =
-            Leader::new(LeaderConfig { shard: ShardId(id), shards, node: NodeId(id), limits, planted }, &mut actions);
+        let limits = Limits::default();
+        let config = LeaderConfig { shard: ShardId(id), shards, node: NodeId(id), limits, planted: Planted::none() };
+        let mut actions = Actions::default();
+        let leader = Leader::new(config, &mut actions);
         Self { shard, leader, log: actions.operations.into() }
     }
 }

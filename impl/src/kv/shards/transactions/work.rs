@@ -64,11 +64,12 @@ pub(super) fn is_local(request: &Request, shards: u16) -> bool {
         Request::Range(read) => shards == 1 || read.range.range_end.is_empty(),
         Request::DeleteRange(range) => shards == 1 || range.range_end.is_empty(),
         Request::Txn(txn) => {
-            let own = route(request, shards).0;
+            let own = only(route(request, shards));
             let compared = txn.compare.iter().map(|compare| only(shard_of(&compare.key, shards)));
-            let mut all = compared.chain(txn.success.iter().chain(&txn.failure).map(|op| shards_of(op, shards)));
+            let used = txn.success.iter().chain(&txn.failure).map(|op| shards_of(op, shards));
+            let mut needed = compared.chain(used).peekable();
             // A transaction without keys must not report some shard's revision.
-            all.next().is_some_and(|first| std::iter::once(first).chain(all).all(|of| of == only(ShardId(own))))
+            needed.peek().is_some() && needed.all(|shards| shards == own)
         }
         Request::Snapshot => false,
         _ => true,
@@ -97,7 +98,10 @@ pub(super) fn split(request: &Request, shards: u16) -> Parts {
         for op in ops {
             for shard in shards_of(op, shards) {
                 let TxnRequest { success, failure, .. } = &mut parts.entry(ShardId(shard)).or_default().txn;
-                if branch == Branch::Success { success } else { failure }.push(op.clone());
+                match branch {
+                    Branch::Success => success.push(op.clone()),
+                    Branch::Failure => failure.push(op.clone()),
+                }
             }
         }
     }
@@ -110,13 +114,17 @@ pub(super) fn merge(request: &Request, shards: u16, parts: &Parts, votes: &[(Sha
     let branch = if succeeded { Branch::Success } else { Branch::Failure };
     let mut results = BTreeMap::new();
     for (shard, reads) in votes {
-        match reads.success.as_ref().filter(|_| succeeded).unwrap_or(&reads.failure) {
+        let of_branch = match &reads.success {
+            Some(success) if succeeded => success,
+            _ => &reads.failure,
+        };
+        match of_branch {
             Ok(of_shard) => results.insert(shard.0, of_shard.iter()),
             Err(rejection) => return (Err(rejection.clone()), Decision::none()),
         };
     }
-    let (txn, limit) = (as_txn(request), if let Request::Range(read) = request { read.limit } else { 0 });
-    let mut page = Page::new(limit);
+    let txn = as_txn(request);
+    let mut page = Page::new(if let Request::Range(read) = request { read.limit } else { 0 });
     let responses = branch.of(&txn).iter().map(|op| {
         let of_op: Vec<_> = results.range_mut(shards_of(op, shards)).filter_map(|(_, rest)| rest.next()).collect();
         merge_op(op, &of_op, &mut page)
@@ -129,7 +137,7 @@ pub(super) fn merge(request: &Request, shards: u16, parts: &Parts, votes: &[(Sha
 impl Work {
     /// Returns the results that the work would have now, without changing anything.
     pub(super) fn preview(&self, store: &Store) -> Reads {
-        let holds = store.choose(&self.txn).0;
+        let (holds, _) = store.choose(&self.txn);
         let of = |ops| self.preview_branch(store, ops);
         Reads { success: holds.then(|| of(&self.txn.success)), failure: of(&self.txn.failure) }
     }
@@ -155,7 +163,8 @@ impl Work {
         store.check_puts(ops.iter().filter_map(|op| if let RequestOp::Put(put) = op { Some(put) } else { None }))?;
         // The keys are cloned only if a later result can depend on a write.
         let last_read = ops.iter().rposition(|op| !matches!(op, RequestOp::Put(_))).unwrap_or(0);
-        let (mut keys, mut page) = (Cow::<Keyspace>::Borrowed(&store.keys), Page::new(self.limit));
+        let mut keys = Cow::<Keyspace>::Borrowed(&store.keys);
+        let mut page = Page::new(self.limit);
         let mut share = page.share(self.shards);
         let results = ops.iter().enumerate().map(|(position, op)| match op {
             RequestOp::Range(range) => {

@@ -34,7 +34,8 @@ impl Cluster {
     }
 
     fn boot(&mut self, config: Config, records: Vec<Record>) {
-        let (id, (node, recovered)) = (config.control.server.id, Node::recover(&config, &records));
+        let id = config.control.server.id;
+        let (node, recovered) = Node::recover(&config, &records);
         self.hosts.insert(id, Host { config, node, records, timers: BTreeMap::new() });
         self.step(id, |_, _, effects| *effects = recovered);
     }
@@ -78,7 +79,8 @@ impl Cluster {
     }
 
     pub(super) fn step<T>(&mut self, id: NodeId, step: impl FnOnce(&mut Node, Time, &mut Effects<Node>) -> T) -> T {
-        let (host, mut effects) = (self.hosts.get_mut(&id).unwrap(), Effects::none());
+        let host = self.hosts.get_mut(&id).unwrap();
+        let mut effects = Effects::none();
         let result = step(&mut host.node, self.now, &mut effects);
         host.records.extend_from_slice(effects.records());
         for output in effects.release(&mut MemoryLog::new()).unwrap() {
@@ -253,8 +255,11 @@ fn config(id: NodeId, founders: u16) -> Config {
     let mut log = raft::Config::new(id, raft::Membership::new(founders.keys().copied(), []));
     log.limits.snapshot_part_bytes = 16;
     let server = replicated::Config { id, log, snapshot_every: u64::MAX };
-    let (limits, planted, planted_in_locks) = (Limits::default(), Planted::none(), Planted::none());
-    Config::new(kv::Config { server, founders, limits, planted, planted_in_locks }, SHARDS)
+    let limits = Limits::default();
+    Config::new(
+        kv::Config { server, founders, limits, planted: Planted::none(), planted_in_locks: Planted::none() },
+        SHARDS,
+    )
 }
 
 /// Returns a key of a shard.
