@@ -42,3 +42,10 @@ pub use salvage::salvage;
 pub use serve::{RaftNode, ServeError, ServeOptions, Start, serve};
 pub use store::{Command, Limits, Store};
 pub use validate::check_address;
+
+/// The number of items of a collection that a check of invariants examines. The checks run after each step in builds
+/// with debug assertions, so their time must not grow with the data.
+const CHECKED_ITEMS: usize = 8;
+/// The greatest value of a counter, such as the revision, that a snapshot may have. No store reaches it, and none that
+/// begins there overflows.
+const MAX_COUNTER: u64 = 1 << 62;

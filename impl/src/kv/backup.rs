@@ -4,7 +4,7 @@ mod encoder;
 pub(super) mod sharded;
 
 use super::history::History;
-use super::{Outcome, Rejection, Response, SnapshotResponse, Store, leases};
+use super::{MAX_COUNTER, Outcome, Rejection, Response, SnapshotResponse, Store, leases};
 use crate::locks::service::Locks;
 use crate::replicated::{Bytes, discard};
 use encoder::Encoder;
@@ -65,6 +65,9 @@ impl Backup {
         let ((changes, keys, leases), rest) = postcard::take_from_bytes(body).map_err(|_| damaged())?;
         let leases = leases::Decoded::with_keys(leases, &keys);
         let mut store = Box::new(Store { changes, keys, leases, ..Store::default() });
+        if changes > MAX_COUNTER || !store.has_possible_keys() {
+            return Err(damaged());
+        }
         store.history = History::after(store.revision());
         store.tail.uses_version_4 = version == VERSION_WITH_CHOSEN_IDS;
         if version >= VERSION_WITH_LOCKS {
@@ -193,8 +196,8 @@ const MAGIC: &[u8; 8] = b"PMKVSNAP";
 /// Commit `9568bec` reads and writes only this version.
 const VERSION: u8 = 1;
 const VERSION_WITH_LOCKS: u8 = 2;
-/// It has the same contents as version 2. Commit `23e537b` must refuse it, since it would grant a lease whose identifier
-/// a client has already chosen.
+/// It has the same contents as version 2. Commit `23e537b` must refuse it, since it would grant a lease whose
+/// identifier a client has already chosen.
 const VERSION_WITH_CHOSEN_IDS: u8 = 3;
 /// Only a sharded store writes it, with another layout.
 const VERSION_WITH_SHARDS: u8 = 4;
@@ -286,6 +289,44 @@ mod tests {
             let restored = Backup::read(&file).unwrap().store;
             assert_eq!((file[8], restored.tail.uses_version_4), (version, version == 3));
             assert_eq!(restored.leases, store.leases);
+        }
+    }
+
+    #[test]
+    fn a_file_with_a_correct_checksum_and_wrong_contents_is_refused_or_works() {
+        let mut store = store(5);
+        store.tail.locks = Locks::default();
+        let file = encode(&store);
+        let mut refused = 0;
+        let mut restored = 0;
+        for (at, byte) in (MAGIC.len() + 1..file.len() - 4).flat_map(|at| [(at, 0), (at, 2), (at, 99)]) {
+            let mut wrong = file[..file.len() - 4].to_vec();
+            wrong[at] = byte;
+            wrong.extend(crc32fast::hash(&wrong).to_le_bytes());
+            let Ok(Backup { mut store, .. }) = Backup::read(&wrong) else {
+                refused += 1;
+                continue;
+            };
+            restored += 1;
+            store.step_keys.0 = 0;
+            assert_eq!(store.leases.renewals_after(0).count(), store.leases.len());
+            for id in store.leases.ids().unwrap() {
+                execute(&mut store, Request::LeaseRevoke(id));
+            }
+            assert!(store.keys.iter().all(|kv| kv.lease == 0), "byte {at} is {byte}");
+        }
+        assert!(refused > 0 && restored > 0);
+    }
+
+    #[test]
+    fn a_file_whose_revision_would_overflow_is_refused() {
+        let of_one_group = postcard::to_allocvec(&(MAGIC, VERSION, u64::MAX, [0_u8; 5])).unwrap();
+        let totals = (u64::MAX.to_le_bytes(), 0_u64.to_le_bytes());
+        let of_one_shard =
+            postcard::to_allocvec(&(MAGIC, VERSION_WITH_SHARDS, [0_u8, 1], u64::MAX, [0_u8; 2], totals)).unwrap();
+        for mut file in [of_one_group, of_one_shard] {
+            file.extend(crc32fast::hash(&file).to_le_bytes());
+            assert_eq!(Backup::read(&file).unwrap_err(), DAMAGED);
         }
     }
 

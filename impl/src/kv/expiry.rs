@@ -16,8 +16,12 @@ pub(super) struct Expiry {
     /// The deadlines by the number of the renewal.
     deadlines: BTreeMap<u64, Time>,
     /// The renewals by the time at which the leader proposes their end.
+    ///
+    /// Invariant: it has one entry for each deadline, and that entry is not earlier than the deadline.
     queue: BTreeSet<(Time, u64)>,
     /// The latest renewal that has got a deadline.
+    ///
+    /// Invariant: `deadlines` has no later one.
     seen: u64,
     /// The place in the queue at which the search for outdated renewals continues.
     swept: (Time, u64),
@@ -53,8 +57,10 @@ impl Expiry {
     /// Removes and returns renewals whose time is over. The end of a lease with many keys only hides them, which slows
     /// reads down until they are purged. So such leases wait while too many others are hidden.
     pub(super) fn take(&mut self, now: Time, store: &Store) -> Vec<u64> {
-        let (mut expired, mut waiting) = (Vec::new(), Vec::new());
-        let (mut removed_keys, mut hidden_leases) = (0, store.keys.hidden_leases());
+        let mut expired = Vec::new();
+        let mut waiting = Vec::new();
+        let mut removed_keys = 0;
+        let mut hidden_leases = store.keys.hidden_leases();
         for (_, renewal) in self.queue.extract_if(..=(now, u64::MAX), |_| true).take(EXAMINED) {
             let Some(id) = store.leases.renewed_by(renewal) else {
                 self.deadlines.remove(&renewal);
@@ -81,6 +87,14 @@ impl Expiry {
     pub(super) fn left(&self, now: Time, lease: LeaseResponse, leases: &Leases) -> u64 {
         let deadline = leases.renewal(lease.id).and_then(|renewal| self.deadlines.get(&renewal));
         deadline.map_or(lease.ttl_ms, |deadline| (*deadline - now).as_millis() as u64)
+    }
+
+    pub(super) fn check_invariants(&self) {
+        assert!(self.queue.len() == self.deadlines.len(), "a deadline is not queued exactly once");
+        assert!(self.deadlines.keys().next_back() <= Some(&self.seen), "a renewal would get a second deadline");
+        if let Some((time, renewal)) = self.queue.first() {
+            assert!(self.deadlines.get(renewal).is_some_and(|deadline| deadline <= time), "a lease would end early");
+        }
     }
 }
 

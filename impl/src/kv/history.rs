@@ -17,11 +17,17 @@ use std::sync::Arc;
 #[derive(Clone, Default)]
 pub(super) struct History {
     /// The changes by their revision and their number.
+    ///
+    /// Invariant: none is later than the store's revision.
     changes: Tree<(u64, u64), Change, Size>,
     next_number: u64,
-    /// The number and the size of the first changes, which are compacted. Removing them one by one would be slow.
-    compacted: (usize, Size),
+    /// The first changes, which are compacted. Removing them one by one would be slow.
+    ///
+    /// Invariant: they are exactly the changes before `oldest`.
+    compacted: Compacted,
     /// The oldest revision that can be watched.
+    ///
+    /// Invariant: it is at most the store's next revision.
     oldest: u64,
     /// The first revision that has not come from a snapshot. Snapshots lack the previous keys.
     oldest_with_previous: u64,
@@ -29,7 +35,19 @@ pub(super) struct History {
     /// watched, so that watches get past the deletion. It is no part of the state: snapshots lack it.
     displaced: Option<(u64, Box<History>)>,
     /// The last revision that has deleted keys, and the size of their events. It is no part of the state either.
-    deleted: (u64, u64),
+    deleted: Deleted,
+}
+
+#[derive(Clone, Copy, Default)]
+struct Compacted {
+    count: usize,
+    size: Size,
+}
+
+#[derive(Clone, Copy, Default)]
+struct Deleted {
+    revision: u64,
+    bytes: u64,
 }
 
 /// The effect of one operation.
@@ -63,10 +81,10 @@ impl History {
     /// so that a large deletion does not end the watches that are up to date.
     pub(super) fn push(&mut self, revision: u64, change: Change, limit: u64) {
         if matches!(change, Change::Delete(_)) {
-            let earlier = if self.deleted.0 == revision { self.deleted.1 } else { 0 };
-            self.deleted = (revision, earlier + Size::of(&change).bytes());
+            let earlier = if self.deleted.revision == revision { self.deleted.bytes } else { 0 };
+            self.deleted = Deleted { revision, bytes: earlier + Size::of(&change).bytes() };
         }
-        let is_huge = self.deleted.0 == revision && self.deleted.1 > HUGE_BYTES.max(limit / 2);
+        let is_huge = self.deleted.revision == revision && self.deleted.bytes > HUGE_BYTES.max(limit / 2);
         if is_huge && self.displaced.as_ref().is_none_or(|(last, _)| *last < revision) {
             discard(self.displaced.take());
             self.displaced = Some((revision, Box::new(self.clone())));
@@ -83,11 +101,13 @@ impl History {
 
     fn compact(&mut self, revision: u64, limit: u64) {
         let all = self.changes.weight();
-        for (&(first, _), change) in self.changes.slice(self.compacted.0..BATCH) {
-            if first >= self.oldest && (first == revision || (all - self.compacted.1).bytes() <= limit) {
+        for (&(first, _), change) in self.changes.slice(self.compacted.count..BATCH) {
+            if first >= self.oldest && (first == revision || (all - self.compacted.size).bytes() <= limit) {
                 return;
             }
-            (self.oldest, self.compacted) = (first + 1, (self.compacted.0 + 1, self.compacted.1 + Size::of(change)));
+            self.oldest = first + 1;
+            self.compacted =
+                Compacted { count: self.compacted.count + 1, size: self.compacted.size + Size::of(change) };
         }
         // More than a batch is compacted, maybe millions of changes. A search finds the last one.
         if let Some(excess @ 1..) = all.bytes().checked_sub(limit)
@@ -101,7 +121,7 @@ impl History {
     /// Removes the compacted changes, and with them the keys that only they have kept.
     pub(super) fn purge(&mut self) {
         self.changes.drain(0..self.changes.rank(&(self.oldest, 0)));
-        self.compacted = Default::default();
+        self.compacted = Compacted::default();
     }
 
     fn append(&mut self, revision: u64, change: Change) {
@@ -111,6 +131,20 @@ impl History {
 
     pub(super) fn oldest(&self) -> u64 {
         self.oldest
+    }
+
+    /// Returns whether this can be the history of a store at `revision`.
+    pub(super) fn ends_by(&self, revision: u64) -> bool {
+        let latest = self.changes.iter().next_back().map_or(0, |(&(latest, _), _)| latest);
+        latest <= revision && self.oldest <= revision + 1
+    }
+
+    pub(super) fn check_invariants(&self, revision: u64) {
+        assert!(self.ends_by(revision), "the history is ahead of the store");
+        assert!(
+            self.compacted.count == self.changes.rank(&(self.oldest, 0)),
+            "the count of compacted changes is wrong"
+        );
     }
 
     /// Returns the next events of a watch, in a store at `revision`. An answer has all events of a revision or none. If
@@ -131,7 +165,9 @@ impl History {
             return Err(Rejection::Compacted { oldest });
         }
         let mut next_revision = (revision + 1).max(*start_revision);
-        let (mut events, mut previous, mut page) = (Vec::new(), Vec::new(), Page::new(0));
+        let mut events = Vec::new();
+        let mut previous = Vec::new();
+        let mut page = Page::new(0);
         // The current revision, the number of events before it, and the size of its events.
         let (mut current, mut before, mut total) = (0, 0, Size::default());
         for (scanned, (&(revision, _), change)) in self.changes.iter_from(&(*start_revision, 0)).enumerate() {
@@ -155,7 +191,9 @@ impl History {
             page.take(size);
             for (event, old) in change.events(revision, range) {
                 events.push(event);
-                previous.extend(with_previous.then(|| old.cloned()));
+                if with_previous {
+                    previous.push(old.cloned());
+                }
             }
         }
         Ok((WatchResponse { events, next_revision }, previous))
@@ -176,7 +214,7 @@ impl History {
     }
 
     fn events(&self) -> impl Iterator<Item = Event> {
-        let changes = self.changes.slice(self.compacted.0..usize::MAX);
+        let changes = self.changes.slice(self.compacted.count..usize::MAX);
         changes.flat_map(|(&(revision, _), change)| change.events(revision, &ALL)).map(|(event, _)| event)
     }
 }
@@ -236,7 +274,7 @@ compare_by!(History, |history| (history.events(), history.oldest));
 
 impl Serialize for History {
     fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
-        let size = self.changes.weight() - self.compacted.1;
+        let size = self.changes.weight() - self.compacted.size;
         let events = Seq(size.keys as usize, || self.events());
         Stored { events, bytes: size.bytes(), oldest: self.oldest }.serialize(serializer)
     }

@@ -5,7 +5,7 @@
 
 use super::contents::{Map, compare_by};
 use super::size::{Page, Size};
-use super::{Compare, CompareTarget, KeyRange, KeyValue, PutRequest};
+use super::{CHECKED_ITEMS, Compare, CompareTarget, KeyRange, KeyValue, PutRequest};
 use crate::replicated::Bytes;
 use crate::tree::{self, Tree, Weight};
 use serde::{Deserialize, Deserializer, Serialize, Serializer};
@@ -17,13 +17,16 @@ use std::sync::Arc;
 pub(super) struct Keyspace {
     /// All keys, including the hidden ones.
     all: Keys,
+    /// Invariant: its keys are also in `all`.
     hidden: Hidden,
 }
 
 /// Some keys by their names.
 pub(super) type Keys = Tree<Bytes, Arc<KeyValue>, Size>;
 
-/// The hidden keys, by their lease and the revision that ended it. No set is empty.
+/// The hidden keys, by their lease and the revision that ended it.
+///
+/// Invariant: no set is empty.
 #[derive(Clone, Default)]
 struct Hidden(Tree<(u64, u64), Keys, Size>);
 
@@ -106,6 +109,13 @@ impl Keyspace {
     /// Returns all keys, including the hidden ones.
     pub(super) fn with_hidden(&self) -> &Keys {
         &self.all
+    }
+
+    pub(super) fn check_invariants(&self) {
+        for (_, keys) in self.hidden.0.iter().take(CHECKED_ITEMS) {
+            let (key, _) = keys.at(0).expect("a set of hidden keys is not empty");
+            assert!(self.all.get(key).is_some_and(|kv| self.hidden.has(kv)), "a hidden key is gone or visible");
+        }
     }
 
     fn slice(&self, positions: Range<usize>) -> Visible<'_> {

@@ -6,7 +6,9 @@
 
 use super::contents::{Map, Seq, compare_by};
 use super::keyspace::{Keys, Keyspace, positions};
-use super::{ANSWER_BYTES, ANSWER_KEYS, KeyRange, KeyValue, LeaseDetails, LeaseResponse, Rejection};
+use super::{
+    ANSWER_BYTES, ANSWER_KEYS, CHECKED_ITEMS, KeyRange, KeyValue, LeaseDetails, LeaseResponse, MAX_COUNTER, Rejection,
+};
 use crate::replicated::Bytes;
 use crate::tree::Tree;
 use serde::{Deserialize, Serialize, Serializer};
@@ -18,7 +20,12 @@ use std::sync::Arc;
 pub(super) struct Leases {
     by_id: Tree<u64, Lease>,
     /// The identifiers by the number of the last renewal.
+    ///
+    /// Invariant: it has each lease once, under its `renewal`.
     by_renewal: Tree<u64, u64>,
+    /// The number of the last grant or renewal.
+    ///
+    /// Invariant: the `renewal` of each lease is between 1 and this.
     renewals: u64,
     deletions: Deletions,
 }
@@ -27,6 +34,7 @@ pub(super) struct Leases {
 struct Lease {
     ttl_ms: u64,
     renewal: u64,
+    /// Invariant: unless a deletion is pending, each is a current key of the store that names this lease.
     keys: Keys,
     /// The number of the first deletion whose keys may still be in `keys`.
     next_deletion: u64,
@@ -135,6 +143,29 @@ impl Leases {
         self.deletions.pending.len()
     }
 
+    pub(super) fn check_invariants(&self, keys: &Keyspace) {
+        assert!(self.is_indexed(CHECKED_ITEMS), "the index of renewals does not match the leases");
+        if self.pending_deletions() > 0 {
+            return;
+        }
+        for (id, lease) in self.by_id.iter().take(CHECKED_ITEMS) {
+            if let Some((key, _)) = lease.keys.at(0) {
+                assert!(
+                    keys.get(key).is_some_and(|kv| kv.lease == *id),
+                    "a lease would delete a key that is not its own"
+                );
+            }
+        }
+    }
+
+    /// Returns whether `by_renewal` and `renewals` agree with the first `count` leases.
+    fn is_indexed(&self, count: usize) -> bool {
+        let is_listed = |(id, lease): (&u64, &Lease)| {
+            (1..=self.renewals).contains(&lease.renewal) && self.by_renewal.get(&lease.renewal) == Some(id)
+        };
+        self.by_renewal.len() == self.len() && self.by_id.iter().take(count).all(is_listed)
+    }
+
     fn current(&self, lease: &Lease) -> StoredLease<Keys> {
         let mut lease = lease.clone();
         self.deletions.apply_to(&mut lease);
@@ -171,6 +202,15 @@ impl Leases {
         self.by_renewal.remove(&std::mem::replace(&mut lease.renewal, self.renewals));
         self.by_renewal.insert(self.renewals, id);
         Ok(LeaseResponse { id, ttl_ms: lease.ttl_ms })
+    }
+
+    /// Numbers the last renewals from 1, in the order of the identifiers.
+    fn renumber(&mut self) {
+        self.by_renewal = (1..).zip(self.by_id.iter().map(|(id, _)| *id)).collect();
+        self.renewals = self.len() as u64;
+        for (renewal, id) in self.by_renewal.iter() {
+            self.by_id.get_mut(id).expect("the lease exists").renewal = *renewal;
+        }
     }
 
     /// Ends a lease, and returns its keys.
@@ -252,13 +292,17 @@ impl Deletions {
 }
 
 impl Decoded {
-    /// Returns the leases with the keys that name them.
+    /// Returns the leases with the keys that name them. If the numbers of their renewals are inconsistent, which they
+    /// are in no snapshot that a store has written, the leases get new ones.
     pub(super) fn with_keys(self, keys: &Keyspace) -> Leases {
         let Stored { by_id, by_renewal, renewals } = self.0;
         let by_id = by_id
             .iter()
             .map(|(id, &StoredLease { ttl_ms, renewal, .. })| (*id, Lease { ttl_ms, renewal, ..Lease::default() }));
         let mut leases = Leases { by_id: by_id.collect(), by_renewal, renewals, deletions: Deletions::default() };
+        if renewals > MAX_COUNTER || !leases.is_indexed(leases.len()) {
+            leases.renumber();
+        }
         keys.iter().for_each(|kv| leases.attach(kv));
         leases
     }

@@ -36,23 +36,31 @@ pub struct Node<L> {
     limits: Limits,
     is_disk_full: bool,
     /// Whether it led after the last step.
+    ///
+    /// Invariant: the log says the same.
     leads: bool,
     /// Whether it has become the leader, and its log has not taken its `Configure` yet.
     must_configure: bool,
     /// The index of its latest `Configure`.
     configured_at: u64,
-    /// The revision after the last step.
+    /// The revision at which the watches were last polled.
+    ///
+    /// Invariant: it is the store's revision.
     revision: u64,
     /// The commit index at the last tick. A member that has this entry counts as caught up.
     recent_commit: u64,
     watches: Watches,
     /// The entry for whose commit a follower's watches wait, until the next tick.
+    ///
+    /// Invariant: it is `last_awaited`, if any.
     awaited: Option<u64>,
     /// The last entry that they have waited for.
     last_awaited: u64,
     expiry: Expiry,
     downloads: Downloads,
-    /// The master of the lock service, while the node leads.
+    /// The master of the lock service.
+    ///
+    /// Invariant: it exists exactly while the node leads.
     master: Option<Master>,
     /// The time at which the master last ran, or would have.
     master_ran: Time,
@@ -377,6 +385,7 @@ impl<L: ReplicatedLog<Entry>> Node<L> {
             self.propose(now, commands, effects);
             self.change_members(now, effects);
         }
+        self.end_step();
     }
 
     /// Moves the members of the log towards those of the store.
@@ -391,7 +400,8 @@ impl<L: ReplicatedLog<Entry>> Node<L> {
         let has_entries = |id| status.match_index.get(id).is_some_and(|&index| index > 0);
         let started = members.0.iter().filter(|(id, member)| !member.has_started && has_entries(*id));
         let started = started.map(|(id, _)| Command::Started(*id)).collect();
-        let (is_removed, (voters, learners)) = (members.is_removed(self.id), members.next(&status, caught_up));
+        let is_removed = members.is_removed(self.id);
+        let (voters, learners) = members.next(&status, caught_up);
         self.propose(now, started, effects);
         // A leader that removed itself would leave the cluster without one for an election timeout.
         let is_ready = |id: &NodeId| is_removed && status.match_index.get(id).is_some_and(|&index| index >= caught_up);
@@ -455,10 +465,27 @@ impl<L: ReplicatedLog<Entry>> Node<L> {
             self.configure(now, effects);
         }
         self.await_commit(effects);
+        self.end_step();
+    }
+
+    fn end_step(&self) {
+        if cfg!(debug_assertions) && self.planted.is_none() && self.planted_in_locks.is_none() {
+            self.check_invariants();
+        }
+    }
+
+    fn check_invariants(&self) {
+        assert!(self.leads == self.log().leads(), "the node and its log disagree on whether it leads");
+        assert!(self.master.is_some() == self.leads, "the master of the locks does not follow the leadership");
+        assert!(self.revision == self.store().revision(), "the watches were not polled");
+        assert!(self.awaited.is_none_or(|index| index == self.last_awaited), "the watches await another entry");
+        self.watches.check_invariants(self.store());
+        self.expiry.check_invariants();
     }
 
     /// Brings the next tick forward if watches may wait for an entry that a follower has. Without further writes, the
-    /// follower would learn of its commit only with the next heartbeat. The tick ends one watch, whose read asks for it.
+    /// follower would learn of its commit only with the next heartbeat. The tick ends one watch, whose read asks for
+    /// it.
     fn await_commit(&mut self, effects: &mut Effects<Self>) {
         if self.leads || self.watches.is_empty() || self.awaited.is_some() {
             return;
@@ -474,7 +501,9 @@ impl<L: ReplicatedLog<Entry>> Node<L> {
     /// members change. The leader then tries again after each step, so that no command of a client comes before it.
     fn configure(&mut self, now: Time, effects: &mut Effects<Self>) {
         // The election timeout is random, so the time of the election is too.
-        let (founders, incarnation, last) = (self.founders.clone(), now.as_nanos(), self.status().last_index);
+        let incarnation = now.as_nanos();
+        let founders = self.founders.clone();
+        let last = self.status().last_index;
         self.propose(now, vec![Command::Configure { founders, incarnation, limits: self.limits }], effects);
         self.configured_at = self.status().last_index;
         mutate!(self, ConfiguresOnce => return);

@@ -1,5 +1,6 @@
 //! The state machine of the store.
 
+mod invariants;
 #[cfg(test)]
 mod tests;
 
@@ -18,6 +19,7 @@ use super::{
 use crate::Planted;
 use crate::locks::service::{self, Locks};
 use crate::replicated::StateMachine;
+use invariants::Totals;
 use proofmark_core::NodeId;
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
@@ -30,11 +32,16 @@ use std::sync::Arc;
 #[serde(from = "Decoded")]
 pub struct Store {
     /// The number of commands that have changed keys.
+    ///
+    /// Invariant: a command adds at most 1.
     pub(super) changes: u64,
+    /// Invariant: no key was modified after the current revision.
     pub(super) keys: Keyspace,
     pub(super) leases: Leases,
     pub(super) history: History,
     pub(super) members: Members,
+    /// Invariant: a command that makes the store larger leaves it within the quota. The store can still exceed that,
+    /// since a leader may lower it, and a shard commits the transactions that it has prepared.
     pub(super) limits: Limits,
     pub(super) tail: Tail,
     #[serde(skip)]
@@ -111,7 +118,13 @@ compare_by!(StepKeys, |_| (std::iter::empty::<()>(), ()));
 
 impl From<Decoded> for Store {
     fn from(Decoded { changes, keys, leases, history, members, limits, tail }: Decoded) -> Self {
-        Self { changes, leases: leases.with_keys(&keys), keys, history, members, limits, tail, ..Self::default() }
+        let leases = leases.with_keys(&keys);
+        let mut store = Self { changes, keys, leases, history, members, limits, tail, ..Self::default() };
+        store.repair();
+        if store.checks_invariants() {
+            store.check_invariants();
+        }
+        store
     }
 }
 
@@ -122,22 +135,13 @@ impl StateMachine for Store {
     const CLONES_CHEAPLY: bool = true;
 
     fn apply(&mut self, command: &Command) -> Outcome {
-        // Commands help, so that deleted keys leave faster than new ones come.
-        self.purge(self.step_keys.0 / 64);
-        match command {
-            Command::Client(request) => return self.execute(request),
-            Command::Configure { founders, incarnation, limits } => {
-                self.tail.incarnation.get_or_insert(*incarnation);
-                self.limits = *limits;
-                if self.members.0.is_empty() {
-                    founders.iter().for_each(|(id, address)| self.members.insert(*id, address, Role::Voter));
-                }
-            }
-            Command::Expire(renewal) => self.leases.renewed_by(*renewal).map_or(Ok(()), |lease| self.revoke(lease))?,
-            Command::Started(id) => drop(self.members.0.entry(*id).and_modify(|member| member.has_started = true)),
-            Command::Lock(command) => drop(self.tail.locks.apply(command)),
+        let before = self.checks_invariants().then(|| Totals { revision: self.revision(), size: self.size() });
+        let outcome = self.dispatch(command);
+        if let Some(before) = before {
+            self.check_step(before);
+            self.check_invariants();
         }
-        Ok(Response::Done)
+        outcome
     }
 
     fn query(&self, command: &Command) -> Option<Outcome> {
@@ -177,6 +181,38 @@ impl Store {
     pub(super) fn tick(&mut self) {
         self.purge(8 * self.step_keys.0);
         self.history.purge();
+        if self.checks_invariants() {
+            self.check_invariants();
+        }
+    }
+
+    fn dispatch(&mut self, command: &Command) -> Outcome {
+        // Each command purges some deleted keys, so that these go faster than new ones come.
+        self.purge(self.step_keys.0 / 64);
+        match command {
+            Command::Client(request) => return self.execute(request),
+            Command::Configure { founders, incarnation, limits } => {
+                self.tail.incarnation.get_or_insert(*incarnation);
+                self.limits = *limits;
+                if self.members.0.is_empty() {
+                    for (id, address) in founders.iter() {
+                        self.members.insert(*id, address, Role::Voter);
+                    }
+                }
+            }
+            Command::Expire(renewal) => {
+                if let Some(lease) = self.leases.renewed_by(*renewal) {
+                    self.revoke(lease)?;
+                }
+            }
+            Command::Started(id) => {
+                if let Some(member) = self.members.0.get_mut(id) {
+                    member.has_started = true;
+                }
+            }
+            Command::Lock(command) => drop(self.tail.locks.apply(command)),
+        }
+        Ok(Response::Done)
     }
 
     fn purge(&mut self, mut keys: usize) {
@@ -196,7 +232,8 @@ impl Store {
             Request::Range(range) => Response::Range(self.range(range)),
             Request::Watch(watch) => Response::Watch(self.watch(watch, false)?.0),
             Request::Txn(txn) => {
-                let ((succeeded, ops), mut page) = (self.choose(txn), Page::new(0));
+                let (succeeded, ops) = self.choose(txn);
+                let mut page = Page::new(0);
                 let ranges =
                     ops.iter().filter_map(|op| if let RequestOp::Range(range) = op { Some(range) } else { None });
                 let responses = ranges.map(|range| self.range_op(range, &mut page)).collect();
@@ -219,7 +256,8 @@ impl Store {
     }
 
     fn execute(&mut self, request: &Request) -> Outcome {
-        let (next, done) = (self.revision() + 1, |()| Response::Done);
+        let next = self.revision() + 1;
+        let done = |()| Response::Done;
         self.tail.uses_version_4 |= request.version() == TRANSACT_VERSION;
         match request {
             Request::Put(put) => {
@@ -260,7 +298,9 @@ impl Store {
             Request::SetClientUrl { id, url } => {
                 self.members.check_current(*id)?;
                 self.tail.urls.remove(id);
-                self.tail.urls.extend(url.clone().map(|url| (*id, url)));
+                if let Some(url) = url {
+                    self.tail.urls.insert(*id, url.clone());
+                }
                 Ok(Response::Done)
             }
             Request::Lock(request) => Ok(Response::Lock(self.tail.locks.execute(request))),
@@ -285,7 +325,8 @@ impl Store {
     }
 
     fn txn(&mut self, txn: &TxnRequest, revision: u64) -> Result<TxnResponse, Rejection> {
-        let ((succeeded, ops), mut page) = (self.choose(txn), Page::new(0));
+        let (succeeded, ops) = self.choose(txn);
+        let mut page = Page::new(0);
         self.check_puts(ops.iter().filter_map(|op| if let RequestOp::Put(put) = op { Some(put) } else { None }))?;
         let responses = ops.iter().map(|op| match op {
             RequestOp::Range(range) => self.range_op(range, &mut page),
@@ -316,7 +357,11 @@ impl Store {
 
     pub(super) fn put(&mut self, put: &PutRequest, revision: u64) {
         let (kv, old) = self.keys.put(put, revision);
-        old.iter().filter(|old| old.lease != kv.lease).for_each(|old| self.leases.detach(old));
+        if let Some(old) = &old
+            && old.lease != kv.lease
+        {
+            self.leases.detach(old);
+        }
         self.leases.attach(&kv);
         self.record(revision, Change::Put(kv, old));
     }
@@ -329,7 +374,8 @@ impl Store {
     }
 
     fn revoke(&mut self, lease: u64) -> Result<(), Rejection> {
-        let (keys, revision) = (self.leases.revoke(lease)?, self.revision() + 1);
+        let keys = self.leases.revoke(lease)?;
+        let revision = self.revision() + 1;
         self.keys.remove_leased(lease, &keys, revision, self.step_keys.0);
         self.record_deletion(revision, keys.into());
         Ok(())
@@ -346,12 +392,14 @@ impl Store {
 
     /// Adds a change to the history, and makes its revision the current one.
     fn record(&mut self, revision: u64, change: Change) {
+        let current = self.revision();
+        assert!(revision == current || revision == current + 1, "a change must not skip a revision or go back");
         self.changes = revision - 1;
         self.history.push(revision, change, self.limits.history_bytes);
         mutate!(self, PreviousKeysAssumed => self.history.assume_previous_keys());
     }
 }
 
-/// The greatest quota of commit `23e537b`. The events of a deletion take less than a third of the bytes that they count,
-/// so those of such a store fit into the 256 MiB that a client accepts.
+/// The greatest quota of commit `23e537b`. The events of a deletion take less than a third of the bytes that they
+/// count, so those of such a store fit into the 256 MiB that a client accepts.
 const FORMER_QUOTA_BYTES: u64 = 512 << 20;

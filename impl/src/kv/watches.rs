@@ -5,15 +5,19 @@
 //!
 //! The events of a large deletion are made for each watch anew. So only one watch gets them with each tick.
 
-use super::{Bug, Outcome, Request, Response, Store, WatchRequest};
+use super::{Bug, CHECKED_ITEMS, Outcome, Request, Response, Store, WatchRequest};
 use crate::Planted;
 use crate::replicated::discard;
 use proofmark_core::Time;
 use std::collections::VecDeque;
 use std::time::Duration;
 
+/// Invariant: there are at most `MOST` in all.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
 pub(super) struct Watches {
+    /// The watches without events, in the order in which they began.
+    ///
+    /// Invariant: each starts after the store's revision, so it has missed no event.
     waiting: Vec<Watch>,
     /// The watches that wait for their turn, each with the store that has its events.
     large: VecDeque<(Watch, Store)>,
@@ -55,7 +59,9 @@ impl Watches {
             return None;
         }
         let outcome = watch.poll(store);
-        self.waiting.extend(outcome.is_none().then_some(watch));
+        if outcome.is_none() {
+            self.waiting.push(watch);
+        }
         outcome
     }
 
@@ -87,6 +93,13 @@ impl Watches {
         let outcome = store.read(&watch.to_request());
         discard(store);
         Some((watch.id, outcome))
+    }
+
+    pub(super) fn check_invariants(&self, store: &Store) {
+        assert!(self.len() <= MOST, "too many watches wait");
+        for watch in self.waiting.iter().take(CHECKED_ITEMS) {
+            assert!(watch.request.start_revision > store.revision(), "a watch waits for a past revision");
+        }
     }
 }
 

@@ -5,7 +5,7 @@ use super::{MAGIC, VERSION_WITH_SHARDS, encoder::write};
 use crate::kv::history::History;
 use crate::kv::keyspace::Keys;
 use crate::kv::size::Size;
-use crate::kv::{KeyRange, KeyValue, Store};
+use crate::kv::{KeyRange, KeyValue, MAX_COUNTER, Store};
 use crate::locks::service::{Locks, Saved};
 use crate::replicated::Bytes;
 use serde::{Deserialize, Serialize};
@@ -85,10 +85,13 @@ pub(super) fn decode(body: &[u8]) -> Option<Store> {
         (revision, complete) = (revision.max(chunk.revision), complete + usize::from(!chunk.more));
         kvs.extend(chunk.kvs);
     }
+    if revision > MAX_COUNTER {
+        return None;
+    }
     kvs.sort_unstable_by(|first, second| first.key.cmp(&second.key));
     let mut store = store_of(kvs, revision);
     store.tail.locks = locks.map(Locks::restore).unwrap_or_default();
-    (totals(rest)? == (revision, store.keys.len() as u64)).then_some(store)
+    (totals(rest)? == (revision, store.keys.len() as u64) && store.has_possible_keys()).then_some(store)
 }
 
 /// Returns the greatest revision and the number of keys, from the bytes before the checksum.

@@ -1,8 +1,8 @@
 //! Backups of a sharded store, and the stores with which a restored cluster begins.
 //!
-//! A backup is a transaction that locks all keys. While it has the locks, the leader of each shard *pins* a clone of its
-//! store. The client's node then reads the data of the lock service, and fetches one chunk of keys for each part that
-//! the client asks for. So it never holds more than a chunk. A fetch names its first key, and is safe to repeat.
+//! A backup is a transaction that locks all keys. While it has the locks, the leader of each shard *pins* a clone of
+//! its store. The client's node then reads the data of the lock service, and fetches one chunk of keys for each part
+//! that the client asks for. So it never holds more than a chunk. A fetch names its first key, and is safe to repeat.
 
 mod pins;
 #[cfg(test)]
@@ -26,6 +26,8 @@ use std::time::Duration;
 pub(super) struct Backups {
     pins: Pins,
     /// The downloads, by the operation that has begun them.
+    ///
+    /// Invariant: there are at most `DOWNLOADS`.
     downloads: BTreeMap<u64, Download>,
 }
 
@@ -64,15 +66,21 @@ pub(super) struct Outputs {
 struct Download {
     attempt: AttemptId,
     /// The node that has the clone of each shard.
+    ///
+    /// Invariant: there is one for each shard, so the file lacks none.
     nodes: Vec<NodeId>,
     writer: Writer,
     /// The next chunk, unless the file is complete.
+    ///
+    /// Invariant: its shard is in `nodes`.
     next: Option<Position>,
     /// The bytes from the start of the latest part on. A client asks for that part again if the answer is lost.
     buffer: Vec<u8>,
     /// The number of bytes before the buffer.
     offset: u64,
     /// The operation that waits for the next chunk.
+    ///
+    /// Invariant: one waits only while the buffer is empty and there is a next chunk.
     waiting: Option<u64>,
     /// The time of the latest request.
     used: Time,
@@ -172,6 +180,19 @@ impl Backups {
         outputs
     }
 
+    pub(super) fn check_invariants(&self, shards: u16) {
+        self.pins.check_invariants();
+        assert!(self.downloads.len() <= DOWNLOADS, "too many downloads are running");
+        for Download { nodes, next, buffer, waiting, .. } in self.downloads.values() {
+            assert!(nodes.len() == usize::from(shards), "a download does not have one clone for each shard");
+            assert!(next.as_ref().is_none_or(|next| next.shard.0 < shards), "a download is beyond the last shard");
+            assert!(
+                waiting.is_none() || buffer.is_empty() && next.is_some(),
+                "a client waits for a part that is ready"
+            );
+        }
+    }
+
     fn handle_chunk(&mut self, attempt: AttemptId, position: &Position, chunk: Option<Chunk>, outputs: &mut Outputs) {
         let expects = |download: &Download| {
             download.attempt == attempt && download.waiting.is_some() && download.next.as_ref() == Some(position)
@@ -213,6 +234,18 @@ impl Backups {
         if let Some(download) = self.downloads.remove(&snapshot) {
             download.end(outputs);
         }
+    }
+}
+
+#[cfg(test)]
+impl Message {
+    /// Returns a message of each kind about a shard.
+    pub(super) fn of_each_kind(attempt: AttemptId, shard: ShardId) -> [Self; 5] {
+        let position = || Position { shard, key: Bytes::new() };
+        let chunk = Chunk::read(&Store::default(), Bytes::new(), 1);
+        let fetched = |chunk| Body::Fetched(position(), chunk);
+        [Body::Fetch(position()), fetched(None), fetched(Some(chunk)), Body::Keep, Body::Release]
+            .map(|body| Self { attempt, body })
     }
 }
 

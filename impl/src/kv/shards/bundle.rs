@@ -134,6 +134,11 @@ impl<'a> Step<'a> {
         }
     }
 
+    /// Returns whether invariants are checked. A planted bug must be found by the evidence that its mutant names.
+    pub(super) fn checks_invariants(&self) -> bool {
+        cfg!(debug_assertions) && self.settings.planted.is_none()
+    }
+
     /// Sends a message that promises nothing about this node's disk.
     pub(super) fn send(&mut self, to: NodeId, item: Item) {
         self.send_as(to, item, true);

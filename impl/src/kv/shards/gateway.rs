@@ -13,10 +13,17 @@ use std::time::Duration;
 
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
 pub(super) struct Gateway {
+    /// The calls without an answer, by their operations.
+    ///
+    /// Invariant: there are at most `MOST_CALLS`.
     calls: BTreeMap<u64, Pending>,
     /// The leader of each group. In term 0, it is a guess.
+    ///
+    /// Invariant: it has only shards that exist.
     leaders: BTreeMap<Target, Lead>,
     /// The shards whose leaders have sent nothing since they were sent a message, with the tick of that message.
+    ///
+    /// Invariant: it has only shards that exist, and no future tick.
     silent: BTreeMap<ShardId, u64>,
 }
 
@@ -75,7 +82,7 @@ impl Gateway {
                 Some(Response::Unknown { id })
             }
             Answer::Done(output) => Some(Response::Done { id, output }),
-            Answer::Busy if is_in_doubt => None,
+            Answer::Busy | Answer::Pinned { .. } if is_in_doubt => None,
             Answer::Busy | Answer::Pinned { .. } => Some(Response::Busy { id }),
         };
         pending.repeat_at = step.now;
@@ -87,9 +94,13 @@ impl Gateway {
         }
     }
 
-    /// Forgets a call that the node answers in another way. Returns whether it was pending.
-    pub(super) fn end(&mut self, id: u64) -> bool {
-        self.calls.remove(&id).is_some()
+    /// Forgets a call for a backup, which the node answers with a download. Returns whether such a call was pending.
+    pub(super) fn end_backup(&mut self, id: u64) -> bool {
+        let is_backup = self.calls.get(&id).is_some_and(|pending| *pending.call.request == Request::Snapshot);
+        if is_backup {
+            self.calls.remove(&id);
+        }
+        is_backup
     }
 
     /// Learns of a group's leader from a node. If that leader is new, it gets the group's calls.
@@ -118,6 +129,16 @@ impl Gateway {
             for (_, node) in placement.get(shard).into_iter().flat_map(Replicas::all) {
                 step.send(node, Item::FindLeader(shard));
             }
+        }
+    }
+
+    pub(super) fn check_invariants(&self, step: &Step) {
+        let end = ShardId(step.settings.shards);
+        assert!(self.calls.len() <= MOST_CALLS, "the gateway has too many calls");
+        assert!(self.leaders.keys().next_back() < Some(&Target::Shard(end)), "an unknown shard has a leader");
+        if let Some((shard, since)) = self.silent.last_key_value() {
+            assert!(*shard < end, "the gateway waits for an unknown shard");
+            assert!(*since <= step.ticks, "a shard is silent since a future tick");
         }
     }
 

@@ -52,6 +52,10 @@ impl Mover {
         now: Time,
         settings: &Settings,
     ) -> Option<Request> {
+        // A node that has joined without learning a placement must not replace that of the founders.
+        if placement.shards.is_empty() {
+            return None;
+        }
         let mut next = placement.clone();
         next.domains.extend(std::mem::take(&mut self.announced).into_iter().map(|(node, domain)| (node, Some(domain))));
         next.domains.retain(|node, _| store.members.check_current(*node).is_ok());
@@ -78,7 +82,8 @@ impl Mover {
         }
 
         if next != *placement || next.number == 0 {
-            next.number += 1;
+            next.number = next.number.checked_add(1)?;
+            assert!(next.is_valid(settings.shards), "an invalid placement must not be stored");
             return Some(replace(store, &next));
         }
         let is_drained = |node: &NodeId| !placement.uses(*node) && !is_last_voter(store, *node, &draining);
@@ -110,10 +115,10 @@ pub(super) fn stored_revision(store: &Store) -> u64 {
     store.keys.get(PLACEMENT).map_or(0, |stored| stored.mod_revision)
 }
 
-/// Returns the placement that the control group has stored.
-pub(super) fn stored(store: &Store) -> Option<Placement> {
+/// Returns the placement that the control group has stored, unless it is not a valid one of that many shards.
+pub(super) fn stored(store: &Store, shards: u16) -> Option<Placement> {
     let value = &store.keys.get(PLACEMENT)?.value;
-    Some(postcard::from_bytes(value).expect("only the mover writes the keys of the control group"))
+    postcard::from_bytes::<Placement>(value).ok().filter(|placement| placement.is_valid(shards))
 }
 
 /// Returns the members that are removed as soon as they have no replica.

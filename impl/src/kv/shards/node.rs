@@ -2,6 +2,7 @@
 //! it, and a gateway for its clients.
 
 mod control;
+mod invariants;
 mod snapshots;
 mod status;
 #[cfg(test)]
@@ -14,7 +15,7 @@ use super::gateway::Gateway;
 use super::placement::{Placement, ReplicaId};
 use super::record::RecordsByGroup;
 use super::replica::{Entry, Replica};
-use super::validate::unsupported;
+use super::validate::{is_for_shards, is_possible, unsupported};
 use super::{Answer, Bug, Bundle, Config, Group, MAX_SHARDS, Message, Origin, Record, ShardId, route};
 use crate::kv::{self, Call, Outcome, RaftNode, Rejection, Request, Response};
 use crate::raft;
@@ -31,13 +32,21 @@ pub struct Node {
     settings: Arc<Settings>,
     control: Control,
     /// The latest placement that the node knows. It is in the node's log, unless it is the first one.
+    ///
+    /// Invariant: it is valid, or has no shards because the node has just joined. Its number never decreases.
     placement: Arc<Placement>,
+    /// Invariant: these are exactly the replicas that the placement lists for the node.
     replicas: BTreeMap<ShardId, Replica>,
     gateway: Gateway,
     backups: Backups,
     /// The preferred leader of each shard.
+    ///
+    /// Invariant: there is one for each shard of the placement. It is a voter of that shard, unless `rebalance_at` is
+    /// set.
     preferred: Vec<NodeId>,
     /// The tick at which `preferred` is computed again. Each move postpones it, so a series changes the leaders once.
+    ///
+    /// Invariant: it is a future tick.
     rebalance_at: Option<u64>,
     /// The tick of the last bundle from each peer, unless that declined to lead.
     willing: BTreeMap<NodeId, u64>,
@@ -282,6 +291,9 @@ impl Node {
         let mut step = Step::new(self.settings.clone(), now, self.ticks, effects);
         let result = work(self, &mut step);
         self.run_deferred_work(&mut step);
+        if step.checks_invariants() {
+            self.check_invariants(&step);
+        }
         step.finish(self.declines());
         result
     }
@@ -315,13 +327,7 @@ impl Node {
             return step.reply(Reply::Done { id, output: Err(Rejection::Members(problem.to_owned())) });
         }
         let shard = match &*call.request {
-            Request::Range(_)
-            | Request::Put(_)
-            | Request::DeleteRange(_)
-            | Request::Txn(_)
-            | Request::Watch(_)
-            | Request::WatchWithPrevious(_)
-            | Request::Snapshot => route(&call.request, self.settings.shards),
+            request if is_for_shards(request) => route(request, self.settings.shards),
             &Request::SnapshotPart { id: snapshot, offset } => {
                 return self.backups.part(step.now, id, snapshot, offset).send(step);
             }
@@ -360,6 +366,9 @@ impl Node {
     }
 
     fn handle_item(&mut self, node: NodeId, item: Item, step: &mut Step) {
+        if !is_possible(&item, self.settings.shards) {
+            return;
+        }
         match item {
             Item::Control(message) => self.step_control(Input::Receive { from: node, message }, step),
             Item::Raft { shard, from, to, message } => {
@@ -370,13 +379,13 @@ impl Node {
             // The remaining disk space is reserved for handing over. The gateway repeats the call.
             Item::Forward { to: Target::Control, .. } if self.is_disk_full => {}
             Item::Forward { to: Target::Control, id, call } => {
-                self.control.handle_forwarded(Origin { node, id }, call, step)
+                self.control.handle_forwarded(Origin { node, id }, call, step);
             }
             Item::Forward { to: Target::Shard(shard), id, call } => {
-                self.handle_forwarded(shard, Origin { node, id }, call, step)
+                self.handle_forwarded(shard, Origin { node, id }, call, step);
             }
             // Once all shards are pinned, a backup needs the current data of the locks.
-            Item::Answer { id, answer: Answer::Pinned { attempt, nodes } } if self.gateway.end(id) => {
+            Item::Answer { id, answer: Answer::Pinned { attempt, nodes } } if self.gateway.end_backup(id) => {
                 self.control.catch_up(id, Continuation::Download(attempt, nodes), step);
             }
             Item::Answer { id, answer } => self.gateway.handle_answer(node, id, answer, step),
@@ -404,8 +413,8 @@ impl Node {
         }
     }
 
-    /// Delivers a message between shards to the leader of `to`. A node that gets it by mistake passes it on once, so that
-    /// a change of leaders does not delay the transaction until the message is repeated.
+    /// Delivers a message between shards to the leader of `to`. A node that gets it by mistake passes it on once, so
+    /// that a change of leaders does not delay the transaction until the message is repeated.
     fn relay(&mut self, from: ShardId, sender: Lead, to: ShardId, hops: u8, message: Message, step: &mut Step) {
         if let Some(replica) = self.replicas.get_mut(&to).filter(|replica| replica.leads()) {
             return replica.deliver(from, message, step);
@@ -428,6 +437,9 @@ impl Node {
         step.effects.push(Output::Arm { timer: Timer::Tick, wait: Wait::of(self.settings.tick()) });
         if self.rebalance_at.take_if(|due| *due <= self.ticks).is_some() {
             self.preferred = self.placement.preferred_leaders();
+            if step.checks_invariants() {
+                self.check_placement();
+            }
         }
         let id = self.settings.id;
         let declines = self.declines();
@@ -453,6 +465,7 @@ impl Node {
 
     /// Continues with a later placement. Its record precedes those of the new replicas, so a restart finds these.
     fn adopt(&mut self, placement: Placement, step: &mut Step) {
+        assert!(placement.number > self.placement.number, "an earlier placement would bring deleted replicas back");
         if placement.shards != self.placement.shards {
             self.rebalance_at = Some(self.ticks + self.settings.election_ticks());
         }
@@ -484,6 +497,9 @@ impl Node {
         if self.preferred.is_empty() {
             self.preferred = self.placement.preferred_leaders();
             self.gateway.guess_leaders(&self.preferred);
+        }
+        if step.checks_invariants() {
+            self.check_placement();
         }
     }
 

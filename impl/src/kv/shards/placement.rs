@@ -7,8 +7,8 @@ use serde::{Deserialize, Serialize};
 use std::collections::btree_map::Entry;
 use std::collections::{BTreeMap, VecDeque};
 
-/// The identifier of a replica in its shard's Raft group. A shard never uses one twice, so a node that gets a shard back
-/// is a new server to Raft, and cannot break the promises of a replica that it has deleted.
+/// The identifier of a replica in its shard's Raft group. A shard never uses one twice, so a node that gets a shard
+/// back is a new server to Raft, and cannot break the promises of a replica that it has deleted.
 pub(super) type ReplicaId = NodeId;
 
 /// The failure domain of each node on the ring. It is empty if the node is a domain of its own.
@@ -21,22 +21,35 @@ pub(super) struct Placement {
     /// The domain that each member has announced. A founder is listed before that, without one.
     pub(super) domains: BTreeMap<NodeId, Option<String>>,
     /// The replicas of each shard. A node that joins has none until it gets a placement from the control group.
+    ///
+    /// Invariant: otherwise, it has the configured number of shards.
     pub(super) shards: Vec<Replicas>,
 }
 
-/// The replicas of one shard, with their nodes. No node has two of them.
+/// The replicas of one shard, with their nodes.
+///
+/// Invariant: no replica and no node is listed twice in `voters` and `leaving` together.
 #[derive(Clone, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 pub(super) struct Replicas {
     /// The number of times that `voters` has changed.
     pub(super) version: u64,
     /// The replicas that are the group's voters, or will be after the move.
+    ///
+    /// Invariant: there is at least one.
     pub(super) voters: BTreeMap<ReplicaId, NodeId>,
     /// The replicas that the group may need until the move is complete.
+    ///
+    /// Invariant: there are none unless `is_moving`.
     pub(super) leaving: BTreeMap<ReplicaId, NodeId>,
     /// Whether the shard's leader has yet to report that the group has these voters.
     pub(super) is_moving: bool,
     /// The first replica that the current move has added. All later ones are new too.
+    ///
+    /// Invariant: it is at most `next_id`.
     first_added: u16,
+    /// The identifier of the next replica.
+    ///
+    /// Invariant: it exceeds those of all replicas.
     next_id: u16,
 }
 
@@ -51,6 +64,11 @@ impl Placement {
         };
         let shards = targets(&domains, shards).into_iter().map(replicas).collect();
         Self { number: 0, domains: domains.into_keys().map(|founder| (founder, None)).collect(), shards }
+    }
+
+    /// Returns whether this is a placement of that many shards, in which the invariants of each hold.
+    pub(super) fn is_valid(&self, shards: u16) -> bool {
+        self.shards.len() == usize::from(shards) && self.shards.iter().all(Replicas::is_valid)
     }
 
     pub(super) fn get(&self, shard: ShardId) -> Option<&Replicas> {
@@ -115,8 +133,8 @@ impl Placement {
 
     /// Returns the node that should lead each shard.
     ///
-    /// A hash picks one of each shard's voters, so that a small change of the placement changes few leaders. Shards then
-    /// pass along chains of voters until the leaders are spread as evenly as the placement allows.
+    /// A hash picks one of each shard's voters, so that a small change of the placement changes few leaders. Shards
+    /// then pass along chains of voters until the leaders are spread as evenly as the placement allows.
     pub(super) fn preferred_leaders(&self) -> Vec<NodeId> {
         let mut led = BTreeMap::<NodeId, Vec<usize>>::new();
         for (shard, replicas) in self.iter() {
@@ -188,23 +206,32 @@ impl Replicas {
         self.all().find(|(_, holder)| *holder == node).map(|(id, _)| id)
     }
 
+    fn is_valid(&self) -> bool {
+        let is_listed_once =
+            |id, node| self.all().filter(|(other, holder)| *other == id || *holder == node).count() == 1;
+        !self.voters.is_empty()
+            && (self.is_moving || self.leaving.is_empty())
+            && self.first_added <= self.next_id
+            && self.all().all(|(id, node)| id.0 < self.next_id && is_listed_once(id, node))
+    }
+
     fn has_voters(&self, nodes: &[NodeId]) -> bool {
         self.voters.len() == nodes.len() && self.voters.values().all(|node| nodes.contains(node))
     }
 
     /// Returns the next version, with these nodes as its voters. One that has a leaving replica keeps it, with its log
-    /// and its votes. A shard that has used up its identifiers has no next version.
+    /// and its votes. A shard that has used up its identifiers or versions has no next version.
     fn moving_to(&self, nodes: &[NodeId]) -> Option<Self> {
         let added: Vec<_> = nodes.iter().copied().filter(|node| self.on(*node).is_none()).collect();
         let next_id = self.next_id.checked_add(added.len() as u16)?;
         let first_added = if self.is_moving { self.first_added } else { self.next_id };
         let all = self.all().chain((self.next_id..next_id).map(NodeId).zip(added));
         let (voters, leaving) = all.partition(|(_, node)| nodes.contains(node));
-        Some(Self { version: self.version + 1, voters, leaving, is_moving: true, first_added, next_id })
+        Some(Self { version: self.version.checked_add(1)?, voters, leaving, is_moving: true, first_added, next_id })
     }
 
-    /// Returns whether the move needs a dead node. Each added replica must catch up, and joint consensus needs a majority
-    /// of the old voters and one of the new ones.
+    /// Returns whether the move needs a dead node. Each added replica must catch up, and joint consensus needs a
+    /// majority of the old voters and one of the new ones.
     fn is_blocked(&self, is_dead: &impl Fn(NodeId) -> bool) -> bool {
         let old = self.all().filter(|(id, _)| id.0 < self.first_added).map(|(_, node)| node);
         self.voters.range(NodeId(self.first_added)..).any(|(_, node)| is_dead(*node))

@@ -25,11 +25,16 @@ pub(super) struct Replica {
     /// The node of each replica. Messages add those that this node's placement does not have yet.
     nodes: BTreeMap<ReplicaId, NodeId>,
     /// The tick at which each timer fires.
+    ///
+    /// Invariant: none is in the past.
     timers: BTreeMap<raft::Timer, u64>,
     /// The last term whose leader the node's gateway was told.
     reported_term: u64,
     /// The commit index at the last call of [`Self::count_applied`].
     counted: u64,
+    /// The state of a leader.
+    ///
+    /// Invariant: it exists exactly while the log leads, and has the log's term.
     leadership: Option<Box<Leadership>>,
 }
 
@@ -135,13 +140,30 @@ impl Replica {
                     }
                 }
                 Output::Arm { timer, wait } => {
-                    drop(self.timers.insert(timer, step.ticks + self.draw_ticks(wait, step)))
+                    self.timers.insert(timer, step.ticks + self.draw_ticks(wait, step));
                 }
                 Output::Disarm(timer) => drop(self.timers.remove(&timer)),
                 Output::Reply(reply) => self.handle_log_reply(reply, step),
             }
         }
         self.poll_watches(step);
+        self.end_step(step);
+    }
+
+    fn end_step(&self, step: &Step) {
+        if step.checks_invariants() {
+            self.check_invariants(step);
+        }
+    }
+
+    fn check_invariants(&self, step: &Step) {
+        let log = self.server.log();
+        assert!(self.timers.values().all(|due| *due >= step.ticks), "a timer has not fired");
+        assert!(self.leads() == log.leads(), "the replica and its log disagree on whether it leads");
+        if let Some(leadership) = &self.leadership {
+            assert!(leadership.term == log.term(), "a leadership has outlived its term");
+            leadership.check_invariants(self.server.machine().store(), step);
+        }
     }
 
     /// Starts and ends the leadership with that of the log, and tells the node's gateway of a new leader.

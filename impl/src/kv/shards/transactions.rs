@@ -160,7 +160,8 @@ pub enum Output {
     Prepared(Arc<Reads>),
     /// The command has changed nothing, since a prepared transaction has a lock that it needs.
     Locked,
-    /// The command has changed nothing, since its attempt or its epoch is over.
+    /// The command has changed nothing, since its attempt or its epoch is over, or the attempt is prepared with
+    /// other work.
     Ended,
     /// This epoch has begun.
     Epoch(u64),

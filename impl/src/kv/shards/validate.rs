@@ -1,5 +1,7 @@
-//! The requests that a cluster with shards refuses.
+//! The requests and messages that a node with shards refuses.
 
+use super::bundle::{Item, Target};
+use super::{Answer, ShardId, route};
 use crate::kv::{Call, PutRequest, Request, RequestOp};
 
 /// Returns the reason why a call is not supported, and what to do instead.
@@ -26,6 +28,41 @@ pub(super) fn unsupported(Call { session, request }: &Call) -> Option<&'static s
             Some("a cluster with shards has no HTTP API; start the node without it")
         }
         _ => None,
+    }
+}
+
+/// Returns whether the leader of a shard executes a request.
+pub(super) fn is_for_shards(request: &Request) -> bool {
+    matches!(
+        request,
+        Request::Range(_)
+            | Request::Put(_)
+            | Request::DeleteRange(_)
+            | Request::Txn(_)
+            | Request::Watch(_)
+            | Request::WatchWithPrevious(_)
+            | Request::Snapshot
+    )
+}
+
+/// Returns whether a node of a cluster with this many shards could have sent an item. Other items are ignored.
+pub(super) fn is_possible(item: &Item, shards: u16) -> bool {
+    let exists = |shard: &ShardId| shard.0 < shards;
+    match item {
+        // Other calls could overwrite the placement.
+        Item::Forward { to: Target::Control, call, .. } => {
+            matches!(*call.request, Request::SessionOpen | Request::SessionClose(_))
+        }
+        Item::Forward { to: Target::Shard(shard), call, .. } => {
+            is_for_shards(&call.request) && unsupported(call).is_none() && route(&call.request, shards) == *shard
+        }
+        // A backup must not lack a shard.
+        Item::Answer { answer: Answer::Pinned { nodes, .. }, .. } => nodes.len() == usize::from(shards),
+        Item::Transaction { from, to, .. } => exists(from) && exists(to),
+        Item::Raft { shard, .. } | Item::FindLeader(shard) | Item::Leader(shard, _) | Item::Moved { shard, .. } => {
+            exists(shard)
+        }
+        Item::Control(_) | Item::Answer { .. } | Item::Announce(_) | Item::Backup(_) => true,
     }
 }
 

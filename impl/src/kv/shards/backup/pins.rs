@@ -8,6 +8,8 @@ use std::collections::BTreeMap;
 use std::time::Duration;
 
 /// The clones, by the attempt of the transaction that has pinned them.
+///
+/// Invariant: there are at most `ATTEMPTS` attempts.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
 pub(super) struct Pins(BTreeMap<AttemptId, Pinned>);
 
@@ -43,6 +45,10 @@ impl Pins {
 
     pub(super) fn remove(&mut self, attempt: AttemptId) {
         discard(self.0.remove(&attempt));
+    }
+
+    pub(super) fn check_invariants(&self) {
+        assert!(self.0.len() <= ATTEMPTS, "too many backups have clones");
     }
 
     pub(super) fn expire(&mut self, now: Time) {

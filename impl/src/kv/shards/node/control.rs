@@ -7,7 +7,7 @@ use crate::kv::shards::mover::{self, Mover};
 use crate::kv::shards::{Answer, AttemptId, Origin, Record, ShardId};
 use crate::kv::{Call, RaftNode, Rejection, Request, Response};
 use crate::replicated::{Operation, ReplicatedLog};
-use proofmark_core::{Core, Effects, Input, NodeId, Output, Time};
+use proofmark_core::{Core, Effects, Input, NodeId, Output};
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
@@ -17,8 +17,12 @@ pub(super) struct Control {
     /// The mover, while the node leads.
     mover: Option<Mover>,
     /// The mover's operation, until it has an answer.
+    ///
+    /// Invariant: its identifier is above those of clients, and is not in `forwarded`.
     plan: Option<u64>,
     /// The operations that other nodes have forwarded.
+    ///
+    /// Invariant: their identifiers are above those of clients.
     forwarded: BTreeMap<u64, Origin>,
     /// The operations that stand for a `MemberRemove`, with its node.
     removals: BTreeMap<u64, NodeId>,
@@ -70,12 +74,12 @@ impl Control {
         step.for_control.push(Operation { id, command: Request::MemberList.into() });
     }
 
-    /// Returns whether a call is a write in a session that the node's log has not opened. The identifier of a session is
-    /// at most the index of the entry that opens it.
+    /// Returns whether a call is a write in a session that the node's log has not opened. The identifier of a session
+    /// is at most the index of the entry that opens it.
     ///
-    /// A shard accepts any session that it has not ended, and evicting one ends all unknown ones with lower identifiers.
-    /// So a made-up, large identifier could end all sessions for good. A node with other roles also derives another
-    /// identifier from the same call, under which a repeated write would take effect again.
+    /// A shard accepts any session that it has not ended, and evicting one ends all unknown ones with lower
+    /// identifiers. So a made-up, large identifier could end all sessions for good. A node with other roles also
+    /// derives another identifier from the same call, under which a repeated write would take effect again.
     pub(super) fn lacks_session(&self, call: &Call) -> bool {
         call.request.writes() && call.session.is_some_and(|(session, _)| session > self.node.log().log().last())
     }
@@ -92,10 +96,20 @@ impl Control {
         }
     }
 
+    pub(super) fn check_invariants(&self) {
+        if let Some(plan) = self.plan {
+            assert!(
+                plan >= FIRST_OWN_ID && !self.forwarded.contains_key(&plan),
+                "the mover would get another's answer"
+            );
+        }
+        assert!(self.forwarded.range(..FIRST_OWN_ID).next().is_none(), "a peer would get the answer of a client");
+    }
+
     /// Submits an operation of the leader. Its identifier is above those of clients, and no restart repeats its term.
     fn submit(&mut self, command: Call, step: &mut Step) -> u64 {
         self.operations = self.operations.wrapping_add(1);
-        let id = 1 << 63 | self.node.log().term() << 32 | u64::from(self.operations);
+        let id = FIRST_OWN_ID | self.node.log().term() << 32 | u64::from(self.operations);
         step.for_control.push(Operation { id, command });
         id
     }
@@ -195,7 +209,8 @@ impl Node {
         // After a restart, the control group replays placements that are older than the node's own.
         let revision = mover::stored_revision(node.store());
         if std::mem::replace(placement_revision, revision) != revision
-            && let Some(placement) = mover::stored(node.store()).filter(|stored| stored.number > self.placement.number)
+            && let Some(placement) = mover::stored(node.store(), self.settings.shards)
+            && placement.number > self.placement.number
         {
             self.adopt(placement, step);
         }
@@ -239,3 +254,6 @@ impl Node {
         });
     }
 }
+
+/// The least identifier of the operations that the node submits itself.
+const FIRST_OWN_ID: u64 = 1 << 63;

@@ -108,8 +108,8 @@ impl Node {
 
     /// Frees the groups' copies of the snapshots that the last step has installed.
     ///
-    /// Their records go to the write-ahead log like any others, since a checkpoint would have to encode all other groups
-    /// while the node waits. Returns a checkpoint only if the snapshots may not fit into a frame of that log.
+    /// Their records go to the write-ahead log like any others, since a checkpoint would have to encode all other
+    /// groups while the node waits. Returns a checkpoint only if the snapshots may not fit into a frame of that log.
     pub(super) fn installed_checkpoint(&mut self) -> Option<Vec<Record>> {
         let mut bytes = 0;
         for target in std::mem::take(&mut self.installing) {

@@ -1,5 +1,6 @@
 //! Tests of routing, moves and removals.
 
+mod arbitrary;
 mod cluster;
 mod formats;
 

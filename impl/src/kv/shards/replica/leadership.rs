@@ -11,7 +11,7 @@ use crate::kv::shards::{
     ShardId,
 };
 use crate::kv::watches::Watches;
-use crate::kv::{Call, Outcome, Request, Store, WatchRequest};
+use crate::kv::{CHECKED_ITEMS, Call, Outcome, Request, Store, WatchRequest};
 use crate::replicated::{self, Response, Service};
 use proofmark_core::NodeId;
 use std::collections::{BTreeMap, BTreeSet};
@@ -26,21 +26,36 @@ pub(super) struct Leadership {
     since: u64,
     leader: Leader,
     /// The identifier of the last operation or watch. It begins with the term, so no restart repeats it.
+    ///
+    /// Invariant: no identifier in `pending` or `watchers` exceeds it.
     last_id: u64,
     /// The operations that go to the log at the end of the step.
+    ///
+    /// Invariant: while there are any, the shard is in [`Step::queued`]. So there are none between steps.
     queued: Vec<replicated::Operation<Command>>,
     /// The operations without a result.
     pending: BTreeMap<u64, Operation>,
     /// The names of the pending operations. A repetition is dropped, or each would put a slow log further behind.
+    ///
+    /// Invariant: it has one name for each pending operation that has a name, and no others.
     names: BTreeSet<Name>,
     /// The pending operations for which the log had no room. If they were dropped, their transactions would keep
     /// their locks until the next retransmission.
+    ///
+    /// Invariant: all are in `pending`, and there are at most `MOST_POSTPONED`.
     postponed: Vec<u64>,
     /// The size of their commands.
+    ///
+    /// Invariant: it is 0 exactly if none is postponed.
     postponed_bytes: u64,
     watches: Watches,
+    /// The receiver of each watch's answer.
+    ///
+    /// Invariant: there is one for each watch.
     watchers: BTreeMap<u64, Origin>,
     /// The revision at which the watches were last polled.
+    ///
+    /// Invariant: it is the store's revision.
     revision: u64,
     /// The commit index at the last tick. A replica that has this entry counts as caught up.
     recent_commit: u64,
@@ -97,6 +112,30 @@ impl Leadership {
         };
         leadership.carry_out(actions, step);
         leadership
+    }
+
+    pub(super) fn check_invariants(&self, store: &Store, step: &Step) {
+        let greatest_id = self.pending.keys().next_back().max(self.watchers.keys().next_back());
+        assert!(greatest_id <= Some(&self.last_id), "an identifier will be used again");
+        assert!(self.queued.is_empty() || step.queued.contains(&self.shard), "queued operations miss the log");
+
+        let mut named = 0;
+        for name in self.pending.values().take(CHECKED_ITEMS).filter_map(Name::of) {
+            assert!(self.names.contains(&name), "a pending operation has lost its name");
+            named += 1;
+        }
+        let unexamined = self.pending.len().saturating_sub(CHECKED_ITEMS);
+        assert!((named..=named + unexamined).contains(&self.names.len()), "a name does not have exactly one operation");
+
+        assert!(self.postponed.len() <= MOST_POSTPONED, "too many operations are postponed");
+        assert!(self.postponed.is_empty() == (self.postponed_bytes == 0), "the size of postponed operations is wrong");
+        for id in self.postponed.iter().rev().take(CHECKED_ITEMS) {
+            assert!(self.pending.contains_key(id), "a postponed operation is not pending");
+        }
+
+        assert!(self.watchers.len() == self.watches.len(), "a watch does not have exactly one receiver");
+        assert!(self.revision == store.revision(), "the watches were not polled");
+        self.watches.check_invariants(store);
     }
 
     fn carry_out(&mut self, actions: Actions, step: &mut Step) {
@@ -179,10 +218,12 @@ impl Replica {
             Request::WatchWithPrevious(watch) => leadership.watch(origin, watch, true, store, step),
             _ => self.with_leader(step, |leader, shard, actions| leader.request(shard, origin, call, actions)),
         }
+        self.end_step(step);
     }
 
     pub(in crate::kv::shards) fn deliver(&mut self, from: ShardId, message: Message, step: &mut Step) {
         self.with_leader(step, |leader, shard, actions| leader.receive(shard, from, message, actions));
+        self.end_step(step);
     }
 
     /// Gives the log all operations of the step at once, so that they share records and messages.
@@ -237,6 +278,7 @@ impl Replica {
         if age > 0 && age.is_multiple_of(step.settings.ticks(EXPIRE).max(3 * REPEAT_TICKS)) {
             self.with_leader(step, Leader::expire);
         }
+        self.end_step(step);
     }
 
     /// Gives the leader the log's reply to one of its operations.
@@ -308,7 +350,8 @@ impl Replica {
         self.handle_effects(inner, step);
     }
 
-    /// Moves the members of the log towards those of the last `Place`. The leader itself stays until it has handed over.
+    /// Moves the members of the log towards those of the last `Place`. The leader itself stays until it has handed
+    /// over.
     fn change_members(&mut self, step: &mut Step) {
         let &(version, ref voters) = self.server.machine().placed();
         if self.has_moved_to(version) {

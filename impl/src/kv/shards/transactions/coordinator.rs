@@ -10,7 +10,7 @@ use super::{
     Reads, Shard, Vote,
 };
 use crate::kv::shards::{Bug, ShardId};
-use crate::kv::{Call, Outcome, Rejection, Request};
+use crate::kv::{CHECKED_ITEMS, Call, Outcome, Rejection, Request};
 use proofmark_core::NodeId;
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
@@ -23,6 +23,9 @@ pub(super) struct Coordinator {
     /// The ID of the next attempt.
     pub(super) next: AttemptId,
     /// The attempts without an outcome.
+    ///
+    /// Invariant: there are at most `MOST_ATTEMPTS`. All have the coordinator and the epoch of `next`, and precede it.
+    /// No two are for the same request of a session.
     pub(super) attempts: BTreeMap<AttemptId, Attempt>,
     /// The writers that have acknowledged each decision.
     pub(super) acknowledged: BTreeSet<(AttemptId, ShardId)>,
@@ -34,6 +37,9 @@ pub(super) struct Attempt {
     pub(super) call: Call,
     pub(super) parts: Parts,
     /// The participants that have voted yes.
+    ///
+    /// Invariant: they are among `parts`, and are its first ones if the attempt is ordered. A vote is missing unless
+    /// the attempt is deciding.
     votes: BTreeMap<ShardId, YesVote>,
     /// Whether it asks the participants in order, and waits for locks.
     pub(super) is_ordered: bool,
@@ -77,10 +83,7 @@ impl Coordinator {
     }
 
     pub(super) fn handle_vote(&mut self, from: ShardId, id: AttemptId, vote: Vote, actions: &mut Actions) {
-        let awaits = |attempt: &&mut Attempt| {
-            !attempt.is_deciding && attempt.parts.contains_key(&from) && !attempt.votes.contains_key(&from)
-        };
-        let Some(attempt) = self.attempts.get_mut(&id).filter(awaits) else { return };
+        let Some(attempt) = self.attempts.get_mut(&id).filter(|attempt| attempt.awaits(from)) else { return };
         attempt.has_news = true;
         match vote {
             Vote::No => self.abort_and_retry(id, actions),
@@ -182,6 +185,18 @@ impl Coordinator {
         }
     }
 
+    pub(super) fn check_invariants(&self) {
+        assert!(self.attempts.len() <= MOST_ATTEMPTS, "too many attempts are running");
+        let first = AttemptId { number: 0, ..self.next };
+        let latest = || self.attempts.iter().rev().take(CHECKED_ITEMS);
+        for (position, (id, attempt)) in latest().enumerate() {
+            assert!((first..self.next).contains(id), "an attempt was not begun in this epoch");
+            let is_same = |other: &Attempt| other.call.session.is_some() && other.call.session == attempt.call.session;
+            assert!(!latest().take(position).any(|(_, other)| is_same(other)), "a request has two attempts");
+            attempt.check_invariants();
+        }
+    }
+
     fn begin(&mut self, attempt: Attempt, actions: &mut Actions) {
         let id = self.next;
         let has_participants = !attempt.parts.is_empty();
@@ -190,8 +205,8 @@ impl Coordinator {
         if has_participants { self.send_prepares(id, actions) } else { self.conclude(id, actions) }
     }
 
-    /// Aborts an attempt after a no vote, and begins an ordered one. If it was ordered already, the cause is a full queue
-    /// or a takeover, and the client is told to repeat its request.
+    /// Aborts an attempt after a no vote, and begins an ordered one. If it was ordered already, the cause is a full
+    /// queue or a takeover, and the client is told to repeat its request.
     fn abort_and_retry(&mut self, id: AttemptId, actions: &mut Actions) {
         let Some(attempt) = self.attempts.remove(&id) else { return };
         // The shard that has refused may accept another copy of the prepare, so it is told too.
@@ -208,6 +223,8 @@ impl Coordinator {
     /// Continues with an attempt that has all its locks.
     fn conclude(&mut self, id: AttemptId, actions: &mut Actions) {
         let attempt = &self.attempts[&id];
+        let has_all_votes = attempt.votes.len() == attempt.parts.len();
+        assert!(has_all_votes || !self.config.planted.is_none(), "an attempt must not commit without all votes");
         if attempt.call.request.writes() {
             let (outcome, decision) = attempt.merge(self.config.shards);
             return self.decide(id, outcome, decision, actions);
@@ -229,7 +246,9 @@ impl Coordinator {
 
     /// Stops collecting votes, and releases the participants that write nothing.
     fn release(&mut self, id: AttemptId, writers: &[ShardId], actions: &mut Actions) {
-        self.attempts.get_mut(&id).expect("the attempt is running").is_deciding = true;
+        let attempt = self.attempts.get_mut(&id).expect("the attempt is running");
+        assert!(!attempt.is_deciding, "an attempt must not be decided twice");
+        attempt.is_deciding = true;
         self.send_finish(id, None, self.attempts[&id].asked().filter(|shard| !writers.contains(shard)), actions);
     }
 
@@ -268,6 +287,25 @@ impl Attempt {
     /// Returns the participants that have voted yes, with their results.
     pub(super) fn reads(&self) -> Vec<(ShardId, &Reads)> {
         self.votes.iter().map(|(shard, vote)| (*shard, &*vote.reads)).collect()
+    }
+
+    fn check_invariants(&self) {
+        assert!(self.is_deciding || self.votes.len() < self.parts.len(), "an attempt waits although all have voted");
+        for (voter, in_order) in self.votes.keys().zip(self.parts.keys()).take(CHECKED_ITEMS) {
+            assert!(self.parts.contains_key(voter), "a shard has voted that is no participant");
+            assert!(!self.is_ordered || voter == in_order, "a participant has voted out of order");
+        }
+    }
+
+    /// Returns whether the attempt has asked a shard for its vote, and still needs it.
+    fn awaits(&self, shard: ShardId) -> bool {
+        if self.is_deciding {
+            false
+        } else if self.is_ordered {
+            self.awaited().next() == Some(shard)
+        } else {
+            self.parts.contains_key(&shard) && !self.votes.contains_key(&shard)
+        }
     }
 
     /// Returns the participants that were asked, and have not voted.

@@ -21,6 +21,8 @@ pub struct Leader {
     /// The coordinator, once the takeover is committed.
     pub(super) coordinator: Option<Coordinator>,
     /// Whether the log has refused the takeover.
+    ///
+    /// Invariant: it is false once there is a coordinator.
     pub(super) must_take_over: bool,
     pub(super) queue: Queue,
 }
@@ -48,7 +50,87 @@ impl Leader {
     }
 
     /// Takes a request that [`route`](super::route) sends to this shard. A write needs a session to be repeatable.
-    pub fn request(&mut self, shard: &Shard, origin: Origin, mut call: Call, actions: &mut Actions) {
+    pub fn request(&mut self, shard: &Shard, origin: Origin, call: Call, actions: &mut Actions) {
+        self.handle_request(shard, origin, call, actions);
+        self.end_step();
+    }
+
+    /// Takes a message from the leader of a shard. It is ignored unless it is from or for its attempt's coordinator.
+    pub fn receive(&mut self, shard: &Shard, from: ShardId, message: Message, actions: &mut Actions) {
+        if self.is_misdirected(from, &message) {
+            return;
+        }
+        match (message, &mut self.coordinator) {
+            (Message::Prepare(prepare), _) => self.handle_prepare(shard, prepare, actions),
+            (Message::Finish(finish), _) => self.handle_finish(shard, finish, actions),
+            (Message::Vote(attempt, vote), Some(coordinator)) => coordinator.handle_vote(from, attempt, vote, actions),
+            (Message::Acknowledge(attempt), Some(coordinator)) => {
+                coordinator.handle_acknowledgement(shard, from, attempt);
+            }
+            (Message::Inquire(attempt), Some(coordinator)) => coordinator.handle_inquiry(shard, from, attempt, actions),
+            (_, None) => {}
+        }
+        self.end_step();
+    }
+
+    /// Takes the result of an operation, or `None` if the log has refused it, so that it never takes effect.
+    pub fn completed(&mut self, shard: &Shard, operation: Operation, output: Option<Output>, actions: &mut Actions) {
+        self.handle_output(shard, operation, output, actions);
+        self.end_step();
+    }
+
+    /// Repeats what is unanswered, and forgets acknowledged decisions. Call it about twice a second.
+    pub fn repeat(&mut self, shard: &Shard, actions: &mut Actions) {
+        if std::mem::take(&mut self.must_take_over) {
+            actions.operations.push(Command::TakeOver(self.config.limits).into());
+        }
+        if let Some(coordinator) = &mut self.coordinator {
+            coordinator.retransmit(shard, actions);
+        }
+        self.queue.wake(shard, actions);
+        mutate!(self.config, HeuristicAbort => return abort_prepared(shard, actions));
+        actions.messages.extend(shard.prepared.keys().map(|&attempt| (attempt.coordinator, Message::Inquire(attempt))));
+        self.end_step();
+    }
+
+    /// Aborts the attempts that have got no vote since the last call, and drops the waiting operations that nobody has
+    /// repeated since then. Call it every few seconds.
+    pub fn expire(&mut self, shard: &Shard, actions: &mut Actions) {
+        if let Some(coordinator) = &mut self.coordinator {
+            coordinator.expire(actions);
+        }
+        self.queue.expire();
+        self.queue.wake(shard, actions);
+        self.end_step();
+    }
+
+    fn end_step(&self) {
+        if cfg!(debug_assertions) && self.config.planted.is_none() {
+            self.check_invariants();
+        }
+    }
+
+    fn check_invariants(&self) {
+        if let Some(coordinator) = &self.coordinator {
+            assert!(!self.must_take_over, "a leader takes over twice");
+            coordinator.check_invariants();
+        }
+        self.queue.check_invariants();
+    }
+
+    /// Returns whether a message would let one shard decide the attempts of another.
+    fn is_misdirected(&self, from: ShardId, message: &Message) -> bool {
+        match message {
+            Message::Prepare(Prepare { attempt, horizon, .. }) | Message::Finish(Finish { attempt, horizon, .. }) => {
+                attempt.coordinator != from || horizon.coordinator != from
+            }
+            Message::Vote(attempt, _) | Message::Acknowledge(attempt) | Message::Inquire(attempt) => {
+                attempt.coordinator != self.config.shard
+            }
+        }
+    }
+
+    fn handle_request(&mut self, shard: &Shard, origin: Origin, mut call: Call, actions: &mut Actions) {
         if !call.request.writes() {
             call.session = None;
         }
@@ -64,22 +146,7 @@ impl Leader {
         }
     }
 
-    /// Takes a message from the leader of a shard.
-    pub fn receive(&mut self, shard: &Shard, from: ShardId, message: Message, actions: &mut Actions) {
-        match (message, &mut self.coordinator) {
-            (Message::Prepare(prepare), _) => self.handle_prepare(shard, prepare, actions),
-            (Message::Finish(finish), _) => self.handle_finish(shard, finish, actions),
-            (Message::Vote(attempt, vote), Some(coordinator)) => coordinator.handle_vote(from, attempt, vote, actions),
-            (Message::Acknowledge(attempt), Some(coordinator)) => {
-                coordinator.handle_acknowledgement(shard, from, attempt)
-            }
-            (Message::Inquire(attempt), Some(coordinator)) => coordinator.handle_inquiry(shard, from, attempt, actions),
-            (_, None) => {}
-        }
-    }
-
-    /// Takes the result of an operation, or `None` if the log has refused it, so that it never takes effect.
-    pub fn completed(&mut self, shard: &Shard, operation: Operation, output: Option<Output>, actions: &mut Actions) {
+    fn handle_output(&mut self, shard: &Shard, operation: Operation, output: Option<Output>, actions: &mut Actions) {
         match operation.command {
             Command::Execute(_) | Command::Prepare(_) if output == Some(Output::Locked) => {
                 self.enqueue_or_refuse(&operation, actions);
@@ -110,29 +177,6 @@ impl Leader {
             }
             Command::Finish(_) | Command::Forget(_) | Command::Place { .. } => return,
         }
-        self.queue.wake(shard, actions);
-    }
-
-    /// Repeats what is unanswered, and forgets acknowledged decisions. Call it about twice a second.
-    pub fn repeat(&mut self, shard: &Shard, actions: &mut Actions) {
-        if std::mem::take(&mut self.must_take_over) {
-            actions.operations.push(Command::TakeOver(self.config.limits).into());
-        }
-        if let Some(coordinator) = &mut self.coordinator {
-            coordinator.retransmit(shard, actions);
-        }
-        self.queue.wake(shard, actions);
-        mutate!(self.config, HeuristicAbort => return abort_prepared(shard, actions));
-        actions.messages.extend(shard.prepared.keys().map(|&attempt| (attempt.coordinator, Message::Inquire(attempt))));
-    }
-
-    /// Aborts the attempts that have got no vote since the last call, and drops the waiting operations that nobody has
-    /// repeated since then. Call it every few seconds.
-    pub fn expire(&mut self, shard: &Shard, actions: &mut Actions) {
-        if let Some(coordinator) = &mut self.coordinator {
-            coordinator.expire(actions);
-        }
-        self.queue.expire();
         self.queue.wake(shard, actions);
     }
 

@@ -3,8 +3,10 @@
 //! Only the state machine grants locks. The queue decides when to ask it, so it matters for fairness, not for safety.
 
 use super::locks::Locks;
-use super::{Actions, AttemptId, Command, Operation, Shard};
+use super::{Actions, AttemptId, Command, Operation, Prepare, Shard};
+use crate::kv::CHECKED_ITEMS;
 
+/// Invariant: there are at most `MOST_WAITERS`. Each is a request or a prepare that may wait, and none waits twice.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
 pub(super) struct Queue(pub(super) Vec<Waiter>);
 
@@ -67,6 +69,16 @@ impl Queue {
                 *is_running = true;
                 actions.operations.push(operation.clone());
             }
+        }
+    }
+
+    pub(super) fn check_invariants(&self) {
+        assert!(self.0.len() <= MOST_WAITERS, "too many operations wait");
+        for (position, Waiter { operation, .. }) in self.0.iter().enumerate().take(CHECKED_ITEMS) {
+            let may_wait =
+                matches!(operation.command, Command::Execute(_) | Command::Prepare(Prepare { waits: true, .. }));
+            assert!(may_wait, "an operation waits that must not");
+            assert!(self.position(operation) == Some(position), "an operation waits twice");
         }
     }
 

@@ -4,7 +4,7 @@
 //! first write. When it has too many, it ends the one that has not written for the longest time. It remembers only the
 //! greatest ID that has ended, and refuses all unknown sessions up to that one.
 
-use crate::kv::{Outcome, Rejection};
+use crate::kv::{CHECKED_ITEMS, MAX_COUNTER, Outcome, Rejection};
 use crate::replicated::size;
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
@@ -14,12 +14,18 @@ use std::sync::Arc;
 #[derive(Clone, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 pub(super) struct Sessions {
     /// The last request of each session.
+    ///
+    /// Invariant: there are at most `MOST_SESSIONS`.
     pub(super) last: BTreeMap<u64, LastRequest>,
     /// The sessions in the order of their last requests.
+    ///
+    /// Invariant: it has exactly the sessions of `last`, each at its `position`.
     order: BTreeMap<u64, u64>,
     /// All unknown sessions before this one may have ended.
     first: u64,
     /// The size of the answers.
+    ///
+    /// Invariant: it is the sum over `last`, and at most `MOST_BYTES`.
     bytes: u64,
 }
 
@@ -56,6 +62,32 @@ impl Sessions {
             self.bytes -= self.last.remove(&idle).map_or(0, |last| size(&last.outcome));
             self.first = self.first.max(idle.saturating_add(1));
         }
+    }
+
+    /// Ends all sessions if those of a snapshot break the invariants. Ending a session is always safe.
+    pub(super) fn repair(&mut self) {
+        if !(self.has_valid_sizes() && self.matches_answers() && self.order.keys().next_back() <= Some(&MAX_COUNTER)) {
+            let after_last = self.last.keys().next_back().map_or(0, |session| session.saturating_add(1));
+            *self = Self { first: self.first.max(after_last), ..Self::default() };
+        }
+    }
+
+    pub(super) fn check_invariants(&self) {
+        assert!(self.has_valid_sizes(), "the sessions exceed their limits, or their order has another length");
+        assert!(
+            self.last.len() > CHECKED_ITEMS || self.matches_answers(),
+            "the order or the size of sessions is wrong"
+        );
+    }
+
+    fn has_valid_sizes(&self) -> bool {
+        self.last.len() <= MOST_SESSIONS && self.bytes <= MOST_BYTES && self.order.len() == self.last.len()
+    }
+
+    /// Returns whether `order` and `bytes` agree with `last`.
+    fn matches_answers(&self) -> bool {
+        self.last.iter().all(|(session, last)| self.order.get(&last.position) == Some(session))
+            && self.bytes == self.last.values().map(|last| size(&last.outcome)).sum::<u64>()
     }
 }
 

@@ -5,7 +5,7 @@ use super::sessions::Sessions;
 use super::{AttemptId, Branch, Command, Decision, Finish, Output, Prepare, Work};
 use crate::Planted;
 use crate::kv::shards::{Bug, ShardId};
-use crate::kv::{self, Call, Outcome, Store};
+use crate::kv::{self, CHECKED_ITEMS, Call, MAX_COUNTER, Outcome, Store};
 use crate::replicated::StateMachine;
 use proofmark_core::NodeId;
 use serde::{Deserialize, Serialize};
@@ -14,23 +14,46 @@ use std::sync::Arc;
 
 /// The state machine of a shard: its keys, and all that a transaction needs after a failover or a move.
 #[derive(Clone, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
+#[serde(from = "Decoded")]
 pub struct Shard {
     store: Store,
     pub(super) sessions: Sessions,
     /// The attempts that have their locks.
+    ///
+    /// Invariant: no command gives conflicting locks to two of them, or changes the work of one.
     pub(super) prepared: BTreeMap<AttemptId, Arc<Work>>,
     /// The attempts that have ended here, unless they are behind their coordinator's horizon.
+    ///
+    /// Invariant: none of them is prepared, and none is behind its horizon.
     pub(super) finished: BTreeSet<AttemptId>,
     /// The latest horizon of each coordinator.
+    ///
+    /// Invariant: each is an attempt of that coordinator.
     pub(super) horizons: BTreeMap<ShardId, AttemptId>,
     /// The number of takeovers.
     pub(super) epoch: u64,
-    /// The commits of this coordinator that a writer may not have yet. The writers do not include this shard.
+    /// The commits of this coordinator that a writer may not have yet.
+    ///
+    /// Invariant: each has a writer, and the coordinator is not among its writers.
     pub(super) decisions: BTreeMap<AttemptId, Decision>,
     /// The version and the IDs of the replicas that the shard should have.
     placed: (u64, BTreeSet<NodeId>),
     #[serde(skip)]
     planted: Planted<Bug>,
+}
+
+/// The fields of a snapshot, whose invariants may not hold.
+#[derive(Deserialize)]
+#[serde(rename = "Shard")]
+struct Decoded {
+    store: Store,
+    sessions: Sessions,
+    prepared: BTreeMap<AttemptId, Arc<Work>>,
+    finished: BTreeSet<AttemptId>,
+    horizons: BTreeMap<ShardId, AttemptId>,
+    epoch: u64,
+    decisions: BTreeMap<AttemptId, Decision>,
+    placed: (u64, BTreeSet<NodeId>),
 }
 
 impl StateMachine for Shard {
@@ -40,32 +63,15 @@ impl StateMachine for Shard {
     const CLONES_CHEAPLY: bool = true;
 
     fn apply(&mut self, command: &Command) -> Output {
-        match command {
-            Command::Execute(call) => return self.execute(command, call),
-            Command::Prepare(prepare) => return self.prepare(command, prepare),
-            Command::Finish(Finish { attempt, commit, horizon }) => {
-                self.finish(*attempt, *commit);
-                self.raise_horizon(*horizon);
-            }
-            Command::TakeOver(limits) => {
-                self.store.limits = *limits;
-                mutate!(self, EpochReused if self.epoch > 0 => return Output::Epoch(self.epoch));
-                self.epoch += 1;
-                return Output::Epoch(self.epoch);
-            }
-            Command::Decide { attempt, session, outcome, decision } => {
-                return self.decide(*attempt, *session, outcome, decision);
-            }
-            Command::Confirm(attempt) => return self.confirm(*attempt),
-            Command::Forget(attempts) => {
-                for attempt in attempts {
-                    self.decisions.remove(attempt);
-                }
-            }
-            Command::Place { version, voters } if *version > self.placed.0 => self.placed = (*version, voters.clone()),
-            Command::Place { .. } => {}
+        let is_checked = cfg!(debug_assertions) && self.planted.is_none();
+        // The locks of a snapshot are taken as they are, so the check is that the command adds no conflict.
+        let had_conflict = is_checked && self.has_conflict(command);
+        let output = self.dispatch(command);
+        if is_checked {
+            assert!(had_conflict || !self.has_conflict(command), "two attempts have conflicting locks");
+            self.check_invariants();
         }
-        Output::Done
+        output
     }
 
     fn query(&self, command: &Command) -> Option<Output> {
@@ -86,6 +92,18 @@ impl StateMachine for Shard {
             Command::Execute(call) => !call.request.writes(),
             command => matches!(command, Command::Confirm(_)),
         }
+    }
+}
+
+impl From<Decoded> for Shard {
+    fn from(Decoded { store, sessions, prepared, finished, horizons, epoch, decisions, placed }: Decoded) -> Self {
+        let mut shard =
+            Self { store, sessions, prepared, finished, horizons, epoch, decisions, placed, planted: Planted::none() };
+        shard.repair();
+        if cfg!(debug_assertions) {
+            shard.check_invariants();
+        }
+        shard
     }
 }
 
@@ -145,6 +163,35 @@ impl Shard {
         !self.prepared.contains_key(&attempt) && (self.finished.contains(&attempt) || self.is_behind_horizon(attempt))
     }
 
+    fn dispatch(&mut self, command: &Command) -> Output {
+        match command {
+            Command::Execute(call) => return self.execute(command, call),
+            Command::Prepare(prepare) => return self.prepare(command, prepare),
+            Command::Finish(Finish { attempt, commit, horizon }) => {
+                self.finish(*attempt, *commit);
+                self.raise_horizon(*horizon);
+            }
+            Command::TakeOver(limits) => {
+                self.store.limits = *limits;
+                mutate!(self, EpochReused if self.epoch > 0 => return Output::Epoch(self.epoch));
+                self.epoch += 1;
+                return Output::Epoch(self.epoch);
+            }
+            Command::Decide { attempt, session, outcome, decision } => {
+                return self.decide(*attempt, *session, outcome, decision);
+            }
+            Command::Confirm(attempt) => return self.confirm(*attempt),
+            Command::Forget(attempts) => {
+                for attempt in attempts {
+                    self.decisions.remove(attempt);
+                }
+            }
+            Command::Place { version, voters } if *version > self.placed.0 => self.placed = (*version, voters.clone()),
+            Command::Place { .. } => {}
+        }
+        Output::Done
+    }
+
     fn is_behind_horizon(&self, attempt: AttemptId) -> bool {
         self.horizons.get(&attempt.coordinator).is_some_and(|horizon| attempt < *horizon)
     }
@@ -168,13 +215,15 @@ impl Shard {
         Output::Answered(outcome)
     }
 
-    /// Takes the locks of an attempt, and returns its results. A repeated prepare reads the same values, since their keys
-    /// are locked.
+    /// Takes the locks of an attempt, and returns its results. A repeated prepare reads the same values, since their
+    /// keys are locked.
     fn prepare(&mut self, command: &Command, Prepare { attempt, work, horizon, .. }: &Prepare) -> Output {
         self.raise_horizon(*horizon);
         let mut has_ended = self.has_ended(*attempt);
         mutate!(self, HorizonIgnored => has_ended = self.finished.contains(attempt));
-        if has_ended {
+        // The shard has voted for the first work of an attempt, and has only the locks of that.
+        let has_other_work = self.prepared.get(attempt).is_some_and(|prepared| prepared != work);
+        if has_ended || has_other_work {
             return Output::Ended;
         }
         if !self.prepared.contains_key(attempt) && self.is_locked(command) {
@@ -239,6 +288,48 @@ impl Shard {
 
     fn confirm(&self, attempt: AttemptId) -> Output {
         if attempt.epoch == self.epoch { Output::Done } else { Output::Ended }
+    }
+}
+
+/// Invariants.
+impl Shard {
+    /// Drops the records of a snapshot that break the invariants. It changes no snapshot that a shard has written.
+    fn repair(&mut self) {
+        self.sessions.repair();
+        self.epoch = self.epoch.min(MAX_COUNTER);
+        self.horizons.retain(|coordinator, horizon| horizon.coordinator == *coordinator);
+        let mut finished = std::mem::take(&mut self.finished);
+        finished.retain(|attempt| !self.prepared.contains_key(attempt) && !self.is_behind_horizon(*attempt));
+        self.finished = finished;
+        self.decisions.retain(|attempt, Decision { writers, .. }| {
+            writers.retain(|writer| *writer != attempt.coordinator);
+            !writers.is_empty()
+        });
+    }
+
+    fn check_invariants(&self) {
+        for attempt in self.prepared.keys().take(CHECKED_ITEMS) {
+            assert!(!self.finished.contains(attempt), "a prepared attempt has finished");
+        }
+        for &attempt in self.finished.iter().take(CHECKED_ITEMS) {
+            assert!(!self.is_behind_horizon(attempt), "a finished attempt is kept behind its horizon");
+        }
+        for (coordinator, horizon) in self.horizons.iter().take(CHECKED_ITEMS) {
+            assert!(horizon.coordinator == *coordinator, "a horizon is that of another coordinator");
+        }
+        for (attempt, Decision { writers, .. }) in self.decisions.iter().rev().take(CHECKED_ITEMS) {
+            assert!(!writers.is_empty(), "a decision is kept for no writer");
+            assert!(!writers.contains(&attempt.coordinator), "a decision is kept for its own coordinator");
+        }
+        self.sessions.check_invariants();
+    }
+
+    /// Returns whether a command is the prepare of an attempt that holds locks which conflict with those of another.
+    fn has_conflict(&self, command: &Command) -> bool {
+        let Command::Prepare(Prepare { attempt, .. }) = command else { return false };
+        let Some(work) = self.prepared.get(attempt) else { return false };
+        let mut others = self.prepared.iter().filter(|(other, _)| *other != attempt).take(CHECKED_ITEMS);
+        others.any(|(_, other)| Locks::of_work(other).conflict_with(&Locks::of_work(work)))
     }
 }
 

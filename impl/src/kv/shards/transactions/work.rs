@@ -5,8 +5,8 @@ use crate::kv::keyspace::Keyspace;
 use crate::kv::shards::{ShardId, shard_of};
 use crate::kv::size::{Page, Size};
 use crate::kv::{
-    DeleteRangeResponse, KeyRange, KeyValue, Outcome, RangeResponse, Rejection, Request, RequestOp, Response,
-    ResponseOp, Store, TxnRequest, TxnResponse,
+    DeleteRangeResponse, KeyRange, KeyValue, Outcome, PutRequest, RangeResponse, Rejection, Request, RequestOp,
+    Response, ResponseOp, Store, TxnRequest, TxnResponse,
 };
 use serde::{Deserialize, Serialize};
 use std::borrow::Cow;
@@ -147,7 +147,8 @@ impl Work {
         let revision = store.revision() + 1;
         for op in branch.of(&self.txn) {
             match op {
-                RequestOp::Range(_) => {}
+                // A shard has no leases, so no correct coordinator commits a put with one.
+                RequestOp::Range(_) | RequestOp::Put(PutRequest { lease: 1.., .. }) => {}
                 RequestOp::Put(put) => store.put(put, revision),
                 RequestOp::DeleteRange(range) => drop(store.delete_range(range, revision)),
             }
@@ -241,7 +242,7 @@ fn merge_op(op: &RequestOp, results: &[&ResponseOp], page: &mut Page) -> Respons
     let deleted = |result: &&ResponseOp| if let ResponseOp::DeleteRange(count) = result { *count } else { 0 };
     match op {
         RequestOp::Put(_) => ResponseOp::Put,
-        RequestOp::DeleteRange(_) => ResponseOp::DeleteRange(results.iter().map(deleted).sum()),
+        RequestOp::DeleteRange(_) => ResponseOp::DeleteRange(results.iter().map(deleted).fold(0, u64::saturating_add)),
         RequestOp::Range(_) => merge_pages(results, page),
     }
 }
