@@ -23,6 +23,9 @@ mod rounds;
 // Shared by the simulator and the fault tests of processes, and no part of the public API.
 #[doc(hidden)]
 pub mod run;
+// Shared by the simulators, and no part of the public API.
+#[doc(hidden)]
+pub mod saved;
 mod shrink;
 pub mod workload;
 

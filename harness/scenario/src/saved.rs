@@ -1,0 +1,91 @@
+//! Saves the plan of a failed test, and reads the environment variables that ask a test for a plan or a seed.
+
+use crate::Plan;
+use std::path::{Path, PathBuf};
+use std::{env, fs, thread};
+
+/// The runs that the user has asked for.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum Requested {
+    /// `PROOFMARK_PLAN`: only the plan in this file, without shrinking.
+    Plan(PathBuf),
+    /// `PROOFMARK_SEED`: only this seed.
+    Seed(u64),
+    /// The pinned plans, and this number of seeds: `PROOFMARK_SEEDS`, or else that of the test.
+    Seeds(u64),
+}
+
+impl Requested {
+    /// Reads the environment. `seeds` is the number of seeds of the test.
+    ///
+    /// # Errors
+    /// If a variable has a wrong value, or two of them conflict.
+    pub fn from_env(seeds: u64) -> Result<Self, String> {
+        let file = env::var_os("PROOFMARK_PLAN").filter(|file| !file.is_empty());
+        match (file, number("PROOFMARK_SEED")?) {
+            (Some(_), Some(_)) => Err("PROOFMARK_PLAN and PROOFMARK_SEED are both set; unset one of them".to_owned()),
+            (Some(file), None) => Ok(Self::Plan(file.into())),
+            (None, Some(seed)) => Ok(Self::Seed(seed)),
+            (None, None) => Ok(Self::Seeds(number("PROOFMARK_SEEDS")?.unwrap_or(seeds))),
+        }
+    }
+}
+
+/// Returns the number in an environment variable, unless that is unset or empty.
+///
+/// # Errors
+/// If it has another value.
+pub fn number(variable: &str) -> Result<Option<u64>, String> {
+    let Some(value) = env::var_os(variable).filter(|value| !value.is_empty()) else { return Ok(None) };
+    let text = value.to_string_lossy();
+    text.trim().parse().map(Some).map_err(|_| format!("{variable} is `{text}`; set it to a whole number of at least 0"))
+}
+
+/// Returns the text of a saved plan.
+///
+/// # Errors
+/// If the file cannot be read.
+pub fn read(file: &Path) -> Result<String, String> {
+    let bytes = fs::read(file).map_err(|error| error.to_string())?;
+    String::from_utf8(bytes).map_err(|_| "the file has another encoding, such as UTF-16; save it as UTF-8".to_owned())
+}
+
+/// Returns the file for a plan of the running test, and creates its directory, which git ignores. The name consists of
+/// the test, the seed and `suffix`. No other plan has it, so the commands of earlier reports stay right.
+pub fn file_for(plan: &Plan, suffix: &str) -> PathBuf {
+    let directory = env::current_dir().unwrap_or_default().join(".proofmark/sim");
+    _ = fs::create_dir_all(&directory).and_then(|()| fs::write(directory.join(".gitignore"), "*\n"));
+    let name = format!("{}-{}{suffix}", test().as_deref().unwrap_or("run").replace("::", "-"), plan.seed);
+    let mut file = directory.join(format!("{name}.json"));
+    let mut number = 1;
+    while fs::read(&file).is_ok_and(|saved| saved != plan.to_json().as_bytes()) {
+        number += 1;
+        file = directory.join(format!("{name}-{number}.json"));
+    }
+    file
+}
+
+/// Returns the lines of a report that tell how to replay and pin a saved plan.
+pub fn next_steps(file: &Path) -> String {
+    let replay = command(&format!("PROOFMARK_PLAN={}", quote(&file.display().to_string())));
+    let name = file.file_name().unwrap_or_default().display();
+    format!("replay: {replay}\npin:    copy that file next to the test, and add `.pin(include_str!(\"{name}\"))`")
+}
+
+/// Returns the command that repeats the running test with a setting such as `PROOFMARK_SEED=7`.
+pub fn command(setting: &str) -> String {
+    // Cargo passes both on to the test. Without the flags, the replay could lack `tokio_unstable`.
+    let flags = env::var("RUSTFLAGS").map(|flags| format!("RUSTFLAGS={} ", quote(&flags))).unwrap_or_default();
+    let package = env::var("CARGO_PKG_NAME").map(|package| format!(" -p {package}")).unwrap_or_default();
+    let filter = test().map(|test| format!(" -- --exact {test} --nocapture")).unwrap_or_default();
+    format!("{flags}{setting} cargo test{package}{filter}")
+}
+
+/// Returns the name of the running test. The test harness names each thread after its test.
+fn test() -> Option<String> {
+    thread::current().name().filter(|&name| name != "main").map(ToOwned::to_owned)
+}
+
+fn quote(text: &str) -> String {
+    format!("'{}'", text.replace('\'', r"'\''"))
+}
