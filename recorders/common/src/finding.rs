@@ -28,8 +28,7 @@ impl Finding {
     /// Returns the rule of Raft that a trace breaks, if it breaks one. An incomplete check gives `undecided`, and a
     /// trace in which no node does anything `vacuous`.
     pub fn of_trace(trace: &str) -> Option<Self> {
-        let incomplete =
-            || Self { evidence: "undecided".to_owned(), explanation: "the check is incomplete".to_owned() };
+        let incomplete = || Self { evidence: UNDECIDED.to_owned(), explanation: "the check is incomplete".to_owned() };
         match check(trace) {
             Ok(found) if found.verdict == ConformVerdict::Ok => None,
             Ok(found) if found.verdict == ConformVerdict::Vacuous => {
@@ -47,7 +46,13 @@ impl Finding {
             Err(error) => Some(Self { evidence: "trace".to_owned(), explanation: error.to_string() }),
         }
     }
+
+    /// Returns whether the run shows a defect, and has not merely checked too little.
+    pub(crate) fn is_violation(&self) -> bool {
+        self.evidence != VACUOUS && self.evidence != UNDECIDED
+    }
 }
 
 const VACUOUS: &str = "vacuous";
+pub(crate) const UNDECIDED: &str = "undecided";
 pub(crate) const NO_STEP: &str = "no node took a step of Raft, so nothing was checked";

@@ -1,4 +1,4 @@
-//! Parts that the recorders of Raft libraries share: traces, findings, and clients of replicated state machines.
+//! Parts that the recorders of Raft libraries share: traces, findings, fault plans and clients.
 
 mod finding;
 mod machine;
@@ -6,6 +6,9 @@ mod object;
 mod registers;
 mod report;
 mod seeds;
+// Shared by the simulators of the recorders, and no part of the public API.
+#[doc(hidden)]
+pub mod sim;
 mod trace;
 
 pub use finding::Finding;

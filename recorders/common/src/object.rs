@@ -1,5 +1,6 @@
 //! A state machine as clients should see it: one object that does one thing at a time.
 
+use crate::finding::UNDECIDED;
 use crate::{Finding, Machine};
 use proofmark_conform::history::{History, Linearizability, Part, Sequential, linearize};
 use std::hash::Hash;
@@ -54,7 +55,7 @@ pub fn wrong_answer<M: Machine + Clone + Eq + Hash>(
         Linearizability::Linearizable(_) => return None,
         Linearizability::Unknown => {
             let explanation = format!("undecided after {CONFIGURATIONS} configurations");
-            return Some(Finding { evidence: "undecided".to_owned(), explanation });
+            return Some(Finding { evidence: UNDECIDED.to_owned(), explanation });
         }
         Linearizability::NotLinearizable { stuck } => stuck,
     };

@@ -2,7 +2,7 @@
 
 use crate::Finding;
 use crate::report::report;
-use std::env;
+use proofmark_scenario::saved;
 use std::num::NonZero;
 use std::path::Path;
 use std::sync::atomic::{AtomicU64, Ordering};
@@ -23,28 +23,28 @@ pub fn assert_seeds(seeds: u64, file: &Path, run: impl Fn(u64) -> (String, Optio
         let (trace, finding) = run(seed);
         finding.map(|finding| (seed, trace, finding))
     };
-    let first = if let Some(seed) = chosen_seed() {
-        failure(seed)
-    } else {
-        let lowest = AtomicU64::new(u64::MAX);
-        let failures = on_all_processors(seeds, |seed| {
-            let is_needed = seed < lowest.load(Ordering::Relaxed);
-            is_needed.then(|| failure(seed))?.inspect(|_| _ = lowest.fetch_min(seed, Ordering::Relaxed))
-        });
-        failures.into_iter().flatten().min_by_key(|(seed, ..)| *seed)
+    let first = match saved::number("PROOFMARK_SEED") {
+        Ok(Some(seed)) => failure(seed),
+        Ok(None) => lowest_failure(seeds, failure),
+        Err(error) => panic!("{error}"),
     };
     let Some((seed, trace, finding)) = first else { return };
     let report = report(&trace, Some(&finding), file).unwrap_or_default();
-    // The test harness names each thread after its test.
-    let thread = thread::current();
-    let test = thread.name().filter(|name| *name != "main").map(|name| format!(" {name}")).unwrap_or_default();
-    panic!("{report}\nto repeat this run: {SEED}={seed} cargo test{test}");
+    panic!("{report}\nto repeat this run: {}", saved::command(&format!("PROOFMARK_SEED={seed}")));
 }
 
-fn chosen_seed() -> Option<u64> {
-    let text = env::var_os(SEED)?.to_string_lossy().trim().to_owned();
-    let parse = || text.parse().unwrap_or_else(|_| panic!("{SEED} is `{text}`; set it to a number, or unset it"));
-    (!text.is_empty()).then(parse)
+/// Runs the first seeds on all processors, and returns the failure of the lowest that has one.
+pub(crate) fn lowest_failure<F: Send>(seeds: u64, run: impl Fn(u64) -> Option<F> + Sync) -> Option<F> {
+    let lowest = AtomicU64::new(u64::MAX);
+    let failures = on_all_processors(seeds, |seed| {
+        if seed > lowest.load(Ordering::Relaxed) {
+            return None;
+        }
+        let failure = run(seed)?;
+        lowest.fetch_min(seed, Ordering::Relaxed);
+        Some((seed, failure))
+    });
+    failures.into_iter().flatten().min_by_key(|(seed, _)| *seed).map(|(_, failure)| failure)
 }
 
 /// Does something with the first seeds, on all processors, and returns the results in any order.
@@ -64,13 +64,11 @@ pub fn on_all_processors<R: Send>(seeds: u64, run: impl Fn(u64) -> R + Sync) -> 
     })
 }
 
-const SEED: &str = "PROOFMARK_SEED";
-
 #[cfg(test)]
 mod tests {
     use super::*;
-    use std::fs;
     use std::panic::catch_unwind;
+    use std::{env, fs};
 
     #[test]
     fn the_lowest_failing_seed_is_reported_with_its_page_and_command() {

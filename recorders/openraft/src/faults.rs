@@ -1,6 +1,6 @@
-//! Faults of the network, from a seed.
+//! Faults of the network: those that the user sets, and those of the plan of a simulation.
 
-use proofmark_conform::sim::SimRng;
+use proofmark_raft_runs::sim::{Plan, Purpose, Schedule};
 use serde_json::Value;
 use std::collections::BTreeSet;
 use std::fmt::Display;
@@ -12,10 +12,10 @@ use std::time::Duration;
 /// The seed decides what happens to each message. It repeats a whole run only if all else in the run is repeated too, as
 /// in [`Simulation`](crate::Simulation).
 #[derive(Clone)]
-pub struct Faults(Arc<Mutex<Plan>>);
+pub struct Faults(Arc<Mutex<State>>);
 
-struct Plan {
-    dice: SimRng,
+struct State {
+    schedule: Schedule,
     rates: Rates,
     /// Pairs of nodes between which nothing gets through, in that direction.
     cut: BTreeSet<(String, String)>,
@@ -58,46 +58,63 @@ pub(crate) struct Fate {
 impl Faults {
     /// Returns a network whose faults a seed decides.
     pub fn new(seed: u64, rates: Rates) -> Self {
-        let plan = Plan { dice: SimRng::of(seed, "network"), rates, cut: BTreeSet::new(), counts: Counts::default() };
-        Self(Arc::new(Mutex::new(plan)))
+        Self::of_schedule(Schedule::new(&Plan::new(seed, 0, Vec::new()), 0), rates)
+    }
+
+    /// Returns a network that has the faults of a plan in addition to the rates.
+    pub(crate) fn of_schedule(schedule: Schedule, rates: Rates) -> Self {
+        Self(Arc::new(Mutex::new(State { schedule, rates, cut: BTreeSet::new(), counts: Counts::default() })))
     }
 
     /// Changes the rates.
     pub fn set(&self, rates: Rates) {
-        self.plan().rates = rates;
+        self.state().rates = rates;
     }
 
     /// Cuts the way from one node to another.
     pub fn cut(&self, from: impl Display, to: impl Display) {
-        self.plan().cut.insert((from.to_string(), to.to_string()));
+        self.state().cut.insert((from.to_string(), to.to_string()));
     }
 
     /// Lets all messages through again.
     pub fn heal(&self) {
-        self.plan().cut.clear();
+        self.state().cut.clear();
     }
 
     /// Returns the numbers of faults so far.
     pub fn counts(&self) -> Counts {
-        self.plan().counts
+        self.state().counts
     }
 
     pub(crate) fn draw(&self, from: &Value, to: &Value) -> Fate {
-        let plan = &mut *self.plan();
-        let [from, to] = [from, to].map(|node| node.as_str().map_or_else(|| node.to_string(), ToOwned::to_owned));
-        let [there, back] = [(from.clone(), to.clone()), (to, from)].map(|way| plan.cut.contains(&way));
-        plan.counts.cut += u64::from(there || back);
-        let Rates { lost, duplicated, delay } = plan.rates;
-        let [loses_request, loses_answer, is_duplicated] =
-            [lost, lost, duplicated].map(|rate| rate > 0 && plan.dice.per_mille(rate));
-        plan.counts.lost += u64::from(loses_request || loses_answer);
-        plan.counts.duplicated += u64::from(is_duplicated);
-        // A call that fails at once would be repeated for ever on a clock that stands still.
-        let delays = [(); 2].map(|()| Duration::from_millis(if delay > 0 { 1 + plan.dice.below(delay) } else { 0 }));
-        Fate { loses_request: loses_request || there, loses_answer: loses_answer || back, is_duplicated, delays }
+        let State { schedule, rates, cut, counts } = &mut *self.state();
+        let [request, answer] = [[from, to], [to, from]].map(|nodes| {
+            // Only a simulation has faults in its plan, and its IDs are numbers.
+            let ids = nodes.map(|node| node.as_u64().unwrap_or(0));
+            let [from, to] = nodes.map(|node| node.as_str().map_or_else(|| node.to_string(), ToOwned::to_owned));
+            let mut transit = schedule.transit(ids[0], ids[1]);
+            let mut rng = schedule.rng(Purpose::Latency, &ids);
+            transit.is_cut |= cut.contains(&(from, to));
+            transit.is_lost |= rng.below(1_000) < u64::from(rates.lost);
+            transit.is_duplicated |= rng.below(1_000) < u64::from(rates.duplicated);
+            // A call that fails at once would be repeated for ever on a clock that stands still.
+            if rates.delay > 0 {
+                transit.delay_ms += 1 + rng.below(rates.delay);
+            }
+            transit
+        });
+        counts.cut += u64::from(request.is_cut || answer.is_cut);
+        counts.lost += u64::from(request.is_lost || answer.is_lost);
+        counts.duplicated += u64::from(request.is_duplicated);
+        Fate {
+            loses_request: request.is_lost || request.is_cut,
+            loses_answer: answer.is_lost || answer.is_cut,
+            is_duplicated: request.is_duplicated,
+            delays: [request.delay_ms, answer.delay_ms].map(Duration::from_millis),
+        }
     }
 
-    fn plan(&self) -> MutexGuard<'_, Plan> {
+    fn state(&self) -> MutexGuard<'_, State> {
         self.0.lock().unwrap_or_else(PoisonError::into_inner)
     }
 }

@@ -1,4 +1,4 @@
-//! Simulated clusters. A seed decides everything that happens in a run.
+//! Simulated clusters. A fault plan decides everything that happens in a run, and a seed decides its plan.
 
 mod cluster;
 mod host;
@@ -8,18 +8,20 @@ mod run;
 
 pub(crate) use host::{Host, Hosted, Hosts};
 pub(crate) use process::Method;
+pub(crate) use run::Times;
 pub use run::{Counts, Run, StoreRun};
 
 use crate::recorder::Recorder;
 use cluster::Cluster;
+use process::lock;
 use proofmark_conform::sim::SimRng;
-use proofmark_raft_runs::{Finding, Trace, assert_seeds};
-use run::{TIMES, settling};
+use proofmark_raft_runs::sim::{Campaign, Outcome, Plan, Schedule, Timing, plan_of};
+use proofmark_raft_runs::{Finding, Trace};
 use std::cell::RefCell;
 use std::collections::{BTreeMap, BTreeSet};
 use std::future::Future;
 use std::path::Path;
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::{Arc, Mutex};
 use std::time::Duration;
 use tokio::runtime::{Builder, Runtime};
 
@@ -39,7 +41,7 @@ impl<N: Clone> Peers<N> {
     }
 
     fn with<R>(&self, act: impl FnOnce(&mut BTreeMap<u64, N>) -> R) -> R {
-        act(&mut self.0.lock().unwrap_or_else(PoisonError::into_inner))
+        act(&mut lock(&self.0))
     }
 }
 
@@ -92,8 +94,7 @@ pub(crate) trait Node: Clone + Send + Sync + 'static {
 /// The settings of the nodes of a run.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Settings {
-    /// Time between heartbeats, and the range of the election timeout, in milliseconds.
-    pub(crate) times: [u64; 3],
+    pub(crate) times: Times,
     pub(crate) entries_in_message: u64,
     /// Entries after which a snapshot is made, and those that are kept behind it.
     pub(crate) snapshots: [u64; 2],
@@ -112,7 +113,7 @@ pub struct Simulation {
     removes_leaders: bool,
     fails_over: bool,
     leads_on: bool,
-    seeds: u64,
+    campaign: Campaign,
 }
 
 impl Default for Simulation {
@@ -124,7 +125,13 @@ impl Default for Simulation {
 impl Simulation {
     /// Returns a simulation with ten seconds of faults.
     pub const fn new() -> Self {
-        Self { faulty: Duration::from_secs(10), removes_leaders: false, fails_over: false, leads_on: false, seeds: 100 }
+        Self {
+            faulty: Duration::from_secs(10),
+            removes_leaders: false,
+            fails_over: false,
+            leads_on: false,
+            campaign: Campaign::DEFAULT,
+        }
     }
 
     /// Returns a simulation with one fault: the first leader crashes and does not come back.
@@ -134,8 +141,29 @@ impl Simulation {
 
     /// Sets the number of runs of `assert_store`, which is 100 by default.
     #[must_use]
-    pub const fn seeds(self, seeds: u64) -> Self {
-        Self { seeds, ..self }
+    pub const fn seeds(mut self, seeds: u64) -> Self {
+        self.campaign.seeds = seeds;
+        self
+    }
+
+    /// Sets whether `assert_store` shrinks the plan of a seed that fails, which takes up to 200 runs. The default is
+    /// true.
+    #[must_use]
+    pub const fn shrinking(mut self, shrinks: bool) -> Self {
+        self.campaign.shrinks = shrinks;
+        self
+    }
+
+    /// Adds a saved plan as a regression test, which `assert_store` runs before the seeds. Pass its text with
+    /// `include_str!`.
+    ///
+    /// # Panics
+    /// If the text is no plan, or has hosts or kinds of fault that the simulation lacks.
+    #[must_use]
+    #[track_caller]
+    pub fn pin(mut self, json: &str) -> Self {
+        self.campaign.pin(json);
+        self
     }
 
     /// Sets the time with faults, for a greatest election timeout of 300 ms. It grows with that timeout.
@@ -158,24 +186,31 @@ impl Simulation {
     }
 
     pub(crate) fn drive(&self, driver: impl Driver, seed: u64) -> Run {
-        runtime().block_on(self.play(driver, seed, TIMES, None, &Trace::in_memory()))
+        let plan = self.plan(Times::SYSTEM, seed);
+        let schedule = Schedule::new(&plan, Times::SYSTEM.election_max);
+        let cluster = Cluster::new(driver, schedule, self, Times::SYSTEM, None, &Trace::in_memory());
+        runtime().block_on(cluster.run(plan.duration_ms, self.fails_over))
     }
 
-    /// Runs a store. `times` are those of [`Settings`], from the user's configuration.
+    /// Runs a store. The times are those of the user's configuration.
     pub(crate) fn drive_store<D: Driver>(
         &self,
-        times: [u64; 3],
-        seed: u64,
+        times: Times,
+        plan: &Plan,
         driver: impl FnOnce(Hosts) -> D,
     ) -> StoreRun {
-        assert!(times[0] >= 10, "`heartbeat_interval` is {} ms; the simulation needs at least 10", times[0]);
-        let (trace, (hosts, work)) = (Trace::in_memory(), Hosts::new(seed, times[0]));
-        let run = self.play(driver(hosts.clone()), seed, times, Some(hosts.clone()), &trace);
+        let heartbeat = times.heartbeat;
+        assert!(heartbeat >= 10, "`heartbeat_interval` is {heartbeat} ms; the simulation needs at least 10");
+        let trace = Trace::in_memory();
+        let schedule = Schedule::new(plan, times.election_max);
+        let (hosts, work) = Hosts::new(schedule.clone(), times);
+        let cluster = Cluster::new(driver(hosts.clone()), schedule, self, times, Some(hosts.clone()), &trace);
+        let run = cluster.run(plan.duration_ms, self.fails_over);
         let run = hosts.block_on(&runtime(), work, run);
         let (trace, failure) = (trace.text(), hosts.failure());
         let finding = match &run {
             Some(run) => {
-                let time = format!("{:?}", settling(times));
+                let time = format!("{:?}", times.settling());
                 Finding::of_run(&trace, run.panic.as_deref(), run.settled.is_some(), &time)
             }
             None if trace.is_empty() => None,
@@ -185,24 +220,20 @@ impl Simulation {
     }
 
     #[track_caller]
-    pub(crate) fn assert_runs(&self, file: &Path, run: impl Fn(u64) -> StoreRun + Sync) {
-        assert_seeds(self.seeds, file, |seed| {
-            let StoreRun { trace, finding, .. } = run(seed);
-            (trace, finding)
+    pub(crate) fn assert_runs(&self, times: Times, file: &Path, run: impl Fn(&Plan) -> StoreRun + Sync) {
+        self.campaign.assert_ok(self.timing(times), file, &|plan| {
+            let StoreRun { trace, finding, .. } = run(plan);
+            Outcome { trace, finding }
         });
     }
 
-    async fn play(&self, driver: impl Driver, seed: u64, times: [u64; 3], hosts: Option<Hosts>, trace: &Trace) -> Run {
-        RANDOM.set(SimRng::of(seed, "nodes"));
-        let mut cluster = Cluster::new(driver, seed, self, times, hosts, trace).await;
-        cluster.disturb(self.faulty * times[2] as u32 / TIMES[2] as u32).await;
-        if self.fails_over {
-            cluster.fail_over().await;
-        }
-        let settled = cluster.settle().await;
-        let settled = cluster.all_answer().await.then_some(settled).flatten();
-        let (panic, history, counts) = cluster.end();
-        Run { trace: trace.text(), history, panic, settled, counts }
+    pub(crate) fn plan(&self, times: Times, seed: u64) -> Plan {
+        plan_of(seed, self.timing(times))
+    }
+
+    fn timing(&self, times: Times) -> Timing {
+        let duration_ms = self.faulty.as_millis() as u64 * times.election_max / Times::SYSTEM.election_max;
+        Timing { timeout_ms: times.election_max, duration_ms, disk_delay_ms: times.disk_delay() }
     }
 }
 
@@ -213,10 +244,11 @@ fn runtime() -> Runtime {
 }
 
 thread_local! {
+    /// The random numbers of the library. Each step of a run has its own.
     static RANDOM: RefCell<SimRng> = RefCell::new(SimRng::of(0, "nodes"));
 }
 
-/// Returns a random number for a node, from the seed of the run.
+/// Returns a random number for a node, from the plan of the run.
 pub(crate) fn random() -> u64 {
     RANDOM.with_borrow_mut(|dice| dice.below(u64::MAX))
 }

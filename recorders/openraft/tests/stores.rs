@@ -11,6 +11,7 @@ use proofmark_openraft::v0_9::openraft::Config;
 use proofmark_openraft::{Counts, Finding, Simulation, StoreRun, on_all_processors};
 use std::collections::BTreeMap;
 use std::error::Error;
+use std::fs;
 use std::panic::catch_unwind;
 use std::path::Path;
 use std::sync::Mutex;
@@ -194,15 +195,41 @@ fn keys_that_sort_wrongly_beyond_255_are_found() {
     is_found(Medium::Slow, Bug::LittleEndianKeys, "log-read");
 }
 
+/// Returns the message with which a store fails its test.
+fn report_of(simulation: Simulation, medium: Medium, bug: Option<Bug>, file: &Path) -> String {
+    let failure = catch_unwind(|| simulation.assert_store(|| Stores::new(medium, bug), &Config::default(), file));
+    *failure.unwrap_err().downcast().unwrap()
+}
+
+#[test]
+fn a_failure_is_shrunk_and_saved_and_its_plan_replays() {
+    let directory = tempfile::tempdir().unwrap();
+    let [shrunk, replayed] = ["shrunk.jsonl", "replayed.jsonl"].map(|name| directory.path().join(name));
+    let report = report_of(Simulation::new(), Medium::Slow, Some(Bug::VoteIsNotRead), &shrunk);
+    println!("{report}");
+    assert!(report.starts_with("current_term: ") && report.contains("The faults, shrunk from "), "{report}");
+    let plan =
+        fs::read_to_string(report.split_once("PROOFMARK_PLAN='").unwrap().1.split_once('\'').unwrap().0).unwrap();
+    assert_eq!(plan.matches("kind").count(), 1, "{report}");
+    let pinned = Simulation::new().seeds(0).pin(&plan);
+    let replay = report_of(pinned, Medium::Slow, Some(Bug::VoteIsNotRead), &replayed);
+    assert_eq!(replay.lines().next(), report.lines().next());
+    assert!(fs::read(shrunk).unwrap() == fs::read(&replayed).unwrap(), "the plan gives another run");
+    pinned.assert_store(|| Stores::new(Medium::Slow, None), &Config::default(), replayed);
+}
+
+#[test]
+#[should_panic(expected = "(full disk of leader from 1 to 2 ms) is of a kind that this tool cannot inject")]
+fn a_plan_with_another_kind_of_fault_is_refused() {
+    let fault = r#"{"kind":"full-disk","start_ms":1,"end_ms":2,"hosts":["leader"]}"#;
+    _ = Simulation::new().pin(&format!(r#"{{"version":1,"seed":0,"duration_ms":9,"faults":[{fault}]}}"#));
+}
+
 #[test]
 fn a_failure_is_reported_with_its_page_and_seed() {
     let directory = tempfile::tempdir().unwrap();
     let file = directory.path().join("raft.jsonl");
-    let report = |medium, bug| {
-        let failed =
-            catch_unwind(|| Simulation::new().assert_store(|| Stores::new(medium, bug), &Config::default(), &file));
-        *failed.unwrap_err().downcast::<String>().unwrap()
-    };
+    let report = |medium, bug| report_of(Simulation::new().shrinking(false), medium, bug, &file);
     let message = report(Medium::Missing, None);
     assert!(message.starts_with("open: node 1: the store cannot be opened: there is no disk\n"), "{message}");
     let message = report(Medium::Slow, Some(Bug::LittleEndianKeys));

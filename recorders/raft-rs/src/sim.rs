@@ -1,8 +1,8 @@
-//! Simulated clusters. A seed decides everything that happens in a run.
+//! Simulated clusters. A fault plan decides everything that happens in a run, and a seed decides its plan.
 
 mod clients;
 mod cluster;
-mod disk_faults;
+mod crash_points;
 mod network;
 mod node;
 mod store_system;
@@ -10,17 +10,18 @@ mod store_system;
 pub use proofmark_conform::history::History;
 pub use proofmark_raft_runs::{Finding, Operation, wrong_answer};
 
-pub(crate) use disk_faults::DiskFaults;
+pub(crate) use crash_points::CrashPoints;
 
 use crate::parts::{Machine, System};
 use crate::store::{Store, StoreContext, StoreResult};
 use cluster::Cluster;
-use proofmark_raft_runs::{Registers, Trace, assert_seeds};
+use proofmark_raft_runs::sim::{Campaign, Outcome, Plan, Schedule, Timing, plan_of};
+use proofmark_raft_runs::{Registers, Trace};
 use raft::Config;
 use std::hash::Hash;
 use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::path::Path;
-use store_system::StoreSystem;
+use store_system::{Open, StoreSystem};
 
 /// A simulation of five nodes, of which three are voters at first.
 ///
@@ -28,10 +29,11 @@ use store_system::StoreSystem;
 /// storage calls. Meanwhile members are added and removed, leadership is transferred, and logs are compacted. Then the
 /// faults end, and the cluster must answer a new command.
 ///
-/// Time is simulated, and stands still during a call of the storage, however long that takes.
+/// Time is simulated, and stands still during a call of the storage, however long that takes. In a fault plan, a tick
+/// counts as a millisecond.
 #[derive(Clone, Copy, Debug)]
 pub struct Simulation {
-    seeds: u64,
+    campaign: Campaign,
     ticks: u64,
     requests: u64,
     reads_by_lease: bool,
@@ -90,13 +92,32 @@ impl Simulation {
 
     /// Returns a simulation with 600 ticks of faults in each run, and 100 seeds.
     pub const fn new() -> Self {
-        Self { seeds: 100, ticks: 600, requests: 1, reads_by_lease: false }
+        Self { campaign: Campaign::DEFAULT, ticks: 600, requests: 1, reads_by_lease: false }
     }
 
     /// Sets the number of seeds that [`Simulation::assert_store`] and [`Simulation::assert_system`] run.
     #[must_use]
-    pub const fn seeds(self, seeds: u64) -> Self {
-        Self { seeds, ..self }
+    pub const fn seeds(mut self, seeds: u64) -> Self {
+        self.campaign.seeds = seeds;
+        self
+    }
+
+    /// Sets whether the plan of a seed that fails is shrunk, which takes up to 200 runs. The default is true.
+    #[must_use]
+    pub const fn shrinking(mut self, shrinks: bool) -> Self {
+        self.campaign.shrinks = shrinks;
+        self
+    }
+
+    /// Adds a saved plan as a regression test, which runs before the seeds. Pass its text with `include_str!`.
+    ///
+    /// # Panics
+    /// If the text is no plan, or has hosts or kinds of fault that the simulation lacks.
+    #[must_use]
+    #[track_caller]
+    pub fn pin(mut self, json: &str) -> Self {
+        self.campaign.pin(json);
+        self
     }
 
     /// Sets the number of ticks with faults.
@@ -122,8 +143,13 @@ impl Simulation {
     /// `open` is called when a node starts, and must return an empty store the first time. All nodes get `config`, with
     /// their own `id` and `applied`.
     ///
-    /// The lowest seed that fails is reported as by [`Trace::assert_valid`], which describes `file`. The report ends
-    /// with the command that repeats the seed.
+    /// The plan of the lowest seed that fails is shrunk, and saved in `.proofmark/sim`. Its run is reported as by
+    /// [`Trace::assert_valid`], which describes `file`, followed by the faults and the commands that repeat it. These
+    /// environment variables change what is run:
+    ///
+    /// - `PROOFMARK_PLAN`: only the plan in this file, without shrinking.
+    /// - `PROOFMARK_SEED`: only this seed.
+    /// - `PROOFMARK_SEEDS`: this number of seeds.
     ///
     /// # Panics
     /// If a run fails, or raft-rs refuses the configuration.
@@ -135,7 +161,8 @@ impl Simulation {
         file: impl AsRef<Path>,
     ) {
         validate(config);
-        assert_seeds(self.seeds, file.as_ref(), |seed| self.run_store(&open, config, seed).judge(Registers::default()));
+        let simulator = |plan: &Plan| self.run_store_plan(&open, config, plan).judge(Registers::default());
+        self.campaign.assert_ok(self.timing(), file.as_ref(), &simulator);
     }
 
     /// Does the same as [`Simulation::assert_store`] for a storage, a transport and a state machine of the user's.
@@ -148,13 +175,16 @@ impl Simulation {
         S: System<Machine: Clone + Eq + Hash> + Sync,
     {
         validate(config);
-        let run = |seed| self.run_with(system, Some(config), seed, DiskFaults::of(seed));
-        assert_seeds(self.seeds, file.as_ref(), |seed| run(seed).judge(system.machine(VOTERS[0])));
+        let simulator = |plan: &Plan| {
+            self.run_plan(system, Some(config), plan, &self.crash_points(plan)).judge(system.machine(VOTERS[0]))
+        };
+        self.campaign.assert_ok(self.timing(), file.as_ref(), &simulator);
     }
 
     /// Runs a system with a `Config` that the seed chooses. The same seed gives the same run.
     pub fn run<S: System>(&self, system: &S, seed: u64) -> Run {
-        self.run_with(system, None, seed, DiskFaults::of(seed))
+        let plan = plan_of(seed, self.timing());
+        self.run_plan(system, None, &plan, &self.crash_points(&plan))
     }
 
     /// Runs one seed of [`Simulation::assert_store`], and returns the run without judging it.
@@ -168,18 +198,34 @@ impl Simulation {
         seed: u64,
     ) -> Run {
         validate(config);
-        let faults = DiskFaults::of(seed);
-        self.run_with(&StoreSystem::new(&open, seed, faults.clone()), Some(config), seed, faults)
+        self.run_store_plan(&open, config, &plan_of(seed, self.timing()))
     }
 
-    fn run_with<S: System>(&self, system: &S, config: Option<&Config>, seed: u64, faults: DiskFaults) -> Run {
+    const fn timing(&self) -> Timing {
+        Timing {
+            timeout_ms: 2 * Self::ELECTION_TICKS,
+            duration_ms: self.ticks,
+            disk_delay_ms: 3 * Self::ELECTION_TICKS,
+        }
+    }
+
+    fn crash_points(&self, plan: &Plan) -> CrashPoints {
+        CrashPoints::new(Schedule::new(plan, self.timing().timeout_ms))
+    }
+
+    fn run_store_plan<S: Store>(&self, open: Open<'_, S>, config: &Config, plan: &Plan) -> Run {
+        let crash_points = self.crash_points(plan);
+        self.run_plan(&StoreSystem::new(open, plan.seed, crash_points.clone()), Some(config), plan, &crash_points)
+    }
+
+    fn run_plan<S: System>(&self, system: &S, config: Option<&Config>, plan: &Plan, crash_points: &CrashPoints) -> Run {
         // Elections take longer if the random timeout may exceed the default limit, which is twice `election_tick`.
         let slowdown = config.map_or(1, |config| config.max_election_tick().div_ceil(2 * config.election_tick));
         let trace = Trace::in_memory();
-        let mut cluster = Cluster::new(system, seed, config, self.reads_by_lease, faults, &trace);
+        let mut cluster = Cluster::new(system, config, self.reads_by_lease, crash_points, &trace);
         let ended = catch_unwind(AssertUnwindSafe(|| {
             cluster.start();
-            (0..self.ticks).for_each(|_| cluster.tick(self.requests));
+            (0..plan.duration_ms).for_each(|_| cluster.tick(self.requests));
             cluster.settle(Self::SETTLING_TICKS * slowdown as u64)
         }));
         let (settled, panic) = match ended {
@@ -208,9 +254,9 @@ impl Run {
     }
 
     /// Returns the trace, and the first finding, which may also be a wrong answer to a client.
-    fn judge(self, initial: impl Machine + Clone + Eq + Hash) -> (String, Option<Finding>) {
+    fn judge(self, initial: impl Machine + Clone + Eq + Hash) -> Outcome {
         let finding = self.finding().or_else(|| wrong_answer(initial, &self.history));
-        (self.trace, finding)
+        Outcome { trace: self.trace, finding }
     }
 }
 

@@ -1,6 +1,6 @@
 //! The interface between a user's store and the simulation.
 
-use crate::sim::DiskFaults;
+use crate::sim::CrashPoints;
 use raft::Storage;
 use raft::eraftpb::{Entry, HardState, Snapshot};
 use std::error::Error;
@@ -72,12 +72,12 @@ pub trait Store: Storage + Sized {
 pub struct StoreContext {
     id: u64,
     directory: Arc<OnceLock<TempDir>>,
-    faults: DiskFaults,
+    crash_points: CrashPoints,
 }
 
 impl StoreContext {
-    pub(crate) fn new(id: u64, faults: DiskFaults) -> Self {
-        Self { id, directory: Arc::default(), faults }
+    pub(crate) fn new(id: u64, crash_points: CrashPoints) -> Self {
+        Self { id, directory: Arc::default(), crash_points }
     }
 
     /// Returns the ID of the node.
@@ -101,10 +101,10 @@ impl StoreContext {
     /// # Errors
     /// If the node crashes here. Return from the call without writing anything else.
     pub fn crash_point(&self) -> io::Result<()> {
-        if self.faults.crashes_here() { Err(io::Error::other("simulated crash")) } else { Ok(()) }
+        if self.crash_points.crashes_here() { Err(io::Error::other("simulated crash")) } else { Ok(()) }
     }
 
     pub(crate) fn has_crashed(&self) -> bool {
-        self.faults.has_crashed()
+        self.crash_points.has_crashed()
     }
 }

@@ -37,7 +37,7 @@ fn a_partitioned_leader_serves_a_stale_read() {
     });
 }
 
-/// About one run in a thousand has a stale read. The search stops at the first.
+/// Few runs have a stale read. The search stops at the first.
 #[test]
 fn a_simulation_finds_stale_reads_by_lease() {
     let simulation = Simulation::new().ticks(300).requests(8);

@@ -1,17 +1,18 @@
 //! The nodes, their clients and what happens to them.
 
-use super::run::{Counts, TIMES, settling};
-use super::{Driver, Hosts, Node, Peers, Settings, Simulation};
+use super::process::lock;
+use super::run::{Counts, Run, Times};
+use super::{Driver, Hosts, Node, Peers, RANDOM, Settings, Simulation};
 use crate::faults::{Faults, Rates};
 use crate::recorder::Recorder;
 use proofmark_conform::history::History;
-use proofmark_conform::sim::SimRng;
+use proofmark_raft_runs::sim::{NODES, Purpose, Schedule};
 use proofmark_raft_runs::{Operation, Trace};
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering::Relaxed};
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::{Arc, Mutex};
 use std::time::Duration;
-use tokio::time::{Instant, sleep, timeout};
+use tokio::time::{Instant, sleep, sleep_until, timeout};
 
 pub(super) struct Cluster<D: Driver> {
     driver: Arc<D>,
@@ -24,10 +25,10 @@ pub(super) struct Cluster<D: Driver> {
     peers: Peers<D::Node>,
     recorders: BTreeMap<u64, Recorder>,
     network: Faults,
-    rates: Rate,
+    workload: Workload,
     removes_leaders: bool,
-    dice: SimRng,
-    clients: Clients,
+    schedule: Schedule,
+    clients: Arc<Mutex<Clients>>,
     changes: Arc<Changes>,
     counts: Counts,
     panic: Option<String>,
@@ -43,82 +44,91 @@ struct Changes {
 }
 
 /// Rates of events, for a thousand steps.
-struct Rate {
-    crashes: u16,
-    restarts: u16,
-    cuts: u16,
-    heals: u16,
-    changes: u16,
-    requests: u16,
-    network: Rates,
+struct Workload {
+    changes: u64,
+    requests: u64,
 }
 
-/// The requests of the clients, and the number of answers.
-type Clients = Arc<Mutex<(History<Operation, Vec<u8>>, u64)>>;
+/// The requests of the clients.
+#[derive(Default)]
+struct Clients {
+    history: History<Operation, Vec<u8>>,
+    answered: u64,
+}
 
-const NODES: u64 = 5;
 /// Number of steps after which a change of members is given up.
 const LONGEST_CHANGE: u32 = 100;
 
 impl<D: Driver> Cluster<D> {
-    pub(super) async fn new(
+    /// Returns a cluster whose nodes have not started yet.
+    pub(super) fn new(
         driver: D,
-        seed: u64,
+        schedule: Schedule,
         simulation: &Simulation,
-        times: [u64; 3],
+        times: Times,
         hosts: Option<Hosts>,
         trace: &Trace,
     ) -> Self {
         let Simulation { removes_leaders, leads_on, .. } = *simulation;
-        let mut dice = SimRng::of(seed, "cluster");
+        let mut rng = schedule.rng(Purpose::Settings, &[]);
         let settings = Settings {
             times,
-            entries_in_message: 1 + dice.below(20),
-            snapshots: [10 + dice.below(40), dice.below(10)],
+            entries_in_message: 1 + rng.below(20),
+            snapshots: [10 + rng.below(40), rng.below(10)],
             leads_on,
         };
-        let network = Rates {
-            lost: dice.below(100) as u16,
-            duplicated: dice.below(100) as u16,
-            delay: 1 + dice.below(30 * times[0] / TIMES[0]),
-        };
-        let rates = Rate {
-            crashes: dice.below(15) as u16,
-            restarts: 10 + dice.below(100) as u16,
-            cuts: dice.below(15) as u16,
-            heals: 5 + dice.below(50) as u16,
-            changes: dice.below(15) as u16,
-            requests: 50 + dice.below(400) as u16,
-            network,
-        };
-        let mut cluster = Self {
+        let latency = Rates { delay: 1 + rng.below(times.heartbeat * 3 / 5), ..Rates::default() };
+        Self {
             driver: Arc::new(driver),
             settings,
-            step: Duration::from_millis(times[2].div_ceil(30)),
+            step: Duration::from_millis(times.election_max.div_ceil(30)),
             hosts,
             trace: trace.clone(),
             peers: Peers(Arc::default()),
             recorders: BTreeMap::new(),
-            network: Faults::new(seed, rates.network),
-            rates,
+            network: Faults::of_schedule(schedule.clone(), latency),
+            workload: Workload { changes: rng.below(15), requests: 50 + rng.below(400) },
             removes_leaders,
-            dice: SimRng::of(seed, "faults"),
+            schedule,
             clients: Arc::default(),
             changes: Arc::default(),
             counts: Counts::default(),
             panic: None,
             lost: None,
+        }
+    }
+
+    /// Runs the cluster for the duration of its plan, and then until it has recovered.
+    pub(super) async fn run(mut self, duration_ms: u64, fails_over: bool) -> Run {
+        self.initialize().await;
+        self.inject_faults(duration_ms).await;
+        if fails_over {
+            self.fail_over().await;
+        }
+        let settled = self.settle().await;
+        let settled = self.all_answer().await.then_some(settled).flatten();
+        let Clients { history, answered } = std::mem::take(&mut *lock(&self.clients));
+        let counts = Counts {
+            network: self.network.counts(),
+            partitions: self.schedule.partitions(),
+            changes: self.changes.completed.load(Relaxed),
+            answered,
+            ..self.counts
         };
+        Run { trace: self.trace.text(), history, panic: self.panic, settled, counts }
+    }
+
+    async fn initialize(&mut self) {
+        RANDOM.set(self.schedule.dice(Purpose::Timeout));
         for id in 1..=NODES {
-            cluster.start(id).await;
+            self.start(id).await;
         }
         // Several nodes may do this, if they name the same members.
-        for id in 1..=1 + cluster.dice.below(3) {
-            if let Some(node) = cluster.peers.get(id) {
+        for id in 1..=1 + self.schedule.rng(Purpose::Members, &[]).below(3) {
+            if let Some(node) = self.peers.get(id) {
                 node.initialize((1..=3).collect()).await;
             }
         }
-        cluster
     }
 
     async fn start(&mut self, id: u64) {
@@ -157,25 +167,27 @@ impl<D: Driver> Cluster<D> {
         self.panic.get_or_insert_with(|| format!("node {id}: {why}"));
     }
 
-    /// Runs the cluster with faults.
-    pub(super) async fn disturb(&mut self, time: Duration) {
-        let end = Instant::now() + time;
-        self.hosts.iter().for_each(|hosts| hosts.set_faulty(true));
-        while Instant::now() < end && self.panic.is_none() {
+    async fn inject_faults(&mut self, duration_ms: u64) {
+        let begin = Instant::now();
+        let step_ms = self.step.as_millis() as u64;
+        let mut now_ms = 0;
+        while now_ms < duration_ms && self.panic.is_none() {
+            self.schedule.begin_step(now_ms..now_ms + step_ms, self.leader());
+            RANDOM.set(self.schedule.dice(Purpose::Timeout));
             self.crash_doomed().await;
-            self.break_something().await;
-            if self.dice.per_mille(self.rates.changes) {
-                self.change_members();
+            for id in 1..=NODES {
+                if self.schedule.is_down(id) {
+                    self.crash(id).await;
+                } else {
+                    self.start(id).await;
+                }
             }
-            if self.dice.per_mille(self.rates.requests) {
-                let id = 1 + self.dice.below(NODES);
-                // Only a leader answers, but any node may think that it is one.
-                let leader = self.leader().filter(|_| self.dice.per_mille(900)).unwrap_or(id);
-                self.ask(leader);
-            }
-            sleep(self.step).await;
+            self.change_members();
+            self.ask();
+            now_ms += step_ms;
+            sleep_until(begin + Duration::from_millis(now_ms)).await;
         }
-        self.hosts.iter().for_each(|hosts| hosts.set_faulty(false));
+        self.schedule.end_faults();
         self.crash_doomed().await;
     }
 
@@ -187,7 +199,7 @@ impl<D: Driver> Cluster<D> {
     }
 
     /// Lets the first leader crash for good, once it has answered.
-    pub(super) async fn fail_over(&mut self) {
+    async fn fail_over(&mut self) {
         if self.settle().await.is_some() {
             self.lost = self.leader();
             if let Some(leader) = self.lost {
@@ -196,16 +208,15 @@ impl<D: Driver> Cluster<D> {
         }
     }
 
-    /// Ends all faults. Returns the time until a new command is answered, unless that takes too long.
-    pub(super) async fn settle(&mut self) -> Option<Duration> {
+    /// Restarts the nodes. Returns the time until a new command is answered, unless that takes too long.
+    async fn settle(&mut self) -> Option<Duration> {
         self.network.set(Rates { delay: 1, ..Rates::default() });
-        self.network.heal();
         let lost = self.lost;
         for id in (1..=NODES).filter(|id| Some(*id) != lost) {
             self.start(id).await;
         }
         let (begin, answered) = (Instant::now(), self.answered());
-        while begin.elapsed() < settling(self.settings.times) {
+        while begin.elapsed() < self.settings.times.settling() {
             if let Some(leader) = self.leader() {
                 self.command(leader);
             }
@@ -218,21 +229,14 @@ impl<D: Driver> Cluster<D> {
     }
 
     /// Returns whether no node hangs. A majority can answer commands without it.
-    pub(super) async fn all_answer(&mut self) -> bool {
+    async fn all_answer(&mut self) -> bool {
         let mut all_answer = true;
         for id in 1..=NODES {
             if let Some(node) = self.peers.get(id) {
-                all_answer &= self.check(id, &node, settling(self.settings.times)).await;
+                all_answer &= self.check(id, &node, self.settings.times.settling()).await;
             }
         }
         all_answer
-    }
-
-    pub(super) fn end(self) -> (Option<String>, History<Operation, Vec<u8>>, Counts) {
-        let (history, answered) = std::mem::take(&mut *self.clients.lock().unwrap_or_else(PoisonError::into_inner));
-        let changes = self.changes.completed.load(Relaxed);
-        let counts = Counts { network: self.network.counts(), changes, answered, ..self.counts };
-        (self.panic, history, counts)
     }
 
     /// Returns the leader of the latest term. Earlier ones may not know yet that they were replaced.
@@ -243,41 +247,17 @@ impl<D: Driver> Cluster<D> {
     }
 
     fn answered(&self) -> u64 {
-        self.clients.lock().unwrap_or_else(PoisonError::into_inner).1
+        lock(&self.clients).answered
     }
 
-    async fn break_something(&mut self) {
-        if self.dice.per_mille(self.rates.crashes) {
-            let id = 1 + self.dice.below(NODES);
-            self.crash(id).await;
+    /// Sometimes lets the leader make some nodes members.
+    fn change_members(&self) {
+        let mut rng = self.schedule.rng(Purpose::Members, &[]);
+        if rng.below(1_000) >= self.workload.changes {
+            return;
         }
-        for id in 1..=NODES {
-            if self.peers.get(id).is_none() && self.dice.per_mille(self.rates.restarts) {
-                self.start(id).await;
-            }
-        }
-        if self.dice.per_mille(self.rates.cuts) {
-            self.network.heal();
-            let (mut side, one_way) = (self.dice.below(1 << NODES), self.dice.per_mille(200));
-            if let Some(leader) = self.leader().filter(|_| self.dice.per_mille(400)) {
-                side = 1 << (leader - 1);
-            }
-            let is_here = |id: u64| side >> (id - 1) & 1 == 1;
-            for (from, to) in (1..=NODES).flat_map(|from| (1..=NODES).map(move |to| (from, to))) {
-                if is_here(from) != is_here(to) && (!one_way || is_here(from)) {
-                    self.network.cut(from, to);
-                }
-            }
-            self.counts.partitions += 1;
-        } else if self.dice.per_mille(self.rates.heals) {
-            self.network.heal();
-        }
-    }
-
-    /// The leader makes some nodes members.
-    fn change_members(&mut self) {
-        let mut members: BTreeSet<u64> = (1..=NODES).filter(|_| self.dice.per_mille(600)).collect();
-        let keeps_learners = self.dice.per_mille(500);
+        let mut members: BTreeSet<u64> = (1..=NODES).filter(|_| rng.below(10) < 6).collect();
+        let keeps_learners = rng.one_in(2);
         let Some((id, leader)) = self.leader().and_then(|id| Some((id, self.peers.get(id)?))) else { return };
         if !self.removes_leaders || members.is_empty() {
             members.insert(id);
@@ -294,34 +274,42 @@ impl<D: Driver> Cluster<D> {
         });
     }
 
-    fn ask(&mut self, id: u64) {
-        if self.dice.per_mille(600) {
+    /// Sometimes lets a client make a request.
+    fn ask(&self) {
+        let mut rng = self.schedule.rng(Purpose::Client, &[]);
+        if rng.below(1_000) >= self.workload.requests {
+            return;
+        }
+        // Only a leader answers, but any node may think that it is one.
+        let any = 1 + rng.below(NODES);
+        let id = if rng.one_in(10) { any } else { self.leader().unwrap_or(any) };
+        if rng.below(10) < 6 {
             self.command(id);
-        } else if let Some(query) = self.driver.query(&mut self.dice) {
+        } else if let Some(query) = self.driver.query(&mut self.schedule.dice(Purpose::Request)) {
             self.request(id, Operation::Query(query));
-        } else if self.dice.per_mille(100) {
+        } else if rng.one_in(10) {
             // Bursts fill batches, and take the log beyond index 255, where keys of the wrong byte order stop sorting.
-            (0..self.dice.below(30)).for_each(|_| self.command(id));
+            (0..rng.below(30)).for_each(|_| self.command(id));
         }
     }
 
-    fn command(&mut self, id: u64) {
-        let number = self.clients.lock().unwrap_or_else(PoisonError::into_inner).0.len() as u64 + 1;
-        let command = self.driver.command(number, &mut self.dice);
+    fn command(&self, id: u64) {
+        let number = lock(&self.clients).history.len() as u64 + 1;
+        let command = self.driver.command(number, &mut self.schedule.dice(Purpose::Request));
         self.request(id, Operation::Command(command));
     }
 
     fn request(&self, id: u64, operation: Operation) {
         let Some(node) = self.peers.get(id) else { return };
         let (driver, clients) = (Arc::clone(&self.driver), Arc::clone(&self.clients));
-        let asked = clients.lock().unwrap_or_else(PoisonError::into_inner).0.invoke(operation.clone());
+        let asked = lock(&clients).history.invoke(operation.clone());
         tokio::spawn(async move {
             let answer = match operation {
                 Operation::Command(command) => driver.write(&node, command).await,
                 Operation::Query(query) => driver.read(id, &node, query).await,
             };
             if let Some(answer) = answer {
-                let (history, answered) = &mut *clients.lock().unwrap_or_else(PoisonError::into_inner);
+                let Clients { history, answered } = &mut *lock(&clients);
                 *answered += u64::from(history.respond(asked, answer));
             }
         });

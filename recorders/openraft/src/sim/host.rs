@@ -5,10 +5,10 @@
 
 use super::log_range::{Bounds, LogRange};
 use super::process::{Call, Failure, Method, Process, Shared, lock};
-use super::run::Counts;
+use super::run::{Counts, Times};
 use crate::recorder::Recorder;
-use proofmark_conform::sim::SimRng;
 use proofmark_raft_runs::Finding;
+use proofmark_raft_runs::sim::{Purpose, Rng, Schedule};
 use std::collections::BTreeMap;
 use std::error::Error;
 use std::future::{Future, pending, poll_fn};
@@ -32,7 +32,12 @@ pub(crate) struct Hosts {
 
 struct Common {
     work: mpsc::UnboundedSender<Work>,
-    plan: Mutex<Plan>,
+    schedule: Schedule,
+    /// The longest suspension of a call, in milliseconds.
+    suspension: u64,
+    /// The same for building a snapshot, which takes long enough for entries to be applied meanwhile.
+    snapshot_suspension: u64,
+    tally: Mutex<Tally>,
     shared: Arc<Shared>,
     directory: TempDir,
 }
@@ -42,15 +47,9 @@ pub(super) type Work = Box<dyn FnOnce() + Send>;
 
 type Task = Pin<Box<dyn Future<Output = ()> + Send>>;
 
-/// The faults of the stores, and their outcome.
-struct Plan {
-    dice: SimRng,
-    is_faulty: bool,
-    /// Number of delays in a thousand calls.
-    slow: u16,
-    /// The longest delay, in milliseconds.
-    delay: u64,
-    heartbeat: u64,
+/// The calls of the stores, and their outcome.
+#[derive(Default)]
+struct Tally {
     calls: u64,
     counts: Counts,
     failure: Option<Finding>,
@@ -82,15 +81,19 @@ pub(crate) struct Hosted<T> {
 }
 
 impl Hosts {
-    pub(super) fn new(seed: u64, heartbeat: u64) -> (Self, mpsc::UnboundedReceiver<Work>) {
-        let mut dice = SimRng::of(seed, "stores");
-        let (slow, delay) = (20 + dice.below(300) as u16, 1 + dice.below(heartbeat * 2 / 5));
-        let counts = Counts::default();
-        let plan = Mutex::new(Plan { dice, is_faulty: false, slow, delay, heartbeat, calls: 0, counts, failure: None });
+    pub(super) fn new(schedule: Schedule, times: Times) -> (Self, mpsc::UnboundedReceiver<Work>) {
         let directory = TempDir::with_prefix("proofmark-");
         let directory = directory.unwrap_or_else(|error| panic!("the directory of the run cannot be created: {error}"));
         let (work, receiver) = mpsc::unbounded_channel();
-        let common = Arc::new(Common { work, plan, shared: Shared::new(LONGEST_CALL), directory });
+        let common = Arc::new(Common {
+            work,
+            suspension: 1 + schedule.rng(Purpose::Settings, &[]).below(times.disk_delay() / 2),
+            snapshot_suspension: times.heartbeat,
+            schedule,
+            tally: Mutex::default(),
+            shared: Shared::new(LONGEST_CALL),
+            directory,
+        });
         (Self { common, running: Arc::default() }, receiver)
     }
 
@@ -147,7 +150,7 @@ impl Hosts {
         let host = lock(&self.running).remove(&id);
         if let Some(host) = host {
             let was_in_call = host.outside(Host::kill).await;
-            host.plan().counts.crashes_in_calls += u64::from(was_in_call);
+            host.tally().counts.crashes_in_calls += u64::from(was_in_call);
         }
     }
 
@@ -160,17 +163,13 @@ impl Hosts {
         lock(&self.running).iter().filter(|(_, host)| host.0.is_doomed.load(Relaxed)).map(|(id, _)| *id).collect()
     }
 
-    pub(super) fn set_faulty(&self, is_faulty: bool) {
-        lock(&self.common.plan).is_faulty = is_faulty;
-    }
-
     pub(super) fn failure(&self) -> Option<Finding> {
-        lock(&self.common.plan).failure.clone()
+        lock(&self.common.tally).failure.clone()
     }
 
     /// Adds the counts of the stores to those of the cluster.
     pub(super) fn counts(&self, cluster: Option<Counts>) -> Counts {
-        let Counts { crashes_in_calls, snapshots, .. } = lock(&self.common.plan).counts;
+        let Counts { crashes_in_calls, snapshots, .. } = lock(&self.common.tally).counts;
         Counts { crashes_in_calls, snapshots, ..cluster.unwrap_or_default() }
     }
 }
@@ -243,19 +242,24 @@ impl Host {
     }
 
     async fn run(&self, method: Method, future: Task) {
-        let (number, suspensions) = self.plan().begin(method);
-        self.pause(Plan::delay, 0).await;
+        let Common { schedule, suspension, snapshot_suspension, .. } = &*self.0.common;
+        let longest = if method == Method::BuildSnapshot { *snapshot_suspension } else { *suspension };
+        let mut rng = schedule.rng(Purpose::Call, &[self.0.id, method as u64]);
+        let suspensions = suspensions(method, &mut rng);
+        let number = self.tally().count_call(method);
+        self.pause(schedule.disk_delay_ms(self.0.id), 0).await;
         let mut call = Some(Call { number, method, future });
         for done in 0.. {
-            let (call, steps) = (call.take(), (done < suspensions && self.has_faults()).then(|| self.plan().steps()));
+            let call = call.take();
+            let steps = (done < suspensions && self.has_faults()).then(|| steps(&mut rng));
             match self.outside(move |host| host.advance(method, number, call, steps)).await {
                 Some(true) => break,
-                Some(false) => self.pause(|plan| plan.suspension(method), crashes_in(method)).await,
+                Some(false) => self.pause(1 + rng.below(longest), crashes_in(method)).await,
                 None => pending().await,
             }
         }
         // The log still has the entries that the snapshot replaces.
-        self.pause(Plan::delay, if method == Method::InstallSnapshot { 50 } else { 0 }).await;
+        self.pause(schedule.disk_delay_ms(self.0.id), if method == Method::InstallSnapshot { 50 } else { 0 }).await;
     }
 
     /// Runs a call for some steps. Returns whether it has ended, or `None` if it never will.
@@ -269,18 +273,17 @@ impl Host {
         ran.map_err(|failure| self.fail_in(method.name(), &failure)).ok()
     }
 
-    /// Lets simulated time pass, or stops for a crash in `crashes` of a thousand cases.
-    async fn pause(&self, delay: impl FnOnce(&mut Plan) -> u64, crashes: u16) {
+    /// Lets simulated time pass. While the plan allows it, stops for a crash instead in `crashes` of a thousand cases.
+    async fn pause(&self, delay_ms: u64, crashes: u64) {
         if !self.has_faults() {
             return;
         }
-        if crashes > 0 && self.plan().dice.per_mille(crashes) {
+        if crashes > 0 && self.0.common.schedule.crashes_in_call(self.0.id, crashes) {
             self.0.is_doomed.store(true, Relaxed);
             pending::<()>().await;
         }
-        let delay = delay(&mut self.plan());
-        if delay > 0 {
-            sleep(Duration::from_millis(delay)).await;
+        if delay_ms > 0 {
+            sleep(Duration::from_millis(delay_ms)).await;
         }
     }
 
@@ -327,15 +330,15 @@ impl Host {
 
     fn fail(&self, evidence: &str, why: &str) {
         let explanation = format!("node {}: {why}", self.0.id);
-        self.plan().failure.get_or_insert(Finding { evidence: evidence.to_owned(), explanation });
+        self.tally().failure.get_or_insert(Finding { evidence: evidence.to_owned(), explanation });
     }
 
     fn has_faults(&self) -> bool {
-        self.0.is_up.load(Relaxed) && self.plan().is_faulty
+        self.0.is_up.load(Relaxed) && self.0.common.schedule.is_faulty()
     }
 
-    fn plan(&self) -> MutexGuard<'_, Plan> {
-        lock(&self.0.common.plan)
+    fn tally(&self) -> MutexGuard<'_, Tally> {
+        lock(&self.0.common.tally)
     }
 }
 
@@ -355,44 +358,37 @@ impl<T: Send + 'static> Hosted<T> {
     }
 }
 
-impl Plan {
-    /// Returns the number of a new call, and how often it may be suspended.
-    fn begin(&mut self, method: Method) -> (u64, u64) {
+impl Tally {
+    /// Counts a new call, and returns its number.
+    fn count_call(&mut self, method: Method) -> u64 {
         self.calls += 1;
         self.counts.snapshots += u64::from(method == Method::InstallSnapshot);
-        let is_suspended = match method {
-            Method::BuildSnapshot | Method::InstallSnapshot => true,
-            Method::SaveVote | Method::SaveCommitted | Method::Append | Method::Purge | Method::Apply => {
-                self.dice.per_mille(100)
-            }
-            // The rules have no step for a part of a truncation, and openraft may cancel a read.
-            _ => false,
-        };
-        (self.calls, if is_suspended { 8 } else { 0 })
+        self.calls
     }
+}
 
-    /// Returns the number of steps until the next suspension. With 0, a call gets as far as its next `await`.
-    fn steps(&mut self) -> u64 {
-        match self.dice.below(8) {
-            0 | 1 => 0,
-            2 => self.dice.below(20),
-            _ => 1,
-        }
-    }
+/// Draws how often a call may be suspended.
+fn suspensions(method: Method, rng: &mut Rng) -> u64 {
+    let is_suspended = match method {
+        Method::BuildSnapshot | Method::InstallSnapshot => true,
+        Method::SaveVote | Method::SaveCommitted | Method::Append | Method::Purge | Method::Apply => rng.one_in(10),
+        // The rules have no step for a part of a truncation, and openraft may cancel a read.
+        _ => false,
+    };
+    if is_suspended { 8 } else { 0 }
+}
 
-    fn delay(&mut self) -> u64 {
-        // There is one chance before the call and one after it.
-        if self.dice.per_mille(self.slow / 2) { 1 + self.dice.below(self.delay) } else { 0 }
-    }
-
-    /// Returns the length of a suspension. A snapshot takes long enough for entries to be applied meanwhile.
-    fn suspension(&mut self, method: Method) -> u64 {
-        1 + self.dice.below(if method == Method::BuildSnapshot { self.heartbeat } else { self.delay.div_ceil(2) })
+/// Draws the number of steps until the next suspension. With 0, a call gets as far as its next `await`.
+fn steps(rng: &mut Rng) -> u64 {
+    match rng.below(8) {
+        0 | 1 => 0,
+        2 => rng.below(20),
+        _ => 1,
     }
 }
 
 /// Returns the number of crashes in a thousand suspensions of a call. Rare calls get more.
-const fn crashes_in(method: Method) -> u16 {
+const fn crashes_in(method: Method) -> u64 {
     match method {
         Method::InstallSnapshot => 150,
         Method::SaveVote | Method::Purge => 30,

@@ -5,12 +5,27 @@ use proofmark_conform::history::History;
 use proofmark_raft_runs::{Finding, Operation};
 use std::time::Duration;
 
-/// The heartbeat interval and the range of the election timeout of a `System`, in milliseconds.
-pub(crate) const TIMES: [u64; 3] = [50, 150, 300];
+/// The heartbeat interval and the range of the election timeout, in milliseconds.
+#[derive(Clone, Copy, Debug)]
+pub(crate) struct Times {
+    pub(crate) heartbeat: u64,
+    pub(crate) election_min: u64,
+    pub(crate) election_max: u64,
+}
 
-/// Returns the time without faults in which a cluster must answer a new command.
-pub(crate) const fn settling([.., election_timeout]: [u64; 3]) -> Duration {
-    Duration::from_millis(election_timeout).saturating_mul(40)
+impl Times {
+    /// The times of a `System`.
+    pub(crate) const SYSTEM: Self = Self { heartbeat: 50, election_min: 150, election_max: 300 };
+
+    /// Returns the time without faults in which a cluster must answer a new command.
+    pub(crate) const fn settling(self) -> Duration {
+        Duration::from_millis(self.election_max).saturating_mul(40)
+    }
+
+    /// Returns the longest delay of a call of a store, in milliseconds.
+    pub(crate) const fn disk_delay(self) -> u64 {
+        self.heartbeat * 2 / 5
+    }
 }
 
 /// The result of a simulated run of a store.
@@ -62,7 +77,7 @@ impl Run {
     /// Returns what is wrong with the run: a rule of Raft was broken, a node has stopped, or the cluster does not
     /// answer any more though all faults have ended. The first of these counts.
     pub fn finding(&self) -> Option<Finding> {
-        let time = format!("{:?}", settling(TIMES));
+        let time = format!("{:?}", Times::SYSTEM.settling());
         Finding::of_run(&self.trace, self.panic.as_deref(), self.settled.is_some(), &time)
     }
 }

@@ -5,13 +5,14 @@ mod router;
 
 use super::openraft;
 use super::sim::SeededRuntime;
-use crate::sim::{Driver, Hosts, Peers, Settings, Simulation, StoreRun};
+use crate::sim::{Driver, Hosts, Peers, Settings, Simulation, StoreRun, Times};
 use crate::{Recorder, StateMachine};
 use hosted::Machine;
 use openraft::impls::ProgressResponder;
 use openraft::storage::{RaftLogStorage, RaftStateMachine};
 use openraft::{Config, OptionalSend, Raft, RaftTypeConfig, SnapshotPolicy};
 use proofmark_conform::sim::SimRng;
+use proofmark_raft_runs::sim::Plan;
 use router::Router;
 use std::error::Error;
 use std::future::Future;
@@ -54,14 +55,16 @@ impl Simulation {
     /// Fails a test unless a storage for openraft 0.10 withstands the runs of all [seeds](Self::seeds). `store` is
     /// called once for each run.
     ///
-    /// The report, `file` and the page next to it are those of [`Trace::assert_valid`](crate::Trace::assert_valid). The
-    /// last line of the report is the command that repeats the run.
+    /// The plan of the lowest seed that fails is shrunk, and saved in `.proofmark/sim`. The report, `file` and the page
+    /// next to it are those of [`Trace::assert_valid`](crate::Trace::assert_valid), followed by the faults and the
+    /// commands that repeat the run. `PROOFMARK_PLAN`, `PROOFMARK_SEED` and `PROOFMARK_SEEDS` select one plan, one seed
+    /// or another number of seeds.
     ///
     /// # Panics
     /// If a run has a finding, and as [`run_store_0_10`](Self::run_store_0_10) does.
     #[track_caller]
     pub fn assert_store_0_10<S: Store>(&self, store: impl Fn() -> S + Sync, config: &Config, file: impl AsRef<Path>) {
-        self.assert_runs(file.as_ref(), |seed| self.run_store_0_10(store(), config, seed));
+        self.assert_runs(times(config), file.as_ref(), |plan| run(self, store(), config, plan));
     }
 
     /// Runs a storage for openraft 0.10 with one seed.
@@ -69,9 +72,22 @@ impl Simulation {
     /// # Panics
     /// If the configuration is not valid, or its heartbeat interval is below 10 ms.
     pub fn run_store_0_10<S: Store>(&self, store: S, config: &Config, seed: u64) -> StoreRun {
-        let config = config.clone().validate().unwrap_or_else(|error| panic!("the `Config` is not valid: {error}"));
-        let times = [config.heartbeat_interval, config.election_timeout_min, config.election_timeout_max];
-        self.drive_store(times, seed, |hosts| Driven { store: Arc::new(store), config, hosts })
+        run(self, store, config, &self.plan(times(config), seed))
+    }
+}
+
+fn run<S: Store>(simulation: &Simulation, store: S, config: &Config, plan: &Plan) -> StoreRun {
+    let config = config.clone();
+    simulation.drive_store(times(&config), plan, |hosts| Driven { store: Arc::new(store), config, hosts })
+}
+
+/// Returns the times of a configuration, and panics unless it is valid.
+fn times(config: &Config) -> Times {
+    let config = config.clone().validate().unwrap_or_else(|error| panic!("the `Config` is not valid: {error}"));
+    Times {
+        heartbeat: config.heartbeat_interval,
+        election_min: config.election_timeout_min,
+        election_max: config.election_timeout_max,
     }
 }
 

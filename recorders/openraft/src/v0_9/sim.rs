@@ -72,11 +72,10 @@ impl<S: System> Driver for Driven<S> {
         peers: &Peers<Self::Node>,
         settings: Settings,
     ) -> Result<Self::Node, String> {
-        let [heartbeat_interval, election_timeout_min, election_timeout_max] = settings.times;
         let config = Config {
-            heartbeat_interval,
-            election_timeout_min,
-            election_timeout_max,
+            heartbeat_interval: settings.times.heartbeat,
+            election_timeout_min: settings.times.election_min,
+            election_timeout_max: settings.times.election_max,
             max_payload_entries: settings.entries_in_message,
             snapshot_policy: SnapshotPolicy::LogsSinceLast(settings.snapshots[0]),
             max_in_snapshot_log_to_keep: settings.snapshots[1],

@@ -9,7 +9,7 @@ mod router;
 
 use super::openraft;
 use crate::Recorder;
-use crate::sim::{Driver, Hosts, Peers, Settings, Simulation, StoreRun, random};
+use crate::sim::{Driver, Hosts, Peers, Settings, Simulation, StoreRun, Times, random};
 #[cfg(not(feature = "storage-v2"))]
 use hosted_v1::open;
 #[cfg(feature = "storage-v2")]
@@ -17,6 +17,7 @@ use hosted_v2::open;
 use openraft::impls::OneshotResponder;
 use openraft::{Config, Raft, RaftTypeConfig, SnapshotPolicy};
 use proofmark_conform::sim::SimRng;
+use proofmark_raft_runs::sim::Plan;
 use router::Router;
 use std::error::Error;
 use std::future::Future;
@@ -75,14 +76,19 @@ impl Simulation {
     /// Fails a test unless a storage for openraft 0.9 withstands the runs of all [seeds](Self::seeds). `store` is
     /// called once for each run.
     ///
-    /// The report, `file` and the page next to it are those of [`Trace::assert_valid`](crate::Trace::assert_valid). The
-    /// last line of the report is the command that repeats the run.
+    /// The plan of the lowest seed that fails is shrunk, and saved in `.proofmark/sim`. The report, `file` and the page
+    /// next to it are those of [`Trace::assert_valid`](crate::Trace::assert_valid), followed by the faults and the
+    /// commands that repeat the run. These environment variables change what is run:
+    ///
+    /// - `PROOFMARK_PLAN`: only the plan in this file, without shrinking.
+    /// - `PROOFMARK_SEED`: only this seed.
+    /// - `PROOFMARK_SEEDS`: this number of seeds.
     ///
     /// # Panics
     /// If a run has a finding, and as [`run_store`](Self::run_store) does.
     #[track_caller]
     pub fn assert_store<S: Store>(&self, store: impl Fn() -> S + Sync, config: &Config, file: impl AsRef<Path>) {
-        self.assert_runs(file.as_ref(), |seed| self.run_store(store(), config, seed));
+        self.assert_runs(times(config), file.as_ref(), |plan| run(self, store(), config, plan));
     }
 
     /// Runs a storage for openraft 0.9 with one seed.
@@ -90,9 +96,22 @@ impl Simulation {
     /// # Panics
     /// If the configuration is not valid, or its heartbeat interval is below 10 ms.
     pub fn run_store<S: Store>(&self, store: S, config: &Config, seed: u64) -> StoreRun {
-        let config = config.clone().validate().unwrap_or_else(|error| panic!("the `Config` is not valid: {error}"));
-        let times = [config.heartbeat_interval, config.election_timeout_min, config.election_timeout_max];
-        self.drive_store(times, seed, |hosts| Driven { store: Arc::new(store), config, hosts })
+        run(self, store, config, &self.plan(times(config), seed))
+    }
+}
+
+fn run<S: Store>(simulation: &Simulation, store: S, config: &Config, plan: &Plan) -> StoreRun {
+    let config = config.clone();
+    simulation.drive_store(times(&config), plan, |hosts| Driven { store: Arc::new(store), config, hosts })
+}
+
+/// Returns the times of a configuration, and panics unless it is valid.
+fn times(config: &Config) -> Times {
+    let config = config.clone().validate().unwrap_or_else(|error| panic!("the `Config` is not valid: {error}"));
+    Times {
+        heartbeat: config.heartbeat_interval,
+        election_min: config.election_timeout_min,
+        election_max: config.election_timeout_max,
     }
 }
 
@@ -106,7 +125,7 @@ struct Driven<S> {
 impl<S> Driven<S> {
     /// Returns the user's configuration, changed so that a short run has elections and snapshots.
     fn config(&self, id: u64, settings: Settings) -> Config {
-        let [heartbeat, least, most] = settings.times;
+        let Times { heartbeat, election_min: least, election_max: most } = settings.times;
         // openraft draws the timeout once, and not from the seed. With one leader in a term, two candidates whose
         // timeouts end in the same tick may be tied for ever, so each node gets another tick.
         let is_single = cfg!(feature = "single-term-leader");

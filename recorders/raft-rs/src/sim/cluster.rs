@@ -1,14 +1,14 @@
 //! The nodes, their clients and what happens to them.
 
 use super::clients::Clients;
-use super::disk_faults::DiskFaults;
-use super::network::{Delivery, Faults, Network};
+use super::crash_points::CrashPoints;
+use super::network::{Delivery, Network};
 use super::node::{Done, Node};
 use super::{Counts, Simulation};
 use crate::Recorder;
 use crate::parts::System;
 use proofmark_conform::history::History;
-use proofmark_conform::sim::SimRng;
+use proofmark_raft_runs::sim::{NODES, Purpose, Schedule};
 use proofmark_raft_runs::{Operation, Trace};
 use raft::eraftpb::{ConfChangeType, ConfChangeV2, MessageType};
 use raft::{Config, INVALID_ID, NO_LIMIT, ReadOnlyOption, SnapshotStatus, Storage};
@@ -22,88 +22,67 @@ pub(super) struct Cluster<'a, S: System> {
     network: Network,
     clients: Clients,
     rates: Rates,
-    faults: SimRng,
-    disk_faults: DiskFaults,
+    schedule: Schedule,
     /// The nodes' election timeout, in ticks of their own.
     election_tick: u64,
-    requests: SimRng,
     now: u64,
     counts: Counts,
 }
 
 /// Rates of events, per thousand ticks.
 struct Rates {
-    crashes: u16,
-    restarts: u16,
-    cuts: u16,
-    heals: u16,
-    changes: u16,
-    transfers: u16,
-    requests: u16,
+    changes: u64,
+    transfers: u64,
+    requests: u64,
     /// Entries after which a log is compacted.
     compaction: u64,
 }
-
-const NODES: u64 = 5;
 
 impl<'a, S: System> Cluster<'a, S> {
     /// Returns a cluster whose nodes have not started yet. Without a configuration, the seed chooses one.
     pub(super) fn new(
         system: &'a S,
-        seed: u64,
         config: Option<&Config>,
         reads_by_lease: bool,
-        disk_faults: DiskFaults,
+        crash_points: &CrashPoints,
         trace: &Trace,
     ) -> Self {
-        let mut dice = SimRng::of(seed, "cluster");
-        let is_pipelined = dice.per_mille(500);
-        let (check_quorum, pre_vote) = (reads_by_lease || dice.per_mille(500), dice.per_mille(500));
+        let schedule = crash_points.schedule().clone();
+        let mut rng = schedule.rng(Purpose::Settings, &[]);
+        let is_pipelined = rng.one_in(2);
         let drawn = Config {
             election_tick: Simulation::ELECTION_TICKS as usize,
             heartbeat_tick: 2,
-            check_quorum,
-            pre_vote,
+            check_quorum: rng.one_in(2) || reads_by_lease,
+            pre_vote: rng.one_in(2),
             read_only_option: if reads_by_lease { ReadOnlyOption::LeaseBased } else { ReadOnlyOption::Safe },
-            batch_append: dice.per_mille(500),
-            skip_bcast_commit: dice.per_mille(200),
-            max_size_per_msg: if dice.per_mille(500) { NO_LIMIT } else { dice.below(200) },
-            max_inflight_msgs: 1 + dice.below(16) as usize,
+            batch_append: rng.one_in(2),
+            skip_bcast_commit: rng.one_in(5),
+            max_size_per_msg: if rng.one_in(2) { NO_LIMIT } else { rng.below(200) },
+            max_inflight_msgs: 1 + rng.below(16) as usize,
             ..Config::default()
         };
         let config = config.unwrap_or(&drawn);
         let new = |id| {
-            let mut node = Node::new(system, Config { id, ..config.clone() }, seed, disk_faults.clone(), trace);
+            let mut node = Node::new(system, Config { id, ..config.clone() }, crash_points.clone(), trace);
             node.is_pipelined = is_pipelined;
             (id, node)
         };
         let rates = Rates {
-            crashes: dice.below(20) as u16,
-            restarts: 20 + dice.below(200) as u16,
-            cuts: dice.below(20) as u16,
-            heals: 10 + dice.below(100) as u16,
-            changes: dice.below(30) as u16,
-            transfers: dice.below(20) as u16,
-            requests: 50 + dice.below(300) as u16,
-            compaction: 5 + dice.below(40),
-        };
-        let faults = Faults {
-            loss: dice.below(100) as u16,
-            duplicates: dice.below(100) as u16,
-            delay: 1 + dice.below(6),
-            late: dice.below(20) as u16,
+            changes: rng.below(30),
+            transfers: rng.below(20),
+            requests: 50 + rng.below(300),
+            compaction: 5 + rng.below(40),
         };
         Self {
             system,
             trace: trace.clone(),
             nodes: (1..=NODES).map(new).collect(),
-            network: Network::new(seed, faults),
+            network: Network::new(schedule.clone(), 1 + rng.below(6)),
             clients: Clients::default(),
             rates,
-            faults: SimRng::of(seed, "faults"),
-            disk_faults,
+            schedule,
             election_tick: config.election_tick as u64,
-            requests: SimRng::of(seed, "requests"),
             now: 0,
             counts: Counts::default(),
         }
@@ -114,29 +93,26 @@ impl<'a, S: System> Cluster<'a, S> {
         self.nodes.values_mut().for_each(|node| node.start(self.system, &self.trace));
     }
 
-    /// A tick with faults.
+    /// Runs a tick of the plan, which counts as one of its milliseconds.
     pub(super) fn tick(&mut self, requests: u64) {
-        self.break_something();
-        self.operate();
+        let leader = self.leader();
+        self.schedule.begin_step(self.now..self.now + 1, leader);
+        self.crash_and_restart();
+        self.reconfigure();
         for _ in 0..requests {
-            if self.requests.per_mille(self.rates.requests) {
-                self.ask();
-            }
+            self.ask();
         }
         self.pass();
     }
 
     /// Ends all faults. Returns the ticks until a new command is answered, if that takes no longer than `most`.
     pub(super) fn settle(&mut self, most: u64) -> Option<u64> {
-        self.network.faults = Faults { delay: 1, ..Faults::default() };
-        self.network.cut.clear();
-        self.disk_faults.end();
+        self.schedule.end_faults();
+        self.network.latency = 1;
         self.start();
         let answered = self.counts.answered;
         (0..most).find(|_| {
-            // A deposed leader that was also removed may never hear of its successor.
-            let leaders = self.nodes.iter_mut().filter(|(_, node)| node.leads());
-            if let Some((_, leader)) = leaders.filter_map(|(id, node)| Some((node.up()?.raft.term, *id))).max() {
+            if let Some(leader) = self.leader() {
                 self.command(leader);
             }
             self.pass();
@@ -146,7 +122,13 @@ impl<'a, S: System> Cluster<'a, S> {
 
     pub(super) fn end(self) -> (History<Operation, Vec<u8>>, Counts) {
         let Network { lost, duplicated, .. } = self.network;
-        (self.clients.history, Counts { lost, duplicated, ..self.counts })
+        (self.clients.history, Counts { lost, duplicated, partitions: self.schedule.partitions(), ..self.counts })
+    }
+
+    /// Returns the leader of the latest term. A deposed leader that was also removed may never hear of its successor.
+    fn leader(&mut self) -> Option<u64> {
+        let leaders = self.nodes.values_mut().filter(|node| node.leads()).filter_map(Node::up);
+        leaders.max_by_key(|leader| leader.raft.term).map(|leader| leader.raft.id)
     }
 
     /// Time passes for the nodes: messages arrive, disks sync, clocks tick.
@@ -165,9 +147,10 @@ impl<'a, S: System> Cluster<'a, S> {
         let clock = |now: u64| now * self.election_tick / Simulation::ELECTION_TICKS;
         let due = clock(self.now) - clock(self.now - 1);
         for id in 1..=NODES {
-            let writes = self.faults.below(4) as usize;
+            let mut rng = self.schedule.rng(Purpose::Tick, &[id]);
+            let writes = rng.below(4) as usize;
             // Clocks differ a little.
-            let ticks = if self.faults.per_mille(30) { 0 } else { due };
+            let ticks = if rng.one_in(33) { 0 } else { due };
             self.with(id, |node| {
                 node.disk_syncs(writes);
                 for _ in 0..ticks {
@@ -179,7 +162,7 @@ impl<'a, S: System> Cluster<'a, S> {
 
     fn deliver(&mut self, delivery: Delivery) {
         if self.nodes.get(&delivery.node()).is_some_and(Node::is_blocked) {
-            return self.network.defer(delivery);
+            return self.network.deliver_after(1, delivery);
         }
         match delivery {
             Delivery::Message(envelope) => {
@@ -224,43 +207,25 @@ impl<'a, S: System> Cluster<'a, S> {
         Some(result)
     }
 
-    fn break_something(&mut self) {
-        let rates = &self.rates;
-        if self.faults.per_mille(rates.crashes) {
-            let (id, survivors) = (1 + self.faults.below(NODES), self.faults.below(3) as usize);
-            if self.with(id, |node| node.crash(survivors)).is_some() {
-                self.counts.crashes += 1;
-            }
-        }
-        for node in self.nodes.values_mut().filter(|node| !node.is_up()) {
-            if self.faults.per_mille(self.rates.restarts) {
+    fn crash_and_restart(&mut self) {
+        for id in 1..=NODES {
+            if self.schedule.is_down(id) {
+                self.counts.crashes += u64::from(self.with(id, Node::crash).is_some());
+            } else if let Some(node) = self.nodes.get_mut(&id) {
                 node.start(self.system, &self.trace);
             }
         }
-        if self.faults.per_mille(self.rates.cuts) {
-            let (mut side, one_way) = (self.faults.below(1 << NODES), self.faults.per_mille(200));
-            // A leader that is cut off from all others may not notice for a while that there is a new one.
-            let leader = self.nodes.iter().find(|(_, node)| node.leads()).map(|(id, _)| *id);
-            if let Some(leader) = leader.filter(|_| self.faults.per_mille(400)) {
-                side = 1 << (leader - 1);
-            }
-            let is_here = |id: u64| side >> (id - 1) & 1 == 1;
-            let pairs = (1..=NODES).flat_map(|from| (1..=NODES).map(move |to| (from, to)));
-            let cut = pairs.filter(|&(from, to)| is_here(from) != is_here(to) && (!one_way || is_here(from)));
-            self.network.cut = cut.collect();
-            self.counts.partitions += u64::from(!self.network.cut.is_empty());
-        } else if self.faults.per_mille(self.rates.heals) {
-            self.network.cut.clear();
-        }
     }
 
-    /// Changes members and hands over.
-    fn operate(&mut self) {
-        let (changes, transfers) =
-            (self.faults.per_mille(self.rates.changes), self.faults.per_mille(self.rates.transfers));
-        let (id, is_learner) = (1 + self.faults.below(NODES), self.faults.per_mille(300));
+    /// Sometimes changes the members, or transfers the leadership.
+    fn reconfigure(&mut self) {
+        let mut rng = self.schedule.rng(Purpose::Members, &[]);
+        let changes = rng.below(1_000) < self.rates.changes;
+        let transfers = rng.below(1_000) < self.rates.transfers;
+        let id = 1 + rng.below(NODES);
+        let is_learner = rng.below(10) < 3;
+        let is_joint = rng.below(10) < 3;
         let leaders: Vec<_> = self.nodes.iter().filter(|(_, node)| node.leads()).map(|(id, _)| *id).collect();
-        let is_joint = self.faults.per_mille(300);
         for leader in leaders {
             if changes {
                 self.with(leader, |node| node.call(|recorder| change_members(recorder, id, is_learner, is_joint)));
@@ -271,15 +236,19 @@ impl<'a, S: System> Cluster<'a, S> {
         }
     }
 
-    /// A client asks a node that knows a leader.
+    /// Sometimes lets a client ask a node that knows a leader.
     fn ask(&mut self) {
-        let (id, is_query) = (1 + self.requests.below(NODES), self.requests.per_mille(400));
+        let mut rng = self.schedule.rng(Purpose::Client, &[]);
+        if rng.below(1_000) >= self.rates.requests {
+            return;
+        }
+        let id = 1 + rng.below(NODES);
         let node = self.nodes.get_mut(&id).filter(|node| !node.is_blocked()).and_then(Node::up);
         if node.is_none_or(|node| node.raft.leader_id == INVALID_ID) {
             return;
         }
-        if is_query {
-            let query = self.system.query(&mut self.requests);
+        if rng.below(10) < 4 {
+            let query = self.system.query(&mut self.schedule.dice(Purpose::Request));
             let number = self.clients.ask(id, Operation::Query(query));
             self.with(id, |node| node.call(|recorder| recorder.read_index(number.to_le_bytes().to_vec())));
         } else {
@@ -288,7 +257,7 @@ impl<'a, S: System> Cluster<'a, S> {
     }
 
     fn command(&mut self, id: u64) {
-        let command = self.system.command(self.clients.next(), &mut self.requests);
+        let command = self.system.command(self.clients.next(), &mut self.schedule.dice(Purpose::Request));
         let number = self.clients.ask(id, Operation::Command(command.clone()));
         // A proposal may be dropped. Its client waits in vain.
         self.with(id, |node| node.call(|recorder| recorder.propose(number.to_le_bytes().to_vec(), command).ok()));

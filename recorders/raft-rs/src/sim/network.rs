@@ -1,40 +1,22 @@
-//! A network that loses, delays and duplicates messages, and that can be cut.
+//! A network with the faults of a plan.
 
-use super::Simulation;
 use crate::parts::Envelope;
-use proofmark_conform::sim::SimRng;
+use proofmark_raft_runs::sim::{Purpose, Schedule};
 use raft::SnapshotStatus;
 use raft::eraftpb::MessageType;
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 
 pub(super) struct Network {
-    dice: SimRng,
+    schedule: Schedule,
     now: u64,
     /// Messages on their way, by the time of their arrival and a number.
     underway: BTreeMap<(u64, u64), Delivery>,
     number: u64,
-    /// Pairs of nodes between which nothing gets through, in that direction.
-    pub(super) cut: BTreeSet<(u64, u64)>,
-    pub(super) faults: Faults,
+    /// Ticks that a message takes at most, unless a fault delays it.
+    pub(super) latency: u64,
     pub(super) lost: u64,
     pub(super) duplicated: u64,
 }
-
-/// Rates of the faults of the network.
-#[derive(Clone, Copy, Debug, Default)]
-pub(super) struct Faults {
-    /// Lost messages of a thousand.
-    pub(super) loss: u16,
-    /// Duplicated messages of a thousand.
-    pub(super) duplicates: u16,
-    /// Ticks that a message takes at most.
-    pub(super) delay: u64,
-    /// Messages of a thousand that may take much longer.
-    pub(super) late: u16,
-}
-
-/// Ticks that a late message takes at most.
-const LATE: u64 = 4 * Simulation::ELECTION_TICKS;
 
 /// Something that reaches a node.
 #[derive(Clone, Debug)]
@@ -64,54 +46,42 @@ impl Delivery {
 }
 
 impl Network {
-    pub(super) fn new(seed: u64, faults: Faults) -> Self {
-        Self {
-            dice: SimRng::of(seed, "network"),
-            now: 0,
-            underway: BTreeMap::new(),
-            number: 0,
-            cut: BTreeSet::new(),
-            faults,
-            lost: 0,
-            duplicated: 0,
-        }
+    pub(super) fn new(schedule: Schedule, latency: u64) -> Self {
+        Self { schedule, now: 0, underway: BTreeMap::new(), number: 0, latency, lost: 0, duplicated: 0 }
     }
 
     pub(super) fn send(&mut self, from: u64, envelope: Envelope) {
-        let (to, kind) = (envelope.to, envelope.message.get_msg_type());
-        if self.cut.contains(&(from, to)) || self.dice.per_mille(self.faults.loss) {
+        let to = envelope.to;
+        let kind = envelope.message.get_msg_type();
+        let transit = self.schedule.transit(from, to);
+        let mut rng = self.schedule.rng(Purpose::Latency, &[from, to]);
+        let latency = 1 + rng.below(self.latency);
+        if transit.is_cut || transit.is_lost {
             self.lost += 1;
             if kind == MessageType::MsgSnapshot {
                 self.report(from, to, SnapshotStatus::Failure);
-            } else if self.dice.per_mille(100) {
-                self.put(Delivery::Unreachable { at: from, of: to });
+            } else if rng.one_in(10) {
+                self.deliver_after(latency, Delivery::Unreachable { at: from, of: to });
             }
             return;
         }
         // The library has no sessions: a proposal that arrives twice is appended twice.
-        if kind != MessageType::MsgPropose && self.dice.per_mille(self.faults.duplicates) {
+        if transit.is_duplicated && kind != MessageType::MsgPropose {
             self.duplicated += 1;
-            self.put(Delivery::Message(envelope.clone()));
+            self.deliver_after(1 + rng.below(self.latency), Delivery::Message(envelope.clone()));
         }
-        self.put(Delivery::Message(envelope));
+        self.deliver_after(latency + transit.delay_ms, Delivery::Message(envelope));
     }
 
     /// Tells the sender of a snapshot what has become of it.
     pub(super) fn report(&mut self, at: u64, of: u64, status: SnapshotStatus) {
-        self.put(Delivery::Snapshot { at, of, status });
+        let latency = 1 + self.schedule.rng(Purpose::Latency, &[of, at]).below(self.latency);
+        self.deliver_after(latency + self.schedule.transit(of, at).delay_ms, Delivery::Snapshot { at, of, status });
     }
 
-    /// Delivers something again in the next tick, because its node is blocked.
-    pub(super) fn defer(&mut self, delivery: Delivery) {
+    pub(super) fn deliver_after(&mut self, ticks: u64, delivery: Delivery) {
         self.number += 1;
-        self.underway.insert((self.now + 1, self.number), delivery);
-    }
-
-    fn put(&mut self, delivery: Delivery) {
-        let is_late = self.dice.per_mille(self.faults.late);
-        let at = self.now + 1 + self.dice.below(if is_late { LATE } else { self.faults.delay });
-        self.number += 1;
-        self.underway.insert((at, self.number), delivery);
+        self.underway.insert((self.now + ticks, self.number), delivery);
     }
 
     /// A tick passes. Returns what arrives.

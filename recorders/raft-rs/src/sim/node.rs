@@ -1,11 +1,11 @@
 //! A simulated node: it hands what is ready to its storage, its transport and its state machine.
 
-use super::disk_faults::{DiskFaults, Risk};
+use super::crash_points::{CrashPoints, Risk};
 use crate::parts::{Disk, Envelope, Machine, System, Transport};
 use crate::recorder::Recorder;
 use crate::trace::NodeTrace;
-use proofmark_conform::sim::SimRng;
 use proofmark_raft_runs::Trace;
+use proofmark_raft_runs::sim::Purpose;
 use protobuf::Message as _;
 use raft::eraftpb::{ConfChangeV2, ConfState, Entry, EntryType, Message, Snapshot};
 use raft::{Config, ReadState, Ready, StateRole};
@@ -30,17 +30,23 @@ pub(super) struct Node<S: System> {
     is_outdated: bool,
     /// Readies that the disk has not synced.
     unsynced: VecDeque<(u64, Risk)>,
-    faults: DiskFaults,
+    crash_points: CrashPoints,
     /// Number of ticks until the disk can sync again.
     delay: u64,
     /// The ready whose sync the node waits for, if it is not pipelined. It does nothing else meanwhile.
     blocked_on: Option<Ready>,
     /// Reads that wait for the state machine.
     reads: Vec<ReadState>,
-    /// Decides how long the node waits for a leader.
-    patience: SimRng,
-    wait: (u64, StateRole, usize),
+    timeout: Option<ElectionTimeout>,
     pub(super) done: Done,
+}
+
+/// The election timeout that a node has drawn for a term and a role.
+#[derive(Clone, Copy)]
+struct ElectionTimeout {
+    term: u64,
+    role: StateRole,
+    ticks: usize,
 }
 
 enum State<D: Disk> {
@@ -66,7 +72,7 @@ pub(super) struct Done {
 
 impl<S: System> Node<S> {
     /// Returns a node that has not started yet.
-    pub(super) fn new(system: &S, config: Config, seed: u64, faults: DiskFaults, trace: &Trace) -> Self {
+    pub(super) fn new(system: &S, config: Config, crash_points: CrashPoints, trace: &Trace) -> Self {
         let id = config.id;
         Self {
             is_pipelined: false,
@@ -78,12 +84,11 @@ impl<S: System> Node<S> {
             members: ConfState::default(),
             is_outdated: false,
             unsynced: VecDeque::new(),
-            faults,
+            crash_points,
             delay: 0,
             blocked_on: None,
             reads: Vec::new(),
-            patience: SimRng::of(seed, &format!("patience of {id}")),
-            wait: (0, StateRole::Follower, 0),
+            timeout: None,
             done: Done::default(),
             config,
         }
@@ -125,8 +130,13 @@ impl<S: System> Node<S> {
         self.wait_for_leader();
     }
 
+    /// Crashes the node. Up to two unsynced writes survive.
+    pub(super) fn crash(&mut self) {
+        self.stop(self.crash_points.schedule().rng(Purpose::Survivors, &[self.config.id]).below(3) as usize);
+    }
+
     /// Stops the node. Its disk keeps what was synced, and so many of the writes after it.
-    pub(super) fn crash(&mut self, survivors: usize) {
+    fn stop(&mut self, survivors: usize) {
         if let State::Up(recorder) = &self.state {
             self.state = State::Down(Some(recorder.store().clone().crash(survivors)));
             self.unsynced.clear();
@@ -207,7 +217,7 @@ impl<S: System> Node<S> {
             self.reads.append(&mut ready.take_read_states());
             self.unsynced.push_back((number, risk));
             if self.delay == 0 && risk != Risk::None {
-                self.delay = self.faults.delay();
+                self.delay = self.crash_points.schedule().disk_delay_ms(self.config.id);
                 self.done.slow_writes += u64::from(self.delay > 0);
             }
             if self.is_pipelined {
@@ -262,8 +272,10 @@ impl<S: System> Node<S> {
     /// Calls the disk. The node may crash before the call returns. Returns whether it still runs.
     fn with_disk(&mut self, risk: Risk, call: impl FnOnce(&mut S::Disk)) -> bool {
         let State::Up(recorder) = &mut self.state else { return false };
-        let Some(survivors) = self.faults.during(risk, || call(recorder.mut_store())) else { return true };
-        self.crash(survivors);
+        if !self.crash_points.crashes_during(self.config.id, risk, || call(recorder.mut_store())) {
+            return true;
+        }
+        self.crash();
         self.done.interrupted_writes += 1;
         false
     }
@@ -324,7 +336,7 @@ impl<S: System> Node<S> {
                 // A leader that goes on after it was removed panics when its disk syncs.
                 let is_member = |recorder: &mut Recorder<_>| recorder.raft.prs().get(id).is_some();
                 if self.leads() && self.advance(is_member) == Some(false) {
-                    return self.crash(usize::MAX);
+                    return self.stop(usize::MAX);
                 }
             } else if !entry.data.is_empty() {
                 let answer = self.machine.apply(&entry.data);
@@ -350,12 +362,15 @@ impl<S: System> Node<S> {
     /// Draws how long the node waits for a leader, whenever its term or role is new. The library draws it too, from a
     /// random source.
     fn wait_for_leader(&mut self) {
-        let (least, most) = (self.config.min_election_tick(), self.config.max_election_tick());
         let State::Up(recorder) = &mut self.state else { return };
-        let now = (recorder.raft.term, recorder.raft.state);
-        if (self.wait.0, self.wait.1) != now || self.wait.2 == 0 {
-            self.wait = (now.0, now.1, least + self.patience.below((most - least) as u64) as usize);
-        }
-        recorder.set_election_timeout(self.wait.2);
+        let (term, role) = (recorder.raft.term, recorder.raft.state);
+        let timeout =
+            self.timeout.filter(|timeout| timeout.term == term && timeout.role == role).unwrap_or_else(|| {
+                let (least, most) = (self.config.min_election_tick(), self.config.max_election_tick());
+                let mut rng = self.crash_points.schedule().rng(Purpose::Timeout, &[self.config.id]);
+                ElectionTimeout { term, role, ticks: least + rng.below((most - least) as u64) as usize }
+            });
+        self.timeout = Some(timeout);
+        recorder.set_election_timeout(timeout.ticks);
     }
 }

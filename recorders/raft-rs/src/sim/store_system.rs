@@ -1,6 +1,6 @@
 //! A user's [`Store`] as a [`System`], with the sample transport and state machine.
 
-use super::DiskFaults;
+use super::CrashPoints;
 use crate::parts::{Disk, Machine, SimRng, System};
 use crate::sample::{Registers, Sample, SampleTransport};
 use crate::store::{Store, StoreContext, StoreResult};
@@ -10,11 +10,11 @@ use std::cell::{Ref, RefCell};
 use std::fmt::Display;
 use std::rc::Rc;
 
-type Open<'a, S> = &'a dyn Fn(&StoreContext) -> StoreResult<S>;
+pub(super) type Open<'a, S> = &'a dyn Fn(&StoreContext) -> StoreResult<S>;
 
 pub(super) struct StoreSystem<'a, S> {
     open: Open<'a, S>,
-    faults: DiskFaults,
+    crash_points: CrashPoints,
     /// The index of the snapshot with which all nodes start.
     first_index: u64,
 }
@@ -30,10 +30,10 @@ pub(super) struct StoreDisk<'a, S> {
 }
 
 impl<'a, S> StoreSystem<'a, S> {
-    pub(super) fn new(open: Open<'a, S>, seed: u64, faults: DiskFaults) -> Self {
+    pub(super) fn new(open: Open<'a, S>, seed: u64, crash_points: CrashPoints) -> Self {
         let mut dice = SimRng::of(seed, "first index");
         let boundary = BOUNDARIES[dice.below(BOUNDARIES.len() as u64) as usize];
-        Self { open, faults, first_index: boundary.saturating_sub(1 + dice.below(15)).max(1) }
+        Self { open, crash_points, first_index: boundary.saturating_sub(1 + dice.below(15)).max(1) }
     }
 }
 
@@ -47,7 +47,7 @@ impl<'a, S: Store> System for StoreSystem<'a, S> {
         let metadata = snapshot.mut_metadata();
         (metadata.index, metadata.term) = (self.first_index, 1);
         metadata.mut_conf_state().voters = voters.to_vec();
-        let mut disk = StoreDisk::open(self.open, StoreContext::new(id, self.faults.clone()), None);
+        let mut disk = StoreDisk::open(self.open, StoreContext::new(id, self.crash_points.clone()), None);
         disk.call("install_snapshot", |store| store.install_snapshot(&snapshot));
         disk.set_hard_state(&HardState { term: 1, commit: self.first_index, ..HardState::default() });
         disk.sync_all();

@@ -6,7 +6,9 @@ pub(crate) mod table;
 use journal::{InFile, InMemory, Threaded};
 use proofmark_raft_rs::{Simulation, StoreContext, StoreResult, on_all_processors};
 use raft::Config;
+use std::fs;
 use std::panic::catch_unwind;
+use std::path::Path;
 use std::time::Duration;
 use table::{Bug, TableStore};
 
@@ -108,15 +110,43 @@ fn a_store_that_cannot_be_opened_is_a_finding() {
     assert_eq!(run.finding().unwrap().evidence, "panic");
 }
 
+/// Returns the message with which a store with a bug fails its test.
+fn report_of(simulation: Simulation, bug: Bug, file: &Path) -> String {
+    let failure = catch_unwind(|| simulation.assert_store(in_memory(Some(bug)), &Config::default(), file));
+    *failure.unwrap_err().downcast().unwrap()
+}
+
+#[test]
+fn a_failure_is_shrunk_and_saved_and_its_plan_replays() {
+    let directory = tempfile::TempDir::new().unwrap();
+    let [shrunk, replayed] = ["shrunk.jsonl", "replayed.jsonl"].map(|name| directory.path().join(name));
+    let report = report_of(Simulation::new(), Bug::WritesSnapshotDataLast, &shrunk);
+    println!("{report}");
+    assert!(report.starts_with("state-machine-safety: ") && report.contains("The faults, shrunk from "), "{report}");
+    let plan =
+        fs::read_to_string(report.split_once("PROOFMARK_PLAN='").unwrap().1.split_once('\'').unwrap().0).unwrap();
+    assert!(plan.contains("crash-in-call") && plan.matches("kind").count() <= 5, "{report}");
+    let pinned = Simulation::new().seeds(0).pin(&plan);
+    assert_eq!(report_of(pinned, Bug::WritesSnapshotDataLast, &replayed).lines().next(), report.lines().next());
+    assert!(fs::read(shrunk).unwrap() == fs::read(&replayed).unwrap(), "the plan gives another run");
+    pinned.assert_store(in_memory(None), &Config::default(), replayed);
+}
+
+#[test]
+#[should_panic(expected = "cannot pin the plan: fault 1 of the plan (crash of node-6 from 1 to 2 ms) names `node-6`")]
+fn a_plan_with_an_unknown_host_is_refused() {
+    let fault = r#"{"kind":"crash","start_ms":1,"end_ms":2,"hosts":["node-6"]}"#;
+    _ = Simulation::new().pin(&format!(r#"{{"version":1,"seed":0,"duration_ms":9,"faults":[{fault}]}}"#));
+}
+
 #[test]
 fn a_failure_is_reported_with_its_page_and_its_seed() {
     let directory = tempfile::TempDir::new().unwrap();
-    let (open, file) = (in_memory(Some(Bug::WritesSnapshotDataLast)), directory.path().join("raft.jsonl"));
-    let failure = catch_unwind(|| Simulation::new().assert_store(open, &Config::default(), &file)).unwrap_err();
-    let report = failure.downcast::<String>().unwrap();
+    let file = directory.path().join("raft.jsonl");
+    let report = report_of(Simulation::new().shrinking(false), Bug::WritesSnapshotDataLast, &file);
     assert!(report.starts_with("state-machine-safety: ") && report.contains("The events before it:"), "{report}");
     assert!(file.with_extension("jsonl.html").exists() && report.contains("raft.jsonl.html"), "{report}");
     let seed = report.split_once("PROOFMARK_SEED=").unwrap().1.split(' ').next().unwrap().parse().unwrap();
-    let repeated = Simulation::new().run_store(open, &Config::default(), seed);
-    assert!(std::fs::read_to_string(file).unwrap().ends_with(&repeated.trace), "seed {seed} gives another run");
+    let repeated = Simulation::new().run_store(in_memory(Some(Bug::WritesSnapshotDataLast)), &Config::default(), seed);
+    assert!(fs::read_to_string(file).unwrap().ends_with(&repeated.trace), "seed {seed} gives another run");
 }

@@ -1,0 +1,197 @@
+//! Runs many plans, and shrinks, saves and reports the first that fails.
+
+use super::plans::{Timing, parse, plan_of};
+use crate::Finding;
+use crate::report::report;
+use crate::seeds::lowest_failure;
+use proofmark_scenario::Plan;
+use proofmark_scenario::saved::{self, Requested};
+use std::fs;
+use std::path::Path;
+use std::time::{Duration, Instant};
+
+/// The runs of a test. It is `Copy`, since the simulations that contain it are.
+#[derive(Clone, Copy, Debug)]
+pub struct Campaign {
+    /// Number of seeds.
+    pub seeds: u64,
+    /// Whether the failure of a seed is shrunk.
+    pub shrinks: bool,
+    pinned: &'static [Plan],
+}
+
+/// The result of a run.
+pub struct Outcome {
+    /// The trace, as lines of JSON.
+    pub trace: String,
+    /// The first thing that went wrong, if anything did.
+    pub finding: Option<Finding>,
+}
+
+/// A run that has failed.
+struct Failure {
+    plan: Plan,
+    trace: String,
+    finding: Finding,
+    /// The real time that the run took.
+    elapsed: Duration,
+}
+
+type Simulator<'a> = &'a (dyn Fn(&Plan) -> Outcome + Sync);
+
+/// Number of runs after which shrinking ends.
+const MOST_RUNS: u64 = 200;
+/// A run that takes this much real time, such as one with a call that hangs, ends shrinking.
+const SLOW_RUN: Duration = Duration::from_mins(1);
+
+impl Campaign {
+    /// A campaign of 100 seeds, which shrinks its failure.
+    pub const DEFAULT: Self = Self { seeds: 100, shrinks: true, pinned: &[] };
+
+    /// Adds a saved plan, which runs before the seeds. Its memory is never freed.
+    ///
+    /// # Panics
+    /// If the simulators cannot run it.
+    #[track_caller]
+    pub fn pin(&mut self, json: &str) {
+        match parse(json) {
+            Ok(plan) => self.pinned = [self.pinned, &[plan]].concat().leak(),
+            Err(error) => panic!("cannot pin the plan: {error}"),
+        }
+    }
+
+    /// Fails a test unless the pinned plans and the seeds pass, or the runs that the environment asks for instead. The
+    /// trace of a failure is written to `file`.
+    ///
+    /// # Panics
+    /// With the report, or if a variable has a wrong value.
+    #[track_caller]
+    pub fn assert_ok(&self, timing: Timing, file: &Path, simulator: Simulator<'_>) {
+        let requested = Requested::from_env(self.seeds);
+        if let Err(message) = requested.and_then(|requested| self.run(requested, timing, file, simulator)) {
+            panic!("{message}");
+        }
+    }
+
+    fn run(&self, requested: Requested, timing: Timing, file: &Path, simulator: Simulator<'_>) -> Result<(), String> {
+        let replay = |plan: &Plan| Failure::of(plan, simulator).map_or(Ok(()), |failure| Err(failure.save(file, None)));
+        let run_seed = |seed| Failure::of(&plan_of(seed, timing), simulator);
+        let failure = match requested {
+            Requested::Plan(path) => {
+                let plan = saved::read(&path).and_then(|json| parse(&json));
+                return replay(&plan.map_err(|error| format!("cannot replay {}: {error}", path.display()))?);
+            }
+            Requested::Seed(seed) => run_seed(seed),
+            Requested::Seeds(0) if self.pinned.is_empty() => {
+                return Err("the number of seeds is 0 and no plan is pinned, so nothing would be checked".to_owned());
+            }
+            Requested::Seeds(seeds) => {
+                self.pinned.iter().try_for_each(replay)?;
+                lowest_failure(seeds, run_seed)
+            }
+        };
+        let Some(mut failure) = failure else { return Ok(()) };
+        let shrunk_from = (self.shrinks && failure.finding.is_violation()).then_some(failure.plan.faults.len());
+        if shrunk_from.is_some() {
+            failure.shrink(simulator);
+        }
+        let command = saved::command(&format!("PROOFMARK_SEED={}", failure.plan.seed));
+        Err(format!("{}\nseed:   {command}", failure.save(file, shrunk_from)))
+    }
+}
+
+impl Failure {
+    /// Runs a plan, and returns its failure if it has one.
+    fn of(plan: &Plan, simulator: Simulator<'_>) -> Option<Self> {
+        let start = Instant::now();
+        let Outcome { trace, finding } = simulator(plan);
+        Some(Self { finding: finding?, plan: plan.clone(), trace, elapsed: start.elapsed() })
+    }
+
+    /// Replaces the run by that of a smaller plan with the same evidence.
+    fn shrink(&mut self, simulator: Simulator<'_>) {
+        let mut runs = 0;
+        let mut last_elapsed = self.elapsed;
+        self.plan.clone().shrink(|candidate| {
+            if runs == MOST_RUNS || last_elapsed >= SLOW_RUN {
+                return false;
+            }
+            runs += 1;
+            let Some(failure) = Self::of(candidate, simulator) else { return false };
+            last_elapsed = failure.elapsed;
+            let is_same = failure.finding.evidence == self.finding.evidence;
+            if is_same {
+                *self = failure;
+            }
+            is_same
+        });
+    }
+
+    /// Saves the plan, writes the trace to `file`, and returns the report. `shrunk_from` is the number of faults
+    /// before shrinking.
+    fn save(&self, file: &Path, shrunk_from: Option<usize>) -> String {
+        let Self { plan, trace, finding, .. } = self;
+        let broken_rule = report(trace, Some(finding), file).unwrap_or_default();
+        let heading = match shrunk_from {
+            Some(count) => format!("The faults, shrunk from {count} to {}:", plan.faults.len()),
+            None => "The faults:".to_owned(),
+        };
+        let faults = plan.to_string().replace('\n', "\n  ");
+        let plan_file = saved::file_for(plan, "");
+        let next_steps = match fs::write(&plan_file, plan.to_json()) {
+            Ok(()) => saved::next_steps(&plan_file),
+            Err(error) => format!("cannot save {}: {error}\nThe plan:\n{}", plan_file.display(), plan.to_json()),
+        };
+        format!("{broken_rule}\n{heading}\n  {faults}\n{next_steps}")
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use std::sync::Mutex;
+
+    const TIMING: Timing = Timing { timeout_ms: 20, duration_ms: 600, disk_delay_ms: 30 };
+
+    fn outcome(evidence: Option<&str>) -> Outcome {
+        let finding = evidence.map(|evidence| Finding { evidence: evidence.to_owned(), explanation: String::new() });
+        Outcome { trace: String::new(), finding }
+    }
+
+    #[test]
+    fn shrinking_keeps_the_evidence_and_is_bounded() {
+        let runs = Mutex::new(0);
+        let simulator = |plan: &Plan| {
+            *runs.lock().unwrap() += 1;
+            outcome(Some(if plan.faults.len() >= 8 { "many" } else { "few" }))
+        };
+        let mut failure = Failure::of(&plan_of(0, TIMING), &simulator).unwrap();
+        failure.shrink(&simulator);
+        assert_eq!(failure.plan.faults.len(), 8);
+        assert_eq!(failure.finding.evidence, "many");
+        assert_eq!(*runs.lock().unwrap(), 1 + MOST_RUNS);
+    }
+
+    #[test]
+    fn the_environment_selects_the_runs() {
+        let mut campaign = Campaign::DEFAULT;
+        campaign.pin(&Plan::new(70, 0, Vec::new()).to_json());
+        campaign.pin(&Plan::new(71, 0, Vec::new()).to_json());
+        let seeds_of = |campaign: Campaign, requested| {
+            let seeds = Mutex::new(Vec::new());
+            let simulator = |plan: &Plan| {
+                seeds.lock().unwrap().push(plan.seed);
+                outcome(None)
+            };
+            campaign.run(requested, TIMING, Path::new("unused"), &simulator).map(|()| seeds.into_inner().unwrap())
+        };
+        assert_eq!(seeds_of(campaign, Requested::Seeds(1)), Ok(vec![70, 71, 0]));
+        assert_eq!(seeds_of(campaign, Requested::Seed(5)), Ok(vec![5]));
+        assert!(seeds_of(Campaign::DEFAULT, Requested::Seeds(0)).unwrap_err().contains("nothing would be checked"));
+        let file = std::env::temp_dir().join(format!("proofmark-plan-{}.json", std::process::id()));
+        fs::write(&file, plan_of(9, TIMING).to_json()).unwrap();
+        assert_eq!(seeds_of(campaign, Requested::Plan(file.clone())), Ok(vec![9]));
+        fs::remove_file(&file).unwrap();
+        assert!(seeds_of(campaign, Requested::Plan(file)).unwrap_err().starts_with("cannot replay "));
+    }
+}
