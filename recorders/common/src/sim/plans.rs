@@ -81,8 +81,14 @@ fn adapt(fault: &mut Fault, timing: Timing, rng: &mut Rng) {
         length *= 6;
     }
     fault.end_ms = timing.duration_ms.min(fault.start_ms + length);
-    if fault.kind == FaultKind::SlowDisk {
-        fault.amount_ms = fault.amount_ms.min(timing.disk_delay_ms);
+    match fault.kind {
+        FaultKind::SlowDisk => fault.amount_ms = fault.amount_ms.min(timing.disk_delay_ms),
+        // Most links are idle, so the fault covers all of them.
+        FaultKind::Duplication => {
+            fault.hosts = nodes();
+            fault.peers = nodes();
+        }
+        _ => {}
     }
 }
 
