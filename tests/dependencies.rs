@@ -186,7 +186,7 @@ const RULE: &[Row] = &[
     // Another workspace of its own, with the libraries that it records.
     Row {
         name: "proofmark-raft-runs",
-        ours: &["proofmark-conform", "proofmark-export", "proofmark-mapping-raft-traces"],
+        ours: &["proofmark-conform", "proofmark-export", "proofmark-mapping-raft-traces", "proofmark-scenario"],
         stateright: false,
     },
     Row { name: "proofmark-raft-rs", ours: &["proofmark-conform", "proofmark-raft-runs"], stateright: false },

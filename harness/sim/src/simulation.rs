@@ -5,13 +5,14 @@ use crate::run::Run;
 use crate::{Cluster, FaultKind, Plan, PlanError, Verdict};
 use proofmark_scenario::Nemesis;
 use proofmark_scenario::run::Rule;
+use proofmark_scenario::saved::{self, Requested};
 use std::io::{self, Write};
 use std::num::NonZero;
-use std::path::{Path, PathBuf};
+use std::path::Path;
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::sync::{Arc, Mutex, PoisonError};
 use std::time::Duration;
-use std::{env, fs, panic, thread};
+use std::{panic, thread};
 
 /// A test that runs a cluster with many plans of faults.
 #[derive(Clone)]
@@ -159,19 +160,12 @@ impl Simulation {
     #[track_caller]
     pub fn assert_ok(&self) {
         let report = self.run_as_requested().unwrap_or_else(|error| panic!("{error}"));
-        // The test harness names each thread after its test.
-        let thread = thread::current();
-        let test = thread.name().filter(|&name| name != "main");
         let mut message = report.to_string();
         if let Some(plan) = report.plan() {
             // A run that passes after a fix must not replace the saved failure.
-            let suffix = if report.rule().is_some() { "" } else { "-other" };
-            let name = format!("{}-{}{suffix}", test.unwrap_or("run").replace("::", "-"), plan.seed);
-            let directory = env::current_dir().unwrap_or_default().join(".proofmark/sim");
-            let file = free_file(&directory, &name, plan);
-            _ = fs::create_dir_all(&directory).and_then(|()| fs::write(directory.join(".gitignore"), "*\n"));
+            let file = saved::file_for(plan, if report.rule().is_some() { "" } else { "-other" });
             let steps = match report.save(&file) {
-                Ok(()) => next_steps(&file, test, report.broken_rule() == Some(&Rule::Trace)),
+                Ok(()) => next_steps(&file, report.broken_rule() == Some(&Rule::Trace)),
                 Err(error) => format!("\ncannot save {}: {error}\nThe plan:\n{}", file.display(), plan.to_json()),
             };
             message += &steps;
@@ -244,34 +238,23 @@ impl Simulation {
     }
 
     fn run_as_requested(&self) -> Result<Report, String> {
-        let variable = |name| env::var_os(name).filter(|value| !value.is_empty());
-        let number = |name| {
-            let error = |text: &str| format!("{name} is `{text}`; set it to a whole number of at least 0");
-            let parse = |text: &str| text.trim().parse().map_err(|_| error(text));
-            variable(name).map(|value| parse(&value.to_string_lossy())).transpose()
-        };
-        if let Some(file) = variable("PROOFMARK_PLAN") {
-            if variable("PROOFMARK_SEED").is_some() {
-                return Err("PROOFMARK_PLAN and PROOFMARK_SEED are both set; unset one of them".to_owned());
+        match Requested::from_env(self.seeds)? {
+            Requested::Plan(file) => {
+                let replay = || Ok(self.replay(&Plan::from_json(&saved::read(&file)?)?)?);
+                replay().map_err(|error: crate::Error| format!("cannot replay {}: {error}", file.display()))
             }
-            let replay = || {
-                let text = String::from_utf8(fs::read(&file)?).map_err(|_| NOT_UTF_8)?;
-                Ok(self.replay(&Plan::from_json(&text)?)?)
-            };
-            return replay().map_err(|error: crate::Error| format!("cannot replay {}: {error}", file.display()));
-        }
-        if let Some(seed) = number("PROOFMARK_SEED")? {
-            if !self.pinned.is_empty() {
-                _ = writeln!(io::stderr(), "proofmark-sim: PROOFMARK_SEED is set, so the pinned plans do not run");
+            Requested::Seed(seed) => {
+                if !self.pinned.is_empty() {
+                    _ = writeln!(io::stderr(), "proofmark-sim: PROOFMARK_SEED is set, so the pinned plans do not run");
+                }
+                let run = self.run_seed(seed);
+                Ok(Report::new(Tally::of(&run, false), Some(self.shrink(self.run_again(run)))))
             }
-            let run = self.run_seed(seed);
-            return Ok(Report::new(Tally::of(&run, false), Some(self.shrink(self.run_again(run)))));
+            Requested::Seeds(0) if self.seeds > 0 && self.pinned.is_empty() => {
+                Err("PROOFMARK_SEEDS is 0 and no plan is pinned, so nothing would run".to_owned())
+            }
+            Requested::Seeds(seeds) => Ok(self.clone().seeds(seeds).run()),
         }
-        let seeds = number("PROOFMARK_SEEDS")?;
-        if seeds == Some(0) && self.pinned.is_empty() {
-            return Err("PROOFMARK_SEEDS is 0 and no plan is pinned, so nothing would run".to_owned());
-        }
-        Ok(self.clone().seeds(seeds.unwrap_or(self.seeds)).run())
     }
 
     fn validate(&self, plan: &Plan) -> Result<(), PlanError> {
@@ -338,32 +321,11 @@ fn millis(setting: &str, time: Duration, least: u64, most: u64) -> u64 {
     millis
 }
 
-/// Returns the first file of this name that has no other plan, so that the commands of earlier reports stay right.
-fn free_file(directory: &Path, name: &str, plan: &Plan) -> PathBuf {
-    let (mut file, mut number) = (directory.join(format!("{name}.json")), 1);
-    while fs::read(&file).is_ok_and(|saved| saved != plan.to_json().as_bytes()) {
-        number += 1;
-        file = directory.join(format!("{name}-{number}.json"));
-    }
-    file
+/// Returns the lines that name the pages of a saved run, and tell how to replay and pin it.
+fn next_steps(file: &Path, has_trace: bool) -> String {
+    let page = format!("\npage:   {}", file.with_extension("html").display());
+    let trace = has_trace.then(|| format!("\ntrace:  {}", file.with_extension("trace.html").display()));
+    format!("{page}{}\n{}", trace.unwrap_or_default(), saved::next_steps(file))
 }
 
-fn next_steps(file: &Path, test: Option<&str>, has_trace: bool) -> String {
-    let (page, name) = (file.with_extension("html"), file.file_name().unwrap_or_default().display());
-    let quote = |text: &str| format!("'{}'", text.replace('\'', r"'\''"));
-    let filter = test.map(|test| format!(" -- --exact {test} --nocapture")).unwrap_or_default();
-    // Cargo passes both on to the test. Without the flags, the replay could lack `tokio_unstable`.
-    let flags = env::var("RUSTFLAGS").map(|flags| format!("RUSTFLAGS={} ", quote(&flags))).unwrap_or_default();
-    let package = env::var("CARGO_PKG_NAME").map(|package| format!(" -p {package}")).unwrap_or_default();
-    let trace = Some(file.with_extension("trace.html")).filter(|_| has_trace);
-    format!(
-        "\npage:   {}{}\nreplay: {flags}PROOFMARK_PLAN={} cargo test{package}{filter}\n\
-         pin:    copy that file next to the test, and add `.pin(include_str!(\"{name}\"))`",
-        page.display(),
-        trace.map(|trace| format!("\ntrace:  {}", trace.display())).unwrap_or_default(),
-        quote(&file.display().to_string()),
-    )
-}
-
-const NOT_UTF_8: &str = "the file has another encoding, such as UTF-16; save it as UTF-8";
 const DAY_MS: u64 = 24 * 60 * 60 * 1_000;
