@@ -94,7 +94,7 @@ build_once() {
     # Incremental files take time, and more of the disk than all else.
     export CARGO_INCREMENTAL=0
     # These would make the tests check less, or accept whatever they get.
-    unset PROOFMARK_ONLY PROOFMARK_SEED PROOFMARK_SEEDS PROOFMARK_DEEP TRYCMD SNAPSHOTS RECORD_RELEASE
+    unset PROOFMARK_ONLY PROOFMARK_PLAN PROOFMARK_SEED PROOFMARK_SEEDS PROOFMARK_DEEP TRYCMD SNAPSHOTS RECORD_RELEASE
 }
 
 # The lock files are the ones that were reviewed.

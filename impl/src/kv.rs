@@ -48,4 +48,4 @@ pub use validate::check_address;
 const CHECKED_ITEMS: usize = 8;
 /// The greatest value of a counter, such as the revision, that a snapshot may have. No store reaches it, and none that
 /// begins there overflows.
-const MAX_COUNTER: u64 = 1 << 62;
+const MAX_STORED_COUNTER: u64 = 1 << 62;

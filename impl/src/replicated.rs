@@ -205,6 +205,6 @@ pub(crate) fn size<T: Serialize>(value: &T) -> u64 {
     postcard::serialize_with_flavor(value, postcard::ser_flavors::Size::default()).unwrap_or(size_of::<T>()) as u64
 }
 
-/// The greatest term, ballot, index or version that is accepted from a peer. No cluster counts that far, and arithmetic
-/// on such a number cannot overflow.
+/// The greatest term, ballot, index or version from a peer with which a core computes. No cluster counts that far, and
+/// arithmetic on such a number cannot overflow.
 pub(crate) const MAX_COUNTER: u64 = 1 << 56;

@@ -64,9 +64,12 @@ fn bench(options: &Options) -> Result<u8> {
     if let Some(path) = &options.markdown {
         write(path, &text::markdown(&run.measurements))?;
     }
-    // A run that has failed or was interrupted may lack the rates, and keeps its own exit code.
-    if let Some(path) = options.svg.as_ref().filter(|_| code == OK) {
-        write(path, &scaling::render(&run.measurements)?)?;
+    if let Some(path) = &options.svg {
+        match scaling::render(&run.measurements) {
+            Ok(image) => write(path, &image)?,
+            // An error would hide a failure or a regression.
+            Err(error) => eprintln!("warning: {} was not written: {error}", path.display()),
+        }
     }
     match comparison {
         Some(comparison) if code == OK && options.baseline.is_some() => {

@@ -150,7 +150,7 @@ fn a_run_is_exported_as_markdown_and_as_a_chart_of_its_rates() {
     let two_threads = lines("cycles/s", &[("proofmark", &[10.0]), ("Mutex<HashMap>", &[1.0])]);
     bench.write("run.jsonl", &two_threads);
     let output = bench.run("--from run.jsonl --markdown run.md --svg run.svg");
-    assert!(output.code == 2 && output.err.contains("several numbers of threads"), "{}", output.err);
+    assert!(output.code == 0 && output.err.contains("several numbers of threads"), "{}", output.err);
     assert!(bench.read("run.md").contains(r"| Mutex\<HashMap> | 1.00 | 1.00 to 1.00 | proofmark / it = 10.0 |"));
 
     bench.write("run.jsonl", &(two_threads.replace("\"threads\":2", "\"threads\":8") + &two_threads));

@@ -1,6 +1,7 @@
 //! Saves the plan of a failed test, and reads the environment variables that ask a test for a plan or a seed.
 
 use crate::Plan;
+use std::io::{self, Write};
 use std::path::{Path, PathBuf};
 use std::{env, fs, thread};
 
@@ -16,19 +17,34 @@ pub enum Requested {
 }
 
 impl Requested {
-    /// Reads the environment. `seeds` is the number of seeds of the test.
+    /// Reads the environment. The test has `seeds` seeds, and may have pinned plans.
     ///
     /// # Errors
-    /// If a variable has a wrong value, or two of them conflict.
-    pub fn from_env(seeds: u64) -> Result<Self, String> {
+    /// If a variable has a wrong value, two of them conflict, or nothing would run.
+    pub fn from_env(seeds: u64, has_pinned: bool) -> Result<Self, String> {
         let file = env::var_os("PROOFMARK_PLAN").filter(|file| !file.is_empty());
         match (file, number("PROOFMARK_SEED")?) {
             (Some(_), Some(_)) => Err("PROOFMARK_PLAN and PROOFMARK_SEED are both set; unset one of them".to_owned()),
             (Some(file), None) => Ok(Self::Plan(file.into())),
-            (None, Some(seed)) => Ok(Self::Seed(seed)),
-            (None, None) => Ok(Self::Seeds(number("PROOFMARK_SEEDS")?.unwrap_or(seeds))),
+            (None, Some(seed)) => {
+                if has_pinned {
+                    note("PROOFMARK_SEED is set, so the pinned plans do not run");
+                }
+                Ok(Self::Seed(seed))
+            }
+            (None, None) => match number("PROOFMARK_SEEDS")? {
+                Some(0) if !has_pinned => {
+                    Err("PROOFMARK_SEEDS is 0 and no plan is pinned, so nothing would run".to_owned())
+                }
+                requested => Ok(Self::Seeds(requested.unwrap_or(seeds))),
+            },
         }
     }
+}
+
+/// Prints a remark at once. The test harness would hold back the output of `eprintln!`.
+pub fn note(text: &str) {
+    _ = writeln!(io::stderr(), "proofmark: {text}");
 }
 
 /// Returns the number in an environment variable, unless that is unset or empty.

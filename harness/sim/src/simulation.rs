@@ -6,7 +6,6 @@ use crate::{Cluster, FaultKind, Plan, PlanError, Verdict};
 use proofmark_scenario::Nemesis;
 use proofmark_scenario::run::Rule;
 use proofmark_scenario::saved::{self, Requested};
-use std::io::{self, Write};
 use std::num::NonZero;
 use std::path::Path;
 use std::sync::atomic::{AtomicU64, Ordering};
@@ -200,8 +199,7 @@ impl Simulation {
                 return None;
             }
             if seed > 0 && seed.is_multiple_of(1_000) {
-                // The test harness would hold back the output of `eprintln!`.
-                _ = writeln!(io::stderr(), "proofmark-sim: starting seed {seed} of {}", self.seeds);
+                saved::note(&format!("starting seed {seed} of {}", self.seeds));
             }
             let run = self.run_seed(seed);
             tally.lock().unwrap_or_else(PoisonError::into_inner).add(&run, false);
@@ -238,20 +236,14 @@ impl Simulation {
     }
 
     fn run_as_requested(&self) -> Result<Report, String> {
-        match Requested::from_env(self.seeds)? {
+        match Requested::from_env(self.seeds, !self.pinned.is_empty())? {
             Requested::Plan(file) => {
                 let replay = || Ok(self.replay(&Plan::from_json(&saved::read(&file)?)?)?);
                 replay().map_err(|error: crate::Error| format!("cannot replay {}: {error}", file.display()))
             }
             Requested::Seed(seed) => {
-                if !self.pinned.is_empty() {
-                    _ = writeln!(io::stderr(), "proofmark-sim: PROOFMARK_SEED is set, so the pinned plans do not run");
-                }
                 let run = self.run_seed(seed);
                 Ok(Report::new(Tally::of(&run, false), Some(self.shrink(self.run_again(run)))))
-            }
-            Requested::Seeds(0) if self.seeds > 0 && self.pinned.is_empty() => {
-                Err("PROOFMARK_SEEDS is 0 and no plan is pinned, so nothing would run".to_owned())
             }
             Requested::Seeds(seeds) => Ok(self.clone().seeds(seeds).run()),
         }

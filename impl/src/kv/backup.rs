@@ -4,7 +4,7 @@ mod encoder;
 pub(super) mod sharded;
 
 use super::history::History;
-use super::{MAX_COUNTER, Outcome, Rejection, Response, SnapshotResponse, Store, leases};
+use super::{MAX_STORED_COUNTER, Outcome, Rejection, Response, SnapshotResponse, Store, leases};
 use crate::locks::service::Locks;
 use crate::replicated::{Bytes, discard};
 use encoder::Encoder;
@@ -65,7 +65,7 @@ impl Backup {
         let ((changes, keys, leases), rest) = postcard::take_from_bytes(body).map_err(|_| damaged())?;
         let leases = leases::Decoded::with_keys(leases, &keys);
         let mut store = Box::new(Store { changes, keys, leases, ..Store::default() });
-        if changes > MAX_COUNTER || !store.has_possible_keys() {
+        if changes > MAX_STORED_COUNTER || !store.has_possible_keys() {
             return Err(damaged());
         }
         store.history = History::after(store.revision());
@@ -80,7 +80,8 @@ impl Backup {
     /// keys.
     ///
     /// # Errors
-    /// If reading fails, or with [`io::ErrorKind::InvalidData`] for the same reasons as [`Self::read`].
+    /// If reading fails, or with [`io::ErrorKind::InvalidData`] if the file is not a snapshot, or has an unknown
+    /// version or a wrong checksum. Unlike [`Self::read`], it does not examine the keys.
     pub fn verify(mut file: impl BufRead) -> io::Result<(u64, u64)> {
         let invalid = |problem| io::Error::new(io::ErrorKind::InvalidData, problem);
         let (mut start, mut hasher) = (Vec::new(), crc32fast::Hasher::new());

@@ -7,7 +7,8 @@
 use super::contents::{Map, Seq, compare_by};
 use super::keyspace::{Keys, Keyspace, positions};
 use super::{
-    ANSWER_BYTES, ANSWER_KEYS, CHECKED_ITEMS, KeyRange, KeyValue, LeaseDetails, LeaseResponse, MAX_COUNTER, Rejection,
+    ANSWER_BYTES, ANSWER_KEYS, CHECKED_ITEMS, KeyRange, KeyValue, LeaseDetails, LeaseResponse, MAX_STORED_COUNTER,
+    Rejection,
 };
 use crate::replicated::Bytes;
 use crate::tree::Tree;
@@ -300,7 +301,7 @@ impl Decoded {
             .iter()
             .map(|(id, &StoredLease { ttl_ms, renewal, .. })| (*id, Lease { ttl_ms, renewal, ..Lease::default() }));
         let mut leases = Leases { by_id: by_id.collect(), by_renewal, renewals, deletions: Deletions::default() };
-        if renewals > MAX_COUNTER || !leases.is_indexed(leases.len()) {
+        if renewals > MAX_STORED_COUNTER || !leases.is_indexed(leases.len()) {
             leases.renumber();
         }
         keys.iter().for_each(|kv| leases.attach(kv));

@@ -3,6 +3,7 @@
 
 use super::Bytes;
 use proofmark_core::NodeId;
+use std::fmt;
 
 /// The snapshots that a log with messages `M` and records `R` holds in memory.
 ///
@@ -56,9 +57,16 @@ pub trait SnapshotStorage<M, R> {
 }
 
 /// A snapshot that does not replace its entries yet, because a follower still needs them.
-#[derive(Clone, Debug, PartialEq, Eq, Hash)]
+#[derive(Clone, PartialEq, Eq, Hash)]
 pub(crate) struct Deferred {
     /// The index of the last entry that it will replace.
     pub(crate) index: u64,
     pub(crate) snapshot: Bytes,
+}
+
+/// Prints a tuple, as stored counterexamples have it.
+impl fmt::Debug for Deferred {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        (self.index, &self.snapshot).fmt(f)
+    }
 }

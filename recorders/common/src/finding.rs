@@ -47,6 +47,12 @@ impl Finding {
         }
     }
 
+    /// Returns whether two runs show the same defect. Panics must have the same message, apart from its numbers.
+    pub(crate) fn is_like(&self, other: &Self) -> bool {
+        let words = |finding: &Self| finding.explanation.replace(|it: char| it.is_ascii_digit(), "");
+        self.evidence == other.evidence && (self.evidence != "panic" || words(self) == words(other))
+    }
+
     /// Returns whether the run shows a defect, and has not merely checked too little.
     pub(crate) fn is_violation(&self) -> bool {
         self.evidence != VACUOUS && self.evidence != UNDECIDED

@@ -222,8 +222,8 @@ impl Simulation {
     #[track_caller]
     pub(crate) fn assert_runs(&self, times: Times, file: &Path, run: impl Fn(&Plan) -> StoreRun + Sync) {
         self.campaign.assert_ok(self.timing(times), file, &|plan| {
-            let StoreRun { trace, finding, .. } = run(plan);
-            Outcome { trace, finding }
+            let StoreRun { trace, finding, counts } = run(plan);
+            Outcome { trace, finding, crashes_in_calls: counts.crashes_in_calls }
         });
     }
 

@@ -256,7 +256,7 @@ impl Run {
     /// Returns the trace, and the first finding, which may also be a wrong answer to a client.
     fn judge(self, initial: impl Machine + Clone + Eq + Hash) -> Outcome {
         let finding = self.finding().or_else(|| wrong_answer(initial, &self.history));
-        Outcome { trace: self.trace, finding }
+        Outcome { trace: self.trace, finding, crashes_in_calls: self.counts.interrupted_writes }
     }
 }
 

@@ -24,7 +24,7 @@ fn run_on(arguments: &str, texts: &[&[u8]]) -> (u8, TempDir) {
         write_atomically(&file, text).unwrap();
         words.push(file.into());
     }
-    (super::super::run(&Registry::new().into(), &[], &words), directory)
+    (super::super::run(&Registry::new().into(), &super::super::Added::default(), &words), directory)
 }
 
 #[test]
@@ -121,7 +121,7 @@ fn an_output_replaces_only_an_earlier_report() {
         "--report".into(),
         directory.path().into(),
     ];
-    assert_eq!(super::super::run(&Registry::new().into(), &[], &words), exit::USAGE);
+    assert_eq!(super::super::run(&Registry::new().into(), &super::super::Added::default(), &words), exit::USAGE);
     assert_eq!(fs::read_to_string(history).unwrap(), WRITE);
 }
 

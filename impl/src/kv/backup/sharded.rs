@@ -5,7 +5,7 @@ use super::{MAGIC, VERSION_WITH_SHARDS, encoder::write};
 use crate::kv::history::History;
 use crate::kv::keyspace::Keys;
 use crate::kv::size::Size;
-use crate::kv::{KeyRange, KeyValue, MAX_COUNTER, Store};
+use crate::kv::{KeyRange, KeyValue, MAX_STORED_COUNTER, Store};
 use crate::locks::service::{Locks, Saved};
 use crate::replicated::Bytes;
 use serde::{Deserialize, Serialize};
@@ -85,7 +85,7 @@ pub(super) fn decode(body: &[u8]) -> Option<Store> {
         (revision, complete) = (revision.max(chunk.revision), complete + usize::from(!chunk.more));
         kvs.extend(chunk.kvs);
     }
-    if revision > MAX_COUNTER {
+    if revision > MAX_STORED_COUNTER {
         return None;
     }
     kvs.sort_unstable_by(|first, second| first.key.cmp(&second.key));

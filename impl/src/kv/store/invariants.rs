@@ -2,7 +2,7 @@
 
 use super::Store;
 use crate::kv::history::History;
-use crate::kv::{CHECKED_ITEMS, KeyValue, MAX_COUNTER};
+use crate::kv::{CHECKED_ITEMS, KeyValue, MAX_STORED_COUNTER};
 
 /// The revision and the size of a store before a command.
 #[derive(Clone, Copy)]
@@ -20,7 +20,9 @@ impl Store {
     /// Returns whether the keys of a snapshot file agree with its revision and its leases.
     pub(in crate::kv) fn has_possible_keys(&self) -> bool {
         let has_lease = |kv: &KeyValue| kv.lease == 0 || self.leases.get(kv.lease).is_ok();
-        self.keys.iter().all(|kv| kv.mod_revision <= self.revision() && kv.version <= MAX_COUNTER && has_lease(kv))
+        self.keys
+            .iter()
+            .all(|kv| kv.mod_revision <= self.revision() && kv.version <= MAX_STORED_COUNTER && has_lease(kv))
     }
 
     /// Establishes the invariants for a snapshot in a log, which a node cannot refuse. It keeps all keys, and changes

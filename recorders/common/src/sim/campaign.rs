@@ -4,8 +4,8 @@ use super::plans::{Timing, parse, plan_of};
 use crate::Finding;
 use crate::report::report;
 use crate::seeds::lowest_failure;
-use proofmark_scenario::Plan;
 use proofmark_scenario::saved::{self, Requested};
+use proofmark_scenario::{FaultKind, Plan};
 use std::fs;
 use std::path::Path;
 use std::time::{Duration, Instant};
@@ -26,6 +26,8 @@ pub struct Outcome {
     pub trace: String,
     /// The first thing that went wrong, if anything did.
     pub finding: Option<Finding>,
+    /// Number of crashes inside calls of a storage.
+    pub crashes_in_calls: u64,
 }
 
 /// A run that has failed.
@@ -33,16 +35,14 @@ struct Failure {
     plan: Plan,
     trace: String,
     finding: Finding,
-    /// The real time that the run took.
-    elapsed: Duration,
 }
 
 type Simulator<'a> = &'a (dyn Fn(&Plan) -> Outcome + Sync);
 
 /// Number of runs after which shrinking ends.
 const MOST_RUNS: u64 = 200;
-/// A run that takes this much real time, such as one with a call that hangs, ends shrinking.
-const SLOW_RUN: Duration = Duration::from_mins(1);
+/// The real time after which shrinking starts no further run.
+const LONGEST_SHRINKING: Duration = Duration::from_mins(5);
 
 impl Campaign {
     /// A campaign of 100 seeds, which shrinks its failure.
@@ -67,14 +67,14 @@ impl Campaign {
     /// With the report, or if a variable has a wrong value.
     #[track_caller]
     pub fn assert_ok(&self, timing: Timing, file: &Path, simulator: Simulator<'_>) {
-        let requested = Requested::from_env(self.seeds);
+        let requested = Requested::from_env(self.seeds, !self.pinned.is_empty());
         if let Err(message) = requested.and_then(|requested| self.run(requested, timing, file, simulator)) {
             panic!("{message}");
         }
     }
 
     fn run(&self, requested: Requested, timing: Timing, file: &Path, simulator: Simulator<'_>) -> Result<(), String> {
-        let replay = |plan: &Plan| Failure::of(plan, simulator).map_or(Ok(()), |failure| Err(failure.save(file, None)));
+        let replay = |plan: &Plan| replay(plan, file, simulator);
         let run_seed = |seed| Failure::of(&plan_of(seed, timing), simulator);
         let failure = match requested {
             Requested::Plan(path) => {
@@ -93,6 +93,8 @@ impl Campaign {
         let Some(mut failure) = failure else { return Ok(()) };
         let shrunk_from = (self.shrinks && failure.finding.is_violation()).then_some(failure.plan.faults.len());
         if shrunk_from.is_some() {
+            // A test that is killed meanwhile has at least named the seed.
+            saved::note(&format!("seed {} fails by `{}`; shrinking it", failure.plan.seed, failure.finding.evidence));
             failure.shrink(simulator);
         }
         let command = saved::command(&format!("PROOFMARK_SEED={}", failure.plan.seed));
@@ -100,26 +102,37 @@ impl Campaign {
     }
 }
 
+/// Runs a saved plan, and returns the report if it fails.
+fn replay(plan: &Plan, file: &Path, simulator: Simulator<'_>) -> Result<(), String> {
+    let Outcome { trace, finding, crashes_in_calls } = simulator(plan);
+    if let Some(finding) = finding {
+        return Err(Failure { plan: plan.clone(), trace, finding }.save(file, None));
+    }
+    // Unlike the other kinds, this one needs a call at the right moment, which a change of the storage can move.
+    if crashes_in_calls == 0 && plan.faults.iter().any(|fault| fault.kind == FaultKind::Command) {
+        saved::note(&format!("the saved plan of seed {} interrupted no call, so it may test nothing", plan.seed));
+    }
+    Ok(())
+}
+
 impl Failure {
     /// Runs a plan, and returns its failure if it has one.
     fn of(plan: &Plan, simulator: Simulator<'_>) -> Option<Self> {
-        let start = Instant::now();
-        let Outcome { trace, finding } = simulator(plan);
-        Some(Self { finding: finding?, plan: plan.clone(), trace, elapsed: start.elapsed() })
+        let Outcome { trace, finding, .. } = simulator(plan);
+        Some(Self { finding: finding?, plan: plan.clone(), trace })
     }
 
-    /// Replaces the run by that of a smaller plan with the same evidence.
+    /// Replaces the run by that of a smaller plan with the same defect.
     fn shrink(&mut self, simulator: Simulator<'_>) {
+        let start = Instant::now();
         let mut runs = 0;
-        let mut last_elapsed = self.elapsed;
         self.plan.clone().shrink(|candidate| {
-            if runs == MOST_RUNS || last_elapsed >= SLOW_RUN {
+            if runs == MOST_RUNS || start.elapsed() >= LONGEST_SHRINKING {
                 return false;
             }
             runs += 1;
             let Some(failure) = Self::of(candidate, simulator) else { return false };
-            last_elapsed = failure.elapsed;
-            let is_same = failure.finding.evidence == self.finding.evidence;
+            let is_same = failure.finding.is_like(&self.finding);
             if is_same {
                 *self = failure;
             }
@@ -155,7 +168,19 @@ mod tests {
 
     fn outcome(evidence: Option<&str>) -> Outcome {
         let finding = evidence.map(|evidence| Finding { evidence: evidence.to_owned(), explanation: String::new() });
-        Outcome { trace: String::new(), finding }
+        Outcome { trace: String::new(), finding, crashes_in_calls: 0 }
+    }
+
+    #[test]
+    fn shrinking_keeps_the_message_of_a_panic_but_not_its_numbers() {
+        let simulator = |plan: &Plan| {
+            let count = plan.faults.len();
+            let explanation = format!("{} at index {count}", if count >= 8 { "a gap" } else { "an overflow" });
+            Outcome { finding: Some(Finding { evidence: "panic".to_owned(), explanation }), ..outcome(None) }
+        };
+        let mut failure = Failure::of(&plan_of(0, TIMING), &simulator).unwrap();
+        failure.shrink(&simulator);
+        assert_eq!(failure.finding.explanation, "a gap at index 8");
     }
 
     #[test]

@@ -4,7 +4,7 @@
 //! first write. When it has too many, it ends the one that has not written for the longest time. It remembers only the
 //! greatest ID that has ended, and refuses all unknown sessions up to that one.
 
-use crate::kv::{CHECKED_ITEMS, MAX_COUNTER, Outcome, Rejection};
+use crate::kv::{CHECKED_ITEMS, MAX_STORED_COUNTER, Outcome, Rejection};
 use crate::replicated::size;
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
@@ -64,9 +64,13 @@ impl Sessions {
         }
     }
 
-    /// Ends all sessions if those of a snapshot break the invariants. Ending a session is always safe.
+    /// Ends all sessions if those of a snapshot break the invariants, which none does that a shard has written. Only
+    /// this replica ends them, so it may then skip writes that the others apply.
     pub(super) fn repair(&mut self) {
-        if !(self.has_valid_sizes() && self.matches_answers() && self.order.keys().next_back() <= Some(&MAX_COUNTER)) {
+        if !(self.has_valid_sizes()
+            && self.matches_answers()
+            && self.order.keys().next_back() <= Some(&MAX_STORED_COUNTER))
+        {
             let after_last = self.last.keys().next_back().map_or(0, |session| session.saturating_add(1));
             *self = Self { first: self.first.max(after_last), ..Self::default() };
         }

@@ -5,7 +5,7 @@ use super::sessions::Sessions;
 use super::{AttemptId, Branch, Command, Decision, Finish, Output, Prepare, Work};
 use crate::Planted;
 use crate::kv::shards::{Bug, ShardId};
-use crate::kv::{self, CHECKED_ITEMS, Call, MAX_COUNTER, Outcome, Store};
+use crate::kv::{self, CHECKED_ITEMS, Call, MAX_STORED_COUNTER, Outcome, Store};
 use crate::replicated::StateMachine;
 use proofmark_core::NodeId;
 use serde::{Deserialize, Serialize};
@@ -296,7 +296,7 @@ impl Shard {
     /// Drops the records of a snapshot that break the invariants. It changes no snapshot that a shard has written.
     fn repair(&mut self) {
         self.sessions.repair();
-        self.epoch = self.epoch.min(MAX_COUNTER);
+        self.epoch = self.epoch.min(MAX_STORED_COUNTER);
         self.horizons.retain(|coordinator, horizon| horizon.coordinator == *coordinator);
         let mut finished = std::mem::take(&mut self.finished);
         finished.retain(|attempt| !self.prepared.contains_key(attempt) && !self.is_behind_horizon(*attempt));
