@@ -11,8 +11,9 @@ use proofmark_harness::steps::{Described, Envelope, Event, Node, PlainModel, Pro
 use proofmark_harness::testing::{check, conform_protocol};
 use proofmark_harness::vocabulary::{ConstantError, Constants};
 use stateright::{Model, Property};
+use std::env;
 use std::panic::catch_unwind;
-use std::process::ExitCode;
+use std::process::{Command, ExitCode};
 use unchanged::link::PrimaryBackup;
 use unchanged::model::{Action, Design, State};
 use unchanged::replica::{BACKUP, Message, PRIMARY, Replica, Request};
@@ -293,9 +294,18 @@ fn client_histories_are_optional() {
 
 #[test]
 fn a_link_that_the_system_lacks_is_refused() {
-    for systems in ["unnumbered", "--all"] {
+    // The command line installs handlers for the whole process, so it runs in a child that has only this test.
+    if let Ok(systems) = env::var("SYSTEMS_TO_CONFORM") {
         let registry = Registry::new().protocol::<Unnumbered<false>>();
-        assert_eq!(main_with_arguments(registry, &["toy", "conform", systems, "--link", "L5"]), ExitCode::from(2));
+        assert_eq!(main_with_arguments(registry, &["toy", "conform", &systems, "--link", "L5"]), ExitCode::from(2));
+        return;
+    }
+    for (systems, error) in [("unnumbered", "unnumbered has no"), ("--all", "no system has")] {
+        let mut child = Command::new(env::current_exe().unwrap());
+        child.env("SYSTEMS_TO_CONFORM", systems).arg("a_link_that_the_system_lacks_is_refused");
+        let output = child.output().unwrap();
+        let printed = String::from_utf8_lossy(&output.stderr);
+        assert!(output.status.success() && printed.contains(&format!("{error} client histories (L5)")), "{output:?}");
     }
 }
 

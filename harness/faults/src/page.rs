@@ -73,7 +73,7 @@ fn overview(record: &Record, focus: Option<Duration>) -> Timeline {
     let title = if samples.is_empty() { "No operation was invoked" } else { "Operations by the time of invocation" };
     let mut timeline = Timeline::new(title, Axis::Time { shown: shown.clone(), samples });
     timeline.violation = focus.map(|at| (moment(at), "the violation"));
-    timeline.key.extend(OUTCOMES.map(|outcome| (Style::Operation(outcome), outcome.name().to_owned())));
+    timeline.key.extend(OUTCOMES.map(|outcome| (Style::Samples(outcome), outcome.name().to_owned())));
     add_faults(&mut timeline, record, &shown);
     timeline
 }

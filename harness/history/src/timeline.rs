@@ -105,6 +105,8 @@ pub enum Style {
     Operation(Outcome),
     /// An operation or a step that shows the violation: red, thick and bold.
     Involved(Outcome),
+    /// The dots and columns of the samples with an outcome: filled, in its colour.
+    Samples(Outcome),
     /// The time in which a client holds a lock.
     Holder,
     Fault,

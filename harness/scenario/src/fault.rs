@@ -36,7 +36,7 @@ impl Fault {
     }
 }
 
-/// Writes a phrase such as `partition between a and b, c from 120 to 450 ms`.
+/// Writes a phrase such as `partition between a and {b, c} from 120 to 450 ms`.
 impl fmt::Display for Fault {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let Self { kind, start_ms, end_ms, .. } = self;
@@ -48,14 +48,14 @@ impl fmt::Display for Fault {
     }
 }
 
-/// Returns a phrase without the times of a fault, such as `partition between a and b, c`.
+/// Returns a phrase without the times of a fault, such as `partition between a and {b, c}`.
 pub fn describe(Fault { kind, name, hosts, peers, amount_ms, .. }: &Fault) -> String {
-    let [hosts, peers] = [hosts, peers].map(|names| names.join(", "));
+    let side = |names: &[String]| if let [name] = names { name.clone() } else { format!("{{{}}}", names.join(", ")) };
     let phrase = match kind.traits().target {
-        Target::Servers | Target::Clients => format!("{kind} of {hosts}"),
-        Target::Links => format!("{kind} between {hosts} and {peers}"),
-        Target::OneWayLinks => format!("{kind} from {hosts} to {peers}"),
-        Target::UserDefined => format!("`{name}` of {hosts}"),
+        Target::Servers | Target::Clients => format!("{kind} of {}", hosts.join(", ")),
+        Target::Links => format!("{kind} between {} and {}", side(hosts), side(peers)),
+        Target::OneWayLinks => format!("{kind} from {} to {}", side(hosts), side(peers)),
+        Target::UserDefined => format!("`{name}` of {}", hosts.join(", ")),
     };
     match kind.traits().amount {
         Amount::Unused => phrase,

@@ -475,7 +475,7 @@ pub(super) fn size(text: &str) -> Result<u64, InputError> {
 const EXIT_CODES: &str = "\
 Exit codes:
    0  ok: all properties hold within the bounds, and exactly the expected failures occurred
-   2  usage or input error; nothing is written
+   2  usage or input error
   11  deadlock
   12  safety violation
   13  liveness violation

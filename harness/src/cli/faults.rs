@@ -101,6 +101,10 @@ pub(super) fn run(session: &mut Session<'_>, args: &Faults) -> CommandResult {
             break;
         }
     }
+    let unstarted = args.runs.saturating_sub(checked.len() as u64);
+    if interrupt::by_user() && !has_violation && unstarted > 0 {
+        note(format_args!("{unstarted} of {} runs were not made.", args.runs));
+    }
     if args.shrink && !has_violation && !checked.is_empty() && !interrupt::by_user() {
         note("There is nothing to shrink, since no violation has shown. It may need more --runs.");
     }

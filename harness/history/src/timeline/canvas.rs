@@ -88,6 +88,9 @@ impl Style {
             Self::Involved(Outcome::Ok) => "involved",
             Self::Involved(Outcome::Fail) => "involved fail",
             Self::Involved(Outcome::Info) => "involved info",
+            Self::Samples(Outcome::Ok) => "samples ok",
+            Self::Samples(Outcome::Fail) => "samples fail",
+            Self::Samples(Outcome::Info) => "samples info",
             Self::Holder => "holder",
             Self::Fault => "fault",
             Self::IdleFault => "idle",
@@ -104,7 +107,7 @@ impl Style {
     }
 
     pub(super) fn thickness(self) -> usize {
-        if matches!(self, Self::Plain | Self::Muted | Self::Operation(_)) { 6 } else { 12 }
+        if matches!(self, Self::Plain | Self::Muted | Self::Operation(_) | Self::Samples(_)) { 6 } else { 12 }
     }
 
     pub(super) fn is_fault(self) -> bool {

@@ -2,7 +2,7 @@
 
 use super::canvas::{Canvas, MARGIN, rectangle};
 use super::horizontal::Scale;
-use super::{Moment, Sample};
+use super::{Moment, Sample, Style};
 use crate::Outcome;
 use std::collections::BTreeSet;
 
@@ -43,7 +43,7 @@ pub(super) fn draw(canvas: &mut Canvas, samples: &[Sample], scale: &Scale, left:
             let [low, high] = [below[column], stacked[column]].map(|count| count * RATES / most);
             outline += &rectangle(left + column * COLUMN, zero - high, COLUMN - 1, (high - low).max(1));
         }
-        canvas.path(&format!("samples {}", outcome.name()), &outline, "");
+        canvas.path(Style::Samples(outcome).class(), &outline, "");
     }
 }
 
