@@ -87,7 +87,7 @@ impl<D: Driver> Cluster<D> {
             peers: Peers(Arc::default()),
             recorders: BTreeMap::new(),
             network: Faults::of_schedule(schedule.clone(), latency),
-            workload: Workload { changes: rng.below(15), requests: 50 + rng.below(400) },
+            workload: Workload { changes: 5 + rng.below(20), requests: 50 + rng.below(400) },
             removes_leaders,
             schedule,
             clients: Arc::default(),
