@@ -177,7 +177,11 @@ fn an_installation_that_is_not_atomic_is_found() {
 
 #[test]
 fn an_installation_that_fails_is_found() {
-    is_found(Medium::Slow, Bug::InstallationFails, "panic");
+    // openraft purges the log although the installation has failed. A node that crashes before it stops by itself then
+    // restarts without its members, and that is found first.
+    let findings = (0..100).filter_map(|seed| run(Medium::Slow, Some(Bug::InstallationFails), seed).finding);
+    let evidence = findings.map(|finding| finding.evidence).find(|evidence| evidence != "latest_voters");
+    assert_eq!(evidence.as_deref(), Some("panic"));
 }
 
 #[test]
