@@ -1,14 +1,13 @@
 //! Runs a test: once, several times, or to shrink its plan. Saves the files of a run.
 
 use crate::verdict::seconds;
-use crate::{Error, Report, Test};
+use crate::{Error, Report, Test, remains};
 use proofmark_history::Limits;
 use proofmark_scenario::Plan;
 use proofmark_scenario::run::history_lines;
-use std::fs;
-use std::io::{self, ErrorKind};
 use std::path::{Path, PathBuf};
 use std::time::Duration;
+use std::{fs, io};
 use tempfile::TempDir;
 
 /// A finished run. Dropping it deletes the nodes' directories.
@@ -16,11 +15,11 @@ use tempfile::TempDir;
 pub struct Run {
     /// The verdict with its reasons.
     pub report: Report,
-    /// The plan that was run.
+    /// The plan that was run. A fault that has met a step of its choice names that step.
     pub plan: Plan,
     /// The files of the nodes' traces, if the test names any.
     pub traces: Vec<PathBuf>,
-    pub(crate) _directory: TempDir,
+    pub(crate) directory: TempDir,
 }
 
 /// An observer of a run, which can end it early. `()` does neither.
@@ -88,27 +87,27 @@ impl Run {
         self
     }
 
-    /// Writes `plan.json`, `history.jsonl` and copies of the traces into a new directory below `parent`, and returns
-    /// it. Its name is `name`, with a number if that is taken.
+    /// Writes `plan.json`, `history.jsonl`, the hosts' logs and copies of the traces into a new directory below
+    /// `parent`, and returns it. Its name is `name`, with a number if that is taken.
     ///
     /// # Errors
     /// If a file cannot be written.
     pub fn save(&self, parent: &Path, name: &str) -> io::Result<PathBuf> {
-        fs::create_dir_all(parent)?;
-        let mut directory = parent.join(name);
-        let mut number = 1;
-        while let Err(error) = fs::create_dir(&directory) {
-            if error.kind() != ErrorKind::AlreadyExists {
-                return Err(error);
-            }
-            number += 1;
-            directory = parent.join(format!("{name}.{number}"));
-        }
+        let directory = remains::create_directory(parent, name)?;
         fs::write(directory.join("plan.json"), self.plan.to_json())?;
         fs::write(directory.join("history.jsonl"), history_lines(self.report.history(), &self.report.record.errors))?;
         for (trace, number) in self.traces.iter().zip(1..).filter(|(trace, _)| trace.is_file()) {
             fs::copy(trace, directory.join(format!("trace-{number}.jsonl")))?;
         }
+        remains::save_logs(&self.report.record.logs, &directory)?;
         Ok(directory)
+    }
+
+    /// Copies the nodes' directories to `nodes` in this directory.
+    ///
+    /// # Errors
+    /// If a file cannot be copied.
+    pub fn save_directories(&self, directory: &Path) -> io::Result<()> {
+        remains::save_directories(self.directory.path(), directory)
     }
 }

@@ -1,11 +1,12 @@
 //! The clients of a run, each with a thread, and the history that they share.
 
 use crate::client::{Connection, Received, brief, parse_answer};
+use crate::config::Client;
 use crate::site::Site;
-use crate::{Error, lock};
+use crate::{Error, Test, lock};
 use proofmark_history::Outcome;
-use proofmark_scenario::run::{Answer, Phase, Session};
-use proofmark_scenario::{Fault, Request, Rng, Workload};
+use proofmark_scenario::run::{ANY_STEP, Answer, Phase, Session};
+use proofmark_scenario::{Fault, Request, Rng, Traffic, Workload};
 use std::collections::BTreeSet;
 use std::sync::{Mutex, MutexGuard};
 use std::thread::sleep;
@@ -22,6 +23,8 @@ pub(crate) struct Clients {
     /// Pauses of clients that have not begun.
     pub(crate) waiting_pauses: Vec<Fault>,
     pub(crate) pauses: Vec<Pause>,
+    /// Whether the clients must not rest between two operations.
+    pub(crate) is_in_burst: bool,
     answered_bytes: usize,
 }
 
@@ -37,6 +40,7 @@ struct Worker<'a> {
     site: &'a Site<'a>,
     shared: &'a Mutex<Clients>,
     index: usize,
+    settings: &'a Client,
     connection: Option<Connection>,
     /// The time from which all operations of the connection have gone wrong.
     failing_since: Option<Instant>,
@@ -44,14 +48,25 @@ struct Worker<'a> {
     timeout: Duration,
 }
 
+/// The state of a client between two checks for a pause.
+#[derive(Clone, Copy)]
+enum Activity<'a> {
+    Resting,
+    Sending,
+    Waiting(&'a Request),
+}
+
 impl Clients {
-    pub(crate) fn new(workload: Box<dyn Workload + Send>, count: usize) -> Self {
+    pub(crate) fn new(test: &Test, traffic: &Traffic) -> Self {
+        let mut session = Session::new(test.workload.build(), test.nemesis.clients.len());
+        session.arrange(traffic, test.observers());
         Self {
-            session: Session::new(workload, count),
+            session,
             failure: None,
             tried: BTreeSet::new(),
             waiting_pauses: Vec::new(),
             pauses: Vec::new(),
+            is_in_burst: false,
             answered_bytes: 0,
         }
     }
@@ -77,8 +92,9 @@ impl Clients {
 
 /// Runs a client until the run is over.
 pub(crate) fn work(site: &Site<'_>, shared: &Mutex<Clients>, index: usize, seed: u64) {
-    let timeout = site.test.client.timeout;
-    let mut worker = Worker { site, shared, index, connection: None, failing_since: None, timeout };
+    let (settings, _) = site.test.client(index);
+    let timeout = settings.timeout;
+    let mut worker = Worker { site, shared, index, settings, connection: None, failing_since: None, timeout };
     if let Err(error) = worker.work(seed) {
         worker.shared().failure.get_or_insert(error);
     }
@@ -112,7 +128,9 @@ impl<'a> Worker<'a> {
             unknown = if outcome == Outcome::Info || !has_answered { (unknown + 1).min(4) } else { 0 };
             let backoff = if unknown == 0 { Duration::ZERO } else { BACKOFF * (1 << (unknown - 1)) };
             if !(is_final && outcome == Outcome::Ok) {
-                self.rest(backoff + self.site.test.client.interval * pace.below(2_001) as u32 / 1_000);
+                let usual = self.settings.interval * pace.below(2_001) as u32 / 1_000;
+                // A refusal takes no time, so a burst of them would only fill the history.
+                self.rest(backoff + usual, backoff + if outcome == Outcome::Ok { Duration::ZERO } else { usual / 4 });
             }
         }
         Ok(())
@@ -153,12 +171,15 @@ impl<'a> Worker<'a> {
         }
         connection.send(request);
         let mut deadline = Instant::now() + site.test.nodes.startup;
-        let mut is_unread = true;
+        let mut waiting_since = None;
         while !self.is_over() {
-            deadline += self.pause_if_due(false);
+            // A request that has been open for some time has reached its server.
+            let is_waiting = waiting_since.is_some_and(|since: Instant| since.elapsed() >= 2 * TICK);
+            deadline += self.pause_if_due(if is_waiting { Activity::Waiting(request) } else { Activity::Sending });
             let Some(connection) = &mut self.connection else { break };
-            if is_unread && !connection.has_unread() {
-                (deadline, is_unread) = (Instant::now() + self.timeout, false);
+            if waiting_since.is_none() && !connection.has_unread() {
+                deadline = Instant::now() + self.timeout;
+                waiting_since = Some(Instant::now());
             }
             let reason = match connection.receive(TICK).map_err(refuse)? {
                 Received::Line(line) => {
@@ -184,12 +205,13 @@ impl<'a> Worker<'a> {
         Ok(None)
     }
 
-    /// Waits between two operations.
-    fn rest(&self, time: Duration) {
-        let end = Instant::now() + time;
+    /// Waits between two operations, for the usual time or that of a burst.
+    fn rest(&self, usual: Duration, in_burst: Duration) {
+        let start = Instant::now();
         loop {
-            self.pause_if_due(true);
-            let left = end.saturating_duration_since(Instant::now());
+            self.pause_if_due(Activity::Resting);
+            let time = if self.shared().is_in_burst { in_burst } else { usual };
+            let left = time.saturating_sub(start.elapsed());
             if left.is_zero() || self.is_over() {
                 return;
             }
@@ -200,11 +222,18 @@ impl<'a> Worker<'a> {
     /// Pauses the client's processes if a fault is waiting for that, and returns for how long.
     ///
     /// The holder of a lock is paused between two operations, so that its next one begins after the pause.
-    fn pause_if_due(&self, is_resting: bool) -> Duration {
+    fn pause_if_due(&self, activity: Activity<'_>) -> Duration {
         let name = &self.site.test.nemesis.clients[self.index];
         let mut shared = self.shared();
         let holds_lock = shared.session.workload().holds_lock(self.index);
-        let is_due = |fault: &Fault| holds_lock.map_or_else(|| fault.hosts.contains(name), |holds| holds && is_resting);
+        let is_due = |fault: &Fault| match (activity, holds_lock) {
+            (Activity::Waiting(request), _) if !fault.step.is_empty() => {
+                fault.step == request.function || fault.step == ANY_STEP
+            }
+            _ if !fault.step.is_empty() => false,
+            (_, None) => fault.hosts.contains(name),
+            (_, Some(holds_lock)) => holds_lock && matches!(activity, Activity::Resting),
+        };
         let (Some(connection), Some(at)) = (&self.connection, shared.waiting_pauses.iter().position(is_due)) else {
             return Duration::ZERO;
         };

@@ -26,6 +26,8 @@ struct Node {
     kills: usize,
     /// The number of active faults that keep it paused.
     pauses: usize,
+    /// Whether its process has been asked to stop, so that its end is expected.
+    is_stopping: bool,
 }
 
 /// A fault that has begun, and must be given to [`Cluster::end`].
@@ -72,7 +74,7 @@ impl Cluster {
     /// # Errors
     /// If it cannot be started.
     pub fn start(&mut self, name: &str, launch: Launch) -> io::Result<()> {
-        self.nodes.insert(name.to_owned(), Node { launch, process: None, kills: 0, pauses: 0 });
+        self.nodes.insert(name.to_owned(), Node { launch, process: None, kills: 0, pauses: 0, is_stopping: false });
         self.restart(name)
     }
 
@@ -82,6 +84,7 @@ impl Cluster {
     /// If it cannot be started.
     pub fn restart(&mut self, name: &str) -> io::Result<()> {
         if let Some(node) = self.nodes.get_mut(name).filter(|node| node.process.is_none() && node.kills == 0) {
+            node.is_stopping = false;
             let process = node.process.insert(node.launch.spawn()?);
             if node.pauses > 0 {
                 process.pause();
@@ -100,7 +103,8 @@ impl Cluster {
         let take = |name: &String| Some((name.clone(), self.nodes.get_mut(name)?.process.take()?));
         let (names, processes): (Vec<_>, Vec<_>) = names.iter().filter_map(take).unzip();
         let statuses = Process::kill_all(processes);
-        self.exits.extend(names.into_iter().zip(&statuses).filter_map(|(name, &status)| Some((name, status?))));
+        let exits = names.into_iter().zip(&statuses).filter_map(|(name, &status)| Some((name, status?)));
+        self.exits.extend(exits.filter(|(name, _)| !self.nodes[name].is_stopping));
         statuses.iter().filter(|status| status.is_none()).count()
     }
 
@@ -112,7 +116,8 @@ impl Cluster {
 
     /// Returns the nodes that have ended by themselves since the last call.
     pub fn exits(&mut self) -> Vec<(String, ExitStatus)> {
-        let has_ended = |node: &Node| node.process.as_ref().is_some_and(|process| process.ended().is_some());
+        let has_ended =
+            |node: &Node| !node.is_stopping && node.process.as_ref().is_some_and(|process| process.ended().is_some());
         let ended: Vec<_> =
             self.nodes.iter().filter(|(_, node)| has_ended(node)).map(|(name, _)| name.clone()).collect();
         if !ended.is_empty() {
@@ -168,6 +173,26 @@ impl Cluster {
             }
         }
         Ok(impact)
+    }
+
+    /// Begins a fault whose nodes the caller stops, and kills before it [ends](Self::end) the fault.
+    pub(crate) fn begin_stop(&mut self, names: &[String]) -> ActiveFault {
+        for node in self.named(names) {
+            node.kills += 1;
+            node.is_stopping = true;
+        }
+        ActiveFault { kind: FaultKind::Kill, hosts: names.to_vec(), link: None, impact: Impact::default() }
+    }
+
+    /// Sets the command of a node's later starts.
+    pub(crate) fn set_launch(&mut self, name: &str, launch: Launch) {
+        if let Some(node) = self.nodes.get_mut(name) {
+            node.launch = launch;
+        }
+    }
+
+    pub(crate) fn is_paused(&self, name: &str) -> bool {
+        self.nodes.get(name).is_some_and(|node| node.pauses > 0)
     }
 
     fn named(&mut self, names: &[String]) -> impl Iterator<Item = &mut Node> {

@@ -1,15 +1,18 @@
 //! The file that describes a test. `docs/reference/faults.md` defines it.
 
+mod faults;
 mod item;
 
 use crate::Error;
+use crate::steps::Pattern;
 use crate::template::{Argument, List, Names, Template};
 use item::{Item, Table};
 use proofmark_input::excerpt::Wrong;
 use proofmark_input::names::InputError;
-use proofmark_scenario::run::{client_name, kind_name};
+use proofmark_scenario::run::{Observers, client_name};
 use proofmark_scenario::workload::Selection;
 use proofmark_scenario::{FaultKind, Nemesis, Plan};
+use rustix::process::Signal;
 use std::path::{Component, Path, PathBuf};
 use std::sync::Arc;
 use std::time::Duration;
@@ -22,11 +25,17 @@ pub struct Test {
     /// The absolute path of the file's directory.
     pub(crate) here: PathBuf,
     pub(crate) nodes: Nodes,
-    pub(crate) client: Client,
+    client: Client,
+    /// The settings of the observers, and their number for each node. They are the last of the clients.
+    observer: (Client, usize),
     pub(crate) workload: Selection,
     /// The generator of plans, which also has the names of the nodes and the clients.
     pub(crate) nemesis: Nemesis,
+    /// The length of the phase with faults, unless it is one round.
+    duration: Option<Duration>,
     fixed_plan: Option<Plan>,
+    /// The lines of the nodes' logs at which faults may start. Without any, rare lines count.
+    pub(crate) steps: Vec<Pattern>,
     pub(crate) own_faults: Vec<OwnFault>,
     pub(crate) recovery: Duration,
     pub(crate) quiet: Duration,
@@ -57,9 +66,21 @@ pub(crate) struct Node {
     /// The command that tells whether it is ready. Without one, it is ready when it listens on `ready_port`.
     pub(crate) ready: Option<Command>,
     pub(crate) ready_port: usize,
+    /// The command that tells whether it is the leader.
+    pub(crate) role: Option<Command>,
+    pub(crate) stop: Option<StopMethod>,
+    /// The command that replaces `start` after an upgrade.
+    pub(crate) upgrade: Option<Command>,
 }
 
-#[derive(Debug)]
+/// The way to ask a node to stop.
+#[derive(Clone, Debug)]
+pub(crate) enum StopMethod {
+    Signal(Signal),
+    Command(Command),
+}
+
+#[derive(Clone, Debug)]
 pub(crate) struct Client {
     pub(crate) command: Command,
     pub(crate) env: Environment,
@@ -128,7 +149,7 @@ impl Test {
         if !(SHORTEST_DURATION..=Duration::from_hours(24)).contains(&duration) {
             return Err(Error::new(format!("the duration must lie between {SHORTEST_DURATION:?} and a day")));
         }
-        self.nemesis.duration_ms = duration.as_millis() as u64;
+        self.duration = Some(duration);
         Ok(())
     }
 
@@ -143,10 +164,26 @@ impl Test {
 
     /// Returns the plan of a seed. If the file names a plan, the seed decides only the requests.
     pub fn plan(&self, seed: u64) -> Plan {
-        match &self.fixed_plan {
-            Some(plan) => Plan::new(seed, plan.duration_ms, plan.faults.clone()),
-            None => self.nemesis.rounds(seed),
+        if let Some(mut plan) = self.fixed_plan.clone() {
+            plan.seed = seed;
+            return plan;
         }
+        let mut nemesis = self.nemesis.clone();
+        nemesis.duration_ms = self.duration.unwrap_or(Duration::from_hours(24)).as_millis() as u64;
+        if self.duration.is_some() { nemesis.rounds(seed) } else { nemesis.round(seed) }
+    }
+
+    /// Returns the settings of a client or an observer, and the index of its node.
+    pub(crate) fn client(&self, index: usize) -> (&Client, usize) {
+        let nodes = self.nodes.each.len();
+        match index.checked_sub(self.nemesis.clients.len() - self.observers().count()) {
+            Some(observer) => (&self.observer.0, observer % nodes),
+            None => (&self.client, index % nodes),
+        }
+    }
+
+    pub(crate) fn observers(&self) -> Observers {
+        Observers { servers: self.nodes.each.len(), each: self.observer.1 }
     }
 
     /// Reads a saved plan.
@@ -161,12 +198,17 @@ impl Test {
 
     pub(crate) fn validate(&self, plan: &Plan) -> Result<(), Error> {
         plan.validate(&self.nemesis.servers, &self.nemesis.clients).map_err(Error::new)?;
-        plan.validate_kinds(&[&KINDS[..], &[FaultKind::Command]].concat()).map_err(Error::new)?;
+        plan.validate_kinds(&Vec::from_iter(faults::kinds().chain([FaultKind::Command]))).map_err(Error::new)?;
         for (fault, number) in plan.faults.iter().zip(1..) {
-            if fault.kind == FaultKind::Command && self.own_faults.iter().all(|own| own.name != fault.name) {
-                let problem = format!("needs a table [fault.{}] in the test", fault.name);
-                return Err(Error::new(format!("fault {number} of the plan ({fault}) {problem}")));
-            }
+            let needed = match fault.kind {
+                FaultKind::Command if self.own_faults.iter().all(|own| own.name != fault.name) => {
+                    format!("a table [fault.{}]", fault.name)
+                }
+                FaultKind::Upgrade if !self.has_upgrade() => "a command `upgrade`".to_owned(),
+                _ if !fault.leader.is_empty() && !self.nemesis.abilities.knows_leader => "a command `role`".to_owned(),
+                _ => continue,
+            };
+            return Err(Error::new(format!("fault {number} of the plan ({fault}) needs {needed} in the test")));
         }
         Ok(())
     }
@@ -174,7 +216,10 @@ impl Test {
     fn of(root: &Table<'_>, mut names: Names, name: String, here: PathBuf) -> Result<Self, Wrong> {
         let nodes = Nodes::read(root, &mut names)?;
         let names = &names;
-        let (client, clients) = Client::read(root, names)?;
+        let (client, count) = Client::read(root, names)?;
+        let observer = root.read("observers", |item| client.read_observers(item, names, count))?;
+        let observer = observer.unwrap_or_else(|| (client.clone(), 0));
+        let clients: Vec<_> = (0..count + observer.1 * names.nodes.len()).map(client_name).collect();
         let workload = read_workload(root, names)?;
         let trace = |item: &Item<'_>| {
             let table = item.table(&["model", "file"])?;
@@ -190,69 +235,30 @@ impl Test {
             here,
             nodes,
             client,
+            observer,
             workload,
             nemesis: Nemesis::new(&names.nodes, &clients),
+            duration: None,
             fixed_plan: None,
+            steps: Vec::new(),
             own_faults: Vec::new(),
             recovery: Duration::from_mins(1),
             quiet: Duration::from_secs(1),
             accepts_left_out: false,
             trace: root.read("trace", trace)?,
         };
-        test.nemesis.kinds = KINDS.into();
+        test.nemesis.kinds = test.default_kinds();
+        test.nemesis.abilities.knows_leader = test.nodes.each.iter().any(|node| node.role.is_some());
+        test.nemesis.abilities.sees_steps = true;
+        test.nemesis.abilities.has_locks = test.workload.build().holds_lock(0).is_some();
         for item in root.entries("fault")? {
             test.add_own_fault(&item, names)?;
         }
         if !test.own_faults.is_empty() {
             test.nemesis.kinds.push(FaultKind::Command);
         }
-        test.nemesis.duration_ms = test.nemesis.round_ms();
         root.read("faults", |item| test.read_faults(item, names))?;
         Ok(test)
-    }
-
-    fn add_own_fault(&mut self, item: &Item<'_>, names: &Names) -> Result<(), Wrong> {
-        let name = item.key_name()?;
-        let table = item.table(&["nodes", "begin", "end"])?;
-        if KINDS.map(kind_name).contains(&name) {
-            return Err(item.wrong_key(format!("the kind of fault `{name}` exists already"), "choose another name"));
-        }
-        let node = |item: &Item<'_>| Ok(names.nodes[item.choice(names, "node", &names.nodes)?].clone());
-        let nodes = table.read("nodes", |item| {
-            item.names(names, MOST_NODES)?;
-            item.list("a list")?.iter().map(node).collect()
-        })?;
-        self.nemesis.commands.push((name.clone(), nodes.unwrap_or_else(|| names.nodes.clone())));
-        let begin = table.require("begin", r#"begin = [["program", "{address}"]]"#)?.commands(names)?;
-        let end = table.read("end", |item| item.commands(names))?.unwrap_or_default();
-        self.own_faults.push(OwnFault { name, begin, end });
-        Ok(())
-    }
-
-    fn read_faults(&mut self, item: &Item<'_>, names: &Names) -> Result<(), Wrong> {
-        let table = item.table(&["kinds", "timeout", "duration", "plan", "recovery", "quiet"])?;
-        let time = |key, least| table.read(key, |item| item.time(names, least));
-        if let Some(item) = table.get("kinds") {
-            let known = KINDS.map(kind_name);
-            let kind = |item: &Item<'_>| Ok(KINDS[item.choice(names, "kind of fault", &known)?]);
-            let wanted: Vec<_> =
-                item.list(r#"a list, such as ["kill"]"#)?.iter().map(kind).collect::<Result<_, _>>()?;
-            self.nemesis.kinds.retain(|kind| *kind == FaultKind::Command || wanted.contains(kind));
-        }
-        let timeout = time("timeout", Duration::from_millis(10))?.unwrap_or(Duration::from_secs(1));
-        self.nemesis.timeout_ms = timeout.as_millis() as u64;
-        let round = Duration::from_millis(self.nemesis.round_ms()).min(Duration::from_hours(24));
-        self.nemesis.duration_ms = time("duration", SHORTEST_DURATION)?.unwrap_or(round).as_millis() as u64;
-        self.recovery = time("recovery", Duration::from_millis(1))?.unwrap_or(self.recovery);
-        self.quiet = time("quiet", Duration::ZERO)?.unwrap_or(timeout);
-        let Some(item) = table.get("plan") else { return Ok(()) };
-        let file = item.text(names)?;
-        // An empty name lets a variable choose between a plan and random faults.
-        if !file.is_empty() {
-            let plan = self.read_plan(&self.here.join(file));
-            self.fixed_plan = Some(plan.map_err(|error| item.wrong("this plan cannot be used", error.to_string()))?);
-        }
-        Ok(())
     }
 }
 
@@ -300,6 +306,9 @@ impl Node {
     fn with(mut self, table: &Table<'_>, names: &Names) -> Result<Self, Wrong> {
         self.start = table.read("start", |item| item.command(names))?.unwrap_or(self.start);
         self.setup = table.read("setup", |item| item.commands(names))?.unwrap_or(self.setup);
+        self.role = table.read("role", |item| item.command(names))?.or(self.role);
+        self.stop = table.read("stop", |item| StopMethod::read(item, names))?.or(self.stop);
+        self.upgrade = table.read("upgrade", |item| item.command(names))?.or(self.upgrade);
         self.env.extend(read_environment(table, names)?);
         for item in table.entries("files")? {
             let path = PathBuf::from(item.key);
@@ -323,20 +332,64 @@ impl Node {
 }
 
 impl Client {
-    /// Returns the settings and the names of the clients.
-    fn read(root: &Table<'_>, names: &Names) -> Result<(Self, Vec<String>), Wrong> {
-        let names = &Names { has_client: true, ..names.clone() };
-        let keys = ["command", "count", "env", "timeout", "interval"];
-        let table = root.require("client", "a table [client]")?.table(&keys)?;
-        let time = |key, least| table.read(key, |item| item.time(names, least));
-        let client = Self {
-            command: table.require("command", r#"command = ["python3", "client.py", "{address}"]"#)?.command(names)?,
-            env: read_environment(&table, names)?,
-            timeout: time("timeout", Duration::from_millis(1))?.unwrap_or(Duration::from_secs(2)),
-            interval: time("interval", Duration::ZERO)?.unwrap_or(Duration::from_millis(20)),
+    /// Returns the settings and the number of the clients.
+    fn read(root: &Table<'_>, names: &Names) -> Result<(Self, usize), Wrong> {
+        let table = root.require("client", "a table [client]")?.table(CLIENT_KEYS)?;
+        table.require("command", r#"command = ["python3", "client.py", "{address}"]"#)?;
+        let defaults = Self {
+            command: Command::new(),
+            env: Environment::new(),
+            timeout: Duration::from_secs(2),
+            interval: Duration::from_millis(20),
         };
         let count = table.read("count", |item| item.number(names, 1..=MOST_CLIENTS))?.unwrap_or(5);
-        Ok((client, (0..count).map(client_name).collect()))
+        Ok((defaults.with(&table, names)?, count))
+    }
+
+    /// Returns the settings of the observers, which differ from these of the clients, and their number for each node.
+    fn read_observers(&self, item: &Item<'_>, names: &Names, clients: usize) -> Result<(Self, usize), Wrong> {
+        let table = item.table(CLIENT_KEYS)?;
+        let each = table.read("count", |item| item.number(names, 0..=MOST_CLIENTS))?.unwrap_or(3);
+        let total = clients + each * names.nodes.len();
+        if total > MOST_CLIENTS {
+            let what = format!("a test has at most {MOST_CLIENTS} clients and observers");
+            return Err(item.wrong_key(what, format!("with {each} observers for each node, it has {total}")));
+        }
+        let settings = self.clone().with(&table, names)?;
+        if !settings.has_own_node() {
+            return Err(item.wrong_key("an observer is not told its node", "give it a `command` with {address}"));
+        }
+        Ok((settings, each))
+    }
+
+    /// Applies the settings of a table.
+    fn with(mut self, table: &Table<'_>, names: &Names) -> Result<Self, Wrong> {
+        let names = &Names { has_client: true, ..names.clone() };
+        let time = |key, least| table.read(key, |item| item.time(names, least));
+        self.command = table.read("command", |item| item.command(names))?.unwrap_or(self.command);
+        self.env.extend(read_environment(table, names)?);
+        self.timeout = time("timeout", Duration::from_millis(1))?.unwrap_or(self.timeout);
+        self.interval = time("interval", Duration::ZERO)?.unwrap_or(self.interval);
+        Ok(self)
+    }
+
+    /// Returns whether a client is told about one node in particular.
+    pub(crate) fn has_own_node(&self) -> bool {
+        self.command.iter().any(|it| matches!(it, Argument::One(text) if text.has_own_node()))
+            || self.env.iter().any(|(_, text)| text.has_own_node())
+    }
+}
+
+impl StopMethod {
+    fn read(item: &Item<'_>, names: &Names) -> Result<Self, Wrong> {
+        if item.is_list() {
+            return item.command(names).map(Self::Command);
+        }
+        let text = item.text(names)?.to_ascii_uppercase();
+        let signal = SIGNALS.iter().find(|(name, _)| *name == text.strip_prefix("SIG").unwrap_or(&text));
+        let known = SIGNALS.map(|(name, _)| name).join(", ");
+        let refuse = || item.wrong("`stop` is a signal or a command", format!("write one of {known}, or a list"));
+        signal.map(|&(_, signal)| Self::Signal(signal)).ok_or_else(refuse)
     }
 }
 
@@ -407,17 +460,17 @@ fn is_reserved(node: &str) -> bool {
 /// The host of `init` and of the user's faults, which no fault affects.
 pub(crate) const CONTROL: &str = "commands";
 
-const SECTIONS: &[&str] = &["nodes", "node", "lists", "client", "workload", "faults", "fault", "trace", "variables"];
-const NODE_KEYS: &[&str] = &["start", "setup", "env", "files", "ready"];
-/// The kinds of fault that this tool injects, besides the user's own.
-const KINDS: [FaultKind; 7] = [
-    FaultKind::Kill,
-    FaultKind::Pause,
-    FaultKind::PauseClient,
-    FaultKind::Partition,
-    FaultKind::OneWayPartition,
-    FaultKind::Delay,
-    FaultKind::Reset,
+const SECTIONS: &[&str] =
+    &["nodes", "node", "lists", "client", "observers", "workload", "faults", "fault", "trace", "variables"];
+const NODE_KEYS: &[&str] = &["start", "setup", "env", "files", "ready", "role", "stop", "upgrade"];
+const CLIENT_KEYS: &[&str] = &["command", "count", "env", "timeout", "interval"];
+const SIGNALS: [(&str, Signal); 6] = [
+    ("TERM", Signal::TERM),
+    ("INT", Signal::INT),
+    ("QUIT", Signal::QUIT),
+    ("HUP", Signal::HUP),
+    ("USR1", Signal::USR1),
+    ("USR2", Signal::USR2),
 ];
 const SHORTEST_DURATION: Duration = Duration::from_millis(100);
 const MOST_NODES: usize = 16;

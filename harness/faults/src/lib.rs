@@ -24,12 +24,17 @@ pub mod network;
 mod page;
 #[cfg(unix)]
 pub mod process;
+mod progress;
 mod record;
+#[cfg(unix)]
+mod remains;
 mod report;
 #[cfg(unix)]
 mod run;
 #[cfg(unix)]
 mod site;
+#[cfg(unix)]
+mod steps;
 #[cfg(unix)]
 mod template;
 mod verdict;
@@ -38,6 +43,9 @@ mod verdict;
 pub use cluster::{ActiveFault, Cluster, Impact, Schedule, Step};
 pub use helper::run_if_helper;
 pub use proofmark_scenario::Plan;
+// For the command line, and no part of the public API.
+#[doc(hidden)]
+pub use proofmark_scenario::{run::Coverage, saved::quote};
 pub use report::Report;
 pub use verdict::Verdict;
 #[cfg(unix)]

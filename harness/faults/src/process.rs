@@ -179,6 +179,16 @@ impl Process {
         self.tree.signal(Signal::CONT)
     }
 
+    /// Sends a signal to all processes.
+    pub(crate) fn signal(&self, signal: Signal) {
+        self.tree.signal(signal);
+    }
+
+    /// Returns whether all processes have ended.
+    pub(crate) fn is_over(&self) -> bool {
+        lock(&self.progress.0).is_over
+    }
+
     /// Returns the status of the first process if that has failed, or if all processes have ended. So a command that
     /// has started a daemon has not ended.
     pub fn ended(&self) -> Option<ExitStatus> {

@@ -2,7 +2,7 @@
 
 use proofmark_history::{CheckResult, HistoryError, RecordedHistory};
 use proofmark_scenario::Fault;
-use proofmark_scenario::run::{Ending, Errors, Failure, client_of};
+use proofmark_scenario::run::{Coverage, Ending, Errors, Failure, client_of};
 use std::time::Duration;
 
 /// Everything that the verdict, the report and the page need.
@@ -12,6 +12,8 @@ pub(crate) struct Record {
     pub(crate) name: String,
     pub(crate) workload: String,
     pub(crate) seed: u64,
+    /// The names of the nodes.
+    pub(crate) nodes: Vec<String>,
     /// The name of each client, and that of its node if it has one. They take turns in the numbers of the processes.
     pub(crate) clients: Vec<(String, Option<String>)>,
     /// The clients' operations, with their times in nanoseconds.
@@ -21,6 +23,10 @@ pub(crate) struct Record {
     pub(crate) errors: Errors,
     /// The faults that began, in that order.
     pub(crate) faults: Vec<InjectedFault>,
+    /// The shapes of their episodes.
+    pub(crate) coverage: Coverage,
+    /// The time within which a majority must complete an update, if the test has one.
+    pub(crate) progress: Option<Duration>,
     /// The end of the phase with faults.
     pub(crate) faults_end: Duration,
     /// Whether the test or the plan asks for any fault.
@@ -63,7 +69,7 @@ impl Record {
 
 /// A fault of the plan, as it happened.
 pub(crate) struct InjectedFault {
-    /// The fault, with the hosts that it really had. Its own times are ignored.
+    /// The fault, with the hosts that it really had. Its own times are those of the plan.
     pub(crate) fault: Fault,
     pub(crate) start: Duration,
     pub(crate) end: Duration,
@@ -86,4 +92,7 @@ pub(crate) struct HostLog {
     pub(crate) lines: Vec<(Duration, String)>,
     /// Number of lines that the bound of the log has dropped.
     pub(crate) omitted: u64,
+    /// Number of lines before those.
+    #[cfg_attr(not(unix), expect(dead_code, reason = "only Unix runs tests"))]
+    pub(crate) omitted_after: usize,
 }

@@ -4,11 +4,12 @@
 mod tests;
 
 use crate::page;
+use crate::progress::Progress;
 use crate::record::{InjectedFault, Record};
 use crate::verdict::{self, Availability, Finding, LONG_OUTAGE, SLOW, Verdict, seconds, span};
 use proofmark_history::{RecordedHistory, Validity};
 pub(crate) use proofmark_scenario::run::describe;
-use proofmark_scenario::run::{Counts, ReportText};
+use proofmark_scenario::run::{Counts, Coverage, ReportText};
 use serde_json::json;
 use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet};
@@ -22,15 +23,17 @@ pub struct Report {
     /// The worst comes first.
     pub(crate) findings: Vec<Finding>,
     pub(crate) availability: Availability,
+    progress: Progress,
     repeat: Option<String>,
     trace: Option<Validity>,
 }
 
 impl Report {
     pub(crate) fn new(record: Record) -> Self {
-        let findings = verdict::findings(&record);
+        let progress = record.progress.map(|limit| Progress::of(&record, limit)).unwrap_or_default();
+        let findings = verdict::findings(&record, &progress);
         let availability = Availability::of(&record);
-        Self { record, findings, availability, repeat: None, trace: None }
+        Self { record, findings, availability, progress, repeat: None, trace: None }
     }
 
     /// Returns the verdict.
@@ -38,7 +41,7 @@ impl Report {
         self.findings.first().map_or(Verdict::Ok, |finding| finding.verdict)
     }
 
-    /// Returns the broken rule: the name of an anomaly, or one of `exit`, `recovery` and `trace`.
+    /// Returns the broken rule: the name of an anomaly, or one of `exit`, `progress`, `recovery` and `trace`.
     pub fn rule(&self) -> Option<&str> {
         self.findings.first()?.rule()
     }
@@ -51,6 +54,13 @@ impl Report {
     /// Sets the command that repeats the plan.
     pub fn set_repeat(&mut self, command: String) {
         self.repeat = Some(command);
+    }
+
+    /// Adds the shapes of this run's episodes to those of a campaign, and shows the sum from now on.
+    #[doc(hidden)]
+    pub fn count_shapes(&mut self, campaign: &mut Coverage) {
+        campaign.add(&self.record.coverage);
+        self.record.coverage.clone_from(campaign);
     }
 
     /// Adds the result of checking the nodes' trace against a model.
@@ -69,6 +79,7 @@ impl Report {
     pub fn json(&self) -> serde_json::Value {
         let Self { record, availability, .. } = self;
         let ms = |time: Duration| time.as_millis() as u64;
+        let non_empty = |text: &String| Some(text.clone()).filter(|text| !text.is_empty());
         let findings = self.findings.iter().map(|finding @ Finding { verdict, sentences, operations, at, .. }| {
             let operations: Vec<_> = operations.iter().map(|&index| self.operation(index)).collect();
             json!({
@@ -80,6 +91,7 @@ impl Report {
             json!({
                 "kind": verdict::kind(&it.fault), "hosts": it.fault.hosts, "peers": it.fault.peers,
                 "start_ms": ms(it.start), "end_ms": ms(it.end), "had_effect": it.had_effect,
+                "leader": non_empty(&it.fault.leader), "step": non_empty(&it.fault.step),
                 "outage_ms": availability.outage(it.start, it.end).map(ms),
                 "recovery_ms": availability.recovery(it.end).map(ms),
             })
@@ -95,6 +107,8 @@ impl Report {
             "functions": Counts::by_function(&record.history),
             "errors": errors.map(|(error, count)| json!({"error": error, "count": count})).collect::<Vec<_>>(),
             "faults": faults.collect::<Vec<_>>(),
+            "shapes": {"covered": record.coverage.covered(), "possible": record.coverage.possible()},
+            "progress_checks": record.progress.map(|_| self.progress.judged),
             "recovery_ms": self.recovery().map(ms), "longest_outage_ms": self.longest_outage().map(ms),
             "trace": self.trace.map(Validity::name), "left_out": record.left_out, "notes": self.notes(),
             "repeat": self.repeat,
@@ -135,7 +149,12 @@ impl Report {
         let idle: BTreeSet<_> = faults.iter().map(kind).filter(|kind| !effective.contains(kind)).collect();
         let idle = idle.iter().map(|kind| format!("No `{kind}` had an effect."));
         let given = notes.iter().chain(checked.iter().flat_map(|it| &it.notes)).cloned();
-        given.chain(idle).chain(self.wasted_faults()).collect()
+        let is_unchecked = self.record.progress.is_some() && self.progress.judged == 0;
+        given
+            .chain(idle)
+            .chain(self.wasted_faults())
+            .chain(is_unchecked.then(|| NO_PROGRESS_CHECK.to_owned()))
+            .collect()
     }
 
     /// Returns a sentence if one outage has lasted for most of a long series of faults.
@@ -165,7 +184,7 @@ impl Report {
     }
 
     fn summary(&self) -> Vec<String> {
-        let Record { history, faults, .. } = &self.record;
+        let Record { history, faults, coverage, .. } = &self.record;
         let mut counts = Counts::default();
         counts.add(history.operations());
         let mut lines = vec![counts.to_string()];
@@ -175,6 +194,9 @@ impl Report {
         lines.push(format!("faults: {}, of which {effective} had an effect", faults.len()));
         let idle = faults.iter().filter(|it| !it.had_effect).take(SHOWN_EVENTS);
         lines.extend(idle.map(|it| format!("no effect: {}, at {}", describe(&it.fault), seconds(it.start))));
+        lines.extend((coverage.covered() > 0).then(|| coverage.to_string()));
+        let judged = self.progress.judged;
+        lines.extend((judged > 0).then(|| format!("faults under which a majority had to make progress: {judged}")));
         lines.extend(self.longest_outage().map(|it| format!("longest time without an update: {}", seconds(it))));
         lines.extend(self.recovery().map(|it| format!("first update after the last fault: {} later", seconds(it))));
         lines.extend(self.trace.map(|validity| format!("trace: {}", validity.name())));
@@ -229,6 +251,8 @@ fn printable_lines(lines: &[String]) -> impl Iterator<Item = String> {
     lines.iter().map(|line| printable(line))
 }
 
+const NO_PROGRESS_CHECK: &str = "Progress was not checked under a fault. That needs one that outlasts `progress` and \
+    leaves a majority, and clients that keep asking each of its nodes, with a shorter `timeout`.";
 pub(crate) const LISTED_ERRORS: usize = 20;
 const SHOWN_ERRORS: usize = 3;
 const SHOWN_EVENTS: usize = 8;

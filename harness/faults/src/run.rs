@@ -1,17 +1,24 @@
 //! One run of a test: the start, the faults, the recovery and the final requests.
 
+mod aim;
+mod commands;
+mod injection;
+
 use crate::clients::{self, Clients, Pause, TICK};
 use crate::config::{CONTROL, Test};
 use crate::network::LinkFault;
 use crate::process::Launch;
-use crate::record::{Death, HostLog, InjectedFault, Record};
+use crate::record::{Death, InjectedFault, Record};
 use crate::site::Site;
-use crate::verdict::{kind, seconds};
-use crate::{ActiveFault, Cluster, Error, Report, Run, Schedule, Step, Watch, lock};
+use crate::verdict::kind;
+use crate::{Cluster, Error, Report, Run, Watch, lock};
+use aim::Aim;
+use commands::{Job, problem_of};
+use injection::Active;
 use proofmark_history::Limits;
-use proofmark_scenario::run::{Failure, Phase, Settings, describe};
-use proofmark_scenario::{Fault, FaultKind, Plan};
-use std::collections::{BTreeMap, BTreeSet};
+use proofmark_scenario::run::{Coverage, Failure, Phase, Settings};
+use proofmark_scenario::{Fault, Plan};
+use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::process::ExitStatus;
 use std::sync::Mutex;
 use std::thread::{self, sleep};
@@ -23,21 +30,23 @@ struct Runner<'a> {
     watch: &'a dyn Watch,
     clients: &'a Mutex<Clients>,
     cluster: Cluster,
+    /// The plan, with the steps that this run has chosen for its faults.
+    plan: Plan,
+    aim: Aim,
     faults: Vec<InjectedFault>,
     /// The faults that have not ended, by their indices in the plan.
     active: BTreeMap<usize, Active>,
+    /// The time at which the plan last began or ended a fault.
+    last_change: Duration,
+    /// The commands of the user's faults that have not succeeded.
+    jobs: VecDeque<Job>,
+    /// The indices in `faults` of the user's faults whose `begin` has started, and whose `end` has not succeeded.
+    begun_commands: Vec<usize>,
     faults_end: Option<Duration>,
     has_started: bool,
     bypasses_links: bool,
     deaths: Vec<Death>,
-}
-
-/// A fault that has begun and not ended.
-struct Active {
-    /// Its index in `Runner::faults`.
-    number: usize,
-    /// `None` for one of the user's own faults.
-    in_cluster: Option<ActiveFault>,
+    notes: Vec<String>,
 }
 
 /// The reason why a run ends early.
@@ -55,19 +64,25 @@ struct ClientsGuard<'a>(&'a Mutex<Clients>);
 
 pub(crate) fn run(test: &Test, plan: &Plan, watch: &dyn Watch) -> Result<Run, Error> {
     let site = Site::new(test)?;
-    let clients = Mutex::new(Clients::new(test.workload.build(), test.nemesis.clients.len()));
+    let clients = Mutex::new(Clients::new(test, &plan.traffic));
     let mut runner = Runner {
         site: &site,
         test,
         watch,
         clients: &clients,
         cluster: Cluster::new(site.network.clone()),
+        plan: plan.clone(),
+        aim: Aim::new(test.nodes.each.len(), plan.seed),
         faults: Vec::new(),
         active: BTreeMap::new(),
+        last_change: Duration::ZERO,
+        jobs: VecDeque::new(),
+        begun_commands: Vec::new(),
         faults_end: None,
         has_started: false,
         bypasses_links: false,
         deaths: Vec::new(),
+        notes: Vec::new(),
     };
     let left_out = runner.left_out(plan);
     site.explain_absence(&left_out).iter().for_each(|sentence| watch.progress(sentence));
@@ -81,9 +96,13 @@ pub(crate) fn run(test: &Test, plan: &Plan, watch: &dyn Watch) -> Result<Run, Er
             runner.exercise(plan)
         })
     });
-    let record = runner.finish(plan, left_out, ended.err())?;
+    let plan = runner.plan.clone();
+    let record = match runner.finish(&plan, left_out, ended.err()) {
+        Ok(record) => record,
+        Err(error) => return Err(error.with_remains(site.host_logs(), site.directory)),
+    };
     let traces = test.trace.iter().flat_map(|(_, file)| site.paths(file)).collect();
-    Ok(Run { report: Report::new(record), plan: plan.clone(), traces, _directory: site.directory })
+    Ok(Run { report: Report::new(record), plan, traces, directory: site.directory })
 }
 
 impl Runner<'_> {
@@ -106,7 +125,7 @@ impl Runner<'_> {
         for (index, node) in nodes.each.iter().enumerate() {
             let name = site.name(index);
             if let Some(command) = &node.ready {
-                self.run_until_success(&site.of_node(index, command), &format!("the command `ready` of {name}"), name)?;
+                self.run_until_success(site.of_node(index, command), &format!("the command `ready` of {name}"), name)?;
             } else if !self.wait(nodes.startup, |_| site.network.is_listening(name, node.ready_port))? {
                 let (address, limit) = (site.network.listen_address(name, node.ready_port), nodes.startup);
                 let text =
@@ -115,7 +134,7 @@ impl Runner<'_> {
             }
         }
         nodes.init.iter().zip(1..).try_for_each(|(command, number)| {
-            self.run_until_success(&site.of_user(0, command), &format!("command {number} of `init`"), CONTROL)
+            self.run_until_success(site.of_user(0, command), &format!("command {number} of `init`"), CONTROL)
         })
     }
 
@@ -127,7 +146,7 @@ impl Runner<'_> {
         let is_counted = !nodes.has_namespaces && plan.faults.iter().any(|fault| self.separates_nodes(fault));
         let counter =
             is_counted.then(|| network.begin(LinkFault::Delay(Duration::ZERO), &nemesis.servers, &nemesis.servers));
-        self.inject(plan)?;
+        self.inject()?;
         if let Some(counter) = counter {
             self.bypasses_links = counter.and_then(|counter| network.end(counter)).map_err(Error::from)?.is_empty();
         }
@@ -188,130 +207,6 @@ impl Runner<'_> {
         self.wait(PATIENCE, |clients| lock(clients).tried.len() == names.len()).map(drop)
     }
 
-    /// Executes the plan. Its clock stands still during a step, so a slow restart does not shorten the next fault.
-    fn inject(&mut self, plan: &Plan) -> Result<(), Stop> {
-        let (mut schedule, mut start) = (Schedule::new(plan), Instant::now());
-        while !schedule.is_over() || start.elapsed() < Duration::from_millis(plan.duration_ms) {
-            self.supervise()?;
-            let before = Instant::now();
-            match schedule.due(start.elapsed()) {
-                Some(Step::Begin(index)) => self.begin(plan, index)?,
-                Some(Step::End(index)) => self.end(index)?,
-                None => {
-                    sleep(TICK);
-                    continue;
-                }
-            }
-            start += before.elapsed();
-        }
-        self.drop_waiting_pauses();
-        self.wait(Duration::MAX, |clients| lock(clients).pauses.iter().all(|pause| pause.end.is_some()))?;
-        self.faults_end = Some(self.site.started.elapsed());
-        Ok(())
-    }
-
-    fn begin(&mut self, plan: &Plan, index: usize) -> Result<(), Stop> {
-        let fault = &plan.faults[index];
-        let start = self.site.started.elapsed();
-        if self.is_left_out(fault) {
-            return Ok(());
-        }
-        let is_of_holder = fault.kind == FaultKind::PauseClient && lock(self.clients).has_locks();
-        let is_stop = matches!(fault.kind, FaultKind::Kill | FaultKind::Pause);
-        let had_effect = is_stop && !is_covered(plan, index);
-        let what = if is_of_holder { "client pause of the lock's next holder".to_owned() } else { describe(fault) };
-        let length = match Duration::from_millis(fault.end_ms - fault.start_ms) {
-            _ if is_stop && !had_effect => " (no effect: earlier faults cover it)".to_owned(),
-            Duration::ZERO => String::new(),
-            length => format!(", for {}", seconds(length)),
-        };
-        self.watch.progress(&format!("{:>9}  {what}{length}", seconds(start)));
-        if fault.kind == FaultKind::PauseClient {
-            let clients = &mut lock(self.clients);
-            let hosts = if is_of_holder { &fault.hosts[..1] } else { &fault.hosts };
-            for host in hosts {
-                let mut pause = fault.clone();
-                pause.hosts = vec![host.clone()];
-                clients.waiting_pauses.push(pause);
-            }
-            return Ok(());
-        }
-        let number = self.faults.len();
-        self.faults.push(InjectedFault { fault: fault.clone(), start, end: start, had_effect });
-        match fault.kind {
-            FaultKind::Command => {
-                self.active.insert(index, Active { number, in_cluster: None });
-                self.run_own(fault, true)?;
-                self.faults[number].had_effect = true;
-            }
-            FaultKind::Reset => {
-                // Clients that connect for each request have no connection most of the time.
-                let network = &self.site.network;
-                let has_hit = |_: &_| network.reset(&fault.hosts, &fault.peers).is_ok_and(|effect| !effect.is_empty());
-                let had_effect = self.wait(RESET_PATIENCE, has_hit)?;
-                let now = self.site.started.elapsed();
-                self.faults[number] = InjectedFault { fault: fault.clone(), start: now, end: now, had_effect };
-            }
-            _ => {
-                let in_cluster = Some(self.cluster.begin(fault).map_err(Error::from)?);
-                self.active.insert(index, Active { number, in_cluster });
-            }
-        }
-        Ok(())
-    }
-
-    fn end(&mut self, index: usize) -> Result<(), Stop> {
-        let Some(Active { number, in_cluster }) = self.active.remove(&index) else { return Ok(()) };
-        self.faults[number].end = self.site.started.elapsed();
-        if let Some(active) = in_cluster {
-            self.faults[number].had_effect |= !self.cluster.end(active).map_err(Error::from)?.traffic.is_empty();
-            return Ok(());
-        }
-        // If the run ends during these commands, they must still be run.
-        self.run_own(&self.faults[number].fault.clone(), false).inspect_err(|_| {
-            self.active.insert(index, Active { number, in_cluster: None });
-        })
-    }
-
-    fn run_own(&mut self, fault: &Fault, is_begin: bool) -> Result<(), Stop> {
-        let what = format!("a command of the fault `{}`", fault.name);
-        self.site.of_fault(fault, is_begin).iter().try_for_each(|launch| self.run_until_success(launch, &what, CONTROL))
-    }
-
-    /// Undoes the user's faults that a run leaves when it ends early. Returns a sentence for each command that fails.
-    fn abandon_own_faults(&self) -> Vec<String> {
-        let mut failures = Vec::new();
-        for active in self.active.values().rev().filter(|active| active.in_cluster.is_none()) {
-            let fault = &self.faults[active.number].fault;
-            for launch in self.site.of_fault(fault, false) {
-                self.watch.progress(&format!("ending the fault `{}`", fault.name));
-                let problem = launch.run(LONGEST_UNDOING).map_or_else(|it| Some(format!("fails ({it})")), problem_of);
-                let sentence =
-                    |it| format!("The fault `{}` may not be undone: a command of its `end` {it}.", fault.name);
-                failures.extend(problem.map(sentence));
-            }
-        }
-        failures
-    }
-
-    /// Runs a command until it succeeds, within the time limit of a start.
-    fn run_until_success(&mut self, launch: &Launch, what: &str, host: &str) -> Result<(), Stop> {
-        let start = Instant::now();
-        let limit = self.test.nodes.startup;
-        let mut has_told = false;
-        while let Some(problem) = problem_of(self.execute(launch, start + limit)?) {
-            let error = |time: Duration| self.site.error(format!("after {time:?}, {what} still {problem}"), &[host]);
-            if start.elapsed() + RETRY >= limit {
-                return Err(error(limit).into());
-            }
-            if start.elapsed() > PATIENCE && !std::mem::replace(&mut has_told, true) {
-                self.watch.progress(&error(PATIENCE).to_string());
-            }
-            self.wait(RETRY, |_| false)?;
-        }
-        Ok(())
-    }
-
     /// Runs a command once, and returns its status unless the deadline comes first.
     fn execute(&mut self, launch: &Launch, deadline: Instant) -> Result<Option<ExitStatus>, Stop> {
         let process = launch.spawn().map_err(Error::from)?;
@@ -321,10 +216,19 @@ impl Runner<'_> {
 
     /// Waits for a condition, and returns whether it has come to hold within the limit.
     fn wait(&mut self, limit: Duration, condition: impl Fn(&Mutex<Clients>) -> bool) -> Result<bool, Stop> {
+        self.try_wait(limit, |runner| Ok(condition(runner.clients)))
+    }
+
+    /// Like [`wait`](Self::wait), for a condition that can fail.
+    fn try_wait(
+        &mut self,
+        limit: Duration,
+        mut condition: impl FnMut(&mut Self) -> Result<bool, Error>,
+    ) -> Result<bool, Stop> {
         let (mut waited, mut last) = (Duration::ZERO, Instant::now());
         loop {
             self.supervise()?;
-            if condition(self.clients) {
+            if condition(self)? {
                 return Ok(true);
             }
             if waited >= limit {
@@ -334,7 +238,7 @@ impl Runner<'_> {
         }
     }
 
-    /// Returns an error if the run must end.
+    /// Lets the commands in the background go on, and returns an error if the run must end.
     fn supervise(&mut self) -> Result<(), Stop> {
         if self.watch.is_interrupted() {
             return Err(Stop::Interrupted);
@@ -350,6 +254,8 @@ impl Runner<'_> {
             }
             None => {}
         }
+        self.advance_stops()?;
+        self.advance_jobs()?;
         let mut clients = lock(self.clients);
         clients.failure.take().map(Stop::Failed).or_else(|| clients.overflow().map(Stop::Truncated)).map_or(Ok(()), Err)
     }
@@ -360,17 +266,13 @@ impl Runner<'_> {
         self.deaths.extend(self.cluster.exits().into_iter().map(death));
     }
 
-    /// Records the pauses for which no client was ready as faults without effect.
-    fn drop_waiting_pauses(&mut self) {
-        let now = self.site.started.elapsed();
-        let missed = |fault| InjectedFault { fault, start: now, end: now, had_effect: false };
-        self.faults.extend(lock(self.clients).waiting_pauses.drain(..).map(missed));
-    }
-
     /// Kills the nodes, and checks the history.
     fn finish(mut self, plan: &Plan, left_out: Vec<String>, stop: Option<Stop>) -> Result<Record, Error> {
         let (site, now) = (self.site, self.site.started.elapsed());
         let mut notes = self.abandon_own_faults();
+        for &number in &self.begun_commands {
+            self.faults[number].end = now;
+        }
         self.cluster.kill(&self.test.nemesis.servers);
         self.note_deaths();
         let (mut unrecovered, mut truncated, mut is_interrupted) = (None, None, false);
@@ -383,7 +285,7 @@ impl Runner<'_> {
         }
         // Retired nodes are not restarted at the end of their faults.
         self.test.nemesis.servers.iter().for_each(|name| self.cluster.retire(name));
-        for Active { number, in_cluster } in std::mem::take(&mut self.active).into_values() {
+        for Active { number, in_cluster, .. } in std::mem::take(&mut self.active).into_values() {
             let impact = in_cluster.and_then(|active| self.cluster.end(active).ok());
             self.faults[number].had_effect |= impact.is_some_and(|impact| !impact.traffic.is_empty());
             self.faults[number].end = now;
@@ -402,16 +304,15 @@ impl Runner<'_> {
                 "a client has answered with a value that the workload does not allow: {error}"
             )));
         }
-        let log = |(host, log): &(String, crate::process::Log)| HostLog {
-            host: host.clone(),
-            lines: log.lines().into_iter().map(|line| (line.at, line.text)).collect(),
-            omitted: log.omitted(),
-        };
         notes.extend(site.explain_absence(&left_out));
+        notes.extend(self.aim.notes(!self.test.steps.is_empty()));
+        notes.append(&mut self.notes);
+        let nemesis = &self.test.nemesis;
         Ok(Record {
             name: self.test.name.clone(),
             workload: self.test.workload.name().to_owned(),
             seed: plan.seed,
+            nodes: nemesis.servers.clone(),
             clients: site.clients(),
             history,
             checked,
@@ -420,12 +321,14 @@ impl Runner<'_> {
             left_out,
             accepts_left_out: self.test.accepts_left_out,
             expects_faults: !plan.faults.is_empty() || self.test.asks_for_faults(),
+            coverage: Coverage::of(nemesis, self.faults.iter().filter(|it| it.had_effect).map(|it| &it.fault)),
+            progress: nemesis.abilities.progress_ms.map(Duration::from_millis),
             faults: self.faults,
             faults_end: self.faults_end.unwrap_or(now),
             bypasses_links: self.bypasses_links,
             unrecovered,
             deaths: self.deaths,
-            logs: site.logs.iter().map(log).collect(),
+            logs: site.host_logs(),
             is_interrupted: is_interrupted || self.watch.is_interrupted(),
             truncated,
         })
@@ -475,16 +378,6 @@ impl Drop for ClientsGuard<'_> {
     }
 }
 
-/// Returns whether earlier faults keep all nodes of a kill or a pause down or paused for as long as it would.
-fn is_covered(plan: &Plan, index: usize) -> bool {
-    let fault = &plan.faults[index];
-    let covering = plan.faults.iter().enumerate().filter(|&(position, other)| {
-        let is_as_strong = other.kind == fault.kind || other.kind == FaultKind::Kill;
-        is_as_strong && (other.start_ms, position) < (fault.start_ms, index) && other.end_ms >= fault.end_ms
-    });
-    fault.hosts.iter().all(|host| covering.clone().any(|(_, other)| other.hosts.contains(host)))
-}
-
 /// Sleeps for a tick, and returns the time since `last` that counts towards a limit.
 fn tick(last: &mut Instant) -> Duration {
     sleep(TICK);
@@ -493,23 +386,9 @@ fn tick(last: &mut Instant) -> Duration {
     last.duration_since(before).min(LONGEST_TICK)
 }
 
-/// Returns how a command has failed, if it has.
-fn problem_of(status: Option<ExitStatus>) -> Option<String> {
-    match status {
-        Some(status) => (!status.success()).then(|| format!("fails ({status})")),
-        None => Some("does not end".to_owned()),
-    }
-}
-
 const FLUSH: &str = " (does it flush its output?)";
 /// The time after which the user is told why the start takes long.
 const PATIENCE: Duration = Duration::from_secs(5);
-/// The time between two attempts of a command.
-const RETRY: Duration = Duration::from_millis(200);
-/// The time for which a reset waits for a connection.
-const RESET_PATIENCE: Duration = Duration::from_millis(500);
-/// The time that each command of a fault's `end` gets when the run ends early.
-const LONGEST_UNDOING: Duration = Duration::from_secs(10);
 /// The most that one turn of a wait counts towards its limit.
 const LONGEST_TICK: Duration = Duration::from_secs(1);
 const LONGEST_CHECK: Duration = Duration::from_mins(5);

@@ -4,7 +4,8 @@ use crate::Error;
 use crate::config::{CONTROL, Command, Environment, Test};
 use crate::network::{Host, Network};
 use crate::process::{Launch, Log};
-use crate::template::{Argument, Scope, Template};
+use crate::record::HostLog;
+use crate::template::{Scope, Template};
 use proofmark_scenario::Fault;
 use std::fmt::Write;
 use std::io::ErrorKind;
@@ -65,18 +66,27 @@ impl<'a> Site<'a> {
     }
 
     pub(crate) fn of_client(&self, client: usize) -> Launch {
-        let Test { nemesis, client: settings, .. } = self.test;
-        let node = client % nemesis.servers.len();
-        self.launch(&nemesis.clients[client], [node, client], &settings.command, &settings.env)
+        let (settings, node) = self.test.client(client);
+        self.launch(&self.test.nemesis.clients[client], [node, client], &settings.command, &settings.env)
     }
 
     /// Returns the name of each client, and that of its node if it is told about one.
     pub(crate) fn clients(&self) -> Vec<(String, Option<String>)> {
-        let Test { nemesis, client, .. } = self.test;
-        let has_node = client.command.iter().any(|it| matches!(it, Argument::One(text) if text.has_own_node()))
-            || client.env.iter().any(|(_, text)| text.has_own_node());
-        let nodes = nemesis.servers.iter().cycle().map(|node| has_node.then(|| node.clone()));
-        nemesis.clients.iter().cloned().zip(nodes).collect()
+        let with_node = |(index, name): (usize, &String)| {
+            let (settings, node) = self.test.client(index);
+            (name.clone(), settings.has_own_node().then(|| self.name(node).to_owned()))
+        };
+        self.test.nemesis.clients.iter().enumerate().map(with_node).collect()
+    }
+
+    pub(crate) fn host_logs(&self) -> Vec<HostLog> {
+        let copy = |(host, log): &(String, Log)| HostLog {
+            host: host.clone(),
+            lines: log.lines().into_iter().map(|line| (line.at, line.text)).collect(),
+            omitted: log.omitted(),
+            omitted_after: log.omitted_after(),
+        };
+        self.logs.iter().map(copy).collect()
     }
 
     /// Returns a command that is about a node, and that no fault affects.
@@ -139,5 +149,5 @@ impl<'a> Site<'a> {
 }
 
 /// The limit of each host's log.
-const LOG_BYTES: usize = 1 << 20;
+const LOG_BYTES: usize = 16 << 20;
 const SHOWN_LINES: usize = 12;

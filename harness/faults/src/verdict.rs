@@ -1,6 +1,7 @@
 //! Decides the verdict on a run, and measures how long its faults kept the system from working.
 
-use crate::record::Record;
+use crate::progress::Progress;
+use crate::record::{InjectedFault, Record};
 use proofmark_history::{CheckResult, Operation, Outcome, Place, Validity};
 use proofmark_scenario::run::{self, Counts, Evidence, Failure, Rule, is_update, kind_name};
 use proofmark_scenario::{Fault, FaultKind};
@@ -12,7 +13,7 @@ use std::time::Duration;
 pub enum Verdict {
     /// The history has an anomaly, or a node ended by itself.
     Violated,
-    /// The system worked at some time, but not after the last fault.
+    /// The system worked at some time, but not after the last fault, or a majority of its nodes made no progress.
     NotRecovered,
     /// The nodes' trace is no behaviour of its model.
     Diverged,
@@ -109,7 +110,7 @@ impl Finding {
 }
 
 /// Returns all findings, the worst first.
-pub(crate) fn findings(record: &Record) -> Vec<Finding> {
+pub(crate) fn findings(record: &Record, progress: &Progress) -> Vec<Finding> {
     let checked = match &record.checked {
         Ok(checked) => checked,
         Err(error) => &CheckResult::undecided(format!("It has an error: {error}")),
@@ -123,8 +124,15 @@ pub(crate) fn findings(record: &Record) -> Vec<Finding> {
         let lines = record.logs.iter().filter(|log| log.host == death.node).flat_map(|log| &log.lines);
         let last: Vec<_> = lines.filter(|(at, _)| *at <= death.at).rev().take(LAST_LINES).collect();
         sentences.extend(last.iter().rev().map(|(_, text)| format!("{}: {text}", death.node)));
+        let is_own = |it: &InjectedFault| it.fault.kind == FaultKind::Command && it.fault.hosts.contains(&death.node);
+        if record.faults.iter().any(|it| is_own(it) && (it.start..=it.end).contains(&death.at)) {
+            sentences.push(STOPPED_BY_COMMAND.to_owned());
+        }
         let failure = Failure { rule: Rule::Exit, explanation: sentences, operations: Vec::new() };
         findings.push(Finding::broken(Verdict::Violated, failure, Some(death.at)));
+    }
+    if let Some((failure, at)) = &progress.stall {
+        findings.push(Finding::broken(Verdict::NotRecovered, failure.clone(), Some(*at)));
     }
     if !record.left_out.is_empty() && !record.accepts_left_out {
         findings.push(Finding::new(Verdict::Incomplete, MISSING_FAULTS));
@@ -237,6 +245,8 @@ pub(crate) const OUTCOMES: [Outcome; 3] = [Outcome::Ok, Outcome::Fail, Outcome::
 const MISSING_FAULTS: &str = "The run lacks faults that the test asks for. Allow unprivileged user namespaces, on \
     Ubuntu with `sudo sysctl kernel.apparmor_restrict_unprivileged_userns=0`, or set `network = \"proxies\"`. To \
     accept the run as it is, use --allow-missing-faults.";
+const STOPPED_BY_COMMAND: &str = "If your own fault is meant to stop the node, make its command `stop` in [nodes] \
+    instead, and ask for the kind `graceful-stop`.";
 const FEWEST_SUCCESSES: usize = 5;
 /// Number of attempts after which a function without any success cannot be bad luck.
 const FAIR_TRIES: usize = 30;

@@ -27,12 +27,46 @@ pub struct Fault {
     /// The longest delay, or the size of a clock's jump.
     #[serde(default, skip_serializing_if = "is_zero")]
     pub amount_ms: u64,
+    /// The name of a server that stands for the leader from this fault on, or nothing. At the start of the fault, that
+    /// server and the leader swap their names in the plan.
+    #[serde(default, skip_serializing_if = "String::is_empty")]
+    pub leader: String,
+    /// The step that the fault waits for, or nothing. The host that takes the step becomes its victim. The step of a
+    /// server is a part of a line in its log, or `*` for any. That of a client is the function of its open request.
+    #[serde(default, skip_serializing_if = "String::is_empty")]
+    pub step: String,
+    /// Whether the plan goes on while a [`Command`](FaultKind::Command) runs.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub background: bool,
 }
 
 impl Fault {
     /// Returns a fault without hosts, name or amount.
     pub fn new(kind: FaultKind, start_ms: u64, end_ms: u64) -> Self {
-        Self { kind, name: String::new(), start_ms, end_ms, hosts: Vec::new(), peers: Vec::new(), amount_ms: 0 }
+        Self {
+            kind,
+            name: String::new(),
+            start_ms,
+            end_ms,
+            hosts: Vec::new(),
+            peers: Vec::new(),
+            amount_ms: 0,
+            leader: String::new(),
+            step: String::new(),
+            background: false,
+        }
+    }
+
+    /// Returns the servers that it hits. For a fault of the network, these are the side with fewer servers.
+    #[doc(hidden)]
+    pub fn victims(&self, servers: &[String]) -> Vec<&String> {
+        let sides = [&self.hosts, &self.peers].map(|side| side.iter().filter(|it| servers.contains(it)).collect());
+        sides.into_iter().filter(|side: &Vec<_>| !side.is_empty()).min_by_key(Vec::len).unwrap_or_default()
+    }
+
+    /// Returns whether the run decides its victims or its start.
+    pub(crate) fn is_aimed(&self) -> bool {
+        !self.leader.is_empty() || !self.step.is_empty()
     }
 }
 
@@ -49,7 +83,7 @@ impl fmt::Display for Fault {
 }
 
 /// Returns a phrase without the times of a fault, such as `partition between a and {b, c}`.
-pub fn describe(Fault { kind, name, hosts, peers, amount_ms, .. }: &Fault) -> String {
+pub fn describe(Fault { kind, name, hosts, peers, amount_ms, leader, step, .. }: &Fault) -> String {
     let side = |names: &[String]| if let [name] = names { name.clone() } else { format!("{{{}}}", names.join(", ")) };
     let phrase = match kind.traits().target {
         Target::Servers | Target::Clients => format!("{kind} of {}", hosts.join(", ")),
@@ -57,12 +91,18 @@ pub fn describe(Fault { kind, name, hosts, peers, amount_ms, .. }: &Fault) -> St
         Target::OneWayLinks => format!("{kind} from {} to {}", side(hosts), side(peers)),
         Target::UserDefined => format!("`{name}` of {}", hosts.join(", ")),
     };
-    match kind.traits().amount {
-        Amount::Unused => phrase,
-        Amount::UpperBound => format!("{phrase} by up to {amount_ms} ms"),
-        Amount::Exact => format!("{phrase} by {amount_ms} ms"),
-    }
+    let amount = match kind.traits().amount {
+        Amount::Unused => String::new(),
+        Amount::UpperBound => format!(" by up to {amount_ms} ms"),
+        Amount::Exact => format!(" by {amount_ms} ms"),
+    };
+    let leader = if leader.is_empty() { String::new() } else { format!(" ({leader} leads)") };
+    let step = if step.is_empty() { String::new() } else { format!(" at `{step}`") };
+    format!("{phrase}{amount}{leader}{step}")
 }
+
+/// The step of a fault that lets the run choose one.
+pub const ANY_STEP: &str = "*";
 
 #[expect(clippy::trivially_copy_pass_by_ref, reason = "serde passes a reference")]
 fn is_zero(number: &u64) -> bool {

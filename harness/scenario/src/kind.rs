@@ -47,6 +47,10 @@ pub enum FaultKind {
     PauseClient,
     /// A fault that the user has defined and named. It is not among [`ALL`](Self::ALL).
     Command,
+    /// Processes are asked to stop, and restart at the end. It is not among [`ALL`](Self::ALL).
+    GracefulStop,
+    /// Like a graceful stop, but the processes restart as another version. It is not among [`ALL`](Self::ALL).
+    Upgrade,
 }
 
 /// The properties of a kind of fault that do not depend on the tool that injects it.
@@ -56,13 +60,24 @@ pub(crate) struct Traits {
     pub(crate) target: Target,
     pub(crate) timing: Timing,
     pub(crate) amount: Amount,
-    /// Whether processes are down during the fault. Such a fault may also hit several servers when it occurs alone, and
-    /// may be very short when it is aimed.
-    pub(crate) restarts: bool,
-    /// Whether it ends most roles, such as that of a leader. Aimed faults prefer these kinds.
+    pub(crate) group: Group,
+    /// The first version of the format of plans that has it.
+    pub(crate) version: u64,
+    /// Whether it ends most roles, such as that of a leader. Episodes and aimed faults prefer these kinds.
     pub(crate) is_severe: bool,
-    /// Whether some clients are spared when the fault occurs alone, so that they can see an isolated server's state.
-    pub(crate) spares_clients: bool,
+}
+
+/// The kinds that can take each other's place in an episode.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(crate) enum Group {
+    Partition,
+    /// Processes are down during the fault.
+    Restart,
+    Pause,
+    /// All hosts keep running, and can reach each other.
+    Disturbance,
+    ClientPause,
+    Command,
 }
 
 /// The part of a system that a fault affects.
@@ -117,12 +132,13 @@ impl FaultKind {
     pub(crate) fn traits(self) -> Traits {
         use Target::{Clients, Links, OneWayLinks, Servers, UserDefined};
         let of = Traits::new;
+        let restart = |noun| Traits { group: Group::Restart, ..of(noun, Servers) };
         match self {
-            Self::Crash => Traits { restarts: true, is_severe: true, ..of("crash", Servers) },
-            Self::Kill => Traits { restarts: true, ..of("kill", Servers) },
+            Self::Crash => Traits { is_severe: true, ..restart("crash") },
+            Self::Kill => restart("kill"),
             Self::TornWrite => Traits { timing: TORN_WRITES, ..of("torn write", Servers) },
-            Self::Partition => Traits { is_severe: true, spares_clients: true, ..of("partition", Links) },
-            Self::OneWayPartition => of("one-way partition", OneWayLinks),
+            Self::Partition => Traits { group: Group::Partition, is_severe: true, ..of("partition", Links) },
+            Self::OneWayPartition => Traits { group: Group::Partition, ..of("one-way partition", OneWayLinks) },
             Self::Delay => Traits { amount: Amount::UpperBound, ..of("message delay", Links) },
             Self::Loss => of("datagram loss", Links),
             Self::Reset => Traits { timing: Timing::Instant, ..of("connection reset", Links) },
@@ -132,10 +148,12 @@ impl FaultKind {
             Self::FullDisk => of("full disk", Servers),
             Self::ClockJump => Traits { timing: Timing::Instant, amount: Amount::Exact, ..of("clock jump", Servers) },
             Self::ClockDrift => of("clock drift", Servers),
-            Self::Pause => of("pause", Servers),
+            Self::Pause => Traits { group: Group::Pause, ..of("pause", Servers) },
             Self::Duplication => of("datagram duplication", Links),
-            Self::PauseClient => of("client pause", Clients),
-            Self::Command => of("command", UserDefined),
+            Self::PauseClient => Traits { group: Group::ClientPause, ..of("client pause", Clients) },
+            Self::Command => Traits { group: Group::Command, ..of("command", UserDefined) },
+            Self::GracefulStop => Traits { version: 2, ..restart("graceful stop") },
+            Self::Upgrade => Traits { version: 2, ..restart("upgrade") },
         }
     }
 
@@ -147,6 +165,12 @@ impl FaultKind {
     /// Returns whether a fault of this kind lasts for some time.
     pub fn has_duration(self) -> bool {
         self.traits().timing == Timing::Interval
+    }
+
+    /// Returns whether processes are down during a fault of this kind.
+    #[doc(hidden)]
+    pub fn restarts(self) -> bool {
+        self.traits().group == Group::Restart
     }
 
     pub(crate) fn has_amount(self) -> bool {
@@ -165,16 +189,16 @@ impl fmt::Display for FaultKind {
 }
 
 impl Traits {
-    /// Returns the traits of a fault that lasts for an interval and has no amount.
+    /// Returns the traits of a disturbance that lasts for an interval and has no amount.
     fn new(noun: &'static str, target: Target) -> Self {
         Self {
             noun,
             target,
             timing: Timing::Interval,
             amount: Amount::Unused,
-            restarts: false,
+            group: Group::Disturbance,
+            version: 1,
             is_severe: false,
-            spares_clients: false,
         }
     }
 }

@@ -13,13 +13,11 @@
 //! assert_eq!(Plan::from_json(&plan.to_json()), Ok(plan));
 //! ```
 
-mod aim;
 mod fault;
 mod kind;
 mod nemesis;
 mod plan;
 mod rng;
-mod rounds;
 // Shared by the simulator and the fault tests of processes, and no part of the public API.
 #[doc(hidden)]
 pub mod run;
@@ -27,12 +25,13 @@ pub mod run;
 #[doc(hidden)]
 pub mod saved;
 mod shrink;
+mod traffic;
 pub mod workload;
 
-pub use aim::Aim;
 pub use fault::Fault;
 pub use kind::FaultKind;
-pub use nemesis::Nemesis;
+pub use nemesis::{Aim, Nemesis};
 pub use plan::{Plan, PlanError};
 pub use rng::Rng;
+pub use traffic::Traffic;
 pub use workload::{Request, Workload};

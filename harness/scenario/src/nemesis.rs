@@ -1,12 +1,28 @@
 //! Generates fault plans.
+//!
+//! Real failures need a few related faults. Of those with partitions, 88 % need one isolated node, 29 % a partial
+//! partition, and 83 % at most three further events, in the right order (Alquraan et al., OSDI 2018). Of the bugs in the
+//! recovery from crashes, 87 % need at most three crashes and one restart (Gao et al., FSE 2018). So most faults belong
+//! to short episodes, and the others are drawn independently.
 
-use crate::kind::Target;
-use crate::{Fault, FaultKind, Plan, Rng};
+mod aim;
+mod coverage;
+mod deck;
+mod episode;
+mod rounds;
+mod shape;
+#[cfg(test)]
+mod tests;
+mod unstructured;
+
+pub use aim::Aim;
+pub use coverage::Coverage;
+
+use crate::kind::Group;
+use crate::{Fault, FaultKind, Plan, Rng, Traffic};
+use deck::Deck;
 
 /// A generator of fault plans.
-///
-/// Each plan has a random subset of the kinds, since a fault that is always present hides other bugs (Groce et al.,
-/// *Swarm Testing*, ISSTA 2012).
 #[derive(Clone, Debug)]
 #[non_exhaustive]
 pub struct Nemesis {
@@ -16,13 +32,30 @@ pub struct Nemesis {
     pub clients: Vec<String>,
     /// The kinds to choose from. The default is [`FaultKind::ALL`].
     pub kinds: Vec<FaultKind>,
-    /// The longest timeout of the program. Faults last from 1/32 of it to 4 times as long. The default is 1 s.
+    /// The longest timeout of the program. Most faults last from 1/32 of it to 4 times as long. The default is 1 s.
     pub timeout_ms: u64,
     /// The length of the phase with faults. The default is 10 s.
     pub duration_ms: u64,
     /// The user's own faults, each with its name and the servers that it can affect. Only [`rounds`](Self::rounds)
     /// use them, if the kinds include [`FaultKind::Command`].
     pub commands: Vec<(String, Vec<String>)>,
+    #[doc(hidden)]
+    pub abilities: Abilities,
+}
+
+/// The further things that a test can do with its faults. By default it can do none.
+#[derive(Clone, Debug, Default)]
+pub struct Abilities {
+    /// Whether it can find the leader.
+    pub knows_leader: bool,
+    /// Whether a fault can wait for a step of a server.
+    pub sees_steps: bool,
+    /// Whether its clients hold locks and wait for them.
+    pub has_locks: bool,
+    /// The time within which a majority must complete an update, if it checks that.
+    pub progress_ms: Option<u64>,
+    /// Names of the commands that other faults may overlap.
+    pub overlapping_commands: Vec<String>,
 }
 
 impl Nemesis {
@@ -35,129 +68,89 @@ impl Nemesis {
             timeout_ms: 1_000,
             duration_ms: 10_000,
             commands: Vec::new(),
+            abilities: Abilities::default(),
         }
     }
 
     /// Returns the plan of a seed, with its faults in the order of their starts.
+    ///
+    /// Three seeds in four get episodes, each of two to four faults with related victims and times. Consecutive seeds
+    /// get episodes of different shapes. The faults of the fourth seed are independent of each other.
     pub fn plan(&self, seed: u64) -> Plan {
-        let mut rng = Rng::of(seed, &[]);
-        let mut kinds: Vec<_> = self.kinds.iter().copied().filter(|_| rng.one_in(2)).collect();
-        if kinds.is_empty() {
-            kinds.extend(rng.pick(&self.kinds));
-        }
-        let mut faults = Vec::new();
-        for kind in kinds {
-            if kind.lasts_whole_run() {
-                faults.push(Fault::new(kind, 0, 0));
-                continue;
-            }
-            for _ in 0..=rng.below(MOST_OF_A_KIND) {
-                faults.extend(self.fault(kind, &faults, &mut rng));
-            }
-        }
-        faults.sort_by_key(|fault| fault.start_ms);
-        Plan::new(seed, self.duration_ms, faults)
-    }
-
-    fn fault(&self, kind: FaultKind, others: &[Fault], rng: &mut Rng) -> Option<Fault> {
-        // Bugs hide in the handling of one fault, so a third of the faults follow the start or the end of another.
-        let start_ms = match rng.pick(others) {
-            Some(other) if rng.one_in(3) => {
-                (if rng.one_in(2) { other.start_ms } else { other.end_ms }).saturating_add(self.length(rng) / 8)
-            }
-            _ => rng.below(self.duration_ms),
+        let mut rng = Rng::of(seed, &[PLAN]);
+        let deck = Deck::new(self);
+        let faults = if seed % UNSTRUCTURED == UNSTRUCTURED - 1 || deck.is_empty() {
+            self.unstructured(seed).faults
+        } else {
+            let mut faults = self.episodes(&deck, seed - seed / UNSTRUCTURED, &mut rng);
+            faults.extend(self.background(&mut rng));
+            faults
         };
-        let start_ms = start_ms.min(self.duration_ms.checked_sub(1)?);
-        match kind.traits().target {
-            Target::Clients => self.fault_at(kind, start_ms, |rng| one_of(&self.clients, rng), rng),
-            // A command may need the other hosts, so it overlaps with no other fault.
-            Target::UserDefined => None,
-            Target::Servers | Target::Links | Target::OneWayLinks => {
-                self.fault_at(kind, start_ms, |rng| self.victims(rng), rng)
+        self.finish(seed, self.duration_ms, faults, &mut rng)
+    }
+
+    /// Fills the duration with episodes. `number` counts the plans that have episodes.
+    fn episodes(&self, deck: &Deck, number: u64, rng: &mut Rng) -> Vec<Fault> {
+        let timeout_ms = self.timeout_ms;
+        // The system needs some time to start.
+        let mut now_ms = (timeout_ms / 2 + rng.below(timeout_ms.saturating_mul(3) / 2)).min(self.duration_ms / 4);
+        let mut faults = Vec::new();
+        for position in 0..MOST_EPISODES {
+            let episode = self.episode(deck, deck.deal(number, position), now_ms, rng);
+            let end_ms = end_of(&episode).max(now_ms);
+            faults.extend(episode);
+            let calm_ms = 1 + timeout_ms / 4 + rng.below(timeout_ms);
+            now_ms = end_ms.saturating_add(calm_ms).max(self.duration_ms / MOST_EPISODES * (position + 1));
+            if now_ms >= self.duration_ms {
+                break;
             }
         }
+        faults
     }
 
-    /// Draws the rest of a fault that starts within the duration.
-    pub(crate) fn fault_at(
-        &self,
-        kind: FaultKind,
-        start_ms: u64,
-        victims: impl FnOnce(&mut Rng) -> Option<Vec<String>>,
-        rng: &mut Rng,
-    ) -> Option<Fault> {
-        let length = if kind.has_duration() { self.length(rng) } else { 0 };
-        let amount_ms = if kind.has_amount() { self.length(rng) } else { 0 };
-        let mut hosts = victims(rng)?;
-        let mut peers = Vec::new();
-        if kind.is_of_network() {
-            peers = self.peers(&hosts, rng)?;
-            if kind.traits().target == Target::OneWayLinks && rng.one_in(2) {
-                (hosts, peers) = (peers, hosts);
-            }
+    /// Draws faults that take no server out, and so leave an episode its effect. They widen the windows of races.
+    fn background(&self, rng: &mut Rng) -> Vec<Fault> {
+        let mut kinds = self.kinds_of(Group::Disturbance);
+        kinds.retain(|_| rng.one_in(4));
+        kinds.extend(self.kinds.iter().filter(|kind| kind.lasts_whole_run() && rng.one_in(2)));
+        self.independent_faults(&kinds, rng)
+    }
+
+    /// Cuts the faults off at the end of the plan, sorts them, and draws the clients' traffic.
+    fn finish(&self, seed: u64, duration_ms: u64, mut faults: Vec<Fault>, rng: &mut Rng) -> Plan {
+        faults.retain(|fault| fault.start_ms < duration_ms || fault.kind.lasts_whole_run());
+        for fault in &mut faults {
+            fault.end_ms = fault.end_ms.min(duration_ms);
         }
-        let end_ms = start_ms.saturating_add(length).min(self.duration_ms);
-        Some(Fault { hosts, peers, amount_ms, ..Fault::new(kind, start_ms, end_ms) })
+        faults.sort_by_key(|fault| (fault.start_ms, !fault.kind.lasts_whole_run()));
+        let mut plan = Plan::new(seed, duration_ms, faults);
+        // The check of progress needs a client that writes at each server.
+        let writers = if self.abilities.progress_ms.is_some() { self.servers.len() } else { 0 };
+        plan.traffic = Traffic::draw(&plan, &self.clients, writers, self.timeout_ms, rng);
+        plan
     }
 
-    /// Draws a length between 1/32 of the timeout and 4 timeouts. Each doubling is equally likely.
-    pub(crate) fn length(&self, rng: &mut Rng) -> u64 {
-        let least = self.timeout_ms.saturating_mul(1 << rng.below(7)) / 32;
-        (least + rng.below(least)).max(1)
+    /// Returns the enabled kinds of a group, except those that last for the whole run.
+    fn kinds_of(&self, group: Group) -> Vec<FaultKind> {
+        self.kinds.iter().copied().filter(|kind| kind.traits().group == group && !kind.lasts_whole_run()).collect()
     }
 
-    /// Draws one server half of the time, and otherwise several or all.
-    pub(crate) fn victims(&self, rng: &mut Rng) -> Option<Vec<String>> {
-        let first = rng.pick(&self.servers)?;
-        let quarters = *rng.pick(&[0, 0, 2, 4])?;
-        Some(self.servers.iter().filter(|&name| name == first || rng.below(4) < quarters).cloned().collect())
-    }
-
-    /// Draws the other side of a network fault. It usually has all other servers, and each client half of the time. The
-    /// other hosts reach both sides.
-    fn peers(&self, hosts: &[String], rng: &mut Rng) -> Option<Vec<String>> {
-        let is_partial = rng.one_in(4);
-        let others: Vec<_> = self.servers.iter().chain(&self.clients).filter(|name| !hosts.contains(name)).collect();
-        let first = *rng.pick(&others)?;
-        let is_peer = |name: &&String| *name == first || self.servers.contains(name) && !is_partial || rng.one_in(2);
-        Some(others.into_iter().filter(is_peer).cloned().collect())
+    fn servers_except(&self, excluded: &[String]) -> Vec<String> {
+        self.servers.iter().filter(|name| !excluded.contains(name)).cloned().collect()
     }
 }
 
-pub(crate) fn one_of(hosts: &[String], rng: &mut Rng) -> Option<Vec<String>> {
+fn one_of(hosts: &[String], rng: &mut Rng) -> Option<Vec<String>> {
     rng.pick(hosts).map(|host| vec![host.clone()])
 }
 
-const MOST_OF_A_KIND: u64 = 4;
-
-#[cfg(test)]
-mod tests {
-    use super::{FaultKind, Nemesis};
-
-    #[test]
-    fn every_plan_is_valid_and_has_faults() {
-        for (servers, duration_ms) in [(&["a"][..], 1), (&["a", "b"], 70), (&["a", "b", "c"], 10_000)] {
-            let nemesis = Nemesis { duration_ms, ..Nemesis::new(servers, &["client"]) };
-            for seed in 0..200 {
-                let plan = nemesis.plan(seed);
-                assert_eq!(plan.validate(&nemesis.servers, &nemesis.clients), Ok(()));
-                assert!(!plan.faults.is_empty());
-                assert_eq!(plan, nemesis.plan(seed));
-            }
-        }
-    }
-
-    #[test]
-    fn each_kind_is_in_about_half_of_the_plans_with_short_and_long_faults() {
-        let nemesis = Nemesis::new(&["a", "b", "c"], &["client"]);
-        let plans: Vec<_> = (0..400).map(|seed| nemesis.plan(seed)).collect();
-        for &kind in FaultKind::ALL {
-            let with = plans.iter().filter(|plan| plan.faults.iter().any(|fault| fault.kind == kind)).count();
-            assert!((160..240).contains(&with), "{kind}: {with}");
-            let faults = plans.iter().flat_map(|plan| &plan.faults).filter(|fault| fault.kind == kind);
-            let lengths: Vec<_> = faults.map(|fault| fault.end_ms - fault.start_ms).collect();
-            assert!(lengths.iter().any(|&length| length < 100));
-            assert_eq!(lengths.iter().any(|&length| length > 3_000), kind.has_duration());
-        }
-    }
+fn end_of(faults: &[Fault]) -> u64 {
+    faults.iter().map(|fault| fault.end_ms).max().unwrap_or(0)
 }
+
+/// One of this number of plans has no episodes.
+const UNSTRUCTURED: u64 = 4;
+/// The episodes of a longer plan lie further apart.
+const MOST_EPISODES: u64 = 16;
+/// The key of the random stream.
+const PLAN: u64 = u64::MAX - 3;

@@ -1,22 +1,35 @@
 //! Fault plans and their files.
 
 use crate::kind::{Target, kind_name};
-use crate::{Fault, FaultKind};
+use crate::{Fault, FaultKind, Traffic};
 use serde::{Deserialize, Serialize};
 use std::fmt;
 
 /// The faults of one run, and the seed of all its other random decisions.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-#[serde(deny_unknown_fields)]
+#[serde(from = "File", into = "File")]
 #[non_exhaustive]
 pub struct Plan {
-    version: u64,
     /// The seed of latencies and requests.
     pub seed: u64,
     /// The length of the phase with faults. A phase without faults follows it.
     pub duration_ms: u64,
     /// The faults. They may overlap.
     pub faults: Vec<Fault>,
+    /// The way in which the clients use the workload.
+    pub traffic: Traffic,
+}
+
+/// A plan as it is stored.
+#[derive(Serialize, Deserialize)]
+#[serde(deny_unknown_fields)]
+struct File {
+    version: u64,
+    seed: u64,
+    duration_ms: u64,
+    #[serde(default, skip_serializing_if = "Traffic::is_default")]
+    traffic: Traffic,
+    faults: Vec<Fault>,
 }
 
 /// Error for a plan that cannot be read or run.
@@ -26,21 +39,25 @@ pub struct PlanError(String);
 impl Plan {
     /// Returns a plan with these faults. [`validate`](Self::validate) tells whether it can be run.
     pub fn new(seed: u64, duration_ms: u64, faults: Vec<Fault>) -> Self {
-        Self { version: VERSION, seed, duration_ms, faults }
+        Self { seed, duration_ms, faults, traffic: Traffic::default() }
     }
 
     /// Returns the plan as JSON, with a line for each fault.
     pub fn to_json(&self) -> String {
-        let Self { version, seed, duration_ms, faults } = self;
+        let Self { seed, duration_ms, faults, traffic } = self;
+        let mut head = format!("\"version\":{},\"seed\":{seed},\"duration_ms\":{duration_ms}", self.version());
+        if !traffic.is_default() {
+            head = format!("{head},\n \"traffic\":{}", serde_json::to_string(traffic).unwrap_or_default());
+        }
         let line = |fault| format!("\n  {}", serde_json::to_string(fault).unwrap_or_default());
         let faults = faults.iter().map(line).collect::<Vec<_>>().join(",");
-        format!("{{\"version\":{version},\"seed\":{seed},\"duration_ms\":{duration_ms},\"faults\":[{faults}\n]}}\n")
+        format!("{{{head},\"faults\":[{faults}\n]}}\n")
     }
 
     /// Reads a plan from JSON.
     ///
     /// # Errors
-    /// If the text is no plan, or has another version.
+    /// If the text is no plan, or has an unknown version.
     pub fn from_json(text: &str) -> Result<Self, PlanError> {
         #[derive(Deserialize)]
         struct Header {
@@ -48,18 +65,24 @@ impl Plan {
         }
         let text = text.trim_start_matches('\u{feff}');
         let malformed = |error| PlanError(format!("this is no fault plan: {error}"));
-        match serde_json::from_str(text).map_err(malformed)? {
-            Header { version: VERSION } => serde_json::from_str(text).map_err(malformed),
-            Header { version } => {
-                Err(PlanError(format!("the plan has version {version}, but this program reads only version {VERSION}")))
-            }
+        let Header { version } = serde_json::from_str(text).map_err(malformed)?;
+        if !(1..=VERSION).contains(&version) {
+            let known = format!("this program reads only the versions 1 to {VERSION}");
+            return Err(PlanError(format!("the plan has version {version}, but {known}")));
+        }
+        let plan: Self = serde_json::from_str(text).map_err(malformed)?;
+        match plan.version() {
+            needed if needed > version => Err(PlanError(format!(
+                "the plan has version {version}, but uses kinds or fields of version {needed}; change its version"
+            ))),
+            _ => Ok(plan),
         }
     }
 
     /// Checks that the plan can be run on these hosts.
     ///
     /// # Errors
-    /// If the plan lasts more than a day, or a fault has impossible times or hosts.
+    /// If the plan lasts more than a day, or a fault or the traffic has impossible times or hosts.
     pub fn validate(&self, servers: &[String], clients: &[String]) -> Result<(), PlanError> {
         if self.duration_ms > LONGEST_MS {
             return Err(PlanError(format!("the plan lasts {} ms, which is more than a day", self.duration_ms)));
@@ -67,7 +90,8 @@ impl Plan {
         let mut problems = self.faults.iter().zip(1..).filter_map(|(fault, number)| {
             Some(format!("fault {number} of the plan ({fault}) {}", self.problem(fault, servers, clients)?))
         });
-        problems.next().map_or(Ok(()), |problem| Err(PlanError(problem)))
+        let problem = problems.next().or_else(|| self.traffic.problem(clients, self.duration_ms));
+        problem.map_or(Ok(()), |problem| Err(PlanError(problem)))
     }
 
     /// Checks that the plan has only the kinds of fault that a tool can inject.
@@ -85,8 +109,28 @@ impl Plan {
         )))
     }
 
+    /// Checks that no fault needs to know the leader or waits for a step.
+    ///
+    /// # Errors
+    /// If one does.
+    #[doc(hidden)]
+    pub fn validate_without_aims(&self) -> Result<(), PlanError> {
+        let Some((fault, number)) = self.faults.iter().zip(1..).find(|(fault, _)| fault.is_aimed()) else {
+            return Ok(());
+        };
+        let problem = "has a `leader` or a `step`, which only tests of processes support";
+        Err(PlanError(format!("fault {number} of the plan ({fault}) {problem}")))
+    }
+
+    /// Returns the first version of the format that can hold the plan, so that earlier programs read what they can.
+    fn version(&self) -> u64 {
+        let of_fault =
+            |fault: &Fault| if fault.is_aimed() || fault.background { 2 } else { fault.kind.traits().version };
+        self.faults.iter().map(of_fault).fold(if self.traffic.is_default() { 1 } else { 2 }, u64::max)
+    }
+
     fn problem(&self, fault: &Fault, servers: &[String], clients: &[String]) -> Option<String> {
-        let Fault { kind, name, start_ms, end_ms, hosts, peers, amount_ms } = fault;
+        let Fault { kind, name, start_ms, end_ms, hosts, peers, amount_ms, leader, step, background } = fault;
         let target = kind.traits().target;
         let (what, known) = match target {
             Target::Clients => ("client", [clients, &[]]),
@@ -97,10 +141,15 @@ impl Plan {
         if let Some(name) = hosts.iter().chain(peers).find(|name| !is_known(name)) {
             return Some(format!("names `{name}`, but the test has no such {what}"));
         }
+        if !leader.is_empty() && !servers.contains(leader) {
+            return Some(format!("has the leader `{leader}`, but the test has no such server"));
+        }
         let is_unplaced = hosts.is_empty() && peers.is_empty() && (*start_ms, *end_ms) == (0, 0);
         let problem = match target {
             Target::UserDefined if name.is_empty() => "must have a name",
             _ if target != Target::UserDefined && !name.is_empty() => "must have no name",
+            _ if target != Target::UserDefined && *background => "is no command, so it cannot run in the background",
+            _ if !leader.is_empty() && !step.is_empty() => "must not have both a leader and a step",
             _ if kind.lasts_whole_run() && is_unplaced => return None,
             _ if kind.lasts_whole_run() => {
                 "holds for all hosts and the whole run, so it must have no hosts and the times 0"
@@ -119,11 +168,28 @@ impl Plan {
     }
 }
 
-/// Writes a line for each fault, and one for the end of the faults.
+impl From<File> for Plan {
+    fn from(File { seed, duration_ms, traffic, faults, .. }: File) -> Self {
+        Self { seed, duration_ms, faults, traffic }
+    }
+}
+
+impl From<Plan> for File {
+    fn from(plan: Plan) -> Self {
+        let version = plan.version();
+        let Plan { seed, duration_ms, faults, traffic } = plan;
+        Self { version, seed, duration_ms, traffic, faults }
+    }
+}
+
+/// Writes a line for each fault, one for the traffic unless that is the default, and one for the end of the faults.
 impl fmt::Display for Plan {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         for fault in &self.faults {
             writeln!(f, "{fault}")?;
+        }
+        if !self.traffic.is_default() {
+            writeln!(f, "{}", self.traffic)?;
         }
         write!(f, "no faults from {} ms on", self.duration_ms)
     }
@@ -137,7 +203,7 @@ impl fmt::Display for PlanError {
 
 impl std::error::Error for PlanError {}
 
-const VERSION: u64 = 1;
+const VERSION: u64 = 2;
 const LONGEST_MS: u64 = 24 * 60 * 60 * 1_000;
 
 #[cfg(test)]
@@ -149,6 +215,14 @@ mod tests {
   {"kind":"torn-write","start_ms":0,"end_ms":0},
   {"kind":"crash","start_ms":10,"end_ms":30,"hosts":["a","b"]},
   {"kind":"delay","start_ms":20,"end_ms":500,"hosts":["a"],"peers":["c"],"amount_ms":7}
+]}
+"#;
+
+    const SECOND: &str = r#"{"version":2,"seed":7,"duration_ms":500,
+ "traffic":{"one_key":true,"readers":["c"],"bursts":[[5,15],[25,35]]},"faults":[
+  {"kind":"upgrade","start_ms":10,"end_ms":30,"hosts":["a"],"leader":"b"},
+  {"kind":"kill","start_ms":30,"end_ms":40,"hosts":["b"],"step":"is ready"},
+  {"kind":"command","name":"leave","start_ms":35,"end_ms":90,"hosts":["a"],"background":true}
 ]}
 "#;
 
@@ -169,9 +243,35 @@ mod tests {
     }
 
     #[test]
+    fn a_file_of_version_2_is_read_written_and_printed() {
+        let plan = read(SECOND).unwrap();
+        assert_eq!(plan.to_json(), SECOND);
+        assert_eq!(read(&serde_json::to_string(&plan).unwrap()).unwrap(), plan);
+        let printed = "upgrade of a (b leads) from 10 to 30 ms\nkill of b at `is ready` from 30 to 40 ms\n\
+                       `leave` of a from 35 to 90 ms\nthe clients use one key; c only reads; 2 bursts of requests\n\
+                       no faults from 500 ms on";
+        assert_eq!(plan.to_string(), printed);
+        assert!(plan.validate_without_aims().unwrap_err().to_string().starts_with("fault 1 of the plan"));
+        for (old, new, cause) in [
+            (r#""leader":"b""#, r#""leader":"c""#, "has the leader `c`, but"),
+            (r#""leader":"b""#, r#""leader":"b","step":"*""#, "both a leader and a step"),
+            (r#""leader":"b""#, r#""background":true"#, "is no command"),
+            (r#"["c"]"#, r#"["a"]"#, "readers include `a`"),
+            ("[25,35]", "[10,35]", "follow each other"),
+            ("[25,35]", "[25,501]", "within its duration"),
+            ("one_key", "keys", "unknown field `keys`"),
+        ] {
+            let error = read(&SECOND.replace(old, new)).unwrap_err();
+            assert!(error.contains(cause), "{error}");
+        }
+    }
+
+    #[test]
     fn an_error_names_its_cause() {
         for (old, new, cause) in [
-            ("\"version\":1", "\"version\":2,\"more\":0", "has version 2"),
+            ("\"version\":1", "\"version\":3,\"more\":0", "has version 3"),
+            ("\"crash\"", "\"upgrade\"", "uses kinds or fields of version 2"),
+            ("\"crash\"", "\"crash\",\"step\":\"*\"", "uses kinds or fields of version 2"),
             ("\"crash\"", "\"Crash\"", "unknown variant `Crash`"),
             ("\"peers\"", "\"pears\"", "unknown field `pears`"),
             ("\"b\"", "\"c\"", "fault 2 of the plan (crash of a, c from 10 to 30 ms) names `c`"),
@@ -192,9 +292,11 @@ mod tests {
     #[test]
     fn a_damaged_file_is_refused_or_survives_saving() {
         for seed in 0..2_000 {
-            let (mut rng, mut bytes) = (Rng::of(seed, &[]), SAVED.as_bytes().to_vec());
+            let mut rng = Rng::of(seed, &[]);
+            let saved = if rng.one_in(2) { SAVED } else { SECOND };
+            let mut bytes = saved.as_bytes().to_vec();
             let at = rng.below(bytes.len() as u64) as usize;
-            bytes[at] = *rng.pick(SAVED.as_bytes()).unwrap();
+            bytes[at] = *rng.pick(saved.as_bytes()).unwrap();
             if let Ok(plan) = read(str::from_utf8(&bytes).unwrap()) {
                 assert_eq!(read(&plan.to_json()), Ok(plan));
             }

@@ -12,15 +12,16 @@ mod report;
 #[cfg(test)]
 mod tests;
 
-pub use crate::fault::describe;
+pub use crate::fault::{ANY_STEP, describe};
 pub use crate::kind::kind_name;
+pub use crate::nemesis::{Abilities, Coverage};
 pub use crate::workload::selection::{Returns, is_update, returns};
 pub use failure::{Failure, Rule};
 pub use findings::{Ending, Evidence, Finding};
 pub use recording::{Answer, Counts, Errors, client_name, client_of, history_lines, to_json};
 pub use report::ReportText;
 
-use crate::{Request, Rng, Workload};
+use crate::{Request, Rng, Traffic, Workload};
 use proofmark_history::durability::{Objects, Updates};
 use proofmark_history::{HistoryBuilder, Operation, Outcome, Place, RecordedHistory, Value};
 use std::collections::{BTreeMap, VecDeque};
@@ -83,8 +84,22 @@ pub struct Settings {
     pub allows_starvation: bool,
 }
 
+/// The last clients of a run, each of which stays with one server. They take the servers in turn.
+///
+/// A follower may refuse them for ever, so the recovery does not wait for them, and they make no final requests.
+#[derive(Clone, Copy, Debug, Default)]
+pub struct Observers {
+    /// Number of servers.
+    pub servers: usize,
+    /// Number of observers of each server. If there are several, the first only reads.
+    pub each: usize,
+}
+
 #[derive(Default)]
 struct Client {
+    is_observer: bool,
+    /// Whether it only reads during the faults.
+    is_reader: bool,
     /// Jepsen's process number, which changes after an unknown outcome.
     process: usize,
     open: Option<Open>,
@@ -139,6 +154,19 @@ impl<W: Workload + ?Sized> Session<W> {
         }
     }
 
+    /// Gives the clients their parts. It must come before the first request.
+    pub fn arrange(&mut self, traffic: &Traffic, observers: Observers) {
+        if traffic.one_key {
+            self.workload.use_one_key();
+        }
+        let first_observer = self.clients.len() - observers.count();
+        for (index, client) in self.clients.iter_mut().enumerate() {
+            client.is_observer = index >= first_observer;
+            let is_first_observer = client.is_observer && index < first_observer + observers.servers;
+            client.is_reader = is_first_observer && observers.each > 1 || traffic.readers.contains(&client_name(index));
+        }
+    }
+
     /// Returns the current phase.
     pub fn phase(&self) -> Phase {
         self.phase
@@ -159,7 +187,7 @@ impl<W: Workload + ?Sized> Session<W> {
         &self.errors
     }
 
-    /// Returns whether any operation has succeeded.
+    /// Returns whether any operation has succeeded, except those of observers.
     pub fn has_worked(&self) -> bool {
         self.clients.iter().any(|client| client.progress.has_ever_succeeded)
     }
@@ -174,6 +202,9 @@ impl<W: Workload + ?Sized> Session<W> {
     pub fn invoke(&mut self, index: usize, rng: &mut Rng, at: Duration) -> Option<(usize, Request)> {
         let client = &mut self.clients[index];
         let request = match self.phase {
+            Phase::Faults if client.is_reader => {
+                self.workload.generate_read(index, rng).unwrap_or_else(|| self.workload.generate(index, rng))
+            }
             Phase::Faults | Phase::Recovery => self.workload.generate(index, rng),
             Phase::Final if client.repeats_at <= self.elapsed => client.final_requests.front()?.clone(),
             Phase::Draining | Phase::Quiet | Phase::Final | Phase::Over => return None,
@@ -182,7 +213,9 @@ impl<W: Workload + ?Sized> Session<W> {
         let operation = self.history.invoke(process, request.function, request.value.clone(), place(at));
         self.history.set_key(operation, request.key.clone());
         let function = Function::of(&request);
-        self.functions.entry(function).or_default();
+        if !client.is_observer {
+            self.functions.entry(function).or_default();
+        }
         client.open = Some(Open { operation, function, phase: self.phase, invoked_at: self.elapsed });
         Some((operation, request))
     }
@@ -200,13 +233,9 @@ impl<W: Workload + ?Sized> Session<W> {
         if outcome == Outcome::Info {
             client.process += count;
         }
-        for progress in [&mut client.progress, self.functions.entry(open.function).or_default()] {
-            progress.has_ever_succeeded |= outcome == Outcome::Ok;
-            match (open.phase, outcome) {
-                (Phase::Faults, _) => {}
-                (_, Outcome::Ok) => progress.has_recovered = true,
-                _ => progress.last_error = Some(error.as_deref().unwrap_or(outcome.name()).to_owned()),
-            }
+        if !client.is_observer {
+            client.progress.note(open.phase, outcome, error.as_deref());
+            self.functions.entry(open.function).or_default().note(open.phase, outcome, error.as_deref());
         }
         if let Some(error) = error {
             self.errors.insert(open.operation, error);
@@ -274,7 +303,7 @@ impl<W: Workload + ?Sized> Session<W> {
         self.elapsed = Duration::ZERO;
         if phase == Phase::Final {
             let requests = VecDeque::from(self.workload.final_requests());
-            for client in &mut self.clients {
+            for client in self.clients.iter_mut().filter(|client| !client.is_observer) {
                 client.final_requests.clone_from(&requests);
             }
             if let FinalReads::Lagging(objects) = self.workload.final_reads() {
@@ -308,7 +337,7 @@ impl<W: Workload + ?Sized> Session<W> {
     /// but the recovery gives a second client time for its first success.
     fn has_recovered(&self) -> Result<bool, Failure> {
         let is_late = self.elapsed >= self.settings.aftermath + self.settings.recovery;
-        let clients = || self.clients.iter().map(|client| &client.progress);
+        let clients = || self.clients.iter().filter(|client| !client.is_observer).map(|client| &client.progress);
         let is_excused = self.settings.allows_starvation
             && clients().any(|progress| progress.has_recovered)
             && (is_late || clients().filter(|progress| progress.has_ever_succeeded).count() > 1);
@@ -348,6 +377,25 @@ impl<W: Workload + ?Sized> Session<W> {
         let cause = progress.last_error.as_ref().map_or("No answer came.".into(), |it| format!("The last error: {it}"));
         let text = format!("{what} failed for {limit} without faults. {cause}");
         Failure::new(Rule::Recovery { has_worked }, text)
+    }
+}
+
+impl Observers {
+    /// Returns the number of all observers.
+    pub fn count(self) -> usize {
+        self.servers * self.each
+    }
+}
+
+impl Progress {
+    /// Takes the end of an operation that was invoked in this phase.
+    fn note(&mut self, phase: Phase, outcome: Outcome, error: Option<&str>) {
+        self.has_ever_succeeded |= outcome == Outcome::Ok;
+        match (phase, outcome) {
+            (Phase::Faults, _) => {}
+            (_, Outcome::Ok) => self.has_recovered = true,
+            _ => self.last_error = Some(error.unwrap_or(outcome.name()).to_owned()),
+        }
     }
 }
 

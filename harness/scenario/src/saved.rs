@@ -102,6 +102,7 @@ fn test() -> Option<String> {
     thread::current().name().filter(|&name| name != "main").map(ToOwned::to_owned)
 }
 
-fn quote(text: &str) -> String {
+/// Returns a text as one word of a shell's command.
+pub fn quote(text: &str) -> String {
     format!("'{}'", text.replace('\'', r"'\''"))
 }

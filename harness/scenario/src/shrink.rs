@@ -1,13 +1,13 @@
 //! Shrinks a failing plan.
 
-use crate::{Fault, Plan};
+use crate::{Fault, Plan, Traffic};
 use proofmark_shrink::{Attempt, Schedule};
 
 impl Plan {
     /// Shrinks a plan that is known to fail. `fails` runs a candidate, and returns whether it fails in the same way.
     ///
-    /// This deletes faults, shortens the run, and gives each fault fewer hosts and less time. It ends when none of
-    /// these helps, or after 1,000 candidates.
+    /// This deletes faults, shortens the run, gives each fault fewer hosts and less time, and simplifies the traffic.
+    /// It ends when none of these helps, or after 1,000 candidates.
     pub fn shrink(&mut self, mut fails: impl FnMut(&Self) -> bool) {
         let mut shrinker = Shrinker { plan: self, fails: &mut fails, attempts: 0 };
         loop {
@@ -20,6 +20,7 @@ impl Plan {
                 shrinker.delete_faults_with_shifts();
             }
             shrinker.reduce(later_starts);
+            shrinker.reduce(with_simpler_traffic);
             for index in 0..shrinker.plan.faults.len() {
                 shrinker.reduce(|plan| with_milder_fault(plan, index));
             }
@@ -33,7 +34,7 @@ impl Plan {
     }
 
     /// Like [`shrink`](Self::shrink), for runs that are slow and do not repeat their timing. It makes one pass, begins
-    /// with the deletion of faults, and tries no shifts by a few milliseconds.
+    /// with the deletion of faults, tries no shifts by a few milliseconds, and keeps the traffic.
     pub fn shrink_coarsely(&mut self, mut fails: impl FnMut(&Self) -> bool) {
         let mut shrinker = Shrinker { plan: self, fails: &mut fails, attempts: 0 };
         shrinker.delete_faults();
@@ -102,7 +103,9 @@ fn earlier_ends(plan: &Plan) -> Vec<Plan> {
         for fault in &mut faults {
             fault.end_ms = fault.end_ms.min(end_ms);
         }
-        Plan::new(plan.seed, end_ms, faults)
+        let mut traffic = plan.traffic.clone();
+        traffic.move_bursts(|time| time.min(end_ms));
+        Plan { seed: plan.seed, duration_ms: end_ms, faults, traffic }
     };
     let shorter = [2, 4, 8].map(|divisor| plan.duration_ms - plan.duration_ms / divisor);
     [last_end.min(plan.duration_ms)].into_iter().chain(shorter).map(ending_at).collect()
@@ -111,7 +114,7 @@ fn earlier_ends(plan: &Plan) -> Vec<Plan> {
 /// Returns plans that omit a part of the time before the first fault.
 fn later_starts(plan: &Plan) -> Vec<Plan> {
     let idle = plan.faults.iter().filter(|fault| is_timed(fault)).map(|fault| fault.start_ms).min().unwrap_or(0);
-    (1..8).rev().map(|eighths| shifted(plan, |time| time - idle / 8 * eighths)).collect()
+    (1..8).rev().map(|eighths| shifted(plan, |time| time.saturating_sub(idle / 8 * eighths))).collect()
 }
 
 fn shifted(plan: &Plan, shift: impl Fn(u64) -> u64) -> Plan {
@@ -119,7 +122,21 @@ fn shifted(plan: &Plan, shift: impl Fn(u64) -> u64) -> Plan {
     for fault in faults.iter_mut().filter(|fault| is_timed(fault)) {
         (fault.start_ms, fault.end_ms) = (shift(fault.start_ms), shift(fault.end_ms));
     }
-    Plan::new(plan.seed, shift(plan.duration_ms), faults)
+    let mut traffic = plan.traffic.clone();
+    traffic.move_bursts(&shift);
+    Plan { seed: plan.seed, duration_ms: shift(plan.duration_ms), faults, traffic }
+}
+
+/// Returns plans whose traffic is the default, wholly or in one respect.
+fn with_simpler_traffic(plan: &Plan) -> Vec<Plan> {
+    let traffic = || plan.traffic.clone();
+    let simpler = [
+        Traffic::default(),
+        Traffic { bursts: Vec::new(), ..traffic() },
+        Traffic { readers: Vec::new(), ..traffic() },
+        Traffic { one_key: false, ..traffic() },
+    ];
+    simpler.into_iter().map(|traffic| Plan { traffic, ..plan.clone() }).collect()
 }
 
 fn is_timed(fault: &Fault) -> bool {
@@ -170,6 +187,7 @@ mod tests {
             plan.shrink(fails);
             assert!(fails(&plan) && plan.faults.len() == 2 && plan.duration_ms < 130, "{plan}");
             assert_eq!(plan.faults[1].hosts, ["b"]);
+            assert!(plan.traffic.is_default());
         }
     }
 
@@ -195,7 +213,7 @@ mod tests {
         let fails = |plan: &Plan| crash(plan).is_some_and(|at| (at + 7 * plan.faults.len() as u64).is_multiple_of(40));
         let nemesis = Nemesis::new(&["a"], &["client"]);
         for lengths in [2..6, 6..10, 20..25] {
-            let plans = (0..).map(|seed| nemesis.plan(seed));
+            let plans = (0..).map(|seed| nemesis.unstructured(seed));
             for mut plan in plans.filter(|plan| lengths.contains(&plan.faults.len()) && fails(plan)).take(2) {
                 plan.shrink(fails);
                 assert_eq!(plan.faults.len(), 1, "{plan}");

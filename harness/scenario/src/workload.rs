@@ -25,6 +25,15 @@ pub trait Workload {
     /// Returns the next request of a client. All randomness must come from `rng`.
     fn generate(&mut self, client: usize, rng: &mut Rng) -> Request;
 
+    /// Returns the next request of a client that only reads. With `None`, the client gets a request of
+    /// [`generate`](Self::generate) instead.
+    fn generate_read(&mut self, _client: usize, _rng: &mut Rng) -> Option<Request> {
+        None
+    }
+
+    /// Asks for the same key in all requests. It is called before the first, in some of the runs.
+    fn use_one_key(&mut self) {}
+
     /// Takes the outcome and the result of a client's latest request. When a client is replaced, it is also called with
     /// [`Outcome::Info`], even if no request is open.
     fn observe(&mut self, _client: usize, _outcome: Outcome, _result: &Value) {}
@@ -76,12 +85,12 @@ impl Request {
 /// Returns a workload of linearizable registers with the keys 0 to 3. `write` stores a value that no other write has.
 /// `read` returns the value, or `nil` before the first write.
 pub fn register() -> impl Workload {
-    Registers { has_cas: false, written: 0, latest: [0; KEYS] }
+    Registers::default()
 }
 
 /// Like [`register`], with `cas [old new]`. It must fail if the register has another value than `old`.
 pub fn cas_register() -> impl Workload {
-    Registers { has_cas: true, written: 0, latest: [0; KEYS] }
+    Registers { has_cas: true, ..Registers::default() }
 }
 
 /// Returns a workload of one set that loses no element. `add` inserts a new element, and `read` returns a list of all.
@@ -99,30 +108,39 @@ pub fn counter() -> impl Workload {
 /// Returns a workload of transactions on lists, which must have a level of consistency. The value of `txn` is a list of
 /// steps, each `[append KEY VALUE]` or `[r KEY nil]`. It returns the steps with the lists that were read.
 pub fn list_append(level: Consistency) -> impl Workload {
-    Transactions { objects: Objects::Lists(level), written: 0 }
+    Transactions::new(Objects::Lists(level))
 }
 
 /// Like [`list_append`], with registers and the step `[w KEY VALUE]`.
 pub fn rw_register(level: Consistency) -> impl Workload {
-    Transactions { objects: Objects::Registers(level), written: 0 }
+    Transactions::new(Objects::Registers(level))
 }
 
 /// Like [`rw_register`], with the keys 0 to 3. The transactions must be linearizable.
 pub fn multi_register() -> impl Workload {
-    Transactions { objects: Objects::MultiRegister, written: 0 }
+    Transactions::new(Objects::MultiRegister)
 }
 
+#[derive(Default)]
 struct Registers {
     has_cas: bool,
+    has_one_key: bool,
     written: i64,
     /// The value of the latest write to each key, which a `cas` expects.
     latest: [i64; KEYS],
 }
 
+impl Registers {
+    /// Draws a key. Low keys are contended. High keys are rarely written, so the loss of a write is seen before the
+    /// next one.
+    fn key(&self, rng: &mut Rng) -> usize {
+        if self.has_one_key { 0 } else { rng.below(1 << KEYS).max(1).leading_zeros() as usize + KEYS - 64 }
+    }
+}
+
 impl Workload for Registers {
     fn generate(&mut self, _: usize, rng: &mut Rng) -> Request {
-        // Low keys are contended. High keys are rarely written, so the loss of a write is seen before the next one.
-        let key = rng.below(1 << KEYS).max(1).leading_zeros() as usize + KEYS - 64;
+        let key = self.key(rng);
         let name = integer(key as u64);
         if rng.one_in(2) {
             return Request::new("read", name, Value::NIL);
@@ -133,6 +151,14 @@ impl Workload for Registers {
         }
         self.latest[key] = self.written;
         Request::new("write", name, self.written)
+    }
+
+    fn generate_read(&mut self, _: usize, rng: &mut Rng) -> Option<Request> {
+        Some(Request::new("read", integer(self.key(rng) as u64), Value::NIL))
+    }
+
+    fn use_one_key(&mut self) {
+        self.has_one_key = true;
     }
 
     fn final_requests(&self) -> Vec<Request> {
@@ -169,6 +195,11 @@ impl Workload for Accumulator {
         Request::new("add", Value::NIL, value)
     }
 
+    /// A client that only read a set would make the size of the history quadratic.
+    fn generate_read(&mut self, _: usize, _: &mut Rng) -> Option<Request> {
+        (self.invariant == Invariant::Counter).then(|| Request::new("read", Value::NIL, Value::NIL))
+    }
+
     fn final_requests(&self) -> Vec<Request> {
         vec![Request::new("read", Value::NIL, Value::NIL)]
     }
@@ -188,6 +219,8 @@ impl Workload for Accumulator {
 
 struct Transactions {
     objects: Objects,
+    /// Number of keys that are in use at a time.
+    keys: u64,
     written: i64,
 }
 
@@ -199,6 +232,14 @@ enum Objects {
 }
 
 impl Transactions {
+    fn new(objects: Objects) -> Self {
+        Self { objects, keys: KEYS as u64, written: 0 }
+    }
+
+    fn key(&self, rng: &mut Rng) -> i64 {
+        self.first_key() + integer(rng.below(self.keys))
+    }
+
     /// Returns the lowest key in use. It rises, so that the lists stay short.
     fn first_key(&self) -> i64 {
         if self.objects == Objects::MultiRegister { 0 } else { self.written / 16 }
@@ -208,7 +249,7 @@ impl Transactions {
 impl Workload for Transactions {
     fn generate(&mut self, _: usize, rng: &mut Rng) -> Request {
         let steps = (0..=rng.below(4)).map(|_| {
-            let key = self.first_key() + integer(rng.below(KEYS as u64));
+            let key = self.key(rng);
             if rng.one_in(2) {
                 return step("r", key, Value::NIL);
             }
@@ -216,6 +257,16 @@ impl Workload for Transactions {
             step(if matches!(self.objects, Objects::Lists(_)) { "append" } else { "w" }, key, self.written.into())
         });
         Request::new("txn", Value::NIL, Value::list(steps))
+    }
+
+    fn generate_read(&mut self, _: usize, rng: &mut Rng) -> Option<Request> {
+        let steps = (0..=rng.below(4)).map(|_| step("r", self.key(rng), Value::NIL));
+        Some(Request::new("txn", Value::NIL, Value::list(steps)))
+    }
+
+    /// Most anomalies of transactions need two keys, so two stay in use.
+    fn use_one_key(&mut self) {
+        self.keys = 2;
     }
 
     fn final_requests(&self) -> Vec<Request> {

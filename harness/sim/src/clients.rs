@@ -1,7 +1,7 @@
 //! Runs the clients, which take their requests from the shared [`Session`].
 
 use crate::event::EventKind;
-use crate::{Cluster, Error, Reply, Request, Rng, Simulation, Value, Workload, now, world};
+use crate::{Cluster, Error, Reply, Request, Rng, Simulation, Traffic, Value, Workload, now, world};
 use proofmark_history::Outcome;
 use proofmark_scenario::run::{Answer, Phase, Session};
 use std::cell::RefCell;
@@ -22,7 +22,7 @@ pub(crate) struct Clients {
 pub(crate) async fn drive<C>(
     index: usize,
     clients: &Clients,
-    connect: &impl AsyncFn(usize) -> Result<C, Error>,
+    connect: impl AsyncFn() -> Result<C, Error>,
     invoke: &impl AsyncFn(&mut C, &Request) -> Result<Reply, Error>,
 ) {
     let mut kept = None;
@@ -30,7 +30,7 @@ pub(crate) async fn drive<C>(
         sleep(clients.pause(index)).await;
         let connection = match &mut kept {
             Some(connection) => connection,
-            None => match clients.within_timeout(connect(index)).await {
+            None => match clients.within_timeout(connect()).await {
                 Ok(connection) => kept.insert(connection),
                 Err(error) => {
                     clients.note_refusal(index, &error);
@@ -48,15 +48,17 @@ pub(crate) async fn drive<C>(
 }
 
 impl Clients {
-    pub(crate) fn new(workload: Box<dyn Workload>, cluster: &Cluster, simulation: &Simulation) -> Self {
+    pub(crate) fn new(workload: Box<dyn Workload>, cluster: &Cluster, simulation: &Simulation, traffic: &Traffic) -> Self {
         let timeout_ms = simulation.timeout_ms;
         // Busy clients find races. With idle ones, timers expire and values stay until a fault meets them.
         let longest_pause_ms = [4, 20, timeout_ms / 4][Rng::of(cluster.seed(), &[u64::MAX]).below(3) as usize];
+        let mut session = Session::new(workload, cluster.client_names.len());
+        session.arrange(traffic, cluster.observer_counts());
         Self {
             first_host: cluster.server_names.len(),
             patience: Duration::from_millis(simulation.operation_timeout_ms.unwrap_or(2 * timeout_ms)),
             longest_pause_ms,
-            session: RefCell::new(Session::new(workload, cluster.client_names.len())),
+            session: RefCell::new(session),
         }
     }
 
@@ -66,7 +68,9 @@ impl Clients {
 
     fn pause(&self, index: usize) -> Duration {
         let longest_ms = if self.session.borrow().phase() == Phase::Faults { self.longest_pause_ms } else { 4 };
-        Duration::from_millis(1 + self.rng(index).below(longest_ms))
+        let usual_ms = self.rng(index).below(longest_ms);
+        let until_burst_ms = world::with(|world| world.plan.traffic.until_burst(world.now_ms));
+        Duration::from_millis(1 + until_burst_ms.map_or(usual_ms, |until_ms| until_ms.min(usual_ms)))
     }
 
     async fn within_timeout<T>(&self, call: impl Future<Output = Result<T, Error>>) -> Result<T, String> {

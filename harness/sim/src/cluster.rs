@@ -4,7 +4,7 @@ use crate::clients::{self, Clients};
 use crate::event::Event;
 use crate::run::{CheckedTrace, Failure};
 use crate::{Request, Value, Workload};
-use proofmark_scenario::run::client_name;
+use proofmark_scenario::run::{Observers, client_name};
 use std::fmt::Display;
 use std::pin::Pin;
 use std::rc::Rc;
@@ -18,6 +18,7 @@ pub struct Cluster {
     pub(crate) client_names: Vec<String>,
     pub(crate) servers: Vec<Server>,
     pub(crate) clients: Option<(Box<dyn Workload>, Client)>,
+    pub(crate) observer: Option<Observer>,
     pub(crate) invariants: Vec<Check>,
     pub(crate) final_checks: Vec<Check>,
     pub(crate) trace: Option<TraceCheck>,
@@ -35,6 +36,9 @@ pub(crate) type Server = Rc<dyn Fn() -> LocalFuture<String>>;
 
 /// Starts the client with an index.
 pub(crate) type Client = Box<dyn Fn(usize, Rc<Clients>) -> LocalFuture<()>>;
+
+/// Starts the observer with an index among the clients, for the server of a name.
+pub(crate) type Observer = Box<dyn Fn(usize, String, Rc<Clients>) -> LocalFuture<()>>;
 
 /// Checks the records among the events of a run.
 pub(crate) type TraceCheck = Box<dyn FnOnce(&[Event], &mut CheckedTrace) -> Result<(), Failure>>;
@@ -55,6 +59,7 @@ impl Cluster {
             client_names: Vec::new(),
             servers: Vec::new(),
             clients: None,
+            observer: None,
             invariants: Vec::new(),
             final_checks: Vec::new(),
             trace: None,
@@ -62,6 +67,8 @@ impl Cluster {
         setup(&mut cluster);
         assert!(!cluster.servers.is_empty(), "the cluster has no server; call `Cluster::server`");
         assert!(!cluster.client_names.is_empty(), "the cluster has no client; call `Cluster::clients`");
+        let count = cluster.client_names.len() + cluster.observer_counts().count();
+        cluster.client_names = (0..count).map(client_name).collect();
         let names = cluster.host_names();
         for (index, name) in names.iter().enumerate() {
             assert!(!names[..index].contains(name), "two hosts have the name `{name}`; rename a server");
@@ -71,6 +78,21 @@ impl Cluster {
 
     pub(crate) fn host_names(&self) -> Vec<String> {
         [&self.server_names[..], &self.client_names].concat()
+    }
+
+    pub(crate) fn observer_counts(&self) -> Observers {
+        Observers { servers: self.server_names.len(), each: if self.observer.is_some() { OBSERVERS } else { 0 } }
+    }
+
+    /// Returns the main task of a client or an observer.
+    pub(crate) fn start_client(&self, client: &Client, index: usize, clients: Rc<Clients>) -> LocalFuture<()> {
+        let position = index.checked_sub(self.client_names.len() - self.observer_counts().count());
+        match self.observer.as_ref().zip(position) {
+            Some((observer, position)) => {
+                observer(index, self.server_names[position % self.server_names.len()].clone(), clients)
+            }
+            None => client(index, clients),
+        }
     }
 
     /// Returns the seed of the run. Use it to vary the number of servers or their settings.
@@ -108,10 +130,31 @@ impl Cluster {
         let functions = Rc::new((connect, invoke));
         let client: Client = Box::new(move |index, clients| {
             let functions = Rc::clone(&functions);
-            Box::pin(async move { clients::drive(index, &clients, &functions.0, &functions.1).await })
+            Box::pin(async move { clients::drive(index, &clients, async || functions.0(index).await, &functions.1).await })
         });
         self.client_names = (0..count).map(client_name).collect();
         self.clients = Some((Box::new(workload), client));
+    }
+
+    /// Adds three further clients for each server, which stay with it. One of them only reads.
+    ///
+    /// Other clients leave a server that has been replaced as the leader, or all wait for its answers. Observers see what
+    /// it still says. A follower may refuse them for ever, so the recovery does not wait for them, and they make no final
+    /// requests. `connect` takes the name of the server, and `invoke` is like that of [`clients`](Self::clients).
+    ///
+    /// # Panics
+    /// If it is called twice.
+    pub fn observers<C: 'static>(
+        &mut self,
+        connect: impl AsyncFn(&str) -> Result<C, Error> + 'static,
+        invoke: impl AsyncFn(&mut C, &Request) -> Result<Reply, Error> + 'static,
+    ) {
+        assert!(self.observer.is_none(), "all servers have the same observers, so call `Cluster::observers` once");
+        let functions = Rc::new((connect, invoke));
+        self.observer = Some(Box::new(move |index, server, clients| {
+            let functions = Rc::clone(&functions);
+            Box::pin(async move { clients::drive(index, &clients, async || functions.0(&server).await, &functions.1).await })
+        }));
     }
 
     /// Adds a rule that must hold after each simulated millisecond. The error explains a violation.
@@ -137,3 +180,6 @@ impl Reply {
         Self(Err(reason.to_string()))
     }
 }
+
+/// Number of observers of each server.
+const OBSERVERS: usize = 3;

@@ -57,7 +57,7 @@ mod world;
 pub use cluster::{Cluster, Error, Reply};
 pub use context::{disk_fault, note, now, plan, random, reached, system_time, violation};
 pub use proofmark_history::{self as history, Value};
-pub use proofmark_scenario::{Fault, FaultKind, Plan, PlanError, Request, Rng, Workload, workload};
+pub use proofmark_scenario::{Fault, FaultKind, Plan, PlanError, Request, Rng, Traffic, Workload, workload};
 pub use report::{Report, Verdict};
 pub use simulation::Simulation;
 #[cfg(feature = "trace")]

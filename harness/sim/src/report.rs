@@ -2,7 +2,7 @@
 
 use crate::run::{Failure, Run};
 use crate::{FaultKind, Plan, page};
-use proofmark_scenario::run::{Counts, Finding, ReportText, Rule, history_lines};
+use proofmark_scenario::run::{Counts, Coverage, Finding, ReportText, Rule, history_lines};
 use std::backtrace::BacktraceStatus;
 use std::collections::BTreeMap;
 use std::fmt::{self, Formatter};
@@ -51,6 +51,8 @@ pub(crate) struct Tally {
     operations: Counts,
     /// The number of faults of each enabled kind that changed their run.
     fired: BTreeMap<FaultKind, u64>,
+    /// The shapes of the episodes among those faults.
+    pub(crate) coverage: Coverage,
     /// The number of faults that were aimed at each step.
     aimed: BTreeMap<&'static str, u64>,
     /// The lowest seed whose history or trace is undecided.
@@ -169,11 +171,7 @@ impl ShownRun {
         let subject = format!("the run of seed {}", run.plan.seed);
         let mut text = ReportText::new("violated", Some(failure.rule.name()), &subject);
         text.add_lines(&failure.explanation);
-        let heading = match self.shrunk_from {
-            Some(count) => format!("The faults, shrunk from {count} to {}:", run.plan.faults.len()),
-            None => "The faults:".to_owned(),
-        };
-        text.add_section(&heading, run.plan.to_string().lines());
+        text.add_plan(&run.plan, self.shrunk_from);
         if let Some(focus) = run.focus() {
             // The last messages before a wrong answer rarely explain it, but those before a panic do.
             let recent = if failure.operations.is_empty() { SHOWN_EVENTS } else { 0 };
@@ -249,6 +247,7 @@ impl Tally {
                 lines.push(format!("{label}: {}", items.join(", ")));
             }
         }
+        lines.extend((self.coverage.possible() > 0).then(|| self.coverage.to_string()));
         for seed in &self.vacuous_pins {
             lines.push(format!("note: the pinned plan of seed {seed} is vacuous, so it no longer tests anything."));
         }

@@ -121,7 +121,7 @@ impl Run {
         let mut run = Self::empty(plan, cluster.host_names());
         World::install(&run.plan, &run.hosts, simulation.kinds.contains(&FaultKind::FailingDisk), aiming);
         let (workload, client) = cluster.clients.take().expect("a cluster has clients");
-        let clients = Rc::new(Clients::new(workload, &cluster, simulation));
+        let clients = Rc::new(Clients::new(workload, &cluster, simulation, &run.plan.traffic));
         let mut driver = None;
         let ended = guard::catch(&run.hosts, || {
             let driver = driver.insert(Driver::new(&mut cluster, &client, &clients, &run.plan, heartbeat));
@@ -268,7 +268,7 @@ impl<'a> Driver<'a> {
         let processes: Vec<_> =
             servers.map(|(host, (name, main))| Process::start(&mut sim, host, name, main)).collect();
         for (index, name) in cluster.client_names.iter().enumerate() {
-            let (host, client) = (processes.len() + index, client(index, Rc::clone(clients)));
+            let (host, client) = (processes.len() + index, cluster.start_client(client, index, Rc::clone(clients)));
             sim.client(name.as_str(), async move {
                 world::with(|world| world.hosts[host].runtime = Some(Handle::current().id()));
                 client.await;

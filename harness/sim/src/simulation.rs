@@ -4,7 +4,7 @@ use crate::report::{Report, ShownRun, Tally};
 use crate::run::Run;
 use crate::{Cluster, FaultKind, Plan, PlanError, Verdict};
 use proofmark_scenario::Nemesis;
-use proofmark_scenario::run::Rule;
+use proofmark_scenario::run::{Coverage, Rule};
 use proofmark_scenario::saved::{self, Requested};
 use std::num::NonZero;
 use std::path::Path;
@@ -54,7 +54,7 @@ impl Simulation {
         Self { seeds, ..self }
     }
 
-    /// Names the longest timeout of the program. The default is 1 s. Faults last up to four times as long.
+    /// Names the longest timeout of the program. The default is 1 s. Most faults last up to four times as long.
     ///
     /// # Panics
     /// If it is less than 20 ms or more than an hour.
@@ -201,8 +201,11 @@ impl Simulation {
             if seed > 0 && seed.is_multiple_of(1_000) {
                 saved::note(&format!("starting seed {seed} of {}", self.seeds));
             }
-            let run = self.run_seed(seed);
-            tally.lock().unwrap_or_else(PoisonError::into_inner).add(&run, false);
+            let (run, coverage) = self.run_seed(seed);
+            let mut tally = tally.lock().unwrap_or_else(PoisonError::into_inner);
+            tally.add(&run, false);
+            tally.coverage.add(&coverage);
+            drop(tally);
             if let Some(shown) = self.examine(run, seed < 3 || seed.is_multiple_of(32)) {
                 lowest.fetch_min(seed, Ordering::Relaxed);
                 return Some(shown);
@@ -242,7 +245,7 @@ impl Simulation {
                 replay().map_err(|error: crate::Error| format!("cannot replay {}: {error}", file.display()))
             }
             Requested::Seed(seed) => {
-                let run = self.run_seed(seed);
+                let (run, _) = self.run_seed(seed);
                 Ok(Report::new(Tally::of(&run, false), Some(self.shrink(self.run_again(run)))))
             }
             Requested::Seeds(seeds) => Ok(self.clone().seeds(seeds).run()),
@@ -252,16 +255,21 @@ impl Simulation {
     fn validate(&self, plan: &Plan) -> Result<(), PlanError> {
         let cluster = Cluster::new(plan.seed, &*self.setup);
         plan.validate_kinds(FaultKind::ALL)?;
+        plan.validate_without_aims()?;
         plan.validate(&cluster.server_names, &cluster.client_names)
     }
 
-    fn run_seed(&self, seed: u64) -> Run {
+    /// Runs the plan of a seed, and returns it with the shapes of its episodes.
+    fn run_seed(&self, seed: u64) -> (Run, Coverage) {
         let cluster = Cluster::new(seed, &*self.setup);
         let mut nemesis = Nemesis::new(&cluster.server_names, &cluster.client_names);
         nemesis.kinds.clone_from(&self.kinds);
         nemesis.timeout_ms = self.timeout_ms;
         nemesis.duration_ms = self.duration_ms.unwrap_or(10 * self.timeout_ms);
-        Run::of_seed(self, &nemesis, seed)
+        let run = Run::of_seed(self, &nemesis, seed);
+        let fired = run.plan.faults.iter().zip(&run.fired).filter_map(|(fault, has_fired)| has_fired.then_some(fault));
+        let coverage = Coverage::of(&nemesis, fired);
+        (run, coverage)
     }
 
     /// Returns the run if it has failed, or if it is to be repeated and differs then.

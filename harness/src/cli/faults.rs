@@ -7,7 +7,7 @@ use super::{CommandResult, Failure, exit, interrupt};
 use proofmark_check::memory;
 use proofmark_conform::history::{CheckResult, Limits, Validity};
 use proofmark_conform::outcome::ConformVerdict;
-use proofmark_faults::{Error, Plan, Run, Test, Verdict, Watch};
+use proofmark_faults::{Coverage, Error, Plan, Run, Test, Verdict, Watch, quote};
 use proofmark_input::units::parse_positive_duration;
 use proofmark_registry::Registry;
 use proofmark_registry::trace::{case_for, follow_inputs, open};
@@ -29,10 +29,13 @@ pub(super) struct Faults {
     /// Seed of the first run's plan and requests (default: a random one)
     #[arg(long, value_name = "S")]
     seed: Option<u64>,
-    /// Number of runs, each with the next seed or the same --plan; they end at the first violation
-    #[arg(long, visible_aliases = ["seeds", "walks"], value_name = "N", default_value_t = 1)]
+    /// Number of runs, each with the next seed or the same --plan; they end at the first violation (default: 1)
+    #[arg(long, visible_aliases = ["seeds", "walks"], value_name = "N")]
     #[arg(value_parser = clap::value_parser!(u64).range(1..))]
-    runs: u64,
+    runs: Option<u64>,
+    /// Make as many runs as fit into this time, such as 10m; they end at the first violation
+    #[arg(long = "for", value_name = "DUR", value_parser = parse_positive_duration)]
+    time: Option<Duration>,
     /// Length of the phase with faults, such as 90s or 1h30m
     #[arg(long, value_name = "DUR", value_parser = parse_positive_duration)]
     duration: Option<Duration>,
@@ -42,9 +45,23 @@ pub(super) struct Faults {
     /// After a violation, look for a smaller plan that shows it; each candidate gets as many runs as --runs
     #[arg(long)]
     shrink: bool,
+    /// Copy the nodes' directories into the directory of each run that is saved
+    #[arg(long)]
+    keep_data: bool,
     /// Accept a run without the kinds of fault that this machine cannot inject, instead of calling it incomplete
     #[arg(long = "allow-missing-faults")]
     allows_missing: bool,
+}
+
+/// The runs so far, and the bounds of their number and their time.
+struct Campaign {
+    started: Instant,
+    most_runs: Option<u64>,
+    time: Option<Duration>,
+    runs: u64,
+    /// The time that the last run took besides the duration of its plan.
+    overhead: Duration,
+    coverage: Coverage,
 }
 
 /// Shows the progress of a run, and ends it at Ctrl-C.
@@ -78,32 +95,42 @@ pub(super) fn run(session: &mut Session<'_>, args: &Faults) -> CommandResult {
         Ok::<_, Error>(run)
     };
     let first_seed = args.seed.unwrap_or_else(|| RandomState::new().hash_one(()) % 1_000_000);
+    let mut campaign = Campaign::new(args);
     let (mut code, mut checked, mut has_violation) = (exit::OK, Vec::new(), false);
-    for number in (0..args.runs).take_while(|_| !interrupt::by_user()) {
+    let plan_of = |number| saved.clone().unwrap_or_else(|| test.plan(first_seed.wrapping_add(number)));
+    while !interrupt::by_user() {
         let started = Instant::now();
-        let plan = saved.clone().unwrap_or_else(|| test.plan(first_seed.wrapping_add(number)));
-        let Some(mut run) = session.attempt(run_plan(&plan).map_err(Failure::from)) else { break };
-        let (verdict, is_broken) = (run.report.verdict(), run.report.rule().is_some());
-        let is_kept = verdict != Verdict::Ok || number + 1 == args.runs || session.global.report.is_some();
+        let plan = plan_of(campaign.runs);
         let name = format!("{}-{}", test.name(), plan.seed);
+        let result = run_plan(&plan).map_err(|error| save_error(session, args, &name, error));
+        let Some(mut run) = session.attempt(result) else { break };
+        campaign.add(&mut run, started.elapsed());
+        let (verdict, is_broken) = (run.report.verdict(), run.report.rule().is_some());
+        let is_last = is_broken || !campaign.has_room_for(&plan_of(campaign.runs));
+        let is_kept = verdict != Verdict::Ok || is_last || session.global.report.is_some();
         checked.push(conclude(session, args, &mut run, is_kept.then_some(&name), started)?);
         code = exit::worse(code, verdict.exit_code());
+        has_violation = is_broken;
         if is_broken && args.shrink {
-            let mut run = run.shrink(args.runs, &watch, run_plan);
+            let plan = run.plan.clone();
+            let mut run = run.shrink(args.runs.unwrap_or(1), &watch, run_plan);
             if run.plan == plan {
                 note("No smaller plan has shown the violation. With more --runs, each candidate gets more attempts.");
             } else {
                 checked.push(conclude(session, args, &mut run, Some(&format!("{name}-shrunk")), started)?);
             }
         }
-        if is_broken {
-            has_violation = true;
+        if is_last {
             break;
         }
     }
-    let unstarted = args.runs.saturating_sub(checked.len() as u64);
-    if interrupt::by_user() && !has_violation && unstarted > 0 {
-        note(format_args!("{unstarted} of {} runs were not made.", args.runs));
+    if args.time.is_some() && !watch.is_quiet {
+        note(campaign.summary());
+    } else if let Some(most) = campaign.most_runs.filter(|&most| campaign.runs < most)
+        && interrupt::by_user()
+        && !has_violation
+    {
+        note(format_args!("{} of {most} runs were not made.", most - campaign.runs));
     }
     if args.shrink && !has_violation && !checked.is_empty() && !interrupt::by_user() {
         note("There is nothing to shrink, since no violation has shown. It may need more --runs.");
@@ -111,6 +138,22 @@ pub(super) fn run(session: &mut Session<'_>, args: &Faults) -> CommandResult {
     let report = HistoryReport::new(session.run(), checked);
     session.write_history_reports(&report);
     Ok(exit::ended(session.with_failures(code), !interrupt::by_user()))
+}
+
+/// Saves what a run has left that ended with an error, and returns the error with the place of the logs.
+fn save_error(session: &Session<'_>, args: &Faults, name: &str, error: Error) -> Failure {
+    match error.save(&runs_directory(session), name, args.keep_data) {
+        Ok(None) => error.into(),
+        Ok(Some(directory)) => Failure::Usage(plain_lines(&format!(
+            "{error}\nThe whole logs are in {}.",
+            directory.join("logs").display()
+        ))),
+        Err(cause) => Failure::Usage(plain_lines(&format!("{error}\nThe logs were not saved: {cause}"))),
+    }
+}
+
+fn runs_directory(session: &Session<'_>) -> PathBuf {
+    session.global.report.clone().unwrap_or_else(|| RUNS.into())
 }
 
 /// Saves a run if it has a name, and prints its report. Returns its entry in the reports of the whole command.
@@ -121,10 +164,13 @@ fn conclude(
     name: Option<&String>,
     started: Instant,
 ) -> Result<CheckedHistory, Failure> {
-    let parent = session.global.report.clone().unwrap_or_else(|| RUNS.into());
+    let parent = runs_directory(session);
     let saved = name.map(|name| run.save(&parent, name)).transpose();
     let warn = |error| note(format_args!("warning: the run was not saved in {}: {error}", parent.display()));
     let directory = saved.map_err(warn).ok().flatten();
+    if let Some(Err(error)) = directory.as_ref().filter(|_| args.keep_data).map(|it| run.save_directories(it)) {
+        note(format_args!("warning: the nodes' directories were not saved: {error}"));
+    }
     run.report.set_repeat(repeat_command(&session.program, args, run.plan.seed, directory.as_deref()));
     let page = directory.as_ref().map(|directory| directory.join(PAGE));
     let page =
@@ -167,14 +213,14 @@ fn repeat_command(program: &str, args: &Faults, seed: u64, directory: Option<&Pa
     words.extend(args.allows_missing.then(|| "--allow-missing-faults".to_owned()));
     if let Some(plan) = directory.map(|directory| directory.join("plan.json")).or_else(|| args.plan.clone()) {
         words.extend(["--plan".to_owned(), plan.display().to_string()]);
-        words.extend(["--runs".to_owned(), args.runs.max(REPEATS).to_string()]);
+        words.extend(["--runs".to_owned(), args.runs.unwrap_or(1).max(REPEATS).to_string()]);
     } else {
         words.extend(["--seed".to_owned(), seed.to_string()]);
         words.extend(args.duration.map(|duration| format!("--duration={}ms", duration.as_millis())));
     }
     let is_plain = |word: &str| word.chars().all(|c| c.is_ascii_alphanumeric() || "-_./=,:".contains(c));
-    let quote = |word: String| if is_plain(&word) { word } else { format!("'{}'", word.replace('\'', r"'\''")) };
-    words.into_iter().map(quote).collect::<Vec<_>>().join(" ")
+    let word_of = |word: String| if is_plain(&word) { word } else { quote(&word) };
+    words.into_iter().map(word_of).collect::<Vec<_>>().join(" ")
 }
 
 /// Checks the nodes' traces as `trace` does. A trace that cannot be read leaves the verdict undecided.
@@ -202,6 +248,35 @@ fn check_traces(registry: &Registry, model: &str, files: &[PathBuf]) -> (Validit
 
 fn assignment(text: &str) -> Result<(String, String), &'static str> {
     text.split_once('=').map(|(name, value)| (name.to_owned(), value.to_owned())).ok_or("write NAME=VALUE")
+}
+
+impl Campaign {
+    fn new(args: &Faults) -> Self {
+        Self {
+            started: Instant::now(),
+            most_runs: args.runs.or(args.time.is_none().then_some(1)),
+            time: args.time,
+            runs: 0,
+            overhead: Duration::ZERO,
+            coverage: Coverage::default(),
+        }
+    }
+
+    fn add(&mut self, run: &mut Run, time: Duration) {
+        self.runs += 1;
+        self.overhead = time.saturating_sub(Duration::from_millis(run.plan.duration_ms));
+        run.report.count_shapes(&mut self.coverage);
+    }
+
+    /// Returns whether a further run is wanted, and will probably end in time.
+    fn has_room_for(&self, plan: &Plan) -> bool {
+        let end = self.started.elapsed() + self.overhead + Duration::from_millis(plan.duration_ms);
+        self.most_runs.is_none_or(|most| self.runs < most) && self.time.is_none_or(|time| end <= time)
+    }
+
+    fn summary(&self) -> String {
+        format!("runs: {} in {} s; {}", self.runs, self.started.elapsed().as_secs(), self.coverage)
+    }
 }
 
 impl Watch for Progress {

@@ -62,6 +62,21 @@ impl Log {
         log.first.iter().chain(&log.latest).cloned().collect()
     }
 
+    /// Returns the lines that are kept after the first `read` of all, and sets `read` to the number of all lines.
+    pub(crate) fn lines_after(&self, read: &mut u64) -> Vec<Line> {
+        let log = lock(&self.0);
+        let first = log.first.iter().skip(*read as usize);
+        let before_latest = log.first.len() as u64 + log.omitted;
+        let latest = log.latest.iter().skip(read.saturating_sub(before_latest) as usize);
+        *read = before_latest + log.latest.len() as u64;
+        first.chain(latest).cloned().collect()
+    }
+
+    /// Returns the number of lines before those that are not kept.
+    pub(crate) fn omitted_after(&self) -> usize {
+        lock(&self.0).first.len()
+    }
+
     /// Returns the number of lines that are not kept.
     pub fn omitted(&self) -> u64 {
         lock(&self.0).omitted

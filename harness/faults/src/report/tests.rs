@@ -4,7 +4,7 @@ use super::Report;
 use crate::Verdict;
 use crate::record::{Death, HostLog, InjectedFault, Record};
 use proofmark_history::{Anomaly, CheckResult, HistoryBuilder, Limits, Outcome, Place, Validity, Value};
-use proofmark_scenario::run::{Failure, Rule};
+use proofmark_scenario::run::{Coverage, Failure, Rule};
 use proofmark_scenario::{Fault, FaultKind, Workload, workload};
 use std::collections::BTreeMap;
 use std::time::Duration;
@@ -27,11 +27,14 @@ fn record(operations: impl IntoIterator<Item = (i64, &'static str, i64, Outcome)
         name: "test.toml".to_owned(),
         workload: "lock".to_owned(),
         seed: 7,
+        nodes: ["n1", "n2", "n3"].map(String::from).into(),
         clients: vec![("client-0".to_owned(), Some("n1".to_owned())), ("client-1".to_owned(), None)],
         history: history.finish(),
         checked: Ok(CheckResult::valid()),
         errors: BTreeMap::new(),
         faults: vec![fault(FaultKind::Kill, 100, 200, true)],
+        coverage: Coverage::default(),
+        progress: None,
         faults_end: Duration::from_millis(200),
         expects_faults: true,
         accepts_left_out: false,
@@ -153,7 +156,7 @@ fn text_of_programs_stays_text_and_a_long_run_has_a_small_page() {
     record.errors = (0..100_000).map(|index| (index, format!("{markup}{index}"))).collect();
     record.checked = Ok(CheckResult::of(vec![Anomaly::new("stale").sentence(&markup, &[7, 50_000])]));
     let lines = (0..10_000).map(|ms| (Duration::from_millis(10 * ms), format!("{markup}line {ms}."))).collect();
-    record.logs = vec![HostLog { host: markup.clone(), lines, omitted: 0 }];
+    record.logs = vec![HostLog { host: markup.clone(), lines, omitted: 0, omitted_after: 0 }];
     (record.name, record.faults[0].fault.hosts) = (markup.clone(), vec![markup]);
     let report = Report::new(record);
     let page = report.page();

@@ -25,6 +25,8 @@ pub enum Rule {
         /// Whether it has ever succeeded. If not, the test is more likely at fault than the system.
         has_worked: bool,
     },
+    /// A connected majority has completed no update in time.
+    Progress,
     /// The recorded trace is no behaviour of its model.
     Trace,
     /// A task has panicked.
@@ -63,6 +65,7 @@ impl Rule {
         match self {
             Self::Anomaly(name) | Self::Check(name) => name,
             Self::Recovery { .. } => "recovery",
+            Self::Progress => "progress",
             Self::Trace => "trace",
             Self::Panic => "panic",
             Self::Exit => "exit",

@@ -1,5 +1,6 @@
 //! The layout of a report's text.
 
+use crate::Plan;
 use std::fmt::{self, Display, Write};
 
 /// The text of a report: a headline with the verdict and the broken rule, and sections of indented lines.
@@ -36,6 +37,15 @@ impl ReportText {
             self.add_heading(heading);
             self.add_lines(lines);
         }
+    }
+
+    /// Adds the plan of the run. `shrunk_from` is its number of faults before it was shrunk.
+    pub fn add_plan(&mut self, plan: &Plan, shrunk_from: Option<usize>) {
+        let heading = match shrunk_from {
+            Some(count) => format!("The faults, shrunk from {count} to {}:", plan.faults.len()),
+            None => "The faults:".to_owned(),
+        };
+        self.add_section(&heading, plan.to_string().lines());
     }
 
     /// Adds the events that led to the failure, in the order of their times.

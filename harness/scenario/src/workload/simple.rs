@@ -12,7 +12,7 @@ use std::collections::BTreeSet;
 /// Returns a workload of linearizable strings with the keys 0 to 3. `put` replaces a string, `append` extends it, and
 /// `get` returns it, or `nil` if it is empty.
 pub fn kv() -> impl Workload {
-    Strings { written: 0 }
+    Strings { keys: KEYS as u64, written: 0 }
 }
 
 /// Returns a workload of one linearizable queue. `enqueue` adds a new value, and `dequeue` removes and returns the
@@ -40,17 +40,26 @@ pub fn long_fork() -> impl Workload {
 }
 
 struct Strings {
+    keys: u64,
     written: u64,
 }
 
 impl Workload for Strings {
     fn generate(&mut self, _: usize, rng: &mut Rng) -> Request {
-        let key = integer(rng.below(KEYS as u64));
+        let key = integer(rng.below(self.keys));
         if rng.one_in(2) {
             return Request::new("get", key, Value::NIL);
         }
         self.written += 1;
         Request::new(if rng.one_in(4) { "put" } else { "append" }, key, format!("x{}y", self.written).as_str())
+    }
+
+    fn generate_read(&mut self, _: usize, rng: &mut Rng) -> Option<Request> {
+        Some(Request::new("get", integer(rng.below(self.keys)), Value::NIL))
+    }
+
+    fn use_one_key(&mut self) {
+        self.keys = 1;
     }
 
     fn final_requests(&self) -> Vec<Request> {
@@ -112,6 +121,10 @@ impl Workload for Bank {
         Request::new("transfer", Value::NIL, Value::map(fields.map(|(name, value)| (name, integer(value)))))
     }
 
+    fn generate_read(&mut self, _: usize, _: &mut Rng) -> Option<Request> {
+        Some(Request::new("read", Value::NIL, Value::NIL))
+    }
+
     fn final_requests(&self) -> Vec<Request> {
         vec![Request::new("read", Value::NIL, Value::NIL)]
     }
@@ -159,6 +172,10 @@ impl Workload for LongFork {
         }
         // Only the group of the latest write can still fork.
         read_group(self.latest_group())
+    }
+
+    fn generate_read(&mut self, _: usize, _: &mut Rng) -> Option<Request> {
+        Some(read_group(self.latest_group()))
     }
 
     fn final_requests(&self) -> Vec<Request> {

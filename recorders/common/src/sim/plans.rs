@@ -43,7 +43,7 @@ pub fn plan_of(seed: u64, timing: Timing) -> Plan {
     nemesis.duration_ms = duration_ms;
     let mut rng = Rng::of(seed, &[]);
     let plans = duration_ms.div_ceil(TIMEOUTS_FOR_A_PLAN * timeout_ms);
-    let mut faults: Vec<_> = (0..plans).flat_map(|_| nemesis.plan(rng.next_u64()).faults).collect();
+    let mut faults: Vec<_> = (0..plans).flat_map(|_| nemesis.unstructured(rng.next_u64()).faults).collect();
     for fault in &mut faults {
         adapt(fault, timing, &mut rng);
     }
@@ -112,6 +112,7 @@ pub(super) fn parse(json: &str) -> Result<Plan, String> {
     let mut kinds = DRAWN.to_vec();
     kinds.push(FaultKind::Command);
     plan.validate_kinds(&kinds).map_err(|error| error.to_string())?;
+    plan.validate_without_aims().map_err(|error| error.to_string())?;
     let mut hosts = nodes();
     hosts.push(LEADER.to_owned());
     plan.validate(&hosts, &[]).map_err(|error| format!("{error}; the hosts are {}", hosts.join(", ")))?;

@@ -48,7 +48,7 @@ pub(super) struct ActiveFault {
 pub(super) fn plan(seed: u64, load: Load) -> Plan {
     let mut nemesis = Nemesis::new(&ROLES[..Settings::draw(seed, load).node_count()], &CLIENTS);
     (nemesis.kinds, nemesis.timeout_ms, nemesis.duration_ms) = (KINDS.to_vec(), TIMEOUT_MS, DURATION_MS);
-    let (mut plan, mut rng) = (nemesis.plan(seed), Stream::Targets.of(seed, 0));
+    let (mut plan, mut rng) = (nemesis.unstructured(seed), Stream::Targets.of(seed, 0));
     // The nemesis treats all servers alike, but the faults of a leader matter most.
     for fault in plan.faults.iter_mut().filter(|_| rng.one_in(2)) {
         aim_at_leader(fault);

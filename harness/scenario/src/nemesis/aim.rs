@@ -49,7 +49,7 @@ impl Aim {
         let mut fault = (start_ms < nemesis.duration_ms)
             .then(|| nemesis.fault_at(kind, start_ms, |_| Some(vec![host.to_owned()]), &mut rng))??;
         // A process that is back at once meets the rest of the exchange that it has forgotten.
-        if kind.traits().restarts && of_step.one_in(2) {
+        if kind.restarts() && of_step.one_in(2) {
             fault.end_ms = fault.end_ms.min(start_ms.saturating_add(1 + rng.below(4)));
         }
         *count += 1;

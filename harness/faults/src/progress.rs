@@ -1,0 +1,107 @@
+//! Checks that a majority of the nodes keeps completing updates while the others have faults.
+
+use crate::record::Record;
+use crate::verdict::{seconds, span};
+use proofmark_history::Outcome;
+use proofmark_scenario::Fault;
+use proofmark_scenario::run::{Failure, Rule, describe, is_update};
+use std::ops::Range;
+use std::time::Duration;
+
+/// The result of the check.
+#[derive(Default)]
+pub(crate) struct Progress {
+    /// Number of the times that it could judge in which some fault was active.
+    pub(crate) judged: usize,
+    /// The first time without an update, and its end.
+    pub(crate) stall: Option<(Failure, Duration)>,
+}
+
+/// An update of a client.
+struct Attempt<'a> {
+    invoked: Duration,
+    succeeded: Option<Duration>,
+    /// The node of its client, if that has one.
+    node: Option<&'a str>,
+}
+
+impl Progress {
+    /// Judges each time of at least `limit` in which no fault begins or ends, and a majority is connected.
+    pub(crate) fn of(record: &Record, limit: Duration) -> Self {
+        let attempts = attempts(record);
+        let faults = || record.faults.iter().filter(|it| it.start < record.faults_end);
+        let mut changes: Vec<_> = faults().flat_map(|it| [it.start, it.end.min(record.faults_end)]).collect();
+        changes.push(record.faults_end);
+        changes.sort_unstable();
+        let mut progress = Self::default();
+        for stretch in changes.windows(2).map(|pair| pair[0]..pair[1]).filter(|it| it.start + limit <= it.end) {
+            let is_active = |it: &&crate::record::InjectedFault| it.start <= stretch.start && stretch.end <= it.end;
+            let active: Vec<_> = faults().filter(is_active).map(|it| &it.fault).collect();
+            let Some(healthy) = healthy_nodes(&record.nodes, &active) else { continue };
+            let gap = longest_gap(&attempts, &stretch);
+            let is_stall = gap.start + limit <= gap.end;
+            if is_stall && !was_asked(&attempts, &healthy, &gap) {
+                continue;
+            }
+            progress.judged += usize::from(!active.is_empty());
+            if is_stall && progress.stall.is_none() {
+                progress.stall = Some((failure(&gap, &healthy, &active, limit), gap.end));
+            }
+        }
+        progress
+    }
+}
+
+fn attempts(record: &Record) -> Vec<Attempt<'_>> {
+    let operations = record.history.operations().iter().enumerate();
+    let attempt = |(index, operation): (usize, &proofmark_history::Operation)| {
+        let (invoked, completed) = span(operation);
+        let succeeded = completed.filter(|_| operation.outcome() == Outcome::Ok);
+        Attempt { invoked, succeeded, node: record.client(index).1 }
+    };
+    operations.filter(|(_, it)| is_update(it.function(), it.input())).map(attempt).collect()
+}
+
+/// Returns the nodes that belong to some majority without faults of its own or of its links. Returns `None` if there
+/// is no such majority, or if a fault keeps a client from it.
+fn healthy_nodes<'a>(nodes: &'a [String], faults: &[&Fault]) -> Option<Vec<&'a str>> {
+    let set_of = |names: &[String]| {
+        names.iter().try_fold(0_u32, |set, name| Some(set | 1 << nodes.iter().position(|node| node == name)?))
+    };
+    // A fault of nodes has no peers, and spoils each majority that has one of its hosts.
+    let sides = |fault: &&Fault| {
+        Some((set_of(&fault.hosts)?, if fault.kind.is_of_network() { set_of(&fault.peers)? } else { u32::MAX }))
+    };
+    let faults: Vec<_> = faults.iter().map(sides).collect::<Option<_>>()?;
+    let majorities = (0..1_u32 << nodes.len()).filter(|set| set.count_ones() as usize > nodes.len() / 2);
+    let is_whole = |set: &u32| faults.iter().all(|(hosts, peers)| set & hosts == 0 || set & peers == 0);
+    let healthy = majorities.filter(is_whole).reduce(|one, other| one | other)?;
+    Some(nodes.iter().enumerate().filter(|(index, _)| healthy & 1 << index != 0).map(|(_, node)| &**node).collect())
+}
+
+/// Returns the longest part of a time in which no update succeeded.
+fn longest_gap(attempts: &[Attempt<'_>], stretch: &Range<Duration>) -> Range<Duration> {
+    let mut times: Vec<_> = attempts.iter().filter_map(|it| it.succeeded).filter(|it| stretch.contains(it)).collect();
+    times.extend([stretch.start, stretch.end]);
+    times.sort_unstable();
+    let gaps = times.windows(2).map(|pair| pair[0]..pair[1]);
+    gaps.max_by_key(|gap| gap.end.saturating_sub(gap.start)).unwrap_or(stretch.start..stretch.start)
+}
+
+/// Returns whether each healthy node could have got an update in the second half of a gap. Any of them may be the
+/// leader, and a client that still waits for an older answer proves nothing.
+fn was_asked(attempts: &[Attempt<'_>], healthy: &[&str], gap: &Range<Duration>) -> bool {
+    let late = (gap.start + gap.end) / 2..gap.end;
+    let is_asked = |node| attempts.iter().any(|it| late.contains(&it.invoked) && it.node.is_none_or(|own| own == node));
+    healthy.iter().copied().all(is_asked)
+}
+
+fn failure(gap: &Range<Duration>, healthy: &[&str], faults: &[&Fault], limit: Duration) -> Failure {
+    let (start, end) = (seconds(gap.start), seconds(gap.end));
+    let stall = format!("No update succeeded from {start} to {end}, although `progress` allows only {limit:?}.");
+    let majority = format!("Each of {} was in a connected majority, and clients kept asking.", healthy.join(", "));
+    let mut failure = Failure::new(Rule::Progress, stall);
+    failure.explanation.push(majority);
+    failure.explanation.extend(faults.iter().map(|fault| format!("All that time, there was a {}.", describe(fault))));
+    failure
+}

@@ -1,0 +1,184 @@
+//! Decides which nodes a fault hits, and waits for the step at which it starts.
+//!
+//! A plan relates its faults by the names of their victims. So aiming does not change one fault, but swaps two names for
+//! the rest of the plan.
+
+use super::{Runner, Stop};
+use crate::Error;
+use crate::process::Process;
+use crate::steps::{Pattern, Rarity};
+use proofmark_scenario::run::ANY_STEP;
+use proofmark_scenario::{Fault, FaultKind, Rng};
+use std::io::Read;
+use std::thread::sleep;
+use std::time::{Duration, Instant};
+
+/// The state of a run's aiming.
+pub(super) struct Aim {
+    /// The node that each name of the plan stands for. Both are indices of the nodes.
+    nodes: Vec<usize>,
+    /// The number of lines that have been read from the log of each node.
+    lines_read: Vec<u64>,
+    rarity: Rarity,
+    rng: Rng,
+    /// The numbers of searches for the leader, and of those that found one.
+    searches: usize,
+    leaders_found: usize,
+    /// The numbers of faults that waited for a step, and of those that saw one.
+    waits: usize,
+    steps_seen: usize,
+}
+
+impl Aim {
+    pub(super) fn new(nodes: usize, seed: u64) -> Self {
+        Self {
+            nodes: (0..nodes).collect(),
+            lines_read: vec![0; nodes],
+            rarity: Rarity::default(),
+            rng: Rng::of(seed, &[AIM]),
+            searches: 0,
+            leaders_found: 0,
+            waits: 0,
+            steps_seen: 0,
+        }
+    }
+
+    /// Returns a sentence for each way of aiming that the file asks for, but that has never worked.
+    pub(super) fn notes(&self, has_patterns: bool) -> Vec<String> {
+        let no_leader = (self.searches > 0 && self.leaders_found == 0).then_some(NO_LEADER);
+        let no_step = (has_patterns && self.waits > 0 && self.steps_seen == 0).then_some(NO_STEP);
+        no_leader.into_iter().chain(no_step).map(str::to_owned).collect()
+    }
+
+    /// Lets a name of the plan stand for a node.
+    fn assign(&mut self, name: usize, node: usize) {
+        if let Some(other) = self.nodes.iter().position(|&it| it == node) {
+            self.nodes.swap(name, other);
+        }
+    }
+}
+
+impl Runner<'_> {
+    /// Returns a fault of the plan as it happens. It has the real nodes, and a leader or a step only if it has met one.
+    pub(super) fn aim(&mut self, planned: &Fault) -> Result<Fault, Stop> {
+        let servers = &self.test.nemesis.servers;
+        let index_of = |name: &String| servers.iter().position(|server| server == name);
+        let mut fault = planned.clone();
+        if let Some(name) = index_of(&planned.leader) {
+            match self.find_leader()? {
+                Some(leader) => self.aim.assign(name, leader),
+                None => fault.leader.clear(),
+            }
+        }
+        if !planned.step.is_empty() && planned.kind != FaultKind::PauseClient {
+            fault.step.clear();
+            if let Some((node, step)) = self.await_step(&planned.step)? {
+                step.text().clone_into(&mut fault.step);
+                if let Some(name) = planned.victims(servers).first().copied().and_then(index_of) {
+                    self.aim.assign(name, node);
+                }
+            }
+        }
+        for name in fault.hosts.iter_mut().chain(&mut fault.peers).chain([&mut fault.leader]) {
+            if let Some(index) = index_of(name) {
+                name.clone_from(&servers[self.aim.nodes[index]]);
+            }
+        }
+        // One of the user's faults may be meant for some nodes only.
+        let own = self.test.nemesis.commands.iter().find(|(name, _)| *name == fault.name);
+        if own.is_some_and(|(_, nodes)| fault.hosts.iter().any(|host| !nodes.contains(host))) {
+            fault.hosts.clone_from(&planned.hosts);
+        }
+        Ok(fault)
+    }
+
+    /// Asks the nodes for their roles. A node that a fault has hit may not know that it has been replaced, so the
+    /// victims of active faults are not asked, and that of the last fault is the last choice.
+    fn find_leader(&mut self) -> Result<Option<usize>, Stop> {
+        let (site, servers) = (self.site, &self.test.nemesis.servers);
+        let is_victim =
+            |number: usize, node: usize| self.faults[number].fault.victims(servers).contains(&&servers[node]);
+        let mut asked = Vec::new();
+        for (node, settings) in self.test.nodes.each.iter().enumerate() {
+            let is_out = self.active.values().any(|it| it.takes_out && is_victim(it.number, node));
+            if let Some(command) = settings.role.as_ref().filter(|_| !is_out) {
+                asked.push((node, site.of_user(node, command).piped_stdout().spawn().map_err(Error::from)?));
+            }
+        }
+        asked.sort_by_key(|&(node, _)| self.faults.len().checked_sub(1).is_some_and(|last| is_victim(last, node)));
+        self.aim.searches += 1;
+        let deadline = Instant::now() + LONGEST_ROLE;
+        for (node, process) in asked {
+            let left = deadline.saturating_duration_since(Instant::now());
+            self.wait(left, |_| process.wait(Duration::ZERO).is_some())?;
+            if says_leader(process) {
+                self.aim.leaders_found += 1;
+                return Ok(Some(node));
+            }
+        }
+        Ok(None)
+    }
+
+    /// Waits until a node logs a step, and returns both. If any step will do, it lets a random number of them pass.
+    fn await_step(&mut self, wanted: &str) -> Result<Option<(usize, Pattern)>, Stop> {
+        let timeout = Duration::from_millis(self.test.nemesis.timeout_ms);
+        let named = [Pattern::new(wanted)];
+        let (patterns, limit, most_skipped) = match (wanted, &self.test.steps[..]) {
+            (ANY_STEP, []) => (&[][..], timeout * 3 / 2, 1 << self.aim.rng.below(6)),
+            (ANY_STEP, patterns) => (patterns, 2 * timeout, 1 << self.aim.rng.below(2)),
+            _ => (&named[..], 4 * timeout, 1),
+        };
+        let mut to_skip = self.aim.rng.below(most_skipped);
+        self.aim.waits += 1;
+        let deadline = Instant::now() + limit;
+        while Instant::now() < deadline {
+            self.supervise()?;
+            for step in self.new_steps(patterns) {
+                if to_skip == 0 {
+                    self.aim.steps_seen += 1;
+                    return Ok(Some(step));
+                }
+                to_skip -= 1;
+            }
+            sleep(STEP_POLL);
+        }
+        Ok(None)
+    }
+
+    /// Reads the nodes' new lines, and returns the steps among those that they have logged since the plan's last
+    /// change. Without patterns, a step is a line that has occurred about once for each start and fault, at most.
+    fn new_steps(&mut self, patterns: &[Pattern]) -> Vec<(usize, Pattern)> {
+        let most = self.aim.nodes.len() + self.faults.len();
+        let mut steps = Vec::new();
+        for (node, read) in self.aim.lines_read.iter_mut().enumerate() {
+            for line in self.site.logs[node].1.lines_after(read) {
+                let rare = self.aim.rarity.count(&line.text, most).filter(|_| patterns.is_empty());
+                let step = rare.or_else(|| patterns.iter().find(|pattern| pattern.matches(&line.text)).cloned());
+                steps.extend(step.filter(|_| line.at >= self.last_change).map(|step| (node, step)));
+            }
+        }
+        steps
+    }
+}
+
+/// Ends a command `role`, and returns whether it has succeeded with a word for the leader.
+fn says_leader(mut process: Process) -> bool {
+    let has_succeeded = process.wait(Duration::ZERO).is_some_and(|status| status.success());
+    let stdout = process.stdout.take();
+    drop(process);
+    let mut output = Vec::new();
+    _ = stdout.map(|stdout| stdout.take(LONGEST_ROLE_BYTES).read_to_end(&mut output));
+    let output = String::from_utf8_lossy(&output);
+    let first = output.split(|it: char| !it.is_alphanumeric()).find(|word| !word.is_empty()).unwrap_or_default();
+    has_succeeded && ["leader", "primary", "master"].iter().any(|word| word.eq_ignore_ascii_case(first))
+}
+
+const NO_LEADER: &str = "No command `role` succeeded with `leader`, `primary` or `master` as its first word, so the \
+                         faults hit random nodes.";
+const NO_STEP: &str = "No node logged one of the `steps` while a fault waited for it.";
+/// The time that the commands `role` get.
+const LONGEST_ROLE: Duration = Duration::from_secs(1);
+const LONGEST_ROLE_BYTES: u64 = 1 << 10;
+const STEP_POLL: Duration = Duration::from_millis(1);
+/// The key of the random stream. The clients have 0 and 1.
+const AIM: u64 = 2;

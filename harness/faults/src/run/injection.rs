@@ -1,0 +1,223 @@
+//! Executes the plan of a run.
+
+use super::commands::Repeated;
+use super::{Runner, Stop};
+use crate::clients::TICK;
+use crate::config::StopMethod;
+use crate::process::Process;
+use crate::record::InjectedFault;
+use crate::verdict::seconds;
+use crate::{ActiveFault, Error, Schedule, Step, lock};
+use proofmark_scenario::run::describe;
+use proofmark_scenario::{Fault, FaultKind};
+use rustix::process::Signal;
+use std::thread::sleep;
+use std::time::{Duration, Instant};
+
+/// A fault that has begun and not ended.
+pub(super) struct Active {
+    /// Its index in `Runner::faults`.
+    pub(super) number: usize,
+    /// `None` for one of the user's own faults.
+    pub(super) in_cluster: Option<ActiveFault>,
+    /// Whether its victims are down, paused or cut off.
+    pub(super) takes_out: bool,
+    /// The commands of a graceful stop that have not succeeded, each with its node.
+    pub(super) stopping: Vec<(String, Repeated)>,
+}
+
+impl Runner<'_> {
+    /// Executes the plan. Its clock stands still during a step, so a slow restart does not shorten the next fault.
+    pub(super) fn inject(&mut self) -> Result<(), Stop> {
+        let mut schedule = Schedule::new(&self.plan);
+        let mut start = Instant::now();
+        while !schedule.is_over() || start.elapsed() < Duration::from_millis(self.plan.duration_ms) {
+            self.supervise()?;
+            let before = Instant::now();
+            lock(self.clients).is_in_burst =
+                self.plan.traffic.until_burst(start.elapsed().as_millis() as u64) == Some(0);
+            let now = self.site.started.elapsed();
+            match schedule.due(start.elapsed()) {
+                Some(Step::Begin(index)) => self.begin(index)?,
+                Some(Step::End(index)) => self.end(index)?,
+                None => {
+                    sleep(TICK / 2);
+                    continue;
+                }
+            }
+            self.last_change = now;
+            start += before.elapsed();
+        }
+        lock(self.clients).is_in_burst = false;
+        self.drop_waiting_pauses();
+        self.wait(Duration::MAX, |clients| lock(clients).pauses.iter().all(|pause| pause.end.is_some()))?;
+        self.await_jobs()?;
+        self.faults_end = Some(self.site.started.elapsed());
+        Ok(())
+    }
+
+    /// Repeats the commands of graceful stops whose nodes still run.
+    pub(super) fn advance_stops(&mut self) -> Result<(), Error> {
+        for active in self.active.values_mut() {
+            for (name, mut command) in std::mem::take(&mut active.stopping) {
+                if self.cluster.process(&name).is_some_and(|process| !process.is_over()) && !command.poll()? {
+                    active.stopping.push((name, command));
+                }
+            }
+        }
+        Ok(())
+    }
+
+    fn begin(&mut self, index: usize) -> Result<(), Stop> {
+        let planned = self.plan.faults[index].clone();
+        if self.is_left_out(&planned) {
+            return Ok(());
+        }
+        let fault = self.aim(&planned)?;
+        // The saved plan waits for the step that this run has chosen.
+        if !fault.step.is_empty() {
+            self.plan.faults[index].step.clone_from(&fault.step);
+        }
+        let start = self.site.started.elapsed();
+        let stops_nodes = fault.kind.restarts() || fault.kind == FaultKind::Pause;
+        let had_effect = stops_nodes && !self.is_covered(&fault);
+        self.announce(&fault, start, stops_nodes && !had_effect);
+        if fault.kind == FaultKind::PauseClient {
+            self.queue_pauses(&fault);
+            return Ok(());
+        }
+        let number = self.faults.len();
+        self.faults.push(InjectedFault { fault: fault.clone(), start, end: start, had_effect });
+        let takes_out = stops_nodes || matches!(fault.kind, FaultKind::Partition | FaultKind::OneWayPartition);
+        let mut active = Active { number, in_cluster: None, takes_out, stopping: Vec::new() };
+        match fault.kind {
+            FaultKind::Command => {
+                self.active.insert(index, active);
+                return self.run_own(number, true);
+            }
+            FaultKind::Reset => return self.reset(number),
+            FaultKind::GracefulStop | FaultKind::Upgrade => {
+                active.in_cluster = Some(self.cluster.begin_stop(&fault.hosts));
+                active.stopping = self.ask_to_stop(&fault);
+            }
+            _ => active.in_cluster = Some(self.cluster.begin(&fault).map_err(Error::from)?),
+        }
+        self.active.insert(index, active);
+        Ok(())
+    }
+
+    fn end(&mut self, index: usize) -> Result<(), Stop> {
+        let Some(number) = self.active.get(&index).map(|active| active.number) else { return Ok(()) };
+        if matches!(self.faults[number].fault.kind, FaultKind::GracefulStop | FaultKind::Upgrade) {
+            self.await_stop(&self.faults[number].fault.hosts.clone())?;
+        }
+        self.faults[number].end = self.site.started.elapsed();
+        match self.active.remove(&index).and_then(|active| active.in_cluster) {
+            Some(active) => {
+                self.faults[number].had_effect |= !self.cluster.end(active).map_err(Error::from)?.traffic.is_empty();
+                Ok(())
+            }
+            None => self.run_own(number, false),
+        }
+    }
+
+    fn announce(&self, fault: &Fault, start: Duration, is_covered: bool) {
+        let what = match fault.kind {
+            FaultKind::PauseClient if !fault.step.is_empty() => {
+                format!("client pause of the next client that waits for its `{}`", fault.step)
+            }
+            FaultKind::PauseClient if lock(self.clients).has_locks() => {
+                "client pause of the lock's next holder".to_owned()
+            }
+            _ => describe(fault),
+        };
+        let length = match Duration::from_millis(fault.end_ms - fault.start_ms) {
+            _ if is_covered => " (no effect: earlier faults cover it)".to_owned(),
+            Duration::ZERO => String::new(),
+            length => format!(", for {}", seconds(length)),
+        };
+        self.watch.progress(&format!("{:>9}  {what}{length}", seconds(start)));
+    }
+
+    /// Leaves a pause to the thread of each client that it hits.
+    fn queue_pauses(&self, fault: &Fault) {
+        let clients = &mut lock(self.clients);
+        let hits_next = clients.has_locks() || !fault.step.is_empty();
+        for host in if hits_next { &fault.hosts[..1] } else { &fault.hosts } {
+            let mut pause = fault.clone();
+            pause.hosts = vec![host.clone()];
+            clients.waiting_pauses.push(pause);
+        }
+    }
+
+    /// Records the pauses for which no client was ready as faults without effect.
+    fn drop_waiting_pauses(&mut self) {
+        let now = self.site.started.elapsed();
+        let missed = |fault| InjectedFault { fault, start: now, end: now, had_effect: false };
+        self.faults.extend(lock(self.clients).waiting_pauses.drain(..).map(missed));
+    }
+
+    fn reset(&mut self, number: usize) -> Result<(), Stop> {
+        let (network, fault) = (&self.site.network, self.faults[number].fault.clone());
+        // Clients that connect for each request have no connection most of the time.
+        let has_hit = |_: &_| network.reset(&fault.hosts, &fault.peers).is_ok_and(|effect| !effect.is_empty());
+        let had_effect = self.wait(RESET_PATIENCE, has_hit)?;
+        let now = self.site.started.elapsed();
+        self.faults[number] = InjectedFault { fault, start: now, end: now, had_effect };
+        Ok(())
+    }
+
+    /// Signals the nodes of a graceful stop or an upgrade. Returns the commands of those that have one instead.
+    fn ask_to_stop(&mut self, fault: &Fault) -> Vec<(String, Repeated)> {
+        let mut commands = Vec::new();
+        for (index, node) in self.test.nodes.each.iter().enumerate() {
+            let name = self.site.name(index);
+            if !fault.hosts.iter().any(|host| host == name) {
+                continue;
+            }
+            if let (FaultKind::Upgrade, Some(command)) = (fault.kind, &node.upgrade) {
+                self.cluster.set_launch(name, self.site.of_node(index, command));
+            }
+            let Some(process) = self.cluster.process(name) else { continue };
+            match &node.stop {
+                Some(StopMethod::Command(command)) => {
+                    commands.push((name.to_owned(), Repeated::new(self.site.of_user(index, command))));
+                }
+                Some(StopMethod::Signal(signal)) => process.signal(*signal),
+                None => process.signal(Signal::TERM),
+            }
+        }
+        commands
+    }
+
+    /// Gives nodes time to finish their graceful stop, and kills those that do not.
+    fn await_stop(&mut self, names: &[String]) -> Result<(), Stop> {
+        let is_stopping = |runner: &mut Self, name: &String| {
+            !runner.cluster.is_paused(name) && runner.cluster.process(name).is_some_and(|it| !Process::is_over(it))
+        };
+        self.try_wait(GRACE, |runner| Ok(!names.iter().any(|name| is_stopping(runner, name))))?;
+        for name in names {
+            if is_stopping(self, name) {
+                let time = seconds(self.site.started.elapsed());
+                self.notes.push(format!("{name} had not stopped {GRACE:?} after its fault, and was killed at {time}."));
+            }
+        }
+        self.cluster.kill(names);
+        Ok(())
+    }
+
+    /// Returns whether active faults keep all nodes of this one down or paused for as long as it would.
+    fn is_covered(&self, fault: &Fault) -> bool {
+        let covers = |other: &Fault| {
+            let is_as_strong = other.kind == fault.kind || other.kind.restarts() && fault.kind != FaultKind::Upgrade;
+            is_as_strong && other.end_ms >= fault.end_ms
+        };
+        let covering = || self.active.values().map(|it| &self.faults[it.number].fault).filter(|other| covers(other));
+        fault.hosts.iter().all(|host| covering().any(|other| other.hosts.contains(host)))
+    }
+}
+
+/// The time for which a reset waits for a connection.
+const RESET_PATIENCE: Duration = Duration::from_millis(500);
+/// The time that a node still gets to stop when its fault ends.
+const GRACE: Duration = Duration::from_secs(10);

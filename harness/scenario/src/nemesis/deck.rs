@@ -1,0 +1,84 @@
+//! Decides the shape of each episode.
+//!
+//! Shapes are dealt like cards, so none comes again before the others with the same first fault have come. The place in
+//! the deck follows from the seed alone. So a campaign of consecutive seeds gets the shapes that it lacks, although its
+//! runs may be parallel, and a single seed repeats its plan.
+
+use super::Nemesis;
+use super::shape::{Outage, Shape};
+use crate::Rng;
+
+/// The shapes that a test can have.
+pub(super) struct Deck {
+    piles: Vec<Pile>,
+}
+
+/// The shapes with one first fault.
+struct Pile {
+    shapes: Vec<Shape>,
+    /// Number of its shapes in one hand.
+    share: u64,
+}
+
+impl Deck {
+    pub(super) fn new(nemesis: &Nemesis) -> Self {
+        let pile = |first| Pile { shapes: nemesis.shapes(first), share: share(nemesis, first) };
+        Self { piles: Outage::ALL.into_iter().map(pile).filter(|it| it.share > 0 && !it.shapes.is_empty()).collect() }
+    }
+
+    pub(super) fn is_empty(&self) -> bool {
+        self.piles.is_empty()
+    }
+
+    pub(super) fn shapes(&self) -> impl Iterator<Item = Shape> {
+        self.piles.iter().flat_map(|pile| pile.shapes.iter().copied())
+    }
+
+    /// Returns the hand with this number, which has shapes of each pile, in random order. Each `series` of hands has
+    /// its own order of the piles.
+    pub(super) fn hand(&self, number: u64, series: u64) -> Vec<Shape> {
+        let mut hand = Vec::new();
+        for pile in &self.piles {
+            let first = number.wrapping_mul(pile.share);
+            hand.extend((0..pile.share).map(|offset| pile.card(first.wrapping_add(offset), series)));
+        }
+        shuffle(&mut hand, &mut Rng::of(number, &[HAND, series]));
+        hand
+    }
+
+    /// Returns one shape. Consecutive numbers go through the hands of a series.
+    ///
+    /// # Panics
+    /// If the deck is empty.
+    pub(super) fn deal(&self, number: u64, series: u64) -> Shape {
+        let size: u64 = self.piles.iter().map(|pile| pile.share).sum();
+        self.hand(number / size, series)[(number % size) as usize]
+    }
+}
+
+impl Pile {
+    fn card(&self, number: u64, series: u64) -> Shape {
+        let mut shapes = self.shapes.clone();
+        shuffle(&mut shapes, &mut Rng::of(series, &[PILE]));
+        shapes[(number % shapes.len() as u64) as usize]
+    }
+}
+
+/// Returns the number of episodes in a hand that begin with an outage.
+fn share(nemesis: &Nemesis, first: Outage) -> u64 {
+    match first {
+        Outage::Isolation if nemesis.servers.len() > 1 => 2,
+        Outage::Restart | Outage::Command => 2,
+        Outage::ClientPause if nemesis.abilities.has_locks => 3,
+        Outage::ClientPause => 0,
+        Outage::Isolation | Outage::PartialPartition | Outage::Pause | Outage::Disturbance => 1,
+    }
+}
+
+pub(super) fn shuffle<T>(items: &mut [T], rng: &mut Rng) {
+    items.sort_by_cached_key(|_| rng.next_u64());
+}
+
+/// The keys of the random streams.
+const HAND: u64 = u64::MAX - 4;
+const PILE: u64 = u64::MAX - 5;

@@ -1,0 +1,157 @@
+//! Generates plans for runs that are too slow to be repeated with hundreds of seeds.
+
+use super::deck::{Deck, shuffle};
+use super::{end_of, one_of};
+use crate::kind::Target;
+use crate::{Fault, FaultKind, Nemesis, Plan, Rng};
+use std::collections::BTreeSet;
+
+impl Nemesis {
+    /// Returns a plan of the seed that has every kind of fault and every command.
+    ///
+    /// A round begins with some episodes, whose shapes differ from those of the seeds next to this one. Each kind and
+    /// command that they lack then occurs alone, for 1.5 to 2.25 timeouts. Five timeouts of independent faults follow,
+    /// which include no commands. Rounds repeat until the duration is used up. If it is too short for the first round,
+    /// that has fewer episodes, and in the end shorter faults.
+    pub fn rounds(&self, seed: u64) -> Plan {
+        let mut rng = Rng::of(seed, &[ROUNDS]);
+        let deck = Deck::new(self);
+        let mut faults = Vec::new();
+        let (mut now_ms, mut series) = (0, 0);
+        while now_ms < self.duration_ms {
+            now_ms = self.add_round(&mut faults, &deck, Hand { number: seed, series }, now_ms, &mut rng);
+            series += 1;
+        }
+        self.finish_rounds(seed, self.duration_ms, faults, &mut rng)
+    }
+
+    /// Returns one of the [`rounds`](Self::rounds) with all its episodes. The duration is only an upper bound.
+    #[doc(hidden)]
+    pub fn round(&self, seed: u64) -> Plan {
+        let mut rng = Rng::of(seed, &[ROUNDS]);
+        let mut faults = Vec::new();
+        let end_ms = self.add_round(&mut faults, &Deck::new(self), Hand { number: seed, series: 0 }, 0, &mut rng);
+        self.finish_rounds(seed, end_ms.min(self.duration_ms), faults, &mut rng)
+    }
+
+    /// Returns the length of one of the [`rounds`](Self::rounds) in milliseconds, if it has no episodes.
+    pub fn round_ms(&self) -> u64 {
+        self.timeout_ms.saturating_mul(timeouts_alone(&self.turns(&[])) + 1 + OVERLAPPING)
+    }
+
+    /// Adds the faults of a round, and returns its end.
+    fn add_round(&self, faults: &mut Vec<Fault>, deck: &Deck, hand: Hand, start_ms: u64, rng: &mut Rng) -> u64 {
+        let timeout_ms = self.timeout_ms.max(1);
+        let mut round = Vec::new();
+        let mut now_ms = start_ms;
+        for shape in deck.hand(hand.number, hand.series) {
+            let episode = self.episode(deck, shape, now_ms + timeout_ms + rng.below(timeout_ms / 2), rng);
+            let longer = [&round[..], &episode].concat();
+            // The first round must leave time for the other kinds.
+            let left_ms = if start_ms == 0 { timeouts_alone(&self.turns(&longer)) * timeout_ms } else { 0 };
+            if end_of(&longer) + left_ms <= self.duration_ms {
+                now_ms = end_of(&longer);
+                round = longer;
+            }
+        }
+        let mut turns = self.turns(&round);
+        shuffle(&mut turns, rng);
+        let alone_ms = timeout_ms.min(self.duration_ms / timeouts_alone(&turns).max(1)).max(1);
+        for turn in turns {
+            now_ms += timeouts_of(turn.kind) * alone_ms;
+            round.extend(self.alone(&turn, now_ms, alone_ms, rng));
+        }
+        // The system gets a timeout to recover from the last of them.
+        now_ms += timeout_ms;
+        let overlapping = Self { duration_ms: timeout_ms * OVERLAPPING, ..self.clone() };
+        for fault in overlapping.unstructured(rng.next_u64()).faults {
+            round.push(Fault { start_ms: fault.start_ms + now_ms, end_ms: fault.end_ms + now_ms, ..fault });
+        }
+        faults.extend(round.into_iter().filter(|fault| !fault.kind.lasts_whole_run()));
+        now_ms + overlapping.duration_ms
+    }
+
+    fn finish_rounds(&self, seed: u64, duration_ms: u64, mut faults: Vec<Fault>, rng: &mut Rng) -> Plan {
+        if self.abilities.has_locks {
+            // The others hit the holder of the lock.
+            for pause in faults.iter_mut().filter(|fault| fault.kind == FaultKind::PauseClient).skip(1).step_by(2) {
+                "acquire".clone_into(&mut pause.step);
+            }
+        }
+        let permanent: BTreeSet<_> = self.kinds.iter().filter(|kind| kind.lasts_whole_run()).collect();
+        faults.extend(permanent.into_iter().map(|&kind| Fault::new(kind, 0, 0)));
+        self.finish(seed, duration_ms, faults, rng)
+    }
+
+    /// Returns the kinds and commands that are not among these faults.
+    fn turns(&self, faults: &[Fault]) -> Vec<Turn<'_>> {
+        let mut turns = Vec::new();
+        for &kind in self.kinds.iter().filter(|kind| !kind.lasts_whole_run()) {
+            match kind.traits().target {
+                Target::UserDefined => {
+                    turns.extend(self.commands.iter().map(|(name, hosts)| Turn { kind, name, hosts }));
+                }
+                Target::Clients => turns.push(Turn { kind, name: "", hosts: &self.clients }),
+                Target::Servers | Target::Links | Target::OneWayLinks => {
+                    turns.push(Turn { kind, name: "", hosts: &self.servers });
+                }
+            }
+        }
+        turns.retain(|turn| !faults.iter().any(|fault| fault.kind == turn.kind && fault.name == turn.name));
+        turns
+    }
+
+    /// Draws a fault that is over at `end_ms`. The calm before it lets the system recover from the previous one.
+    fn alone(&self, turn: &Turn<'_>, end_ms: u64, timeout_ms: u64, rng: &mut Rng) -> Option<Fault> {
+        let Turn { kind, name, hosts } = *turn;
+        let mut fault = if kind.has_duration() {
+            Fault::new(kind, end_ms - timeout_ms * 3 / 2 - rng.below(timeout_ms * 3 / 4), end_ms)
+        } else {
+            Fault::new(kind, end_ms - 1, end_ms - 1)
+        };
+        name.clone_into(&mut fault.name);
+        fault.hosts = if kind.restarts() { self.victims(rng)? } else { one_of(hosts, rng)? };
+        if kind.has_amount() {
+            fault.amount_ms = (timeout_ms / 8 + rng.below(timeout_ms / 2)).max(1);
+        }
+        if kind.is_of_network() {
+            // By default a fault covers all links, since the generator does not know which of them are in use.
+            let spares_clients = kind == FaultKind::Partition && self.servers.len() > 1;
+            let servers = self.servers.iter().filter(|name| !fault.hosts.contains(name));
+            let clients = self.clients.iter().filter(|_| !spares_clients || rng.one_in(2));
+            fault.peers = servers.chain(clients).cloned().collect();
+            if kind.traits().target == Target::OneWayLinks && rng.one_in(2) {
+                (fault.hosts, fault.peers) = (fault.peers, fault.hosts);
+            }
+        }
+        (!kind.is_of_network() || !fault.hosts.is_empty() && !fault.peers.is_empty()).then_some(fault)
+    }
+}
+
+/// The place of a round's shapes in the deck.
+#[derive(Clone, Copy)]
+struct Hand {
+    number: u64,
+    series: u64,
+}
+
+/// A fault that occurs alone, with the hosts that it can affect.
+struct Turn<'a> {
+    kind: FaultKind,
+    name: &'a str,
+    hosts: &'a [String],
+}
+
+fn timeouts_alone(turns: &[Turn<'_>]) -> u64 {
+    turns.iter().map(|turn| timeouts_of(turn.kind)).sum()
+}
+
+/// Returns the timeouts that a fault takes together with the calm before it.
+fn timeouts_of(kind: FaultKind) -> u64 {
+    if kind.has_duration() { 3 } else { 2 }
+}
+
+/// The timeouts of a round in which the faults are independent.
+const OVERLAPPING: u64 = 5;
+/// The key of the random stream.
+const ROUNDS: u64 = u64::MAX - 2;
