@@ -130,7 +130,7 @@ impl Plan {
     }
 
     fn problem(&self, fault: &Fault, servers: &[String], clients: &[String]) -> Option<String> {
-        let Fault { kind, name, start_ms, end_ms, hosts, peers, amount_ms, leader, step, background } = fault;
+        let Fault { kind, name, start_ms, end_ms, hosts, peers, amount_ms, leader, background, .. } = fault;
         let target = kind.traits().target;
         let (what, known) = match target {
             Target::Clients => ("client", [clients, &[]]),
@@ -149,7 +149,6 @@ impl Plan {
             Target::UserDefined if name.is_empty() => "must have a name",
             _ if target != Target::UserDefined && !name.is_empty() => "must have no name",
             _ if target != Target::UserDefined && *background => "is no command, so it cannot run in the background",
-            _ if !leader.is_empty() && !step.is_empty() => "must not have both a leader and a step",
             _ if kind.lasts_whole_run() && is_unplaced => return None,
             _ if kind.lasts_whole_run() => {
                 "holds for all hosts and the whole run, so it must have no hosts and the times 0"
@@ -254,7 +253,6 @@ mod tests {
         assert!(plan.validate_without_aims().unwrap_err().to_string().starts_with("fault 1 of the plan"));
         for (old, new, cause) in [
             (r#""leader":"b""#, r#""leader":"c""#, "has the leader `c`, but"),
-            (r#""leader":"b""#, r#""leader":"b","step":"*""#, "both a leader and a step"),
             (r#""leader":"b""#, r#""background":true"#, "is no command"),
             (r#"["c"]"#, r#"["a"]"#, "readers include `a`"),
             ("[25,35]", "[10,35]", "follow each other"),

@@ -65,9 +65,10 @@ impl Runner<'_> {
         let index_of = |name: &String| servers.iter().position(|server| server == name);
         let mut fault = planned.clone();
         if let Some(name) = index_of(&planned.leader) {
-            match self.find_leader()? {
-                Some(leader) => self.aim.assign(name, leader),
-                None => fault.leader.clear(),
+            fault.leader.clear();
+            if let Some(leader) = self.find_leader()? {
+                fault.leader.clone_from(&servers[leader]);
+                self.aim.assign(name, leader);
             }
         }
         if !planned.step.is_empty() && planned.kind != FaultKind::PauseClient {
@@ -79,7 +80,7 @@ impl Runner<'_> {
                 }
             }
         }
-        for name in fault.hosts.iter_mut().chain(&mut fault.peers).chain([&mut fault.leader]) {
+        for name in fault.hosts.iter_mut().chain(&mut fault.peers) {
             if let Some(index) = index_of(name) {
                 name.clone_from(&servers[self.aim.nodes[index]]);
             }

@@ -2,7 +2,7 @@ use super::coverage::shapes_among;
 use super::deck::Deck;
 use super::{Abilities, Coverage, Nemesis};
 use crate::{Fault, FaultKind, Plan, Rng};
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 
 const SERVERS: [&str; 7] = ["a", "b", "c", "d", "e", "f", "g"];
 const TIMEOUT_MS: u64 = 1_000;
@@ -203,13 +203,15 @@ fn consecutive_seeds_get_the_shapes_that_are_missing() {
     let nemesis = processes(3);
     let deck = Deck::new(&nemesis);
     for first_seed in [0, 123_456] {
-        let mut dealt = Vec::new();
-        for shape in (first_seed..first_seed + 100).flat_map(|seed| deck.hand(seed, 0)) {
-            let is_missing = |other| !dealt.contains(&other);
-            assert!(is_missing(shape) || !deck.shapes().filter(|it| it.first == shape.first).any(is_missing));
-            dealt.push(shape);
+        let mut counts: BTreeMap<_, usize> = deck.shapes().map(|shape| (shape, 0)).collect();
+        for seed in first_seed..first_seed + 100 {
+            for shape in deck.hand(seed, 0) {
+                *counts.entry(shape).or_default() += 1;
+            }
+            let is_missing = |first| counts.iter().any(|(shape, &count)| shape.first == first && count == 0);
+            assert!(counts.iter().all(|(shape, &count)| count < 2 || !is_missing(shape.first)));
         }
-        assert!(deck.shapes().all(|shape| dealt.contains(&shape)));
+        assert!(counts.values().all(|&count| count > 0));
     }
 }
 
