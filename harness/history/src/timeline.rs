@@ -21,7 +21,7 @@ pub struct Timeline {
     pub axis: Axis,
     /// The name of each lane.
     pub lanes: Vec<String>,
-    /// Later spans cover earlier ones.
+    /// Later spans cover earlier ones, but the faults of a lane are drawn side by side.
     pub spans: Vec<Span>,
     /// A dashed line across all lanes, and its caption.
     pub violation: Option<(Moment, &'static str)>,
@@ -59,7 +59,8 @@ pub struct Span {
     pub lane: usize,
     pub during: Range<Moment>,
     pub style: Style,
-    /// The text above it, if time runs to the right. It is shortened to the room that it has.
+    /// The text above it, if time runs to the right. It is shortened to the room that it has. A fault
+    /// gets the room that it needs.
     pub label: String,
     pub tooltip: String,
 }
@@ -167,6 +168,21 @@ impl Timeline {
     }
 }
 
+/// Gives each range the first track on which it overlaps no other, and returns these tracks and their number.
+fn assign_tracks(ranges: &[Range<usize>]) -> (Vec<usize>, usize) {
+    let mut order: Vec<_> = (0..ranges.len()).collect();
+    order.sort_by_key(|&index| ranges[index].start);
+    let mut tracks = vec![0; ranges.len()];
+    let mut ends = Vec::new();
+    for index in order {
+        let track = ends.iter().position(|&end| end <= ranges[index].start).unwrap_or(ends.len());
+        ends.resize(ends.len().max(track + 1), 0);
+        ends[track] = ranges[index].end;
+        tracks[index] = track;
+    }
+    (tracks, ends.len())
+}
+
 /// Returns the page of a run: its report, whose first line is the title, and then `sections`, which must be HTML.
 ///
 /// # Panics
@@ -187,6 +203,59 @@ pub fn run_page(report: &str, is_violated: bool, sections: &str) -> String {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    /// Returns the picture of faults on one lane. They overlap, are adjacent or short, or lie at the right edge.
+    fn crowded(axis: Axis) -> String {
+        let mut timeline = Timeline::new("", axis);
+        let lane = timeline.add_lane("partition".to_owned());
+        for (number, during) in [0..50, 0..50, 10..11, 11..11, 12..90, 99..100, 100..100].into_iter().enumerate() {
+            let label = format!("the fault number {number}");
+            timeline.spans.push(Span { lane, during, style: Style::Fault, tooltip: label.clone(), label });
+        }
+        timeline.inline("")
+    }
+
+    /// Returns the first `N` numbers of each line that starts with a text.
+    fn numbers<const N: usize>(picture: &str, start: &str) -> Vec<[usize; N]> {
+        let lines = picture.lines().filter_map(|line| line.strip_prefix(start));
+        let of_line = |line: &str| {
+            let mut numbers = line.split(|it: char| !it.is_ascii_digit()).filter_map(|it| it.parse().ok());
+            std::array::from_fn(|_| numbers.next().unwrap())
+        };
+        lines.map(of_line).collect()
+    }
+
+    /// Takes rectangles as their left, top, width and height.
+    fn assert_disjoint(rectangles: &[[usize; 4]]) {
+        for (index, a) in rectangles.iter().enumerate() {
+            for b in &rectangles[..index] {
+                let is_apart = |axis: usize| a[axis] + a[axis + 2] <= b[axis] || b[axis] + b[axis + 2] <= a[axis];
+                assert!(is_apart(0) || is_apart(1), "{a:?} overlaps {b:?}");
+            }
+        }
+    }
+
+    #[test]
+    fn each_fault_has_its_whole_label_and_covers_no_other() {
+        let picture = crowded(Axis::Time { shown: 0..100, samples: Vec::new() });
+        assert!((0..7).all(|number| picture.contains(&format!(">the fault number {number}</text>"))), "{picture}");
+        let width = canvas::width_of("the fault number 0");
+        let labels = numbers(&picture, r#"<text class="fault""#).into_iter().map(|[x, y]| [x, y - 10, width, 12]);
+        let rectangles: Vec<_> = labels.chain(numbers(&picture, r#"<path class="fault""#)).collect();
+        assert_eq!(rectangles.len(), 14);
+        assert_disjoint(&rectangles);
+        let [picture_width, _] = numbers(&picture, "  aria-label")[0];
+        assert!(rectangles.iter().all(|[x, _, width, _]| x + width <= picture_width));
+    }
+
+    #[test]
+    fn faults_are_side_by_side_if_time_runs_down() {
+        let step = Step { time: String::new(), lane: None, mark: Mark::Step, style: Style::Plain, text: String::new() };
+        let picture = crowded(Axis::Steps { first: 5, steps: vec![step; 100], arrows: Vec::new() });
+        let bars = numbers(&picture, r#"<path class="fault""#);
+        assert_eq!(bars.len(), 7);
+        assert_disjoint(&bars);
+    }
 
     #[test]
     fn every_text_stays_text_on_every_axis() {

@@ -1,7 +1,8 @@
-//! The layout in which time runs to the right: a row for each lane, and a label above each span.
+//! The layout in which time runs to the right: a row for each lane, and a label above each span. A lane
+//! gets further rows for faults that would cover each other.
 
 use super::canvas::{Canvas, LINE, MARGIN, Picture, rectangle, room_for, width_of};
-use super::{Moment, Sample, Span, Timeline, load};
+use super::{Moment, Sample, Span, Timeline, assign_tracks, load};
 use std::ops::Range;
 
 /// The distance of each moment from the start of the axis.
@@ -11,6 +12,21 @@ pub(super) enum Scale {
     Linear(Range<Moment>),
 }
 
+/// The spans of a lane.
+struct Lane<'a> {
+    faults: Vec<PlacedFault<'a>>,
+    others: Vec<&'a Span>,
+    height: usize,
+}
+
+struct PlacedFault<'a> {
+    span: &'a Span,
+    /// The distance of its row from the top of the lane.
+    offset: usize,
+    /// The left and the right end of its label.
+    label: Range<usize>,
+}
+
 pub(super) fn draw(timeline: &Timeline, scale: &Scale, samples: &[Sample]) -> Picture {
     let names = room_for(&timeline.lanes).max(if samples.is_empty() { 0 } else { load::NAMES });
     let left = names + 2 * MARGIN;
@@ -18,7 +34,8 @@ pub(super) fn draw(timeline: &Timeline, scale: &Scale, samples: &[Sample]) -> Pi
     let right = x(Moment::MAX).max(NARROWEST);
     let top = LINE * if timeline.violation.is_some() { 3 } else { 2 };
     let first_lane = top + if samples.is_empty() { 0 } else { load::HEIGHT };
-    let bottom = first_lane + LANE * timeline.lanes.len();
+    let lanes: Vec<_> = (0..timeline.lanes.len()).map(|lane| Lane::of(timeline, lane, x, left..right)).collect();
+    let bottom = first_lane + lanes.iter().map(|lane| lane.height).sum::<usize>();
     let bar = |span: &Span, y, height| {
         let start = x(span.during.start);
         rectangle(start, y, x(span.during.end).saturating_sub(start).max(3), height)
@@ -36,16 +53,20 @@ pub(super) fn draw(timeline: &Timeline, scale: &Scale, samples: &[Sample]) -> Pi
     if !samples.is_empty() {
         load::draw(&mut body, samples, scale, left, top);
     }
-    for (lane, name) in timeline.lanes.iter().enumerate() {
-        let y = first_lane + LANE * lane;
-        let spans: Vec<_> = timeline.spans.iter().filter(|span| span.lane == lane).collect();
-        body.path("lane", &format!("M{MARGIN} {}H{right}", y + LANE), "");
+    let mut y = first_lane;
+    for (lane, name) in lanes.into_iter().zip(&timeline.lanes) {
+        body.path("lane", &format!("M{MARGIN} {}H{right}", y + lane.height), "");
         body.text_within("muted", MARGIN, y + LANE / 2, name, names);
-        for span in &spans {
+        let faults = lane.faults.iter().map(|fault| (fault.span, y + fault.offset));
+        for (span, y) in faults.chain(lane.others.iter().map(|&span| (span, y))) {
             let thickness = span.style.thickness();
             body.path(span.style.class(), &bar(span, y + 27 - thickness / 2, thickness), &span.tooltip);
         }
-        draw_labels(&mut body, spans, x, left..right, y + 11);
+        for PlacedFault { span, offset, label } in lane.faults.iter().filter(|fault| !fault.label.is_empty()) {
+            body.text_within(span.style.class(), label.start, y + offset + 11, &span.label, label.len());
+        }
+        draw_labels(&mut body, lane.others, x, left..right, y + 11);
+        y += lane.height;
     }
     if let Some((moment, caption)) = timeline.violation {
         body.path("violation", &format!("M{} {}V{}", x(moment), top - 10, bottom + 4), caption);
@@ -55,7 +76,26 @@ pub(super) fn draw(timeline: &Timeline, scale: &Scale, samples: &[Sample]) -> Pi
     Picture { width: right + 2 * MARGIN, height: bottom + 2 * LINE, header: None, body }
 }
 
-/// Writes the labels of one lane. Each has the room up to the next one, and a single one may move to the left.
+impl<'a> Lane<'a> {
+    /// Puts each fault into the first row that has room for its bar and its label.
+    fn of(timeline: &'a Timeline, lane: usize, x: impl Fn(Moment) -> usize, room: Range<usize>) -> Self {
+        let spans = timeline.spans.iter().filter(|span| span.lane == lane);
+        let (faults, others): (Vec<_>, Vec<_>) = spans.partition(|span| span.style.is_fault());
+        let label = |span: &Span| {
+            let width = width_of(&span.label).min(LONGEST_FAULT_LABEL);
+            let start = x(span.during.start).min(room.end.saturating_sub(width)).max(room.start);
+            start..start + width
+        };
+        let extent = |span: &&Span| label(span).start..label(span).end.max(x(span.during.end)) + BETWEEN_FAULTS;
+        let (rows, count) = assign_tracks(&faults.iter().map(extent).collect::<Vec<_>>());
+        let first_row = usize::from(!others.is_empty());
+        let place = |(span, row)| PlacedFault { span, offset: (first_row + row) * ROW, label: label(span) };
+        let height = LANE + (first_row + count).saturating_sub(1) * ROW;
+        Self { faults: faults.into_iter().zip(rows).map(place).collect(), others, height }
+    }
+}
+
+/// Writes the labels of one row. Each has the room up to the next one, and a single one may move to the left.
 fn draw_labels(canvas: &mut Canvas, mut spans: Vec<&Span>, x: impl Fn(Moment) -> usize, room: Range<usize>, y: usize) {
     spans.retain(|span| !span.label.is_empty());
     spans.sort_by_key(|span| span.during.start);
@@ -112,8 +152,12 @@ impl Scale {
     }
 }
 
-/// The height of a lane.
+/// The height of a lane with one row, and that of each further row.
 const LANE: usize = 40;
+const ROW: usize = 34;
+/// The least distance between two faults in a row.
+const BETWEEN_FAULTS: usize = 10;
+const LONGEST_FAULT_LABEL: usize = 300;
 const LINEAR_WIDTH: u128 = 900;
 const NARROWEST: usize = 560;
 /// The least distance between two events that are not to scale.

@@ -1,7 +1,7 @@
 //! The layout in which time runs down: a column for each lane, and a row of text for each step.
 
 use super::canvas::{Canvas, LINE, MARGIN, Picture, rectangle, room_for, width_of};
-use super::{Arrow, Delivery, Mark, Moment, Step, Timeline};
+use super::{Arrow, Delivery, Mark, Moment, Span, Step, Timeline, assign_tracks};
 use std::ops::Range;
 
 pub(super) fn draw(timeline: &Timeline, first: Moment, steps: &[Step], arrows: &[Arrow], id: &str) -> Picture {
@@ -36,12 +36,15 @@ pub(super) fn draw(timeline: &Timeline, first: Moment, steps: &[Step], arrows: &
     for arrow in arrows {
         grid.draw_arrow(&mut body, arrow);
     }
-    for span in timeline.spans.iter().filter(|it| it.during.end >= first && it.during.start < grid.shown.end) {
-        let thickness = if span.style.is_fault() { NARROWEST_COLUMN - 24 } else { span.style.thickness() };
-        let top = grid.y(span.during.start);
-        let length = grid.y(span.during.end).saturating_sub(top) + 12;
-        let outline = rectangle(grid.x(span.lane) - thickness / 2, top.saturating_sub(6), thickness, length);
-        body.path(span.style.class(), &outline, &span.tooltip);
+    let spans = timeline.spans.iter().filter(|it| it.during.end >= first && it.during.start < grid.shown.end);
+    let (faults, others): (Vec<_>, Vec<_>) = spans.partition(|span| span.style.is_fault());
+    for lane in 0..timeline.lanes.len() {
+        let of_lane: Vec<_> = faults.iter().copied().filter(|span| span.lane == lane).collect();
+        grid.draw_faults(&mut body, &of_lane);
+    }
+    for span in others {
+        let thickness = span.style.thickness();
+        grid.draw_bar(&mut body, span, grid.x(span.lane) - thickness / 2, thickness);
     }
     if let Some((moment, caption)) = timeline.violation {
         body.path("violation", &format!("M0 {}h{width}", grid.y(moment) + LINE / 2), caption);
@@ -64,6 +67,27 @@ impl Grid {
 
     fn y(&self, step: Moment) -> usize {
         step.min(self.shown.end).checked_sub(self.shown.start).map_or(0, |row| (row as usize + 1) * LINE)
+    }
+
+    /// Returns the top and the bottom of a span's bar.
+    fn extent(&self, span: &Span) -> Range<usize> {
+        let start = self.y(span.during.start);
+        start.saturating_sub(6)..self.y(span.during.end).max(start) + 6
+    }
+
+    fn draw_bar(&self, canvas: &mut Canvas, span: &Span, left: usize, width: usize) {
+        let extent = self.extent(span);
+        canvas.path(span.style.class(), &rectangle(left, extent.start, width, extent.len()), &span.tooltip);
+    }
+
+    /// Draws the faults of one lane. Those that overlap are side by side, so that each shows its own tooltip.
+    fn draw_faults(&self, canvas: &mut Canvas, faults: &[&Span]) {
+        let (tracks, count) = assign_tracks(&faults.iter().map(|span| self.extent(span)).collect::<Vec<_>>());
+        for (span, track) in faults.iter().zip(tracks) {
+            let [from, to] = [track, track + 1].map(|track| track * (FAULTS + BETWEEN_FAULTS) / count);
+            let width = (to - from).saturating_sub(BETWEEN_FAULTS).max(1);
+            self.draw_bar(canvas, span, self.x(span.lane) - FAULTS / 2 + from, width);
+        }
     }
 
     fn draw_arrow(&self, canvas: &mut Canvas, arrow: &Arrow) {
@@ -94,6 +118,9 @@ impl Grid {
 }
 
 const NARROWEST_COLUMN: usize = 72;
+/// The width that the faults of a lane share, and the distance between two of them.
+const FAULTS: usize = 48;
+const BETWEEN_FAULTS: usize = 2;
 // Outlines around the current point of a path.
 const CIRCLE: &str = "m-3 0a3 3 0 1 0 6 0a3 3 0 1 0 -6 0";
 const SQUARE: &str = "m-4 -4h8v8h-8z";
