@@ -3,8 +3,11 @@
 //! Most consistency levels allow a stale read, so a lost write looks like one. A read that is marked as final was made
 //! after the system had time to converge, and has no such excuse.
 
+mod onset;
+
 use crate::{Anomaly, CheckResult, Operation, Outcome, RecordedHistory, Value};
 use foldhash::fast::FixedState;
+pub(crate) use onset::Reads;
 use std::cell::LazyCell;
 use std::collections::{BTreeMap, HashMap, HashSet};
 
@@ -41,8 +44,18 @@ struct Update {
 enum Loss<'a> {
     /// An update of an object. The value is the one that a register has instead.
     Update(&'a Update, Value, Option<Value>),
-    /// The name and the balance of an account, and the least and the greatest balance that the transfers allow.
-    Balance(Value, i128, [i128; 2]),
+    /// The name of an account, and its wrong balance.
+    Balance(Value, Balance),
+}
+
+/// The balance of an account in a read.
+#[derive(Clone, Copy)]
+struct Balance {
+    found: i128,
+    /// The least and the greatest balance that the transfers allow.
+    allowed: [i128; 2],
+    /// The balance before all transfers.
+    initial: i128,
 }
 
 impl Updates {
@@ -82,24 +95,22 @@ impl Updates {
         !self.losses(read).is_empty()
     }
 
+    fn of_object(&self, read: &Operation, object: &Value) -> &[Update] {
+        self.by_object.get(&[read.key().clone(), object.clone()]).map_or(&[], |it| it)
+    }
+
+    /// Returns the losses of a read. Those of one object are adjacent.
     fn losses(&self, read: &Operation) -> Vec<Loss<'_>> {
-        let of = |object: &Value| self.by_object.get(&[read.key().clone(), object.clone()]).map_or(&[][..], |it| it);
         let is_owed = |update: &&Update| update.acknowledged.is_some_and(|position| position < read.invoked());
         if self.objects == Objects::Accounts {
             return self.wrong_balances(read);
         }
-        let seen = match self.objects {
-            Objects::Sets if read.function() == "read" => vec![(Value::NIL, read.output().clone())],
-            Objects::Sets => Vec::new(),
-            _ => steps(read.output(), true).collect(),
-        };
         let mut losses = Vec::new();
-        for (object, value) in seen {
-            let owed = of(&object).iter().filter(is_owed);
+        for (object, value) in seen_by(self.objects, read) {
+            let updates = self.of_object(read, &object);
+            let owed = updates.iter().filter(is_owed);
             if self.objects == Objects::Registers {
-                // An unanswered write may take effect at any time, so it can replace any other.
-                let writer = of(&object).iter().find(|update| update.value == value);
-                let replaced = if value.is_nil() { Some(0) } else { writer.and_then(|it| Some(it.acknowledged? + 1)) };
+                let replaced = replaced_from(&value, updates.iter().find(|update| update.value == value));
                 let lost = owed.filter(|update| replaced.is_some_and(|position| position <= update.invoked));
                 losses.extend(lost.map(|update| Loss::Update(update, object.clone(), Some(value.clone()))));
             } else {
@@ -114,7 +125,6 @@ impl Updates {
     /// Compares each balance with the sums of its transfers. An account that the read omits has the balance 0.
     fn wrong_balances(&self, read: &Operation) -> Vec<Loss<'_>> {
         let Some(balances) = read.output().entries().filter(|_| read.function() == "read") else { return Vec::new() };
-        let number = |value| crate::invariants::whole_number(value).map_or(0, i128::from);
         let used = self.by_object.iter().filter(|([key, _], _)| key == read.key());
         let mut accounts: BTreeMap<_, _> =
             used.map(|([_, name], transfers)| (name.clone(), (0, &transfers[..]))).collect();
@@ -122,21 +132,56 @@ impl Updates {
             accounts.entry(account_name(account)).or_default().0 = number(balance);
         }
         let total: i128 = accounts.values().map(|(balance, _)| balance).sum();
-        let wrong = accounts.iter().filter_map(|(name, &(balance, transfers))| {
-            let mut range = [total / accounts.len() as i128; 2];
+        let wrong = accounts.iter().filter_map(|(name, &(found, transfers))| {
+            let initial = total / accounts.len() as i128;
+            let mut allowed = [initial; 2];
             for transfer in transfers {
                 let amount = number(&transfer.value);
                 let is_certain = transfer.acknowledged.is_some_and(|position| position < read.invoked());
-                range[0] += if is_certain { amount } else { amount.min(0) };
-                range[1] += if is_certain { amount } else { amount.max(0) };
+                allowed[0] += if is_certain { amount } else { amount.min(0) };
+                allowed[1] += if is_certain { amount } else { amount.max(0) };
             }
-            (balance < range[0] || balance > range[1]).then(|| Loss::Balance(name.clone(), balance, range))
+            let balance = Balance { found, allowed, initial };
+            balance.is_wrong().then(|| Loss::Balance(name.clone(), balance))
         });
         wrong.collect()
     }
 }
 
-/// Puts an anomaly first if a final read lacks an update, unless the result already has one of that name.
+impl Loss<'_> {
+    fn object(&self) -> &Value {
+        let (Self::Update(_, object, _) | Self::Balance(object, _)) = self;
+        object
+    }
+}
+
+impl Balance {
+    fn is_wrong(self) -> bool {
+        self.found < self.allowed[0] || self.found > self.allowed[1]
+    }
+
+    /// Returns whether both can differ from their right balances by the same amount.
+    fn can_have_error_of(self, other: Self) -> bool {
+        let [own, others] = [self, other].map(|it| it.allowed.map(|bound| bound - it.found));
+        own[0] <= others[1] && others[0] <= own[1]
+    }
+
+    /// Returns a phrase such as `finds 3 in the account 0, but the transfers allow only 5 to 7`.
+    fn describe(self, account: &Value) -> String {
+        let [least, greatest] = self.allowed;
+        let allowed = if least == greatest { least.to_string() } else { format!("{least} to {greatest}") };
+        format!("finds {} in the account {}, but the transfers allow only {allowed}", self.found, account.brief())
+    }
+}
+
+/// Returns the first read that shows the loss, if the anomaly of this name is the loss of an update. The cause precedes
+/// the completion of that read, whereas the final read that proves the loss may come much later.
+pub fn first_read_of_loss(result: &CheckResult, anomaly: &str) -> Option<usize> {
+    result.anomalies.iter().find(|it| it.name == anomaly)?.first_read
+}
+
+/// Puts an anomaly first if a final read lacks an update, unless the result already has one of that name. It
+/// explains the loss that shows first.
 pub(crate) fn add_losses(mut result: CheckResult, history: &RecordedHistory, objects: Objects) -> CheckResult {
     let name = if objects == Objects::Sets { LOST_ELEMENT } else { "lost-write" };
     let operations = history.operations().iter().enumerate();
@@ -145,17 +190,25 @@ pub(crate) fn add_losses(mut result: CheckResult, history: &RecordedHistory, obj
         return result;
     }
     let updates = Updates::of(objects, history.operations());
-    let mut anomaly = None;
+    let all_reads = LazyCell::new(|| Reads::of(objects, history.operations()));
+    let mut explanations = Vec::new();
+    let mut examined = HashSet::<_, FixedState>::default();
     let mut lost = HashSet::<_, FixedState>::default();
     for (index, read) in reads {
-        for loss in updates.losses(read) {
-            anomaly.get_or_insert_with(|| explain(Anomaly::new(name), history, index, &loss));
+        let losses = updates.losses(read);
+        for losses in losses.chunk_by(|one, other| one.object() == other.object()) {
+            if examined.insert((read.key(), losses[0].object().clone())) {
+                let explainer = Explainer { name, history, updates: &updates, reads: &all_reads, proof: index };
+                explanations.push(explainer.explain(losses));
+            }
+        }
+        for loss in losses {
             if let Loss::Update(update, object, _) = loss {
                 lost.insert((update.operation, object, &update.value));
             }
         }
     }
-    if let Some(mut anomaly) = anomaly {
+    if let Some(mut anomaly) = explanations.into_iter().min_by_key(|it| it.first_read) {
         if lost.len() > 1 {
             anomaly = anomaly.sentence(format!("The final reads lack {} acknowledged updates.", lost.len()), &[]);
         }
@@ -164,43 +217,99 @@ pub(crate) fn add_losses(mut result: CheckResult, history: &RecordedHistory, obj
     result
 }
 
-fn explain(anomaly: Anomaly, history: &RecordedHistory, read: usize, loss: &Loss<'_>) -> Anomaly {
-    let later = history.label(read);
-    match loss {
-        Loss::Update(update, object, instead) => {
-            let value = update.value.brief();
-            let at = history.label(update.operation);
-            let key = object.brief();
-            let text = match instead {
-                Some(instead) => format!(
-                    "The write of {value} to key {key} was acknowledged at {at}, but the final read at {later} returns \
-                     the earlier {}.",
-                    instead.brief()
-                ),
-                None if object.is_nil() => {
-                    format!("The element {value} was added at {at}, but the final read at {later} lacks it.")
-                }
-                None => format!(
-                    "The append of {value} to key {key} was acknowledged at {at}, but the final read at {later} \
-                     lacks it."
-                ),
-            };
-            anomaly.sentence(text, &[update.operation, read])
-        }
-        Loss::Balance(account, balance, [least, greatest]) => {
-            let allowed = if least == greatest { least.to_string() } else { format!("{least} to {greatest}") };
-            let text = format!(
-                "The final read at {later} finds {balance} in the account {}, but the transfers allow only {allowed}. \
-                 A transfer was lost, or was applied twice.",
-                account.brief()
-            );
-            anomaly.sentence(text, &[read])
-        }
+/// Explains the losses of a final read.
+struct Explainer<'a> {
+    name: &'a str,
+    history: &'a RecordedHistory,
+    updates: &'a Updates,
+    reads: &'a Reads<'a>,
+    /// The final read.
+    proof: usize,
+}
+
+impl Explainer<'_> {
+    /// Takes the losses of one object, and explains the one that shows first.
+    fn explain(&self, losses: &[Loss<'_>]) -> Anomaly {
+        let object = losses[0].object();
+        let all = self.updates.of_object(&self.history.operations()[self.proof], object);
+        let instead = match &losses[0] {
+            Loss::Balance(_, balance) => return self.wrong_balance(object, all, *balance),
+            Loss::Update(_, _, instead) => instead.as_ref(),
+        };
+        let lost = losses.iter().filter_map(|it| if let Loss::Update(update, ..) = it { Some(*update) } else { None });
+        let lost: Vec<_> = lost.collect();
+        let onset = if instead.is_some() {
+            self.reads.first_without_write(self.proof, object, all, &lost)
+        } else {
+            let elements: Vec<_> = lost.iter().map(|it| (&it.value, it.acknowledged.unwrap_or(usize::MAX))).collect();
+            self.reads.first_without_element(self.proof, object, &elements)
+        };
+        let Some(onset) = onset else { return self.lost_update(object, lost[0], self.proof, instead) };
+        let text = format!("The final read at {} still lacks it.", self.history.label(self.proof));
+        self.lost_update(object, lost[onset.lost], onset.read.index, instead.and(Some(&onset.read.value)))
+            .sentence(text, &[self.proof])
     }
+
+    /// Returns the anomaly of a read that lacks an update. `instead` is the value that it finds in a register.
+    fn lost_update(&self, object: &Value, update: &Update, read: usize, instead: Option<&Value>) -> Anomaly {
+        let value = update.value.brief();
+        let at = self.history.label(update.operation);
+        let key = object.brief();
+        let kind = if read == self.proof { "final" } else { "later" };
+        let later = format!("the {kind} read at {}", self.history.label(read));
+        let text = match instead {
+            Some(instead) => format!(
+                "The write of {value} to key {key} was acknowledged at {at}, but {later} returns the earlier {}.",
+                instead.brief()
+            ),
+            None if object.is_nil() => format!("The element {value} was added at {at}, but {later} lacks it."),
+            None => format!("The append of {value} to key {key} was acknowledged at {at}, but {later} lacks it."),
+        };
+        Anomaly { first_read: Some(read), ..Anomaly::new(self.name) }.sentence(text, &[update.operation, read])
+    }
+
+    fn wrong_balance(&self, account: &Value, transfers: &[Update], last: Balance) -> Anomaly {
+        let first = self.reads.first_wrong_balance(self.proof, account, transfers, last);
+        let first_read = Some(first.map_or(self.proof, |(read, _)| read));
+        let mut anomaly = Anomaly { first_read, ..Anomaly::new(self.name) };
+        if let Some((read, balance)) = first {
+            let text = format!("The read at {} {}.", self.history.label(read), balance.describe(account));
+            anomaly = anomaly.sentence(text, &[read]);
+        }
+        let text = format!(
+            "The final read at {} {}. A transfer was lost, or was applied twice.",
+            self.history.label(self.proof),
+            last.describe(account)
+        );
+        anomaly.sentence(text, &[self.proof])
+    }
+}
+
+/// Returns the position from which any write replaces a value of a register. There is none for the value of an
+/// unanswered write, which may take effect at any time.
+fn replaced_from(value: &Value, writer: Option<&Update>) -> Option<usize> {
+    if value.is_nil() { Some(0) } else { Some(writer?.acknowledged? + 1) }
+}
+
+fn number(value: &Value) -> i128 {
+    crate::invariants::whole_number(value).map_or(0, i128::from)
 }
 
 fn elements(collection: &Value) -> HashSet<Value, FixedState> {
     collection.items().into_iter().flatten().collect()
+}
+
+/// Returns the objects that a successful operation reads, each with the value that it finds.
+fn seen_by(objects: Objects, operation: &Operation) -> Vec<(Value, Value)> {
+    match objects {
+        Objects::Lists | Objects::Registers => steps(operation.output(), true).collect(),
+        _ if operation.function() != "read" => Vec::new(),
+        Objects::Sets => vec![(Value::NIL, operation.output().clone())],
+        Objects::Accounts => {
+            let balances = operation.output().entries().unwrap_or_default();
+            balances.iter().map(|(account, balance)| (account_name(account), balance.clone())).collect()
+        }
+    }
 }
 
 /// Returns the objects that an operation changes, each with the value that it adds or writes.

@@ -5,7 +5,7 @@ mod observed;
 #[cfg(test)]
 mod tests;
 
-use crate::durability::{self, Objects};
+use crate::durability::{self, Objects, Reads};
 use crate::{Anomaly, CheckResult, HistoryError, Limits, Operation, Outcome, RecordedHistory, Value};
 use foldhash::fast::FixedState;
 use std::collections::{BTreeSet, HashMap};
@@ -83,7 +83,7 @@ pub fn check(
     limits: &Limits,
 ) -> Result<CheckResult, HistoryError> {
     let [read, update] = invariant.functions();
-    let mut checker = Checker { history, options, result: CheckResult::valid(), extents: Vec::new() };
+    let mut checker = Checker { history, options, result: CheckResult::valid(), extents: Vec::new(), reads: None };
     let mut unread = None;
     for (key, indices) in history.by_key() {
         if let Err(reason) = limits.advance(indices.len() as u64) {
@@ -141,6 +141,8 @@ struct Checker<'a> {
     result: CheckResult,
     /// For each anomaly, the elements or operations that an anomaly of its kind affects.
     extents: Vec<BTreeSet<Affected>>,
+    /// The reads of all sets. They are collected when the first loss is found.
+    reads: Option<Reads<'a>>,
 }
 
 #[derive(PartialEq, Eq, PartialOrd, Ord)]
@@ -220,6 +222,7 @@ impl Checker<'_> {
         }
         let mut stale = 0;
         let mut unread = 0;
+        let mut lost = Vec::new();
         for element in &elements {
             let Some(Witness { position: known, index: witness }) = element.known else { continue };
             let is_absent = element.seen < reads.len();
@@ -229,16 +232,16 @@ impl Checker<'_> {
                 unread += usize::from(is_absent);
             } else if is_absent || self.options.linearizable {
                 let name = if is_absent { durability::LOST_ELEMENT } else { "stale-read" };
-                let is_add = self.history.operations()[witness].function() == "add";
-                self.report_on(affected(&element.value), name, [witness, index], |[at, read]| {
-                    let value = element.value.brief();
-                    let verb = if is_add { "added" } else { "read" };
-                    format!("The element {value} was {verb} at {at}, but the later read at {read} lacks it.")
+                let history = self.history;
+                self.report_on(affected(&element.value), name, [witness, index], |_| {
+                    missing_element(history, &element.value, witness, index)
                 });
+                lost.extend(is_absent.then_some((&element.value, Witness { position: known, index: witness })));
             } else {
                 stale += 1;
             }
         }
+        self.explain_first_loss(&lost, reads[reads.len() - 1].index);
         if stale > 0 {
             self.result.notes.push(format!("Elements that stale reads lack, but that were not lost: {stale}."));
         }
@@ -247,6 +250,28 @@ impl Checker<'_> {
             self.result.undecided.get_or_insert(reason);
         }
         Ok(())
+    }
+
+    /// Takes the elements that `proof`, the last read of a set, lacks. Explains the one whose loss shows first, unless
+    /// another set shows a loss earlier.
+    fn explain_first_loss(&mut self, lost: &[(&Value, Witness)], proof: usize) {
+        let anomaly = self.result.anomalies.iter_mut().find(|it| it.name == durability::LOST_ELEMENT);
+        let Some(anomaly) = anomaly.filter(|_| !lost.is_empty()) else { return };
+        let history = self.history;
+        let reads = self.reads.get_or_insert_with(|| Reads::of(Objects::Sets, history.operations()));
+        let elements: Vec<_> = lost.iter().map(|&(element, witness)| (element, witness.position)).collect();
+        let onset = reads.first_without_element(proof, &Value::NIL, &elements);
+        let (first, (element, witness)) = onset.map_or((proof, lost[0]), |it| (it.read.index, lost[it.lost]));
+        if anomaly.first_read.is_some_and(|known| known < first) {
+            return;
+        }
+        let mut explained = Anomaly::new(durability::LOST_ELEMENT)
+            .sentence(missing_element(history, element, witness.index, first), &[witness.index, first]);
+        if first != proof {
+            let text = format!("The last read, at {}, still lacks it.", history.label(proof));
+            explained = explained.sentence(text, &[proof]);
+        }
+        *anomaly = Anomaly { first_read: Some(first), ..explained };
     }
 
     fn check_counter(&mut self, reads: &[Indexed<'_>], adds: &[Indexed<'_>]) -> Result<(), HistoryError> {
@@ -263,8 +288,8 @@ impl Checker<'_> {
         let (possible, certain) = (sums_before(&invoked), sums_before(&completed));
         for &Indexed { index, operation: read } in reads {
             let value = read.output().as_int().ok_or_else(|| self.refuse(index, "a read returns an integer"))?;
-            let (possible, certain) = (possible(acknowledged_at(read).unwrap_or(usize::MAX)), certain(read.invoked()));
-            let (low, high) = (certain.positive + possible.negative, possible.positive + certain.negative);
+            let possible = possible(acknowledged_at(read).unwrap_or(usize::MAX));
+            let [low, high] = certain(read.invoked()).bounds(possible);
             if !(low..=high).contains(&value.into()) {
                 self.report("counter-out-of-range", [index], |[read]| {
                     format!("The read at {read} returns {value}, but the adds allow only {low} to {high}.")
@@ -385,6 +410,13 @@ impl Checker<'_> {
     }
 }
 
+/// Returns the sentence that a read lacks an element, although an earlier `witness` has added or read it.
+fn missing_element(history: &RecordedHistory, element: &Value, witness: usize, read: usize) -> String {
+    let verb = if history.operations()[witness].function() == "add" { "added" } else { "read" };
+    let [at, read] = [witness, read].map(|index| history.label(index));
+    format!("The element {} was {verb} at {at}, but the later read at {read} lacks it.", element.brief())
+}
+
 /// Returns an integer, which may be written as text or as a decimal, such as `5.00` or EDN's `5M`.
 pub(crate) fn whole_number(value: &Value) -> Option<i64> {
     value.as_int().or_else(|| {
@@ -402,13 +434,20 @@ fn acknowledged_at(operation: &Operation) -> Option<usize> {
 
 /// The sums of the positive and of the negative amounts among some adds.
 #[derive(Clone, Copy, Default)]
-struct Sums {
+pub(crate) struct Sums {
     positive: i128,
     negative: i128,
 }
 
+impl Sums {
+    /// Returns the least and the greatest total if these adds are certain. They must be among the `possible` ones.
+    pub(crate) fn bounds(self, possible: Self) -> [i128; 2] {
+        [self.positive + possible.negative, possible.positive + self.negative]
+    }
+}
+
 /// Takes amounts at ascending positions, and returns a function that sums those before a position.
-fn sums_before(amounts: &[(usize, i64)]) -> impl Fn(usize) -> Sums {
+pub(crate) fn sums_before(amounts: &[(usize, i64)]) -> impl Fn(usize) -> Sums {
     let mut total = Sums::default();
     let mut sums = vec![total];
     for &(_, amount) in amounts {

@@ -9,8 +9,8 @@ use std::collections::BTreeSet;
 
 /// Returns a page with the verdict, its explanation and a timeline.
 ///
-/// Of more than 200,000 operations, it has those of the anomalies and 200,000 around the end of the first anomaly, and
-/// says so.
+/// Of more than 200,000 operations, it has those of the anomalies and 200,000 around the one that shows the first
+/// anomaly, and says so.
 pub fn html(title: &str, history: &RecordedHistory, result: &CheckResult) -> String {
     let operations = history.operations();
     let moment =
@@ -70,7 +70,7 @@ fn time(ticks: i64, clock: Clock) -> serde_json::Value {
     }
 }
 
-fn violation(Anomaly { name, sentences, operations, cycle }: &Anomaly) -> serde_json::Value {
+fn violation(Anomaly { name, sentences, operations, cycle, .. }: &Anomaly) -> serde_json::Value {
     let sentences: Vec<_> = sentences.iter().map(|s| json!({"text": s.text, "operations": s.operations})).collect();
     let cycle: Vec<_> =
         cycle.iter().map(|e| json!({"from": e.from, "to": e.to, "kind": e.kind, "reason": e.reason})).collect();
@@ -94,9 +94,9 @@ fn steps(operation: &Operation) -> impl Iterator<Item = [Value; 3]> {
     steps.iter().filter_map(Value::as_tuple).filter(|[function, _, _]| function.as_text().is_some())
 }
 
-/// Returns the operations of the anomalies, and `size` operations around the end of the first one.
+/// Returns the operations of the anomalies, and `size` operations around the one that shows the first anomaly.
 fn window(total: usize, anomalies: &[Anomaly], size: usize) -> BTreeSet<usize> {
-    let centre = anomalies.first().and_then(|anomaly| anomaly.operations.last()).copied().unwrap_or(0);
+    let centre = anomalies.first().and_then(|it| it.first_read.or(it.operations.last().copied())).unwrap_or(0);
     let first = centre.saturating_sub(size / 2).min(total.saturating_sub(size));
     (first..total).take(size).chain(anomalies.iter().flat_map(|anomaly| anomaly.operations.iter().copied())).collect()
 }

@@ -42,6 +42,8 @@ pub struct Anomaly {
     pub operations: Vec<usize>,
     /// The edges of a cycle of dependencies, in order, if the anomaly is one.
     pub cycle: Vec<Edge>,
+    /// The first read that shows the loss of an update, if the anomaly is one.
+    pub(crate) first_read: Option<usize>,
 }
 
 /// A sentence of an explanation.
@@ -122,7 +124,7 @@ impl Validity {
 impl Anomaly {
     /// Returns an anomaly without an explanation.
     pub fn new(name: impl Into<String>) -> Self {
-        Self { name: name.into(), sentences: Vec::new(), operations: Vec::new(), cycle: Vec::new() }
+        Self { name: name.into(), sentences: Vec::new(), operations: Vec::new(), cycle: Vec::new(), first_read: None }
     }
 
     /// Appends a sentence about some operations, which become involved.
