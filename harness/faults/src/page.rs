@@ -1,10 +1,13 @@
 //! The page of a run. Its size does not depend on the number of operations.
 
+mod logs;
+
 use crate::Verdict;
 use crate::record::Record;
 use crate::report::{LISTED_ERRORS, Report, describe, printable};
 use crate::verdict::{self, Finding, OUTCOMES, seconds, span};
 use askama::Template;
+use logs::{Excerpt, Row};
 use proofmark_history::timeline::{self, Axis, Moment, Sample, Span, Style, Timeline};
 use proofmark_history::{Operation, Outcome};
 use proofmark_scenario::{Fault, FaultKind};
@@ -32,7 +35,7 @@ pub(crate) fn html(report: &Report) -> String {
         faults: faults.collect(),
         more_faults: record.faults.len().saturating_sub(MOST_FAULTS),
         errors: report.errors().iter().take(LISTED_ERRORS).map(|&(error, count)| (printable(error), count)).collect(),
-        logs: logs(record, focus),
+        logs: logs::excerpts(record, focus),
         focus: focus.map(seconds),
     };
     let sections = sections.render().expect("every part of the page is text or a number");
@@ -55,14 +58,6 @@ struct Sections<'a> {
     focus: Option<String>,
 }
 
-/// The lines of a host's log before and after the violation, each with its time.
-struct Excerpt<'a> {
-    host: &'a str,
-    total: u64,
-    before: Vec<(String, String)>,
-    after: Vec<(String, String)>,
-}
-
 /// Returns the whole run: the latencies, the rate of each outcome, and the faults.
 fn overview(record: &Record, focus: Option<Duration>) -> Timeline {
     let samples: Vec<_> = record.history.operations().iter().map(sample).collect();
@@ -81,7 +76,9 @@ fn overview(record: &Record, focus: Option<Duration>) -> Timeline {
 /// Returns the operations of a violation with a lane for each, or for each holder of a lock.
 fn violation(report: &Report, finding: &Finding) -> Timeline {
     let operations = report.history().operations();
-    let involved = &finding.operations[..finding.operations.len().min(MOST_LANES)];
+    // The final read that proves a loss may be so late that the other operations could not be told apart.
+    let is_in_time = |index: &usize| finding.at.is_none_or(|at| span(&operations[*index]).0 <= at);
+    let (involved, later): (Vec<_>, Vec<_>) = finding.operations.iter().copied().take(MOST_LANES).partition(is_in_time);
     let start = involved.iter().map(|&index| sample(&operations[index]).invoked).min().unwrap_or(0);
     let end = finding.at.map_or(start, moment).max(start + SHORTEST_AXIS);
     let margin = (end - start) / 12;
@@ -117,6 +114,10 @@ fn violation(report: &Report, finding: &Finding) -> Timeline {
         let lane = timeline.add_lane("two holders".to_owned());
         timeline.spans.push(labelled(lane, both, Style::Involved(Outcome::Ok), text));
     }
+    for index in later {
+        let text = format!("not shown: {}, at {}", report.history().label(index), seconds(span(&operations[index]).0));
+        timeline.key.push((Style::Involved(operations[index].outcome()), text));
+    }
     add_faults(&mut timeline, &report.record, &shown);
     timeline
 }
@@ -151,21 +152,6 @@ fn moment(time: Duration) -> Moment {
     time.as_nanos() as Moment
 }
 
-/// Returns the lines of each log around the violation, or the last ones if there is none.
-fn logs(record: &Record, focus: Option<Duration>) -> Vec<Excerpt<'_>> {
-    let excerpts = record.logs.iter().filter(|log| !log.lines.is_empty()).map(|log| {
-        let (before, after) = log.lines.split_at(log.lines.partition_point(|it| focus.is_none_or(|at| it.0 <= at)));
-        let line = |(at, text): &(Duration, String)| (seconds(*at), printable(text));
-        Excerpt {
-            host: &log.host,
-            total: log.lines.len() as u64 + log.omitted,
-            before: before[before.len().saturating_sub(LINES_BEFORE)..].iter().map(line).collect(),
-            after: after.iter().take(LINES_AFTER).map(line).collect(),
-        }
-    });
-    excerpts.collect()
-}
-
 /// Returns the hosts of a fault, or its smaller side.
 fn victims(Fault { kind, hosts, peers, .. }: &Fault) -> String {
     let (side, direction) = if (1..hosts.len()).contains(&peers.len()) { (peers, "to ") } else { (hosts, "from ") };
@@ -178,5 +164,3 @@ const MOST_LANES: usize = 24;
 const MOST_FAULTS: usize = 500;
 /// Largest number of operations for which the page includes that of the history, which lists them all.
 const EMBEDDED_OPERATIONS: usize = 10_000;
-const LINES_BEFORE: usize = 60;
-const LINES_AFTER: usize = 15;

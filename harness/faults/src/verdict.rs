@@ -2,7 +2,7 @@
 
 use crate::progress::Progress;
 use crate::record::{InjectedFault, Record};
-use proofmark_history::{CheckResult, Operation, Outcome, Place, Validity};
+use proofmark_history::{CheckResult, Operation, Outcome, Place, Validity, durability};
 use proofmark_scenario::run::{self, Counts, Evidence, Failure, Rule, is_update, kind_name};
 use proofmark_scenario::{Fault, FaultKind};
 use std::time::Duration;
@@ -78,7 +78,10 @@ impl Finding {
     fn of(record: &Record, finding: run::Finding) -> Self {
         match finding {
             run::Finding::Broken(failure) => {
-                let spans = failure.operations.iter().map(|&index| span(&record.history.operations()[index]));
+                let checked = record.checked.as_ref().ok();
+                let first_read = checked.and_then(|it| durability::first_read_of_loss(it, failure.rule.name()));
+                let showing = if first_read.is_some() { first_read.as_slice() } else { &failure.operations };
+                let spans = showing.iter().map(|&index| span(&record.history.operations()[index]));
                 let last_end = spans.map(|(start, end)| end.unwrap_or(start)).max();
                 match failure.rule {
                     Rule::Recovery { .. } => Self::broken(Verdict::NotRecovered, failure, Some(record.faults_end)),
