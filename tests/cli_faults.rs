@@ -78,6 +78,23 @@ fn without_namespaces_the_faults_that_are_left_out_are_named() {
 }
 
 #[test]
+fn a_campaign_makes_the_runs_that_fit_its_time_and_keeps_the_data_of_the_last() {
+    let Some(here) = directory(300, KILL) else { return };
+    let runs = |arguments: &[&str], code| {
+        let output = faults(&[], here.path()).args(arguments).args(["--format", "json"]).output().unwrap();
+        assert_eq!(output.status.code(), Some(code), "{output:?}");
+        let lines = String::from_utf8(output.stdout).unwrap();
+        lines.lines().map(|line| serde_json::from_str(line).unwrap()).collect::<Vec<Value>>()
+    };
+    assert_eq!(runs(&["--for", "1ms"], 0).len(), 1);
+    assert_eq!(runs(&["--for", "10m", "--set", "restart=RMChooseToAbort"], 30).len(), 1);
+    let [first, last] = &runs(&["--for", "10m", "--runs", "2", "--seed", "4", "--keep-data"], 0)[..] else { panic!() };
+    assert_eq!([&first["seed"], &last["seed"]], [4, 5]);
+    assert!(first["directory"].is_null());
+    assert!(here.path().join(last["directory"].as_str().unwrap()).join("nodes/server/set").is_file());
+}
+
+#[test]
 fn no_process_is_left_after_ctrl_c_or_sigkill() {
     for signal in [Signal::INT, Signal::KILL] {
         let pause = r#"{"kind":"pause","start_ms":0,"end_ms":600000,"hosts":["server"]}"#;

@@ -7,6 +7,7 @@ use crate::page;
 use crate::progress::Progress;
 use crate::record::{InjectedFault, Record};
 use crate::verdict::{self, Availability, Finding, LONG_OUTAGE, SLOW, Verdict, seconds, span};
+use proofmark_history::timeline::shortened;
 use proofmark_history::{RecordedHistory, Validity};
 pub(crate) use proofmark_scenario::run::describe;
 use proofmark_scenario::run::{Counts, Coverage, ReportText};
@@ -176,8 +177,9 @@ impl Report {
                 if it.fault.kind.has_duration() { format!(", until {}", seconds(it.end)) } else { String::new() };
             (it.start, format!("{}{until}", describe(&it.fault)))
         });
-        let operations = finding.operations.iter().rev().take(SHOWN_EVENTS);
-        let operations = operations.map(|&index| (span(&self.history().operations()[index]).0, self.operation(index)));
+        let invoked = |index: usize| span(&self.history().operations()[index]).0;
+        let operations = finding.operations.iter().rev().filter(|&&index| invoked(index) <= at).take(SHOWN_EVENTS);
+        let operations = operations.map(|&index| (invoked(index), self.operation(index)));
         let mut events: Vec<_> = faults.chain(operations).collect();
         events.sort();
         events.iter().map(|(at, text)| format!("{:>9}  {text}", seconds(*at))).collect()
@@ -242,9 +244,7 @@ impl fmt::Debug for Report {
 
 /// Returns a program's text as one line of bounded length that cannot control a terminal.
 pub(crate) fn printable(text: &str) -> String {
-    let mut characters = text.chars().map(|it| if it.is_control() { ' ' } else { it });
-    let line: String = characters.by_ref().take(LONGEST_LINE).collect();
-    if characters.next().is_some() { line + "…" } else { line }
+    shortened(&text.replace(char::is_control, " "), LONGEST_LINE)
 }
 
 fn printable_lines(lines: &[String]) -> impl Iterator<Item = String> {

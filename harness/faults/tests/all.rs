@@ -1,6 +1,17 @@
 //! The integration tests, in one executable.
 
 #[cfg(unix)]
+macro_rules! needs_python {
+    () => {
+        if !crate::surroundings::has_python() {
+            return;
+        }
+    };
+}
+
+#[cfg(unix)]
+mod cluster;
+#[cfg(unix)]
 mod config;
 #[cfg(unix)]
 mod network;

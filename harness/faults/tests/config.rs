@@ -1,7 +1,7 @@
 //! The file of a test, and the errors for its mistakes.
 
 use proofmark_faults::Test;
-use proofmark_scenario::Rng;
+use proofmark_scenario::{FaultKind, Rng};
 use std::fs;
 use std::path::Path;
 
@@ -34,6 +34,13 @@ fn a_mistake_is_shown_with_its_line_and_its_cause() {
         (r#"name = "set""#, r#"name = "registers""#, "did you mean `register`?"),
         (r#"timeout = "100ms""#, r#"kinds = ["partitions"]"#, "did you mean `partition`?"),
         (r#"timeout = "100ms""#, r#"plan = "missing.json""#, "cannot read"),
+        (r#"timeout = "100ms""#, r#"kinds = ["upgrade"]"#, "no node has a command `upgrade`"),
+        (r#"timeout = "100ms""#, r#"kinds = "kill""#, r#"or "all""#),
+        (r#"timeout = "100ms""#, r#"steps = [" "]"#, "cannot be empty"),
+        (r#"quiet = "{quiet}""#, r#"progress = "50ms""#, "between 100ms and a day"),
+        ("count = 1", "stop = 'KILL'\ncount = 1", "write one of TERM"),
+        ("[workload]", "[observers]\ncommand = ['true']\n[workload]", "is not told its node"),
+        ("[workload]", "[observers]\ncount = 63\n[workload]", "at most 64 clients"),
         (r#"flaw = "none""#, r#"port = "none""#, "exists already"),
     ] {
         let line = FILE[..FILE.find(old).unwrap()].matches('\n').count() + 1;
@@ -42,6 +49,23 @@ fn a_mistake_is_shown_with_its_line_and_its_cause() {
     }
     let error = Test::parse(FILE, Path::new("set.toml"), &[("flow".into(), String::new())]).unwrap_err();
     assert!(error.to_string().contains("did you mean `flaw`?"), "{error}");
+}
+
+#[test]
+fn graceful_stops_and_upgrades_must_be_asked_for() {
+    let has = |text: &str| {
+        let faults = parse(text).unwrap().plan(1).faults;
+        [FaultKind::GracefulStop, FaultKind::Upgrade].map(|kind| faults.iter().any(|fault| fault.kind == kind))
+    };
+    let with = |file: &str, table: &str, line: &str| file.replace(table, &format!("{table}\n{line}"));
+    let upgradable = with(FILE, "[nodes]", "upgrade = ['true']");
+    assert_eq!(has(FILE), [false, false]);
+    assert_eq!(has(&FILE.replace("[fault.poison]", "[fault.upgrade]")), [false, false]);
+    assert_eq!(has(&with(FILE, "[nodes]", "stop = 'SigInt'")), [true, false]);
+    assert_eq!(has(&with(FILE, "[faults]", "kinds = 'all'")), [true, false]);
+    assert_eq!(has(&upgradable), [false, true]);
+    assert_eq!(has(&with(&upgradable, "[faults]", "kinds = ['all']")), [true, true]);
+    assert_eq!(has(&with(&upgradable, "[faults]", "kinds = ['kill']")), [false, false]);
 }
 
 #[test]

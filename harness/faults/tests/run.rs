@@ -9,14 +9,6 @@ use std::path::Path;
 
 const FILE: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/system/set.toml");
 
-macro_rules! needs_python {
-    () => {
-        if !crate::surroundings::has_python() {
-            return;
-        }
-    };
-}
-
 /// Collects the progress of a run, and may interrupt it.
 #[derive(Default)]
 struct Observer {
@@ -82,6 +74,9 @@ fn a_correct_server_passes_and_its_saved_files_can_be_read() {
     let printed = |history: &RecordedHistory| history.operations().iter().map(ToString::to_string).collect::<Vec<_>>();
     assert_eq!(printed(&history), printed(run.report.history()));
     assert_eq!(history.operations().iter().filter(|operation| operation.is_final()).count(), 2);
+    assert_eq!(fs::read_to_string(first.join("logs/n1.log")).unwrap().matches(" has opened its data\n").count(), 2);
+    run.save_directories(&first).unwrap();
+    assert_eq!(fs::read_to_string(first.join("nodes/n1/conf/name")).unwrap(), "n1\n1\n");
 }
 
 #[test]
@@ -107,6 +102,16 @@ fn a_lost_write_is_a_violation_whose_plan_shrinks_to_the_kill() {
     let shrunk = run.shrink(1, &(), |plan| test.run(plan, &()));
     assert_eq!(shrunk.plan.faults.iter().map(|fault| fault.kind).collect::<Vec<_>>(), [FaultKind::Kill]);
     assert_eq!(shrunk.report.verdict(), Verdict::Violated);
+}
+
+#[test]
+fn a_loss_is_dated_by_the_first_read_that_shows_it() {
+    needs_python!();
+    let report = test(&[("flaw", "forgets"), ("recovery", "5s")]).run(&plan(&[FaultKind::Kill]), &()).unwrap().report;
+    assert_eq!(report.rule(), Some("lost-element"), "{report}");
+    // The final read is repeated for the time of the recovery.
+    let last_ms = report.history().operations().last().unwrap().invocation().time().unwrap() / 1_000_000;
+    assert!(report.json()["findings"][0]["at_ms"].as_i64().unwrap() + 4_000 < last_ms, "{report}");
 }
 
 #[test]
@@ -152,8 +157,13 @@ fn a_function_that_never_succeeds_again_is_a_violation() {
 fn a_node_that_cannot_start_is_an_error_with_its_log() {
     needs_python!();
     let text = fs::read_to_string(FILE).unwrap().replace(r#""set.py", "server""#, r#""missing.py", "server""#);
-    let error = Test::parse(&text, Path::new(FILE), &[]).unwrap().run(&plan(&[]), &()).err().unwrap().to_string();
-    assert!(error.starts_with("n1 has ended before the first fault") && error.contains("missing.py"), "{error}");
+    let error = Test::parse(&text, Path::new(FILE), &[]).unwrap().run(&plan(&[]), &()).err().unwrap();
+    let shown = error.to_string();
+    assert!(shown.starts_with("n1 has ended before the first fault") && shown.contains("missing.py"), "{error}");
+    let parent = tempfile::tempdir().unwrap();
+    let saved = error.save(parent.path(), "set", true).unwrap().unwrap();
+    assert!(fs::read_to_string(saved.join("logs/n1.log")).unwrap().contains("missing.py"));
+    assert!(saved.join("nodes/n1/conf/name").is_file());
 }
 
 #[test]

@@ -48,7 +48,12 @@ pub(crate) async fn drive<C>(
 }
 
 impl Clients {
-    pub(crate) fn new(workload: Box<dyn Workload>, cluster: &Cluster, simulation: &Simulation, traffic: &Traffic) -> Self {
+    pub(crate) fn new(
+        workload: Box<dyn Workload>,
+        cluster: &Cluster,
+        simulation: &Simulation,
+        traffic: &Traffic,
+    ) -> Self {
         let timeout_ms = simulation.timeout_ms;
         // Busy clients find races. With idle ones, timers expire and values stay until a fault meets them.
         let longest_pause_ms = [4, 20, timeout_ms / 4][Rng::of(cluster.seed(), &[u64::MAX]).below(3) as usize];

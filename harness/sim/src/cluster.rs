@@ -130,7 +130,9 @@ impl Cluster {
         let functions = Rc::new((connect, invoke));
         let client: Client = Box::new(move |index, clients| {
             let functions = Rc::clone(&functions);
-            Box::pin(async move { clients::drive(index, &clients, async || functions.0(index).await, &functions.1).await })
+            Box::pin(
+                async move { clients::drive(index, &clients, async || functions.0(index).await, &functions.1).await },
+            )
         });
         self.client_names = (0..count).map(client_name).collect();
         self.clients = Some((Box::new(workload), client));
@@ -153,7 +155,9 @@ impl Cluster {
         let functions = Rc::new((connect, invoke));
         self.observer = Some(Box::new(move |index, server, clients| {
             let functions = Rc::clone(&functions);
-            Box::pin(async move { clients::drive(index, &clients, async || functions.0(&server).await, &functions.1).await })
+            Box::pin(
+                async move { clients::drive(index, &clients, async || functions.0(&server).await, &functions.1).await },
+            )
         }));
     }
 

@@ -9,7 +9,7 @@ use crate::network::{Cause, Network};
 use crate::servers::Process;
 use crate::world::{self, World};
 use crate::{FaultKind, Plan, Simulation, net};
-use proofmark_history::{CheckResult, Limits, Outcome, RecordedHistory};
+use proofmark_history::{CheckResult, Limits, Outcome, RecordedHistory, durability};
 use proofmark_scenario::run::{self, Ending, Errors, Evidence, Finding, Phase, Rule, Settings};
 use proofmark_scenario::{Aim, Nemesis};
 use std::backtrace::Backtrace;
@@ -213,11 +213,14 @@ impl Run {
         both.is_some_and(|(one, other)| one.rule.name() == other.rule.name() && one.origin == other.origin)
     }
 
-    /// Returns the index of the event that shows the failure: a record of the trace, the end of its last operation, or
-    /// the end of the run.
+    /// Returns the index of the event that shows the failure: a record of the trace, the end of the first read that
+    /// shows a loss or else of its last operation, or the end of the run.
     pub(crate) fn focus(&self) -> Option<usize> {
+        let rule = self.failure.as_ref().map(|failure| failure.rule.name());
+        let first_read = rule.and_then(|rule| durability::first_read_of_loss(&self.checked, rule));
+        let shows_it = |operation| first_read.map_or_else(|| self.is_involved(operation), |read| read == operation);
         let last = self.events.iter().rposition(|event| match &event.kind {
-            EventKind::Complete { operation, outcome, .. } => *outcome == Outcome::Ok && self.is_involved(*operation),
+            EventKind::Complete { operation, outcome, .. } => *outcome == Outcome::Ok && shows_it(*operation),
             _ => false,
         });
         self.failure.as_ref().and_then(|failure| failure.event).or(last).or(self.events.len().checked_sub(1))

@@ -1,6 +1,7 @@
 //! The integration tests.
 
 mod aim;
+mod clients;
 mod counter;
 mod determinism;
 mod faults;

@@ -118,6 +118,42 @@ fn a_run_is_vacuous_only_if_it_tested_nothing() {
 }
 
 #[test]
+fn progress_is_judged_only_if_a_connected_majority_was_asked() {
+    use FaultKind::{Kill, Partition, PauseClient};
+    // From 1 to 3 s, there is a fault, and each write of this client fails.
+    let judge = |kind, hosts: &[&str], peers: &[&str], client: i64, last_attempt_ms: i64| {
+        let write = |ms| (client, "write", ms, if (1_000..3_000).contains(&ms) { Outcome::Fail } else { Outcome::Ok });
+        let times = (0..50).map(|turn| 77 * turn).filter(|ms| !(last_attempt_ms..3_000).contains(ms));
+        let mut record = record(times.flat_map(|ms| [write(ms), (1, "read", ms, Outcome::Ok)]));
+        record.faults = vec![fault(kind, 1_000, 3_000, true)];
+        record.faults[0].fault.hosts = hosts.iter().map(|&name| name.to_owned()).collect();
+        record.faults[0].fault.peers = peers.iter().map(|&name| name.to_owned()).collect();
+        Report::new(Record { progress: Some(Duration::from_secs(1)), faults_end: Duration::from_secs(3), ..record })
+    };
+    let stalled = judge(Kill, &["n1"], &[], 1, 3_000);
+    let expected = "\
+violated: progress, in test.toml with the workload lock and the seed 7
+  No update succeeded from 1.000 s to 3.000 s, although `progress` allows only 1s.
+  Each of n2, n3 was in a connected majority, and clients kept asking.
+  All that time, there was a kill of n1.
+";
+    assert!(stalled.to_string().starts_with(expected), "{stalled}");
+    assert_eq!(stalled.verdict().exit_code(), 13);
+    assert!(judge(Partition, &["n1"], &["n2"], 1, 3_000).to_string().contains("Each of n1, n2, n3 was"));
+    for excused in [
+        judge(Kill, &["n1", "n2"], &[], 1, 3_000),
+        judge(Partition, &["n1"], &["n2", "n3", "client-1"], 1, 3_000),
+        judge(PauseClient, &["client-0"], &[], 1, 3_000),
+        // Only n1 has a client that writes.
+        judge(Kill, &["n3"], &[], 0, 3_000),
+        judge(Kill, &["n1"], &[], 1, 1_900),
+    ] {
+        assert_eq!(excused.verdict(), Verdict::Ok, "{excused}");
+        assert!(excused.to_string().contains("note: Progress was not checked"), "{excused}");
+    }
+}
+
+#[test]
 fn reads_do_not_count_as_recovery() {
     let json = Report::new(healthy()).json();
     assert_eq!([&json["recovery_ms"], &json["faults"][0]["recovery_ms"]], [309 - 200; 2]);

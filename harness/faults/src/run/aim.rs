@@ -178,7 +178,7 @@ const NO_LEADER: &str = "No command `role` succeeded with `leader`, `primary` or
                          faults hit random nodes.";
 const NO_STEP: &str = "No node logged one of the `steps` while a fault waited for it.";
 /// The time that the commands `role` get.
-const LONGEST_ROLE: Duration = Duration::from_secs(1);
+const LONGEST_ROLE: Duration = Duration::from_secs(3);
 const LONGEST_ROLE_BYTES: u64 = 1 << 10;
 const STEP_POLL: Duration = Duration::from_millis(1);
 /// The key of the random stream. The clients have 0 and 1.

@@ -76,7 +76,9 @@ impl Runner<'_> {
         let fault = &self.faults[number].fault;
         let commands = self.site.of_fault(fault, is_begin).into_iter().map(Repeated::new).collect();
         self.jobs.push_back(Job { number, is_begin, commands, since: Instant::now(), has_told: false });
-        if fault.background { self.advance_jobs().map_err(Stop::Failed) } else { self.await_jobs() }
+        let is_background = fault.background;
+        self.advance_jobs()?;
+        if is_background { Ok(()) } else { self.await_jobs() }
     }
 
     pub(super) fn await_jobs(&mut self) -> Result<(), Stop> {

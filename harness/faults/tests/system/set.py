@@ -1,6 +1,6 @@
 """A server of one set, and its client. The variable FLAW plants a flaw in one of them."""
 
-import json, os, socket, socketserver, sys, time
+import json, os, signal, socket, socketserver, sys, time
 
 role, address, directory = sys.argv[1:]
 host, port = address.split(":")
@@ -15,7 +15,9 @@ class Handler(socketserver.StreamRequestHandler):
             if os.path.exists(os.path.join(directory, "poison")):
                 print("poisoned", flush=True)
                 os._exit(3)
-            if request["f"] == "add":
+            if flaw == "follows":
+                answer = {"type": "fail", "error": "not the leader"}
+            elif request["f"] == "add":
                 os.write(log, b"%d\n" % request["value"])
                 answer = {"type": "ok"}
             else:
@@ -29,9 +31,21 @@ class Handler(socketserver.StreamRequestHandler):
             self.wfile.write(json.dumps(answer).encode() + b"\n")
 
 
+def stop(*_: object) -> None:
+    """Stops gracefully, which takes longer than a short fault."""
+    time.sleep(0.3)
+    open(path + ".clean", "w").close()
+    os._exit(0)
+
+
 if role == "server":
     is_restart = os.path.exists(path)
-    log = os.open(path, os.O_CREAT | os.O_WRONLY | os.O_APPEND | (os.O_TRUNC if flaw == "forgets" else 0))
+    forgets = flaw == "forgets" or flaw == "needs-stop" and not os.path.exists(path + ".clean")
+    log = os.open(path, os.O_CREAT | os.O_WRONLY | os.O_APPEND | (os.O_TRUNC if forgets else 0))
+    if os.path.exists(path + ".clean"):
+        os.remove(path + ".clean")
+    signal.signal(signal.SIGTERM, stop)
+    print(f"process {os.getpid()} has opened its data", flush=True)
     socketserver.ThreadingTCPServer.allow_reuse_address = True
     socketserver.ThreadingTCPServer((host, int(port)), Handler).serve_forever()
 

@@ -62,7 +62,7 @@ impl Episode<'_> {
             (Extent::Long, _) => (LONG * timeout_ms + self.rng.below(LONG * timeout_ms))
                 .min((duration_ms / 3 * 2).max(LONG * timeout_ms)),
             (Extent::All, _) => self.short(),
-            (_, Outage::Restart) if !must_last && self.rng.one_in(2) => self.short(),
+            (_, Outage::Restart) if !must_last && self.restarts_at_once() => self.short(),
             // Only a part of the cluster notices, and its reaction may take several rounds.
             (_, Outage::PartialPartition) => (self.long() + timeout_ms).max(self.nemesis.hold_ms().unwrap_or(0)),
             _ => self.long(),
@@ -104,7 +104,7 @@ impl Episode<'_> {
         };
         let is_short = match outage {
             _ if onset == Onset::AtEnd => false,
-            Outage::Restart => victims.len() > 1 || !self.rng.one_in(3),
+            Outage::Restart => victims.len() > 1 || self.restarts_at_once(),
             Outage::Isolation | Outage::Pause => self.rng.one_in(4),
             _ => false,
         };
@@ -286,6 +286,11 @@ impl Episode<'_> {
 
     fn latest_fault(&mut self) -> &mut Fault {
         &mut self.parts.last_mut().expect("an episode has a first fault").faults[0]
+    }
+
+    /// Draws whether a server is back before a timeout has passed. Without the only server, little else happens.
+    fn restarts_at_once(&mut self) -> bool {
+        !self.rng.one_in(if self.order.len() == 1 { 8 } else { 2 })
     }
 
     /// Draws a time between 1/128 and 1/2 of the timeout. Each doubling is equally likely.

@@ -60,6 +60,13 @@ impl ReportText {
     }
 }
 
+/// Begins with a text that has its own headline.
+impl From<String> for ReportText {
+    fn from(text: String) -> Self {
+        Self(text)
+    }
+}
+
 impl Display for ReportText {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.write_str(&self.0)

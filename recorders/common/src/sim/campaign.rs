@@ -4,6 +4,7 @@ use super::plans::{Timing, parse, plan_of};
 use crate::Finding;
 use crate::report::report;
 use crate::seeds::lowest_failure;
+use proofmark_scenario::run::ReportText;
 use proofmark_scenario::saved::{self, Requested};
 use proofmark_scenario::{FaultKind, Plan};
 use std::fs;
@@ -145,17 +146,14 @@ impl Failure {
     fn save(&self, file: &Path, shrunk_from: Option<usize>) -> String {
         let Self { plan, trace, finding, .. } = self;
         let broken_rule = report(trace, Some(finding), file).unwrap_or_default();
-        let heading = match shrunk_from {
-            Some(count) => format!("The faults, shrunk from {count} to {}:", plan.faults.len()),
-            None => "The faults:".to_owned(),
-        };
-        let faults = plan.to_string().replace('\n', "\n  ");
+        let mut text = ReportText::from(broken_rule);
+        text.add_plan(plan, shrunk_from);
         let plan_file = saved::file_for(plan, "");
         let next_steps = match fs::write(&plan_file, plan.to_json()) {
             Ok(()) => saved::next_steps(&plan_file),
             Err(error) => format!("cannot save {}: {error}\nThe plan:\n{}", plan_file.display(), plan.to_json()),
         };
-        format!("{broken_rule}\n{heading}\n  {faults}\n{next_steps}")
+        format!("{text}\n{next_steps}")
     }
 }
 

@@ -1,0 +1,126 @@
+//! The traffic of a plan, and observers.
+
+use crate::{TIMEOUT, forever, plan};
+use proofmark_sim::net::{TcpListener, TcpStream};
+use proofmark_sim::{Error, FaultKind, Plan, Reply, Request, Simulation, Value, Verdict, now, workload};
+use std::cell::{Cell, RefCell};
+use std::collections::{BTreeMap, BTreeSet};
+use std::rc::Rc;
+use std::sync::{Arc, Mutex};
+use std::time::Duration;
+use tokio::io::{AsyncReadExt, AsyncWriteExt};
+
+type Registers = RefCell<BTreeMap<Option<i64>, Value>>;
+
+/// A request during the faults.
+struct Seen {
+    client: usize,
+    time_ms: u128,
+    request: Request,
+}
+
+fn execute(registers: &Registers, request: &Request) -> Reply {
+    if request.function == "write" {
+        registers.borrow_mut().insert(request.key.as_int(), request.value.clone());
+    }
+    Reply::ok(registers.borrow().get(&request.key.as_int()).cloned().unwrap_or(Value::NIL))
+}
+
+/// Returns the requests of two clients in a plan with this traffic.
+fn requests(seed: u64, traffic: &str) -> Vec<Seen> {
+    let seen = Arc::new(Mutex::new(Vec::new()));
+    let shared = Arc::clone(&seen);
+    let simulation = Simulation::new(move |cluster| {
+        let (seen, registers) = (Arc::clone(&shared), Registers::default());
+        // The plan runs twice.
+        seen.lock().unwrap().clear();
+        cluster.server("a", forever);
+        cluster.clients(
+            2,
+            workload::register(),
+            async |index| Ok(index),
+            async move |&mut client, request| {
+                seen.lock().unwrap().push(Seen { client, time_ms: now().as_millis(), request: request.clone() });
+                Ok(execute(&registers, request))
+            },
+        );
+    });
+    let text = format!(r#"{{"version":2,"seed":{seed},"duration_ms":600,"traffic":{{{traffic}}},"faults":[]}}"#);
+    let report = simulation.timeout(Duration::from_millis(400)).replay(&Plan::from_json(&text).unwrap()).unwrap();
+    assert_eq!(report.verdict(), Verdict::Ok, "{report}");
+    let mut seen = std::mem::take(&mut *seen.lock().unwrap());
+    seen.retain(|it| it.time_ms < 600);
+    seen
+}
+
+#[test]
+fn a_plan_decides_the_keys_the_readers_and_the_bursts() {
+    let keys = |seen: &[Seen]| seen.iter().map(|it| it.request.key.as_int()).collect::<BTreeSet<_>>().len();
+    let writers = |seen: &[Seen]| {
+        seen.iter().filter(|it| it.request.function == "write").map(|it| it.client).collect::<BTreeSet<_>>()
+    };
+    let in_burst = |seen: &[Seen]| seen.iter().filter(|it| (200..250).contains(&it.time_ms)).count();
+    for seed in 0..6 {
+        let usual = requests(seed, "");
+        let varied = requests(seed, r#""one_key":true,"readers":["client-1"],"bursts":[[200,250]]"#);
+        assert!(keys(&usual) > 1 && keys(&varied) == 1);
+        assert_eq!([writers(&usual), writers(&varied)], [[0, 1].into(), [0].into()]);
+        assert!(in_burst(&varied) >= 48 && in_burst(&varied) > in_burst(&usual), "{}", in_burst(&varied));
+    }
+}
+
+/// Returns a leader `a` and a follower `b`. The follower refuses requests, unless it is flawed and has lost its leader.
+fn pair(is_flawed: bool, has_observers: bool) -> Simulation {
+    let simulation = Simulation::new(move |cluster| {
+        let is_alone = Rc::new(Cell::new(false));
+        let notices = Rc::clone(&is_alone);
+        cluster.server("a", async || {
+            let (mut stream, _) = TcpListener::bind("0.0.0.0:1").await?.accept().await?;
+            while stream.write_u8(0).await.is_ok() {
+                crate::sleep(5).await;
+            }
+            forever().await
+        });
+        cluster.server("b", async move || {
+            let Ok(mut stream) = TcpStream::connect("a:1").await else { return forever().await };
+            loop {
+                match tokio::time::timeout(TIMEOUT, stream.read_u8()).await {
+                    Ok(Ok(_)) => notices.set(false),
+                    Ok(Err(_)) => break,
+                    Err(_) => notices.set(true),
+                }
+            }
+            forever().await
+        });
+        let registers = Rc::new([Registers::default(), Registers::default()]);
+        let invoke = async move |server: &mut String, request: &Request| -> Result<Reply, Error> {
+            Ok(match server.as_str() {
+                "a" => execute(&registers[0], request),
+                _ if is_flawed && is_alone.get() => execute(&registers[1], request),
+                _ => Reply::fail("not the leader"),
+            })
+        };
+        if has_observers {
+            cluster.observers(async |server| Ok(server.to_owned()), invoke.clone());
+        }
+        cluster.clients(1, workload::register(), async |_| Ok("a".to_owned()), invoke);
+    });
+    simulation.timeout(TIMEOUT).faults([FaultKind::Partition]).seeds(8)
+}
+
+#[test]
+fn observers_see_a_second_leader_and_may_be_refused_by_a_follower() {
+    let report = pair(false, true).run();
+    assert_eq!(report.verdict(), Verdict::Ok, "{report}");
+    assert!(report.to_string().contains("\n  shapes of episodes: "), "{report}");
+    assert_eq!(pair(true, false).run().verdict(), Verdict::Ok);
+    assert_eq!(pair(true, true).shrinking(false).run().rule(), Some("not-linearizable"));
+}
+
+#[test]
+fn a_plan_that_aims_at_the_leader_is_refused() {
+    let mut plan = plan(0, &[("kill", 10, 20, r#""hosts":["a"]"#)]);
+    plan.faults[0].leader = "a".to_owned();
+    let error = pair(false, false).replay(&plan).unwrap_err();
+    assert!(error.to_string().ends_with("which only tests of processes support"), "{error}");
+}
