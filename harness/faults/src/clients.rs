@@ -5,7 +5,7 @@ use crate::config::Client;
 use crate::site::Site;
 use crate::{Error, Test, lock};
 use proofmark_history::Outcome;
-use proofmark_scenario::run::{ANY_STEP, Answer, Phase, Session};
+use proofmark_scenario::run::{ANY_STEP, Answer, Phase, Session, is_update};
 use proofmark_scenario::{Fault, Request, Rng, Traffic, Workload};
 use std::collections::BTreeSet;
 use std::sync::{Mutex, MutexGuard};
@@ -23,6 +23,8 @@ pub(crate) struct Clients {
     /// Pauses of clients that have not begun.
     pub(crate) waiting_pauses: Vec<Fault>,
     pub(crate) pauses: Vec<Pause>,
+    /// The time of the invocation of the latest update that has succeeded.
+    pub(crate) served_at: Option<Duration>,
     /// Whether the clients must not rest between two operations.
     pub(crate) is_in_burst: bool,
     answered_bytes: usize,
@@ -66,6 +68,7 @@ impl Clients {
             tried: BTreeSet::new(),
             waiting_pauses: Vec::new(),
             pauses: Vec::new(),
+            served_at: None,
             is_in_burst: false,
             answered_bytes: 0,
         }
@@ -111,7 +114,8 @@ impl<'a> Worker<'a> {
             let mut shared = self.shared();
             let is_final = shared.session.phase() == Phase::Final;
             let has_room = shared.overflow().is_none();
-            let invoked = has_room.then(|| shared.session.invoke(self.index, &mut requests, self.now())).flatten();
+            let now = self.now();
+            let invoked = has_room.then(|| shared.session.invoke(self.index, &mut requests, now)).flatten();
             drop(shared);
             let Some((_, request)) = invoked else {
                 sleep(TICK);
@@ -120,6 +124,10 @@ impl<'a> Worker<'a> {
             let Some((answer, has_answered)) = self.exchange(&request)? else { break };
             let outcome = answer.outcome;
             self.complete(answer, has_answered);
+            if outcome == Outcome::Ok && is_update(request.function, &request.value) {
+                let served_at = &mut self.shared().served_at;
+                *served_at = Some(now).max(*served_at);
+            }
             if is_final && !has_answered {
                 // To read everything can take much longer than any request before.
                 self.timeout = self.timeout.saturating_mul(2).min(self.site.test.recovery.max(self.timeout));

@@ -168,18 +168,22 @@ impl Report {
         })
     }
 
-    /// Returns a line for each of the last faults before a finding, and for each of its operations.
+    /// Returns a line for the last operations of a finding, and for the earlier faults that are nearest to them.
     fn events(&self, finding: &Finding) -> Vec<String> {
         let Some(at) = finding.at else { return Vec::new() };
-        let before: Vec<_> = self.record.faults.iter().filter(|it| it.had_effect && it.start <= at).collect();
-        let faults = before.iter().rev().take(SHOWN_EVENTS).map(|it| {
+        let invoked = |index: usize| span(&self.history().operations()[index]).0;
+        let shown = || finding.operations.iter().rev().filter(|&&index| invoked(index) <= at).take(SHOWN_EVENTS);
+        let mut before: Vec<_> = self.record.faults.iter().filter(|it| it.had_effect && it.start <= at).collect();
+        before.sort_by_cached_key(|it| {
+            let distance = |time: Duration| it.start.saturating_sub(time).max(time.saturating_sub(it.end));
+            shown().map(|&index| distance(invoked(index))).fold(distance(at), Duration::min)
+        });
+        let faults = before.iter().take(SHOWN_EVENTS).map(|it| {
             let until =
                 if it.fault.kind.has_duration() { format!(", until {}", seconds(it.end)) } else { String::new() };
             (it.start, format!("{}{until}", describe(&it.fault)))
         });
-        let invoked = |index: usize| span(&self.history().operations()[index]).0;
-        let operations = finding.operations.iter().rev().filter(|&&index| invoked(index) <= at).take(SHOWN_EVENTS);
-        let operations = operations.map(|&index| (invoked(index), self.operation(index)));
+        let operations = shown().map(|&index| (invoked(index), self.operation(index)));
         let mut events: Vec<_> = faults.chain(operations).collect();
         events.sort();
         events.iter().map(|(at, text)| format!("{:>9}  {text}", seconds(*at))).collect()

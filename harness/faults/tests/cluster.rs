@@ -90,6 +90,16 @@ fn a_fault_whose_step_does_not_come_starts_without_it() {
 }
 
 #[test]
+fn a_fault_can_wait_until_the_system_serves_again() {
+    needs_python!();
+    let slow = r#"start = ["sh", "-c", 'sleep 1; exec "$@"', "sh", "python3""#;
+    let test = test("none", &[(r#"start = ["python3""#, slow), (r#"timeout = "100ms""#, "timeout = '10s'")]);
+    let plan = plan(&[("kill", 50, 100, "n1", ""), ("pause", 150, 200, "n1", r#","when_serving":true"#)]);
+    let faults = &test.run(&plan, &()).unwrap().report.json()["faults"];
+    assert!(faults[1]["start_ms"].as_u64().unwrap() >= faults[0]["end_ms"].as_u64().unwrap() + 1_000, "{faults}");
+}
+
+#[test]
 fn a_pause_can_hit_a_client_that_waits_for_an_answer() {
     needs_python!();
     let pause = |step| ("pause-client", 100, 200, "client-0", step);

@@ -35,6 +35,9 @@ pub struct Fault {
     /// server is a part of a line in its log, or `*` for any. That of a client is the function of its open request.
     #[serde(default, skip_serializing_if = "String::is_empty")]
     pub step: String,
+    /// Whether the plan waits before this fault until the system completes updates again.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub when_serving: bool,
     /// Whether the plan goes on while a [`Command`](FaultKind::Command) runs.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub background: bool,
@@ -53,6 +56,7 @@ impl Fault {
             amount_ms: 0,
             leader: String::new(),
             step: String::new(),
+            when_serving: false,
             background: false,
         }
     }
@@ -66,7 +70,7 @@ impl Fault {
 
     /// Returns whether the run decides its victims or its start.
     pub(crate) fn is_aimed(&self) -> bool {
-        !self.leader.is_empty() || !self.step.is_empty()
+        !self.leader.is_empty() || !self.step.is_empty() || self.when_serving
     }
 }
 

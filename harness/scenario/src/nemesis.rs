@@ -50,6 +50,8 @@ pub struct Abilities {
     pub knows_leader: bool,
     /// Whether a fault can wait for a step of a server.
     pub sees_steps: bool,
+    /// Whether a fault can wait until the system completes updates.
+    pub sees_updates: bool,
     /// Whether its clients hold locks and wait for them.
     pub has_locks: bool,
     /// The time within which a majority must complete an update, if it checks that.

@@ -109,7 +109,7 @@ impl Plan {
         )))
     }
 
-    /// Checks that no fault needs to know the leader or waits for a step.
+    /// Checks that no fault needs to know the leader, or waits for anything.
     ///
     /// # Errors
     /// If one does.
@@ -118,7 +118,7 @@ impl Plan {
         let Some((fault, number)) = self.faults.iter().zip(1..).find(|(fault, _)| fault.is_aimed()) else {
             return Ok(());
         };
-        let problem = "has a `leader` or a `step`, which only tests of processes support";
+        let problem = "has `leader`, `step` or `when_serving`, which only tests of processes support";
         Err(PlanError(format!("fault {number} of the plan ({fault}) {problem}")))
     }
 
@@ -219,7 +219,7 @@ mod tests {
 
     const SECOND: &str = r#"{"version":2,"seed":7,"duration_ms":500,
  "traffic":{"one_key":true,"readers":["c"],"bursts":[[5,15],[25,35]]},"faults":[
-  {"kind":"upgrade","start_ms":10,"end_ms":30,"hosts":["a"],"leader":"b"},
+  {"kind":"upgrade","start_ms":10,"end_ms":30,"hosts":["a"],"leader":"b","when_serving":true},
   {"kind":"kill","start_ms":30,"end_ms":40,"hosts":["b"],"step":"is ready"},
   {"kind":"command","name":"leave","start_ms":35,"end_ms":90,"hosts":["a"],"background":true}
 ]}

@@ -1,12 +1,12 @@
-//! Decides which nodes a fault hits, and waits for the step at which it starts.
+//! Decides which nodes a fault hits, and waits for the moment at which it starts.
 //!
 //! A plan relates its faults by the names of their victims. So aiming does not change one fault, but swaps two names for
 //! the rest of the plan.
 
 use super::{Runner, Stop};
-use crate::Error;
 use crate::process::Process;
 use crate::steps::{Pattern, Rarity};
+use crate::{Error, lock};
 use proofmark_scenario::run::ANY_STEP;
 use proofmark_scenario::{Fault, FaultKind, Rng};
 use std::io::Read;
@@ -64,6 +64,11 @@ impl Runner<'_> {
         let servers = &self.test.nemesis.servers;
         let index_of = |name: &String| servers.iter().position(|server| server == name);
         let mut fault = planned.clone();
+        if planned.when_serving {
+            let limit = Duration::from_millis(self.test.nemesis.timeout_ms) * LONGEST_RECOVERY;
+            let since = Some(self.last_change);
+            self.wait(limit, |clients| lock(clients).served_at >= since)?;
+        }
         if let Some(name) = index_of(&planned.leader) {
             fault.leader.clear();
             if let Some(leader) = self.find_leader()? {
@@ -177,6 +182,8 @@ fn says_leader(mut process: Process) -> bool {
 const NO_LEADER: &str = "No command `role` succeeded with `leader`, `primary` or `master` as its first word, so the \
                          faults hit random nodes.";
 const NO_STEP: &str = "No node logged one of the `steps` while a fault waited for it.";
+/// The timeouts for which a fault waits until the system completes updates.
+const LONGEST_RECOVERY: u32 = 10;
 /// The time that the commands `role` get.
 const LONGEST_ROLE: Duration = Duration::from_secs(3);
 const LONGEST_ROLE_BYTES: u64 = 1 << 10;

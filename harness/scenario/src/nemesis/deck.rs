@@ -35,7 +35,7 @@ impl Deck {
     }
 
     /// Returns the hand with this number, which has shapes of each pile, in random order. Each `series` of hands has
-    /// its own order of the piles.
+    /// its own order within the piles.
     pub(super) fn hand(&self, number: u64, series: u64) -> Vec<Shape> {
         let mut hand = Vec::new();
         for pile in &self.piles {
@@ -67,11 +67,12 @@ impl Pile {
 /// Returns the number of episodes in a hand that begin with an outage.
 fn share(nemesis: &Nemesis, first: Outage) -> u64 {
     match first {
-        Outage::Isolation if nemesis.servers.len() > 1 => 2,
-        Outage::Restart | Outage::Command => 2,
-        Outage::ClientPause if nemesis.abilities.has_locks => 3,
+        Outage::Isolation if nemesis.servers.len() > 1 => 5,
+        Outage::ClientPause if nemesis.abilities.has_locks => 6,
+        Outage::Restart | Outage::Command => 4,
+        Outage::PartialPartition | Outage::Pause => 2,
+        Outage::Isolation | Outage::Disturbance => 1,
         Outage::ClientPause => 0,
-        Outage::Isolation | Outage::PartialPartition | Outage::Pause | Outage::Disturbance => 1,
     }
 }
 

@@ -20,6 +20,8 @@ struct Episode<'a> {
     order: Vec<String>,
     /// The position of the latest single victim in `order`.
     turn: usize,
+    /// Whether the first fault outlasts all others.
+    is_enclosed: bool,
 }
 
 /// An outage. It is one fault, except that a ring needs several partitions.
@@ -34,14 +36,15 @@ impl Nemesis {
     pub(super) fn episode(&self, deck: &Deck, shape: Shape, start_ms: u64, rng: &mut Rng) -> Vec<Fault> {
         let mut order = self.servers.clone();
         shuffle(&mut order, rng);
-        let mut episode = Episode { nemesis: self, rng, parts: Vec::new(), order, turn: 0 };
+        let is_enclosed = shape.then.onset == Onset::During;
+        let mut episode = Episode { nemesis: self, rng, parts: Vec::new(), order, turn: 0, is_enclosed };
         episode.begin(shape, start_ms);
         episode.follow(shape.then);
         for _ in 0..episode.further_faults(shape) {
             let sequel = episode.further_sequel(deck, shape);
             episode.follow(sequel);
         }
-        if shape.then.onset == Onset::During {
+        if is_enclosed {
             episode.enclose();
         }
         episode.hold();
@@ -69,6 +72,7 @@ impl Episode<'_> {
         };
         let victims = if extent == Extent::All { self.order.clone() } else { vec![self.order[0].clone()] };
         self.add(first, victims, start_ms, length_ms, must_last);
+        self.latest_fault().when_serving = self.nemesis.abilities.sees_updates;
         // The others keep working best without a follower, so that is the usual victim of a long outage.
         let hits_leader = self.rng.one_in(4) == (extent == Extent::Long);
         if extent != Extent::All {
@@ -110,15 +114,22 @@ impl Episode<'_> {
         };
         let length_ms = if is_short { self.short() } else { self.long() };
         self.add(outage, victims, start_ms, length_ms, onset == Onset::AtEnd);
+        if onset == Onset::AfterTimeout && !self.is_enclosed {
+            self.latest_fault().when_serving = self.nemesis.abilities.sees_updates;
+        }
         if waits_for_step {
             ANY_STEP.clone_into(&mut self.latest_fault().step);
-        } else if victim == Victim::Another && !self.rng.one_in(3) {
+        } else if victim == Victim::Another && !self.rng.one_in(4) {
             self.name_leader(self.turn);
         }
     }
 
     /// Draws the number of faults after the second.
     fn further_faults(&mut self, shape: Shape) -> usize {
+        // The check of progress follows the last fault, and further faults would mend what the second has left.
+        if self.nemesis.hold_ms().is_some() && !self.rng.one_in(3) {
+            return 0;
+        }
         if is_rolling(shape) && !self.rng.one_in(3) {
             return self.order.len().clamp(2, 4) - 2;
         }

@@ -2,15 +2,15 @@
 
 use super::deck::{Deck, shuffle};
 use super::{end_of, one_of};
-use crate::kind::Target;
+use crate::kind::{Group, Target};
 use crate::{Fault, FaultKind, Nemesis, Plan, Rng};
 use std::collections::BTreeSet;
 
 impl Nemesis {
     /// Returns a plan of the seed that has every kind of fault and every command.
     ///
-    /// A round begins with some episodes, whose shapes differ from those of the seeds next to this one. Each kind and
-    /// command that they lack then occurs alone, for 1.5 to 2.25 timeouts. Five timeouts of independent faults follow,
+    /// A round begins with four episodes, whose shapes differ from those of the seeds next to this one. Each kind and
+    /// command that they lack then occurs alone, for 1.5 to 2.25 timeouts; only the mild kinds share their turn. Five timeouts of independent faults follow,
     /// which include no commands. Rounds repeat until the duration is used up. If it is too short for the first round,
     /// that has fewer episodes, and in the end shorter faults.
     pub fn rounds(&self, seed: u64) -> Plan {
@@ -19,7 +19,7 @@ impl Nemesis {
         let mut faults = Vec::new();
         let (mut now_ms, mut series) = (0, 0);
         while now_ms < self.duration_ms {
-            now_ms = self.add_round(&mut faults, &deck, Hand { number: seed, series }, now_ms, &mut rng);
+            now_ms = self.add_round(&mut faults, &deck, Place { seed, series }, now_ms, &mut rng);
             series += 1;
         }
         self.finish_rounds(seed, self.duration_ms, faults, &mut rng)
@@ -30,7 +30,7 @@ impl Nemesis {
     pub fn round(&self, seed: u64) -> Plan {
         let mut rng = Rng::of(seed, &[ROUNDS]);
         let mut faults = Vec::new();
-        let end_ms = self.add_round(&mut faults, &Deck::new(self), Hand { number: seed, series: 0 }, 0, &mut rng);
+        let end_ms = self.add_round(&mut faults, &Deck::new(self), Place { seed, series: 0 }, 0, &mut rng);
         self.finish_rounds(seed, end_ms.min(self.duration_ms), faults, &mut rng)
     }
 
@@ -40,11 +40,12 @@ impl Nemesis {
     }
 
     /// Adds the faults of a round, and returns its end.
-    fn add_round(&self, faults: &mut Vec<Fault>, deck: &Deck, hand: Hand, start_ms: u64, rng: &mut Rng) -> u64 {
+    fn add_round(&self, faults: &mut Vec<Fault>, deck: &Deck, place: Place, start_ms: u64, rng: &mut Rng) -> u64 {
         let timeout_ms = self.timeout_ms.max(1);
         let mut round = Vec::new();
         let mut now_ms = start_ms;
-        for shape in deck.hand(hand.number, hand.series) {
+        for position in (0..EPISODES).filter(|_| !deck.is_empty()) {
+            let shape = deck.deal(place.seed.wrapping_mul(EPISODES).wrapping_add(position), place.series);
             let episode = self.episode(deck, shape, now_ms + timeout_ms + rng.below(timeout_ms / 2), rng);
             let longer = [&round[..], &episode].concat();
             // The first round must leave time for the other kinds.
@@ -58,8 +59,10 @@ impl Nemesis {
         shuffle(&mut turns, rng);
         let alone_ms = timeout_ms.min(self.duration_ms / timeouts_alone(&turns).max(1)).max(1);
         for turn in turns {
-            now_ms += timeouts_of(turn.kind) * alone_ms;
-            round.extend(self.alone(&turn, now_ms, alone_ms, rng));
+            now_ms += timeouts_of(&turn) * alone_ms;
+            for choice in turn {
+                round.extend(self.alone(&choice, now_ms, alone_ms, rng));
+            }
         }
         // The system gets a timeout to recover from the last of them.
         now_ms += timeout_ms;
@@ -83,27 +86,32 @@ impl Nemesis {
         self.finish(seed, duration_ms, faults, rng)
     }
 
-    /// Returns the kinds and commands that are not among these faults.
+    /// Returns the turns of the kinds and commands that are not among these faults.
     fn turns(&self, faults: &[Fault]) -> Vec<Turn<'_>> {
-        let mut turns = Vec::new();
+        let mut choices = Vec::new();
         for &kind in self.kinds.iter().filter(|kind| !kind.lasts_whole_run()) {
             match kind.traits().target {
                 Target::UserDefined => {
-                    turns.extend(self.commands.iter().map(|(name, hosts)| Turn { kind, name, hosts }));
+                    choices.extend(self.commands.iter().map(|(name, hosts)| Choice { kind, name, hosts }));
                 }
-                Target::Clients => turns.push(Turn { kind, name: "", hosts: &self.clients }),
+                Target::Clients => choices.push(Choice { kind, name: "", hosts: &self.clients }),
                 Target::Servers | Target::Links | Target::OneWayLinks => {
-                    turns.push(Turn { kind, name: "", hosts: &self.servers });
+                    choices.push(Choice { kind, name: "", hosts: &self.servers });
                 }
             }
         }
-        turns.retain(|turn| !faults.iter().any(|fault| fault.kind == turn.kind && fault.name == turn.name));
-        turns
+        choices.retain(|it| !faults.iter().any(|fault| fault.kind == it.kind && fault.name == it.name));
+        let (mild, others): (Vec<_>, Vec<_>) = choices.into_iter().partition(|it| match it.kind.traits().group {
+            Group::Disturbance => true,
+            Group::ClientPause => !self.abilities.has_locks,
+            _ => false,
+        });
+        others.into_iter().map(|choice| vec![choice]).chain([mild]).filter(|turn| !turn.is_empty()).collect()
     }
 
     /// Draws a fault that is over at `end_ms`. The calm before it lets the system recover from the previous one.
-    fn alone(&self, turn: &Turn<'_>, end_ms: u64, timeout_ms: u64, rng: &mut Rng) -> Option<Fault> {
-        let Turn { kind, name, hosts } = *turn;
+    fn alone(&self, choice: &Choice<'_>, end_ms: u64, timeout_ms: u64, rng: &mut Rng) -> Option<Fault> {
+        let Choice { kind, name, hosts } = *choice;
         let mut fault = if kind.has_duration() {
             Fault::new(kind, end_ms - timeout_ms * 3 / 2 - rng.below(timeout_ms * 3 / 4), end_ms)
         } else {
@@ -130,27 +138,32 @@ impl Nemesis {
 
 /// The place of a round's shapes in the deck.
 #[derive(Clone, Copy)]
-struct Hand {
-    number: u64,
+struct Place {
+    seed: u64,
     series: u64,
 }
 
-/// A fault that occurs alone, with the hosts that it can affect.
-struct Turn<'a> {
+/// The faults that occur together, and apart from all others.
+type Turn<'a> = Vec<Choice<'a>>;
+
+/// A kind or a command, with the hosts that it can affect.
+struct Choice<'a> {
     kind: FaultKind,
     name: &'a str,
     hosts: &'a [String],
 }
 
 fn timeouts_alone(turns: &[Turn<'_>]) -> u64 {
-    turns.iter().map(|turn| timeouts_of(turn.kind)).sum()
+    turns.iter().map(|turn| timeouts_of(turn)).sum()
 }
 
-/// Returns the timeouts that a fault takes together with the calm before it.
-fn timeouts_of(kind: FaultKind) -> u64 {
-    if kind.has_duration() { 3 } else { 2 }
+/// Returns the timeouts that a turn takes together with the calm before it.
+fn timeouts_of(turn: &[Choice<'_>]) -> u64 {
+    if turn.iter().any(|choice| choice.kind.has_duration()) { 3 } else { 2 }
 }
 
+/// Number of episodes in a round. With more, a slow system would take too long to get its verdict.
+const EPISODES: u64 = 4;
 /// The timeouts of a round in which the faults are independent.
 const OVERLAPPING: u64 = 5;
 /// The key of the random stream.

@@ -167,16 +167,17 @@ impl Nemesis {
                 Onset::AtEnd => first == then.outage,
                 Onset::JustAfter | Onset::AfterTimeout => false,
             };
-        // After a mild fault, only an overlap differs from the second fault alone.
         let is_unrelated = match (first, then.outage) {
             (Outage::Disturbance, Outage::Disturbance) => {
                 Outage::ALL.iter().any(|it| it.takes_out() && self.can_cause(*it))
             }
-            (Outage::Disturbance, _) => then.onset == Onset::AfterTimeout,
-            (_, Outage::Disturbance | Outage::ClientPause) if first != then.outage => {
-                matches!(then.onset, Onset::AtEnd | Onset::AfterTimeout)
-            }
-            _ => false,
+            (_, Outage::ClientPause) if !self.abilities.has_locks => true,
+            // It slows the victim's recovery, or the others' work without the victim.
+            (_, Outage::Disturbance) if then.victim == Victim::Rest => then.onset != Onset::During,
+            (_, Outage::Disturbance) => then.onset != Onset::JustAfter,
+            // After a timeout, the next fault meets a whole system. That differs from a new episode only in a series, or
+            // if all servers have lost their memory.
+            _ => then.onset == Onset::AfterTimeout && first != then.outage && extent != Extent::All,
         };
         !is_redundant && !is_unrelated && (lasts(first) || !then.onset.overlaps())
     }

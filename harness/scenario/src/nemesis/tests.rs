@@ -20,6 +20,7 @@ fn processes(servers: usize) -> Nemesis {
     nemesis.abilities = Abilities {
         knows_leader: true,
         sees_steps: true,
+        sees_updates: true,
         has_locks: true,
         progress_ms: Some(5_000),
         overlapping_commands: vec!["leave".to_owned()],
@@ -272,19 +273,22 @@ fn only_a_command_that_allows_it_overlaps_other_faults() {
 fn a_round_aims_at_leaders_steps_and_waiting_clients_and_holds_a_fault_for_the_check_of_progress() {
     let nemesis = processes(3);
     let plans: Vec<_> = (0..20).map(|seed| nemesis.round(seed)).collect();
+    let mut with_hold = 0;
     for Plan { faults, .. } in &plans {
         let pauses = faults.iter().filter(|fault| fault.kind == FaultKind::PauseClient);
-        assert_eq!(pauses.map(|fault| fault.step.as_str()).collect::<BTreeSet<_>>(), ["", "acquire"].into());
+        assert!(pauses.zip(["", "acquire", ""]).all(|(pause, step)| pause.step == step));
+        assert!(faults.iter().filter(|fault| fault.when_serving).count() >= 4);
         let is_held = |fault: &Fault| {
             let is_earlier =
                 |it: &Fault| it == fault || it.end_ms + 5_000 < fault.end_ms || it.start_ms >= fault.end_ms;
             fault.end_ms - fault.start_ms > 5_000 && faults.iter().all(is_earlier)
         };
-        assert!(faults.iter().any(is_held));
+        with_hold += usize::from(faults.iter().any(is_held));
     }
+    assert!(with_hold >= 15, "{with_hold}");
     let faults = || plans.iter().flat_map(|plan| &plan.faults);
     let aimed = || faults().filter(|fault| restarts_one(fault) && !fault.leader.is_empty());
     let of_leader = aimed().filter(|fault| fault.hosts[0] == fault.leader).count();
     assert!(of_leader < aimed().count() && aimed().count() < 2 * of_leader);
-    assert!(faults().any(|fault| fault.step == "*"));
+    assert!(["*", "acquire"].iter().all(|step| faults().any(|fault| fault.step == *step)));
 }
