@@ -1,6 +1,7 @@
 //! Faults that aim at named steps.
 
 use crate::{TIMEOUT, add_idle_client, forever, sleep};
+use proofmark_scenario::Nemesis;
 use proofmark_sim::fs::blocking::{self, File};
 use proofmark_sim::{FaultKind, Plan, Simulation, Verdict, now, reached, violation};
 use std::cell::Cell;
@@ -50,7 +51,13 @@ fn the_plan_of_a_hang_has_its_aimed_faults() {
     let simulation = late_sync(true, || std::thread::sleep(Duration::from_secs(4)));
     let report = simulation.watchdog(Duration::from_secs(2)).run();
     assert_eq!(report.rule(), Some("hang"));
-    assert!(report.plan().unwrap().faults.iter().any(|fault| fault.start_ms == 301), "{report}");
+    let mut nemesis = Nemesis::new(&["a", "b"], &["client-0"]);
+    nemesis.kinds = vec![FaultKind::Crash];
+    nemesis.timeout_ms = TIMEOUT.as_millis() as u64;
+    nemesis.duration_ms = 10 * nemesis.timeout_ms;
+    let plan = report.plan().unwrap();
+    let drawn = nemesis.plan(plan.seed).faults;
+    assert!(drawn.len() < plan.faults.len() && drawn.iter().all(|fault| plan.faults.contains(fault)), "{report}");
 }
 
 #[test]

@@ -13,7 +13,7 @@ pub(super) struct Deck {
     piles: Vec<Pile>,
 }
 
-/// The shapes with one first fault.
+/// The shapes with one first fault, or those that test progress.
 struct Pile {
     shapes: Vec<Shape>,
     /// Number of its shapes in one hand.
@@ -23,7 +23,14 @@ struct Pile {
 impl Deck {
     pub(super) fn new(nemesis: &Nemesis) -> Self {
         let pile = |first| Pile { shapes: nemesis.shapes(first), share: share(nemesis, first) };
-        Self { piles: Outage::ALL.into_iter().map(pile).filter(|it| it.share > 0 && !it.shapes.is_empty()).collect() }
+        let mut piles = Vec::from(Outage::ALL.map(pile));
+        if nemesis.hold_ms().is_some() {
+            // Progress is hardest if the majority needs a server that has only just returned.
+            let shapes = piles.iter().flat_map(|pile| &pile.shapes).copied().filter(|it| it.is_handover()).collect();
+            piles.push(Pile { shapes, share: HANDOVERS });
+        }
+        piles.retain(|pile| pile.share > 0 && !pile.shapes.is_empty());
+        Self { piles }
     }
 
     pub(super) fn is_empty(&self) -> bool {
@@ -80,6 +87,8 @@ pub(super) fn shuffle<T>(items: &mut [T], rng: &mut Rng) {
     items.sort_by_cached_key(|_| rng.next_u64());
 }
 
+/// Number of further handovers in a hand, if the test checks progress.
+const HANDOVERS: u64 = 6;
 /// The keys of the random streams.
 const HAND: u64 = u64::MAX - 4;
 const PILE: u64 = u64::MAX - 5;

@@ -15,13 +15,12 @@ use crate::{Fault, FaultKind, Rng};
 struct Episode<'a> {
     nemesis: &'a Nemesis,
     rng: &'a mut Rng,
+    shape: Shape,
     parts: Vec<Part>,
     /// The servers in the order in which they become victims.
     order: Vec<String>,
     /// The position of the latest single victim in `order`.
     turn: usize,
-    /// Whether the first fault outlasts all others.
-    is_enclosed: bool,
 }
 
 /// An outage. It is one fault, except that a ring needs several partitions.
@@ -36,15 +35,14 @@ impl Nemesis {
     pub(super) fn episode(&self, deck: &Deck, shape: Shape, start_ms: u64, rng: &mut Rng) -> Vec<Fault> {
         let mut order = self.servers.clone();
         shuffle(&mut order, rng);
-        let is_enclosed = shape.then.onset == Onset::During;
-        let mut episode = Episode { nemesis: self, rng, parts: Vec::new(), order, turn: 0, is_enclosed };
-        episode.begin(shape, start_ms);
+        let mut episode = Episode { nemesis: self, rng, shape, parts: Vec::new(), order, turn: 0 };
+        episode.begin(start_ms);
         episode.follow(shape.then);
-        for _ in 0..episode.further_faults(shape) {
-            let sequel = episode.further_sequel(deck, shape);
+        for _ in 0..episode.further_faults() {
+            let sequel = episode.further_sequel(deck);
             episode.follow(sequel);
         }
-        if is_enclosed {
+        if shape.then.onset == Onset::During {
             episode.enclose();
         }
         episode.hold();
@@ -52,13 +50,14 @@ impl Nemesis {
     }
 
     /// Returns the time for which a fault must last to show that a majority makes no progress.
-    fn hold_ms(&self) -> Option<u64> {
+    pub(super) fn hold_ms(&self) -> Option<u64> {
         self.abilities.progress_ms.filter(|_| self.servers.len() > 2).map(|it| it + self.timeout_ms / 2)
     }
 }
 
 impl Episode<'_> {
-    fn begin(&mut self, Shape { first, extent, then }: Shape, start_ms: u64) {
+    fn begin(&mut self, start_ms: u64) {
+        let Shape { first, extent, then } = self.shape;
         let Nemesis { timeout_ms, duration_ms, .. } = *self.nemesis;
         let must_last = matches!(then.onset, Onset::During | Onset::AtEnd);
         let length_ms = match (extent, first) {
@@ -85,6 +84,7 @@ impl Episode<'_> {
         let previous = self.parts.last().expect("an episode has a first fault");
         let (earlier_start_ms, earlier_end_ms) = (previous.faults[0].start_ms, previous.faults[0].end_ms);
         let earlier_length_ms = earlier_end_ms - earlier_start_ms;
+        let follows_start = previous.outage == Outage::Restart;
         let victims = match victim {
             Victim::Same => previous.victims.clone(),
             Victim::Rest => self.nemesis.servers_except(&previous.victims),
@@ -103,6 +103,10 @@ impl Episode<'_> {
             Onset::JustAfter if waits_for_step => earlier_end_ms,
             Onset::During => earlier_start_ms + 1 + self.rng.below(earlier_length_ms),
             Onset::AtEnd => earlier_end_ms - (1 + self.rng.below(timeout_ms / 16)).min(earlier_length_ms / 2),
+            // A start has several stages, and ends only when the server answers again.
+            Onset::JustAfter if follows_start && self.rng.one_in(2) => {
+                earlier_end_ms + self.rng.below(timeout_ms).max(1)
+            }
             Onset::JustAfter => earlier_end_ms + self.short(),
             Onset::AfterTimeout => earlier_end_ms + timeout_ms + self.rng.below(timeout_ms / 2),
         };
@@ -114,7 +118,7 @@ impl Episode<'_> {
         };
         let length_ms = if is_short { self.short() } else { self.long() };
         self.add(outage, victims, start_ms, length_ms, onset == Onset::AtEnd);
-        if onset == Onset::AfterTimeout && !self.is_enclosed {
+        if onset == Onset::AfterTimeout && self.shape.then.onset != Onset::During {
             self.latest_fault().when_serving = self.nemesis.abilities.sees_updates;
         }
         if waits_for_step {
@@ -125,19 +129,20 @@ impl Episode<'_> {
     }
 
     /// Draws the number of faults after the second.
-    fn further_faults(&mut self, shape: Shape) -> usize {
+    fn further_faults(&mut self) -> usize {
         // The check of progress follows the last fault, and further faults would mend what the second has left.
         if self.nemesis.hold_ms().is_some() && !self.rng.one_in(3) {
             return 0;
         }
-        if is_rolling(shape) && !self.rng.one_in(3) {
+        if is_rolling(self.shape) && !self.rng.one_in(3) {
             return self.order.len().clamp(2, 4) - 2;
         }
         [0, 0, 1, 2][self.rng.below(4) as usize]
     }
 
     /// Draws the relation of a third or fourth fault to the one before it.
-    fn further_sequel(&mut self, deck: &Deck, shape: Shape) -> Sequel {
+    fn further_sequel(&mut self, deck: &Deck) -> Sequel {
+        let shape = self.shape;
         let Some(previous) = self.parts.last() else { return shape.then };
         let extent = if previous.victims.len() > 1 { Extent::All } else { Extent::One };
         let fits = |it: &Shape| (it.first, it.extent) == (previous.outage, extent) && it.then.onset != Onset::During;
@@ -227,7 +232,9 @@ impl Episode<'_> {
     fn isolation(&mut self, mut fault: Fault) -> Fault {
         let clients = &self.nemesis.clients;
         fault.peers = self.nemesis.servers_except(&fault.hosts);
-        match self.rng.below(8) {
+        // With all unfinished requests, the first victim of a handover comes back as different as it can be.
+        let keeps_clients = self.parts.is_empty() && self.shape.is_handover() && self.rng.one_in(2);
+        match if keeps_clients { 0 } else { self.rng.below(8) } {
             _ if fault.peers.is_empty() => {
                 let first = self.rng.pick(clients);
                 fault.peers.extend(clients.iter().filter(|&it| Some(it) == first || self.rng.one_in(2)).cloned());

@@ -65,6 +65,15 @@ pub(super) enum Onset {
     AfterTimeout,
 }
 
+impl Shape {
+    /// Returns whether one server is out, and another goes just before it returns.
+    pub(super) fn is_handover(self) -> bool {
+        let Sequel { outage, victim, onset } = self.then;
+        let is_one_after_another = (self.extent, victim, onset) == (Extent::One, Victim::Another, Onset::AtEnd);
+        is_one_after_another && self.first.takes_out() && outage.takes_out()
+    }
+}
+
 impl Outage {
     pub(super) const ALL: [Self; 7] = [
         Self::Isolation,

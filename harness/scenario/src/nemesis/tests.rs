@@ -201,7 +201,8 @@ fn each_shape_can_be_recognised_in_its_faults() {
 
 #[test]
 fn consecutive_seeds_get_the_shapes_that_are_missing() {
-    let nemesis = processes(3);
+    let mut nemesis = processes(3);
+    nemesis.abilities.progress_ms = None;
     let deck = Deck::new(&nemesis);
     for first_seed in [0, 123_456] {
         let mut counts: BTreeMap<_, usize> = deck.shapes().map(|shape| (shape, 0)).collect();
