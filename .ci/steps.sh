@@ -6,7 +6,7 @@ export CARGO_TARGET_DIR="$PWD/target"
 
 # The tools that the scripts install for themselves stay in target/.
 readonly tools="$PWD/target/tools"
-readonly page=harness/explore/page
+readonly page=harness/explore/page raft_registers=examples/faults/known/async-raft
 readonly deny_version=0.20.2 mdbook_version=0.5.2 lychee_version=0.23.0
 PATH="$tools/bin:$PATH"
 
@@ -100,7 +100,7 @@ build_once() {
 # The lock files are the ones that were reviewed.
 lock_files() {
     local manifest
-    for manifest in Cargo.toml benches/Cargo.toml recorders/Cargo.toml; do
+    for manifest in Cargo.toml benches/Cargo.toml recorders/Cargo.toml "$raft_registers/Cargo.toml"; do
         cargo metadata --locked --format-version 1 --quiet --manifest-path "$manifest" >/dev/null
     done
 }
@@ -180,6 +180,12 @@ lint_recorders() {
         in_workspace recorders clippy --workspace --all-features --all-targets -- -D warnings
 }
 
+# The server for the fault tests of async-raft. Only .ci/deep builds and runs it.
+lint_raft_registers() {
+    step "format of the server for async-raft" in_workspace "$raft_registers" fmt --check
+    step "clippy of the server for async-raft" in_workspace "$raft_registers" clippy -- -D warnings
+}
+
 benches() {
     step "format of the benches" in_workspace benches fmt --check -p proofmark-benches -p proofmark-detector-benches \
         -p proofmark-large-benches -p proofmark-measurement -p proofmark-ring-benches -p proofmark-store-benches \
@@ -256,4 +262,6 @@ deny() {
     for manifest in Cargo.toml benches/Cargo.toml recorders/Cargo.toml; do
         cargo deny --manifest-path "$manifest" --workspace --log-level error check "${databases[@]}"
     done
+    # This one uses old libraries on purpose, and nothing that we ship links it. So advisories do not count.
+    cargo deny --manifest-path "$raft_registers/Cargo.toml" --log-level error check licenses bans sources
 }
