@@ -20,13 +20,13 @@ pub(crate) struct Clients {
     pub(crate) failure: Option<Error>,
     /// The clients that have completed an operation, whatever its outcome.
     pub(crate) tried: BTreeSet<usize>,
-    /// Pauses of clients that have not begun.
-    pub(crate) waiting_pauses: Vec<Fault>,
+    /// Pauses of clients that have not begun, each with the time at which it was due.
+    pub(crate) waiting_pauses: Vec<(Fault, Instant)>,
     pub(crate) pauses: Vec<Pause>,
     /// The time of the invocation of the latest update that has succeeded.
     pub(crate) served_at: Option<Duration>,
-    /// Whether the clients must not rest between two operations.
-    pub(crate) is_in_burst: bool,
+    /// The time until which the clients must not rest between two operations.
+    pub(crate) burst_end: Option<Instant>,
     answered_bytes: usize,
 }
 
@@ -69,7 +69,7 @@ impl Clients {
             waiting_pauses: Vec::new(),
             pauses: Vec::new(),
             served_at: None,
-            is_in_burst: false,
+            burst_end: None,
             answered_bytes: 0,
         }
     }
@@ -218,7 +218,8 @@ impl<'a> Worker<'a> {
         let start = Instant::now();
         loop {
             self.pause_if_due(Activity::Resting);
-            let time = if self.shared().is_in_burst { in_burst } else { usual };
+            let is_in_burst = self.shared().burst_end.is_some_and(|end| Instant::now() < end);
+            let time = if is_in_burst { in_burst } else { usual };
             let left = time.saturating_sub(start.elapsed());
             if left.is_zero() || self.is_over() {
                 return;
@@ -234,7 +235,13 @@ impl<'a> Worker<'a> {
         let name = &self.site.test.nemesis.clients[self.index];
         let mut shared = self.shared();
         let holds_lock = shared.session.workload().holds_lock(self.index);
-        let is_due = |fault: &Fault| match (activity, holds_lock) {
+        // If a lock is granted or refused at once, no client ever waits for it. The pause then hits a holder.
+        for (fault, due) in shared.waiting_pauses.iter_mut().filter(|_| holds_lock.is_some()) {
+            if due.elapsed() > Duration::from_millis(self.site.test.nemesis.timeout_ms / 2) {
+                fault.step.clear();
+            }
+        }
+        let is_due = |(fault, _): &(Fault, Instant)| match (activity, holds_lock) {
             (Activity::Waiting(request), _) if !fault.step.is_empty() => {
                 fault.step == request.function || fault.step == ANY_STEP
             }
@@ -245,7 +252,7 @@ impl<'a> Worker<'a> {
         let (Some(connection), Some(at)) = (&self.connection, shared.waiting_pauses.iter().position(is_due)) else {
             return Duration::ZERO;
         };
-        let mut fault = shared.waiting_pauses.remove(at);
+        let (mut fault, _) = shared.waiting_pauses.remove(at);
         fault.hosts = vec![name.clone()];
         let length = Duration::from_millis(fault.end_ms - fault.start_ms);
         let number = shared.pauses.len();

@@ -191,10 +191,6 @@ impl Cluster {
         }
     }
 
-    pub(crate) fn is_paused(&self, name: &str) -> bool {
-        self.nodes.get(name).is_some_and(|node| node.pauses > 0)
-    }
-
     fn named(&mut self, names: &[String]) -> impl Iterator<Item = &mut Node> {
         self.nodes.iter_mut().filter(|(name, _)| names.contains(name)).map(|(_, node)| node)
     }

@@ -1,8 +1,8 @@
 //! Checks that a majority of the nodes keeps completing updates while the others have faults.
 
-use crate::record::Record;
+use crate::record::{InjectedFault, Record};
 use crate::verdict::{seconds, span};
-use proofmark_history::Outcome;
+use proofmark_history::{Operation, Outcome};
 use proofmark_scenario::Fault;
 use proofmark_scenario::run::{Failure, Rule, describe, is_update};
 use std::ops::Range;
@@ -20,9 +20,10 @@ pub(crate) struct Progress {
 /// An update of a client.
 struct Attempt<'a> {
     invoked: Duration,
-    succeeded: Option<Duration>,
-    /// The node of its client, if that has one.
-    node: Option<&'a str>,
+    completed: Option<Duration>,
+    is_ok: bool,
+    /// The nodes that its client is told about.
+    nodes: &'a [String],
 }
 
 impl Progress {
@@ -31,16 +32,16 @@ impl Progress {
         let attempts = attempts(record);
         let faults = || record.faults.iter().filter(|it| it.start < record.faults_end);
         let mut changes: Vec<_> = faults().flat_map(|it| [it.start, it.end.min(record.faults_end)]).collect();
-        changes.push(record.faults_end);
+        changes.extend([record.faults_start, record.faults_end]);
         changes.sort_unstable();
         let mut progress = Self::default();
         for stretch in changes.windows(2).map(|pair| pair[0]..pair[1]).filter(|it| it.start + limit <= it.end) {
-            let is_active = |it: &&crate::record::InjectedFault| it.start <= stretch.start && stretch.end <= it.end;
+            let is_active = |it: &&InjectedFault| it.start <= stretch.start && stretch.end <= it.end;
             let active: Vec<_> = faults().filter(is_active).map(|it| &it.fault).collect();
             let Some(healthy) = healthy_nodes(&record.nodes, &active) else { continue };
             let gap = longest_gap(&attempts, &stretch);
             let is_stall = gap.start + limit <= gap.end;
-            if is_stall && !was_asked(&attempts, &healthy, &gap) {
+            if is_stall && !was_asked(&attempts, &healthy, &gap, limit) {
                 continue;
             }
             progress.judged += usize::from(!active.is_empty());
@@ -54,10 +55,10 @@ impl Progress {
 
 fn attempts(record: &Record) -> Vec<Attempt<'_>> {
     let operations = record.history.operations().iter().enumerate();
-    let attempt = |(index, operation): (usize, &proofmark_history::Operation)| {
+    let attempt = |(index, operation): (usize, &Operation)| {
         let (invoked, completed) = span(operation);
-        let succeeded = completed.filter(|_| operation.outcome() == Outcome::Ok);
-        Attempt { invoked, succeeded, node: record.client(index).1 }
+        let nodes = &record.known_nodes[record.client_index(index)];
+        Attempt { invoked, completed, is_ok: operation.outcome() == Outcome::Ok, nodes }
     };
     operations.filter(|(_, it)| is_update(it.function(), it.input())).map(attempt).collect()
 }
@@ -81,19 +82,24 @@ fn healthy_nodes<'a>(nodes: &'a [String], faults: &[&Fault]) -> Option<Vec<&'a s
 
 /// Returns the longest part of a time in which no update succeeded.
 fn longest_gap(attempts: &[Attempt<'_>], stretch: &Range<Duration>) -> Range<Duration> {
-    let mut times: Vec<_> = attempts.iter().filter_map(|it| it.succeeded).filter(|it| stretch.contains(it)).collect();
+    let successes = attempts.iter().filter(|it| it.is_ok).filter_map(|it| it.completed);
+    let mut times: Vec<_> = successes.filter(|time| stretch.contains(time)).collect();
     times.extend([stretch.start, stretch.end]);
     times.sort_unstable();
     let gaps = times.windows(2).map(|pair| pair[0]..pair[1]);
     gaps.max_by_key(|gap| gap.end.saturating_sub(gap.start)).unwrap_or(stretch.start..stretch.start)
 }
 
-/// Returns whether each healthy node could have got an update in the second half of a gap. Any of them may be the
-/// leader, and a client that still waits for an older answer proves nothing.
-fn was_asked(attempts: &[Attempt<'_>], healthy: &[&str], gap: &Range<Duration>) -> bool {
-    let late = (gap.start + gap.end) / 2..gap.end;
-    let is_asked = |node| attempts.iter().any(|it| late.contains(&it.invoked) && it.node.is_none_or(|own| own == node));
-    healthy.iter().copied().all(is_asked)
+/// Returns whether the system is to blame for a gap. Any healthy node may be the leader, so a client of each must have
+/// asked in vain, when the system had had time to react and near the end of the gap.
+fn was_asked(attempts: &[Attempt<'_>], healthy: &[&str], gap: &Range<Duration>, limit: Duration) -> bool {
+    let is_in_vain = |it: &&Attempt<'_>| {
+        let end = it.completed.map_or(gap.end, |completed| completed.min(gap.end));
+        let has_failed = !it.is_ok && end < gap.end;
+        let has_waited = it.invoked + limit / 4 <= end;
+        it.invoked >= gap.start + limit / 3 && end + limit / 3 >= gap.end && (has_failed || has_waited)
+    };
+    healthy.iter().all(|node| attempts.iter().filter(is_in_vain).any(|it| it.nodes.iter().any(|known| known == node)))
 }
 
 fn failure(gap: &Range<Duration>, healthy: &[&str], faults: &[&Fault], limit: Duration) -> Failure {

@@ -16,6 +16,8 @@ pub(crate) struct Record {
     pub(crate) nodes: Vec<String>,
     /// The name of each client, and that of its node if it has one. They take turns in the numbers of the processes.
     pub(crate) clients: Vec<(String, Option<String>)>,
+    /// The nodes that each client is told about.
+    pub(crate) known_nodes: Vec<Vec<String>>,
     /// The clients' operations, with their times in nanoseconds.
     pub(crate) history: RecordedHistory,
     /// The result of the workload's checker.
@@ -27,7 +29,8 @@ pub(crate) struct Record {
     pub(crate) coverage: Coverage,
     /// The time within which a majority must complete an update, if the test has one.
     pub(crate) progress: Option<Duration>,
-    /// The end of the phase with faults.
+    /// The start and the end of the phase with faults.
+    pub(crate) faults_start: Duration,
     pub(crate) faults_end: Duration,
     /// Whether the test or the plan asks for any fault.
     pub(crate) expects_faults: bool,
@@ -60,10 +63,14 @@ impl Record {
 
     /// Returns the client of an operation, and its node if it has one.
     pub(crate) fn client(&self, operation: usize) -> (&str, Option<&str>) {
-        let process = &self.history.processes()[self.history.operations()[operation].process()];
-        let number = process.as_int().unwrap_or_default().unsigned_abs() as usize;
-        let (client, node) = &self.clients[client_of(number, self.clients.len())];
+        let (client, node) = &self.clients[self.client_index(operation)];
         (client, node.as_deref())
+    }
+
+    /// Returns the index of an operation's client.
+    pub(crate) fn client_index(&self, operation: usize) -> usize {
+        let process = &self.history.processes()[self.history.operations()[operation].process()];
+        client_of(process.as_int().unwrap_or_default().unsigned_abs() as usize, self.clients.len())
     }
 }
 

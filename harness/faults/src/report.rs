@@ -202,7 +202,7 @@ impl Report {
         lines.extend(idle.map(|it| format!("no effect: {}, at {}", describe(&it.fault), seconds(it.start))));
         lines.extend((coverage.covered() > 0).then(|| coverage.to_string()));
         let judged = self.progress.judged;
-        lines.extend((judged > 0).then(|| format!("faults under which a majority had to make progress: {judged}")));
+        lines.extend((judged > 0).then(|| format!("checks of progress under a fault: {judged}")));
         lines.extend(self.longest_outage().map(|it| format!("longest time without an update: {}", seconds(it))));
         lines.extend(self.recovery().map(|it| format!("first update after the last fault: {} later", seconds(it))));
         lines.extend(self.trace.map(|validity| format!("trace: {}", validity.name())));

@@ -1,7 +1,7 @@
 //! The surroundings of one run: its directory, its network and its logs, and the commands that run in them.
 
 use crate::Error;
-use crate::config::{CONTROL, Command, Environment, Test};
+use crate::config::{CONTROL, Client, Command, Environment, Test};
 use crate::network::{Host, Network};
 use crate::process::{Launch, Log};
 use crate::record::HostLog;
@@ -77,6 +77,20 @@ impl<'a> Site<'a> {
             (name.clone(), settings.has_own_node().then(|| self.name(node).to_owned()))
         };
         self.test.nemesis.clients.iter().enumerate().map(with_node).collect()
+    }
+
+    /// Returns the nodes that each client is told about. One that is told about none must find all in another way.
+    pub(crate) fn known_nodes(&self) -> Vec<Vec<String>> {
+        let servers = &self.test.nemesis.servers;
+        let of_client = |index| {
+            let (Client { command, env, .. }, own) = self.test.client(index);
+            let is_known = |&node: &usize| {
+                command.iter().any(|it| it.has_node(node, own)) || env.iter().any(|(_, it)| it.has_node(node, own))
+            };
+            let known: Vec<_> = (0..servers.len()).filter(is_known).map(|node| servers[node].clone()).collect();
+            if known.is_empty() { servers.clone() } else { known }
+        };
+        (0..self.test.nemesis.clients.len()).map(of_client).collect()
     }
 
     pub(crate) fn host_logs(&self) -> Vec<HostLog> {

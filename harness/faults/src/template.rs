@@ -87,9 +87,34 @@ impl Template {
         self.0.iter().any(|part| matches!(part, Part::Field(None, _)))
     }
 
+    /// Returns whether the text has a field of a node, if it is about the node `own`.
+    pub(crate) fn has_node(&self, node: usize, own: usize) -> bool {
+        self.0.iter().any(|part| match part {
+            Part::Field(named, _) => named.unwrap_or(own) == node,
+            Part::List(list) => list.has_node(node, own),
+            _ => false,
+        })
+    }
+
     /// Returns whether the text names a directory that is new in each run.
     pub(crate) fn has_directory_of_run(&self) -> bool {
         self.0.iter().any(|part| matches!(part, Part::Field(_, Field::Dir) | Part::Shared))
+    }
+}
+
+impl List {
+    fn has_node(&self, node: usize, own: usize) -> bool {
+        !self.only_others || node != own
+    }
+}
+
+impl Argument {
+    /// Like [`Template::has_node`].
+    pub(crate) fn has_node(&self, node: usize, own: usize) -> bool {
+        match self {
+            Self::One(text) => text.has_node(node, own),
+            Self::Each(list) => list.has_node(node, own),
+        }
     }
 }
 

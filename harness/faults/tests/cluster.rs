@@ -114,6 +114,8 @@ fn a_graceful_stop_waits_for_the_node_and_is_no_exit() {
     let test = test("needs-stop", &[]);
     let verdict = |kind| test.run(&plan(&[(kind, 300, 310, "n1", "")]), &()).unwrap().report.verdict();
     assert_eq!([verdict("graceful-stop"), verdict("kill")], [Verdict::Ok, Verdict::Violated]);
+    let paused = plan(&[("pause", 250, 400, "n1", ""), ("graceful-stop", 300, 310, "n1", "")]);
+    assert_eq!(test.run(&paused, &()).unwrap().report.verdict(), Verdict::Ok);
 }
 
 #[test]
@@ -134,11 +136,12 @@ fn an_upgrade_stops_a_node_with_its_command_and_replaces_its_start_for_good() {
 #[test]
 fn a_command_in_the_background_is_repeated_while_the_plan_goes_on() {
     needs_python!();
-    // The command succeeds only after the graceful stop that follows it.
-    let begin = r#"begin = ["test", "-e", "{dir}/set.clean"]"#;
-    let test = test("none", &[(r#"begin = ["touch", "{dir}/poison"]"#, begin)]);
-    let command = ("command", 300, 350, "n1", r#","name":"poison","background":true"#);
-    let report = test.run(&plan(&[command, ("graceful-stop", 400, 3_000, "n1", "")]), &()).unwrap().report;
+    // The command succeeds only after the restart that follows it.
+    let start = r#"start = ["sh", "-c", 'echo >> "$0/starts"; exec "$@"', "{dir}", "python3""#;
+    let begin = r#"begin = ["sh", "-c", 'test $(wc -l < "$0/starts") = 2', "{dir}"]"#;
+    let test = test("none", &[(r#"start = ["python3""#, start), (r#"begin = ["touch", "{dir}/poison"]"#, begin)]);
+    let command = ("command", 50, 100, "n1", r#","name":"poison","background":true"#);
+    let report = test.run(&plan(&[command, ("kill", 150, 200, "n1", "")]), &()).unwrap().report;
     assert_eq!(report.rule(), None, "{report}");
     let faults = &report.json()["faults"];
     assert!(faults[0]["had_effect"] == true && faults[0]["end_ms"].as_u64() > faults[1]["start_ms"].as_u64());
@@ -169,7 +172,9 @@ fn a_follower_may_refuse_its_observers_but_not_lie_to_them() {
 #[test]
 fn a_majority_must_make_progress_while_a_node_is_down() {
     needs_python!();
-    let test = test("clings", &[THREE[0], THREE[1], ("[faults]", "[faults]\nprogress = '3s'")]);
+    // The clients know all nodes, but the service depends on the first.
+    let knows_all = ("count = 2\nenv = {", "count = 2\nenv = { NODES = '{addresses}',");
+    let test = test("clings", &[THREE[0], THREE[1], knows_all, ("[faults]", "[faults]\nprogress = '3s'")]);
     let run = |node| test.run(&plan(&[("kill", 100, 4_000, node, "")]), &()).unwrap().report;
     let report = run("n2");
     assert_eq!((report.verdict(), &report.json()["progress_checks"]), (Verdict::Ok, &json!(1)), "{report}");

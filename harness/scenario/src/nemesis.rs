@@ -19,6 +19,7 @@ pub use aim::Aim;
 pub use coverage::Coverage;
 
 use crate::kind::Group;
+use crate::plan::LONGEST_MS;
 use crate::{Fault, FaultKind, Plan, Rng, Traffic};
 use deck::Deck;
 
@@ -80,22 +81,28 @@ impl Nemesis {
     /// get episodes of different shapes. The faults of the fourth seed are independent of each other.
     pub fn plan(&self, seed: u64) -> Plan {
         let mut rng = Rng::of(seed, &[PLAN]);
-        let deck = Deck::new(self);
+        let nemesis = self.bounded();
+        let deck = Deck::new(&nemesis);
         let faults = if seed % UNSTRUCTURED == UNSTRUCTURED - 1 || deck.is_empty() {
-            self.unstructured(seed).faults
+            nemesis.unstructured(seed).faults
         } else {
-            let mut faults = self.episodes(&deck, seed - seed / UNSTRUCTURED, &mut rng);
-            faults.extend(self.background(&mut rng));
+            let mut faults = nemesis.episodes(&deck, seed - seed / UNSTRUCTURED, &mut rng);
+            faults.extend(nemesis.background(&mut rng));
             faults
         };
-        self.finish(seed, self.duration_ms, faults, &mut rng)
+        nemesis.finish(seed, self.duration_ms, faults, &mut rng)
+    }
+
+    /// Returns a copy whose timeout is neither 0 nor longer than any plan, so that its multiples need no checks.
+    fn bounded(&self) -> Self {
+        Self { timeout_ms: self.timeout_ms.clamp(1, LONGEST_MS), ..self.clone() }
     }
 
     /// Fills the duration with episodes. `number` counts the plans that have episodes.
     fn episodes(&self, deck: &Deck, number: u64, rng: &mut Rng) -> Vec<Fault> {
         let timeout_ms = self.timeout_ms;
         // The system needs some time to start.
-        let mut now_ms = (timeout_ms / 2 + rng.below(timeout_ms.saturating_mul(3) / 2)).min(self.duration_ms / 4);
+        let mut now_ms = (timeout_ms / 2 + rng.below(timeout_ms * 3 / 2)).min(self.duration_ms / 4);
         let mut faults = Vec::new();
         for position in 0..MOST_EPISODES {
             let episode = self.episode(deck, deck.deal(number, position), now_ms, rng);
@@ -126,8 +133,8 @@ impl Nemesis {
         }
         faults.sort_by_key(|fault| (fault.start_ms, !fault.kind.lasts_whole_run()));
         let mut plan = Plan::new(seed, duration_ms, faults);
-        // The check of progress needs a client that writes at each server.
-        let writers = if self.abilities.progress_ms.is_some() { self.servers.len() } else { 0 };
+        // Each client of a process may have one server, and only one of those may accept writes.
+        let writers = if self.abilities.sees_updates { self.servers.len() } else { 0 };
         plan.traffic = Traffic::draw(&plan, &self.clients, writers, self.timeout_ms, rng);
         plan
     }

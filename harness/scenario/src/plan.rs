@@ -203,7 +203,7 @@ impl fmt::Display for PlanError {
 impl std::error::Error for PlanError {}
 
 const VERSION: u64 = 2;
-const LONGEST_MS: u64 = 24 * 60 * 60 * 1_000;
+pub(crate) const LONGEST_MS: u64 = 24 * 60 * 60 * 1_000;
 
 #[cfg(test)]
 mod tests {

@@ -29,12 +29,14 @@ fn record(operations: impl IntoIterator<Item = (i64, &'static str, i64, Outcome)
         seed: 7,
         nodes: ["n1", "n2", "n3"].map(String::from).into(),
         clients: vec![("client-0".to_owned(), Some("n1".to_owned())), ("client-1".to_owned(), None)],
+        known_nodes: vec![vec!["n1".to_owned()], ["n1", "n2", "n3"].map(String::from).into()],
         history: history.finish(),
         checked: Ok(CheckResult::valid()),
         errors: BTreeMap::new(),
         faults: vec![fault(FaultKind::Kill, 100, 200, true)],
         coverage: Coverage::default(),
         progress: None,
+        faults_start: Duration::ZERO,
         faults_end: Duration::from_millis(200),
         expects_faults: true,
         accepts_left_out: false,
@@ -151,6 +153,19 @@ violated: progress, in test.toml with the workload lock and the seed 7
         assert_eq!(excused.verdict(), Verdict::Ok, "{excused}");
         assert!(excused.to_string().contains("note: Progress was not checked"), "{excused}");
     }
+}
+
+#[test]
+fn a_client_that_waits_for_an_old_request_and_then_succeeds_at_once_shows_no_stall() {
+    let writes = [(700, Outcome::Ok), (1_050, Outcome::Info), (2_800, Outcome::Ok), (2_900, Outcome::Ok)];
+    let reads = (0..40).map(|turn| (0, "read", 77 * turn, Outcome::Ok));
+    let mut operations: Vec<_> = reads.chain(writes.map(|(ms, outcome)| (1, "write", ms, outcome))).collect();
+    operations.sort_by_key(|&(_, _, ms, _)| ms);
+    let mut record = record(operations);
+    record.faults = vec![fault(FaultKind::Pause, 1_000, 3_000, true)];
+    let limit = Some(Duration::from_millis(1_500));
+    let report = Report::new(Record { progress: limit, faults_end: Duration::from_secs(3), ..record });
+    assert_eq!(report.verdict(), Verdict::Ok, "{report}");
 }
 
 #[test]

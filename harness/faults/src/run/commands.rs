@@ -85,9 +85,12 @@ impl Runner<'_> {
         self.try_wait(Duration::MAX, |runner| Ok(runner.jobs.is_empty())).map(drop)
     }
 
-    /// Lets the first command of the queue run. In the background, its time counts only while there is no other fault.
+    /// Lets the first command of the queue run. In the background, its time counts only while there is no other fault,
+    /// or the plan waits for a command behind it.
     pub(super) fn advance_jobs(&mut self) -> Result<(), Error> {
         let limit = self.test.nodes.startup;
+        let is_excused = self.active.values().any(|active| active.in_cluster.is_some())
+            && self.jobs.iter().all(|job| self.faults[job.number].fault.background);
         while let Some(job) = self.jobs.front_mut() {
             let injected = &mut self.faults[job.number];
             if job.is_begin && !self.begun_commands.contains(&job.number) {
@@ -111,7 +114,7 @@ impl Runner<'_> {
                 job.since = Instant::now();
                 continue;
             }
-            if injected.fault.background && self.active.values().any(|active| active.in_cluster.is_some()) {
+            if is_excused {
                 job.since = Instant::now();
             }
             let what = format!("a command of the fault `{}`", injected.fault.name);

@@ -4,7 +4,6 @@ use super::commands::Repeated;
 use super::{Runner, Stop};
 use crate::clients::TICK;
 use crate::config::StopMethod;
-use crate::process::Process;
 use crate::record::InjectedFault;
 use crate::verdict::seconds;
 use crate::{ActiveFault, Error, Schedule, Step, lock};
@@ -31,12 +30,12 @@ impl Runner<'_> {
     pub(super) fn inject(&mut self) -> Result<(), Stop> {
         let mut schedule = Schedule::new(&self.plan);
         let mut start = Instant::now();
+        self.faults_start = Some(self.site.started.elapsed());
         while !schedule.is_over() || start.elapsed() < Duration::from_millis(self.plan.duration_ms) {
             self.supervise()?;
             let before = Instant::now();
-            lock(self.clients).is_in_burst =
-                self.plan.traffic.until_burst(start.elapsed().as_millis() as u64) == Some(0);
-            let now = self.site.started.elapsed();
+            let is_in_burst = self.plan.traffic.until_burst(start.elapsed().as_millis() as u64) == Some(0);
+            lock(self.clients).burst_end = is_in_burst.then(|| before + LONGEST_BURST_IN_STEP);
             match schedule.due(start.elapsed()) {
                 Some(Step::Begin(index)) => self.begin(index)?,
                 Some(Step::End(index)) => self.end(index)?,
@@ -45,10 +44,9 @@ impl Runner<'_> {
                     continue;
                 }
             }
-            self.last_change = now;
             start += before.elapsed();
         }
-        lock(self.clients).is_in_burst = false;
+        lock(self.clients).burst_end = None;
         self.drop_waiting_pauses();
         self.wait(Duration::MAX, |clients| lock(clients).pauses.iter().all(|pause| pause.end.is_some()))?;
         self.await_jobs()?;
@@ -79,6 +77,7 @@ impl Runner<'_> {
             self.plan.faults[index].step.clone_from(&fault.step);
         }
         let start = self.site.started.elapsed();
+        self.last_change = start;
         let stops_nodes = fault.kind.restarts() || fault.kind == FaultKind::Pause;
         let had_effect = stops_nodes && !self.is_covered(&fault);
         self.announce(&fault, start, stops_nodes && !had_effect);
@@ -88,7 +87,7 @@ impl Runner<'_> {
         }
         let number = self.faults.len();
         self.faults.push(InjectedFault { fault: fault.clone(), start, end: start, had_effect });
-        let takes_out = stops_nodes || matches!(fault.kind, FaultKind::Partition | FaultKind::OneWayPartition);
+        let takes_out = stops_nodes || self.isolates(&fault);
         let mut active = Active { number, in_cluster: None, takes_out, stopping: Vec::new() };
         match fault.kind {
             FaultKind::Command => {
@@ -111,7 +110,8 @@ impl Runner<'_> {
         if matches!(self.faults[number].fault.kind, FaultKind::GracefulStop | FaultKind::Upgrade) {
             self.await_stop(&self.faults[number].fault.hosts.clone())?;
         }
-        self.faults[number].end = self.site.started.elapsed();
+        self.last_change = self.site.started.elapsed();
+        self.faults[number].end = self.last_change;
         match self.active.remove(&index).and_then(|active| active.in_cluster) {
             Some(active) => {
                 self.faults[number].had_effect |= !self.cluster.end(active).map_err(Error::from)?.traffic.is_empty();
@@ -146,14 +146,14 @@ impl Runner<'_> {
         for host in if hits_next { &fault.hosts[..1] } else { &fault.hosts } {
             let mut pause = fault.clone();
             pause.hosts = vec![host.clone()];
-            clients.waiting_pauses.push(pause);
+            clients.waiting_pauses.push((pause, Instant::now()));
         }
     }
 
     /// Records the pauses for which no client was ready as faults without effect.
     fn drop_waiting_pauses(&mut self) {
         let now = self.site.started.elapsed();
-        let missed = |fault| InjectedFault { fault, start: now, end: now, had_effect: false };
+        let missed = |(fault, _)| InjectedFault { fault, start: now, end: now, had_effect: false };
         self.faults.extend(lock(self.clients).waiting_pauses.drain(..).map(missed));
     }
 
@@ -192,9 +192,14 @@ impl Runner<'_> {
 
     /// Gives nodes time to finish their graceful stop, and kills those that do not.
     fn await_stop(&mut self, names: &[String]) -> Result<(), Stop> {
-        let is_stopping = |runner: &mut Self, name: &String| {
-            !runner.cluster.is_paused(name) && runner.cluster.process(name).is_some_and(|it| !Process::is_over(it))
-        };
+        let is_stopping =
+            |runner: &mut Self, name: &String| runner.cluster.process(name).is_some_and(|it| !it.is_over());
+        // A paused node could not stop. If its pause lasts, that goes on after its start.
+        for name in names {
+            if let Some(process) = self.cluster.process(name) {
+                process.resume();
+            }
+        }
         self.try_wait(GRACE, |runner| Ok(!names.iter().any(|name| is_stopping(runner, name))))?;
         for name in names {
             if is_stopping(self, name) {
@@ -204,6 +209,12 @@ impl Runner<'_> {
         }
         self.cluster.kill(names);
         Ok(())
+    }
+
+    /// Returns whether a fault is a partition in which no node reaches both sides.
+    fn isolates(&self, Fault { kind, hosts, peers, .. }: &Fault) -> bool {
+        matches!(kind, FaultKind::Partition | FaultKind::OneWayPartition)
+            && self.test.nemesis.servers.iter().all(|node| hosts.contains(node) || peers.contains(node))
     }
 
     /// Returns whether active faults keep all nodes of this one down or paused for as long as it would.
@@ -217,6 +228,8 @@ impl Runner<'_> {
     }
 }
 
+/// The time for which a burst goes on while the plan waits for a step.
+const LONGEST_BURST_IN_STEP: Duration = Duration::from_millis(500);
 /// The time for which a reset waits for a connection.
 const RESET_PATIENCE: Duration = Duration::from_millis(500);
 /// The time that a node still gets to stop when its fault ends.

@@ -10,16 +10,17 @@ impl Nemesis {
     /// Returns a plan of the seed that has every kind of fault and every command.
     ///
     /// A round begins with four episodes, whose shapes differ from those of the seeds next to this one. Each kind and
-    /// command that they lack then occurs alone, for 1.5 to 2.25 timeouts; only the mild kinds share their turn. Five timeouts of independent faults follow,
-    /// which include no commands. Rounds repeat until the duration is used up. If it is too short for the first round,
-    /// that has fewer episodes, and in the end shorter faults.
+    /// command that they lack then occurs alone, for 1.5 to 2.25 timeouts; only the mild kinds share their turn. Five
+    /// timeouts of independent faults follow, which include no commands. Rounds repeat until the duration is used up.
+    /// If it is too short for the first round, that has fewer episodes, and in the end shorter faults.
     pub fn rounds(&self, seed: u64) -> Plan {
         let mut rng = Rng::of(seed, &[ROUNDS]);
-        let deck = Deck::new(self);
+        let nemesis = self.bounded();
+        let deck = Deck::new(&nemesis);
         let mut faults = Vec::new();
         let (mut now_ms, mut series) = (0, 0);
         while now_ms < self.duration_ms {
-            now_ms = self.add_round(&mut faults, &deck, Place { seed, series }, now_ms, &mut rng);
+            now_ms = nemesis.add_round(&mut faults, &deck, Place { seed, series }, now_ms, &mut rng);
             series += 1;
         }
         self.finish_rounds(seed, self.duration_ms, faults, &mut rng)
@@ -30,7 +31,7 @@ impl Nemesis {
     pub fn round(&self, seed: u64) -> Plan {
         let mut rng = Rng::of(seed, &[ROUNDS]);
         let mut faults = Vec::new();
-        let end_ms = self.add_round(&mut faults, &Deck::new(self), Place { seed, series: 0 }, 0, &mut rng);
+        let end_ms = self.bounded().add_round(&mut faults, &Deck::new(self), Place { seed, series: 0 }, 0, &mut rng);
         self.finish_rounds(seed, end_ms.min(self.duration_ms), faults, &mut rng)
     }
 
@@ -41,7 +42,7 @@ impl Nemesis {
 
     /// Adds the faults of a round, and returns its end.
     fn add_round(&self, faults: &mut Vec<Fault>, deck: &Deck, place: Place, start_ms: u64, rng: &mut Rng) -> u64 {
-        let timeout_ms = self.timeout_ms.max(1);
+        let timeout_ms = self.timeout_ms;
         let mut round = Vec::new();
         let mut now_ms = start_ms;
         for position in (0..EPISODES).filter(|_| !deck.is_empty()) {

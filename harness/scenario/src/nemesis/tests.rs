@@ -68,8 +68,8 @@ fn every_plan_is_valid_whatever_the_hosts_kinds_and_times() {
         nemesis.clients.truncate(rng.below(4) as usize);
         let rarity = 1 + rng.below(6);
         nemesis.kinds.retain(|_| rng.one_in(rarity));
-        nemesis.timeout_ms = *rng.pick(&[1, 10, 1_000, 3_600_000]).unwrap();
-        nemesis.duration_ms = (nemesis.timeout_ms * rng.below(300) / 10).clamp(1, 86_400_000);
+        nemesis.timeout_ms = *rng.pick(&[0, 1, 10, 1_000, 3_600_000, u64::MAX]).unwrap();
+        nemesis.duration_ms = (nemesis.timeout_ms.saturating_mul(rng.below(300)) / 10).clamp(1, 86_400_000);
         if rng.one_in(2) {
             nemesis.abilities = Abilities::default();
         }
