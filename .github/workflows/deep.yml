@@ -29,6 +29,10 @@ jobs:
           - locks
           - shards
           - systems
+          - known_bugs async-raft consul galera
+          - known_bugs etcd
+          - known_bugs mariadb mongodb nats
+          - known_bugs patroni rabbitmq redis zookeeper
           - recorders
           - openraft
           - simulator
