@@ -32,7 +32,12 @@ impl Rarity {
     pub(crate) fn count(&mut self, line: &str, most: usize) -> Option<Pattern> {
         let line = masked(line);
         let parts = line.split(NUMBER).map(|part| part.trim_matches(|it: char| !it.is_alphabetic()));
-        let step: String = parts.max_by_key(|part| part.len())?.chars().take(LONGEST_STEP).collect();
+        let mut step = parts.max_by_key(|part| part.len())?;
+        // A long part begins with the names of a thread and a class, and ends with the message.
+        while step.len() > LONGEST_STEP {
+            step = step.trim_start_matches(char::is_alphabetic).trim_start_matches(|it: char| !it.is_alphabetic());
+        }
+        let step = step.to_owned();
         if step.len() < SHORTEST_STEP || self.0.len() >= MOST_STEPS && !self.0.contains_key(&step) {
             return None;
         }
@@ -86,6 +91,10 @@ mod tests {
             (ETCD, Some("became leader at term")),
             ("71:M 30 Dec 2026 01:50:00.123 * Ready to accept connections", Some("Ready to accept connections")),
             ("\u{1b}[32m INFO\u{1b}[0m snapshot is installed", Some("INFO snapshot is installed")),
+            (
+                "[Peer[myid=2](secure=disabled)] INFO org.example.server.quorum.FastLeaderElection - a new election begins",
+                Some("INFO org.example.server.quorum.FastLeaderElection - a new election begins"),
+            ),
             ("12:00:01 ok 17", None),
         ] {
             let mut rarity = Rarity::default();
