@@ -198,7 +198,7 @@ impl Test {
 
     pub(crate) fn validate(&self, plan: &Plan) -> Result<(), Error> {
         plan.validate(&self.nemesis.servers, &self.nemesis.clients).map_err(Error::new)?;
-        plan.validate_kinds(&Vec::from_iter(faults::kinds().chain([FaultKind::Command]))).map_err(Error::new)?;
+        plan.validate_kinds(&faults::kinds().chain([FaultKind::Command]).collect::<Vec<_>>()).map_err(Error::new)?;
         for (fault, number) in plan.faults.iter().zip(1..) {
             let needed = match fault.kind {
                 FaultKind::Command if self.own_faults.iter().all(|own| own.name != fault.name) => {

@@ -13,8 +13,8 @@ use std::time::Duration;
 pub(crate) struct Progress {
     /// Number of the times that it could judge in which some fault was active.
     pub(crate) judged: usize,
-    /// The first time without an update, and its end.
-    pub(crate) stall: Option<(Failure, Duration)>,
+    /// Each time without an update, and its end. They may have different causes.
+    pub(crate) stalls: Vec<(Failure, Duration)>,
 }
 
 /// An update of a client.
@@ -45,8 +45,8 @@ impl Progress {
                 continue;
             }
             progress.judged += usize::from(!active.is_empty());
-            if is_stall && progress.stall.is_none() {
-                progress.stall = Some((failure(&gap, &healthy, &active, limit), gap.end));
+            if is_stall {
+                progress.stalls.push((failure(&gap, &healthy, &active, limit), gap.end));
             }
         }
         progress

@@ -176,7 +176,11 @@ impl Report {
         let mut before: Vec<_> = self.record.faults.iter().filter(|it| it.had_effect && it.start <= at).collect();
         before.sort_by_cached_key(|it| {
             let distance = |time: Duration| it.start.saturating_sub(time).max(time.saturating_sub(it.end));
-            shown().map(|&index| distance(invoked(index))).fold(distance(at), Duration::min)
+            let times = || shown().map(|&index| invoked(index)).chain([at]);
+            let nearest = times().map(distance).min();
+            // A restart between the operations can lose data, however far it is from them.
+            let is_restart_between = it.fault.kind.restarts() && times().any(|time| time <= it.start);
+            if is_restart_between { nearest.min(Some(Duration::from_millis(1))) } else { nearest }
         });
         let faults = before.iter().take(SHOWN_EVENTS).map(|it| {
             let until =

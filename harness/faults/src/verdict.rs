@@ -134,7 +134,7 @@ pub(crate) fn findings(record: &Record, progress: &Progress) -> Vec<Finding> {
         let failure = Failure { rule: Rule::Exit, explanation: sentences, operations: Vec::new() };
         findings.push(Finding::broken(Verdict::Violated, failure, Some(death.at)));
     }
-    if let Some((failure, at)) = &progress.stall {
+    for (failure, at) in &progress.stalls {
         findings.push(Finding::broken(Verdict::NotRecovered, failure.clone(), Some(*at)));
     }
     if !record.left_out.is_empty() && !record.accepts_left_out {

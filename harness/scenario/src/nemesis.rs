@@ -46,6 +46,7 @@ pub struct Nemesis {
 
 /// The further things that a test can do with its faults. By default it can do none.
 #[derive(Clone, Debug, Default)]
+#[expect(clippy::struct_excessive_bools, reason = "these facts of a test are independent")]
 pub struct Abilities {
     /// Whether it can find the leader.
     pub knows_leader: bool,

@@ -92,8 +92,8 @@ impl fmt::Display for Traffic {
 
 /// Returns bursts from `reach_ms` before each start and end of a fault until as long after it.
 fn bursts_around(plan: &Plan, reach_ms: u64) -> Vec<[u64; 2]> {
-    let timed = plan.faults.iter().filter(|fault| !fault.kind.lasts_whole_run());
-    let mut times: Vec<_> = timed.flat_map(|fault| [fault.start_ms, fault.end_ms]).collect();
+    let faults = plan.faults.iter().filter(|fault| !fault.kind.lasts_whole_run());
+    let mut times: Vec<_> = faults.flat_map(|fault| [fault.start_ms, fault.end_ms]).collect();
     times.sort_unstable();
     let mut bursts: Vec<[u64; 2]> = Vec::new();
     for time_ms in times {
