@@ -91,13 +91,13 @@ fn longest_gap(attempts: &[Attempt<'_>], stretch: &Range<Duration>) -> Range<Dur
 }
 
 /// Returns whether the system is to blame for a gap. Any healthy node may be the leader, so a client of each must have
-/// asked in vain, when the system had had time to react and near the end of the gap.
+/// asked in vain, when the system had had time to react and the limit was near.
 fn was_asked(attempts: &[Attempt<'_>], healthy: &[&str], gap: &Range<Duration>, limit: Duration) -> bool {
     let is_in_vain = |it: &&Attempt<'_>| {
         let end = it.completed.map_or(gap.end, |completed| completed.min(gap.end));
         let has_failed = !it.is_ok && end < gap.end;
         let has_waited = it.invoked + limit / 4 <= end;
-        it.invoked >= gap.start + limit / 3 && end + limit / 3 >= gap.end && (has_failed || has_waited)
+        it.invoked >= gap.start + limit / 3 && end >= gap.start + limit * 2 / 3 && (has_failed || has_waited)
     };
     healthy.iter().all(|node| attempts.iter().filter(is_in_vain).any(|it| it.nodes.iter().any(|known| known == node)))
 }

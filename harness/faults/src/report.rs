@@ -190,7 +190,9 @@ impl Report {
         let operations = shown().map(|&index| (invoked(index), self.operation(index)));
         let mut events: Vec<_> = faults.chain(operations).collect();
         events.sort();
-        events.iter().map(|(at, text)| format!("{:>9}  {text}", seconds(*at))).collect()
+        let lines = events.iter().map(|(at, text)| format!("{:>9}  {text}", seconds(*at)));
+        let further = before.len().saturating_sub(SHOWN_EVENTS);
+        lines.chain((further > 0).then(|| format!("Further faults before it, which the page has: {further}"))).collect()
     }
 
     fn summary(&self) -> Vec<String> {

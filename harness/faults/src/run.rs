@@ -180,7 +180,9 @@ impl Runner<'_> {
                 }
             }
             if is_lagging && !std::mem::replace(&mut has_told, true) {
-                let text = format!("a final read lacks acknowledged updates; repeating it for up to {recovery:?}");
+                let text = format!(
+                    "a final read lacks acknowledged updates; repeating it for up to {recovery:?} (`recovery`)"
+                );
                 self.watch.progress(&text);
             }
         }

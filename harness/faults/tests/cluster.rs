@@ -59,7 +59,7 @@ fn a_fault_hits_the_leader_and_later_ones_keep_their_relation_to_it() {
     assert_eq!(field_of_faults(&report, "leader"), json!(["n3", null, null]));
     let report = run("follower");
     assert_eq!(field_of_faults(&report, "hosts"), json!([["n1"], ["n1"], ["n3"]]));
-    assert!(report.to_string().contains("note: No command `role` succeeded"), "{report}");
+    assert!(report.to_string().contains("hit random nodes. That of n3 prints `follower`."), "{report}");
 }
 
 #[test]
@@ -84,8 +84,10 @@ fn a_line_of_a_log_triggers_a_fault_of_its_node_and_enters_the_saved_plan() {
 fn a_fault_whose_step_does_not_come_starts_without_it() {
     needs_python!();
     let test = test("none", &[("[faults]", "[faults]\nsteps = ['elected']")]);
-    let report = test.run(&plan(&[("pause", 50, 100, "n1", r#","step":"*""#)]), &()).unwrap().report;
-    assert_eq!(field_of_faults(&report, "had_effect"), json!([true]));
+    let plan = plan(&[("pause", 50, 100, "n1", r#","step":"*""#), ("pause", 150, 200, "n1", r#","step":"a typo""#)]);
+    let report = test.run(&plan, &()).unwrap().report;
+    assert_eq!(field_of_faults(&report, "had_effect"), json!([true, true]));
+    assert!(report.to_string().contains("note: No node logged `a typo` within 400ms"), "{report}");
     assert!(report.to_string().contains("note: No node logged one of the `steps`"), "{report}");
 }
 
@@ -116,6 +118,16 @@ fn a_graceful_stop_waits_for_the_node_and_is_no_exit() {
     assert_eq!([verdict("graceful-stop"), verdict("kill")], [Verdict::Ok, Verdict::Violated]);
     let paused = plan(&[("pause", 250, 400, "n1", ""), ("graceful-stop", 300, 310, "n1", "")]);
     assert_eq!(test.run(&paused, &()).unwrap().report.verdict(), Verdict::Ok);
+}
+
+#[test]
+fn a_node_that_does_not_stop_is_killed_and_the_report_says_why() {
+    needs_python!();
+    let test = test("none", &[("count = 1", "count = 1\nstop = ['false']")]);
+    let report = test.run(&plan(&[("graceful-stop", 50, 100, "n1", "")]), &()).unwrap().report;
+    assert_eq!(field_of_faults(&report, "kind"), json!(["graceful-stop", "kill"]));
+    assert_eq!(field_of_faults(&report, "had_effect"), json!([false, true]));
+    assert!(report.to_string().contains("its command `stop` still fails (exit status: 1)"), "{report}");
 }
 
 #[test]

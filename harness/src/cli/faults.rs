@@ -144,10 +144,9 @@ pub(super) fn run(session: &mut Session<'_>, args: &Faults) -> CommandResult {
 fn save_error(session: &Session<'_>, args: &Faults, name: &str, error: Error) -> Failure {
     match error.save(&runs_directory(session), name, args.keep_data) {
         Ok(None) => error.into(),
-        Ok(Some(directory)) => Failure::Usage(plain_lines(&format!(
-            "{error}\nThe whole logs are in {}.",
-            directory.join("logs").display()
-        ))),
+        Ok(Some(directory)) => {
+            Failure::Usage(plain_lines(&format!("{error}\nThe whole logs are in {}", directory.join("logs").display())))
+        }
         Err(cause) => Failure::Usage(plain_lines(&format!("{error}\nThe logs were not saved: {cause}"))),
     }
 }

@@ -98,8 +98,10 @@ pub(super) fn kinds() -> impl Iterator<Item = FaultKind> {
 
 fn read_step(item: &Item<'_>, names: &Names) -> Result<Pattern, Wrong> {
     let text = item.text(names)?;
-    if text.trim().is_empty() {
-        return Err(item.wrong("a step cannot be empty", "write a part of a line that the nodes log"));
+    if text.trim().is_empty() || text.contains('\n') {
+        return Err(
+            item.wrong("a step cannot be empty or have several lines", "write a part of a line that the nodes log")
+        );
     }
     Ok(Pattern::new(&text))
 }

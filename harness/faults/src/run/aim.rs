@@ -3,6 +3,7 @@
 //! A plan relates its faults by the names of their victims. So aiming does not change one fault, but swaps two names for
 //! the rest of the plan.
 
+use super::commands::problem_of;
 use super::{Runner, Stop};
 use crate::process::Process;
 use crate::steps::{Pattern, Rarity};
@@ -21,9 +22,9 @@ pub(super) struct Aim {
     lines_read: Vec<u64>,
     rarity: Rarity,
     rng: Rng,
-    /// The numbers of searches for the leader, and of those that found one.
-    searches: usize,
-    leaders_found: usize,
+    has_found_leader: bool,
+    /// The node that has last not been the leader, and the reason.
+    last_role: Option<String>,
     /// The numbers of faults that waited for a step, and of those that saw one.
     waits: usize,
     steps_seen: usize,
@@ -36,8 +37,8 @@ impl Aim {
             lines_read: vec![0; nodes],
             rarity: Rarity::default(),
             rng: Rng::of(seed, &[AIM]),
-            searches: 0,
-            leaders_found: 0,
+            has_found_leader: false,
+            last_role: None,
             waits: 0,
             steps_seen: 0,
         }
@@ -45,9 +46,9 @@ impl Aim {
 
     /// Returns a sentence for each way of aiming that the file asks for, but that has never worked.
     pub(super) fn notes(&self, has_patterns: bool) -> Vec<String> {
-        let no_leader = (self.searches > 0 && self.leaders_found == 0).then_some(NO_LEADER);
+        let no_leader = self.last_role.iter().filter(|_| !self.has_found_leader);
         let no_step = (has_patterns && self.waits > 0 && self.steps_seen == 0).then_some(NO_STEP);
-        no_leader.into_iter().chain(no_step).map(str::to_owned).collect()
+        no_leader.map(|last| format!("{NO_LEADER} That of {last}.")).chain(no_step.map(str::to_owned)).collect()
     }
 
     /// Lets a name of the plan stand for a node.
@@ -108,19 +109,23 @@ impl Runner<'_> {
         for (node, settings) in self.test.nodes.each.iter().enumerate() {
             let is_out = self.active.values().any(|it| it.takes_out && is_victim(it.number, node));
             if let Some(command) = settings.role.as_ref().filter(|_| !is_out) {
-                asked.push((node, site.of_user(node, command).piped_stdout().spawn().map_err(Error::from)?));
+                let process = site.of_user(node, command).piped_stdout().spawn();
+                asked.push((
+                    node,
+                    process.map_err(|error| Error::new(format!("`role` of {}: {error}", servers[node])))?,
+                ));
             }
         }
         asked.sort_by_key(|&(node, _)| self.faults.len().checked_sub(1).is_some_and(|last| is_victim(last, node)));
-        self.aim.searches += 1;
         let deadline = Instant::now() + LONGEST_ROLE;
         for (node, process) in asked {
             let left = deadline.saturating_duration_since(Instant::now());
             self.wait(left, |_| process.wait(Duration::ZERO).is_some())?;
-            if says_leader(process) {
-                self.aim.leaders_found += 1;
+            let Some(reason) = reason_not_to_lead(process) else {
+                self.aim.has_found_leader = true;
                 return Ok(Some(node));
-            }
+            };
+            self.aim.last_role = Some(format!("{} {reason}", servers[node]));
         }
         Ok(None)
     }
@@ -148,6 +153,9 @@ impl Runner<'_> {
             }
             sleep(STEP_POLL);
         }
+        if wanted != ANY_STEP {
+            self.notes.push(format!("No node logged `{wanted}` within {limit:?}, so its fault started without that."));
+        }
         Ok(None)
     }
 
@@ -167,16 +175,17 @@ impl Runner<'_> {
     }
 }
 
-/// Ends a command `role`, and returns whether it has succeeded with a word for the leader.
-fn says_leader(mut process: Process) -> bool {
-    let has_succeeded = process.wait(Duration::ZERO).is_some_and(|status| status.success());
+/// Ends a command `role`, and returns what it has done unless it has succeeded with a word for the leader.
+fn reason_not_to_lead(mut process: Process) -> Option<String> {
+    let problem = problem_of(process.wait(Duration::ZERO));
     let stdout = process.stdout.take();
     drop(process);
     let mut output = Vec::new();
     _ = stdout.map(|stdout| stdout.take(LONGEST_ROLE_BYTES).read_to_end(&mut output));
     let output = String::from_utf8_lossy(&output);
     let first = output.split(|it: char| !it.is_alphanumeric()).find(|word| !word.is_empty()).unwrap_or_default();
-    has_succeeded && ["leader", "primary", "master"].iter().any(|word| word.eq_ignore_ascii_case(first))
+    let leads = ["leader", "primary", "master"].iter().any(|word| word.eq_ignore_ascii_case(first));
+    problem.or_else(|| (!leads).then(|| format!("prints `{first}`")))
 }
 
 const NO_LEADER: &str = "No command `role` succeeded with `leader`, `primary` or `master` as its first word, so the \

@@ -48,7 +48,7 @@ impl Repeated {
     }
 
     /// Returns a clause that says why it has not succeeded after some time.
-    fn problem(&self, what: &str, time: Duration) -> String {
+    pub(super) fn problem(&self, what: &str, time: Duration) -> String {
         format!("after {time:?}, {what} still {}", problem_of(self.status).unwrap_or_default())
     }
 }

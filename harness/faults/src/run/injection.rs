@@ -58,7 +58,8 @@ impl Runner<'_> {
     pub(super) fn advance_stops(&mut self) -> Result<(), Error> {
         for active in self.active.values_mut() {
             for (name, mut command) in std::mem::take(&mut active.stopping) {
-                if self.cluster.process(&name).is_some_and(|process| !process.is_over()) && !command.poll()? {
+                let is_running = self.cluster.process(&name).is_some_and(|process| !process.is_over());
+                if is_running && !command.poll().map_err(|error| Error::new(format!("`stop` of {name}: {error}")))? {
                     active.stopping.push((name, command));
                 }
             }
@@ -108,13 +109,16 @@ impl Runner<'_> {
     fn end(&mut self, index: usize) -> Result<(), Stop> {
         let Some(number) = self.active.get(&index).map(|active| active.number) else { return Ok(()) };
         if matches!(self.faults[number].fault.kind, FaultKind::GracefulStop | FaultKind::Upgrade) {
-            self.await_stop(&self.faults[number].fault.hosts.clone())?;
+            self.await_stop(index)?;
         }
         self.last_change = self.site.started.elapsed();
         self.faults[number].end = self.last_change;
         match self.active.remove(&index).and_then(|active| active.in_cluster) {
             Some(active) => {
-                self.faults[number].had_effect |= !self.cluster.end(active).map_err(Error::from)?.traffic.is_empty();
+                let InjectedFault { fault, had_effect, .. } = &mut self.faults[number];
+                let impact = self.cluster.end(active);
+                let impact = impact.map_err(|error| Error::new(format!("after the {}: {error}", describe(fault))))?;
+                *had_effect |= !impact.traffic.is_empty();
                 Ok(())
             }
             None => self.run_own(number, false),
@@ -190,25 +194,49 @@ impl Runner<'_> {
         commands
     }
 
-    /// Gives nodes time to finish their graceful stop, and kills those that do not.
-    fn await_stop(&mut self, names: &[String]) -> Result<(), Stop> {
-        let is_stopping =
-            |runner: &mut Self, name: &String| runner.cluster.process(name).is_some_and(|it| !it.is_over());
+    /// Gives the nodes of the plan's fault with this index time to finish their graceful stop, and kills those that do
+    /// not.
+    fn await_stop(&mut self, index: usize) -> Result<(), Stop> {
+        let number = self.active[&index].number;
+        let names = self.faults[number].fault.hosts.clone();
         // A paused node could not stop. If its pause lasts, that goes on after its start.
-        for name in names {
+        for name in &names {
             if let Some(process) = self.cluster.process(name) {
                 process.resume();
             }
         }
-        self.try_wait(GRACE, |runner| Ok(!names.iter().any(|name| is_stopping(runner, name))))?;
-        for name in names {
-            if is_stopping(self, name) {
-                let time = seconds(self.site.started.elapsed());
-                self.notes.push(format!("{name} had not stopped {GRACE:?} after its fault, and was killed at {time}."));
-            }
+        let running = |runner: &mut Self| {
+            let is_running = |name: &&String| runner.cluster.process(name).is_some_and(|process| !process.is_over());
+            names.iter().filter(is_running).cloned().collect::<Vec<_>>()
+        };
+        let (start, slow) = (self.site.started.elapsed(), running(self));
+        self.try_wait(GRACE, |runner| Ok(running(runner).is_empty()))?;
+        let (end, stubborn) = (self.site.started.elapsed(), running(self));
+        self.cluster.kill(&names);
+        if !stubborn.is_empty() {
+            self.note_kill(index, stubborn, end);
+        } else if start + SLOW_STOP <= end {
+            let (slow, start, end) = (slow.join(", "), seconds(start), seconds(end));
+            self.notes.push(format!("The plan waited from {start} to {end} for the stop of {slow}."));
         }
-        self.cluster.kill(names);
         Ok(())
+    }
+
+    /// Records that a graceful stop has ended with a kill of these nodes.
+    fn note_kill(&mut self, index: usize, nodes: Vec<String>, at: Duration) {
+        let Active { number, stopping, .. } = &self.active[&index];
+        for name in &nodes {
+            let failing = stopping.iter().find(|(node, _)| node == name);
+            let cause = failing.map_or(format!("it had not stopped {GRACE:?} after its fault"), |(_, command)| {
+                command.problem("its command `stop`", GRACE) + "; see the log of `commands`"
+            });
+            self.notes.push(format!("{name} was killed at {}: {cause}.", seconds(at)));
+        }
+        let stop = &mut self.faults[*number];
+        stop.had_effect &= nodes.len() < stop.fault.hosts.len();
+        let mut kill = Fault::new(FaultKind::Kill, stop.fault.end_ms, stop.fault.end_ms);
+        kill.hosts = nodes;
+        self.faults.push(InjectedFault { fault: kill, start: at, end: at, had_effect: true });
     }
 
     /// Returns whether a fault is a partition in which no node reaches both sides.
@@ -232,5 +260,7 @@ impl Runner<'_> {
 const LONGEST_BURST_IN_STEP: Duration = Duration::from_millis(500);
 /// The time for which a reset waits for a connection.
 const RESET_PATIENCE: Duration = Duration::from_millis(500);
+/// The wait for a stop from which the report mentions it.
+const SLOW_STOP: Duration = Duration::from_secs(2);
 /// The time that a node still gets to stop when its fault ends.
 const GRACE: Duration = Duration::from_secs(10);
