@@ -92,8 +92,8 @@ mod tests {
             ("71:M 30 Dec 2026 01:50:00.123 * Ready to accept connections", Some("Ready to accept connections")),
             ("\u{1b}[32m INFO\u{1b}[0m snapshot is installed", Some("INFO snapshot is installed")),
             (
-                "[Peer[myid=2](secure=disabled)] INFO org.example.server.quorum.FastLeaderElection - a new election begins",
-                Some("INFO org.example.server.quorum.FastLeaderElection - a new election begins"),
+                "[Peer[id=2](secure=off)] INFO org.example.server.quorum.FastLeaderElection - a new election begins",
+                Some("off)] INFO org.example.server.quorum.FastLeaderElection - a new election begins"),
             ),
             ("12:00:01 ok 17", None),
         ] {

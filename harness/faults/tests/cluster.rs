@@ -72,8 +72,8 @@ fn a_line_of_a_log_triggers_a_fault_of_its_node_and_enters_the_saved_plan() {
     assert_eq!(field_of_faults(&run.report, "hosts"), json!([["n2"], ["n2"]]), "{}", run.report);
     assert_eq!(log(&run, "n3").lines().count(), 1);
     // Any rare line will do, but the run may let some pass.
-    let chatty = "start = ['sh', '-c', 'for i in a b c d e f; do for j in a b c d e f; do echo phase $i of $j; done; done; \
-                  exec \"$@\"', 'sh', \"python3\"";
+    let chatty = "start = ['sh', '-c', 'for i in a b c d e f; do for j in a b c d e f; do \
+                  echo phase $i of $j; done; done; exec \"$@\"', 'sh', \"python3\"";
     let changes = [changes[0], changes[1], changes[2], (r#"start = ["python3""#, chatty)];
     let run = test("none", &changes).run(&with_step(r#","step":"*""#), &()).unwrap();
     assert!(run.plan.faults[1].step.starts_with("phase "), "{}", run.plan);
@@ -135,7 +135,10 @@ fn an_upgrade_stops_a_node_with_its_command_and_replaces_its_start_for_good() {
     needs_python!();
     let keys = r#"count = 1
         stop = ["touch", "{dir}/poison"]
-        upgrade = ["sh", "-c", 'rm -f "$1/poison"; echo new version; exec python3 -S set.py server "$0" "$1"', "{address}", "{dir}"]
+        upgrade = [
+            "sh", "-c", 'rm -f "$1/poison"; echo new version; exec python3 -S set.py server "$0" "$1"',
+            "{address}", "{dir}",
+        ]
     "#;
     let plan = plan(&[("upgrade", 50, 100, "n1", ""), ("kill", 150, 200, "n1", r#","step":"has opened""#)]);
     let changes = [("count = 1", keys), (r#"timeout = "100ms""#, "timeout = '10s'")];

@@ -105,16 +105,6 @@ fn a_lost_write_is_a_violation_whose_plan_shrinks_to_the_kill() {
 }
 
 #[test]
-fn a_loss_is_dated_by_the_first_read_that_shows_it() {
-    needs_python!();
-    let report = test(&[("flaw", "forgets"), ("recovery", "5s")]).run(&plan(&[FaultKind::Kill]), &()).unwrap().report;
-    assert_eq!(report.rule(), Some("lost-element"), "{report}");
-    // The final read is repeated for the time of the recovery.
-    let last_ms = report.history().operations().last().unwrap().invocation().time().unwrap() / 1_000_000;
-    assert!(report.json()["findings"][0]["at_ms"].as_i64().unwrap() + 4_000 < last_ms, "{report}");
-}
-
-#[test]
 fn a_client_that_hangs_or_crashes_leaves_its_outcome_unknown_and_is_replaced() {
     needs_python!();
     for flaw in ["hangs", "crashes"] {

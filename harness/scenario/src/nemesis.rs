@@ -1,9 +1,9 @@
 //! Generates fault plans.
 //!
 //! Real failures need a few related faults. Of those with partitions, 88 % need one isolated node, 29 % a partial
-//! partition, and 83 % at most three further events, in the right order (Alquraan et al., OSDI 2018). Of the bugs in the
-//! recovery from crashes, 87 % need at most three crashes and one restart (Gao et al., FSE 2018). So most faults belong
-//! to short episodes, and the others are drawn independently.
+//! partition, and 83 % at most three further events, in the right order (Alquraan et al., OSDI 2018). Of the bugs in
+//! the recovery from crashes, 87 % need at most three crashes and one restart (Gao et al., FSE 2018). So most faults
+//! belong to short episodes, and the others are drawn independently.
 
 mod aim;
 mod coverage;
@@ -94,9 +94,9 @@ impl Nemesis {
         nemesis.finish(seed, self.duration_ms, faults, &mut rng)
     }
 
-    /// Returns a copy whose timeout is neither 0 nor longer than any plan, so that its multiples need no checks.
+    /// Returns a copy whose timeout is not 0, and so short that four of them fit into a plan.
     fn bounded(&self) -> Self {
-        Self { timeout_ms: self.timeout_ms.clamp(1, LONGEST_MS), ..self.clone() }
+        Self { timeout_ms: self.timeout_ms.clamp(1, LONGEST_MS / 4), ..self.clone() }
     }
 
     /// Fills the duration with episodes. `number` counts the plans that have episodes.

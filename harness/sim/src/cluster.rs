@@ -140,9 +140,10 @@ impl Cluster {
 
     /// Adds three further clients for each server, which stay with it. One of them only reads.
     ///
-    /// Other clients leave a server that has been replaced as the leader, or all wait for its answers. Observers see what
-    /// it still says. A follower may refuse them for ever, so the recovery does not wait for them, and they make no final
-    /// requests. `connect` takes the name of the server, and `invoke` is like that of [`clients`](Self::clients).
+    /// Other clients leave a server that has been replaced as the leader, or all wait for its answers. Observers see
+    /// what it still says. A follower may refuse them for ever, so the recovery does not wait for them, and they make
+    /// no final requests. `connect` takes the name of the server, and `invoke` is like that of
+    /// [`clients`](Self::clients).
     ///
     /// # Panics
     /// If it is called twice.

@@ -148,7 +148,7 @@ violated: progress, in test.toml with the workload lock and the seed 7
         judge(PauseClient, &["client-0"], &[], 1, 3_000),
         // Only n1 has a client that writes.
         judge(Kill, &["n3"], &[], 0, 3_000),
-        judge(Kill, &["n1"], &[], 1, 1_900),
+        judge(Kill, &["n1"], &[], 1, 1_600),
     ] {
         assert_eq!(excused.verdict(), Verdict::Ok, "{excused}");
         assert!(excused.to_string().contains("note: Progress was not checked"), "{excused}");
@@ -166,6 +166,27 @@ fn a_client_that_waits_for_an_old_request_and_then_succeeds_at_once_shows_no_sta
     let limit = Some(Duration::from_millis(1_500));
     let report = Report::new(Record { progress: limit, faults_end: Duration::from_secs(3), ..record });
     assert_eq!(report.verdict(), Verdict::Ok, "{report}");
+}
+
+#[test]
+fn a_loss_is_dated_by_the_first_read_that_shows_it() {
+    let mut history = HistoryBuilder::new();
+    let empty = Value::list([0; 0]);
+    for (ms, function, input, output) in [
+        (50, "add", Value::from(1), Value::from(1)),
+        (300, "read", Value::NIL, empty.clone()),
+        (5_000, "read", Value::NIL, empty),
+    ] {
+        let at = |ms: i64| Place::new(None, Some(ms * 1_000_000));
+        let operation = history.invoke(0, function, input, at(ms));
+        history.complete(operation, Outcome::Ok, output, at(ms + 1));
+    }
+    let mut record = Record { history: history.finish(), ..healthy() };
+    record.checked = workload::set().check(&record.history, &Limits::default());
+    record.faults.push(fault(FaultKind::Pause, 1_000, 2_000, true));
+    let report = Report::new(record);
+    assert_eq!((report.rule(), report.json()["findings"][0]["at_ms"].as_u64()), (Some("lost-element"), Some(301)));
+    assert!(report.to_string().contains("kill of n1, until") && !report.to_string().contains("pause of"), "{report}");
 }
 
 #[test]

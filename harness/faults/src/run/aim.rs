@@ -1,7 +1,7 @@
 //! Decides which nodes a fault hits, and waits for the moment at which it starts.
 //!
-//! A plan relates its faults by the names of their victims. So aiming does not change one fault, but swaps two names for
-//! the rest of the plan.
+//! A plan relates its faults by the names of their victims. So aiming does not change one fault, but swaps two names
+//! for the rest of the plan.
 
 use super::commands::problem_of;
 use super::{Runner, Stop};

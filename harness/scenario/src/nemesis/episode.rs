@@ -1,8 +1,8 @@
 //! Turns a shape into faults.
 //!
 //! The third and fourth faults mostly repeat the relation of the second to the first. So the shape "a restart, and then
-//! one of another server" is a rolling restart, and "a restart, and one of the same server just after it" kills a server
-//! again and again during its start.
+//! one of another server" is a rolling restart, and "a restart, and one of the same server just after it" kills a
+//! server again and again during its start.
 
 use super::deck::{Deck, shuffle};
 use super::shape::{Extent, LONG, Onset, Outage, Sequel, Shape, Victim};

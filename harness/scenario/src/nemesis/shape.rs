@@ -184,8 +184,8 @@ impl Nemesis {
             // It slows the victim's recovery, or the others' work without the victim.
             (_, Outage::Disturbance) if then.victim == Victim::Rest => then.onset != Onset::During,
             (_, Outage::Disturbance) => then.onset != Onset::JustAfter,
-            // After a timeout, the next fault meets a whole system. That differs from a new episode only in a series, or
-            // if all servers have lost their memory.
+            // After a timeout, the next fault meets a whole system. That differs from a new episode only in a series,
+            // or if all servers have lost their memory.
             _ => then.onset == Onset::AfterTimeout && first != then.outage && extent != Extent::All,
         };
         !is_redundant && !is_unrelated && (lasts(first) || !then.onset.overlaps())
