@@ -13,7 +13,7 @@ use tokio::io::{AsyncReadExt, AsyncWriteExt};
 type Registers = RefCell<BTreeMap<Option<i64>, Value>>;
 
 /// A request during the faults.
-struct Seen {
+struct Sent {
     client: usize,
     time_ms: u128,
     request: Request,
@@ -27,20 +27,20 @@ fn execute(registers: &Registers, request: &Request) -> Reply {
 }
 
 /// Returns the requests of two clients in a plan with this traffic.
-fn requests(seed: u64, traffic: &str) -> Vec<Seen> {
-    let seen = Arc::new(Mutex::new(Vec::new()));
-    let shared = Arc::clone(&seen);
+fn requests_of(seed: u64, traffic: &str) -> Vec<Sent> {
+    let requests = Arc::new(Mutex::new(Vec::new()));
+    let shared = Arc::clone(&requests);
     let simulation = Simulation::new(move |cluster| {
-        let (seen, registers) = (Arc::clone(&shared), Registers::default());
+        let (requests, registers) = (Arc::clone(&shared), Registers::default());
         // The plan runs twice.
-        seen.lock().unwrap().clear();
+        requests.lock().unwrap().clear();
         cluster.server("a", forever);
         cluster.clients(
             2,
             workload::register(),
             async |index| Ok(index),
             async move |&mut client, request| {
-                seen.lock().unwrap().push(Seen { client, time_ms: now().as_millis(), request: request.clone() });
+                requests.lock().unwrap().push(Sent { client, time_ms: now().as_millis(), request: request.clone() });
                 Ok(execute(&registers, request))
             },
         );
@@ -48,21 +48,21 @@ fn requests(seed: u64, traffic: &str) -> Vec<Seen> {
     let text = format!(r#"{{"version":2,"seed":{seed},"duration_ms":600,"traffic":{{{traffic}}},"faults":[]}}"#);
     let report = simulation.timeout(Duration::from_millis(400)).replay(&Plan::from_json(&text).unwrap()).unwrap();
     assert_eq!(report.verdict(), Verdict::Ok, "{report}");
-    let mut seen = std::mem::take(&mut *seen.lock().unwrap());
-    seen.retain(|it| it.time_ms < 600);
-    seen
+    let mut requests = std::mem::take(&mut *requests.lock().unwrap());
+    requests.retain(|it| it.time_ms < 600);
+    requests
 }
 
 #[test]
 fn a_plan_decides_the_keys_the_readers_and_the_bursts() {
-    let keys = |seen: &[Seen]| seen.iter().map(|it| it.request.key.as_int()).collect::<BTreeSet<_>>().len();
-    let writers = |seen: &[Seen]| {
-        seen.iter().filter(|it| it.request.function == "write").map(|it| it.client).collect::<BTreeSet<_>>()
+    let keys = |requests: &[Sent]| requests.iter().map(|it| it.request.key.as_int()).collect::<BTreeSet<_>>().len();
+    let writers = |requests: &[Sent]| {
+        requests.iter().filter(|it| it.request.function == "write").map(|it| it.client).collect::<BTreeSet<_>>()
     };
-    let in_burst = |seen: &[Seen]| seen.iter().filter(|it| (200..250).contains(&it.time_ms)).count();
+    let in_burst = |requests: &[Sent]| requests.iter().filter(|it| (200..250).contains(&it.time_ms)).count();
     for seed in 0..6 {
-        let usual = requests(seed, "");
-        let varied = requests(seed, r#""one_key":true,"readers":["client-1"],"bursts":[[200,250]]"#);
+        let usual = requests_of(seed, "");
+        let varied = requests_of(seed, r#""one_key":true,"readers":["client-1"],"bursts":[[200,250]]"#);
         assert!(keys(&usual) > 1 && keys(&varied) == 1);
         assert_eq!([writers(&usual), writers(&varied)], [[0, 1].into(), [0].into()]);
         assert!(in_burst(&varied) >= 48 && in_burst(&varied) > in_burst(&usual), "{}", in_burst(&varied));
