@@ -49,9 +49,10 @@ impl Nemesis {
         episode.parts.into_iter().flat_map(|part| part.faults).collect()
     }
 
-    /// Returns the time for which a fault must last to show that a majority makes no progress.
+    /// Returns the time for which a fault must last to show that a majority makes no progress. A stall may begin only
+    /// when the system has noticed the fault.
     pub(super) fn hold_ms(&self) -> Option<u64> {
-        self.abilities.progress_ms.filter(|_| self.servers.len() > 2).map(|it| it + self.timeout_ms / 2)
+        self.abilities.progress_ms.filter(|_| self.servers.len() > 2).map(|it| it + 2 * self.timeout_ms)
     }
 }
 

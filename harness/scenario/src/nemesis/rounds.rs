@@ -120,6 +120,9 @@ impl Nemesis {
         };
         name.clone_into(&mut fault.name);
         fault.hosts = if kind.restarts() { self.victims(rng)? } else { one_of(hosts, rng)? };
+        if self.abilities.knows_leader && kind.traits().target == Target::Servers && !rng.one_in(4) {
+            fault.leader = fault.hosts[0].clone();
+        }
         if kind.has_amount() {
             fault.amount_ms = (timeout_ms / 8 + rng.below(timeout_ms / 2)).max(1);
         }
