@@ -31,7 +31,8 @@ impl Nemesis {
     pub fn round(&self, seed: u64) -> Plan {
         let mut rng = Rng::of(seed, &[ROUNDS]);
         let mut faults = Vec::new();
-        let end_ms = self.bounded().add_round(&mut faults, &Deck::new(self), Place { seed, series: 0 }, 0, &mut rng);
+        let nemesis = self.bounded();
+        let end_ms = nemesis.add_round(&mut faults, &Deck::new(&nemesis), Place { seed, series: 0 }, 0, &mut rng);
         self.finish_rounds(seed, end_ms.min(self.duration_ms), faults, &mut rng)
     }
 
