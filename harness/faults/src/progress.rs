@@ -27,7 +27,8 @@ struct Attempt<'a> {
 }
 
 impl Progress {
-    /// Judges each time of at least `limit` in which no fault begins or ends, and a majority is connected.
+    /// Judges each time in which no fault begins or ends, and a majority is connected. It must be long enough for the
+    /// system to notice its faults.
     pub(crate) fn of(record: &Record, limit: Duration) -> Self {
         let attempts = attempts(record);
         let faults = || record.faults.iter().filter(|it| it.start < record.faults_end);
@@ -35,7 +36,8 @@ impl Progress {
         changes.extend([record.faults_start, record.faults_end]);
         changes.sort_unstable();
         let mut progress = Self::default();
-        for stretch in changes.windows(2).map(|pair| pair[0]..pair[1]).filter(|it| it.start + limit <= it.end) {
+        let shortest = limit.min(time_to_notice(record.timeout));
+        for stretch in changes.windows(2).map(|pair| pair[0]..pair[1]).filter(|it| it.start + shortest <= it.end) {
             let is_active = |it: &&InjectedFault| it.start <= stretch.start && stretch.end <= it.end;
             let active: Vec<_> = faults().filter(is_active).map(|it| &it.fault).collect();
             let Some(healthy) = healthy_nodes(&record.nodes, &active) else { continue };
@@ -44,13 +46,18 @@ impl Progress {
             if is_stall && !was_asked(&attempts, &healthy, &gap, limit) {
                 continue;
             }
-            progress.judged += usize::from(!active.is_empty());
+            progress.judged += usize::from(!active.is_empty() && (is_stall || gap != stretch));
             if is_stall {
                 progress.stalls.push((failure(&gap, &healthy, &active, limit), gap.end));
             }
         }
         progress
     }
+}
+
+/// Returns the time after which a system with this timeout has noticed a fault, and has reacted to it.
+pub(crate) fn time_to_notice(timeout: Duration) -> Duration {
+    timeout * 5 / 2
 }
 
 fn attempts(record: &Record) -> Vec<Attempt<'_>> {
@@ -65,7 +72,7 @@ fn attempts(record: &Record) -> Vec<Attempt<'_>> {
 
 /// Returns the nodes that belong to some majority without faults of its own or of its links. Returns `None` if there
 /// is no such majority, or if a fault keeps a client from it.
-fn healthy_nodes<'a>(nodes: &'a [String], faults: &[&Fault]) -> Option<Vec<&'a str>> {
+pub(crate) fn healthy_nodes<'a>(nodes: &'a [String], faults: &[&Fault]) -> Option<Vec<&'a str>> {
     let set_of = |names: &[String]| {
         names.iter().try_fold(0_u32, |set, name| Some(set | 1 << nodes.iter().position(|node| node == name)?))
     };

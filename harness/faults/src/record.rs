@@ -27,6 +27,8 @@ pub(crate) struct Record {
     pub(crate) faults: Vec<InjectedFault>,
     /// The shapes of their episodes.
     pub(crate) coverage: Coverage,
+    /// The system's longest timeout.
+    pub(crate) timeout: Duration,
     /// The time within which a majority must complete an update, if the test has one.
     pub(crate) progress: Option<Duration>,
     /// The start and the end of the phase with faults.

@@ -261,8 +261,8 @@ fn printable_lines(lines: &[String]) -> impl Iterator<Item = String> {
     lines.iter().map(|line| printable(line))
 }
 
-const NO_PROGRESS_CHECK: &str = "Progress was not checked under a fault. That needs one that outlasts `progress` and \
-    leaves a majority, and clients that keep asking each of its nodes, with a shorter `timeout`.";
+const NO_PROGRESS_CHECK: &str = "Progress was not checked under a fault. That needs one that lasts three timeouts and \
+    leaves a majority, and clients that keep asking each of its nodes, with a `timeout` well below `progress`.";
 pub(crate) const LISTED_ERRORS: usize = 20;
 const SHOWN_ERRORS: usize = 3;
 const SHOWN_EVENTS: usize = 8;

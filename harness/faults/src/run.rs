@@ -327,6 +327,7 @@ impl Runner<'_> {
             accepts_left_out: self.test.accepts_left_out,
             expects_faults: !plan.faults.is_empty() || self.test.asks_for_faults(),
             coverage: Coverage::of(nemesis, self.faults.iter().filter(|it| it.had_effect).map(|it| &it.fault)),
+            timeout: Duration::from_millis(nemesis.timeout_ms),
             progress: nemesis.abilities.progress_ms.map(Duration::from_millis),
             faults: self.faults,
             faults_start: self.faults_start.unwrap_or(now),

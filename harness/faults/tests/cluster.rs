@@ -189,10 +189,10 @@ fn a_majority_must_make_progress_while_a_node_is_down() {
     needs_python!();
     // The clients know all nodes, but the service depends on the first.
     let knows_all = ("count = 2\nenv = {", "count = 2\nenv = { NODES = '{addresses}',");
-    let test = test("clings", &[THREE[0], THREE[1], knows_all, ("[faults]", "[faults]\nprogress = '3s'")]);
-    let run = |node| test.run(&plan(&[("kill", 100, 4_000, node, "")]), &()).unwrap().report;
+    let test = test("clings", &[THREE[0], THREE[1], knows_all, ("[faults]", "[faults]\nprogress = '5s'")]);
+    let run = |node| test.run(&plan(&[("kill", 100, 500, node, "")]), &()).unwrap().report;
     let report = run("n2");
-    assert_eq!((report.verdict(), &report.json()["progress_checks"]), (Verdict::Ok, &json!(1)), "{report}");
+    assert_eq!((report.rule(), &report.json()["progress_checks"]), (None, &json!(1)), "{report}");
     let report = run("n1");
     assert_eq!((report.verdict(), report.rule()), (Verdict::NotRecovered, Some("progress")), "{report}");
 }

@@ -35,6 +35,7 @@ fn record(operations: impl IntoIterator<Item = (i64, &'static str, i64, Outcome)
         errors: BTreeMap::new(),
         faults: vec![fault(FaultKind::Kill, 100, 200, true)],
         coverage: Coverage::default(),
+        timeout: Duration::from_secs(1),
         progress: None,
         faults_start: Duration::ZERO,
         faults_end: Duration::from_millis(200),

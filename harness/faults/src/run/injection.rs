@@ -4,6 +4,7 @@ use super::commands::Repeated;
 use super::{Runner, Stop};
 use crate::clients::TICK;
 use crate::config::StopMethod;
+use crate::progress::{healthy_nodes, time_to_notice};
 use crate::record::InjectedFault;
 use crate::verdict::seconds;
 use crate::{ActiveFault, Error, Schedule, Step, lock};
@@ -36,13 +37,14 @@ impl Runner<'_> {
             let before = Instant::now();
             let is_in_burst = self.plan.traffic.until_burst(start.elapsed().as_millis() as u64) == Some(0);
             lock(self.clients).burst_end = is_in_burst.then(|| before + LONGEST_BURST_IN_STEP);
-            match schedule.due(start.elapsed()) {
-                Some(Step::Begin(index)) => self.begin(index)?,
-                Some(Step::End(index)) => self.end(index)?,
-                None => {
-                    sleep(TICK / 2);
-                    continue;
-                }
+            let Some(step) = schedule.due(start.elapsed()) else {
+                sleep(TICK / 2);
+                continue;
+            };
+            self.await_progress()?;
+            match step {
+                Step::Begin(index) => self.begin(index)?,
+                Step::End(index) => self.end(index)?,
             }
             start += before.elapsed();
         }
@@ -63,6 +65,21 @@ impl Runner<'_> {
                     active.stopping.push((name, command));
                 }
             }
+        }
+        Ok(())
+    }
+
+    /// Leaves the faults in place while a majority is stalled that has had time to notice them, until that breaks the
+    /// rule of progress. So a plan need not hold each fault for the whole limit.
+    fn await_progress(&mut self) -> Result<(), Stop> {
+        let nemesis = &self.test.nemesis;
+        let Some(limit) = nemesis.abilities.progress_ms.map(Duration::from_millis) else { return Ok(()) };
+        let timeout = Duration::from_millis(nemesis.timeout_ms);
+        let now = self.site.started.elapsed();
+        let active: Vec<_> = self.active.values().map(|active| &self.faults[active.number].fault).collect();
+        let is_noticed = !active.is_empty() && self.last_change + time_to_notice(timeout) <= now;
+        if is_noticed && healthy_nodes(&nemesis.servers, &active).is_some() {
+            self.wait(limit + timeout, |clients| lock(clients).served_at >= Some(now.saturating_sub(timeout / 2)))?;
         }
         Ok(())
     }

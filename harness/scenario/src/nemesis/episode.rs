@@ -49,10 +49,10 @@ impl Nemesis {
         episode.parts.into_iter().flat_map(|part| part.faults).collect()
     }
 
-    /// Returns the time for which a fault must last to show that a majority makes no progress. A stall may begin only
-    /// when the system has noticed the fault.
+    /// Returns the time for which a fault must last before the test can check progress under it, if it does that. The
+    /// run extends the fault if the system has then stalled.
     pub(super) fn hold_ms(&self) -> Option<u64> {
-        self.abilities.progress_ms.filter(|_| self.servers.len() > 2).map(|it| it + 2 * self.timeout_ms)
+        self.abilities.progress_ms.filter(|_| self.servers.len() > 2).map(|_| self.timeout_ms.saturating_mul(3))
     }
 }
 
@@ -166,7 +166,11 @@ impl Episode<'_> {
 
     /// Keeps the last fault in place for the check of progress, if it leaves a majority.
     fn hold(&mut self) {
-        let Some(hold_ms) = self.nemesis.hold_ms() else { return };
+        let Some(mut hold_ms) = self.nemesis.hold_ms() else { return };
+        // Some systems stall only after a while.
+        if self.rng.one_in(4) {
+            hold_ms += self.nemesis.abilities.progress_ms.unwrap_or(0);
+        }
         self.parts.sort_by_key(|part| end_of(&part.faults));
         let Some((last, others)) = self.parts.split_last_mut() else { return };
         if last.victims.len() > 1 || !(last.outage.takes_out() || last.outage == Outage::PartialPartition) {

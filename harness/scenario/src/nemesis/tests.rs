@@ -281,8 +281,8 @@ fn a_round_aims_at_leaders_steps_and_waiting_clients_and_holds_a_fault_for_the_c
         assert!(faults.iter().filter(|fault| fault.when_serving).count() >= 4);
         let is_held = |fault: &Fault| {
             let is_earlier =
-                |it: &Fault| it == fault || it.end_ms + 5_000 < fault.end_ms || it.start_ms >= fault.end_ms;
-            fault.end_ms - fault.start_ms > 5_000 && faults.iter().all(is_earlier)
+                |it: &Fault| it == fault || it.end_ms + 3_000 <= fault.end_ms || it.start_ms >= fault.end_ms;
+            fault.end_ms - fault.start_ms >= 3_000 && faults.iter().all(is_earlier)
         };
         with_hold += usize::from(faults.iter().any(is_held));
     }
