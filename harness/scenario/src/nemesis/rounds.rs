@@ -122,7 +122,7 @@ impl Nemesis {
         name.clone_into(&mut fault.name);
         fault.hosts = if kind.restarts() { self.victims(rng)? } else { one_of(hosts, rng)? };
         if self.abilities.knows_leader && kind.traits().target == Target::Servers && !rng.one_in(4) {
-            fault.leader = fault.hosts[0].clone();
+            fault.leader.clone_from(&fault.hosts[0]);
         }
         if kind.has_amount() {
             fault.amount_ms = (timeout_ms / 8 + rng.below(timeout_ms / 2)).max(1);
