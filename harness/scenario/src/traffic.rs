@@ -29,7 +29,7 @@ impl Traffic {
         let mut traffic = Self { one_key: rng.one_in(2), ..Self::default() };
         if rng.one_in(2) {
             let mut readers = clients.get(writers..).unwrap_or_default().to_vec();
-            readers.sort_by_cached_key(|_| rng.next_u64());
+            rng.shuffle(&mut readers);
             let most = clients.len() as u64 / 2;
             readers.truncate((1 + rng.below(most)).min(most) as usize);
             readers.sort();

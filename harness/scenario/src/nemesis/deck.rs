@@ -46,10 +46,13 @@ impl Deck {
     pub(super) fn hand(&self, number: u64, series: u64) -> Vec<Shape> {
         let mut hand = Vec::new();
         for pile in &self.piles {
+            let mut shapes = pile.shapes.clone();
+            Rng::of(series, &[PILE]).shuffle(&mut shapes);
             let first = number.wrapping_mul(pile.share);
-            hand.extend((0..pile.share).map(|offset| pile.card(first.wrapping_add(offset), series)));
+            let card = |offset| shapes[(first.wrapping_add(offset) % shapes.len() as u64) as usize];
+            hand.extend((0..pile.share).map(card));
         }
-        shuffle(&mut hand, &mut Rng::of(number, &[HAND, series]));
+        Rng::of(number, &[HAND, series]).shuffle(&mut hand);
         hand
     }
 
@@ -63,14 +66,6 @@ impl Deck {
     }
 }
 
-impl Pile {
-    fn card(&self, number: u64, series: u64) -> Shape {
-        let mut shapes = self.shapes.clone();
-        shuffle(&mut shapes, &mut Rng::of(series, &[PILE]));
-        shapes[(number % shapes.len() as u64) as usize]
-    }
-}
-
 /// Returns the number of episodes in a hand that begin with an outage.
 fn share(nemesis: &Nemesis, first: Outage) -> u64 {
     match first {
@@ -81,10 +76,6 @@ fn share(nemesis: &Nemesis, first: Outage) -> u64 {
         Outage::Isolation | Outage::Disturbance => 1,
         Outage::ClientPause => 0,
     }
-}
-
-pub(super) fn shuffle<T>(items: &mut [T], rng: &mut Rng) {
-    items.sort_by_cached_key(|_| rng.next_u64());
 }
 
 /// Number of further handovers in a hand, if the test checks progress.

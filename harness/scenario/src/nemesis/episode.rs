@@ -4,7 +4,7 @@
 //! one of another server" is a rolling restart, and "a restart, and one of the same server just after it" kills a
 //! server again and again during its start.
 
-use super::deck::{Deck, shuffle};
+use super::deck::Deck;
 use super::shape::{Extent, LONG, Onset, Outage, Sequel, Shape, Victim};
 use super::{Nemesis, end_of, one_of};
 use crate::fault::ANY_STEP;
@@ -34,7 +34,7 @@ impl Nemesis {
     /// Returns the faults of an episode that starts at this time. They may lie beyond the duration.
     pub(super) fn episode(&self, deck: &Deck, shape: Shape, start_ms: u64, rng: &mut Rng) -> Vec<Fault> {
         let mut order = self.servers.clone();
-        shuffle(&mut order, rng);
+        rng.shuffle(&mut order);
         let mut episode = Episode { nemesis: self, rng, shape, parts: Vec::new(), order, turn: 0 };
         episode.begin(start_ms);
         episode.follow(shape.then);
@@ -260,7 +260,7 @@ impl Episode<'_> {
     fn bridge(&mut self, mut fault: Fault) -> Fault {
         fault.hosts.truncate(1);
         fault.peers = self.nemesis.servers_except(&fault.hosts);
-        shuffle(&mut fault.peers, self.rng);
+        self.rng.shuffle(&mut fault.peers);
         let count = if self.rng.one_in(2) { 1 } else { fault.peers.len() - 1 };
         fault.peers.truncate(count);
         self.in_either_direction(fault)

@@ -1,6 +1,6 @@
 //! Generates plans for runs that are too slow to be repeated with hundreds of seeds.
 
-use super::deck::{Deck, shuffle};
+use super::deck::Deck;
 use super::{end_of, one_of};
 use crate::kind::{Group, Target};
 use crate::{Fault, FaultKind, Nemesis, Plan, Rng};
@@ -58,7 +58,7 @@ impl Nemesis {
             }
         }
         let mut turns = self.turns(&round);
-        shuffle(&mut turns, rng);
+        rng.shuffle(&mut turns);
         let alone_ms = timeout_ms.min(self.duration_ms / timeouts_alone(&turns).max(1)).max(1);
         for turn in turns {
             now_ms += timeouts_of(&turn) * alone_ms;
