@@ -173,6 +173,16 @@ impl Test {
         if self.duration.is_some() { nemesis.rounds(seed) } else { nemesis.round(seed) }
     }
 
+    /// Returns the plan of a seed with only as many episodes as fit into a time. Returns `None` if the test has its own
+    /// plan or duration, or if the time is too short for each kind of fault to occur alone.
+    #[doc(hidden)]
+    pub fn shortened_plan(&self, seed: u64, time: Duration) -> Option<Plan> {
+        let mut nemesis = self.nemesis.clone();
+        nemesis.duration_ms = time.min(Duration::from_hours(24)).as_millis() as u64;
+        let is_free = self.fixed_plan.is_none() && self.duration.is_none();
+        (is_free && nemesis.round_ms() <= nemesis.duration_ms).then(|| nemesis.round(seed))
+    }
+
     /// Returns the settings of a client or an observer, and the index of its node.
     pub(crate) fn client(&self, index: usize) -> (&Client, usize) {
         let nodes = self.nodes.each.len();
@@ -251,6 +261,7 @@ impl Test {
         test.nemesis.abilities.knows_leader = test.nodes.each.iter().any(|node| node.role.is_some());
         test.nemesis.abilities.sees_steps = true;
         test.nemesis.abilities.sees_updates = true;
+        test.nemesis.abilities.has_few_runs = true;
         test.nemesis.abilities.has_locks = test.workload.build().holds_lock(0).is_some();
         for item in root.entries("fault")? {
             test.add_own_fault(&item, names)?;

@@ -161,8 +161,9 @@ impl Runner<'_> {
         let has_final_requests = !lock(self.clients).session.workload().final_requests().is_empty();
         let recovery = self.test.recovery;
         let quiet = if has_final_requests { self.test.quiet } else { Duration::ZERO };
-        let allows_starvation = lock(self.clients).has_locks();
-        lock(self.clients).session.end_faults(Settings { recovery, quiet, allows_starvation, ..Settings::default() });
+        let has_locks = lock(self.clients).has_locks();
+        let settings = Settings { recovery, quiet, allows_starvation: has_locks, ..Settings::default() };
+        lock(self.clients).session.end_faults(settings);
         let mut has_told = false;
         let mut last = Instant::now();
         loop {
@@ -173,6 +174,8 @@ impl Runner<'_> {
             drop(clients);
             match begun.map_err(Stop::Unrecovered)? {
                 Some(Phase::Over) => return Ok(()),
+                // No holder releases its lock any more, so those who wait for it would only time out.
+                Some(Phase::Draining) if has_locks && !has_final_requests => return Ok(()),
                 Some(_) => {}
                 None => {
                     let time = tick(&mut last);

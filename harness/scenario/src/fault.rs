@@ -1,6 +1,6 @@
 //! Faults and their descriptions.
 
-use crate::kind::{Amount, FaultKind, Target, Timing};
+use crate::kind::{Amount, FaultKind, Group, Target, Timing};
 use serde::{Deserialize, Serialize};
 use std::fmt;
 
@@ -66,6 +66,15 @@ impl Fault {
     pub fn victims(&self, servers: &[String]) -> Vec<&String> {
         let sides = [&self.hosts, &self.peers].map(|side| side.iter().filter(|it| servers.contains(it)).collect());
         sides.into_iter().filter(|side: &Vec<_>| !side.is_empty()).min_by_key(Vec::len).unwrap_or_default()
+    }
+
+    /// Returns whether it is a partition between servers in which none of them reaches both sides, or one that cuts the
+    /// only server off.
+    #[doc(hidden)]
+    pub fn isolates(&self, servers: &[String]) -> bool {
+        self.kind.traits().group == Group::Partition
+            && servers.iter().all(|server| self.hosts.contains(server) || self.peers.contains(server))
+            && (servers.len() == 1 || self.victims(servers).len() < servers.len())
     }
 
     /// Returns whether the run decides its victims or its start.

@@ -56,6 +56,8 @@ pub struct Abilities {
     pub sees_updates: bool,
     /// Whether its clients hold locks and wait for them.
     pub has_locks: bool,
+    /// Whether it makes so few runs that independent faults would hardly ever lose the answers to its clients.
+    pub has_few_runs: bool,
     /// The time within which a majority must complete an update, if it checks that.
     pub progress_ms: Option<u64>,
     /// Names of the commands that other faults may overlap.

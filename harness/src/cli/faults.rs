@@ -98,16 +98,21 @@ pub(super) fn run(session: &mut Session<'_>, args: &Faults) -> CommandResult {
     let mut campaign = Campaign::new(args);
     let (mut code, mut checked, mut has_violation) = (exit::OK, Vec::new(), false);
     let plan_of = |number| saved.clone().unwrap_or_else(|| test.plan(first_seed.wrapping_add(number)));
-    while !interrupt::by_user() {
+    let shortened =
+        |number, time| test.shortened_plan(first_seed.wrapping_add(number), time).filter(|_| saved.is_none());
+    let mut next = Some(plan_of(0));
+    while let Some(plan) = next.take().filter(|_| !interrupt::by_user()) {
         let started = Instant::now();
-        let plan = plan_of(campaign.runs);
         let name = format!("{}-{}", test.name(), plan.seed);
         let result = run_plan(&plan).map_err(|error| save_error(session, args, &name, error));
         let Some(mut run) = session.attempt(result) else { break };
         campaign.add(&mut run, started.elapsed());
         let (verdict, is_broken) = (run.report.verdict(), run.report.rule().is_some());
-        let is_last = is_broken || !campaign.has_room_for(&plan_of(campaign.runs));
-        let is_kept = verdict != Verdict::Ok || is_last || session.global.report.is_some();
+        if let Some(time) = campaign.time_for_plan().filter(|_| !is_broken) {
+            let whole = Some(plan_of(campaign.runs)).filter(|plan| Duration::from_millis(plan.duration_ms) <= time);
+            next = whole.or_else(|| shortened(campaign.runs, time));
+        }
+        let is_kept = verdict != Verdict::Ok || next.is_none() || session.global.report.is_some();
         checked.push(conclude(session, args, &mut run, is_kept.then_some(&name), started)?);
         code = exit::worse(code, verdict.exit_code());
         has_violation = is_broken;
@@ -119,9 +124,6 @@ pub(super) fn run(session: &mut Session<'_>, args: &Faults) -> CommandResult {
             } else {
                 checked.push(conclude(session, args, &mut run, Some(&format!("{name}-shrunk")), started)?);
             }
-        }
-        if is_last {
-            break;
         }
     }
     if args.time.is_some() && !watch.is_quiet {
@@ -267,10 +269,10 @@ impl Campaign {
         run.report.count_shapes(&mut self.coverage);
     }
 
-    /// Returns whether a further run is wanted, and will probably end in time.
-    fn has_room_for(&self, plan: &Plan) -> bool {
-        let end = self.started.elapsed() + self.overhead + Duration::from_millis(plan.duration_ms);
-        self.most_runs.is_none_or(|most| self.runs < most) && self.time.is_none_or(|time| end <= time)
+    /// Returns how long the plan of a further run may be, if one is wanted.
+    fn time_for_plan(&self) -> Option<Duration> {
+        let time = self.time.unwrap_or(Duration::MAX).checked_sub(self.started.elapsed() + self.overhead)?;
+        self.most_runs.is_none_or(|most| self.runs < most).then_some(time)
     }
 
     fn summary(&self) -> String {

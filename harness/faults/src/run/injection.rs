@@ -105,7 +105,7 @@ impl Runner<'_> {
         }
         let number = self.faults.len();
         self.faults.push(InjectedFault { fault: fault.clone(), start, end: start, had_effect });
-        let takes_out = stops_nodes || self.isolates(&fault);
+        let takes_out = stops_nodes || fault.isolates(&self.test.nemesis.servers);
         let mut active = Active { number, in_cluster: None, takes_out, stopping: Vec::new() };
         match fault.kind {
             FaultKind::Command => {
@@ -254,12 +254,6 @@ impl Runner<'_> {
         let mut kill = Fault::new(FaultKind::Kill, stop.fault.end_ms, stop.fault.end_ms);
         kill.hosts = nodes;
         self.faults.push(InjectedFault { fault: kill, start: at, end: at, had_effect: true });
-    }
-
-    /// Returns whether a fault is a partition in which no node reaches both sides.
-    fn isolates(&self, Fault { kind, hosts, peers, .. }: &Fault) -> bool {
-        matches!(kind, FaultKind::Partition | FaultKind::OneWayPartition)
-            && self.test.nemesis.servers.iter().all(|node| hosts.contains(node) || peers.contains(node))
     }
 
     /// Returns whether active faults keep all nodes of this one down or paused for as long as it would.

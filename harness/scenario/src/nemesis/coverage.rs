@@ -82,7 +82,8 @@ impl<'a> Seen<'a> {
         let servers = &nemesis.servers;
         let named = fault.hosts.iter().chain(&fault.peers).filter(|name| servers.contains(name)).count();
         let outage = match fault.kind.traits().group {
-            Group::Partition if named == servers.len() => Outage::Isolation,
+            Group::Partition if fault.isolates(servers) => Outage::Isolation,
+            Group::Partition if named == servers.len() => Outage::LostAnswers,
             Group::Partition if named > 1 => Outage::PartialPartition,
             Group::Partition | Group::Disturbance => Outage::Disturbance,
             Group::Restart => Outage::Restart,

@@ -71,10 +71,13 @@ fn share(nemesis: &Nemesis, first: Outage) -> u64 {
     match first {
         Outage::Isolation if nemesis.servers.len() > 1 => 5,
         Outage::ClientPause if nemesis.abilities.has_locks => 6,
+        // A paused server misses the renewals of leases, and its clock runs on.
+        Outage::Pause if nemesis.abilities.has_locks => 4,
         Outage::Restart | Outage::Command => 4,
+        Outage::LostAnswers if !nemesis.abilities.has_locks => 3,
         Outage::PartialPartition | Outage::Pause => 2,
         Outage::Isolation | Outage::Disturbance => 1,
-        Outage::ClientPause => 0,
+        Outage::ClientPause | Outage::LostAnswers => 0,
     }
 }
 

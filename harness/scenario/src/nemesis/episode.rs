@@ -87,6 +87,10 @@ impl Episode<'_> {
         let earlier_length_ms = earlier_end_ms - earlier_start_ms;
         let follows_start = previous.outage == Outage::Restart;
         let victims = match victim {
+            // Any server may remember the requests.
+            Victim::Same if (previous.outage, outage) == (Outage::LostAnswers, Outage::Restart) => {
+                self.nemesis.victims(self.rng).unwrap_or_default()
+            }
             Victim::Same => previous.victims.clone(),
             Victim::Rest => self.nemesis.servers_except(&previous.victims),
             Victim::Another => {
@@ -205,6 +209,9 @@ impl Episode<'_> {
                 vec![Fault { hosts: one_of(&self.nemesis.clients, self.rng).unwrap_or_default(), ..fault }]
             }
             Outage::Command => vec![self.command(fault)],
+            Outage::LostAnswers => {
+                vec![Fault { hosts: self.nemesis.servers.clone(), peers: self.nemesis.clients.clone(), ..fault }]
+            }
             Outage::Disturbance if kind.is_of_network() => {
                 // It covers all links of its victims, since the generator does not know which of them are in use.
                 let peers = [self.nemesis.servers_except(&victims), self.nemesis.clients.clone()].concat();

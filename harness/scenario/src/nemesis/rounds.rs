@@ -10,7 +10,8 @@ impl Nemesis {
     /// Returns a plan of the seed that has every kind of fault and every command.
     ///
     /// A round begins with four episodes, whose shapes differ from those of the seeds next to this one. Each kind and
-    /// command that they lack then occurs alone, for 1.5 to 2.25 timeouts; only the mild kinds share their turn. Five
+    /// command that they lack then occurs alone, for 1.5 to 2.25 timeouts; only the mild kinds share their turn. So
+    /// does each kind that takes a server out and has begun no episode, and a bridge if the test checks progress. Five
     /// timeouts of independent faults follow, which include no commands. Rounds repeat until the duration is used up.
     /// If it is too short for the first round, that has fewer episodes, and in the end shorter faults.
     pub fn rounds(&self, seed: u64) -> Plan {
@@ -44,20 +45,23 @@ impl Nemesis {
     /// Adds the faults of a round, and returns its end.
     fn add_round(&self, faults: &mut Vec<Fault>, deck: &Deck, place: Place, start_ms: u64, rng: &mut Rng) -> u64 {
         let timeout_ms = self.timeout_ms;
-        let mut round = Vec::new();
+        let mut episodes = Vec::new();
         let mut now_ms = start_ms;
         for position in (0..EPISODES).filter(|_| !deck.is_empty()) {
             let shape = deck.deal(place.seed.wrapping_mul(EPISODES).wrapping_add(position), place.series);
             let episode = self.episode(deck, shape, now_ms + timeout_ms + rng.below(timeout_ms / 2), rng);
-            let longer = [&round[..], &episode].concat();
+            let end_ms = end_of(&episode).max(now_ms);
+            episodes.push(episode);
             // The first round must leave time for the other kinds.
-            let left_ms = if start_ms == 0 { timeouts_alone(&self.turns(&longer)) * timeout_ms } else { 0 };
-            if end_of(&longer) + left_ms <= self.duration_ms {
-                now_ms = end_of(&longer);
-                round = longer;
+            let left_ms = if start_ms == 0 { timeouts_alone(&self.turns(&episodes)) * timeout_ms } else { 0 };
+            if end_ms + left_ms <= self.duration_ms {
+                now_ms = end_ms;
+            } else {
+                episodes.pop();
             }
         }
-        let mut turns = self.turns(&round);
+        let mut turns = self.turns(&episodes);
+        let mut round = episodes.concat();
         rng.shuffle(&mut turns);
         let alone_ms = timeout_ms.min(self.duration_ms / timeouts_alone(&turns).max(1)).max(1);
         for turn in turns {
@@ -88,21 +92,23 @@ impl Nemesis {
         self.finish(seed, duration_ms, faults, rng)
     }
 
-    /// Returns the turns of the kinds and commands that are not among these faults.
-    fn turns(&self, faults: &[Fault]) -> Vec<Turn<'_>> {
+    /// Returns the turns of the kinds and commands that these episodes lack.
+    fn turns(&self, episodes: &[Vec<Fault>]) -> Vec<Turn<'_>> {
         let mut choices = Vec::new();
         for &kind in self.kinds.iter().filter(|kind| !kind.lasts_whole_run()) {
+            let choice = Choice { kind, name: "", hosts: &self.servers, is_bridge: false };
             match kind.traits().target {
                 Target::UserDefined => {
-                    choices.extend(self.commands.iter().map(|(name, hosts)| Choice { kind, name, hosts }));
+                    choices.extend(self.commands.iter().map(|(name, hosts)| Choice { name, hosts, ..choice }));
                 }
-                Target::Clients => choices.push(Choice { kind, name: "", hosts: &self.clients }),
-                Target::Servers | Target::Links | Target::OneWayLinks => {
-                    choices.push(Choice { kind, name: "", hosts: &self.servers });
-                }
+                Target::Clients => choices.push(Choice { hosts: &self.clients, ..choice }),
+                Target::Servers | Target::Links | Target::OneWayLinks => choices.push(choice),
+            }
+            if kind == FaultKind::Partition && self.hold_ms().is_some() {
+                choices.push(Choice { is_bridge: true, ..choice });
             }
         }
-        choices.retain(|it| !faults.iter().any(|fault| fault.kind == it.kind && fault.name == it.name));
+        choices.retain(|choice| !episodes.iter().any(|episode| self.has_choice(episode, choice)));
         let (mild, others): (Vec<_>, Vec<_>) = choices.into_iter().partition(|it| match it.kind.traits().group {
             Group::Disturbance => true,
             Group::ClientPause => !self.abilities.has_locks,
@@ -111,23 +117,41 @@ impl Nemesis {
         others.into_iter().map(|choice| vec![choice]).chain([mild]).filter(|turn| !turn.is_empty()).collect()
     }
 
+    /// Returns whether an episode makes a turn needless. A later fault of an episode often meets a system that has no
+    /// leader, or hits a server that is out already, so the kinds that take a server out count only as its first.
+    fn has_choice(&self, episode: &[Fault], choice: &Choice<'_>) -> bool {
+        let is_choice = |fault: &Fault| fault.kind == choice.kind && fault.name == choice.name;
+        let first = episode.iter().min_by_key(|fault| fault.start_ms).filter(|fault| is_choice(fault));
+        match choice.kind.traits().group {
+            Group::Partition if choice.is_bridge => first.is_some_and(|it| it.hosts.len() + it.peers.len() == 2),
+            Group::Partition => first.is_some_and(|fault| fault.isolates(&self.servers)),
+            Group::Restart | Group::Pause => first.is_some(),
+            Group::Disturbance | Group::ClientPause | Group::Command => episode.iter().any(is_choice),
+        }
+    }
+
     /// Draws a fault that is over at `end_ms`. The calm before it lets the system recover from the previous one.
     fn alone(&self, choice: &Choice<'_>, end_ms: u64, timeout_ms: u64, rng: &mut Rng) -> Option<Fault> {
-        let Choice { kind, name, hosts } = *choice;
+        let Choice { kind, name, hosts, is_bridge } = *choice;
         let mut fault = if kind.has_duration() {
-            Fault::new(kind, end_ms - timeout_ms * 3 / 2 - rng.below(timeout_ms * 3 / 4), end_ms)
+            let least_ms = if is_bridge { timeout_ms * 3 } else { timeout_ms * 3 / 2 };
+            Fault::new(kind, end_ms - least_ms - rng.below(timeout_ms * 3 / 4), end_ms)
         } else {
             Fault::new(kind, end_ms - 1, end_ms - 1)
         };
         name.clone_into(&mut fault.name);
         fault.hosts = if kind.restarts() { self.victims(rng)? } else { one_of(hosts, rng)? };
-        if self.abilities.knows_leader && kind.traits().target == Target::Servers && !rng.one_in(4) {
+        let takes_out = matches!(kind.traits().group, Group::Partition | Group::Restart | Group::Pause);
+        fault.when_serving = takes_out && self.abilities.sees_updates;
+        if self.abilities.knows_leader && (takes_out || kind.traits().target == Target::Servers) && !rng.one_in(4) {
             fault.leader.clone_from(&fault.hosts[0]);
         }
         if kind.has_amount() {
             fault.amount_ms = (timeout_ms / 8 + rng.below(timeout_ms / 2)).max(1);
         }
-        if kind.is_of_network() {
+        if is_bridge {
+            fault.peers = one_of(&self.servers_except(&fault.hosts), rng)?;
+        } else if kind.is_of_network() {
             // By default a fault covers all links, since the generator does not know which of them are in use.
             let spares_clients = kind == FaultKind::Partition && self.servers.len() > 1;
             let servers = self.servers.iter().filter(|name| !fault.hosts.contains(name));
@@ -152,10 +176,13 @@ struct Place {
 type Turn<'a> = Vec<Choice<'a>>;
 
 /// A kind or a command, with the hosts that it can affect.
+#[derive(Clone, Copy)]
 struct Choice<'a> {
     kind: FaultKind,
     name: &'a str,
     hosts: &'a [String],
+    /// Whether it is a partition between only two servers, which lasts long enough for the check of progress.
+    is_bridge: bool,
 }
 
 fn timeouts_alone(turns: &[Turn<'_>]) -> u64 {
@@ -164,7 +191,11 @@ fn timeouts_alone(turns: &[Turn<'_>]) -> u64 {
 
 /// Returns the timeouts that a turn takes together with the calm before it.
 fn timeouts_of(turn: &[Choice<'_>]) -> u64 {
-    if turn.iter().any(|choice| choice.kind.has_duration()) { 3 } else { 2 }
+    match turn {
+        [Choice { is_bridge: true, .. }] => 5,
+        _ if turn.iter().any(|choice| choice.kind.has_duration()) => 3,
+        _ => 2,
+    }
 }
 
 /// Number of episodes in a round. With more, a slow system would take too long to get its verdict.

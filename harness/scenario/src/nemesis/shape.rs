@@ -31,6 +31,8 @@ pub(super) enum Outage {
     Disturbance,
     ClientPause,
     Command,
+    /// No server's answers reach the clients, so these may repeat requests that have had their effect.
+    LostAnswers,
 }
 
 /// The size of the first fault.
@@ -75,7 +77,7 @@ impl Shape {
 }
 
 impl Outage {
-    pub(super) const ALL: [Self; 7] = [
+    pub(super) const ALL: [Self; 8] = [
         Self::Isolation,
         Self::PartialPartition,
         Self::Restart,
@@ -83,11 +85,12 @@ impl Outage {
         Self::Disturbance,
         Self::ClientPause,
         Self::Command,
+        Self::LostAnswers,
     ];
 
     pub(super) fn group(self) -> Group {
         match self {
-            Self::Isolation | Self::PartialPartition => Group::Partition,
+            Self::Isolation | Self::PartialPartition | Self::LostAnswers => Group::Partition,
             Self::Restart => Group::Restart,
             Self::Pause => Group::Pause,
             Self::Disturbance => Group::Disturbance,
@@ -103,7 +106,7 @@ impl Outage {
 
     /// Returns whether any server can be its victim. Otherwise its relation to another fault is [`Victim::Same`].
     pub(super) fn has_free_victim(self) -> bool {
-        !matches!(self, Self::ClientPause | Self::Command)
+        !matches!(self, Self::ClientPause | Self::Command | Self::LostAnswers)
     }
 }
 
@@ -139,6 +142,8 @@ impl Nemesis {
             Outage::Restart | Outage::Pause => true,
             Outage::ClientPause => !self.clients.is_empty(),
             Outage::Command => !self.abilities.overlapping_commands.is_empty(),
+            // For the only server, that is its isolation.
+            Outage::LostAnswers => self.abilities.has_few_runs && self.servers.len() > 1 && !self.clients.is_empty(),
         };
         has_hosts && !self.servers.is_empty() && !self.kinds_of(outage.group()).is_empty()
     }
@@ -180,6 +185,9 @@ impl Nemesis {
             (Outage::Disturbance, Outage::Disturbance) => {
                 Outage::ALL.iter().any(|it| it.takes_out() && self.can_cause(*it))
             }
+            // The repeated requests meet a server that has lost its memory, or a new leader.
+            (Outage::LostAnswers, Outage::Restart | Outage::Isolation) => then.onset != Onset::During,
+            (Outage::LostAnswers, _) | (_, Outage::LostAnswers) => true,
             (_, Outage::ClientPause) if !self.abilities.has_locks => true,
             // It slows the victim's recovery, or the others' work without the victim.
             (_, Outage::Disturbance) if then.victim == Victim::Rest => then.onset != Onset::During,

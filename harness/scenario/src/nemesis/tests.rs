@@ -22,6 +22,7 @@ fn processes(servers: usize) -> Nemesis {
         sees_steps: true,
         sees_updates: true,
         has_locks: true,
+        has_few_runs: true,
         progress_ms: Some(5_000),
         overlapping_commands: vec!["leave".to_owned()],
     };
@@ -185,7 +186,9 @@ fn in_a_ring_each_server_reaches_a_majority_of_its_own() {
 
 #[test]
 fn each_shape_can_be_recognised_in_its_faults() {
-    for nemesis in [simulator(1), simulator(2), simulator(3), processes(3), processes(5)] {
+    let mut without_locks = processes(3);
+    without_locks.abilities.has_locks = false;
+    for nemesis in [simulator(1), simulator(2), simulator(3), processes(3), processes(5), without_locks] {
         let deck = Deck::new(&nemesis);
         for shape in deck.shapes() {
             let has_shape = |seed| {
@@ -252,6 +255,22 @@ fn rounds_have_every_kind_and_command_however_short_they_are() {
             let kinds: BTreeSet<_> = plan.faults.iter().map(|fault| (fault.kind, &fault.name)).collect();
             assert_eq!(kinds.len(), nemesis.kinds.len() + 1, "{plan}");
         }
+    }
+}
+
+#[test]
+fn in_each_round_a_bridge_and_each_severe_kind_meet_a_system_that_serves() {
+    let nemesis = processes(3);
+    for plan in (0..30).map(|seed| nemesis.round(seed)) {
+        let first: Vec<_> = plan.faults.iter().filter(|fault| fault.when_serving).collect();
+        assert!(
+            [FaultKind::Kill, FaultKind::Pause].iter().all(|&kind| first.iter().any(|it| it.kind == kind)),
+            "{plan}"
+        );
+        let partitions = || first.iter().filter(|fault| fault.kind == FaultKind::Partition);
+        assert!(partitions().any(|fault| fault.isolates(&nemesis.servers)), "{plan}");
+        let is_bridge = |fault: &Fault| fault.hosts.len() + fault.peers.len() == 2;
+        assert!(partitions().any(|fault| is_bridge(fault) && fault.end_ms - fault.start_ms >= 3_000), "{plan}");
     }
 }
 
