@@ -34,9 +34,10 @@ const RULE: &[Row] = &[
     // Programs of users depend on it alone.
     Row { name: "proofmark-history", ours: &["proofmark-shrink"], stateright: false },
     Row { name: "proofmark-scenario", ours: &["proofmark-history", "proofmark-shrink"], stateright: false },
+    Row { name: "proofmark-ptrace", ours: &[], stateright: false },
     Row {
         name: "proofmark-faults",
-        ours: &["proofmark-history", "proofmark-input", "proofmark-scenario"],
+        ours: &["proofmark-history", "proofmark-input", "proofmark-ptrace", "proofmark-scenario"],
         stateright: false,
     },
     Row {

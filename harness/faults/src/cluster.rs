@@ -139,10 +139,7 @@ impl Cluster {
             FaultKind::OneWayPartition => active.link = link(LinkFault::OneWayPartition)?,
             FaultKind::Delay => active.link = link(LinkFault::Delay(Duration::from_millis(*amount_ms)))?,
             FaultKind::Reset => active.impact.traffic = self.network.reset(hosts, peers)?,
-            FaultKind::Kill => {
-                self.named(hosts).for_each(|node| node.kills += 1);
-                active.impact.nodes = self.kill(hosts);
-            }
+            FaultKind::Kill => active = self.begin_kill(hosts),
             FaultKind::Pause => {
                 for node in self.named(hosts) {
                     node.pauses += 1;
@@ -173,6 +170,12 @@ impl Cluster {
             }
         }
         Ok(impact)
+    }
+
+    pub(crate) fn begin_kill(&mut self, names: &[String]) -> ActiveFault {
+        self.named(names).for_each(|node| node.kills += 1);
+        let impact = Impact { nodes: self.kill(names), ..Impact::default() };
+        ActiveFault { kind: FaultKind::Kill, hosts: names.to_vec(), link: None, impact }
     }
 
     /// Begins a fault whose nodes the caller stops, and kills before it [ends](Self::end) the fault.

@@ -4,6 +4,7 @@ mod faults;
 mod item;
 
 use crate::Error;
+use crate::machine::Durability;
 use crate::steps::Pattern;
 use crate::template::{Argument, List, Names, Template};
 use item::{Item, Table};
@@ -37,6 +38,7 @@ pub struct Test {
     /// The lines of the nodes' logs at which faults may start. Without any, rare lines count.
     pub(crate) steps: Vec<Pattern>,
     pub(crate) own_faults: Vec<OwnFault>,
+    pub(crate) durability: Durability,
     pub(crate) recovery: Duration,
     pub(crate) quiet: Duration,
     pub(crate) accepts_left_out: bool,
@@ -215,6 +217,7 @@ impl Test {
                     format!("a table [fault.{}]", fault.name)
                 }
                 FaultKind::Upgrade if !self.has_upgrade() => "a command `upgrade`".to_owned(),
+                FaultKind::Corruption if !self.has_minority() => "at least three nodes".to_owned(),
                 _ if !fault.leader.is_empty() && !self.nemesis.abilities.knows_leader => "a command `role`".to_owned(),
                 _ => continue,
             };
@@ -252,6 +255,7 @@ impl Test {
             fixed_plan: None,
             steps: Vec::new(),
             own_faults: Vec::new(),
+            durability: Durability::default(),
             recovery: Duration::from_mins(1),
             quiet: Duration::from_secs(1),
             accepts_left_out: false,
@@ -260,6 +264,7 @@ impl Test {
         test.nemesis.kinds = test.default_kinds();
         test.nemesis.abilities.knows_leader = test.nodes.each.iter().any(|node| node.role.is_some());
         test.nemesis.abilities.sees_steps = true;
+        test.nemesis.abilities.sees_syncs = true;
         test.nemesis.abilities.sees_updates = true;
         test.nemesis.abilities.has_few_runs = true;
         test.nemesis.abilities.has_locks = test.workload.build().holds_lock(0).is_some();

@@ -1,7 +1,8 @@
-//! Helper processes: the supervisor of each process tree, and the switch of a network of namespaces.
+//! Helper processes: the supervisor of each process tree, the switch of a network of namespaces, and the first stage of
+//! a traced command.
 //!
-//! They must outlive a killed test or change their namespaces, so they cannot be threads. Each is this program again,
-//! with a hidden command.
+//! They must outlive a killed test or change their whole process, so they cannot be threads. Each is this program
+//! again, with a hidden command.
 
 use std::process::ExitCode;
 
@@ -19,7 +20,7 @@ pub fn run_if_helper() -> Option<ExitCode> {
 #[cfg(target_os = "linux")]
 pub(crate) use unix::SWITCH;
 #[cfg(unix)]
-pub(crate) use unix::{SUPERVISOR, program};
+pub(crate) use unix::{SUPERVISOR, TRACED, program};
 
 #[cfg(unix)]
 mod unix {
@@ -32,6 +33,7 @@ mod unix {
         CAN_BE_HELPER.store(true, Ordering::Relaxed);
         let result = match env::args_os().nth(1)?.to_str()? {
             SUPERVISOR => crate::process::supervise(),
+            TRACED => crate::machine::execute(),
             #[cfg(target_os = "linux")]
             SWITCH => crate::network::run_switch(),
             _ => return None,
@@ -57,6 +59,7 @@ mod unix {
     static CAN_BE_HELPER: AtomicBool = AtomicBool::new(false);
 
     pub(crate) const SUPERVISOR: &str = "__faults-supervisor";
+    pub(crate) const TRACED: &str = "__faults-traced";
     #[cfg(target_os = "linux")]
     pub(crate) const SWITCH: &str = "__faults-switch";
     const PROGRAM: &str = "proofmark-faults-helper";

@@ -17,6 +17,8 @@ mod config;
 #[cfg(unix)]
 mod error;
 mod helper;
+#[cfg(unix)]
+mod machine;
 #[cfg(target_os = "linux")]
 mod namespace;
 #[cfg(unix)]

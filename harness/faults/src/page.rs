@@ -4,7 +4,7 @@ mod logs;
 
 use crate::Verdict;
 use crate::record::Record;
-use crate::report::{LISTED_ERRORS, Report, describe, printable};
+use crate::report::{LISTED_ERRORS, Report, describe, first_losses, printable};
 use crate::verdict::{self, Finding, OUTCOMES, seconds, span};
 use askama::Template;
 use logs::{Excerpt, Row};
@@ -26,7 +26,8 @@ pub(crate) fn html(report: &Report) -> String {
         let outage = report.availability.outage(it.start, it.end);
         let recovery = report.availability.recovery(it.end);
         let text = format!("{}{}", describe(&it.fault), if it.had_effect { "" } else { " (no effect)" });
-        (text, [Some(it.start), Some(it.end), outage, recovery].map(time))
+        let losses = first_losses(it, MOST_LOSSES).iter().map(|loss| printable(loss)).collect();
+        (text, losses, [Some(it.start), Some(it.end), outage, recovery].map(time))
     });
     let sections = Sections {
         violation: shown.map(|finding| violation(report, finding)),
@@ -50,8 +51,8 @@ struct Sections<'a> {
     overview: Timeline,
     /// The page of the history, with its explanation and its timeline.
     history: Option<String>,
-    /// Each fault with its start, its end, its outage and its time to recover.
-    faults: Vec<(String, [String; 4])>,
+    /// Each fault with its losses, its start, its end, its outage and its time to recover.
+    faults: Vec<(String, Vec<String>, [String; 4])>,
     more_faults: usize,
     errors: Vec<(String, usize)>,
     logs: Vec<Excerpt<'a>>,
@@ -162,5 +163,6 @@ fn victims(Fault { kind, hosts, peers, .. }: &Fault) -> String {
 const SHORTEST_AXIS: Moment = 1_000_000;
 const MOST_LANES: usize = 24;
 const MOST_FAULTS: usize = 500;
+const MOST_LOSSES: usize = 12;
 /// Largest number of operations for which the page includes that of the history, which lists them all.
 const EMBEDDED_OPERATIONS: usize = 10_000;

@@ -11,6 +11,7 @@ mod tree;
 pub use log::{Line, Log};
 pub(crate) use supervisor::supervise;
 
+use crate::machine::{self, Machine};
 use crate::network::Network;
 use crate::{helper, lock};
 use rustix::process::{Pid, Signal};
@@ -35,6 +36,7 @@ pub struct Launch {
     order: Order,
     pipes_stdin: bool,
     log: Option<Log>,
+    machine: Option<Machine>,
 }
 
 /// A running command and all its descendants. Dropping it kills them, and waits until they are gone.
@@ -48,7 +50,8 @@ pub struct Process {
     control: UnixStream,
     tree: Tree,
     progress: Arc<(Mutex<Progress>, Condvar)>,
-    reader: Option<JoinHandle<()>>,
+    /// The thread that reads the supervisor's messages, and the tracer if there is one.
+    threads: Vec<JoinHandle<()>>,
 }
 
 #[derive(Clone, Copy, Debug, Default)]
@@ -63,7 +66,7 @@ impl Launch {
     /// Takes a program and its arguments. The process inherits the environment and the directory, and has no input.
     pub fn new(command: impl IntoIterator<Item: AsRef<OsStr>>) -> Self {
         let command = command.into_iter().map(|word| word.as_ref().to_owned()).collect();
-        Self { order: Order { command, ..Order::default() }, pipes_stdin: false, log: None }
+        Self { order: Order { command, ..Order::default() }, pipes_stdin: false, log: None, machine: None }
     }
 
     /// Sets the working directory. A relative path of the program starts there.
@@ -90,6 +93,12 @@ impl Launch {
     /// If the network has no such host.
     pub fn on(mut self, network: &Network, host: &str) -> Self {
         self.order.namespaces = network.namespaces_of(host);
+        self
+    }
+
+    /// Gives the command the disk and the clocks of a machine. Only one command at a time may have them.
+    pub(crate) fn on_machine(mut self, machine: &Machine) -> Self {
+        self.machine = Some(machine.clone());
         self
     }
 
@@ -131,7 +140,7 @@ impl Launch {
         Ok(self.spawn()?.wait(timeout))
     }
 
-    fn start(&self) -> io::Result<Process> {
+    pub(crate) fn start(&self) -> io::Result<Process> {
         let stream = |is_piped| if is_piped { Stdio::piped() } else { Stdio::null() };
         let (control, theirs) = UnixStream::pair()?;
         let mut messages = BufReader::new(control.try_clone()?);
@@ -150,16 +159,25 @@ impl Launch {
         })?;
         let (stdin, stdout) = (supervisor.stdin.take(), supervisor.stdout.take());
         let tree = Tree { supervisor: Pid::from_child(&supervisor), first };
-        let mut process = Process { stdin, stdout, supervisor, control, tree, progress: Arc::default(), reader: None };
+        let mut process =
+            Process { stdin, stdout, supervisor, control, tree, progress: Arc::default(), threads: Vec::new() };
         let (progress, log) = (process.progress.clone(), self.log.clone());
-        process.reader =
-            Some(std::thread::Builder::new().spawn(move || follow(messages, first, &progress, log.as_ref()))?);
+        process
+            .threads
+            .push(std::thread::Builder::new().spawn(move || follow(messages, first, &progress, log.as_ref()))?);
+        if let Some(machine) = &self.machine {
+            process.threads.push(machine::trace(machine, first.as_raw_nonzero().get())?);
+        }
         Ok(process)
     }
 
     /// Sends the order to the supervisor, and returns the ID of the first process.
     fn handshake(&self, mut control: &UnixStream, messages: &mut BufReader<UnixStream>) -> io::Result<Pid> {
-        control.write_all((serde_json::to_string(&self.order)? + "\n").as_bytes())?;
+        let mut order = self.order.clone();
+        if let Some(machine) = &self.machine {
+            order.command.splice(..0, [helper::program()?.into(), helper::TRACED.into(), machine.parts.word().into()]);
+        }
+        control.write_all((serde_json::to_string(&order)? + "\n").as_bytes())?;
         match Message::read(messages) {
             Some(Message::Started(first)) => Ok(first),
             Some(Message::Output(reason)) => Err(io::Error::other(reason)),
@@ -225,8 +243,8 @@ impl Process {
     /// Has the supervisor kill what is left, and waits for it.
     fn finish(&mut self) {
         let _ = self.control.shutdown(Shutdown::Write);
-        if let Some(reader) = self.reader.take() {
-            let _ = reader.join();
+        for thread in self.threads.drain(..) {
+            let _ = thread.join();
         }
         let _ = self.supervisor.wait();
     }

@@ -3,8 +3,8 @@
 use crate::record::{InjectedFault, Record};
 use crate::verdict::{seconds, span};
 use proofmark_history::{Operation, Outcome};
-use proofmark_scenario::Fault;
 use proofmark_scenario::run::{Failure, Rule, describe, is_update};
+use proofmark_scenario::{Fault, FaultKind};
 use std::ops::Range;
 use std::time::Duration;
 
@@ -32,13 +32,18 @@ impl Progress {
     pub(crate) fn of(record: &Record, limit: Duration) -> Self {
         let attempts = attempts(record);
         let faults = || record.faults.iter().filter(|it| it.start < record.faults_end);
-        let mut changes: Vec<_> = faults().flat_map(|it| [it.start, it.end.min(record.faults_end)]).collect();
+        // A node may stop for good after an error of its disk, or with damaged data.
+        let end_of = |it: &InjectedFault| match it.fault.kind {
+            FaultKind::FailingDisk | FaultKind::FullDisk | FaultKind::Corruption if it.had_effect => record.faults_end,
+            _ => it.end.min(record.faults_end),
+        };
+        let mut changes: Vec<_> = faults().flat_map(|it| [it.start, end_of(it)]).collect();
         changes.extend([record.faults_start, record.faults_end]);
         changes.sort_unstable();
         let mut progress = Self::default();
         let shortest = limit.min(time_to_notice(record.timeout));
         for stretch in changes.windows(2).map(|pair| pair[0]..pair[1]).filter(|it| it.start + shortest <= it.end) {
-            let is_active = |it: &&InjectedFault| it.start <= stretch.start && stretch.end <= it.end;
+            let is_active = |it: &&InjectedFault| it.start <= stretch.start && stretch.end <= end_of(it);
             let active: Vec<_> = faults().filter(is_active).map(|it| &it.fault).collect();
             let Some(healthy) = healthy_nodes(&record.nodes, &active) else { continue };
             let gap = longest_gap(&attempts, &stretch);

@@ -36,10 +36,11 @@ pub(crate) struct Record {
     pub(crate) faults_end: Duration,
     /// Whether the test or the plan asks for any fault.
     pub(crate) expects_faults: bool,
-    /// The kinds of fault that the network could not inject.
-    pub(crate) left_out: Vec<String>,
+    pub(crate) left_out: Vec<LeftOut>,
     /// Whether the user accepts a run without them.
     pub(crate) accepts_left_out: bool,
+    /// A sentence for each node that has done something that its machine could not follow.
+    pub(crate) unfollowed: Vec<String>,
     /// Whether the plan separates nodes, but no node ever reached another through the test's links.
     pub(crate) bypasses_links: bool,
     /// The client or the function that did not succeed within the time limit after the last fault.
@@ -63,6 +64,11 @@ impl Record {
         }
     }
 
+    /// Returns the kinds of fault that could not be injected.
+    pub(crate) fn kinds_left_out(&self) -> Vec<&str> {
+        self.left_out.iter().flat_map(|group| &group.kinds).map(String::as_str).collect()
+    }
+
     /// Returns the client of an operation, and its node if it has one.
     pub(crate) fn client(&self, operation: usize) -> (&str, Option<&str>) {
         let (client, node) = &self.clients[self.client_index(operation)];
@@ -84,6 +90,29 @@ pub(crate) struct InjectedFault {
     pub(crate) end: Duration,
     /// Whether it stopped a process or kept it stopped, ran a command, or affected any traffic.
     pub(crate) had_effect: bool,
+    /// A clause for each change that it has undone, and for each file that it has damaged.
+    pub(crate) losses: Vec<String>,
+}
+
+impl InjectedFault {
+    pub(crate) fn new(fault: Fault, start: Duration, end: Duration, had_effect: bool) -> Self {
+        Self { fault, start, end, had_effect, losses: Vec::new() }
+    }
+}
+
+/// Kinds of fault that this system cannot inject, all for one reason.
+pub(crate) struct LeftOut {
+    pub(crate) kinds: Vec<String>,
+    /// A clause that follows `since`.
+    pub(crate) reason: String,
+    /// A sentence that says what they need.
+    pub(crate) remedy: &'static str,
+}
+
+impl LeftOut {
+    pub(crate) fn explain(&self) -> String {
+        format!("These faults are left out, since {}: {}.", self.reason, self.kinds.join(", "))
+    }
 }
 
 /// The end of a node that no fault killed.

@@ -15,6 +15,7 @@ use serde_json::json;
 use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt::{self, Formatter};
+use std::iter;
 use std::time::Duration;
 
 /// The result of a run. It prints the broken rule, the events before it and the command that repeats the run.
@@ -92,7 +93,7 @@ impl Report {
             json!({
                 "kind": verdict::kind(&it.fault), "hosts": it.fault.hosts, "peers": it.fault.peers,
                 "start_ms": ms(it.start), "end_ms": ms(it.end), "had_effect": it.had_effect,
-                "leader": non_empty(&it.fault.leader), "step": non_empty(&it.fault.step),
+                "leader": non_empty(&it.fault.leader), "step": non_empty(&it.fault.step), "losses": it.losses,
                 "outage_ms": availability.outage(it.start, it.end).map(ms),
                 "recovery_ms": availability.recovery(it.end).map(ms),
             })
@@ -111,7 +112,7 @@ impl Report {
             "shapes": {"covered": record.coverage.covered(), "possible": record.coverage.possible()},
             "progress_checks": record.progress.map(|_| self.progress.judged),
             "recovery_ms": self.recovery().map(ms), "longest_outage_ms": self.longest_outage().map(ms),
-            "trace": self.trace.map(Validity::name), "left_out": record.left_out, "notes": self.notes(),
+            "trace": self.trace.map(Validity::name), "left_out": record.kinds_left_out(), "notes": self.notes(),
             "repeat": self.repeat,
         })
     }
@@ -185,12 +186,14 @@ impl Report {
         let faults = before.iter().take(SHOWN_EVENTS).map(|it| {
             let until =
                 if it.fault.kind.has_duration() { format!(", until {}", seconds(it.end)) } else { String::new() };
-            (it.start, format!("{}{until}", describe(&it.fault)))
+            (it.start, format!("{}{until}", describe(&it.fault)), first_losses(it, SHOWN_LOSSES))
         });
-        let operations = shown().map(|&index| (invoked(index), self.operation(index)));
+        let operations = shown().map(|&index| (invoked(index), self.operation(index), Vec::new()));
         let mut events: Vec<_> = faults.chain(operations).collect();
         events.sort();
-        let lines = events.iter().map(|(at, text)| format!("{:>9}  {text}", seconds(*at)));
+        let lines = events.iter().flat_map(|(at, text, losses)| {
+            iter::once(format!("{:>9}  {text}", seconds(*at))).chain(losses.iter().map(|it| format!("{:13}{it}", "")))
+        });
         let further = before.len().saturating_sub(SHOWN_EVENTS);
         lines.chain((further > 0).then(|| format!("Further faults before it, which the page has: {further}"))).collect()
     }
@@ -219,7 +222,8 @@ impl Report {
 
 impl fmt::Display for Report {
     fn fmt(&self, f: &mut Formatter<'_>) -> fmt::Result {
-        let Record { name, workload, seed, left_out, .. } = &self.record;
+        let Record { name, workload, seed, .. } = &self.record;
+        let left_out = self.record.kinds_left_out();
         // The kinds that were left out belong in the first line, which may be the only one that is shown.
         let without =
             if left_out.is_empty() { String::new() } else { format!(", but without {}", left_out.join(", ")) };
@@ -252,6 +256,13 @@ impl fmt::Debug for Report {
     }
 }
 
+/// Returns the first losses of a fault, and a line with the number of the others.
+pub(crate) fn first_losses(fault: &InjectedFault, most: usize) -> Vec<String> {
+    let further = fault.losses.len().saturating_sub(most);
+    let rest = (further > 0).then(|| format!("further losses, which the JSON has: {further}"));
+    fault.losses.iter().take(most).cloned().chain(rest).collect()
+}
+
 /// Returns a program's text as one line of bounded length that cannot control a terminal.
 pub(crate) fn printable(text: &str) -> String {
     shortened(&text.replace(char::is_control, " "), LONGEST_LINE)
@@ -266,5 +277,6 @@ const NO_PROGRESS_CHECK: &str = "Progress was not checked under a fault. That ne
 pub(crate) const LISTED_ERRORS: usize = 20;
 const SHOWN_ERRORS: usize = 3;
 const SHOWN_EVENTS: usize = 8;
+const SHOWN_LOSSES: usize = 4;
 const SHOWN_FINDINGS: usize = 5;
 const LONGEST_LINE: usize = 500;

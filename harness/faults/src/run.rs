@@ -3,14 +3,15 @@
 mod aim;
 mod commands;
 mod injection;
+mod machines;
 
 use crate::clients::{self, Clients, Pause, TICK};
 use crate::config::{CONTROL, Test};
+use crate::machine::Machine;
 use crate::network::LinkFault;
 use crate::process::Launch;
-use crate::record::{Death, InjectedFault, Record};
+use crate::record::{Death, InjectedFault, LeftOut, Record};
 use crate::site::Site;
-use crate::verdict::kind;
 use crate::{Cluster, Error, Report, Run, Watch, lock};
 use aim::Aim;
 use commands::{Job, problem_of};
@@ -18,7 +19,7 @@ use injection::Active;
 use proofmark_history::Limits;
 use proofmark_scenario::run::{Coverage, Failure, Phase, Settings};
 use proofmark_scenario::{Fault, Plan};
-use std::collections::{BTreeMap, BTreeSet, VecDeque};
+use std::collections::{BTreeMap, VecDeque};
 use std::process::ExitStatus;
 use std::sync::Mutex;
 use std::thread::{self, sleep};
@@ -42,6 +43,8 @@ struct Runner<'a> {
     jobs: VecDeque<Job>,
     /// The indices in `faults` of the user's faults whose `begin` has started, and whose `end` has not succeeded.
     begun_commands: Vec<usize>,
+    /// The nodes that have stopped after an error of their disk.
+    awaiting_repair: Vec<(&'a str, &'a Machine)>,
     faults_start: Option<Duration>,
     faults_end: Option<Duration>,
     has_started: bool,
@@ -64,7 +67,7 @@ enum Stop {
 struct ClientsGuard<'a>(&'a Mutex<Clients>);
 
 pub(crate) fn run(test: &Test, plan: &Plan, watch: &dyn Watch) -> Result<Run, Error> {
-    let site = Site::new(test)?;
+    let site = Site::new(test, plan)?;
     let clients = Mutex::new(Clients::new(test, &plan.traffic));
     let mut runner = Runner {
         site: &site,
@@ -79,6 +82,7 @@ pub(crate) fn run(test: &Test, plan: &Plan, watch: &dyn Watch) -> Result<Run, Er
         last_change: Duration::ZERO,
         jobs: VecDeque::new(),
         begun_commands: Vec::new(),
+        awaiting_repair: Vec::new(),
         faults_start: None,
         faults_end: None,
         has_started: false,
@@ -86,8 +90,7 @@ pub(crate) fn run(test: &Test, plan: &Plan, watch: &dyn Watch) -> Result<Run, Er
         deaths: Vec::new(),
         notes: Vec::new(),
     };
-    let left_out = runner.left_out(plan);
-    site.explain_absence(&left_out).iter().for_each(|sentence| watch.progress(sentence));
+    site.left_out(plan).iter().for_each(|group| watch.progress(&group.explain()));
     let ended = runner.start().and_then(|()| {
         thread::scope(|scope| {
             let _guard = ClientsGuard(&clients);
@@ -99,7 +102,7 @@ pub(crate) fn run(test: &Test, plan: &Plan, watch: &dyn Watch) -> Result<Run, Er
         })
     });
     let plan = runner.plan.clone();
-    let record = match runner.finish(&plan, left_out, ended.err()) {
+    let record = match runner.finish(&plan, ended.err()) {
         Ok(record) => record,
         Err(error) => return Err(error.with_remains(site.host_logs(), site.directory)),
     };
@@ -122,7 +125,7 @@ impl Runner<'_> {
             }
         }
         for (index, node) in nodes.each.iter().enumerate() {
-            self.cluster.start(site.name(index), site.of_node(index, &node.start)).map_err(Error::from)?;
+            self.cluster.start(site.name(index), site.of_start(index, &node.start)).map_err(Error::from)?;
         }
         for (index, node) in nodes.each.iter().enumerate() {
             let name = site.name(index);
@@ -164,20 +167,28 @@ impl Runner<'_> {
         let has_locks = lock(self.clients).has_locks();
         let settings = Settings { recovery, quiet, allows_starvation: has_locks, ..Settings::default() };
         lock(self.clients).session.end_faults(settings);
+        let patience = (recovery / 2).min(Duration::from_millis(self.test.nemesis.timeout_ms) * PATIENT_TIMEOUTS);
+        let mut intervention = Some(Instant::now() + patience);
         let mut has_told = false;
         let mut last = Instant::now();
         loop {
             self.supervise()?;
+            let is_recovering = lock(self.clients).session.phase() == Phase::Recovery;
+            if intervention.take_if(|at| is_recovering && *at <= Instant::now()).is_some() {
+                self.intervene()?;
+            }
             let mut clients = lock(self.clients);
             let begun = clients.session.next_phase();
             let is_lagging = clients.session.is_lagging();
             drop(clients);
-            match begun.map_err(Stop::Unrecovered)? {
-                Some(Phase::Over) => return Ok(()),
+            match begun {
+                Err(_) if self.intervene()? => lock(self.clients).session.start_over(),
+                Err(failure) => return Err(Stop::Unrecovered(failure)),
+                Ok(Some(Phase::Over)) => return Ok(()),
                 // No holder releases its lock any more, so those who wait for it would only time out.
-                Some(Phase::Draining) if has_locks && !has_final_requests => return Ok(()),
-                Some(_) => {}
-                None => {
+                Ok(Some(Phase::Draining)) if has_locks && !has_final_requests => return Ok(()),
+                Ok(Some(_)) => {}
+                Ok(None) => {
                     let time = tick(&mut last);
                     lock(self.clients).session.pass(time);
                 }
@@ -261,6 +272,7 @@ impl Runner<'_> {
             }
             None => {}
         }
+        self.restart_repaired()?;
         self.advance_stops()?;
         self.advance_jobs()?;
         let mut clients = lock(self.clients);
@@ -269,12 +281,16 @@ impl Runner<'_> {
 
     fn note_deaths(&mut self) {
         let at = self.site.started.elapsed();
-        let death = |(node, status): (String, ExitStatus)| Death { node, at, status: status.to_string() };
-        self.deaths.extend(self.cluster.exits().into_iter().map(death));
+        for (node, status) in self.cluster.exits() {
+            let death = Death { node, at, status: status.to_string() };
+            if !self.excuses(&death) {
+                self.deaths.push(death);
+            }
+        }
     }
 
     /// Kills the nodes, and checks the history.
-    fn finish(mut self, plan: &Plan, left_out: Vec<String>, stop: Option<Stop>) -> Result<Record, Error> {
+    fn finish(mut self, plan: &Plan, stop: Option<Stop>) -> Result<Record, Error> {
         let (site, now) = (self.site, self.site.started.elapsed());
         let mut notes = self.abandon_own_faults();
         for &number in &self.begun_commands {
@@ -295,11 +311,12 @@ impl Runner<'_> {
         for Active { number, in_cluster, .. } in std::mem::take(&mut self.active).into_values() {
             let impact = in_cluster.and_then(|active| self.cluster.end(active).ok());
             self.faults[number].had_effect |= impact.is_some_and(|impact| !impact.traffic.is_empty());
+            self.end_on_machines(number);
             self.faults[number].end = now;
         }
+        let unfollowed = self.remark_on_machines();
         let mut clients = lock(self.clients);
-        let paused =
-            |Pause { fault, start, end }| InjectedFault { fault, start, end: end.unwrap_or(now), had_effect: true };
+        let paused = |Pause { fault, start, end }| InjectedFault::new(fault, start, end.unwrap_or(now), true);
         self.faults.extend(clients.pauses.drain(..).map(paused));
         self.faults.sort_by_key(|fault| fault.start);
         let history = clients.session.take_history();
@@ -311,7 +328,8 @@ impl Runner<'_> {
                 "a client has answered with a value that the workload does not allow: {error}"
             )));
         }
-        notes.extend(site.explain_absence(&left_out));
+        let left_out = site.left_out(plan);
+        notes.extend(left_out.iter().map(LeftOut::explain));
         notes.extend(self.aim.notes(!self.test.steps.is_empty()));
         notes.append(&mut self.notes);
         let nemesis = &self.test.nemesis;
@@ -328,6 +346,7 @@ impl Runner<'_> {
             notes,
             left_out,
             accepts_left_out: self.test.accepts_left_out,
+            unfollowed,
             expects_faults: !plan.faults.is_empty() || self.test.asks_for_faults(),
             coverage: Coverage::of(nemesis, self.faults.iter().filter(|it| it.had_effect).map(|it| &it.fault)),
             timeout: Duration::from_millis(nemesis.timeout_ms),
@@ -360,16 +379,6 @@ impl Runner<'_> {
         })
     }
 
-    fn is_left_out(&self, fault: &Fault) -> bool {
-        fault.kind.is_of_network() && self.site.unavailable.is_some()
-    }
-
-    /// Returns the kinds of fault that the network cannot inject.
-    fn left_out(&self, plan: &Plan) -> Vec<String> {
-        let faults = plan.faults.iter().filter(|fault| self.is_left_out(fault));
-        Vec::from_iter(faults.map(kind).collect::<BTreeSet<_>>())
-    }
-
     fn separates_nodes(&self, fault: &Fault) -> bool {
         let has_node = |hosts: &[String]| hosts.iter().any(|host| self.test.nemesis.servers.contains(host));
         has_node(&fault.hosts) && has_node(&fault.peers)
@@ -399,6 +408,8 @@ fn tick(last: &mut Instant) -> Duration {
 const FLUSH: &str = " (does it flush its output?)";
 /// The time after which the user is told why the start takes long.
 const PATIENCE: Duration = Duration::from_secs(5);
+/// The timeouts after which a system that has not recovered gets help with its failed disks and its damaged nodes.
+const PATIENT_TIMEOUTS: u32 = 10;
 /// The most that one turn of a wait counts towards its limit.
 const LONGEST_TICK: Duration = Duration::from_secs(1);
 const LONGEST_CHECK: Duration = Duration::from_mins(5);

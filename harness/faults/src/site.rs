@@ -2,11 +2,14 @@
 
 use crate::Error;
 use crate::config::{CONTROL, Client, Command, Environment, Test};
+use crate::machine::{Machine, Parts};
 use crate::network::{Host, Network};
 use crate::process::{Launch, Log};
-use crate::record::HostLog;
+use crate::record::{HostLog, LeftOut};
 use crate::template::{Scope, Template};
-use proofmark_scenario::Fault;
+use crate::verdict::kind;
+use proofmark_scenario::{Fault, Plan, Rng};
+use std::collections::BTreeSet;
 use std::fmt::Write;
 use std::io::ErrorKind;
 use std::path::PathBuf;
@@ -20,20 +23,24 @@ pub(crate) struct Site<'a> {
     pub(crate) started: Instant,
     pub(crate) network: Arc<Network>,
     /// The reason why the network has no faults.
-    pub(crate) unavailable: Option<String>,
+    no_namespaces: Option<String>,
+    /// The disk and the clocks of each node, if the plan has faults of those.
+    pub(crate) machines: Vec<Machine>,
+    /// The reason why there are no machines although the plan needs them.
+    no_machines: Option<String>,
     /// The logs of the nodes, the clients and the user's commands.
     pub(crate) logs: Vec<(String, Log)>,
     pub(crate) directory: TempDir,
 }
 
 impl<'a> Site<'a> {
-    pub(crate) fn new(test: &'a Test) -> Result<Self, Error> {
+    pub(crate) fn new(test: &'a Test, plan: &Plan) -> Result<Self, Error> {
         let nodes = test.nemesis.servers.iter().map(|name| (name.as_str(), test.nodes.ports.len()));
         let others = test.nemesis.clients.iter().map(String::as_str).chain(iter::once(CONTROL));
         let names: Vec<_> = nodes.chain(others.map(|name| (name, 0))).collect();
         let hosts: Vec<_> = names.iter().map(|&(name, ports)| Host::new(name, ports)).collect();
         let wanted = if test.nodes.has_namespaces { Network::namespaces(&hosts) } else { Network::proxies(&hosts) };
-        let (network, unavailable) = match wanted {
+        let (network, no_namespaces) = match wanted {
             Err(error) if error.kind() == ErrorKind::Unsupported => (Network::direct(&hosts), Some(error.to_string())),
             network => (network, None),
         };
@@ -41,7 +48,31 @@ impl<'a> Site<'a> {
         let directory = TempDir::with_prefix("proofmark-faults-")?;
         let started = Instant::now();
         let logs = names.iter().map(|&(name, _)| (name.to_owned(), Log::new(started, LOG_BYTES))).collect();
-        Ok(Self { test, started, network, unavailable, logs, directory })
+        let mut site =
+            Self { test, started, network, no_namespaces, machines: Vec::new(), no_machines: None, logs, directory };
+        site.add_machines(plan)?;
+        Ok(site)
+    }
+
+    fn add_machines(&mut self, plan: &Plan) -> Result<(), Error> {
+        let parts = Parts::of(&plan.faults);
+        if parts.is_empty() {
+            return Ok(());
+        }
+        let (directory, real) = (self.directory.path(), fs::canonicalize(self.directory.path())?);
+        let without_links = |path: PathBuf| path.strip_prefix(directory).map_or(path.clone(), |rest| real.join(rest));
+        // A trace records what a node has done, whatever its disk remembers.
+        let traces: Vec<_> = self.test.trace.iter().flat_map(|(_, file)| self.paths(file)).map(without_links).collect();
+        let machine = |node| {
+            let rng = Rng::of(plan.seed, &[MACHINE, node as u64]);
+            Machine::new(parts, real.join(self.name(node)), self.test.durability, traces.clone(), rng)
+        };
+        let machines: Vec<_> = (0..self.test.nodes.each.len()).map(machine).collect();
+        match machines[0].probe() {
+            Ok(()) => self.machines = machines,
+            Err(reason) => self.no_machines = Some(reason),
+        }
+        Ok(())
     }
 
     /// Creates the directory of a node with its files.
@@ -63,6 +94,12 @@ impl<'a> Site<'a> {
     pub(crate) fn of_node(&self, node: usize, command: &Command) -> Launch {
         let launch = self.launch(self.name(node), [node, 0], command, &self.test.nodes.each[node].env);
         launch.unprivileged(self.test.nodes.drops_root)
+    }
+
+    /// Returns a command that is the node itself.
+    pub(crate) fn of_start(&self, node: usize, command: &Command) -> Launch {
+        let launch = self.of_node(node, command);
+        if let Some(machine) = self.machines.get(node) { launch.on_machine(machine) } else { launch }
     }
 
     pub(crate) fn of_client(&self, client: usize) -> Launch {
@@ -124,10 +161,22 @@ impl<'a> Site<'a> {
         paths
     }
 
-    /// Returns a sentence that says why these kinds of fault are left out, if there are any.
-    pub(crate) fn explain_absence(&self, kinds: &[String]) -> Option<String> {
-        let reason = self.unavailable.as_ref().filter(|_| !kinds.is_empty())?;
-        Some(format!("These faults are left out, since namespaces are not available ({reason}): {}.", kinds.join(", ")))
+    /// Returns whether this system cannot inject a fault.
+    pub(crate) fn lacks(&self, fault: &Fault) -> bool {
+        fault.kind.is_of_network() && self.no_namespaces.is_some()
+            || !Parts::of([fault]).is_empty() && self.no_machines.is_some()
+    }
+
+    /// Returns the kinds of fault in a plan that this system cannot inject, with a group for each reason.
+    pub(crate) fn left_out(&self, plan: &Plan) -> Vec<LeftOut> {
+        let group = |is_of_network: bool, reason: Option<String>, remedy| {
+            let faults = plan.faults.iter().filter(|it| self.lacks(it) && it.kind.is_of_network() == is_of_network);
+            let kinds = Vec::from_iter(faults.map(kind).collect::<BTreeSet<_>>());
+            (!kinds.is_empty()).then_some(LeftOut { kinds, reason: reason?, remedy })
+        };
+        let no_namespaces = self.no_namespaces.as_ref().map(|it| format!("namespaces are not available ({it})"));
+        let no_machines = self.no_machines.as_ref().map(|it| format!("the nodes cannot be traced ({it})"));
+        group(true, no_namespaces, FOR_NAMESPACES).into_iter().chain(group(false, no_machines, FOR_MACHINES)).collect()
     }
 
     /// Returns an error that ends with the last lines of some hosts' logs.
@@ -162,6 +211,12 @@ impl<'a> Site<'a> {
     }
 }
 
+const FOR_NAMESPACES: &str = "Allow unprivileged user namespaces, on Ubuntu with \
+    `sudo sysctl kernel.apparmor_restrict_unprivileged_userns=0`, or set `network = \"proxies\"`.";
+const FOR_MACHINES: &str = "Faults of disks and clocks need Linux on x86-64, `kernel.yama.ptrace_scope` of at most 1, \
+    no other tracer, and a container that allows ptrace and seccomp.";
+/// The key of the machines' random streams. The clients and the aim have the lower ones.
+const MACHINE: u64 = 3;
 /// The limit of each host's log.
 const LOG_BYTES: usize = 16 << 20;
 const SHOWN_LINES: usize = 12;

@@ -138,8 +138,11 @@ pub(crate) fn findings(record: &Record, progress: &Progress) -> Vec<Finding> {
         findings.push(Finding::broken(Verdict::NotRecovered, failure.clone(), Some(*at)));
     }
     if !record.left_out.is_empty() && !record.accepts_left_out {
-        findings.push(Finding::new(Verdict::Incomplete, MISSING_FAULTS));
+        let remedies = record.left_out.iter().map(|group| group.remedy).collect::<Vec<_>>().join(" ");
+        let text = format!("The run lacks faults that the test asks for. {remedies} {ALLOW_MISSING}");
+        findings.push(Finding::new(Verdict::Incomplete, text));
     }
+    findings.extend(record.unfollowed.iter().map(|sentence| Finding::new(Verdict::Incomplete, sentence)));
     if let Some(sentence) = &record.truncated {
         findings.push(Finding::new(Verdict::Incomplete, sentence));
     }
@@ -245,9 +248,7 @@ pub(crate) fn seconds(time: Duration) -> String {
 }
 
 pub(crate) const OUTCOMES: [Outcome; 3] = [Outcome::Ok, Outcome::Fail, Outcome::Info];
-const MISSING_FAULTS: &str = "The run lacks faults that the test asks for. Allow unprivileged user namespaces, on \
-    Ubuntu with `sudo sysctl kernel.apparmor_restrict_unprivileged_userns=0`, or set `network = \"proxies\"`. To \
-    accept the run as it is, use --allow-missing-faults.";
+const ALLOW_MISSING: &str = "To accept the run as it is, use --allow-missing-faults.";
 const STOPPED_BY_COMMAND: &str = "If your own fault is meant to stop the node, make its command `stop` in [nodes] \
     instead, and ask for the kind `graceful-stop`.";
 const FEWEST_SUCCESSES: usize = 5;

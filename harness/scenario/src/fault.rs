@@ -33,6 +33,8 @@ pub struct Fault {
     pub leader: String,
     /// The step that the fault waits for, or nothing. The host that takes the step becomes its victim. The step of a
     /// server is a part of a line in its log, or `*` for any. That of a client is the function of its open request.
+    /// A crash can also wait for one of its victims to be `before a sync`, `after a sync`, `before a rename` or
+    /// `after a rename`.
     #[serde(default, skip_serializing_if = "String::is_empty")]
     pub step: String,
     /// Whether the plan waits before this fault until the system completes updates again.
@@ -41,6 +43,25 @@ pub struct Fault {
     /// Whether the plan goes on while a [`Command`](FaultKind::Command) runs.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub background: bool,
+    /// Whether a [`WallClockJump`](FaultKind::WallClockJump) sets the clock back at its start.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub backward: bool,
+    /// A part of the path of the file that a [`Corruption`](FaultKind::Corruption) damages, or nothing for any file.
+    #[serde(default, skip_serializing_if = "String::is_empty")]
+    pub file: String,
+}
+
+/// A step of any program that a crash can wait for.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Moment {
+    /// A sync has been called, and has not made anything durable.
+    BeforeSync,
+    /// A sync has ended, and has not returned.
+    AfterSync,
+    /// A rename has been called.
+    BeforeRename,
+    /// A rename has been made, and has not returned.
+    AfterRename,
 }
 
 impl Fault {
@@ -58,6 +79,8 @@ impl Fault {
             step: String::new(),
             when_serving: false,
             background: false,
+            backward: false,
+            file: String::new(),
         }
     }
 
@@ -77,9 +100,27 @@ impl Fault {
             && (servers.len() == 1 || self.victims(servers).len() < servers.len())
     }
 
+    /// Returns the moment that a crash waits for, if its step is one.
+    #[doc(hidden)]
+    pub fn moment(&self) -> Option<Moment> {
+        let all = [Moment::BeforeSync, Moment::AfterSync, Moment::BeforeRename, Moment::AfterRename];
+        all.into_iter().find(|moment| self.kind == FaultKind::Crash && self.step == moment.step())
+    }
+
     /// Returns whether the run decides its victims or its start.
     pub(crate) fn is_aimed(&self) -> bool {
         !self.leader.is_empty() || !self.step.is_empty() || self.when_serving
+    }
+}
+
+impl Moment {
+    pub(crate) fn step(self) -> &'static str {
+        match self {
+            Self::BeforeSync => "before a sync",
+            Self::AfterSync => "after a sync",
+            Self::BeforeRename => "before a rename",
+            Self::AfterRename => "after a rename",
+        }
     }
 }
 
@@ -96,7 +137,8 @@ impl fmt::Display for Fault {
 }
 
 /// Returns a phrase without the times of a fault, such as `partition between a and {b, c}`.
-pub fn describe(Fault { kind, name, hosts, peers, amount_ms, leader, step, .. }: &Fault) -> String {
+pub fn describe(fault: &Fault) -> String {
+    let Fault { kind, name, hosts, peers, amount_ms, leader, step, backward, .. } = fault;
     let side = |names: &[String]| if let [name] = names { name.clone() } else { format!("{{{}}}", names.join(", ")) };
     let phrase = match kind.traits().target {
         Target::Servers | Target::Clients => format!("{kind} of {}", hosts.join(", ")),
@@ -107,10 +149,15 @@ pub fn describe(Fault { kind, name, hosts, peers, amount_ms, leader, step, .. }:
     let amount = match kind.traits().amount {
         Amount::Unused => String::new(),
         Amount::UpperBound => format!(" by up to {amount_ms} ms"),
+        Amount::Exact if *backward => format!(" back by {amount_ms} ms"),
         Amount::Exact => format!(" by {amount_ms} ms"),
     };
     let leader = if leader.is_empty() { String::new() } else { format!(" ({leader} leads)") };
-    let step = if step.is_empty() { String::new() } else { format!(" at `{step}`") };
+    let step = match fault.moment() {
+        Some(_) => format!(" just {step}"),
+        None if step.is_empty() => String::new(),
+        None => format!(" at `{step}`"),
+    };
     format!("{phrase}{amount}{leader}{step}")
 }
 

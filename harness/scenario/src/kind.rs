@@ -51,6 +51,11 @@ pub enum FaultKind {
     GracefulStop,
     /// Like a graceful stop, but the processes restart as another version. It is not among [`ALL`](Self::ALL).
     Upgrade,
+    /// Processes are killed, a file of theirs is damaged, and they restart at the end. It is not among
+    /// [`ALL`](Self::ALL).
+    Corruption,
+    /// Only the wall clock jumps, in either direction, and jumps back at the end. It is not among [`ALL`](Self::ALL).
+    WallClockJump,
 }
 
 /// The properties of a kind of fault that do not depend on the tool that injects it.
@@ -154,6 +159,8 @@ impl FaultKind {
             Self::Command => Traits { group: Group::Command, ..of("command", UserDefined) },
             Self::GracefulStop => Traits { version: 2, ..restart("graceful stop") },
             Self::Upgrade => Traits { version: 2, ..restart("upgrade") },
+            Self::Corruption => Traits { version: 3, ..restart("corruption") },
+            Self::WallClockJump => Traits { version: 3, amount: Amount::Exact, ..of("wall clock jump", Servers) },
         }
     }
 

@@ -18,6 +18,7 @@ mod unstructured;
 pub use aim::Aim;
 pub use coverage::Coverage;
 
+use crate::fault::Moment;
 use crate::kind::Group;
 use crate::plan::LONGEST_MS;
 use crate::{Fault, FaultKind, Plan, Rng, Traffic};
@@ -52,6 +53,8 @@ pub struct Abilities {
     pub knows_leader: bool,
     /// Whether a fault can wait for a step of a server.
     pub sees_steps: bool,
+    /// Whether a crash can wait for a sync or a rename.
+    pub sees_syncs: bool,
     /// Whether a fault can wait until the system completes updates.
     pub sees_updates: bool,
     /// Whether its clients hold locks and wait for them.
@@ -133,6 +136,7 @@ impl Nemesis {
         faults.retain(|fault| fault.start_ms < duration_ms || fault.kind.lasts_whole_run());
         for fault in &mut faults {
             fault.end_ms = fault.end_ms.min(duration_ms);
+            self.refine(fault, rng);
         }
         faults.sort_by_key(|fault| (fault.start_ms, !fault.kind.lasts_whole_run()));
         let mut plan = Plan::new(seed, duration_ms, faults);
@@ -140,6 +144,25 @@ impl Nemesis {
         let writers = if self.abilities.sees_updates { self.servers.len() } else { 0 };
         plan.traffic = Traffic::draw(&plan, &self.clients, writers, self.timeout_ms, rng);
         plan
+    }
+
+    /// Draws the properties that only one kind has.
+    fn refine(&self, fault: &mut Fault, rng: &mut Rng) {
+        use Moment::{AfterRename, AfterSync, BeforeRename, BeforeSync};
+        match fault.kind {
+            // A busy server syncs all the time, but it seldom renames.
+            FaultKind::Crash if self.abilities.sees_syncs && fault.step.is_empty() && rng.one_in(2) => {
+                let moments = [BeforeSync, BeforeSync, BeforeSync, AfterSync, BeforeRename, AfterRename];
+                moments[rng.below(moments.len() as u64) as usize].step().clone_into(&mut fault.step);
+            }
+            // A wall clock can be wrong by far more than any timeout.
+            FaultKind::WallClockJump => {
+                let least_ms = (self.timeout_ms << rng.below(8)) / 4;
+                fault.amount_ms = (least_ms + rng.below(least_ms)).clamp(1, LONGEST_MS);
+                fault.backward = rng.one_in(2);
+            }
+            _ => {}
+        }
     }
 
     /// Returns the enabled kinds of a group, except those that last for the whole run.

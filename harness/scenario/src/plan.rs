@@ -125,12 +125,13 @@ impl Plan {
     /// Returns the first version of the format that can hold the plan, so that earlier programs read what they can.
     fn version(&self) -> u64 {
         let of_fault =
-            |fault: &Fault| if fault.is_aimed() || fault.background { 2 } else { fault.kind.traits().version };
+            |fault: &Fault| fault.kind.traits().version.max(if fault.is_aimed() || fault.background { 2 } else { 1 });
         self.faults.iter().map(of_fault).fold(if self.traffic.is_default() { 1 } else { 2 }, u64::max)
     }
 
     fn problem(&self, fault: &Fault, servers: &[String], clients: &[String]) -> Option<String> {
-        let Fault { kind, name, start_ms, end_ms, hosts, peers, amount_ms, leader, background, .. } = fault;
+        let Fault { kind, name, start_ms, end_ms, hosts, peers, amount_ms, leader, background, backward, file, .. } =
+            fault;
         let target = kind.traits().target;
         let (what, known) = match target {
             Target::Clients => ("client", [clients, &[]]),
@@ -149,6 +150,8 @@ impl Plan {
             Target::UserDefined if name.is_empty() => "must have a name",
             _ if target != Target::UserDefined && !name.is_empty() => "must have no name",
             _ if target != Target::UserDefined && *background => "is no command, so it cannot run in the background",
+            _ if *kind != FaultKind::WallClockJump && *backward => "is no wall clock jump, so it cannot go backward",
+            _ if *kind != FaultKind::Corruption && !file.is_empty() => "is no corruption, so it must have no file",
             _ if kind.lasts_whole_run() && is_unplaced => return None,
             _ if kind.lasts_whole_run() => {
                 "holds for all hosts and the whole run, so it must have no hosts and the times 0"
@@ -202,7 +205,7 @@ impl fmt::Display for PlanError {
 
 impl std::error::Error for PlanError {}
 
-const VERSION: u64 = 2;
+const VERSION: u64 = 3;
 pub(crate) const LONGEST_MS: u64 = 24 * 60 * 60 * 1_000;
 
 #[cfg(test)]
@@ -222,6 +225,13 @@ mod tests {
   {"kind":"upgrade","start_ms":10,"end_ms":30,"hosts":["a"],"leader":"b","when_serving":true},
   {"kind":"kill","start_ms":30,"end_ms":40,"hosts":["b"],"step":"is ready"},
   {"kind":"command","name":"leave","start_ms":35,"end_ms":90,"hosts":["a"],"background":true}
+]}
+"#;
+
+    const THIRD: &str = r#"{"version":3,"seed":7,"duration_ms":500,"faults":[
+  {"kind":"corruption","start_ms":10,"end_ms":30,"hosts":["a"],"file":".wal"},
+  {"kind":"wall-clock-jump","start_ms":30,"end_ms":40,"hosts":["b"],"amount_ms":900,"backward":true},
+  {"kind":"crash","start_ms":50,"end_ms":60,"hosts":["b"],"step":"after a rename"}
 ]}
 "#;
 
@@ -265,9 +275,26 @@ mod tests {
     }
 
     #[test]
+    fn a_file_of_version_3_is_read_written_and_printed() {
+        let plan = read(THIRD).unwrap();
+        assert_eq!(plan.to_json(), THIRD);
+        let printed = "corruption of a from 10 to 30 ms\nwall clock jump of b back by 900 ms from 30 to 40 ms\n\
+                       crash of b just after a rename from 50 to 60 ms\nno faults from 500 ms on";
+        assert_eq!(plan.to_string(), printed);
+        for (old, new, cause) in [
+            (r#""version":3"#, r#""version":2"#, "uses kinds or fields of version 3"),
+            ("corruption", "kill", "must have no file"),
+            ("wall-clock-jump", "slow-disk", "cannot go backward"),
+        ] {
+            let error = read(&THIRD.replace(old, new)).unwrap_err();
+            assert!(error.contains(cause), "{error}");
+        }
+    }
+
+    #[test]
     fn an_error_names_its_cause() {
         for (old, new, cause) in [
-            ("\"version\":1", "\"version\":3,\"more\":0", "has version 3"),
+            ("\"version\":1", "\"version\":4,\"more\":0", "has version 4"),
             ("\"crash\"", "\"upgrade\"", "uses kinds or fields of version 2"),
             ("\"crash\"", "\"crash\",\"step\":\"*\"", "uses kinds or fields of version 2"),
             ("\"crash\"", "\"Crash\"", "unknown variant `Crash`"),
@@ -291,7 +318,7 @@ mod tests {
     fn a_damaged_file_is_refused_or_survives_saving() {
         for seed in 0..2_000 {
             let mut rng = Rng::of(seed, &[]);
-            let saved = if rng.one_in(2) { SAVED } else { SECOND };
+            let saved = *rng.pick(&[SAVED, SECOND, THIRD]).unwrap();
             let mut bytes = saved.as_bytes().to_vec();
             let at = rng.below(bytes.len() as u64) as usize;
             bytes[at] = *rng.pick(saved.as_bytes()).unwrap();

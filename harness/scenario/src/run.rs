@@ -12,7 +12,7 @@ mod report;
 #[cfg(test)]
 mod tests;
 
-pub use crate::fault::{ANY_STEP, describe};
+pub use crate::fault::{ANY_STEP, Moment, describe};
 pub use crate::kind::kind_name;
 pub use crate::nemesis::{Abilities, Coverage};
 pub use crate::workload::selection::{Returns, is_update, returns};
@@ -251,6 +251,12 @@ impl<W: Workload + ?Sized> Session<W> {
         self.clients[index].process += self.clients.len();
     }
 
+    /// Lets the run end without a client, since the only server that it knows is gone for good.
+    pub fn excuse(&mut self, index: usize) {
+        self.clients[index].is_observer = true;
+        self.clients[index].final_requests.clear();
+    }
+
     /// Records an error of a client outside of any operation, such as a refused connection.
     pub fn note_error(&mut self, index: usize, error: String) {
         self.clients[index].progress.last_error = Some(error);
@@ -260,6 +266,15 @@ impl<W: Workload + ?Sized> Session<W> {
     pub fn end_faults(&mut self, settings: Settings) {
         self.settings = settings;
         self.enter(Phase::Recovery);
+    }
+
+    /// Gives the current phase its whole time again, since the system has been repaired.
+    pub fn start_over(&mut self) {
+        self.elapsed = Duration::ZERO;
+        for client in &mut self.clients {
+            client.answered_at = Duration::ZERO;
+            client.repeats_at = Duration::ZERO;
+        }
     }
 
     /// Lets time pass.

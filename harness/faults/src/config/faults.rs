@@ -2,6 +2,7 @@
 
 use super::item::Item;
 use super::{MOST_NODES, OwnFault, SHORTEST_DURATION, Test};
+use crate::machine::{CLOCK_KINDS, DISK_KINDS, Durability};
 use crate::steps::Pattern;
 use crate::template::Names;
 use proofmark_input::excerpt::Wrong;
@@ -20,6 +21,10 @@ impl Test {
 
     pub(super) fn has_upgrade(&self) -> bool {
         self.nodes.each.iter().any(|node| node.upgrade.is_some())
+    }
+
+    pub(super) fn has_minority(&self) -> bool {
+        self.nodes.each.len() > 2
     }
 
     pub(super) fn add_own_fault(&mut self, item: &Item<'_>, names: &Names) -> Result<(), Wrong> {
@@ -45,7 +50,7 @@ impl Test {
     }
 
     pub(super) fn read_faults(&mut self, item: &Item<'_>, names: &Names) -> Result<(), Wrong> {
-        let table = item.table(&["kinds", "timeout", "duration", "plan", "recovery", "quiet", "progress", "steps"])?;
+        let table = item.table(KEYS)?;
         let time = |key, least| table.read(key, |item| item.time(names, least));
         if let Some(kinds) = table.read("kinds", |item| self.read_kinds(item, names))? {
             self.nemesis.kinds.retain(|kind| *kind == FaultKind::Command);
@@ -57,6 +62,9 @@ impl Test {
         self.recovery = time("recovery", Duration::from_millis(1))?.unwrap_or(self.recovery);
         self.quiet = time("quiet", Duration::ZERO)?.unwrap_or(timeout);
         self.nemesis.abilities.progress_ms = time("progress", timeout)?.map(|limit| limit.as_millis() as u64);
+        if table.read("durability", |item| item.choice(names, "durability", &["ext4", "strict"]))? == Some(1) {
+            self.durability = Durability::Strict;
+        }
         if let Some(item) = table.get("steps") {
             let items = item.list(r#"a list of texts, such as ["became leader"]"#)?;
             self.steps = items.iter().map(|item| read_step(item, names)).collect::<Result<_, _>>()?;
@@ -83,9 +91,19 @@ impl Test {
                 Some(FaultKind::Upgrade) if !self.has_upgrade() => {
                     return Err(item.wrong("no node has a command `upgrade`", "add it to [nodes]"));
                 }
+                Some(FaultKind::Corruption) if !self.has_minority() => {
+                    return Err(item.wrong("a corruption hits only a minority", "use at least three nodes"));
+                }
                 Some(kind) => wanted.push(kind),
-                None => wanted.extend(kinds().filter(|&kind| kind != FaultKind::Upgrade || self.has_upgrade())),
+                None => wanted.extend(kinds().filter(|kind| match kind {
+                    FaultKind::Upgrade => self.has_upgrade(),
+                    FaultKind::Corruption => self.has_minority(),
+                    _ => true,
+                })),
             }
+        }
+        if wanted.contains(&FaultKind::TornWrite) && !wanted.contains(&FaultKind::Crash) {
+            return Err(item.wrong("writes are torn only in a crash", r#"add "crash""#));
         }
         Ok(kinds().filter(|kind| wanted.contains(kind)).collect())
     }
@@ -93,7 +111,7 @@ impl Test {
 
 /// Returns the kinds of fault that this tool injects, besides the user's own.
 pub(super) fn kinds() -> impl Iterator<Item = FaultKind> {
-    USUAL_KINDS.into_iter().chain([FaultKind::GracefulStop, FaultKind::Upgrade])
+    USUAL_KINDS.into_iter().chain([FaultKind::GracefulStop, FaultKind::Upgrade]).chain(DISK_KINDS).chain(CLOCK_KINDS)
 }
 
 fn read_step(item: &Item<'_>, names: &Names) -> Result<Pattern, Wrong> {
@@ -106,6 +124,7 @@ fn read_step(item: &Item<'_>, names: &Names) -> Result<Pattern, Wrong> {
     Ok(Pattern::new(&text))
 }
 
+const KEYS: &[&str] = &["kinds", "timeout", "duration", "plan", "recovery", "quiet", "progress", "steps", "durability"];
 /// The kinds that a file need not ask for.
 const USUAL_KINDS: [FaultKind; 7] = [
     FaultKind::Kill,

@@ -12,7 +12,7 @@ use std::time::Duration;
 fn fault(kind: FaultKind, start_ms: u64, end_ms: u64, had_effect: bool) -> InjectedFault {
     let mut fault = Fault::new(kind, start_ms, end_ms);
     fault.hosts = vec!["n1".to_owned()];
-    InjectedFault { fault, start: Duration::from_millis(start_ms), end: Duration::from_millis(end_ms), had_effect }
+    InjectedFault::new(fault, Duration::from_millis(start_ms), Duration::from_millis(end_ms), had_effect)
 }
 
 /// Returns a run with a kill from 100 to 200 ms. Each operation has a client, a function, a time and an outcome.
@@ -40,6 +40,7 @@ fn record(operations: impl IntoIterator<Item = (i64, &'static str, i64, Outcome)
         faults_start: Duration::ZERO,
         faults_end: Duration::from_millis(200),
         expects_faults: true,
+        unfollowed: Vec::new(),
         accepts_left_out: false,
         left_out: Vec::new(),
         bypasses_links: false,

@@ -77,7 +77,7 @@ impl Runner<'_> {
                 self.aim.assign(name, leader);
             }
         }
-        if !planned.step.is_empty() && planned.kind != FaultKind::PauseClient {
+        if !planned.step.is_empty() && planned.kind != FaultKind::PauseClient && planned.moment().is_none() {
             fault.step.clear();
             if let Some((node, step)) = self.await_step(&planned.step)? {
                 step.text().clone_into(&mut fault.step);
@@ -90,6 +90,11 @@ impl Runner<'_> {
             if let Some(index) = index_of(name) {
                 name.clone_from(&servers[self.aim.nodes[index]]);
             }
+        }
+        if let Some(moment) = planned.moment()
+            && !self.await_moment(&fault.hosts, moment)?
+        {
+            fault.step.clear();
         }
         // One of the user's faults may be meant for some nodes only.
         let own = self.test.nemesis.commands.iter().find(|(name, _)| *name == fault.name);

@@ -4,6 +4,7 @@ use super::{PATIENCE, Runner, Stop};
 use crate::Error;
 use crate::config::CONTROL;
 use crate::process::{Launch, Process};
+use proofmark_scenario::FaultKind;
 use std::collections::VecDeque;
 use std::process::ExitStatus;
 use std::time::{Duration, Instant};
@@ -74,6 +75,8 @@ impl Runner<'_> {
     /// fault runs in the background.
     pub(super) fn run_own(&mut self, number: usize, is_begin: bool) -> Result<(), Stop> {
         let fault = &self.faults[number].fault;
+        // The commands may change the files of their nodes, and a crash could then not undo the earlier changes.
+        self.machines(&fault.hosts).iter().for_each(|(_, machine)| machine.sync());
         let commands = self.site.of_fault(fault, is_begin).into_iter().map(Repeated::new).collect();
         self.jobs.push_back(Job { number, is_begin, commands, since: Instant::now(), has_told: false });
         let is_background = fault.background;
@@ -89,7 +92,7 @@ impl Runner<'_> {
     /// or the plan waits for a command behind it.
     pub(super) fn advance_jobs(&mut self) -> Result<(), Error> {
         let limit = self.test.nodes.startup;
-        let is_excused = self.active.values().any(|active| active.in_cluster.is_some())
+        let is_excused = self.active.values().any(|active| self.faults[active.number].fault.kind != FaultKind::Command)
             && self.jobs.iter().all(|job| self.faults[job.number].fault.background);
         while let Some(job) = self.jobs.front_mut() {
             let injected = &mut self.faults[job.number];

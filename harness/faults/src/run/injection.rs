@@ -4,6 +4,7 @@ use super::commands::Repeated;
 use super::{Runner, Stop};
 use crate::clients::TICK;
 use crate::config::StopMethod;
+use crate::machine::Parts;
 use crate::progress::{healthy_nodes, time_to_notice};
 use crate::record::InjectedFault;
 use crate::verdict::seconds;
@@ -18,7 +19,7 @@ use std::time::{Duration, Instant};
 pub(super) struct Active {
     /// Its index in `Runner::faults`.
     pub(super) number: usize,
-    /// `None` for one of the user's own faults.
+    /// `None` for one of the user's own faults, and for one of a running disk or of clocks.
     pub(super) in_cluster: Option<ActiveFault>,
     /// Whether its victims are down, paused or cut off.
     pub(super) takes_out: bool,
@@ -86,7 +87,8 @@ impl Runner<'_> {
 
     fn begin(&mut self, index: usize) -> Result<(), Stop> {
         let planned = self.plan.faults[index].clone();
-        if self.is_left_out(&planned) {
+        // Torn writes are a property of the crashes.
+        if self.site.lacks(&planned) || planned.kind == FaultKind::TornWrite {
             return Ok(());
         }
         let fault = self.aim(&planned)?;
@@ -98,13 +100,14 @@ impl Runner<'_> {
         self.last_change = start;
         let stops_nodes = fault.kind.restarts() || fault.kind == FaultKind::Pause;
         let had_effect = stops_nodes && !self.is_covered(&fault);
-        self.announce(&fault, start, stops_nodes && !had_effect);
+        let spoils_disks = matches!(fault.kind, FaultKind::Crash | FaultKind::Corruption);
+        self.announce(&fault, start, stops_nodes && !had_effect && !spoils_disks);
         if fault.kind == FaultKind::PauseClient {
             self.queue_pauses(&fault);
             return Ok(());
         }
         let number = self.faults.len();
-        self.faults.push(InjectedFault { fault: fault.clone(), start, end: start, had_effect });
+        self.faults.push(InjectedFault::new(fault.clone(), start, start, had_effect));
         let takes_out = stops_nodes || fault.isolates(&self.test.nemesis.servers);
         let mut active = Active { number, in_cluster: None, takes_out, stopping: Vec::new() };
         match fault.kind {
@@ -116,6 +119,13 @@ impl Runner<'_> {
             FaultKind::GracefulStop | FaultKind::Upgrade => {
                 active.in_cluster = Some(self.cluster.begin_stop(&fault.hosts));
                 active.stopping = self.ask_to_stop(&fault);
+            }
+            FaultKind::Crash | FaultKind::Corruption => {
+                active.in_cluster = Some(self.cluster.begin_kill(&fault.hosts));
+                self.spoil_disks(number);
+            }
+            _ if !Parts::of([&fault]).is_empty() => {
+                self.machines(&fault.hosts).iter().for_each(|(_, machine)| machine.begin(number, &fault));
             }
             _ => active.in_cluster = Some(self.cluster.begin(&fault).map_err(Error::from)?),
         }
@@ -138,7 +148,11 @@ impl Runner<'_> {
                 *had_effect |= !impact.traffic.is_empty();
                 Ok(())
             }
-            None => self.run_own(number, false),
+            None if self.faults[number].fault.kind == FaultKind::Command => self.run_own(number, false),
+            None => {
+                self.end_on_machines(number);
+                Ok(())
+            }
         }
     }
 
@@ -174,7 +188,7 @@ impl Runner<'_> {
     /// Records the pauses for which no client was ready as faults without effect.
     fn drop_waiting_pauses(&mut self) {
         let now = self.site.started.elapsed();
-        let missed = |(fault, _)| InjectedFault { fault, start: now, end: now, had_effect: false };
+        let missed = |(fault, _)| InjectedFault::new(fault, now, now, false);
         self.faults.extend(lock(self.clients).waiting_pauses.drain(..).map(missed));
     }
 
@@ -184,7 +198,7 @@ impl Runner<'_> {
         let has_hit = |_: &_| network.reset(&fault.hosts, &fault.peers).is_ok_and(|effect| !effect.is_empty());
         let had_effect = self.wait(RESET_PATIENCE, has_hit)?;
         let now = self.site.started.elapsed();
-        self.faults[number] = InjectedFault { fault, start: now, end: now, had_effect };
+        self.faults[number] = InjectedFault::new(fault, now, now, had_effect);
         Ok(())
     }
 
@@ -197,7 +211,7 @@ impl Runner<'_> {
                 continue;
             }
             if let (FaultKind::Upgrade, Some(command)) = (fault.kind, &node.upgrade) {
-                self.cluster.set_launch(name, self.site.of_node(index, command));
+                self.cluster.set_launch(name, self.site.of_start(index, command));
             }
             let Some(process) = self.cluster.process(name) else { continue };
             match &node.stop {
@@ -253,7 +267,7 @@ impl Runner<'_> {
         stop.had_effect &= nodes.len() < stop.fault.hosts.len();
         let mut kill = Fault::new(FaultKind::Kill, stop.fault.end_ms, stop.fault.end_ms);
         kill.hosts = nodes;
-        self.faults.push(InjectedFault { fault: kill, start: at, end: at, had_effect: true });
+        self.faults.push(InjectedFault::new(kill, at, at, true));
     }
 
     /// Returns whether active faults keep all nodes of this one down or paused for as long as it would.

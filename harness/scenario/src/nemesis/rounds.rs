@@ -89,7 +89,7 @@ impl Nemesis {
         }
         let permanent: BTreeSet<_> = self.kinds.iter().filter(|kind| kind.lasts_whole_run()).collect();
         faults.extend(permanent.into_iter().map(|&kind| Fault::new(kind, 0, 0)));
-        self.finish(seed, duration_ms, faults, rng)
+        self.bounded().finish(seed, duration_ms, faults, rng)
     }
 
     /// Returns the turns of the kinds and commands that these episodes lack.
@@ -110,7 +110,8 @@ impl Nemesis {
         }
         choices.retain(|choice| !episodes.iter().any(|episode| self.has_choice(episode, choice)));
         let (mild, others): (Vec<_>, Vec<_>) = choices.into_iter().partition(|it| match it.kind.traits().group {
-            Group::Disturbance => true,
+            // Most servers stop at the first error of their disk.
+            Group::Disturbance => !matches!(it.kind, FaultKind::FailingDisk | FaultKind::FullDisk),
             Group::ClientPause => !self.abilities.has_locks,
             _ => false,
         });

@@ -13,13 +13,14 @@ fn simulator(servers: usize) -> Nemesis {
 
 /// Returns a generator with all kinds and abilities.
 fn processes(servers: usize) -> Nemesis {
-    use FaultKind::{Command, GracefulStop, Pause, PauseClient, Upgrade};
+    use FaultKind::{Command, Corruption, GracefulStop, Pause, PauseClient, Upgrade, WallClockJump};
     let mut nemesis = simulator(servers);
-    nemesis.kinds.extend([Pause, PauseClient, Command, GracefulStop, Upgrade]);
+    nemesis.kinds.extend([Pause, PauseClient, Command, GracefulStop, Upgrade, Corruption, WallClockJump]);
     nemesis.commands = ["promote", "leave"].map(|name| (name.to_owned(), vec!["a".to_owned()])).into();
     nemesis.abilities = Abilities {
         knows_leader: true,
         sees_steps: true,
+        sees_syncs: true,
         sees_updates: true,
         has_locks: true,
         has_few_runs: true,
@@ -310,5 +311,9 @@ fn a_round_aims_at_leaders_steps_and_waiting_clients_and_holds_a_fault_for_the_c
     let aimed = || faults().filter(|fault| restarts_one(fault) && !fault.leader.is_empty());
     let of_leader = aimed().filter(|fault| fault.hosts[0] == fault.leader).count();
     assert!(of_leader < aimed().count() && aimed().count() < 2 * of_leader);
-    assert!(["*", "acquire"].iter().all(|step| faults().any(|fault| fault.step == *step)));
+    assert!(
+        ["*", "acquire", "before a sync", "after a rename"]
+            .iter()
+            .all(|step| faults().any(|fault| fault.step == *step))
+    );
 }

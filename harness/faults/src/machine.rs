@@ -1,0 +1,235 @@
+//! The disk and the clocks of a node, with their faults.
+//!
+//! The node's processes run unchanged under `ptrace`. A seccomp filter stops them only at the system calls that change
+//! or sync files, or that concern the time. Unlike a preloaded library, this reaches static programs, and unlike FUSE it
+//! needs no device. Unlike seccomp's notifications, it shows a call's result and each new program, and a signal cannot
+//! make a write fail with `EINTR`.
+#![cfg_attr(not(all(target_os = "linux", target_arch = "x86_64")), allow(dead_code, reason = "there is no tracer"))]
+
+mod clock;
+mod damage;
+mod disk;
+mod file;
+mod names;
+#[cfg(all(target_os = "linux", target_arch = "x86_64"))]
+mod tracer;
+
+pub(crate) use disk::Durability;
+#[cfg(all(target_os = "linux", target_arch = "x86_64"))]
+pub(crate) use tracer::{execute, trace};
+
+use crate::lock;
+use crate::process::Launch;
+use clock::Clock;
+use disk::Disk;
+use proofmark_scenario::run::Moment;
+use proofmark_scenario::{Fault, FaultKind, Rng};
+use std::collections::{BTreeMap, BTreeSet};
+use std::path::PathBuf;
+use std::sync::{Arc, Mutex};
+use std::time::{Duration, Instant};
+use std::{fmt, io};
+
+/// The hardware of a node. It outlives the node's processes, so a kill leaves their writes unsynced. Its clones are the
+/// same machine.
+#[derive(Clone)]
+pub(crate) struct Machine {
+    pub(crate) parts: Parts,
+    state: Arc<Mutex<State>>,
+}
+
+/// The parts of a machine that can have faults. Each slows the node down.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub(crate) struct Parts {
+    pub(crate) disk: bool,
+    pub(crate) clocks: bool,
+}
+
+/// The things that a machine has seen and that a report must mention.
+#[derive(Clone, Debug, Default)]
+pub(crate) struct Remarks {
+    /// The first thing that the node did and that could not be followed.
+    pub(crate) unfollowed: Option<String>,
+    /// The system calls that were answered with `ENOSYS`.
+    pub(crate) refused: BTreeSet<&'static str>,
+    pub(crate) has_written: bool,
+}
+
+struct State {
+    disk: Disk,
+    /// The files that belong to the test, and have no faults.
+    spared: Vec<PathBuf>,
+    clock: Clock,
+    /// The active faults, by the caller's numbers.
+    faults: BTreeMap<usize, Active>,
+    /// The moment at which the disk is to freeze.
+    trap: Option<Moment>,
+    /// Whether each call that changes or syncs a file hangs, until the crash that follows.
+    is_frozen: bool,
+    /// Whether a fault has made a call fail since the node's last start.
+    has_failed: bool,
+    is_damaged: bool,
+    remarks: Remarks,
+    rng: Rng,
+}
+
+struct Active {
+    fault: Fault,
+    had_effect: bool,
+}
+
+impl Parts {
+    /// Returns the parts that these faults need.
+    pub(crate) fn of<'a>(faults: impl IntoIterator<Item = &'a Fault>) -> Self {
+        let mut parts = Self::default();
+        for fault in faults {
+            parts.disk |= DISK_KINDS.contains(&fault.kind);
+            parts.clocks |= CLOCK_KINDS.contains(&fault.kind);
+        }
+        parts
+    }
+
+    pub(crate) fn is_empty(self) -> bool {
+        self == Self::default()
+    }
+
+    /// Returns the argument with which a helper gets them.
+    pub(crate) fn word(self) -> &'static str {
+        match (self.disk, self.clocks) {
+            (true, true) => "disk,clocks",
+            (true, false) => "disk",
+            (false, _) => "clocks",
+        }
+    }
+}
+
+impl Machine {
+    /// Takes the node's directory, which must have no symbolic links in its path.
+    pub(crate) fn new(parts: Parts, root: PathBuf, durability: Durability, spared: Vec<PathBuf>, rng: Rng) -> Self {
+        let state = State {
+            disk: Disk::new(root, durability),
+            spared,
+            clock: Clock::default(),
+            faults: BTreeMap::new(),
+            trap: None,
+            is_frozen: false,
+            has_failed: false,
+            is_damaged: false,
+            remarks: Remarks::default(),
+            rng,
+        };
+        Self { parts, state: Arc::new(Mutex::new(state)) }
+    }
+
+    /// Runs an empty command, and returns the reason if this system does not let it be traced.
+    pub(crate) fn probe(&self) -> Result<(), String> {
+        let log = crate::process::Log::new(Instant::now(), 1 << 10);
+        let launch = Launch::new([""; 0]).log(&log).on_machine(self);
+        match launch.start().map_err(|error| error.to_string())?.wait(LONGEST_PROBE) {
+            Some(status) if status.success() => Ok(()),
+            _ => Err(log.lines().pop().map_or("a traced process fails".to_owned(), |line| line.text)),
+        }
+    }
+
+    /// Begins a fault of a running disk or of the clocks.
+    pub(crate) fn begin(&self, number: usize, fault: &Fault) {
+        let mut state = lock(&self.state);
+        state.clock.begin(fault);
+        state.faults.insert(number, Active { fault: fault.clone(), had_effect: CLOCK_KINDS.contains(&fault.kind) });
+    }
+
+    /// Ends a fault, and returns whether it has had an effect.
+    pub(crate) fn end(&self, number: usize) -> bool {
+        let mut state = lock(&self.state);
+        let Some(Active { fault, had_effect }) = state.faults.remove(&number) else { return false };
+        state.clock.end(&fault);
+        had_effect
+    }
+
+    /// Lets the disk freeze at the next such moment. A [`crash`](Self::crash) must follow.
+    pub(crate) fn set_trap(&self, moment: Moment) {
+        lock(&self.state).trap = Some(moment);
+    }
+
+    pub(crate) fn is_frozen(&self) -> bool {
+        lock(&self.state).is_frozen
+    }
+
+    /// Loses the unsynced changes of a node that is down. With `may_tear`, half of the crashes lose only a part of them.
+    /// Returns a phrase for each loss.
+    pub(crate) fn crash(&self, may_tear: bool) -> Vec<String> {
+        let state = &mut *lock(&self.state);
+        (state.trap, state.is_frozen) = (None, false);
+        let losses = state.disk.crash(may_tear && state.rng.one_in(2), &mut state.rng);
+        state.note(losses).unwrap_or_default()
+    }
+
+    /// Damages a file of a node that is down, if it has written one whose path contains this text. Returns a phrase.
+    pub(crate) fn damage(&self, wanted: &str) -> Option<String> {
+        let state = &mut *lock(&self.state);
+        let damage = state.disk.damage(wanted, &mut state.rng);
+        let damage = state.note(damage).flatten();
+        state.is_damaged |= damage.is_some();
+        damage
+    }
+
+    /// Makes all changes durable, so that a program which is not traced can change the directory.
+    pub(crate) fn sync(&self) {
+        let mut state = lock(&self.state);
+        let result = state.disk.sync_all(Instant::now());
+        state.note(result);
+    }
+
+    pub(crate) fn is_damaged(&self) -> bool {
+        lock(&self.state).is_damaged
+    }
+
+    /// Returns whether a fault of the disk has made a call fail since the node's last start.
+    pub(crate) fn has_failed(&self) -> bool {
+        lock(&self.state).has_failed
+    }
+
+    /// Returns whether a fault makes calls fail now.
+    pub(crate) fn is_failing(&self) -> bool {
+        let is_failing = |active: &Active| matches!(active.fault.kind, FaultKind::FailingDisk | FaultKind::FullDisk);
+        lock(&self.state).faults.values().any(is_failing)
+    }
+
+    pub(crate) fn remarks(&self) -> Remarks {
+        lock(&self.state).remarks.clone()
+    }
+}
+
+impl State {
+    /// Returns the value of a result, or notes that the node cannot be followed.
+    fn note<T>(&mut self, result: io::Result<T>) -> Option<T> {
+        result.map_err(|error| _ = self.remarks.unfollowed.get_or_insert(error.to_string())).ok()
+    }
+}
+
+impl fmt::Debug for Machine {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.debug_struct("Machine").field("parts", &self.parts).finish_non_exhaustive()
+    }
+}
+
+#[cfg(not(all(target_os = "linux", target_arch = "x86_64")))]
+pub(crate) fn trace(_: &Machine, _: i32) -> io::Result<std::thread::JoinHandle<()>> {
+    Err(io::Error::other("it needs Linux on x86-64"))
+}
+
+#[cfg(not(all(target_os = "linux", target_arch = "x86_64")))]
+pub(crate) fn execute() -> io::Result<()> {
+    Err(io::Error::other("it needs Linux on x86-64"))
+}
+
+pub(crate) const DISK_KINDS: [FaultKind; 6] = [
+    FaultKind::Crash,
+    FaultKind::TornWrite,
+    FaultKind::SlowDisk,
+    FaultKind::FailingDisk,
+    FaultKind::FullDisk,
+    FaultKind::Corruption,
+];
+pub(crate) const CLOCK_KINDS: [FaultKind; 3] = [FaultKind::ClockJump, FaultKind::ClockDrift, FaultKind::WallClockJump];
+const LONGEST_PROBE: Duration = Duration::from_mins(1);

@@ -1,0 +1,150 @@
+//! The faults of disks and clocks, and the nodes that stop because of them.
+
+use super::{Runner, Stop};
+use crate::machine::Machine;
+use crate::record::{Death, InjectedFault};
+use crate::verdict::seconds;
+use crate::{Error, lock};
+use proofmark_scenario::run::Moment;
+use proofmark_scenario::{Fault, FaultKind};
+use std::thread::sleep;
+use std::time::{Duration, Instant};
+
+impl<'a> Runner<'a> {
+    /// Returns the machines of these nodes, each with its name.
+    pub(super) fn machines(&self, names: &[String]) -> Vec<(&'a str, &'a Machine)> {
+        let all = self.test.nemesis.servers.iter().zip(&self.site.machines);
+        all.filter(|(name, _)| names.contains(name)).map(|(name, machine)| (name.as_str(), machine)).collect()
+    }
+
+    /// Waits until one of these nodes has come to a moment, and returns whether one has. It goes no further.
+    pub(super) fn await_moment(&mut self, nodes: &[String], moment: Moment) -> Result<bool, Stop> {
+        let machines = self.machines(nodes);
+        machines.iter().for_each(|(_, machine)| machine.set_trap(moment));
+        let deadline = Instant::now() + Duration::from_millis(self.test.nemesis.timeout_ms);
+        while Instant::now() < deadline {
+            self.supervise()?;
+            if machines.iter().any(|(_, machine)| machine.is_frozen()) {
+                // The other threads get time to answer clients.
+                sleep(2 * MOMENT_POLL);
+                return Ok(true);
+            }
+            sleep(MOMENT_POLL);
+        }
+        Ok(false)
+    }
+
+    /// Ends the fault with this number on the machines that have it.
+    pub(super) fn end_on_machines(&mut self, number: usize) {
+        for machine in &self.site.machines {
+            self.faults[number].had_effect |= machine.end(number);
+        }
+    }
+
+    /// Loses or damages data of the victims of the fault with this number, which have just been killed.
+    pub(super) fn spoil_disks(&mut self, number: usize) {
+        let Fault { kind, hosts, file, .. } = self.faults[number].fault.clone();
+        let may_tear = self.plan.faults.iter().any(|fault| fault.kind == FaultKind::TornWrite);
+        let mut losses = Vec::new();
+        for (name, machine) in self.machines(&hosts) {
+            if kind == FaultKind::Crash {
+                losses.extend(machine.crash(may_tear).iter().map(|loss| format!("{name} lost {loss}")));
+            } else if machine.is_damaged() || self.can_damage_another() {
+                losses.extend(machine.damage(&file).map(|damage| format!("on {name}, {damage}")));
+            }
+        }
+        let injected = &mut self.faults[number];
+        injected.had_effect |= !losses.is_empty();
+        // Without damage, it is only a kill.
+        if kind == FaultKind::Corruption && losses.is_empty() {
+            injected.fault.kind = FaultKind::Kill;
+            injected.fault.file.clear();
+        }
+        injected.losses = losses;
+    }
+
+    /// Returns whether a node that has ended has behaved well, since its disk has failed or its data is damaged.
+    pub(super) fn excuses(&mut self, Death { node, at, status }: &Death) -> bool {
+        let Some(&(name, machine)) = self.machines(std::slice::from_ref(node)).first() else { return false };
+        let stop = format!("{name} stopped at {} ({status})", seconds(*at));
+        if machine.has_failed() {
+            self.notes.push(format!("{stop}, after an error of its disk."));
+            self.awaiting_repair.push((name, machine));
+        } else if machine.is_damaged() {
+            self.notes.push(format!("{stop}, with damaged data. The run went on without it."));
+            self.give_up(name);
+        } else {
+            return false;
+        }
+        true
+    }
+
+    /// Starts the nodes that have stopped after an error of their disk, if that works again.
+    pub(super) fn restart_repaired(&mut self) -> Result<(), Error> {
+        let repaired: Vec<_> = self.awaiting_repair.extract_if(.., |(_, machine)| !machine.is_failing()).collect();
+        Ok(repaired.into_iter().try_for_each(|(name, _)| self.cluster.restart(name))?)
+    }
+
+    /// Does what an operator would do for a system that does not recover. A node may stop serving instead of ending.
+    /// Returns whether there was anything to do.
+    pub(super) fn intervene(&mut self) -> Result<bool, Error> {
+        let mut has_acted = false;
+        for (name, machine) in self.machines(&self.test.nemesis.servers) {
+            if self.cluster.process(name).is_none() || !machine.is_damaged() && !machine.has_failed() {
+                continue;
+            }
+            let now = self.site.started.elapsed();
+            let mut kill = Fault::new(FaultKind::Kill, 0, 0);
+            kill.hosts = vec![name.to_owned()];
+            self.cluster.kill(&kill.hosts);
+            self.faults.push(InjectedFault::new(kill, now, now, true));
+            let sentence = format!("The system had not recovered at {}, so {name}", seconds(now));
+            if machine.has_failed() {
+                self.notes.push(format!("{sentence} was restarted, since its disk had failed."));
+                self.cluster.restart(name)?;
+            } else {
+                self.notes.push(format!("{sentence} was taken out, since its data is damaged."));
+                self.give_up(name);
+            }
+            has_acted = true;
+        }
+        Ok(has_acted)
+    }
+
+    /// Adds the notes about the machines, and returns a sentence for each node that could not be followed.
+    pub(super) fn remark_on_machines(&mut self) -> Vec<String> {
+        let mut unfollowed = Vec::new();
+        let mut idle = Vec::new();
+        for (name, machine) in self.machines(&self.test.nemesis.servers) {
+            let remarks = machine.remarks();
+            let sentence = |reason| format!("The faults of {name}'s disk or clocks are not reliable: {reason}.");
+            unfollowed.extend(remarks.unfollowed.map(sentence));
+            for call in remarks.refused {
+                self.notes.push(format!("{name} got `ENOSYS` from `{call}`, since such I/O cannot be followed."));
+            }
+            idle.extend((machine.parts.disk && !remarks.has_written).then_some(name));
+        }
+        if !idle.is_empty() && self.has_started {
+            let idle = idle.join(", ");
+            self.notes.push(format!("Faults of the disk affect only files in {{dir}}, and {idle} wrote none."));
+        }
+        unfollowed
+    }
+
+    /// Returns whether the damaged nodes would still be a minority with one more.
+    fn can_damage_another(&self) -> bool {
+        let machines = &self.site.machines;
+        2 * (machines.iter().filter(|machine| machine.is_damaged()).count() + 1) < machines.len()
+    }
+
+    /// Goes on without a node, and without the clients that know only that node.
+    fn give_up(&mut self, name: &str) {
+        self.cluster.retire(name);
+        let session = &mut lock(self.clients).session;
+        for (client, _) in self.site.known_nodes().iter().enumerate().filter(|(_, nodes)| **nodes == [name]) {
+            session.excuse(client);
+        }
+    }
+}
+
+const MOMENT_POLL: Duration = Duration::from_millis(1);
