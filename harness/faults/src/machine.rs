@@ -11,6 +11,8 @@ mod damage;
 mod disk;
 mod file;
 mod names;
+#[cfg(all(test, target_os = "linux"))]
+mod tests;
 #[cfg(all(target_os = "linux", target_arch = "x86_64"))]
 mod tracer;
 

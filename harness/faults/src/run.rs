@@ -7,7 +7,7 @@ mod machines;
 
 use crate::clients::{self, Clients, Pause, TICK};
 use crate::config::{CONTROL, Test};
-use crate::machine::Machine;
+use crate::machine::{Machine, Parts};
 use crate::network::LinkFault;
 use crate::process::Launch;
 use crate::record::{Death, InjectedFault, LeftOut, Record};
@@ -355,6 +355,8 @@ impl Runner<'_> {
             faults_start: self.faults_start.unwrap_or(now),
             faults_end: self.faults_end.unwrap_or(now),
             bypasses_links: self.bypasses_links,
+            bypasses_disks: Parts::of(&plan.faults).disk
+                && site.machines.iter().map(|it| it.remarks().has_written).max() == Some(false),
             unrecovered,
             deaths: self.deaths,
             logs: site.host_logs(),

@@ -13,6 +13,8 @@ macro_rules! needs_python {
 mod cluster;
 #[cfg(unix)]
 mod config;
+#[cfg(all(target_os = "linux", target_arch = "x86_64"))]
+mod machine;
 #[cfg(unix)]
 mod network;
 #[cfg(unix)]

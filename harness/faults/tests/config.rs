@@ -35,6 +35,9 @@ fn a_mistake_is_shown_with_its_line_and_its_cause() {
         (r#"timeout = "100ms""#, r#"kinds = ["partitions"]"#, "did you mean `partition`?"),
         (r#"timeout = "100ms""#, r#"plan = "missing.json""#, "cannot read"),
         (r#"timeout = "100ms""#, r#"kinds = ["upgrade"]"#, "no node has a command `upgrade`"),
+        (r#"timeout = "100ms""#, r#"kinds = ["corruption"]"#, "use at least three nodes"),
+        (r#"timeout = "100ms""#, r#"kinds = ["torn-write"]"#, "torn only in a crash"),
+        (r#"timeout = "100ms""#, r#"durability = "ext3""#, "did you mean `ext4`?"),
         (r#"timeout = "100ms""#, r#"kinds = "kill""#, r#"or "all""#),
         (r#"timeout = "100ms""#, r#"steps = [" "]"#, "cannot be empty"),
         (r#"quiet = "{quiet}""#, r#"progress = "50ms""#, "between 100ms and a day"),
@@ -66,6 +69,19 @@ fn graceful_stops_and_upgrades_must_be_asked_for() {
     assert_eq!(has(&upgradable), [false, true]);
     assert_eq!(has(&with(&upgradable, "[faults]", "kinds = ['all']")), [true, true]);
     assert_eq!(has(&with(&upgradable, "[faults]", "kinds = ['kill']")), [false, false]);
+}
+
+#[test]
+fn faults_of_disks_and_clocks_must_be_asked_for() {
+    let has = |text: &str| {
+        let faults = parse(text).unwrap().plan(1).faults;
+        let kinds = [FaultKind::Crash, FaultKind::WallClockJump, FaultKind::Corruption];
+        kinds.map(|kind| faults.iter().any(|fault| fault.kind == kind))
+    };
+    let all = FILE.replace("[faults]", "[faults]\nkinds = 'all'");
+    assert_eq!(has(FILE), [false; 3]);
+    assert_eq!(has(&all), [true, true, false]);
+    assert_eq!(has(&all.replace("count = 1", "count = 3")), [true; 3]);
 }
 
 #[test]

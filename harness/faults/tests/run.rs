@@ -245,6 +245,51 @@ fn without_namespaces_the_other_faults_are_used_and_the_first_line_names_the_res
     }
 }
 
+#[cfg(all(target_os = "linux", target_arch = "x86_64"))]
+mod with_machines {
+    use super::{FILE, FaultKind, Path, Test, Verdict, fs, plan, run};
+
+    #[test]
+    fn only_a_crash_shows_a_missing_sync_and_the_report_names_the_lost_bytes() {
+        needs_python!();
+        let report = |flaw, kind| run(&[("flaw", flaw), ("linearizable", "true")], &[kind]).unwrap().report;
+        assert_eq!(report("none", FaultKind::Crash).rule(), None);
+        assert_eq!(report("never-syncs", FaultKind::Kill).rule(), None);
+        let lost = report("never-syncs", FaultKind::Crash);
+        assert_eq!(lost.verdict(), Verdict::Violated, "{lost}");
+        assert!([lost.to_string(), lost.page()].iter().all(|it| it.contains("n1 lost the bytes 0..")), "{lost}");
+    }
+
+    #[test]
+    fn a_node_may_end_or_stop_serving_when_its_disk_fails() {
+        needs_python!();
+        let mut plan = plan(&[FaultKind::FailingDisk]);
+        (plan.faults[0].end_ms, plan.duration_ms) = (1_500, 1_600);
+        for (flaw, note) in [("none", "after an error of its disk"), ("stays-failed", "since its disk had failed")] {
+            let report = super::test(&[("flaw", flaw)]).run(&plan, &()).unwrap().report;
+            assert!(report.rule().is_none() && report.to_string().contains(note), "{report}");
+        }
+    }
+
+    #[test]
+    fn only_a_minority_is_damaged_and_the_run_goes_on_without_a_node_that_refuses_its_data() {
+        needs_python!();
+        let file = fs::read_to_string(FILE).unwrap().replace("count = 1", "count = 3").replace("100ms", "2s");
+        // All three nodes have their own sets, so the history is wrong whatever the faults do.
+        let file = file.replace("[client]", "[node.n1]\nenv = { FLAW = 'checks' }\n[client]");
+        let test = Test::parse(&file, Path::new(FILE), &[("linearizable".into(), "true".into())]).unwrap();
+        let mut plan = plan(&[FaultKind::Corruption, FaultKind::Corruption]);
+        plan.faults[1].hosts = vec!["n2".to_owned()];
+        let report = test.run(&plan, &()).unwrap().report;
+        let json = report.json();
+        assert_eq!([0, 1].map(|index| json["faults"][index]["kind"].as_str()), [Some("corruption"), Some("kill")]);
+        assert!(json["faults"][0]["losses"][0].as_str().unwrap().starts_with("on n1, "), "{json}");
+        assert!(report.to_string().contains("with damaged data. The run went on without it."), "{report}");
+        let rules: Vec<_> = json["findings"].as_array().unwrap().iter().map(|it| it["rule"].as_str()).collect();
+        assert!(!rules.contains(&Some("exit")) && !rules.contains(&Some("recovery")), "{report}");
+    }
+}
+
 #[test]
 fn faults_of_the_network_reach_the_clients_in_both_networks() {
     needs_python!();

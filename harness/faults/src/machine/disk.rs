@@ -6,7 +6,7 @@
 use super::file::{File, Kind, Tearing};
 use super::names::{Change, Entry, Id, Names};
 use proofmark_scenario::Rng;
-use std::collections::{BTreeMap, VecDeque};
+use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::ops::Range;
 use std::path::{Path, PathBuf};
 use std::time::{Duration, Instant};
@@ -29,10 +29,10 @@ pub(super) struct Disk {
     durability: Durability,
     files: BTreeMap<Id, File>,
     names: Names,
-    /// The changes of sizes that ext4 has not put into its journal yet, the oldest first.
-    resizes: VecDeque<(Instant, Id)>,
-    /// The files that were truncated to nothing and have not been synced since, each with the time of that.
-    emptied: BTreeMap<Id, Instant>,
+    /// The times until which ext4's next commit of its journal makes the changes of a file durable, the oldest first.
+    ordered: VecDeque<(Instant, Id)>,
+    /// The files that were truncated to nothing on ext4, and have not been closed since.
+    emptied: BTreeSet<Id>,
     /// The end of the data that the node has written to each file.
     pub(super) extents: BTreeMap<Id, u64>,
     /// At least the memory of the files' changes.
@@ -46,8 +46,8 @@ impl Disk {
             durability,
             files: BTreeMap::new(),
             names: Names::default(),
-            resizes: VecDeque::new(),
-            emptied: BTreeMap::new(),
+            ordered: VecDeque::new(),
+            emptied: BTreeSet::new(),
             extents: BTreeMap::new(),
             bytes: 0,
         }
@@ -56,6 +56,11 @@ impl Disk {
     /// Returns whether a file is known to lie in the directory.
     pub(super) fn has(&self, id: Id) -> bool {
         self.files.contains_key(&id)
+    }
+
+    /// Returns the open file with this number of an inode.
+    pub(super) fn with_inode(&self, inode: u64) -> Option<Id> {
+        self.files.keys().copied().find(|id| id.inode == inode)
     }
 
     /// Opens a file of the directory, so that its changes can be recorded.
@@ -81,19 +86,34 @@ impl Disk {
     pub(super) fn write(&mut self, id: Id, range: Range<u64>) -> io::Result<()> {
         let extent = self.extents.entry(id).or_default();
         *extent = range.end.max(*extent);
-        self.record(id, Kind::Write, range).map(drop)
+        self.record(id, Kind::Write, range)
     }
 
     /// Prepares for a call that sets the size of an open file, or allocates or frees its blocks within a range.
     pub(super) fn resize(&mut self, id: Id, range: Range<u64>) -> io::Result<()> {
         let is_emptied = range == (0..u64::MAX);
-        if let (Some(at), Durability::Ext4) = (self.record(id, Kind::Resize, range)?, self.durability) {
-            self.resizes.push_back((at, id));
-            if is_emptied {
-                self.emptied.entry(id).or_insert(at);
-            }
-        }
+        self.record(id, Kind::Resize, range)?;
+        self.order(id, Instant::now());
+        self.emptied.extend((is_emptied && self.durability == Durability::Ext4).then_some(id));
         Ok(())
+    }
+
+    /// Lets ext4 write a file's changes up to this time before its journal. The time must be the latest so far.
+    pub(super) fn order(&mut self, id: Id, until: Instant) {
+        if self.durability == Durability::Ext4 {
+            self.ordered.push_back((until, id));
+        }
+    }
+
+    /// Returns whether closing some file would have an effect.
+    pub(super) fn awaits_close(&self) -> bool {
+        !self.emptied.is_empty()
+    }
+
+    /// Notes that a file is closed, or that any may be. With `auto_da_alloc`, that writes one which was emptied.
+    pub(super) fn close(&mut self, id: Option<Id>) {
+        let closed = self.emptied.extract_if(.., |&emptied| id.is_none_or(|id| id == emptied));
+        self.ordered.extend(closed.map(|id| (Instant::now(), id)));
     }
 
     /// Prepares for stores through a mapping of an open file.
@@ -116,9 +136,8 @@ impl Disk {
     pub(super) fn change_names(&mut self, before: Vec<Entry>) -> io::Result<()> {
         let Some(change) = Change::since(before) else { return Ok(()) };
         // With `auto_da_alloc`, the data of a file that replaces another is written before the rename.
-        let replacement = change.replacement().filter(|_| self.durability == Durability::Ext4);
-        if let Some(file) = replacement.and_then(|id| self.files.get_mut(&id)) {
-            file.commit(change.at)?;
+        if let Some(id) = change.replacement() {
+            self.order(id, change.at);
         }
         self.names.push(change);
         let oldest = self.names.times().next().filter(|_| self.names.times().len() > MOST_FILES);
@@ -130,7 +149,6 @@ impl Disk {
         if let Some(file) = self.files.get_mut(&id) {
             file.commit(start)?;
         }
-        self.emptied.retain(|&emptied, at| emptied != id || *at > start);
         match self.durability {
             Durability::Ext4 => self.commit_journal(start),
             Durability::Strict => {
@@ -149,14 +167,15 @@ impl Disk {
     /// Undoes the unsynced changes. With `tears`, a random part of them survives. Returns a phrase for each loss.
     pub(super) fn crash(&mut self, tears: bool, rng: &mut Rng) -> io::Result<Vec<String>> {
         let now = Instant::now();
-        if let (Some(old), Durability::Ext4) = (now.checked_sub(COMMIT_INTERVAL), self.durability) {
-            self.commit_journal(old)?;
+        if self.durability == Durability::Ext4 {
+            now.checked_sub(WRITEBACK_AGE).map(|old| self.sync_all(old)).transpose()?;
+            now.checked_sub(COMMIT_INTERVAL).map(|old| self.commit_journal(old)).transpose()?;
         }
         let mut horizon = now;
         match self.durability {
             // A journal keeps the order of its changes, and the size that a write has given to a file is one of them.
             Durability::Ext4 if tears => {
-                let times: Vec<_> = self.names.times().chain(self.resizes.iter().map(|&(at, _)| at)).collect();
+                let times: Vec<_> = self.names.times().chain(self.ordered.iter().map(|&(at, _)| at)).collect();
                 let first_lost = rng.pick(&times).copied().filter(|_| rng.one_in(2));
                 horizon = first_lost.and_then(|at| at.checked_sub(Duration::from_nanos(1))).unwrap_or(now);
                 self.commit_journal(horizon)?;
@@ -164,7 +183,7 @@ impl Disk {
             Durability::Strict if tears => self.commit_names(|_| rng.one_in(2)),
             Durability::Ext4 | Durability::Strict => {}
         }
-        self.resizes.clear();
+        self.ordered.clear();
         self.emptied.clear();
         let mut losses = Vec::new();
         for file in std::mem::take(&mut self.files).into_values() {
@@ -180,33 +199,25 @@ impl Disk {
         Ok(losses)
     }
 
-    /// Records a change, and returns its time. If there is no room for it, all changes are written back, as the kernel
-    /// may do at any time.
-    fn record(&mut self, id: Id, kind: Kind, range: Range<u64>) -> io::Result<Option<Instant>> {
+    /// Records a change. If there is no room for it, all changes are written back, as the kernel may do at any time.
+    fn record(&mut self, id: Id, kind: Kind, range: Range<u64>) -> io::Result<()> {
         if self.bytes > MOST_BYTES {
             self.bytes = self.files.values().map(File::bytes).sum();
             if self.bytes > MOST_BYTES / 2 {
                 self.sync_all(Instant::now())?;
             }
         }
-        let Some(file) = self.files.get_mut(&id) else { return Ok(None) };
+        let Some(file) = self.files.get_mut(&id) else { return Ok(()) };
         let before = file.bytes();
-        let at = file.record(kind, range)?;
+        let is_recorded = file.record(kind, range)?;
         self.bytes += file.bytes() - before;
-        if at.is_none() {
-            self.sync_all(Instant::now())?;
-        }
-        Ok(at)
+        if is_recorded { Ok(()) } else { self.sync_all(Instant::now()) }
     }
 
     /// Makes all changes of names and sizes up to this time durable, as a commit of ext4's journal does.
     fn commit_journal(&mut self, until: Instant) -> io::Result<()> {
-        while let Some((at, id)) = self.resizes.pop_front_if(|(at, _)| *at <= until) {
+        while let Some((at, id)) = self.ordered.pop_front_if(|(at, _)| *at <= until) {
             self.files.get_mut(&id).map(|file| file.commit(at)).transpose()?;
-        }
-        // With `auto_da_alloc`, closing such a file writes its data. We do not see that call, and assume it.
-        for (id, _) in self.emptied.iter().filter(|(_, at)| **at <= until) {
-            self.files.get_mut(id).map(|file| file.commit(until)).transpose()?;
         }
         self.commit_names(|change| change.at <= until);
         Ok(())
@@ -235,6 +246,8 @@ fn describe(ranges: &[Range<u64>]) -> String {
 
 /// The time after which ext4 commits its journal without a sync.
 const COMMIT_INTERVAL: Duration = Duration::from_secs(5);
+/// The age at which Linux writes data back without a sync, by default.
+const WRITEBACK_AGE: Duration = Duration::from_secs(30);
 /// The most files with unsynced changes, and the most unsynced changes of names. Each holds a descriptor.
 const MOST_FILES: usize = 512;
 const MOST_BYTES: usize = 256 << 20;

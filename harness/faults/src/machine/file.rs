@@ -77,24 +77,23 @@ impl File {
         Ok(path.to_str().and_then(|text| text.strip_suffix(" (deleted)")).map_or(path.clone(), PathBuf::from))
     }
 
-    /// Prepares for a change, and returns its time. Returns `None` if it replaces too much to be undone.
-    pub(super) fn record(&mut self, kind: Kind, range: Range<u64>) -> io::Result<Option<Instant>> {
+    /// Prepares for a change, and returns whether it can be undone. It cannot if it replaces too much.
+    pub(super) fn record(&mut self, kind: Kind, range: Range<u64>) -> io::Result<bool> {
         let old_size = self.size()?;
         let replaced = range.end.min(old_size).saturating_sub(range.start);
         if replaced > LARGEST_CHANGE {
-            return Ok(None);
+            return Ok(false);
         }
         let old = read_up_to(&self.handle, range.start, replaced as usize)?;
         let change = Change { at: Instant::now(), kind, range, old, old_size };
         self.bytes += change.bytes();
-        let at = change.at;
         self.changes.push_back(change);
-        Ok(Some(at))
+        Ok(true)
     }
 
     /// Keeps its present contents, since stores through a mapping may replace any of them.
     pub(super) fn record_mapping(&mut self) -> io::Result<()> {
-        if self.record(Kind::Mapping, 0..u64::MAX)?.is_none() {
+        if !self.record(Kind::Mapping, 0..u64::MAX)? {
             let path = self.path()?;
             let limit = LARGEST_CHANGE >> 20;
             return Err(io::Error::other(format!(
@@ -162,7 +161,8 @@ impl File {
         }
         self.changes.drain(..kept);
         let further = candidates - kept;
-        if let Some(next) = self.changes.front_mut().filter(|change| further > 0 && change.can_tear()) {
+        if let Some(next) = self.changes.front_mut().filter(|change| further > 0 && change.can_tear() && !rng.one_in(4))
+        {
             let first = next.range.start / SECTOR + 1;
             let last = (next.range.end - 1) / SECTOR;
             next.keep_until((first + rng.below(last - first + 1)) * SECTOR);

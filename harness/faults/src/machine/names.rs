@@ -5,21 +5,24 @@
 
 use super::file::link_to;
 use rustix::fs::{AtFlags, CWD};
-use std::collections::VecDeque;
+use std::collections::{BTreeMap, VecDeque};
 use std::fs;
 use std::io::{self, ErrorKind};
 use std::os::unix::fs::{MetadataExt, symlink};
 use std::path::{Path, PathBuf};
 use std::time::Instant;
 
-/// The device and the inode of a file or a directory.
+/// The identity of a file or a directory.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-pub(super) struct Id(u64, u64);
+pub(super) struct Id {
+    device: u64,
+    pub(super) inode: u64,
+}
 
 /// The changes that a crash would undo, the oldest first.
 ///
-/// Invariant: if a change is durable, so are the earlier ones of its names and of the names below them. So the paths of
-/// each change are right again when the later ones have been undone.
+/// Invariant: if a change is durable, so are the earlier ones that it [needs](Change::needs). So the paths of each change
+/// are right again when the later ones have been undone.
 #[derive(Default)]
 pub(super) struct Names(VecDeque<Change>);
 
@@ -48,7 +51,7 @@ enum Object {
 
 impl Id {
     pub(super) fn of(metadata: &fs::Metadata) -> Self {
-        Self(metadata.dev(), metadata.ino())
+        Self { device: metadata.dev(), inode: metadata.ino() }
     }
 }
 
@@ -70,8 +73,8 @@ impl Entry {
         self.object.as_ref().map(|(id, _)| *id)
     }
 
-    /// Gives the name, which is free, back to its former object.
-    fn restore(&self) -> io::Result<()> {
+    /// Gives the name, which is free, back to its former object. `copies` has the files that were brought back before.
+    fn restore(&self, copies: &mut BTreeMap<Id, fs::File>) -> io::Result<()> {
         match &self.object {
             None | Some((_, Object::Special)) => Ok(()),
             Some((_, Object::Link(target))) => symlink(target, &self.path),
@@ -79,11 +82,16 @@ impl Entry {
                 fs::create_dir(&self.path)?;
                 fs::set_permissions(&self.path, permissions.clone())
             }
-            // Only a file that still has a name can get another.
-            Some((_, Object::File(file))) if file.metadata()?.nlink() > 0 => {
-                Ok(rustix::fs::linkat(CWD, link_to(file), CWD, &self.path, AtFlags::SYMLINK_FOLLOW)?)
+            Some((id, Object::File(file))) => {
+                let latest = copies.get(id).unwrap_or(file);
+                // Only a file that still has a name can get another.
+                if latest.metadata()?.nlink() > 0 {
+                    return Ok(rustix::fs::linkat(CWD, link_to(latest), CWD, &self.path, AtFlags::SYMLINK_FOLLOW)?);
+                }
+                fs::copy(link_to(file), &self.path)?;
+                copies.insert(*id, fs::File::open(&self.path)?);
+                Ok(())
             }
-            Some((_, Object::File(file))) => fs::copy(link_to(file), &self.path).map(drop),
         }
     }
 }
@@ -112,7 +120,19 @@ impl Change {
         self.entries.iter().any(|entry| entry.directory == directory)
     }
 
-    fn undo(&self) -> io::Result<()> {
+    /// Returns whether it cannot be durable without an earlier change. That holds for one of the same name, or of a name
+    /// below it. A rename between directories also needs their own names, or it could take a durable file along.
+    fn needs(&self, earlier: &Self) -> bool {
+        let is_move = self.entries.iter().any(|entry| entry.directory != self.entries[0].directory);
+        let needs = |own: &Entry, other: &Entry| {
+            (own.directory, own.path.file_name()) == (other.directory, other.path.file_name())
+                || other.path.starts_with(&own.path)
+                || is_move && own.path.starts_with(&other.path)
+        };
+        self.entries.iter().any(|own| earlier.entries.iter().any(|other| needs(own, other)))
+    }
+
+    fn undo(&self, copies: &mut BTreeMap<Id, fs::File>) -> io::Result<()> {
         match &self.entries[..] {
             [one, other] if self.is_exchange => {
                 let aside = one.path.with_file_name(".proofmark-exchange");
@@ -120,9 +140,9 @@ impl Change {
                 fs::rename(&other.path, &one.path)?;
                 fs::rename(&aside, &other.path)
             }
-            [from, to] => fs::rename(&to.path, &from.path).and_then(|()| to.restore()),
+            [from, to] => fs::rename(&to.path, &from.path).and_then(|()| to.restore(copies)),
             entries => entries.iter().try_for_each(|entry| match fs::symlink_metadata(&entry.path) {
-                _ if entry.object.is_some() => entry.restore(),
+                _ if entry.object.is_some() => entry.restore(copies),
                 Ok(metadata) if metadata.is_dir() => fs::remove_dir_all(&entry.path),
                 _ => fs::remove_file(&entry.path),
             }),
@@ -159,9 +179,7 @@ impl Names {
     pub(super) fn commit(&mut self, mut is_chosen: impl FnMut(&Change) -> bool) -> Vec<Change> {
         let mut committed: Vec<Change> = Vec::new();
         for change in std::mem::take(&mut self.0).into_iter().rev() {
-            let later = || committed.iter().flat_map(|later| &later.entries);
-            let is_needed = |entry: &Entry| later().any(|later| entry.path.starts_with(&later.path));
-            if is_chosen(&change) || change.entries.iter().any(is_needed) {
+            if is_chosen(&change) || committed.iter().any(|later| later.needs(&change)) {
                 committed.push(change);
             } else {
                 self.0.push_front(change);
@@ -173,8 +191,9 @@ impl Names {
     /// Undoes all changes, and returns a phrase for each.
     pub(super) fn lose(&mut self, root: &Path) -> io::Result<Vec<String>> {
         let changes = std::mem::take(&mut self.0);
+        let mut copies = BTreeMap::new();
         for change in changes.iter().rev() {
-            match change.undo() {
+            match change.undo(&mut copies) {
                 // A durable rename has taken the object to another directory.
                 Err(error) if error.kind() == ErrorKind::NotFound => {}
                 result => result.map_err(|error| io::Error::other(format!("{}: {error}", change.describe(root))))?,

@@ -171,15 +171,16 @@ impl Tracer {
         if hangs { Ok(()) } else { thread.resume() }
     }
 
-    /// Ends the call of a thread that is gone. It may have changed a name.
+    /// Ends the call of a thread that is gone. It may have changed a name, and its files may be closed.
     fn abandon_call(&mut self, thread: Thread) {
+        let mut state = lock(&self.machine.state);
         self.exclusive.take_if(|exclusive| *exclusive == thread);
         self.delayed.retain(|&(delayed, _)| delayed != thread);
         if let Some(effect) = self.open.remove(&thread).and_then(|open| open.effect) {
-            let mut state = lock(&self.machine.state);
             let result = state.finish(effect, false);
             state.note(result);
         }
+        state.disk.close(None);
     }
 }
 

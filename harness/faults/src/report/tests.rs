@@ -2,7 +2,7 @@
 
 use super::Report;
 use crate::Verdict;
-use crate::record::{Death, HostLog, InjectedFault, Record};
+use crate::record::{Death, HostLog, InjectedFault, LeftOut, Record};
 use proofmark_history::{Anomaly, CheckResult, HistoryBuilder, Limits, Outcome, Place, Validity, Value};
 use proofmark_scenario::run::{Coverage, Failure, Rule};
 use proofmark_scenario::{Fault, FaultKind, Workload, workload};
@@ -44,6 +44,7 @@ fn record(operations: impl IntoIterator<Item = (i64, &'static str, i64, Outcome)
         accepts_left_out: false,
         left_out: Vec::new(),
         bypasses_links: false,
+        bypasses_disks: false,
         unrecovered: None,
         deaths: Vec::new(),
         logs: Vec::new(),
@@ -54,6 +55,10 @@ fn record(operations: impl IntoIterator<Item = (i64, &'static str, i64, Outcome)
 }
 
 /// Returns a run with a read and a write every 77 ms, in which the writes from 100 to 300 ms are lost.
+fn no_resets() -> Vec<LeftOut> {
+    vec![LeftOut { kinds: vec!["reset".to_owned()], reason: "it is a test".to_owned(), remedy: "" }]
+}
+
 fn healthy() -> Record {
     let write = |ms| (0, "write", ms, if (100..300).contains(&ms) { Outcome::Info } else { Outcome::Ok });
     record((0..40).flat_map(|turn| [write(77 * turn), (1, "read", 77 * turn, Outcome::Ok)]))
@@ -76,8 +81,9 @@ fn the_worst_finding_is_the_verdict() {
     assert_eq!(exit_code(|_| ()), 0);
     assert_eq!(exit_code(|it| it.deaths = death()), 12);
     assert_eq!(exit_code(|it| it.unrecovered = Some(stall(true))), 13);
-    assert_eq!(exit_code(|it| it.left_out = vec!["reset".to_owned()]), 20);
-    assert_eq!(exit_code(|it| (it.left_out, it.accepts_left_out) = (vec!["reset".to_owned()], true)), 0);
+    assert_eq!(exit_code(|it| it.bypasses_disks = true), 21);
+    assert_eq!(exit_code(|it| it.left_out = no_resets()), 20);
+    assert_eq!(exit_code(|it| (it.left_out, it.accepts_left_out) = (no_resets(), true)), 0);
     assert_eq!(exit_code(|it| it.truncated = Some(String::new())), 20);
     assert_eq!(exit_code(|it| it.checked = Ok(CheckResult::undecided(""))), 20);
     assert_eq!(exit_code(|it| (it.is_interrupted, it.unrecovered) = (true, Some(stall(true)))), 130);

@@ -114,7 +114,6 @@ impl<'a> Runner<'a> {
     /// Adds the notes about the machines, and returns a sentence for each node that could not be followed.
     pub(super) fn remark_on_machines(&mut self) -> Vec<String> {
         let mut unfollowed = Vec::new();
-        let mut idle = Vec::new();
         for (name, machine) in self.machines(&self.test.nemesis.servers) {
             let remarks = machine.remarks();
             let sentence = |reason| format!("The faults of {name}'s disk or clocks are not reliable: {reason}.");
@@ -122,11 +121,6 @@ impl<'a> Runner<'a> {
             for call in remarks.refused {
                 self.notes.push(format!("{name} got `ENOSYS` from `{call}`, since such I/O cannot be followed."));
             }
-            idle.extend((machine.parts.disk && !remarks.has_written).then_some(name));
-        }
-        if !idle.is_empty() && self.has_started {
-            let idle = idle.join(", ");
-            self.notes.push(format!("Faults of the disk affect only files in {{dir}}, and {idle} wrote none."));
         }
         unfollowed
     }

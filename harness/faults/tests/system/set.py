@@ -6,6 +6,7 @@ role, address, directory = sys.argv[1:]
 host, port = address.split(":")
 flaw = os.environ["FLAW"]
 path = os.path.join(directory, "set")
+failed: list[int] = []
 
 
 class Handler(socketserver.StreamRequestHandler):
@@ -15,10 +16,12 @@ class Handler(socketserver.StreamRequestHandler):
             if os.path.exists(os.path.join(directory, "poison")):
                 print("poisoned", flush=True)
                 os._exit(3)
-            if flaw == "follows":
+            if failed:
+                answer = {"type": "fail", "error": "the disk has failed"}
+            elif flaw == "follows":
                 answer = {"type": "fail", "error": "not the leader"}
             elif request["f"] == "add":
-                os.write(log, b"%d\n" % request["value"])
+                append(request["value"])
                 answer = {"type": "ok"}
             else:
                 # Only reads after the quiet time are slow. If all were, no read would succeed in the recovery.
@@ -29,6 +32,19 @@ class Handler(socketserver.StreamRequestHandler):
             if is_restart and flaw == "read-only" and request["f"] == "add":
                 answer = {"type": "info", "error": "read-only"}
             self.wfile.write(json.dumps(answer).encode() + b"\n")
+
+
+def append(value: int) -> None:
+    """Stores an element. After an error of the disk, the server ends, or refuses all further requests."""
+    try:
+        os.write(log, b"%d\n" % value)
+        if flaw != "never-syncs":
+            os.fdatasync(log)
+    except OSError:
+        if flaw != "stays-failed":
+            os._exit(4)
+        failed.append(value)
+        raise
 
 
 def stop(*_: object) -> None:
@@ -42,6 +58,8 @@ if role == "server":
     is_restart = os.path.exists(path)
     forgets = flaw == "forgets" or flaw == "needs-stop" and not os.path.exists(path + ".clean")
     log = os.open(path, os.O_CREAT | os.O_WRONLY | os.O_APPEND | (os.O_TRUNC if forgets else 0))
+    if flaw == "checks" and is_restart:
+        sys.exit("the data is damaged")
     if os.path.exists(path + ".clean"):
         os.remove(path + ".clean")
     signal.signal(signal.SIGTERM, stop)

@@ -52,7 +52,7 @@ pub(super) fn rules() -> Vec<Rule> {
     let creations = [SYS_creat, SYS_openat2, SYS_mkdir, SYS_mkdirat, SYS_mknod, SYS_mknodat];
     let links = [SYS_link, SYS_linkat, SYS_symlink, SYS_symlinkat];
     let removals = [SYS_unlink, SYS_unlinkat, SYS_rmdir, SYS_rename, SYS_renameat, SYS_renameat2];
-    let syncs = [SYS_fsync, SYS_fdatasync, SYS_sync, SYS_syncfs];
+    let syncs = [SYS_fsync, SYS_fdatasync, SYS_sync, SYS_syncfs, SYS_close];
     let unseen = [SYS_io_uring_setup, SYS_io_setup];
     let calls = [&writes[..], &copies, &sizes, &creations, &links, &removals, &syncs, &unseen].concat();
     let mut rules: Vec<_> = calls.into_iter().map(Rule::always).collect();
@@ -105,20 +105,37 @@ impl Call<'_> {
             libc::SYS_rename => self.rename([(here, first), (here, second)]),
             libc::SYS_renameat | libc::SYS_renameat2 => self.rename([(first, second), (third, fourth)]),
             libc::SYS_mmap => self.map(fifth),
-            libc::SYS_fsync | libc::SYS_fdatasync => self.sync(vec![self.descriptor(first)]),
-            libc::SYS_msync => self.sync(self.mapped_files(first..first.saturating_add(second))?),
+            libc::SYS_fsync | libc::SYS_fdatasync => {
+                let id = self.synced(&self.descriptor(first))?;
+                Ok(self.sync(Vec::from_iter(id)))
+            }
+            libc::SYS_msync => self.mapped_files(first..first.saturating_add(second)).map(|ids| self.sync(ids)),
+            libc::SYS_close if self.state.disk.awaits_close() => {
+                self.state.disk.close(Some(Id::of(&fs::metadata(self.descriptor(first))?)));
+                Ok(Answer::Pass)
+            }
             libc::SYS_sync | libc::SYS_syncfs => Ok(self.follow(Effect::SyncAll(Instant::now()))),
             libc::SYS_io_uring_setup => Ok(self.refuse("io_uring_setup")),
             libc::SYS_io_setup => Ok(self.refuse("io_setup")),
-            // The program has a filter of its own.
+            // The program may also have a filter of its own.
             _ => Ok(Answer::Pass),
         }
     }
 
     fn write(&mut self, descriptor: u64, offset: Option<u64>, length: Length, options: i32) -> io::Result<Answer> {
-        let Some((id, size)) = self.file(&self.descriptor(descriptor))? else { return Ok(Answer::Pass) };
+        let path = self.descriptor(descriptor);
+        let metadata = fs::metadata(&path)?;
+        if !metadata.is_file() {
+            return Ok(Answer::Pass);
+        }
         let status = fs::read_to_string(format!("/proc/{}/fdinfo/{}", self.thread.0, descriptor as i32))?;
         let flags = i32::from_str_radix(field(&status, "flags:")?, 8).map_err(io::Error::other)?;
+        let is_synced = flags & libc::O_DSYNC != 0 || options & (libc::RWF_DSYNC | libc::RWF_SYNC) != 0;
+        let Some(id) = self.file(&path, &metadata)? else {
+            is_synced.then(|| self.synced(&path)).transpose()?;
+            return Ok(Answer::Pass);
+        };
+        let size = metadata.len();
         // Linux appends even if the call has an offset.
         let appends = flags & libc::O_APPEND != 0 && options & RWF_NOAPPEND == 0 || options & libc::RWF_APPEND != 0;
         let start = match offset {
@@ -127,7 +144,6 @@ impl Call<'_> {
             None => field(&status, "pos:")?.parse().map_err(io::Error::other)?,
         };
         let mut count = self.count(length)?;
-        let is_synced = flags & libc::O_DSYNC != 0 || options & (libc::RWF_DSYNC | libc::RWF_SYNC) != 0;
         if let Some(answer) = self.obstacle(is_synced.then_some(Moment::BeforeSync)).or_else(|| self.failure()) {
             return Ok(answer);
         }
@@ -142,6 +158,9 @@ impl Call<'_> {
         }
         self.state.remarks.has_written = true;
         self.state.disk.write(id, start..start.saturating_add(count))?;
+        if flags & libc::O_DIRECT != 0 {
+            self.state.disk.order(id, Instant::now());
+        }
         let effect = is_synced.then_some(Effect::SyncedWrite(id));
         Ok(if effect.is_none() && arguments == self.arguments {
             Answer::Pass
@@ -154,7 +173,7 @@ impl Call<'_> {
         let [_, address, count, ..] = self.arguments;
         match length {
             Length::Buffer => Ok(count),
-            Length::AtMost(count) => Ok(count),
+            Length::AtMost(most) => Ok(most),
             Length::Vector => {
                 let mut words = vec![[0; 8]; 2 * count.min(libc::UIO_MAXIOV.unsigned_abs().into()) as usize];
                 self.thread.read(address, words.as_flattened_mut())?;
@@ -172,7 +191,7 @@ impl Call<'_> {
     }
 
     fn resize(&mut self, path: &Path, replaced: Range<u64>, needs_space: bool) -> io::Result<Answer> {
-        let Some((id, _)) = self.file(path)? else { return Ok(Answer::Pass) };
+        let Some(id) = self.file(path, &fs::metadata(path)?)? else { return Ok(Answer::Pass) };
         if let Some(answer) = self.obstacle(None).or_else(|| self.lack_of_space(needs_space)) {
             return Ok(answer);
         }
@@ -208,36 +227,39 @@ impl Call<'_> {
     }
 
     fn map(&mut self, descriptor: u64) -> io::Result<Answer> {
-        if let Some((id, _)) = self.file(&self.descriptor(descriptor))? {
+        let path = self.descriptor(descriptor);
+        if let Some(id) = self.file(&path, &fs::metadata(&path)?)? {
             self.state.remarks.has_written = true;
             self.state.disk.map(id)?;
         }
         Ok(Answer::Pass)
     }
 
-    fn sync(&mut self, paths: Vec<PathBuf>) -> io::Result<Answer> {
-        let mut ids = Vec::new();
-        for path in paths {
-            let metadata = fs::metadata(&path)?;
-            let id = Id::of(&metadata);
-            if self.state.disk.has(id) {
-                ids.push(id);
-                continue;
-            }
-            let real = real_path(&path)?;
-            // The sync of a directory above the node's commits the same journal.
-            if self.state.owns(&real) || metadata.is_dir() {
-                ids.push(id);
-            } else if metadata.is_file() && !self.state.spared.contains(&real) {
-                let text = format!("it has synced {}, which is not in its directory", real.display());
-                self.state.remarks.unfollowed.get_or_insert(text);
-            }
-        }
+    fn sync(&mut self, ids: Vec<Id>) -> Answer {
         if ids.is_empty() {
-            return Ok(Answer::Pass);
+            return Answer::Pass;
         }
         let obstacle = self.obstacle(Some(Moment::BeforeSync)).or_else(|| self.failure());
-        Ok(obstacle.unwrap_or_else(|| self.follow(Effect::Sync(ids, Instant::now()))))
+        obstacle.unwrap_or_else(|| self.follow(Effect::Sync(ids, Instant::now())))
+    }
+
+    /// Returns a file or a directory that is to be synced, if that matters to the node's directory.
+    fn synced(&mut self, path: &Path) -> io::Result<Option<Id>> {
+        let metadata = fs::metadata(path)?;
+        let id = Id::of(&metadata);
+        // The sync of a directory above the node's commits the same journal.
+        if self.state.disk.has(id) || metadata.is_dir() {
+            return Ok(Some(id));
+        }
+        let real = real_path(path)?;
+        if self.state.owns(&real) {
+            return Ok(Some(id));
+        }
+        if metadata.is_file() && !self.state.spared.contains(&real) {
+            let text = format!("it has synced {}, which is not in its directory", real.display());
+            self.state.remarks.unfollowed.get_or_insert(text);
+        }
+        Ok(None)
     }
 
     fn refuse(&mut self, name: &'static str) -> Answer {
@@ -273,15 +295,14 @@ impl Call<'_> {
         Answer::Follow(self.arguments, Some(effect))
     }
 
-    /// Opens a regular file if it lies in the node's directory, and returns it with its size.
-    fn file(&mut self, path: &Path) -> io::Result<Option<(Id, u64)>> {
-        let metadata = fs::metadata(path)?;
-        let id = Id::of(&metadata);
+    /// Opens a regular file if it lies in the node's directory.
+    fn file(&mut self, path: &Path, metadata: &fs::Metadata) -> io::Result<Option<Id>> {
+        let id = Id::of(metadata);
         if !metadata.is_file() || !self.state.disk.has(id) && !self.state.owns(&real_path(path)?) {
             return Ok(None);
         }
         self.state.disk.open(id, path)?;
-        Ok(Some((id, metadata.len())))
+        Ok(Some(id))
     }
 
     /// Looks at a name, if it lies in the node's directory.
@@ -292,18 +313,25 @@ impl Call<'_> {
         real.map_or(Ok(None), Entry::look_up)
     }
 
-    /// Returns the paths of the files that are mapped in a range of addresses, and that still have a name.
-    fn mapped_files(&self, range: Range<u64>) -> io::Result<Vec<PathBuf>> {
+    /// Returns the node's files that are mapped in a range of addresses.
+    fn mapped_files(&mut self, range: Range<u64>) -> io::Result<Vec<Id>> {
         let maps = fs::read(format!("/proc/{}/maps", self.thread.0))?;
         // A line has the form `START-END PERMISSIONS OFFSET DEVICE INODE PATH`.
         let file_in = |line: &[u8]| {
             let mut fields = line.splitn(6, |&byte| byte == b' ');
             let (start, end) = str::from_utf8(fields.next()?).ok()?.split_once('-')?;
             let (start, end) = (u64::from_str_radix(start, 16).ok()?, u64::from_str_radix(end, 16).ok()?);
-            let path = PathBuf::from(OsString::from_vec(fields.nth(4)?.trim_ascii_start().to_vec()));
-            (start < range.end && range.start < end && path.is_absolute() && path.is_file()).then_some(path)
+            let inode = str::from_utf8(fields.nth(3)?).ok()?.parse().ok()?;
+            let path = PathBuf::from(OsString::from_vec(fields.next()?.trim_ascii_start().to_vec()));
+            (start < range.end && range.start < end && path.is_absolute()).then_some((inode, path))
         };
-        Ok(maps.split(|&byte| byte == b'\n').filter_map(file_in).collect())
+        let mut ids = Vec::new();
+        for (inode, path) in maps.split(|&byte| byte == b'\n').filter_map(file_in) {
+            // The name under which it was mapped may be gone. On some file systems, the device differs from its own.
+            let id = if path.is_file() { self.synced(&path)? } else { self.state.disk.with_inode(inode) };
+            ids.extend(id);
+        }
+        Ok(ids)
     }
 
     fn descriptor(&self, descriptor: u64) -> PathBuf {
@@ -341,14 +369,18 @@ impl State {
                 self.disk.change_names(entries)?;
                 moment
             }
+            // Linux syncs what it has written even if the thread is killed meanwhile. Another change may have been
+            // recorded before this write was made, and undoing that would lose the write, so the sync covers it too.
+            Effect::SyncedWrite(id) => {
+                self.disk.sync(id, Instant::now())?;
+                has_succeeded.then_some(Moment::AfterSync)
+            }
             _ if !has_succeeded => None,
             Effect::Sync(ids, start) => {
                 ids.into_iter().try_for_each(|id| self.disk.sync(id, start))?;
                 Some(Moment::AfterSync)
             }
             Effect::SyncAll(start) => self.disk.sync_all(start).map(|()| Some(Moment::AfterSync))?,
-            // Another change may have been recorded before this write was made, and undoing that would lose the write.
-            Effect::SyncedWrite(id) => self.disk.sync(id, Instant::now()).map(|()| Some(Moment::AfterSync))?,
         };
         Ok(self.freezes_at(moment))
     }

@@ -1,0 +1,148 @@
+//! Faults of disks and clocks, for nodes that make all kinds of system call.
+
+use proofmark_faults::{Plan, Report, Test, Verdict};
+use std::collections::BTreeMap;
+use std::fs;
+use std::path::Path;
+use tempfile::TempDir;
+
+/// A run whose nodes are the functions of `calls.py`.
+struct Outcome {
+    report: Report,
+    saved: TempDir,
+}
+
+impl Outcome {
+    /// Takes faults without their hosts, which are all nodes.
+    fn of(nodes: &[&str], faults: &[&str]) -> Self {
+        let file = format!(
+            r#"
+            [nodes]
+            names = {nodes:?}
+            files.f = "old"
+            start = ["python3", "-S", "calls.py", "{{name}}", "{{dir}}", "{{shared}}"]
+            ready = ["test", "-e", "{{shared}}/{{name}}"]
+            [client]
+            count = 1
+            command = ["sh", "-c", "while read -r _; do echo '{{\"type\":\"ok\",\"value\":'$((n += 1))'}}'; done"]
+            [workload]
+            name = "unique-ids"
+            [faults]
+            durability = "strict"
+            timeout = "20s"
+            "#
+        );
+        let test = Test::parse(&file, Path::new(DIRECTORY).join("calls.toml").as_path(), &[]).unwrap();
+        let faults: Vec<_> = faults.iter().map(|fault| format!(r#"{{{fault},"hosts":{nodes:?}}}"#)).collect();
+        let mut plan =
+            Plan::from_json(&format!(r#"{{"version":3,"seed":1,"duration_ms":1,"faults":[{}]}}"#, faults.join(",")))
+                .unwrap();
+        plan.duration_ms = plan.faults.iter().map(|fault| fault.end_ms).max().unwrap() + 500;
+        let (run, saved) = (test.run(&plan, &()).unwrap(), TempDir::new().unwrap());
+        run.save_directories(&run.save(saved.path(), "run").unwrap()).unwrap();
+        Self { report: run.report, saved }
+    }
+
+    /// Returns a text such as `f=old g=new`.
+    fn files(&self, node: &str) -> String {
+        let entries = fs::read_dir(self.saved.path().join("run/nodes").join(node)).unwrap().map(Result::unwrap);
+        let files: BTreeMap<_, _> = entries.map(|it| (it.file_name(), fs::read_to_string(it.path()))).collect();
+        let show = |(name, text): (std::ffi::OsString, Result<_, _>)| format!("{}={}", name.display(), text.unwrap());
+        files.into_iter().map(show).collect::<Vec<_>>().join(" ")
+    }
+
+    /// Returns the rest of each line of a node's log that has this word.
+    fn lines(&self, node: &str, word: &str) -> Vec<String> {
+        let log = fs::read_to_string(self.saved.path().join(format!("run/logs/{node}.log"))).unwrap();
+        log.lines().filter_map(|line| Some(line.split_once(word)?.1.trim().to_owned())).collect()
+    }
+}
+
+#[test]
+fn a_crash_undoes_every_kind_of_change_and_keeps_what_any_kind_of_sync_has_covered() {
+    needs_python!();
+    let expected = [
+        ("writes", "f=old"),
+        ("sizes", "f=old"),
+        ("names", "f=old"),
+        ("syncs", "f=ned"),
+        ("child", "f=old g=new"),
+        ("dsync", "f=ned"),
+        ("syncfs", "g=new"),
+        ("mapped", "f=ned"),
+        ("relinked", "g=new"),
+        ("unnamed", "f=old g=new"),
+    ];
+    // The kill leaves the changes unsynced.
+    let faults = [r#""kind":"kill","start_ms":0,"end_ms":1"#, r#""kind":"crash","start_ms":1,"end_ms":2"#];
+    let outcome = Outcome::of(&expected.map(|(node, _)| node), &faults);
+    assert_eq!(outcome.report.verdict(), Verdict::Ok, "{}", outcome.report);
+    assert_eq!(expected.map(|(node, _)| (node, outcome.files(node))), expected.map(|(node, it)| (node, it.to_owned())));
+    let losses = outcome.report.json()["faults"][1]["losses"].to_string();
+    assert!(losses.contains(r#""syncs lost the bytes 2..3 of f""#), "{losses}");
+    assert!(losses.contains(r#""syncfs lost the removal of g""#), "{losses}");
+}
+
+#[test]
+fn a_traced_node_gets_its_signals_and_the_report_names_what_evades_the_disk() {
+    needs_python!();
+    let faults = [r#""kind":"pause","start_ms":0,"end_ms":1"#, r#""kind":"crash","start_ms":1,"end_ms":2"#];
+    let outcome = Outcome::of(&["uring", "signals", "outside"], &faults);
+    assert_eq!(outcome.lines("uring", "result"), ["ENOSYS"]);
+    assert_eq!(outcome.lines("signals", "result"), ["received"]);
+    let text = outcome.report.to_string();
+    assert_eq!(outcome.report.verdict(), Verdict::Incomplete, "{text}");
+    assert!(text.contains("/data, which is not in its directory") && text.contains("uring got `ENOSYS`"), "{text}");
+}
+
+#[test]
+fn a_crash_hits_just_before_or_after_a_sync_or_a_rename() {
+    needs_python!();
+    for (step, last_line, renames) in [
+        ("before a sync", "renamed", 0),
+        ("after a sync", "renamed", 0),
+        ("before a rename", "synced", 0),
+        ("after a rename", "synced", 1),
+    ] {
+        let fault = format!(r#""kind":"crash","start_ms":300,"end_ms":301,"step":"{step}""#);
+        let outcome = Outcome::of(&["replaces"], &[&fault]);
+        let fault = &outcome.report.json()["faults"][0];
+        assert_eq!(fault["step"], step);
+        let [synced, renamed] = ["synced", "renamed"].map(|word| outcome.lines("replaces", word).len());
+        assert_eq!(synced - renamed, usize::from(last_line == "synced"), "{step}");
+        let losses = fault["losses"].to_string();
+        assert_eq!(losses.matches("the rename of").count(), (renamed + renames).min(256), "{step}: {losses}");
+        assert_eq!(losses.contains("the bytes"), step == "before a sync", "{step}: {losses}");
+    }
+}
+
+#[test]
+fn a_disk_fails_fills_up_and_is_slow() {
+    needs_python!();
+    let faults = [
+        r#""kind":"failing-disk","start_ms":0,"end_ms":1000"#,
+        r#""kind":"full-disk","start_ms":1000,"end_ms":1500"#,
+        r#""kind":"slow-disk","start_ms":1500,"end_ms":2000,"amount_ms":50"#,
+    ];
+    let outcome = Outcome::of(&["errors"], &faults);
+    assert!(outcome.report.to_string().contains("faults: 3, of which 3 had an effect"), "{}", outcome.report);
+    for (call, expected) in [("write", &["EIO", "ENOSPC"][..]), ("sync", &["EIO"])] {
+        let mut errors = outcome.lines("errors", call);
+        errors.dedup();
+        assert_eq!(errors, expected);
+    }
+}
+
+#[test]
+fn clocks_jump_for_a_node_and_its_children_and_deadlines_move_with_them() {
+    needs_python!();
+    let faults = [
+        r#""kind":"clock-drift","start_ms":0,"end_ms":500"#,
+        r#""kind":"clock-jump","start_ms":500,"end_ms":500,"amount_ms":3600000"#,
+        r#""kind":"wall-clock-jump","start_ms":2000,"end_ms":3500,"amount_ms":10800000,"backward":true"#,
+    ];
+    let hours = Outcome::of(&["clocks"], &faults).lines("clocks", "hours");
+    assert!(["1 1 1 1", "1 -2 -2 -2"].iter().all(|line| hours.iter().any(|it| it == line)), "{hours:?}");
+}
+
+const DIRECTORY: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/system");

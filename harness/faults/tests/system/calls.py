@@ -1,0 +1,176 @@
+"""A node that makes some system calls at its first start, and then waits: calls.py CASE DIRECTORY SHARED
+
+Each case is a function. It starts with a durable file `f` that contains `old`, and may return a text for the test.
+"""
+
+import ctypes, errno, mmap, os, select, signal, subprocess, sys, threading, time
+
+case, directory, shared = sys.argv[1:]
+libc = ctypes.CDLL(None, use_errno=True)
+os.chdir(directory)
+
+
+def opened(name: str = "f", flags: int = 0) -> int:
+    return os.open(name, os.O_RDWR | flags)
+
+
+def writes() -> None:
+    file, source = opened(), os.open(__file__, os.O_RDONLY)
+    os.write(file, b"1")
+    os.writev(file, [b"2", b"3"])
+    os.pwrite(file, b"4", 9)
+    os.pwritev(file, [b"5"], 0)
+    os.pwritev(file, [b"6"], -1)
+    os.pwrite(opened(flags=os.O_APPEND), b"7", 0)
+    os.sendfile(opened(), source, 0, 5)
+    os.copy_file_range(source, file, 5, 0, 1)
+    reader, writer = os.pipe()
+    os.write(writer, b"8")
+    os.splice(reader, file, 1, offset_dst=2)
+
+
+def sizes() -> None:
+    os.posix_fallocate(opened(), 0, 5000)
+    os.ftruncate(opened(), 2)
+    os.truncate("f", 1)
+    opened(flags=os.O_TRUNC)
+
+
+def names() -> None:
+    os.mkdir("d")
+    inner = os.open("d", os.O_RDONLY)
+    os.link("f", "g", dst_dir_fd=inner)
+    os.symlink("f", "s", dir_fd=inner)
+    os.mkfifo("p")
+    os.mkdir("e", dir_fd=inner)
+    os.rmdir("d/e/")
+    opened(os.path.join(directory, "d/../n"), os.O_CREAT)
+    assert libc.syscall(316, -100, b"n", -100, b"f", 2) == 0  # renameat2 with RENAME_EXCHANGE
+    os.rename("g", "../f", src_dir_fd=inner, dst_dir_fd=inner)
+    os.unlink("f")
+
+
+def syncs() -> None:
+    file = opened()
+    os.write(file, b"n")
+    os.fdatasync(file)
+    os.write(file, b"e")
+    thread = threading.Thread(target=os.fsync, args=[os.dup(file)])
+    thread.start()
+    thread.join()
+    os.write(file, b"w")
+
+
+def child() -> None:
+    subprocess.run(["sh", "-c", "printf new >g && sync g . && printf er >>g"], check=True)
+
+
+def dsync() -> None:
+    os.write(opened(flags=os.O_DSYNC), b"n")
+    os.pwritev(opened(), [b"e"], 1, os.RWF_SYNC)
+    os.pwrite(opened(), b"w", 2)
+
+
+def syncfs() -> None:
+    os.rename("f", "g")
+    os.write(opened("g"), b"new")
+    assert libc.syncfs(opened("g")) == 0
+    os.unlink("g")
+
+
+def mapped() -> None:
+    memory = mmap.mmap(opened(), 3)
+    memory[:2] = b"ne"
+    memory.flush()
+    memory[2:] = b"w"
+
+
+def relinked() -> None:
+    memory = mmap.mmap(opened(), 3)
+    os.link("f", "g")
+    os.unlink("f")
+    os.fsync(os.open(".", os.O_RDONLY))
+    memory[:] = b"new"
+    memory.flush()
+
+
+def unnamed() -> None:
+    file = opened(".", os.O_TMPFILE)
+    os.write(file, b"new")
+    os.fsync(file)
+    os.write(file, b"er")
+    os.link(f"/proc/self/fd/{file}", "g", src_dir_fd=file, follow_symlinks=True)
+    os.fsync(os.open(".", os.O_RDONLY))
+
+
+def uring() -> str:
+    libc.syscall(425, 1, ctypes.create_string_buffer(120))
+    return errno.errorcode[ctypes.get_errno()]
+
+
+def signals() -> str:
+    received = []
+    signal.signal(signal.SIGRTMIN + 1, lambda *_: received.append("received"))
+    os.kill(os.getpid(), signal.SIGRTMIN + 1)
+    return " ".join(received)
+
+
+def outside() -> None:
+    os.fsync(opened(os.path.join(shared, "data"), os.O_CREAT))
+
+
+def replaces() -> None:
+    """Replaces `f` by a file with the next number, again and again."""
+    announce("")
+    for number in range(10**9):
+        file = opened("t", os.O_CREAT | os.O_TRUNC)
+        os.write(file, b"%d" % number)
+        os.fsync(file)
+        os.close(file)
+        print("synced", number, flush=True)
+        os.rename("t", "f")
+        print("renamed", number, flush=True)
+        time.sleep(0.005)
+
+
+def errors() -> None:
+    """Logs the errors of writes and syncs."""
+    announce("")
+    file = opened(flags=os.O_APPEND)
+    while True:
+        for name, call in [("write", lambda: os.write(file, b"x")), ("sync", lambda: os.fdatasync(file))]:
+            try:
+                call()
+            except OSError as error:
+                print(name, errno.errorcode[error.errno], flush=True)
+        time.sleep(0.002)
+
+
+def clocks() -> None:
+    """Logs how far the clocks have moved since the start, in hours. It waits until deadlines on both."""
+    hours = lambda now, start: round((now - start) / 3600)
+    wall, monotonic, lock, last = time.time(), time.monotonic(), threading.Lock(), None
+    lock.acquire()
+    timer = libc.timerfd_create(time.CLOCK_MONOTONIC, 0)
+    announce("")
+    while True:
+        time.sleep(0.005)
+        lock.acquire(timeout=0.005)
+        deadline = divmod(time.monotonic_ns() + 5_000_000, 10**9)
+        assert libc.timerfd_settime(timer, 1, (ctypes.c_long * 4)(0, 0, *deadline), None) == 0
+        select.select([timer], [], [])
+        of_child = int(subprocess.run(["date", "+%s"], capture_output=True).stdout)
+        now = (hours(time.monotonic(), monotonic), *(hours(it, wall) for it in (time.time(), libc.time(None), of_child)))
+        if now != last:
+            print("hours", *now, flush=True)
+        last = now
+
+
+def announce(result: str) -> None:
+    print("result", result, flush=True)
+    open(os.path.join(shared, case), "w").close()
+
+
+if not os.path.exists(os.path.join(shared, case)):
+    announce(globals()[case]() or "")
+time.sleep(600)
