@@ -148,6 +148,11 @@ impl Machine {
         had_effect
     }
 
+    /// Lets clocks that run fast gain on the real ones. It must be called every few milliseconds.
+    pub(crate) fn drift(&self) {
+        lock(&self.state).clock.drift();
+    }
+
     /// Lets the disk freeze at the next such moment. A [`crash`](Self::crash) must follow.
     pub(crate) fn set_trap(&self, moment: Moment) {
         lock(&self.state).trap = Some(moment);

@@ -272,6 +272,7 @@ impl Runner<'_> {
             }
             None => {}
         }
+        self.site.machines.iter().for_each(Machine::drift);
         self.restart_repaired()?;
         self.advance_stops()?;
         self.advance_jobs()?;

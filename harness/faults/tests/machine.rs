@@ -84,6 +84,13 @@ fn a_crash_undoes_every_kind_of_change_and_keeps_what_any_kind_of_sync_has_cover
 }
 
 #[test]
+fn a_write_is_seen_through_any_descriptor() {
+    needs_python!();
+    let files = Outcome::of(&["copies"], &[r#""kind":"crash","start_ms":0,"end_ms":1"#]).files("copies");
+    assert!(files.starts_with("f=old n0= ") && files.ends_with(" n99=") && !files.contains('x'), "{files}");
+}
+
+#[test]
 fn a_traced_node_gets_its_signals_and_the_report_names_what_evades_the_disk() {
     needs_python!();
     let faults = [r#""kind":"pause","start_ms":0,"end_ms":1"#, r#""kind":"crash","start_ms":1,"end_ms":2"#];
@@ -142,7 +149,7 @@ fn clocks_jump_for_a_node_and_its_children_and_deadlines_move_with_them() {
         r#""kind":"wall-clock-jump","start_ms":2000,"end_ms":3500,"amount_ms":10800000,"backward":true"#,
     ];
     let hours = Outcome::of(&["clocks"], &faults).lines("clocks", "hours");
-    assert!(["1 1 1 1", "1 -2 -2 -2"].iter().all(|line| hours.iter().any(|it| it == line)), "{hours:?}");
+    assert!(["1 1 1 1 1 1", "1 -2 -2 -2 -2 -2"].iter().all(|line| hours.iter().any(|it| it == line)), "{hours:?}");
 }
 
 const DIRECTORY: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/system");

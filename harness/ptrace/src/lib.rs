@@ -1,13 +1,18 @@
 //! The calls of `ptrace` that fault tests need, for Linux on x86-64. Elsewhere this crate is empty. It is a part of
 //! `proofmark-faults`, and has no stable API.
 //!
-//! It has the only `unsafe` block of the workspace, in `Thread::restart`. nix has no binding of `PTRACE_LISTEN`, without
-//! which a traced process cannot be paused. Nor can it pass on a real-time signal, and the C library sends those to its
-//! own threads.
+//! It has the only unsafe code of the workspace, in two places:
+//!
+//! - `Thread::restart` calls `ptrace`. nix has no binding of `PTRACE_LISTEN`, without which a traced process cannot be
+//!   paused. Nor can it pass on a real-time signal, and the C library sends those to its own threads.
+//! - [`clock`] has the assembler make some constant bytes.
 //!
 //! Linux accepts the calls for a thread only from the thread that has [seized](Thread::seize) it or its ancestor.
 #![cfg(all(target_os = "linux", target_arch = "x86_64"))]
 #![doc(hidden)]
+
+#[expect(unsafe_code, reason = "see the documentation of the crate")]
+pub mod clock;
 
 use nix::libc;
 use nix::sys::ptrace::{self, Options};
@@ -166,6 +171,19 @@ impl Registers {
     pub fn skip(&mut self, result: i64) {
         self.0.orig_rax = u64::MAX;
         self.0.rax = result.cast_unsigned();
+    }
+
+    /// Lets the thread make another call instead of this one.
+    pub fn replace_call(&mut self, call: i64, arguments: [u64; 6]) {
+        self.0.orig_rax = call.cast_unsigned();
+        self.set_arguments(arguments);
+    }
+
+    /// Lets a thread that returns from a call make this one next, with the same instruction.
+    pub fn call_next(&mut self, call: i64, arguments: [u64; 6]) {
+        self.skip(call);
+        self.set_arguments(arguments);
+        self.0.rip -= 2;
     }
 
     /// Returns the stack pointer.

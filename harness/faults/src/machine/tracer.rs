@@ -1,24 +1,31 @@
 //! The thread that follows all processes of one start of a node.
 
+mod descriptors;
 mod files;
 mod filter;
 mod time;
+mod vdso;
 
 pub(crate) use filter::execute;
 
 use super::{Machine, State};
 use crate::lock;
+use descriptors::{Descriptors, Step};
 use files::Effect;
 use nix::libc;
 use proofmark_ptrace::{Event, Registers, Thread, next_event};
 use std::collections::{HashMap, VecDeque};
-use std::io;
+use std::ops::Range;
 use std::sync::mpsc;
 use std::thread::{self, JoinHandle};
 use std::time::{Duration, Instant};
+use std::{fs, io};
 
 struct Tracer {
     machine: Machine,
+    /// The process of each thread.
+    processes: HashMap<Thread, i32>,
+    descriptors: Descriptors,
     /// The calls whose returns matter.
     open: HashMap<Thread, Open>,
     /// The thread that is changing names. The others wait for it, so that the order of all changes is known.
@@ -41,10 +48,10 @@ enum Answer {
     Follow([u64; 6], Option<Effect>),
 }
 
-struct Open {
-    /// The arguments that the program has given.
-    arguments: [u64; 6],
-    effect: Option<Effect>,
+enum Open {
+    /// A call of the program, with the arguments that it has given.
+    Theirs([u64; 6], Option<Effect>),
+    Ours(Step),
 }
 
 /// Traces a process that waits for that in [`execute`]. The thread ends after the last of its descendants.
@@ -58,7 +65,16 @@ pub(crate) fn trace(machine: &Machine, process: i32) -> io::Result<JoinHandle<()
     let tracer = thread::Builder::new().spawn(move || {
         lock(&machine.state).has_failed = false;
         _ = seized.send(Thread(process).seize());
-        Tracer { machine, open: HashMap::new(), exclusive: None, waiting: VecDeque::new(), delayed: Vec::new() }.run();
+        let tracer = Tracer {
+            machine,
+            processes: HashMap::from([(Thread(process), process)]),
+            descriptors: Descriptors::default(),
+            open: HashMap::new(),
+            exclusive: None,
+            waiting: VecDeque::new(),
+            delayed: Vec::new(),
+        };
+        tracer.run();
     })?;
     let result = is_seized.recv().map_err(io::Error::other)?;
     result.map_err(|error| io::Error::other(format!("ptrace is not allowed: {error}")))?;
@@ -101,6 +117,9 @@ impl Tracer {
     }
 
     fn handle(&mut self, thread: Thread, event: Event, may_delay: bool) -> io::Result<()> {
+        if !self.processes.contains_key(&thread) && !matches!(event, Event::End(_)) {
+            self.add(thread)?;
+        }
         match event {
             Event::Call => self.begin_call(thread, may_delay),
             Event::Return => self.end_call(thread),
@@ -111,12 +130,16 @@ impl Tracer {
                 // If another thread of the process has made the call, it has replaced this one.
                 self.abandon_call(thread);
                 if self.machine.parts.clocks {
-                    time::hide_vdso(thread)?;
+                    let reader = vdso::replace(thread.0)?;
+                    lock(&self.machine.state).clock.set_reader(thread.0, reader);
                 }
                 thread.resume()
             }
             Event::End(signal) => {
                 self.abandon_call(thread);
+                self.processes.remove(&thread);
+                self.descriptors.forget(thread);
+                lock(&self.machine.state).clock.set_reader(thread.0, None);
                 if signal == Some(libc::SIGSYS) {
                     lock(&self.machine.state).note::<()>(Err(io::Error::other(NOT_NATIVE)));
                 }
@@ -125,14 +148,35 @@ impl Tracer {
         }
     }
 
+    /// Takes a new thread, which has not run yet.
+    fn add(&mut self, thread: Thread) -> io::Result<()> {
+        let status = fs::read(format!("/proc/{}/status", thread.0))?;
+        let process = field(&String::from_utf8_lossy(&status), "Tgid:")?.parse().map_err(io::Error::other)?;
+        self.processes.insert(thread, process);
+        if self.machine.parts.clocks && process == thread.0 {
+            let reader = vdso::find(process)?;
+            lock(&self.machine.state).clock.set_reader(process, reader);
+        }
+        Ok(())
+    }
+
     fn begin_call(&mut self, thread: Thread, may_delay: bool) -> io::Result<()> {
         let mut registers = thread.registers()?;
+        if let Some(step) = Descriptors::begin(&mut registers) {
+            self.open.insert(thread, Open::Ours(step));
+            thread.set_registers(registers)?;
+            return thread.resume_until_return();
+        }
         let answer = match answer(&mut lock(&self.machine.state), thread, &registers, may_delay) {
             // The program has given a wrong descriptor or address, and the kernel will tell it so.
             Err(error) if matches!(error.raw_os_error(), Some(libc::ENOENT | libc::EFAULT)) => Answer::Pass,
             answer => answer?,
         };
         match answer {
+            Answer::Pass if files::returns_descriptor(registers.call()) => {
+                self.open.insert(thread, Open::Theirs(registers.arguments(), None));
+                thread.resume_until_return()
+            }
             Answer::Pass => thread.resume(),
             Answer::Return(result) => {
                 registers.skip(result);
@@ -152,7 +196,7 @@ impl Tracer {
                 }
                 thread.resume_until_return()?;
                 self.exclusive = matches!(effect, Some(Effect::Names(_))).then_some(thread);
-                self.open.insert(thread, Open { arguments, effect });
+                self.open.insert(thread, Open::Theirs(arguments, effect));
                 Ok(())
             }
         }
@@ -161,13 +205,27 @@ impl Tracer {
     fn end_call(&mut self, thread: Thread) -> io::Result<()> {
         let mut registers = thread.registers()?;
         self.exclusive = None;
-        let Some(Open { arguments, effect }) = self.open.remove(&thread) else { return thread.resume() };
-        if arguments != registers.arguments() {
-            registers.set_arguments(arguments);
+        let process = self.processes[&thread];
+        let (arguments, effect) = match self.open.remove(&thread) {
+            Some(Open::Theirs(arguments, effect)) => (arguments, effect),
+            Some(Open::Ours(step)) => {
+                let result = self.descriptors.end(thread, process, step, &mut registers);
+                thread.set_registers(registers)?;
+                return result.and_then(|()| thread.resume());
+            }
+            None => return thread.resume(),
+        };
+        let (result, before) = (registers.result(), registers.arguments());
+        registers.set_arguments(arguments);
+        let is_file = || fs::metadata(format!("/proc/{}/fd/{result}", thread.0)).is_ok_and(|it| it.is_file());
+        if files::returns_descriptor(registers.call()) && is_file() {
+            self.descriptors.watch(thread, process, &mut registers);
+        }
+        if registers.arguments() != before {
             thread.set_registers(registers)?;
         }
         let mut state = lock(&self.machine.state);
-        let hangs = effect.map_or(Ok(false), |effect| state.finish(effect, registers.result() >= 0))?;
+        let hangs = effect.map_or(Ok(false), |effect| state.finish(effect, result >= 0))?;
         if hangs { Ok(()) } else { thread.resume() }
     }
 
@@ -176,7 +234,7 @@ impl Tracer {
         let mut state = lock(&self.machine.state);
         self.exclusive.take_if(|exclusive| *exclusive == thread);
         self.delayed.retain(|&(delayed, _)| delayed != thread);
-        if let Some(effect) = self.open.remove(&thread).and_then(|open| open.effect) {
+        if let Some(Open::Theirs(_, Some(effect))) = self.open.remove(&thread) {
             let result = state.finish(effect, false);
             state.note(result);
         }
@@ -196,6 +254,12 @@ fn read_words<const COUNT: usize>(thread: Thread, address: u64) -> io::Result<[u
     let mut words = [[0; 8]; COUNT];
     thread.read(address, words.as_flattened_mut())?;
     Ok(words.map(u64::from_ne_bytes))
+}
+
+/// Returns the addresses of a line of `/proc/PID/maps`.
+fn addresses_in(line: &[u8]) -> Option<Range<u64>> {
+    let (start, end) = str::from_utf8(line.split(|&byte| byte == b' ').next()?).ok()?.split_once('-')?;
+    Some(u64::from_str_radix(start, 16).ok()?..u64::from_str_radix(end, 16).ok()?)
 }
 
 /// Returns the value of the first line that begins with this name, in a file of `/proc`.

@@ -29,6 +29,18 @@ def writes() -> None:
     os.splice(reader, file, 1, offset_dst=2)
 
 
+def copies() -> None:
+    """Writes through more descriptors than get their own filters, and through copies of them."""
+    os.dup2(opened(), 900)
+    os.write(900, b"1")
+    os.write(libc.dup(900), b"2")
+    os.write(os.dup(900), b"3")
+    for offset in range(100):
+        file = opened(f"n{offset}", os.O_CREAT)
+        os.write(file, b"x")
+    os.fsync(os.open(".", os.O_RDONLY))
+
+
 def sizes() -> None:
     os.posix_fallocate(opened(), 0, 5000)
     os.ftruncate(opened(), 2)
@@ -160,7 +172,11 @@ def clocks() -> None:
         assert libc.timerfd_settime(timer, 1, (ctypes.c_long * 4)(0, 0, *deadline), None) == 0
         select.select([timer], [], [])
         of_child = int(subprocess.run(["date", "+%s"], capture_output=True).stdout)
-        now = (hours(time.monotonic(), monotonic), *(hours(it, wall) for it in (time.time(), libc.time(None), of_child)))
+        by_vdso, by_kernel = (ctypes.c_long * 2)(), (ctypes.c_long * 2)()
+        assert libc.gettimeofday(by_vdso, None) == 0 and 0 <= by_vdso[1] < 10**6
+        assert libc.syscall(228, time.CLOCK_REALTIME, by_kernel) == 0  # clock_gettime
+        walls = (time.time(), libc.time(None), by_vdso[0], by_kernel[0], of_child)
+        now = (hours(time.monotonic(), monotonic), *(hours(it, wall) for it in walls))
         if now != last:
             print("hours", *now, flush=True)
         last = now

@@ -1,7 +1,7 @@
 //! The system calls that change or sync files, and the faults of a running disk.
 
 use super::filter::{Condition, Rule};
-use super::{Answer, field, read_words};
+use super::{Answer, addresses_in, field, read_words};
 use crate::machine::State;
 use crate::machine::names::{Entry, Id};
 use nix::libc;
@@ -44,25 +44,44 @@ enum Length {
     AtMost(u64),
 }
 
+/// The calls that matter only for [some descriptors](super::descriptors), each with the index of that argument.
+pub(super) const WITH_DESCRIPTOR: [(i64, u8); 6] = [
+    (libc::SYS_write, 0),
+    (libc::SYS_writev, 0),
+    (libc::SYS_pwritev2, 0),
+    (libc::SYS_sendfile, 0),
+    (libc::SYS_splice, 2),
+    (libc::SYS_close, 0),
+];
+
+/// Returns whether a call that the filter reports may return a descriptor through which a file is written.
+pub(super) fn returns_descriptor(call: i64) -> bool {
+    use libc::*;
+    [SYS_open, SYS_creat, SYS_openat, SYS_openat2, SYS_dup, SYS_dup2, SYS_dup3, SYS_fcntl].contains(&call)
+}
+
 pub(super) fn rules() -> Vec<Rule> {
     use libc::*;
-    let writes = [SYS_write, SYS_pwrite64, SYS_writev, SYS_pwritev, SYS_pwritev2];
-    let copies = [SYS_sendfile, SYS_copy_file_range, SYS_splice];
+    // These need a file anyway.
+    let writes = [SYS_pwrite64, SYS_pwritev, SYS_copy_file_range];
+    let copies = [SYS_dup, SYS_dup2, SYS_dup3];
     let sizes = [SYS_truncate, SYS_ftruncate, SYS_fallocate];
     let creations = [SYS_creat, SYS_openat2, SYS_mkdir, SYS_mkdirat, SYS_mknod, SYS_mknodat];
     let links = [SYS_link, SYS_linkat, SYS_symlink, SYS_symlinkat];
     let removals = [SYS_unlink, SYS_unlinkat, SYS_rmdir, SYS_rename, SYS_renameat, SYS_renameat2];
-    let syncs = [SYS_fsync, SYS_fdatasync, SYS_sync, SYS_syncfs, SYS_close];
+    let syncs = [SYS_fsync, SYS_fdatasync, SYS_sync, SYS_syncfs];
     let unseen = [SYS_io_uring_setup, SYS_io_setup];
     let calls = [&writes[..], &copies, &sizes, &creations, &links, &removals, &syncs, &unseen].concat();
     let mut rules: Vec<_> = calls.into_iter().map(Rule::always).collect();
-    for flag in [O_CREAT, O_TRUNC] {
+    for flag in [O_WRONLY, O_RDWR, O_CREAT, O_TRUNC] {
         rules.extend([Rule::with_flags(SYS_open, 1, flag), Rule::with_flags(SYS_openat, 2, flag)]);
     }
-    for request in [FICLONE, FICLONERANGE] {
-        let conditions = vec![Condition::Bits { index: 1, mask: -1, value: request as i32 }];
-        rules.push(Rule { call: SYS_ioctl, conditions });
+    let requests = [(SYS_ioctl, [FICLONE as i32, FICLONERANGE as i32]), (SYS_fcntl, [F_DUPFD, F_DUPFD_CLOEXEC])];
+    for (call, values) in requests {
+        rules
+            .extend(values.map(|value| Rule { call, conditions: vec![Condition::Bits { index: 1, mask: -1, value }] }));
     }
+    rules.push(super::descriptors::rule());
     let is_writable = Condition::Bits { index: 2, mask: PROT_WRITE, value: PROT_WRITE };
     let is_shared_file = Condition::Bits { index: 3, mask: MAP_SHARED | MAP_ANONYMOUS, value: MAP_SHARED };
     rules.push(Rule { call: SYS_mmap, conditions: vec![is_writable, is_shared_file] });
@@ -319,9 +338,8 @@ impl Call<'_> {
         // A line has the form `START-END PERMISSIONS OFFSET DEVICE INODE PATH`.
         let file_in = |line: &[u8]| {
             let mut fields = line.splitn(6, |&byte| byte == b' ');
-            let (start, end) = str::from_utf8(fields.next()?).ok()?.split_once('-')?;
-            let (start, end) = (u64::from_str_radix(start, 16).ok()?, u64::from_str_radix(end, 16).ok()?);
-            let inode = str::from_utf8(fields.nth(3)?).ok()?.parse().ok()?;
+            let Range { start, end } = addresses_in(line)?;
+            let inode = str::from_utf8(fields.nth(4)?).ok()?.parse().ok()?;
             let path = PathBuf::from(OsString::from_vec(fields.next()?.trim_ascii_start().to_vec()));
             (start < range.end && range.start < end && path.is_absolute()).then_some((inode, path))
         };

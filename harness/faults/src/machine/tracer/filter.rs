@@ -20,12 +20,9 @@ pub(super) struct Rule {
 #[derive(Clone, Copy)]
 pub(super) enum Condition {
     /// The bits of its lower half that are in the mask have the value.
-    Bits {
-        index: u8,
-        mask: i32,
-        value: i32,
-    },
-    NotNull(u8),
+    Bits { index: u8, mask: i32, value: i32 },
+    /// It does not have this value.
+    Not(u8, u64),
 }
 
 /// Waits for the tracer, installs the filter, and replaces this process with the command in its arguments, if any.
@@ -33,7 +30,7 @@ pub(crate) fn execute() -> io::Result<()> {
     let mut arguments = env::args_os().skip(2);
     let parts = arguments.next().unwrap_or_default().to_string_lossy().into_owned();
     let rules = parts.split(',').flat_map(|part| if part == "disk" { files::rules() } else { time::rules() });
-    let filter = compile(rules).map_err(io::Error::other)?;
+    let filter = compile(rules)?;
     // Without a tracer, each call that the filter reports would fail.
     while field(&fs::read_to_string("/proc/self/status")?, "TracerPid:")? == "0" {
         thread::sleep(Duration::from_millis(1));
@@ -55,13 +52,17 @@ impl Rule {
     }
 }
 
-fn compile(rules: impl Iterator<Item = Rule>) -> Result<BpfProgram, seccompiler::BackendError> {
+pub(super) fn compile(rules: impl Iterator<Item = Rule>) -> io::Result<BpfProgram> {
+    try_compile(rules).map_err(io::Error::other)
+}
+
+fn try_compile(rules: impl Iterator<Item = Rule>) -> Result<BpfProgram, seccompiler::BackendError> {
     let convert = |condition| match condition {
         Condition::Bits { index, mask, value } => {
             let operator = SeccompCmpOp::MaskedEq(mask.cast_unsigned().into());
             SeccompCondition::new(index, SeccompCmpArgLen::Dword, operator, value.cast_unsigned().into())
         }
-        Condition::NotNull(index) => SeccompCondition::new(index, SeccompCmpArgLen::Qword, SeccompCmpOp::Ne, 0),
+        Condition::Not(index, value) => SeccompCondition::new(index, SeccompCmpArgLen::Qword, SeccompCmpOp::Ne, value),
     };
     // A call with an empty list always matches.
     let mut lists = BTreeMap::<_, Vec<_>>::new();

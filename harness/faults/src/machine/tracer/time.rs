@@ -1,4 +1,4 @@
-//! The system calls that read the time, or that wait until some time.
+//! The system calls that wait until some time, and those that read it without the [vDSO](super::vdso).
 //!
 //! A wait for a length of time needs no change. A deadline is moved back by the offset of its clock, since the kernel
 //! compares it with the real one.
@@ -8,16 +8,19 @@ use super::{Answer, field, read_words};
 use crate::machine::clock::Offsets;
 use nix::libc;
 use nix::time::{ClockId, clock_gettime};
+use proofmark_ptrace::clock::{MARK, MONOTONIC_CLOCKS, WALL_CLOCKS};
 use proofmark_ptrace::{Registers, Thread};
 use std::{fs, io};
 
 pub(super) fn rules() -> Vec<Rule> {
-    let mut rules = Vec::from([libc::SYS_clock_gettime, libc::SYS_gettimeofday, libc::SYS_time].map(Rule::always));
+    let mut rules = Vec::from([libc::SYS_gettimeofday, libc::SYS_time].map(Rule::always));
+    rules
+        .push(Rule { call: libc::SYS_clock_gettime, conditions: vec![Condition::Not(2, MARK.cast_unsigned().into())] });
     let timers = [libc::SYS_clock_nanosleep, libc::SYS_timerfd_settime, libc::SYS_timer_settime];
     rules.extend(timers.map(|call| Rule::with_flags(call, 1, libc::TIMER_ABSTIME)));
     rules.extend([libc::SYS_futex_waitv, libc::SYS_mq_timedsend, libc::SYS_mq_timedreceive].map(Rule::always));
     for value in [libc::FUTEX_WAIT_BITSET, libc::FUTEX_WAIT_REQUEUE_PI, libc::FUTEX_LOCK_PI, libc::FUTEX_LOCK_PI2] {
-        let conditions = vec![Condition::Bits { index: 1, mask: libc::FUTEX_CMD_MASK, value }, Condition::NotNull(3)];
+        let conditions = vec![Condition::Bits { index: 1, mask: libc::FUTEX_CMD_MASK, value }, Condition::Not(3, 0)];
         rules.push(Rule { call: libc::SYS_futex, conditions });
     }
     rules
@@ -72,25 +75,6 @@ pub(super) fn answer(offsets: Offsets, thread: Thread, registers: &Registers) ->
     Ok(Some(answer))
 }
 
-/// Makes a new program read its clocks with system calls. Otherwise it would call the vDSO, which no filter sees.
-pub(super) fn hide_vdso(thread: Thread) -> io::Result<()> {
-    // The stack has the number of arguments, the arguments and the environment, each ending with 0, and then pairs.
-    let mut address = thread.registers()?.stack();
-    let [count] = read_words(thread, address)?;
-    address += 8 * (count + 2);
-    while read_words(thread, address)? != [0] {
-        address += 8;
-    }
-    address += 8;
-    loop {
-        match read_words(thread, address)? {
-            [libc::AT_NULL] => return Ok(()),
-            [libc::AT_SYSINFO_EHDR] => return write_words(thread, address, &[libc::AT_IGNORE]),
-            _ => address += 16,
-        }
-    }
-}
-
 /// Gives a call a copy of its deadline that lies earlier by an offset. The argument with this index points to words,
 /// of which the deadline is the two from `position` on. The original may be constant, or shared with other threads.
 fn move_deadline(
@@ -118,11 +102,9 @@ fn move_deadline(
 
 /// Returns the offset of a clock. Those that count processor time have none.
 fn offset_of(offsets: Offsets, clock: i32) -> i64 {
-    match clock {
-        libc::CLOCK_REALTIME | libc::CLOCK_REALTIME_COARSE | libc::CLOCK_TAI => offsets.wall,
-        libc::CLOCK_MONOTONIC | libc::CLOCK_MONOTONIC_COARSE | libc::CLOCK_MONOTONIC_RAW | libc::CLOCK_BOOTTIME => {
-            offsets.monotonic
-        }
+    match 1_u32.unbounded_shl(clock.cast_unsigned()) {
+        bit if bit & WALL_CLOCKS != 0 => offsets.wall,
+        bit if bit & MONOTONIC_CLOCKS != 0 => offsets.monotonic,
         _ => 0,
     }
 }
