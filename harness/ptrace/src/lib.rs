@@ -77,7 +77,7 @@ pub fn next_event(may_block: bool) -> io::Result<Option<(Thread, Event)>> {
     Ok(Some((Thread(id.as_raw_nonzero().get()), event)))
 }
 
-#[expect(clippy::missing_errors_doc, reason = "each call fails if the thread has been killed, or may not be traced")]
+/// Each call fails if the thread has been killed, or may not be traced.
 impl Thread {
     /// Traces it and all that it starts. They are killed when the tracing thread ends.
     pub fn seize(self) -> io::Result<()> {

@@ -137,9 +137,9 @@ impl File {
                 let survives = index < scattered && Rng::of(salt, &[sector.start / SECTOR]).one_in(2);
                 if !survives && contents[part.clone()] != old[part.clone()] {
                     let differs = |offset: &usize| contents[*offset] != old[*offset];
-                    let first = part.clone().find(differs).unwrap_or(part.start);
-                    let last = part.clone().rfind(differs).unwrap_or(part.start);
-                    lost.push(range.start + first as u64..range.start + last as u64 + 1);
+                    let start = part.clone().find(differs).unwrap_or(part.start);
+                    let end = part.clone().rfind(differs).unwrap_or(part.start) + 1;
+                    lost.push(range.start + start as u64..range.start + end as u64);
                     contents[part.clone()].copy_from_slice(&old[part]);
                 }
             }

@@ -20,7 +20,9 @@ impl<'a> Runner<'a> {
     /// Waits until one of these nodes has come to a moment, and returns whether one has. It goes no further.
     pub(super) fn await_moment(&mut self, nodes: &[String], moment: Moment) -> Result<bool, Stop> {
         let machines = self.machines(nodes);
-        machines.iter().for_each(|(_, machine)| machine.set_trap(moment));
+        for (_, machine) in &machines {
+            machine.set_trap(moment);
+        }
         let deadline = Instant::now() + Duration::from_millis(self.test.nemesis.timeout_ms);
         while Instant::now() < deadline {
             self.supervise()?;

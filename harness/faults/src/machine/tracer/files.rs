@@ -56,11 +56,12 @@ pub(super) const WITH_DESCRIPTOR: [(i64, u8); 6] = [
 
 /// Returns whether a call that the filter reports may return a descriptor through which a file is written.
 pub(super) fn returns_descriptor(call: i64) -> bool {
-    use libc::*;
+    use libc::{SYS_creat, SYS_dup, SYS_dup2, SYS_dup3, SYS_fcntl, SYS_open, SYS_openat, SYS_openat2};
     [SYS_open, SYS_creat, SYS_openat, SYS_openat2, SYS_dup, SYS_dup2, SYS_dup3, SYS_fcntl].contains(&call)
 }
 
 pub(super) fn rules() -> Vec<Rule> {
+    #[allow(clippy::wildcard_imports, reason = "this is a list of the library's constants")]
     use libc::*;
     // These need a file anyway.
     let writes = [SYS_pwrite64, SYS_pwritev, SYS_copy_file_range];
