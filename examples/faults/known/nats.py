@@ -1,6 +1,6 @@
 """A client of NATS JetStream and its tools. The set is the stream `set`, with one record for each element.
 
-    nats.py client ADDRESS          a client for the workload `set`
+    nats.py client ADDRESS [NAME]   a client for the workload `set`; with a name, it reads only that server's replica
     nats.py create ADDRESS COUNT    creates the stream with that many replicas
     nats.py role ADDRESS NAME       prints "leader" if the server of that name leads the stream, and else "other"
     nats.py remove ADDRESS NAME     removes the server of that name from JetStream's cluster
@@ -23,6 +23,7 @@ class Connection:
     """A connection to one server. Its methods raise OSError if it breaks or is silent for a second."""
 
     def __init__(self, address: str, user: str = "test") -> None:
+        self.address = address
         host, port = address.split(":")
         self.socket = socket.create_connection((host, int(port)), timeout=1)
         self.socket.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)
@@ -75,24 +76,46 @@ def new_inbox() -> str:
     return f"_INBOX.{os.urandom(8).hex()}"
 
 
-def read(connection: Connection) -> list[int]:
+def create_consumer(connection: Connection, replica: str | None) -> dict[str, Any]:
+    """Creates a temporary consumer on the server of that name, or on any, and returns its description."""
+    # JetStream puts each consumer on a random server, whose replica it then reads.
+    for _ in range(10):
+        config = {"deliver_subject": new_inbox(), "ack_policy": "none", "mem_storage": True, "num_replicas": 1}
+        created = connection.request("$JS.API.CONSUMER.CREATE.set", {"stream_name": "set", "config": config})
+        if replica is None or created["cluster"].get("leader") == replica:
+            return created
+    raise Refused("all consumers were put on other servers")
+
+
+def has_finished(address: str, consumer: str, received: int) -> bool:
+    """Returns whether a consumer has no records left, and has sent no more than the client has received."""
+    with closing(Connection(address)) as connection:
+        state = connection.request(f"$JS.API.CONSUMER.INFO.set.{consumer}")
+    return state["num_pending"] == 0 and state["delivered"]["consumer_seq"] == received
+
+
+def read(connection: Connection, replica: str | None) -> list[int]:
     """Returns all records of the stream, through a temporary consumer."""
-    subject = new_inbox()
-    config = {"deliver_subject": subject, "ack_policy": "none", "mem_storage": True, "num_replicas": 1}
-    created = connection.request("$JS.API.CONSUMER.CREATE.set", {"stream_name": "set", "config": config})
+    created = create_consumer(connection, replica)
     # The delivery begins with the subscription. Without a subscriber, the consumer soon expires.
-    connection.subscribe(subject)
+    connection.subscribe(created["config"]["deliver_subject"])
     elements = []
     pending = created["num_pending"]
     while pending:
-        words, payload = connection.receive()
+        try:
+            words, payload = connection.receive()
+        except TimeoutError:
+            # A server may announce more records than it then delivers.
+            if has_finished(connection.address, created["name"], len(elements)):
+                break
+            raise
         elements.append(int(payload))
         # The last part of a record's reply subject is the number of records after it.
         pending = int(words[3].rpartition(".")[2])
     return elements
 
 
-def serve(address: str) -> None:
+def serve(address: str, replica: str | None = None) -> None:
     """Answers the requests on the standard input. Each has a new connection, so no late message can confuse it."""
     for line in sys.stdin:
         request = json.loads(line)
@@ -104,7 +127,7 @@ def serve(address: str) -> None:
                     connection.request("set", request["value"])
                     answer: dict[str, Any] = {"type": "ok"}
                 else:
-                    answer = {"type": "ok", "value": read(connection)}
+                    answer = {"type": "ok", "value": read(connection, replica)}
         except (OSError, Refused) as error:
             answer = {"type": "info" if may_have_effect else "fail", "error": str(error)}
         print(json.dumps(answer), flush=True)
