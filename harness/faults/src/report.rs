@@ -9,6 +9,7 @@ use crate::record::{InjectedFault, Record};
 use crate::verdict::{self, Availability, Finding, LONG_OUTAGE, SLOW, Verdict, seconds, span};
 use proofmark_history::timeline::shortened;
 use proofmark_history::{RecordedHistory, Validity};
+use proofmark_scenario::FaultKind;
 pub(crate) use proofmark_scenario::run::describe;
 use proofmark_scenario::run::{Counts, Coverage, ReportText};
 use serde_json::json;
@@ -258,6 +259,9 @@ impl fmt::Debug for Report {
 
 /// Returns the first losses of a fault, and a line with the number of the others.
 pub(crate) fn first_losses(fault: &InjectedFault, most: usize) -> Vec<String> {
+    if fault.losses.is_empty() && fault.fault.kind == FaultKind::Crash {
+        return vec!["nothing on the disk was lost".to_owned()];
+    }
     let further = fault.losses.len().saturating_sub(most);
     let rest = (further > 0).then(|| format!("further losses, which the JSON has: {further}"));
     fault.losses.iter().take(most).cloned().chain(rest).collect()

@@ -174,8 +174,8 @@ impl Runner<'_> {
         loop {
             self.supervise()?;
             let is_recovering = lock(self.clients).session.phase() == Phase::Recovery;
-            if intervention.take_if(|at| is_recovering && *at <= Instant::now()).is_some() {
-                self.intervene()?;
+            if intervention.take_if(|at| is_recovering && *at <= Instant::now()).is_some() && self.intervene()? {
+                lock(self.clients).session.start_over();
             }
             let mut clients = lock(self.clients);
             let begun = clients.session.next_phase();

@@ -68,7 +68,9 @@ impl<'a> Site<'a> {
             Machine::new(parts, real.join(self.name(node)), self.test.durability, traces.clone(), rng)
         };
         let machines: Vec<_> = (0..self.test.nodes.each.len()).map(machine).collect();
-        match machines[0].probe() {
+        // MariaDB takes this file system for persistent memory, and makes no syncs there.
+        let is_memory = parts.disk && real.starts_with("/dev/shm");
+        match if is_memory { Err(IN_MEMORY.to_owned()) } else { machines[0].probe() } {
             Ok(()) => self.machines = machines,
             Err(reason) => self.no_machines = Some(reason),
         }
@@ -213,6 +215,7 @@ impl<'a> Site<'a> {
 
 const FOR_NAMESPACES: &str = "Allow unprivileged user namespaces, on Ubuntu with \
     `sudo sysctl kernel.apparmor_restrict_unprivileged_userns=0`, or set `network = \"proxies\"`.";
+const IN_MEMORY: &str = "some programs skip their syncs in /dev/shm, so set TMPDIR to another directory";
 const FOR_MACHINES: &str = "Faults of disks and clocks need Linux on x86-64, `kernel.yama.ptrace_scope` of at most 1, \
     no other tracer, and a container that allows ptrace and seccomp.";
 /// The key of the machines' random streams. The clients and the aim have the lower ones.

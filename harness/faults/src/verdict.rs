@@ -169,8 +169,8 @@ fn too_few_successes(record: &Record) -> Option<String> {
         return Some(format!("Too few operations succeeded{since}: {succeeded}."));
     }
     // The recovery and the final requests always add successes, even if the later faults met a system that was down.
-    if during_faults < FEWEST_SUCCESSES && record.faults.last().is_some_and(|it| it.start >= first_fault + LONG_OUTAGE)
-    {
+    let is_late = |it: &InjectedFault| (first_fault + LONG_OUTAGE..=record.faults_end).contains(&it.start);
+    if during_faults < FEWEST_SUCCESSES && record.faults.iter().any(is_late) {
         return Some(format!("Too few operations succeeded between the faults: {during_faults}. {SLOW}"));
     }
     let mut functions = Counts::by_function(&record.history).into_iter();

@@ -94,11 +94,12 @@ fn a_write_is_seen_through_any_descriptor() {
 fn a_traced_node_gets_its_signals_and_the_report_names_what_evades_the_disk() {
     needs_python!();
     let faults = [r#""kind":"pause","start_ms":0,"end_ms":1"#, r#""kind":"crash","start_ms":1,"end_ms":2"#];
-    let outcome = Outcome::of(&["uring", "signals", "outside"], &faults);
+    let outcome = Outcome::of(&["uring", "signals", "outside", "passes"], &faults);
     assert_eq!(outcome.lines("uring", "result"), ["ENOSYS"]);
     assert_eq!(outcome.lines("signals", "result"), ["received"]);
     let text = outcome.report.to_string();
     assert_eq!(outcome.report.verdict(), Verdict::Incomplete, "{text}");
+    assert!(text.contains("has sent a descriptor"), "{text}");
     assert!(text.contains("/data, which is not in its directory") && text.contains("uring got `ENOSYS`"), "{text}");
 }
 

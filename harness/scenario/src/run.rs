@@ -200,12 +200,13 @@ impl<W: Workload + ?Sized> Session<W> {
     /// Records the next operation of an idle client, and returns it with its request. Returns `None` if the client has
     /// nothing to do now. `at` is the time since the start of the run.
     pub fn invoke(&mut self, index: usize, rng: &mut Rng, at: Duration) -> Option<(usize, Request)> {
+        let awaited = self.awaited_read(index);
         let client = &mut self.clients[index];
         let request = match self.phase {
             Phase::Faults if client.is_reader => {
                 self.workload.generate_read(index, rng).unwrap_or_else(|| self.workload.generate(index, rng))
             }
-            Phase::Faults | Phase::Recovery => self.workload.generate(index, rng),
+            Phase::Faults | Phase::Recovery => awaited.unwrap_or_else(|| self.workload.generate(index, rng)),
             Phase::Final if client.repeats_at <= self.elapsed => client.final_requests.front()?.clone(),
             Phase::Draining | Phase::Quiet | Phase::Final | Phase::Over => return None,
         };
@@ -311,6 +312,18 @@ impl<W: Workload + ?Sized> Session<W> {
     /// Returns the errors of a run that has ended.
     pub fn take_errors(&mut self) -> Errors {
         std::mem::take(&mut self.errors)
+    }
+
+    /// Returns the read of everything if the recovery waits for no other function. The reads of a large set are so rare
+    /// that one failure could otherwise be the last attempt.
+    fn awaited_read(&self, index: usize) -> Option<Request> {
+        if self.phase != Phase::Recovery || !self.clients[index].progress.has_recovered {
+            return None;
+        }
+        let mut awaited = self.functions.iter().filter(|(_, progress)| !progress.has_recovered);
+        let (Some((Function { name: "read", .. }, _)), None) = (awaited.next(), awaited.next()) else { return None };
+        let [read] = self.workload.final_requests().try_into().ok()?;
+        Some(read).filter(|read| read.function == "read" && read.key.is_nil())
     }
 
     fn enter(&mut self, phase: Phase) {

@@ -6,6 +6,7 @@
 use super::file::{File, Kind, Tearing};
 use super::names::{Change, Entry, Id, Names};
 use proofmark_scenario::Rng;
+use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::ops::Range;
 use std::path::{Path, PathBuf};
@@ -164,7 +165,8 @@ impl Disk {
         self.commit_journal(until)
     }
 
-    /// Undoes the unsynced changes. With `tears`, a random part of them survives. Returns a phrase for each loss.
+    /// Undoes the unsynced changes. With `tears`, a random part of them survives. Returns a phrase for each loss,
+    /// with the files first and the largest loss first among them.
     pub(super) fn crash(&mut self, tears: bool, rng: &mut Rng) -> io::Result<Vec<String>> {
         let now = Instant::now();
         if self.durability == Durability::Ext4 {
@@ -186,17 +188,20 @@ impl Disk {
         self.ordered.clear();
         self.emptied.clear();
         let mut losses = Vec::new();
-        for file in std::mem::take(&mut self.files).into_values() {
+        for (id, file) in std::mem::take(&mut self.files) {
+            if file.is_nameless() && !self.names.can_restore(id) {
+                continue;
+            }
             let path = file.path()?;
             let ranges = file.lose(tears.then_some(Tearing { rng, horizon }))?;
             if !ranges.is_empty() {
                 let name = path.strip_prefix(&self.root).unwrap_or(&path);
-                losses.push(format!("the bytes {} of {}", describe(&ranges), name.display()));
+                let size: u64 = ranges.iter().map(|range| range.end - range.start).sum();
+                losses.push((Reverse(size), format!("the bytes {} of {}", describe(&ranges), name.display())));
             }
         }
         losses.sort();
-        losses.extend(self.names.lose(&self.root)?);
-        Ok(losses)
+        Ok(losses.into_iter().map(|(_, phrase)| phrase).chain(self.names.lose(&self.root)?).collect())
     }
 
     /// Records a change. If there is no room for it, all changes are written back, as the kernel may do at any time.

@@ -162,7 +162,7 @@ impl Tracer {
 
     fn begin_call(&mut self, thread: Thread, may_delay: bool) -> io::Result<()> {
         let mut registers = thread.registers()?;
-        if let Some(step) = Descriptors::begin(&mut registers) {
+        if let Some(step) = Step::begin(&mut registers) {
             self.open.insert(thread, Open::Ours(step));
             thread.set_registers(registers)?;
             return thread.resume_until_return();
@@ -218,15 +218,14 @@ impl Tracer {
         let (result, before) = (registers.result(), registers.arguments());
         registers.set_arguments(arguments);
         let is_file = || fs::metadata(format!("/proc/{}/fd/{result}", thread.0)).is_ok_and(|it| it.is_file());
-        if files::returns_descriptor(registers.call()) && is_file() {
-            self.descriptors.watch(thread, process, &mut registers);
-        }
+        let needs_filter = files::returns_descriptor(registers.call()) && is_file();
+        let watched = if needs_filter { self.descriptors.watch(thread, process, &mut registers) } else { Ok(()) };
         if registers.arguments() != before {
             thread.set_registers(registers)?;
         }
         let mut state = lock(&self.machine.state);
         let hangs = effect.map_or(Ok(false), |effect| state.finish(effect, result >= 0))?;
-        if hangs { Ok(()) } else { thread.resume() }
+        if hangs { Ok(()) } else { watched.and_then(|()| thread.resume()) }
     }
 
     /// Ends the call of a thread that is gone. It may have changed a name, and its files may be closed.

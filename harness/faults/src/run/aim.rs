@@ -22,6 +22,8 @@ pub(super) struct Aim {
     lines_read: Vec<u64>,
     rarity: Rarity,
     rng: Rng,
+    /// The time from which a fault has last waited for an update that did not come.
+    awaited_in_vain: Option<Duration>,
     has_found_leader: bool,
     /// The node that has last not been the leader, and the reason.
     last_role: Option<String>,
@@ -37,6 +39,7 @@ impl Aim {
             lines_read: vec![0; nodes],
             rarity: Rarity::default(),
             rng: Rng::of(seed, &[AIM]),
+            awaited_in_vain: None,
             has_found_leader: false,
             last_role: None,
             waits: 0,
@@ -65,10 +68,13 @@ impl Runner<'_> {
         let servers = &self.test.nemesis.servers;
         let index_of = |name: &String| servers.iter().position(|server| server == name);
         let mut fault = planned.clone();
-        if planned.when_serving {
+        // A system that has not served since it was last awaited in vain may be gone for good.
+        if planned.when_serving && lock(self.clients).served_at >= self.aim.awaited_in_vain {
             let limit = Duration::from_millis(self.test.nemesis.timeout_ms) * LONGEST_RECOVERY;
             let since = Some(self.last_change);
-            self.wait(limit, |clients| lock(clients).served_at >= since)?;
+            if !self.wait(limit, |clients| lock(clients).served_at >= since)? {
+                self.aim.awaited_in_vain = since;
+            }
         }
         if let Some(name) = index_of(&planned.leader) {
             fault.leader.clear();
@@ -159,7 +165,9 @@ impl Runner<'_> {
             sleep(STEP_POLL);
         }
         if wanted != ANY_STEP {
-            self.notes.push(format!("No node logged `{wanted}` within {limit:?}, so its fault started without that."));
+            let hint = if wanted.contains("sync") || wanted.contains("rename") { MOMENTS } else { "" };
+            let text = format!("No node logged `{wanted}` within {limit:?}, so its fault started without that.{hint}");
+            self.notes.push(text);
         }
         Ok(None)
     }
@@ -196,6 +204,8 @@ fn reason_not_to_lead(mut process: Process) -> Option<String> {
 const NO_LEADER: &str = "No command `role` succeeded with `leader`, `primary` or `master` as its first word, so the \
                          faults hit random nodes.";
 const NO_STEP: &str = "No node logged one of the `steps` while a fault waited for it.";
+const MOMENTS: &str = " Only a crash can wait for the steps `before a sync`, `after a sync`, `before a rename` and \
+                       `after a rename`.";
 /// The timeouts for which a fault waits until the system completes updates.
 const LONGEST_RECOVERY: u32 = 10;
 /// The time that the commands `role` get.

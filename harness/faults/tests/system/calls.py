@@ -3,7 +3,7 @@
 Each case is a function. It starts with a durable file `f` that contains `old`, and may return a text for the test.
 """
 
-import ctypes, errno, mmap, os, select, signal, subprocess, sys, threading, time
+import ctypes, errno, mmap, os, select, signal, socket, subprocess, sys, threading, time
 
 case, directory, shared = sys.argv[1:]
 libc = ctypes.CDLL(None, use_errno=True)
@@ -129,6 +129,11 @@ def signals() -> str:
 
 def outside() -> None:
     os.fsync(opened(os.path.join(shared, "data"), os.O_CREAT))
+
+
+def passes() -> None:
+    sender, _receiver = socket.socketpair()
+    socket.send_fds(sender, [b"x"], [opened(flags=os.O_DSYNC)])
 
 
 def replaces() -> None:

@@ -52,6 +52,17 @@ fn a_final_read_is_repeated_until_the_limit_of_the_recovery() {
 }
 
 #[test]
+fn the_recovery_asks_for_nothing_else_while_it_waits_only_for_the_read_of_a_set() {
+    let mut adds = 0;
+    let (failure, _) = run(workload::set(), |phase, time, _, request, added| {
+        let is_awaited = phase == Phase::Recovery && time < 900;
+        adds += usize::from(is_awaited && time > 100 && request.function == "add");
+        (!is_awaited || request.function == "add").then(|| Value::list(added.to_vec()))
+    });
+    assert_eq!((failure, adds), (None, 0));
+}
+
+#[test]
 fn a_stall_names_the_client_the_function_or_the_final_request() {
     type Refuses = fn(Phase, usize, &str) -> bool;
     let cases: [(Refuses, _, _); 5] = [

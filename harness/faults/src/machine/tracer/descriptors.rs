@@ -1,32 +1,41 @@
 //! Makes a process stop at the writes to its files, but not at those to its sockets.
 //!
 //! A seccomp filter sees only the number of a descriptor. So when a process opens a file for writing, and that number
-//! is new, we have it install a further filter before the call returns. Its children inherit both. The thread makes two
-//! calls for that: one that maps a page for the filter, and one that installs it.
+//! is new, we have it install a further filter before the call returns. Its children inherit both. The thread makes
+//! three calls for that: it maps a page, installs the filter that we put there, and unmaps the page.
 //!
 //! A signal handler can run before each of them. So each begins as a marked call that stops the thread by itself, and
 //! that carries its state in its arguments.
 
-use super::files;
 use super::filter::{self, Condition, Rule};
+use super::{field, files};
 use nix::libc;
 use proofmark_ptrace::{Registers, Thread};
 use std::collections::{BTreeSet, HashMap};
-use std::io;
+use std::{fs, io};
 
 #[derive(Default)]
 pub(super) struct Descriptors {
-    /// The numbers at which each process is known to stop.
-    watched: HashMap<i32, BTreeSet<i32>>,
+    /// The filters that each process has installed itself.
+    installed: HashMap<i32, BTreeSet<Filter>>,
     /// The registers with which each thread would have returned. A signal handler can add further ones.
     interrupted: HashMap<Thread, Vec<Registers>>,
 }
 
 /// A call that we have a thread make.
 #[derive(Clone, Copy)]
-pub(super) enum Step {
-    Map { descriptor: i32 },
-    Install { descriptor: i32 },
+pub(super) struct Step {
+    number: u64,
+    page: u64,
+    filter: Filter,
+}
+
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+struct Filter {
+    /// The descriptor at which it stops, or [`ALL`].
+    descriptor: i32,
+    /// Whether that syncs its writes. We would not see them in another process, so the filter also stops `sendmsg`.
+    is_synced: bool,
 }
 
 pub(super) fn rule() -> Rule {
@@ -35,28 +44,20 @@ pub(super) fn rule() -> Rule {
 
 impl Descriptors {
     /// Takes a thread that returns with a new descriptor of a file, and changes its registers if that needs a filter.
-    pub(super) fn watch(&mut self, thread: Thread, process: i32, registers: &mut Registers) {
-        let watched = self.watched.entry(process).or_default();
-        let descriptor = if watched.len() < MOST_FILTERS { registers.result() as i32 } else { ALL };
-        if !watched.contains(&descriptor) {
-            self.interrupted.entry(thread).or_default().push(*registers);
-            registers.call_next(libc::SYS_seccomp, marked(0, descriptor));
+    pub(super) fn watch(&mut self, thread: Thread, process: i32, registers: &mut Registers) -> io::Result<()> {
+        let descriptor = registers.result() as i32;
+        let is_synced = files::status_of(thread, descriptor)?.flags & libc::O_DSYNC != 0;
+        let installed = self.installed.entry(process).or_default();
+        if [descriptor, ALL].iter().any(|&descriptor| installed.contains(&Filter { descriptor, is_synced })) {
+            return Ok(());
         }
-    }
-
-    /// Returns the step if a call is a marked one, and gives it the registers of that step.
-    pub(super) fn begin(registers: &mut Registers) -> Option<Step> {
-        let [_, _, address, mark, descriptor, _] = registers.arguments();
-        let descriptor = descriptor as i32;
-        if (registers.call(), mark as i32) != (libc::SYS_seccomp, MARK) {
-            return None;
-        }
-        if address != 0 {
-            return Some(Step::Install { descriptor });
-        }
-        let arguments = [0, PAGE, libc::PROT_READ | libc::PROT_WRITE, libc::MAP_PRIVATE | libc::MAP_ANONYMOUS, -1, 0];
-        registers.replace_call(libc::SYS_mmap, arguments.map(|argument| i64::from(argument).cast_unsigned()));
-        Some(Step::Map { descriptor })
+        // This includes the filters that the process has inherited.
+        let status = fs::read(format!("/proc/{}/status", thread.0))?;
+        let count = field(&String::from_utf8_lossy(&status), "Seccomp_filters:").ok().and_then(|it| it.parse().ok());
+        let descriptor = if count.unwrap_or(installed.len()) < MOST_FILTERS { descriptor } else { ALL };
+        self.interrupted.entry(thread).or_default().push(*registers);
+        Step { number: MAP, page: 0, filter: Filter { descriptor, is_synced } }.comes_next(registers);
+        Ok(())
     }
 
     /// Takes a thread that returns from a step, and sets the registers with which it goes on, also after an error.
@@ -68,50 +69,87 @@ impl Descriptors {
         registers: &mut Registers,
     ) -> io::Result<()> {
         let result = registers.result();
-        if let (Step::Map { descriptor }, Ok(address)) = (step, u64::try_from(result)) {
-            registers.call_next(libc::SYS_seccomp, marked(address, descriptor));
-            return thread.write(address, &filter_at(address, descriptor)?);
-        }
-        *registers = self.interrupted.get_mut(&thread).and_then(Vec::pop).unwrap_or(*registers);
-        match step {
-            Step::Install { descriptor } if result == 0 => {
-                self.watched.entry(process).or_default().insert(descriptor);
-                Ok(())
+        let refusal = || {
+            let cause = io::Error::from_raw_os_error(result.unsigned_abs() as i32);
+            let cause = if result < 0 { cause.to_string() } else { "a thread has one of its own".to_owned() };
+            io::Error::other(format!("a process cannot install a further seccomp filter: {cause}"))
+        };
+        match (step.number, u64::try_from(result)) {
+            (MAP, Ok(page)) => {
+                Step { number: INSTALL, page, ..step }.comes_next(registers);
+                thread.write(page, &step.filter.bytes_at(page)?)
             }
-            _ => Err(io::Error::other(format!("a process cannot install a further seccomp filter (result {result})"))),
+            (INSTALL, _) => {
+                Step { number: UNMAP, ..step }.comes_next(registers);
+                self.installed.entry(process).or_default().insert(step.filter);
+                if result == 0 { Ok(()) } else { Err(refusal()) }
+            }
+            _ => {
+                let original = self.interrupted.get_mut(&thread).and_then(Vec::pop);
+                *registers = original.ok_or_else(|| io::Error::other(FORKED))?;
+                if step.number == UNMAP { Ok(()) } else { Err(refusal()) }
+            }
         }
     }
 
     /// Forgets a thread that has ended. The first thread of a process ends last.
     pub(super) fn forget(&mut self, thread: Thread) {
         self.interrupted.remove(&thread);
-        self.watched.remove(&thread.0);
+        self.installed.remove(&thread.0);
     }
 }
 
-fn marked(address: u64, descriptor: i32) -> [u64; 6] {
-    let [mark, descriptor] = [MARK, descriptor].map(|number| number.cast_unsigned().into());
-    [libc::SECCOMP_SET_MODE_FILTER.into(), libc::SECCOMP_FILTER_FLAG_TSYNC, address, mark, descriptor, 0]
-}
-
-/// Returns the bytes of a `sock_fprog` at an address, followed by its instructions.
-fn filter_at(address: u64, descriptor: i32) -> io::Result<Vec<u8>> {
-    let rule = |(call, index)| match descriptor {
-        ALL => Rule::always(call),
-        value => Rule { call, conditions: vec![Condition::Bits { index, mask: -1, value }] },
-    };
-    let program = filter::compile(files::WITH_DESCRIPTOR.into_iter().map(rule))?;
-    let mut bytes = [(program.len() as u64).to_le_bytes(), (address + 16).to_le_bytes()].concat();
-    for instruction in program {
-        bytes.extend(instruction.code.to_le_bytes());
-        bytes.extend([instruction.jt, instruction.jf]);
-        bytes.extend(instruction.k.to_le_bytes());
+impl Step {
+    /// Returns the step if a call is a marked one, and turns that into the call of the step.
+    pub(super) fn begin(registers: &mut Registers) -> Option<Self> {
+        let [number, is_synced, page, mark, descriptor, _] = registers.arguments();
+        if (registers.call(), mark as i32) != (libc::SYS_seccomp, MARK) {
+            return None;
+        }
+        let word = |number: i32| i64::from(number).cast_unsigned();
+        let (access, flags) = (libc::PROT_READ | libc::PROT_WRITE, libc::MAP_PRIVATE | libc::MAP_ANONYMOUS);
+        let install = [libc::SECCOMP_SET_MODE_FILTER.into(), libc::SECCOMP_FILTER_FLAG_TSYNC, page, 0, 0, 0];
+        match number {
+            MAP => registers.replace_call(libc::SYS_mmap, [0, PAGE, word(access), word(flags), word(-1), 0]),
+            INSTALL => registers.replace_call(libc::SYS_seccomp, install),
+            _ => registers.replace_call(libc::SYS_munmap, [page, PAGE, 0, 0, 0, 0]),
+        }
+        Some(Self { number, page, filter: Filter { descriptor: descriptor as i32, is_synced: is_synced != 0 } })
     }
-    Ok(bytes)
+
+    fn comes_next(self, registers: &mut Registers) {
+        let [mark, descriptor] = [MARK, self.filter.descriptor].map(|number| number.cast_unsigned().into());
+        registers
+            .call_next(libc::SYS_seccomp, [self.number, self.filter.is_synced.into(), self.page, mark, descriptor, 0]);
+    }
 }
 
+impl Filter {
+    /// Returns the bytes of a `sock_fprog` at an address, followed by its instructions.
+    fn bytes_at(self, address: u64) -> io::Result<Vec<u8>> {
+        let rule = |(call, index)| match self.descriptor {
+            ALL => Rule::always(call),
+            value => Rule { call, conditions: vec![Condition::Bits { index, mask: -1, value }] },
+        };
+        let sends = self.is_synced.then(|| Rule::always(libc::SYS_sendmsg));
+        let program = filter::compile(files::WITH_DESCRIPTOR.into_iter().map(rule).chain(sends))?;
+        let mut bytes = [(program.len() as u64).to_le_bytes(), (address + 16).to_le_bytes()].concat();
+        for instruction in program {
+            bytes.extend(instruction.code.to_le_bytes());
+            bytes.extend([instruction.jt, instruction.jf]);
+            bytes.extend(instruction.k.to_le_bytes());
+        }
+        Ok(bytes)
+    }
+}
+
+const FORKED: &str = "a signal handler has forked while its process opened a file";
 const MARK: i32 = 0x6d61_726b;
-const PAGE: i32 = 4096;
+/// The numbers of the steps.
+const MAP: u64 = 0;
+const INSTALL: u64 = 1;
+const UNMAP: u64 = 2;
+const PAGE: u64 = 4096;
 /// Stands for all descriptors.
 const ALL: i32 = -1;
 /// Linux limits the total length of the filters of a process and its ancestors, and each slows its calls down.

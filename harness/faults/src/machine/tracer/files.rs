@@ -34,6 +34,12 @@ pub(super) enum Effect {
     Names(Vec<Entry>),
 }
 
+/// The state of an open file.
+pub(super) struct Status {
+    pub(super) flags: i32,
+    position: u64,
+}
+
 /// The data of a write.
 #[derive(Clone, Copy)]
 enum Length {
@@ -58,6 +64,12 @@ pub(super) const WITH_DESCRIPTOR: [(i64, u8); 6] = [
 pub(super) fn returns_descriptor(call: i64) -> bool {
     use libc::{SYS_creat, SYS_dup, SYS_dup2, SYS_dup3, SYS_fcntl, SYS_open, SYS_openat, SYS_openat2};
     [SYS_open, SYS_creat, SYS_openat, SYS_openat2, SYS_dup, SYS_dup2, SYS_dup3, SYS_fcntl].contains(&call)
+}
+
+pub(super) fn status_of(thread: Thread, descriptor: i32) -> io::Result<Status> {
+    let text = fs::read_to_string(format!("/proc/{}/fdinfo/{descriptor}", thread.0))?;
+    let flags = i32::from_str_radix(field(&text, "flags:")?, 8).map_err(io::Error::other)?;
+    Ok(Status { flags, position: field(&text, "pos:")?.parse().map_err(io::Error::other)? })
 }
 
 pub(super) fn rules() -> Vec<Rule> {
@@ -135,6 +147,7 @@ impl Call<'_> {
                 Ok(Answer::Pass)
             }
             libc::SYS_sync | libc::SYS_syncfs => Ok(self.follow(Effect::SyncAll(Instant::now()))),
+            libc::SYS_sendmsg => self.send(second),
             libc::SYS_io_uring_setup => Ok(self.refuse("io_uring_setup")),
             libc::SYS_io_setup => Ok(self.refuse("io_setup")),
             // The program may also have a filter of its own.
@@ -148,8 +161,7 @@ impl Call<'_> {
         if !metadata.is_file() {
             return Ok(Answer::Pass);
         }
-        let status = fs::read_to_string(format!("/proc/{}/fdinfo/{}", self.thread.0, descriptor as i32))?;
-        let flags = i32::from_str_radix(field(&status, "flags:")?, 8).map_err(io::Error::other)?;
+        let Status { flags, position } = status_of(self.thread, descriptor as i32)?;
         let is_synced = flags & libc::O_DSYNC != 0 || options & (libc::RWF_DSYNC | libc::RWF_SYNC) != 0;
         let Some(id) = self.file(&path, &metadata)? else {
             is_synced.then(|| self.synced(&path)).transpose()?;
@@ -158,11 +170,7 @@ impl Call<'_> {
         let size = metadata.len();
         // Linux appends even if the call has an offset.
         let appends = flags & libc::O_APPEND != 0 && options & RWF_NOAPPEND == 0 || options & libc::RWF_APPEND != 0;
-        let start = match offset {
-            _ if appends => size,
-            Some(offset) => offset,
-            None => field(&status, "pos:")?.parse().map_err(io::Error::other)?,
-        };
+        let start = if appends { size } else { offset.unwrap_or(position) };
         let mut count = self.count(length)?;
         if let Some(answer) = self.obstacle(is_synced.then_some(Moment::BeforeSync)).or_else(|| self.failure()) {
             return Ok(answer);
@@ -280,6 +288,16 @@ impl Call<'_> {
             self.state.remarks.unfollowed.get_or_insert(text);
         }
         Ok(None)
+    }
+
+    /// Fails if a message passes descriptors on. Its process has opened a file whose writes are synced.
+    fn send(&self, header: u64) -> io::Result<Answer> {
+        let [.., control, control_length] = read_words::<6>(self.thread, header)?;
+        let rights = u64::from(libc::SCM_RIGHTS.cast_unsigned()) << 32 | u64::from(libc::SOL_SOCKET.cast_unsigned());
+        if control_length > 0 && read_words::<2>(self.thread, control)?[1] == rights {
+            return Err(io::Error::other("a process with a file in the mode O_DSYNC has sent a descriptor to another"));
+        }
+        Ok(Answer::Pass)
     }
 
     fn refuse(&mut self, name: &'static str) -> Answer {
