@@ -31,7 +31,8 @@ jobs:
           - systems
           - known_bugs async-raft consul galera
           - known_bugs etcd
-          - known_bugs mariadb mongodb nats
+          - known_bugs mariadb mongodb
+          - known_bugs nats redlock sqlite
           - known_bugs patroni rabbitmq redis zookeeper
           - recorders
           - openraft

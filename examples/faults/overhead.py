@@ -92,7 +92,8 @@ def rate(program: str, system: str, fault: dict[str, object]) -> float:
         directory = Path(name)
         (directory / "test.toml").write_text(TEST % (json.dumps(os.path.abspath(__file__)), SYSTEMS[system]))
         faults = [{**fault, "start_ms": 0, "end_ms": 1, "hosts": ["n1"]}]
-        (directory / "plan.json").write_text(json.dumps({"version": 3, "seed": 1, "duration_ms": 200, "faults": faults}))
+        plan = {"version": 3, "seed": 1, "duration_ms": 200, "faults": faults}
+        (directory / "plan.json").write_text(json.dumps(plan))
         command = [program, "faults", "test.toml", "--plan", "plan.json", "--format", "json"]
         result = subprocess.run(command, cwd=directory, stdout=subprocess.PIPE, check=False)
         if not result.stdout:

@@ -1,9 +1,9 @@
 //! The disk and the clocks of a node, with their faults.
 //!
 //! The node's processes run unchanged under `ptrace`. A seccomp filter stops them only at the system calls that change
-//! or sync files, or that concern the time. Unlike a preloaded library, this reaches static programs, and unlike FUSE it
-//! needs no device. Unlike seccomp's notifications, it shows a call's result and each new program, and a signal cannot
-//! make a write fail with `EINTR`.
+//! or sync files, or that concern the time. Unlike a preloaded library, this reaches static programs, and unlike FUSE
+//! it needs no device. Unlike seccomp's notifications, it shows a call's result and each new program, and a signal
+//! cannot make a write fail with `EINTR`.
 #![cfg_attr(not(all(target_os = "linux", target_arch = "x86_64")), allow(dead_code, reason = "there is no tracer"))]
 
 mod clock;
@@ -162,8 +162,8 @@ impl Machine {
         lock(&self.state).is_frozen
     }
 
-    /// Loses the unsynced changes of a node that is down. With `may_tear`, half of the crashes lose only a part of them.
-    /// Returns a phrase for each loss.
+    /// Loses the unsynced changes of a node that is down. With `may_tear`, half of the crashes lose only a part of
+    /// them. Returns a phrase for each loss.
     pub(crate) fn crash(&self, may_tear: bool) -> Vec<String> {
         let state = &mut *lock(&self.state);
         (state.trap, state.is_frozen) = (None, false);

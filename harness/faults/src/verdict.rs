@@ -191,8 +191,8 @@ fn idle_faults(record: &Record) -> Option<String> {
         "No node reached another through the test's links, so no fault separated them. If the nodes tell each other \
          their addresses, use UDP or never talk to each other, set `network = \"namespaces\"`."
     } else if record.bypasses_disks {
-        "No node wrote to a file in its directory, so the faults of disks tested nothing. Have the nodes keep their data \
-         in {dir}."
+        "No node wrote to a file in its directory, so the faults of disks tested nothing. Have the nodes keep \
+         their data in {dir}."
     } else if record.faults.iter().all(|it| !it.had_effect) {
         "No fault had an effect."
     } else if of_links.len() > 1 && lasting >= LONG_SILENCE && of_links.iter().all(|it| !it.had_effect) {

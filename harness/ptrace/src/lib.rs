@@ -136,7 +136,8 @@ impl Thread {
             Restart::Listen => libc::PTRACE_LISTEN,
         };
         // SAFETY: These three requests ignore the address and take the data for the number of a signal. So they neither
-        // read nor write the memory of this process. Both arguments have the size of a pointer, as the C library expects.
+        // read nor write the memory of this process. Both arguments have the size of a pointer, as the C library
+        // expects.
         let result = unsafe { libc::ptrace(request, self.0, 0_usize, libc::c_long::from(signal)) };
         if result == -1 { Err(io::Error::last_os_error()) } else { Ok(()) }
     }

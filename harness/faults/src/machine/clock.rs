@@ -27,7 +27,8 @@ pub(super) struct Offsets {
     pub(super) wall: i64,
 }
 
-/// The memory of a process, with the addresses from which it reads the offsets. `proofmark_ptrace::clock` has their form.
+/// The memory of a process, with the addresses from which it reads the offsets. `proofmark_ptrace::clock` has their
+/// form.
 pub(super) struct Reader {
     pub(super) memory: fs::File,
     pub(super) slots: u64,

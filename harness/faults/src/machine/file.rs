@@ -1,7 +1,7 @@
 //! The unsynced changes of one file.
 //!
-//! A node's writes go to the real file. Before each, we keep the bytes that it replaces and the size of the file. A sync
-//! forgets those, and a crash puts them back. So the cost of both depends only on the new data.
+//! A node's writes go to the real file. Before each, we keep the bytes that it replaces and the size of the file. A
+//! sync forgets those, and a crash puts them back. So the cost of both depends only on the new data.
 
 use proofmark_scenario::Rng;
 use std::collections::VecDeque;
@@ -155,7 +155,8 @@ impl File {
     fn tear(&mut self, Tearing { rng, horizon }: Tearing<'_>) -> (usize, u64) {
         let candidates = self.changes.partition_point(|change| change.at <= horizon);
         let mut kept = rng.below(candidates as u64 + 1) as usize;
-        // Few small writes cross the border of a sector, but the kernel writes whole pages, so those are torn most often.
+        // Few small writes cross the border of a sector, but the kernel writes whole pages, so those are torn most
+        // often.
         if rng.one_in(2) {
             kept = (kept..candidates).find(|&index| self.changes[index].can_tear()).unwrap_or(kept);
         }

@@ -21,8 +21,8 @@ pub(super) struct Id {
 
 /// The changes that a crash would undo, the oldest first.
 ///
-/// Invariant: if a change is durable, so are the earlier ones that it [needs](Change::needs). So the paths of each change
-/// are right again when the later ones have been undone.
+/// Invariant: if a change is durable, so are the earlier ones that it [needs](Change::needs). So the paths of each
+/// change are right again when the later ones have been undone.
 #[derive(Default)]
 pub(super) struct Names(VecDeque<Change>);
 
@@ -120,8 +120,8 @@ impl Change {
         self.entries.iter().any(|entry| entry.directory == directory)
     }
 
-    /// Returns whether it cannot be durable without an earlier change. That holds for one of the same name, or of a name
-    /// below it. A rename between directories also needs their own names, or it could take a durable file along.
+    /// Returns whether it cannot be durable without an earlier change. That holds for one of the same name, or of a
+    /// name below it. A rename between directories also needs their own names, or it could take a durable file along.
     fn needs(&self, earlier: &Self) -> bool {
         let is_move = self.entries.iter().any(|entry| entry.directory != self.entries[0].directory);
         let needs = |own: &Entry, other: &Entry| {

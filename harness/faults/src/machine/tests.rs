@@ -137,8 +137,8 @@ fn after(steps: impl Fn(&mut Node)) -> [String; 2] {
     })
 }
 
-/// fsync(2): "Calling `fsync()` does not necessarily ensure that the entry in the directory containing the file has also
-/// reached disk."
+/// fsync(2): "Calling `fsync()` does not necessarily ensure that the entry in the directory containing the file has
+/// also reached disk."
 #[test]
 fn only_ext4_keeps_the_name_of_a_new_file_that_was_synced() {
     let create = |node: &mut Node| {
