@@ -261,6 +261,16 @@ mod with_machines {
     }
 
     #[test]
+    fn a_run_that_cannot_have_these_faults_uses_the_others_and_says_why() {
+        needs_python!();
+        if crate::surroundings::is_after(&["TMPDIR=/dev/shm"], "true") {
+            let shown = run(&[], &[FaultKind::Crash, FaultKind::Pause]).unwrap().report.to_string();
+            assert!(shown.starts_with("incomplete: ") && shown.contains(", but without crash\n"), "{shown}");
+            assert!(shown.contains("set TMPDIR") && shown.contains("faults: 1, of which 1 had"), "{shown}");
+        }
+    }
+
+    #[test]
     fn a_node_may_end_or_stop_serving_when_its_disk_fails() {
         needs_python!();
         let mut plan = plan(&[FaultKind::FailingDisk]);
