@@ -150,8 +150,7 @@ impl Tracer {
 
     /// Takes a new thread, which has not run yet.
     fn add(&mut self, thread: Thread) -> io::Result<()> {
-        let status = fs::read(format!("/proc/{}/status", thread.0))?;
-        let process = field(&String::from_utf8_lossy(&status), "Tgid:")?.parse().map_err(io::Error::other)?;
+        let process = field(&read_proc(thread, "status")?, "Tgid:")?.parse().map_err(io::Error::other)?;
         self.processes.insert(thread, process);
         if self.machine.parts.clocks && process == thread.0 {
             let reader = vdso::find(process)?;
@@ -253,6 +252,11 @@ fn read_words<const COUNT: usize>(thread: Thread, address: u64) -> io::Result<[u
     let mut words = [[0; 8]; COUNT];
     thread.read(address, words.as_flattened_mut())?;
     Ok(words.map(u64::from_ne_bytes))
+}
+
+/// Reads one of a thread's files in `/proc`. The thread's name, which some of them have, may be no UTF-8.
+fn read_proc(thread: Thread, name: &str) -> io::Result<String> {
+    Ok(String::from_utf8_lossy(&fs::read(format!("/proc/{}/{name}", thread.0))?).into_owned())
 }
 
 /// Returns the addresses of a line of `/proc/PID/maps`.

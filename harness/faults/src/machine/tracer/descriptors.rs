@@ -7,12 +7,12 @@
 //! A signal handler can run before each of them. So each begins as a marked call that stops the thread by itself, and
 //! that carries its state in its arguments.
 
-use super::filter::{self, Condition, Rule};
-use super::{field, files};
+use super::filter::{self, Rule};
+use super::{field, files, read_proc};
 use nix::libc;
 use proofmark_ptrace::{Registers, Thread};
 use std::collections::{BTreeSet, HashMap};
-use std::{fs, io};
+use std::io;
 
 #[derive(Default)]
 pub(super) struct Descriptors {
@@ -39,7 +39,7 @@ struct Filter {
 }
 
 pub(super) fn rule() -> Rule {
-    Rule { call: libc::SYS_seccomp, conditions: vec![Condition::Bits { index: 3, mask: -1, value: MARK }] }
+    Rule::with_value(libc::SYS_seccomp, 3, MARK)
 }
 
 impl Descriptors {
@@ -52,8 +52,7 @@ impl Descriptors {
             return Ok(());
         }
         // This includes the filters that the process has inherited.
-        let status = fs::read(format!("/proc/{}/status", thread.0))?;
-        let count = field(&String::from_utf8_lossy(&status), "Seccomp_filters:").ok().and_then(|it| it.parse().ok());
+        let count = field(&read_proc(thread, "status")?, "Seccomp_filters:").ok().and_then(|it| it.parse().ok());
         let descriptor = if count.unwrap_or(installed.len()) < MOST_FILTERS { descriptor } else { ALL };
         self.interrupted.entry(thread).or_default().push(*registers);
         Step { number: MAP, page: 0, filter: Filter { descriptor, is_synced } }.comes_next(registers);
@@ -129,7 +128,7 @@ impl Filter {
     fn bytes_at(self, address: u64) -> io::Result<Vec<u8>> {
         let rule = |(call, index)| match self.descriptor {
             ALL => Rule::always(call),
-            value => Rule { call, conditions: vec![Condition::Bits { index, mask: -1, value }] },
+            value => Rule::with_value(call, index, value),
         };
         let sends = self.is_synced.then(|| Rule::always(libc::SYS_sendmsg));
         let program = filter::compile(files::WITH_DESCRIPTOR.into_iter().map(rule).chain(sends))?;

@@ -1,7 +1,7 @@
 //! The system calls that change or sync files, and the faults of a running disk.
 
 use super::filter::{Condition, Rule};
-use super::{Answer, addresses_in, field, read_words};
+use super::{Answer, addresses_in, field, read_proc, read_words};
 use crate::machine::State;
 use crate::machine::names::{Entry, Id};
 use nix::libc;
@@ -67,14 +67,20 @@ pub(super) fn returns_descriptor(call: i64) -> bool {
 }
 
 pub(super) fn status_of(thread: Thread, descriptor: i32) -> io::Result<Status> {
-    let text = fs::read_to_string(format!("/proc/{}/fdinfo/{descriptor}", thread.0))?;
+    let text = read_proc(thread, &format!("fdinfo/{descriptor}"))?;
     let flags = i32::from_str_radix(field(&text, "flags:")?, 8).map_err(io::Error::other)?;
     Ok(Status { flags, position: field(&text, "pos:")?.parse().map_err(io::Error::other)? })
 }
 
 pub(super) fn rules() -> Vec<Rule> {
-    #[allow(clippy::wildcard_imports, reason = "this is a list of the library's constants")]
-    use libc::*;
+    use libc::{
+        F_DUPFD, F_DUPFD_CLOEXEC, FICLONE, FICLONERANGE, MAP_ANONYMOUS, MAP_SHARED, MS_SYNC, O_CREAT, O_RDWR, O_TRUNC,
+        O_WRONLY, PROT_WRITE, SYS_copy_file_range, SYS_creat, SYS_dup, SYS_dup2, SYS_dup3, SYS_fallocate, SYS_fcntl,
+        SYS_fdatasync, SYS_fsync, SYS_ftruncate, SYS_io_setup, SYS_io_uring_setup, SYS_ioctl, SYS_link, SYS_linkat,
+        SYS_mkdir, SYS_mkdirat, SYS_mknod, SYS_mknodat, SYS_mmap, SYS_msync, SYS_open, SYS_openat, SYS_openat2,
+        SYS_pwrite64, SYS_pwritev, SYS_rename, SYS_renameat, SYS_renameat2, SYS_rmdir, SYS_symlink, SYS_symlinkat,
+        SYS_sync, SYS_syncfs, SYS_truncate, SYS_unlink, SYS_unlinkat,
+    };
     // These need a file anyway.
     let writes = [SYS_pwrite64, SYS_pwritev, SYS_copy_file_range];
     let copies = [SYS_dup, SYS_dup2, SYS_dup3];
@@ -91,8 +97,7 @@ pub(super) fn rules() -> Vec<Rule> {
     }
     let requests = [(SYS_ioctl, [FICLONE as i32, FICLONERANGE as i32]), (SYS_fcntl, [F_DUPFD, F_DUPFD_CLOEXEC])];
     for (call, values) in requests {
-        rules
-            .extend(values.map(|value| Rule { call, conditions: vec![Condition::Bits { index: 1, mask: -1, value }] }));
+        rules.extend(values.map(|value| Rule::with_value(call, 1, value)));
     }
     rules.push(super::descriptors::rule());
     let is_writable = Condition::Bits { index: 2, mask: PROT_WRITE, value: PROT_WRITE };
@@ -127,15 +132,17 @@ impl Call<'_> {
             libc::SYS_creat => self.open(here, first, libc::O_CREAT | libc::O_TRUNC),
             libc::SYS_openat => self.open(first, second, third as i32),
             libc::SYS_openat2 => self.open(first, second, read_words::<1>(self.thread, third)?[0] as i32),
-            libc::SYS_mkdir | libc::SYS_mknod => self.change_name(here, first, true),
-            libc::SYS_mkdirat | libc::SYS_mknodat => self.change_name(first, second, true),
-            libc::SYS_link | libc::SYS_symlink => self.change_name(here, second, true),
-            libc::SYS_linkat => self.change_name(third, fourth, true),
-            libc::SYS_symlinkat => self.change_name(second, third, true),
-            libc::SYS_unlink | libc::SYS_rmdir => self.change_name(here, first, false),
-            libc::SYS_unlinkat => self.change_name(first, second, false),
-            libc::SYS_rename => self.rename([(here, first), (here, second)]),
-            libc::SYS_renameat | libc::SYS_renameat2 => self.rename([(first, second), (third, fourth)]),
+            libc::SYS_mkdir | libc::SYS_mknod => self.change_name(&self.path(here, first)?, true),
+            libc::SYS_mkdirat | libc::SYS_mknodat => self.change_name(&self.path(first, second)?, true),
+            libc::SYS_link | libc::SYS_symlink => self.change_name(&self.path(here, second)?, true),
+            libc::SYS_linkat => self.change_name(&self.path(third, fourth)?, true),
+            libc::SYS_symlinkat => self.change_name(&self.path(second, third)?, true),
+            libc::SYS_unlink | libc::SYS_rmdir => self.change_name(&self.path(here, first)?, false),
+            libc::SYS_unlinkat => self.change_name(&self.path(first, second)?, false),
+            libc::SYS_rename => self.rename(&self.path(here, first)?, &self.path(here, second)?),
+            libc::SYS_renameat | libc::SYS_renameat2 => {
+                self.rename(&self.path(first, second)?, &self.path(third, fourth)?)
+            }
             libc::SYS_mmap => self.map(fifth),
             libc::SYS_fsync | libc::SYS_fdatasync => {
                 let id = self.synced(&self.descriptor(first))?;
@@ -231,20 +238,20 @@ impl Call<'_> {
         let path = self.path(directory, name)?;
         match fs::metadata(&path) {
             Ok(_) if flags & (libc::O_TRUNC | libc::O_EXCL) == libc::O_TRUNC => self.resize(&path, 0..u64::MAX, false),
-            Err(_) if flags & libc::O_CREAT != 0 => self.change_name(directory, name, true),
+            Err(_) if flags & libc::O_CREAT != 0 => self.change_name(&path, true),
             _ => Ok(Answer::Pass),
         }
     }
 
-    fn change_name(&mut self, directory: u64, name: u64, creates: bool) -> io::Result<Answer> {
-        let entry = self.entry(directory, name)?;
+    fn change_name(&mut self, path: &Path, creates: bool) -> io::Result<Answer> {
+        let entry = self.entry(path)?;
         let Some(entry) = entry.filter(|entry| entry.id().is_none() == creates) else { return Ok(Answer::Pass) };
         let obstacle = self.obstacle(None).or_else(|| self.lack_of_space(creates));
         Ok(obstacle.unwrap_or_else(|| self.follow(Effect::Names(vec![entry]))))
     }
 
-    fn rename(&mut self, [from, to]: [(u64, u64); 2]) -> io::Result<Answer> {
-        match (self.entry(from.0, from.1)?, self.entry(to.0, to.1)?) {
+    fn rename(&mut self, from: &Path, to: &Path) -> io::Result<Answer> {
+        match (self.entry(from)?, self.entry(to)?) {
             (Some(from), Some(to)) => Ok(self
                 .obstacle(Some(Moment::BeforeRename))
                 .unwrap_or_else(|| self.follow(Effect::Names(vec![from, to])))),
@@ -344,8 +351,7 @@ impl Call<'_> {
     }
 
     /// Looks at a name, if it lies in the node's directory.
-    fn entry(&self, directory: u64, name: u64) -> io::Result<Option<Entry>> {
-        let path = self.path(directory, name)?;
+    fn entry(&self, path: &Path) -> io::Result<Option<Entry>> {
         let real = path.parent().and_then(|parent| Some(fs::canonicalize(parent).ok()?.join(path.file_name()?)));
         let real = real.filter(|real| self.state.owns(real) && *real != self.state.disk.root);
         real.map_or(Ok(None), Entry::look_up)

@@ -46,6 +46,11 @@ impl Rule {
         Self { call, conditions: Vec::new() }
     }
 
+    /// Returns the rule for a call whose argument with this index has this value in its lower half.
+    pub(super) fn with_value(call: i64, index: u8, value: i32) -> Self {
+        Self { call, conditions: vec![Condition::Bits { index, mask: -1, value }] }
+    }
+
     /// Returns the rule for a call that has all these flags in the argument with this index.
     pub(super) fn with_flags(call: i64, index: u8, flags: i32) -> Self {
         Self { call, conditions: vec![Condition::Bits { index, mask: flags, value: flags }] }
