@@ -138,9 +138,11 @@ pub(crate) fn generate(metadata: &Metadata) -> PathBuf {
 
     let harness = Path::new(env!("CARGO_MANIFEST_DIR")).join("harness");
     let harness = harness.to_str().expect("cargo takes no other path in a manifest");
+    // The guide enables this feature. In a shared build, it would give all projects a global allocator.
+    let features: &[&str] = if proofmark_test_support::is_deep() { &["mimalloc"] } else { &[] };
     let manifest = format!(
         "[package]\nname = {NAME:?}\nedition = \"2024\"\n\n[[bin]]\nname = {NAME:?}\ntest = false\n\n\
-         [dependencies]\nproofmark-harness = {{ path = {harness:?} }}\nstateright = \"={}\"\n",
+         [dependencies]\nproofmark-harness = {{ path = {harness:?}, features = {features:?} }}\nstateright = \"={}\"\n",
         stateright.version,
     );
     write(&directory.join("Cargo.toml"), manifest);

@@ -1,17 +1,19 @@
 //! Checks a model: searches its states, then judges its properties of whole behaviours.
 
+mod depth_first;
+
 use crate::collections::distinct::index::MOST_ALIKE;
 use crate::control::{Engine, Options, Settings, Watch};
 use crate::identity::{Key, Table, WhileUsable};
 use crate::liveness::{Classes, GraphClaim};
-use crate::model::{AnyModel, Claims, OrderedModel};
-use crate::results::{Collision, Compared, Comparison, Cut, Outcome};
+use crate::model::{AnyModel, Claims, Order, OrderedModel};
+use crate::results::{Collision, Compared, Comparison, Cut, Outcome, Traversal};
 use crate::search::{
-    AnyStepper, BreadthFirst, Failed, Merged, Observed, SearchState, Steady, Stepper, evaluation, in_any_order, oracle,
-    symmetry,
+    AnyStepper, BreadthFirst, DepthFirst, Descent, Failed, Lead, Merged, Observed, SearchState, Steady, Stepper,
+    evaluation, in_any_order, oracle, symmetry,
 };
 use proofmark_vocabulary::Describe;
-use std::cell::Cell;
+use std::cell::RefCell;
 use std::sync::Arc;
 use std::time::Instant;
 
@@ -68,11 +70,14 @@ pub(crate) fn check_as<D: Describe>(
 ) -> Result<(Outcome, Comparison), String> {
     // The oracle must not depend on the packing.
     let any = if settings.options.engine == Engine::Stateright { any.original() } else { any };
-    check_any(any, selected, settings, watch, &|search, observed| native(model.as_ref(), selected, search, observed))
+    check_any(any, selected, settings, watch, &|search| with_stepper(model.as_ref(), selected, search))
 }
 
-/// Searches once with our own engine.
-type Native<'a> = dyn Fn(SearchState<'_>, &mut Observed) -> Result<(Outcome, Comparison), Failed> + 'a;
+/// Runs one search of our own engine with a new stepper, whose refinements have counted no steps.
+type Native<'a> = dyn Fn(&mut Search<'_>) -> Result<(), String> + 'a;
+
+/// A search, which gets the claims that are judged over the graph too.
+type Search<'a> = dyn FnMut(&dyn AnyStepper, &[GraphClaim]) + 'a;
 
 fn check_any(
     any: &AnyModel,
@@ -84,7 +89,7 @@ fn check_any(
     let claims = Arc::new(Claims::new(any, selected));
     claims.refuse_duplicate_names()?;
     let started = Instant::now();
-    let search = |settings: &Settings| search_any(any, &claims, settings, watch, started, native);
+    let search = |settings: &Settings| Check { any, claims: &claims, settings, watch, started, native }.run();
     if !settings.options.symmetry {
         return search(settings);
     }
@@ -102,49 +107,109 @@ fn check_any(
     search(&unreduced).map(|(outcome, comparison)| (outcome, Comparison { asymmetry, ..comparison }))
 }
 
-/// Searches by fingerprints, and again with whole states if that turns out to be necessary.
-fn search_any(
-    any: &AnyModel,
-    claims: &Arc<Claims<AnyModel>>,
-    Settings { options, exact }: &Settings,
-    watch: &dyn Watch,
+/// The inputs of the searches for one outcome.
+struct Check<'a> {
+    any: &'a AnyModel,
+    claims: &'a Arc<Claims<AnyModel>>,
+    settings: &'a Settings,
+    watch: &'a dyn Watch,
     started: Instant,
-    native: &Native<'_>,
-) -> Result<(Outcome, Comparison), String> {
-    let hash_omits = any.hash_omits().filter(|_| !exact);
-    if let Some(omitted) = hash_omits {
-        refuse_omission(omitted, claims)?;
-    }
-    // The compared states and the undecided properties of the last search that had an outcome.
-    let last = Cell::new(Comparison::default());
-    let search = |table: Option<&Arc<Table>>, watch: &dyn Watch| match options.engine {
-        Engine::Native => in_any_order(&|order, observed| {
-            let key = table.map_or(Key::Hash, |table| Key::Exact(table));
-            let search = SearchState::new(OrderedModel { any, order }, key, claims, options, watch, started);
-            let (outcome, comparison) = native(search, observed)?;
-            last.set(comparison);
-            Ok(outcome)
-        }),
-        Engine::Stateright => oracle::check(any, table, claims, options, watch),
-    };
-    let exactly = |known| {
-        let ended = search_exactly(&|table, watch| search(Some(table), watch), known, watch);
-        ended.map(|(outcome, comparison)| (outcome, Comparison { undecided: last.take().undecided, ..comparison }))
-    };
-    // Stateright's search has no levels to sample, so it compares all states.
-    if *exact || options.engine == Engine::Stateright && hash_omits.is_none() {
-        return exactly(None);
-    }
-    match search(None, watch)? {
-        Ok(outcome) => Ok((outcome, Comparison { hash_omits, ..last.take() })),
-        Err(Merged::Certainly(collision)) => exactly(Some(collision)),
-        Err(Merged::Perhaps(unsteady)) => {
-            let (outcome, comparison) = exactly(None)?;
-            if comparison.collision.is_none() && outcome.cut.is_none() {
-                unsteady.give_up();
-            }
-            Ok((outcome, comparison))
+    native: &'a Native<'a>,
+}
+
+/// Results of the searches so far that their outcomes have no fields for.
+struct Record {
+    /// That of the last search with an outcome.
+    comparison: Comparison,
+    /// The search with which the check has begun.
+    traversal: Traversal,
+    /// The reason why a depth-first search was abandoned.
+    lead: Option<Lead>,
+}
+
+impl Check<'_> {
+    fn run(&self) -> Result<(Outcome, Comparison), String> {
+        let possible = depth_first::choose(self.any, self.settings, self.claims);
+        let traversal = if self.settings.depth_first { possible } else { Traversal::BreadthFirst };
+        let record = RefCell::new(Record { comparison: Comparison::default(), traversal, lead: None });
+        let mut result = self.keep_states_apart(&record)?;
+        result.1.traversal = traversal;
+        let would_gain = self.any.has_heap_states() && result.1.compared == Compared::Sample;
+        result.1.favours_depth_first = would_gain && possible == Traversal::DepthFirst && !self.settings.depth_first;
+        if let Some(lead) = record.into_inner().lead {
+            depth_first::complete(self.any, self.claims, lead, &mut result);
         }
+        Ok(result)
+    }
+
+    /// Searches by fingerprints, and again with whole states if that turns out to be necessary.
+    fn keep_states_apart(&self, record: &RefCell<Record>) -> Result<(Outcome, Comparison), String> {
+        let Settings { options, exact, .. } = self.settings;
+        let hash_omits = self.any.hash_omits().filter(|_| !exact);
+        if let Some(omitted) = hash_omits {
+            refuse_omission(omitted, self.claims)?;
+        }
+        let last = || std::mem::take(&mut record.borrow_mut().comparison);
+        let exactly = |known| {
+            let ended = search_exactly(&|table, watch| self.search(Some(table), watch, record), known, self.watch);
+            ended.map(|(outcome, comparison)| (outcome, Comparison { undecided: last().undecided, ..comparison }))
+        };
+        // Stateright's search has no levels to sample, so it compares all states.
+        if *exact || options.engine == Engine::Stateright && hash_omits.is_none() {
+            return exactly(None);
+        }
+        match self.search(None, self.watch, record)? {
+            Ok(outcome) => Ok((outcome, Comparison { hash_omits, ..last() })),
+            Err(Merged::Certainly(collision)) => exactly(Some(collision)),
+            Err(Merged::Perhaps(unsteady)) => {
+                let (outcome, comparison) = exactly(None)?;
+                if comparison.collision.is_none() && outcome.cut.is_none() {
+                    unsteady.give_up();
+                }
+                Ok((outcome, comparison))
+            }
+        }
+    }
+
+    /// Searches with the fingerprints of a table, or else with those of `Hash`.
+    fn search(
+        &self,
+        table: Option<&Arc<Table>>,
+        watch: &dyn Watch,
+        record: &RefCell<Record>,
+    ) -> Result<Steady, String> {
+        let Self { any, claims, started, .. } = *self;
+        let options = &self.settings.options;
+        if options.engine == Engine::Stateright {
+            return oracle::check(any, table, claims, options, watch);
+        }
+        let key = table.map_or(Key::Hash, |table| Key::Exact(table));
+        let begin = |order| SearchState::new(OrderedModel { any, order }, key, claims, options, watch, started);
+        let remember = |(outcome, comparison)| {
+            record.borrow_mut().comparison = comparison;
+            outcome
+        };
+        if record.borrow().traversal == Traversal::DepthFirst && record.borrow().lead.is_none() {
+            match self.once(&mut |stepper, _| descend(stepper, begin(Order::Listed))) {
+                Ok(Err(lead)) => record.borrow_mut().lead = Some(lead),
+                Ok(Ok(result)) => return Ok(Ok(remember(result))),
+                Err(failed) => return failed.end_search(),
+            }
+        }
+        in_any_order(&|order, observed| {
+            self.once(&mut |stepper, of_graph| explore_and_judge(stepper, of_graph, begin(order), observed))
+                .map(remember)
+        })
+    }
+
+    /// Returns the result of one search of our own engine.
+    fn once<T>(
+        &self,
+        search: &mut dyn FnMut(&dyn AnyStepper, &[GraphClaim]) -> Result<T, Failed>,
+    ) -> Result<T, Failed> {
+        let mut result = None;
+        (self.native)(&mut |stepper, of_graph| result = Some(search(stepper, of_graph)))?;
+        result.expect("the search is run unless it is refused")
     }
 }
 
@@ -188,16 +253,30 @@ fn refuse_omission(omitted: &str, claims: &Claims<AnyModel>) -> Result<(), Strin
     ))
 }
 
-fn native<D: Describe>(
+fn with_stepper<D: Describe>(
     model: &D,
     selected: &dyn Fn(&str) -> bool,
-    search: SearchState<'_>,
-    observed: &mut Observed,
-) -> Result<(Outcome, Comparison), Failed> {
+    search: &mut Search<'_>,
+) -> Result<(), String> {
     let claims = &Claims::new(model, selected);
     let classes = claims.needs_graph().then(|| Classes::new(claims)).transpose()?;
     let of_graph = classes.as_ref().map_or(&[][..], |classes| &classes.claims);
-    explore_and_judge(&Stepper { model, claims, classes: classes.as_ref() }, of_graph, search, observed)
+    search(&Stepper { model, claims, classes: classes.as_ref() }, of_graph);
+    Ok(())
+}
+
+/// Searches depth first, and returns the outcome or the reason to search breadth first.
+fn descend(stepper: &dyn AnyStepper, search: SearchState<'_>) -> Result<Result<(Outcome, Comparison), Lead>, Failed> {
+    let (search, cut) = match DepthFirst::new(stepper, search).run()? {
+        (search, Descent::Ended(cut)) => (search, cut),
+        (_, Descent::Abandoned(lead)) => return Ok(Err(lead)),
+    };
+    let (mut outcome, comparison) =
+        evaluation::outcome(search, cut, stepper.witnessed(), &[], &mut Observed::default())?;
+    // These depend on the order of the search.
+    outcome.depth = 0;
+    outcome.actions.iter_mut().for_each(|action| action.distinct = None);
+    Ok(Ok((outcome, comparison)))
 }
 
 fn explore_and_judge(

@@ -11,4 +11,4 @@ mod sample;
 pub(crate) use exact_table::{Table, WhileUsable};
 pub(crate) use fingerprint::{Fingerprinter, Print, collision_probability, fingerprint};
 pub(crate) use key::Key;
-pub(crate) use sample::{MOST_STATES, Rate, Sample, Selected, estimate_bytes};
+pub(crate) use sample::{Rate, Sample, Selected, estimate_bytes};

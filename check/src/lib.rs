@@ -2,7 +2,8 @@
 //!
 //! The search is breadth first, level by level, on several threads, and finds exactly what a sequential
 //! breadth-first search finds, in the same order. So a counterexample is a shortest one, and it is the same on
-//! every run and with any number of threads. See `docs/internals/search.md` for the invariants.
+//! every run and with any number of threads. With [`Settings::depth_first`], a faster search without an order comes
+//! first. See `docs/internals/search.md` for the invariants.
 //!
 //! Start with [`check()`] or [`check_with`], their [`Settings`] and their [`Outcome`].
 //!
@@ -19,11 +20,11 @@
 //! | `identity` | fingerprints, and the comparison of states whose fingerprints match | |
 //! | `paths` | the trace log, and the paths that are computed from it | |
 //! | `liveness` | the graph of steps, and its fair cycles | |
-//! | `search` | the breadth-first search, the test of symmetry, and Stateright's checker as an oracle | |
+//! | `search` | breadth first and depth first, the test of symmetry, and Stateright's checker as an oracle | |
+//! | `simulate` | random walks, for models that are too large to search | [`simulate`] |
 //! | `check` | a whole check in memory, which may take several searches | |
 //! | `large` | the same search on disk, with checkpoints and on several processes | [`large`] |
 //! | `actors` | the same search for Stateright's actor models, with each part of a state stored once | [`actors`] |
-//! | `simulate` | random walks, for models that are too large to search | [`simulate`] |
 //! | `size` | the variables and actions that make a model large | [`size`] |
 //! | `state_space` | the states of a model on demand, for the web explorer | [`state_space`] |
 
@@ -55,9 +56,14 @@ pub use model::{AnyAction, AnyModel, AnyState, behaviour, twin, two_of_one_name}
 pub use proofmark_shrink as shrink;
 pub use results::{
     ActionCoverage, Asymmetry, Collision, Compared, Comparison, Counterexample, Cut, Finding, Outcome, PropertyOutcome,
-    Step, Undecided, counterexample_file, source_location, steps_text, verdict,
+    Step, Traversal, Undecided, counterexample_file, source_location, steps_text, verdict,
 };
 pub use runtime::{memory, panics};
+
+// Each allocation passes through code of the crate that sets the allocator, and users optimise this crate.
+#[cfg(feature = "mimalloc")]
+#[global_allocator]
+static ALLOCATOR: mimalloc::MiMalloc = mimalloc::MiMalloc;
 
 // Former names, which released programs use.
 #[doc(hidden)]

@@ -5,8 +5,10 @@ pub mod counterexample_file;
 mod outcome;
 pub mod source_location;
 pub mod steps_text;
+mod traversal;
 pub mod verdict;
 
 pub(crate) use comparison::PROBE_STEPS;
 pub use comparison::{Asymmetry, Collision, Compared, Comparison, Undecided};
 pub use outcome::{ActionCoverage, Counterexample, Cut, Finding, Outcome, PropertyOutcome, Step};
+pub use traversal::Traversal;

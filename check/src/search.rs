@@ -1,22 +1,26 @@
-//! The breadth-first search. `docs/internals/search.md` has its invariants.
+//! The breadth-first and the depth-first search. `docs/internals/search.md` has their invariants.
 
 mod breadth_first;
+mod depth_first;
 pub(crate) mod evaluation;
 mod expander;
 mod failure;
 mod frontier;
+mod held;
 mod huge_pages;
 mod initial_states;
 pub(crate) mod oracle;
 mod piece_report;
 mod round;
 mod sorted_retry;
+mod stack;
 mod state;
 mod stepper;
 pub(crate) mod symmetry;
 mod visited;
 
 pub(crate) use breadth_first::BreadthFirst;
+pub(crate) use depth_first::{DepthFirst, Descent, Lead};
 pub(crate) use expander::Expander;
 pub(crate) use failure::Failed;
 pub(crate) use frontier::{Child, FULL, Piece, States};

@@ -13,7 +13,9 @@ mod sample;
 mod trace;
 mod walker;
 
+pub(crate) use minimise::minimise;
 pub use run::simulate;
+pub(crate) use trace::Trace;
 
 use crate::results::{Comparison, Outcome};
 use serde::Serialize;

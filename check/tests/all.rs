@@ -3,7 +3,9 @@
 mod actors;
 mod boundary;
 mod collisions;
+mod depth_first;
 mod fairness;
+mod heap_states;
 mod imports;
 mod large;
 mod large_states;

@@ -1,6 +1,6 @@
 //! The text of a panic in a model: how to get there, and what the model was asked.
 
-use proofmark_check::{Cut, Options, check, panics};
+use proofmark_check::{AnyModel, Cut, Options, Settings, check, check_with, panics};
 use proofmark_vocabulary::{Describe, Formula, Model, Plain, Property, Temporal, Value};
 use std::collections::HashSet;
 use std::sync::{Arc, Mutex, PoisonError};
@@ -104,10 +104,14 @@ impl Describe for Tree {
 
 /// Checks a model that panics. Returns the message of the command line, without the source position.
 fn told<D: Describe>(model: D, options: &Options) -> String {
+    told_with(model, &|_| true, &options.clone().into())
+}
+
+fn told_with<D: Describe>(model: D, selected: &dyn Fn(&str) -> bool, settings: &Settings) -> String {
     static ALONE: Mutex<()> = Mutex::new(());
     let alone = ALONE.lock().unwrap_or_else(PoisonError::into_inner);
     panics::install();
-    let told = panics::catch(|| check(&Arc::new(model), |_| true, options, &()));
+    let told = panics::catch(|| check_with(&Arc::new(model), selected, settings, &()));
     // Failed assertions are printed as usual.
     drop(std::panic::take_hook());
     drop(alone);
@@ -157,6 +161,33 @@ fn a_panic_tells_the_steps_the_state_and_what_was_asked() {
     ] {
         assert_told(Tree { broken, from: 9, wrong: None }, TO_14, &format!("{asked}\n  panic: node 14 is broken"));
     }
+}
+
+fn told_depth_first(model: Tree, options: Options) -> String {
+    let mut settings = Settings::from(options);
+    settings.depth_first = true;
+    told_with(model, &|name| name != "arrives", &settings)
+}
+
+/// The erased model has states on the heap, of which the search keeps many instead of computing them again.
+#[test]
+fn the_text_is_the_same_with_kept_states_and_after_a_depth_first_search() {
+    for broken in [Broken::Actions, Broken::NextState, Broken::Boundary, Broken::Property, Broken::StepProperty] {
+        let model = Tree { broken, from: 9_000, wrong: None };
+        let expected = told(model, &threads(1));
+        for count in [1, 4] {
+            assert_eq!(told(AnyModel::new(Arc::new(model)), &threads(count)), expected);
+            assert_eq!(told_depth_first(model, threads(count)), expected);
+        }
+    }
+}
+
+#[test]
+fn a_panic_that_only_the_depth_first_search_reaches_has_its_steps() {
+    let model = Tree { broken: Broken::Property, from: 9_000, wrong: None };
+    let text = told_depth_first(model, Options { max_states: Some(100), ..threads(1) });
+    assert!(text.contains("    13  go right\n          node  8189 -> 16380\n"), "{text}");
+    assert!(text.ends_with("  property: in range\n  panic: node 16380 is broken"), "{text}");
 }
 
 #[test]

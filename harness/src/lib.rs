@@ -7,6 +7,9 @@
 //!
 //! `explorer` (the server of `explore`) and `distributed` (`check --processes` and `--hosts`) are enabled by default.
 //! Without them the harness builds faster, and a command that needs one ends with a usage error that names it.
+//!
+//! `mimalloc` makes that allocator the program's global one. Models whose states have maps or vectors are then checked
+//! about one and a half times as fast. It is not a default, since a program can have only one global allocator.
 
 #![forbid(unsafe_code)]
 
@@ -31,7 +34,7 @@ pub use serde;
 pub mod check {
     pub use proofmark_check::{
         ActionCoverage, Collision, Compared, Comparison, Counterexample, Cut, Details, Engine, Finding, Fingerprint,
-        Options, Outcome, Progress, PropertyOutcome, Settings, Step, Watch, check, check_with,
+        Options, Outcome, Progress, PropertyOutcome, Settings, Step, Traversal, Watch, check, check_with,
     };
 }
 

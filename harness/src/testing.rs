@@ -3,10 +3,12 @@
 //! | function | checks |
 //! | --- | --- |
 //! | [`check`] | any Stateright model |
-//! | [`check_with`] | the same, with limits of your own |
+//! | [`check_depth_first`] | the same, about twice as fast if its states have maps or vectors |
+//! | [`check_with`] | the same as `check`, with limits of your own |
 //! | [`check_exactly`] | the same, and compares all states with `==` even if they are many |
 //! | [`check_actors`] | an `ActorModel`, several times as fast |
-//! | [`check_actors_with`] | the same, with limits of your own |
+//! | [`check_actors_depth_first`] | the same, depth first |
+//! | [`check_actors_with`] | the same as `check_actors`, with limits of your own |
 //! | [`check_described`] | a model with fairness or symmetry, or any other that implements [`Describe`] |
 //! | [`check_bounds`] | a [`Catalogued`] model, at all bounds of the profile `ci` |
 //! | [`check_bound`] | the same, at one bound |
@@ -24,7 +26,7 @@ use crate::cli::trace::MOST_STATES;
 use crate::cli::{behaviour, human};
 use proofmark_check::actors::{Actors, CheckableActor, CheckableHistory};
 use proofmark_check::verdict::{Judgement, PropertyVerdict, Verdict};
-use proofmark_check::{Options, Settings, Step, counterexample_file, memory, panics};
+use proofmark_check::{Options, Settings, Step, Traversal, counterexample_file, memory, panics};
 use proofmark_conform::links::{Link, LinkResult, Linked, Plan};
 use proofmark_conform::outcome::{ConformVerdict, Conformance};
 use proofmark_conform::steps::Protocol;
@@ -47,6 +49,16 @@ use std::sync::{Mutex, PoisonError};
 #[track_caller]
 pub fn check<M: Checkable>(model: M) {
     check_with(model, &Options { fail_fast: true, ..Options::default() });
+}
+
+/// Checks a Stateright model as [`check`] does, but [depth first](Settings::depth_first). A violation is still shown by
+/// a shortest counterexample. A model with an `eventually` property is searched breadth first.
+///
+/// # Panics
+/// Unless the verdict is *ok*.
+#[track_caller]
+pub fn check_depth_first<M: Checkable>(model: M) {
+    check_plain(model, depth_first());
 }
 
 /// Checks a Stateright model as [`check`] does, with other limits.
@@ -107,6 +119,17 @@ pub fn check_actors<A: CheckableActor, C: Send + Sync + 'static, H: CheckableHis
     model: impl Into<Actors<A, C, H>>,
 ) {
     check_actors_with(model, &Options { fail_fast: true, ..Options::default() });
+}
+
+/// Checks an actor model as [`check_actors`] does, but [depth first](Settings::depth_first).
+///
+/// # Panics
+/// Unless the verdict is *ok*.
+#[track_caller]
+pub fn check_actors_depth_first<A: CheckableActor, C: Send + Sync + 'static, H: CheckableHistory>(
+    model: impl Into<Actors<A, C, H>>,
+) {
+    check_only(&Registry::new().actors(model_name::<A>(), "", once(model.into())), depth_first());
 }
 
 /// Checks an actor model as [`check_actors`] does, with other limits.
@@ -267,6 +290,9 @@ fn judge(row: &ModelEntry, bound: Option<&str>, mut settings: Settings) -> Judge
     if comparison.has_warning() {
         eprintln!("warning: {}: {}", row.name, comparison.lines().join("\n  "));
     }
+    if let Some(remark) = comparison.traversal.remark().filter(|_| comparison.traversal != Traversal::DepthFirst) {
+        eprintln!("note: {}: {remark}", row.name);
+    }
     for clause in human::partly_tested(&judgement) {
         eprintln!("note: {}: {clause}", row.name);
     }
@@ -275,6 +301,12 @@ fn judge(row: &ModelEntry, bound: Option<&str>, mut settings: Settings) -> Judge
 
 fn failing_fast() -> Settings {
     Options { fail_fast: true, ..Options::default() }.into()
+}
+
+fn depth_first() -> Settings {
+    let mut settings = failing_fast();
+    settings.depth_first = true;
+    settings
 }
 
 /// Does work that takes all processors, when no other such work is under way in this process.

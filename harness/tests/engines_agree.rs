@@ -2,10 +2,14 @@
 //! shown as a counterexample is one.
 
 use crate::common::random::{graphs, large, of_behaviours, of_states_and_steps};
-use crate::common::{Claim, Fair, Graph, LABELS, NAMES, check_all, naive, one_thread, property, verdict, verdict_of};
-use proofmark_harness::check::{Engine, Fingerprint, Options, Outcome};
+use crate::common::{
+    Claim, Fair, Graph, LABELS, NAMES, Quotient, check_all, naive, one_thread, property, verdict, verdict_of,
+};
+use proofmark_check::AnyModel;
+use proofmark_harness::check::{Engine, Fingerprint, Options, Outcome, Settings, Traversal, check_with};
 use proofmark_vocabulary::Strength;
 use proptest::prelude::*;
+use std::sync::Arc;
 
 proptest! {
     #![proptest_config(ProptestConfig { failure_persistence: None, cases: 500, ..ProptestConfig::default() })]
@@ -77,6 +81,69 @@ proptest! {
                 naive::assert_violates(&graph, claim, &path, found.back_to);
                 let way = found.back_to.unwrap_or(path.len() - 1);
                 prop_assert_eq!(Some(way), nearest, "{:?} has a nearer loop", claim);
+            }
+        }
+    }
+}
+
+proptest! {
+    #![proptest_config(ProptestConfig { failure_persistence: None, cases: 1000, ..ProptestConfig::default() })]
+
+    /// Most random graphs violate one of the claims, so each case selects only some.
+    #[test]
+    fn depth_first_too(
+        graph in graphs(12, of_states_and_steps()),
+        selected: [bool; 5],
+        (threads, fail_fast, exact) in (1..4_usize, any::<bool>(), any::<bool>()),
+    ) {
+        let selected = |name: &str| selected[NAMES.iter().position(|claim| *claim == name).unwrap_or(4)];
+        let mut settings = Settings::from(Options { threads, fail_fast, ..Options::default() });
+        settings.exact = exact;
+        assert_same_depth_first(&graph, &selected, settings);
+    }
+}
+
+/// Asserts that a depth-first check has the outcome of a breadth-first one, apart from what it cannot know.
+fn assert_same_depth_first(graph: &Graph, selected: &dyn Fn(&str) -> bool, mut settings: Settings) -> Outcome {
+    let graph = Arc::new(graph.clone());
+    let (mut expected, _) = check_with(&graph, selected, &settings, &()).unwrap();
+    settings.depth_first = true;
+    let (found, comparison) = check_with(&graph, selected, &settings, &()).unwrap();
+    if expected.properties.iter().any(|property| property.counterexample().is_some()) {
+        assert_eq!(comparison.traversal, Traversal::BreadthFirstAfterViolation);
+    } else {
+        assert_eq!(comparison.traversal, Traversal::DepthFirst);
+        expected.depth = 0;
+        expected.actions.iter_mut().for_each(|action| action.distinct = None);
+    }
+    assert_eq!(told(&found), told(&expected), "{settings:?}");
+    found
+}
+
+#[test]
+fn a_depth_first_search_counts_alike_on_any_number_of_threads() {
+    let allows_all = Quotient { initial: vec![0, 1, 2], allowed: [[true; 3]; 3] };
+    let graph = Graph { claims: vec![Claim::Can(3), Claim::Refines(allows_all)], ..large(60_000, 7) };
+    for threads in [1, 2, 5, 16] {
+        for fingerprint in [Fingerprint::Bits64, Fingerprint::Bits128] {
+            let options = Options { threads, fingerprint, ..Options::default() };
+            assert!(assert_same_depth_first(&graph, &|_| true, options.into()).distinct > 40_000);
+        }
+    }
+}
+
+/// The erased model has states on the heap, of which the search keeps many instead of computing them again.
+#[test]
+fn nothing_depends_on_whether_states_are_kept() {
+    let safety = Graph { claims: many_states().claims[..3].to_vec(), ..many_states() };
+    for graph in [many_states(), safety] {
+        let erased = AnyModel::new(Arc::new(graph.clone()));
+        for max_states in [None, Some(4_097), Some(30_000)] {
+            let options = Options { max_states, ..one_thread() };
+            let expected = told(&check_all(&graph, &options));
+            for (threads, fingerprint) in [(1, Fingerprint::Bits128), (3, Fingerprint::Bits64)] {
+                let found = check_all(&erased, &Options { threads, fingerprint, ..options.clone() });
+                assert_eq!(told(&found), expected, "{threads} threads, {max_states:?}");
             }
         }
     }

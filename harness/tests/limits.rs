@@ -181,7 +181,7 @@ impl Model for Endless {
     }
 
     fn next_state(&self, state: &u64, branch: u64) -> Option<u64> {
-        assert!(*state != self.panics_at, "a mistake in the model, made by a test");
+        assert!(*state < self.panics_at, "a mistake in the model, made by a test");
         Some(state.wrapping_mul(self.branches) + 1 + branch)
     }
 

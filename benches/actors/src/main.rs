@@ -49,8 +49,11 @@ fn bench_name(example: &Example) -> String {
 /// Measures all checkers in turn, so that a change in the machine's load affects them alike.
 fn measure(example: &Example, threads: usize, runs: Runs) -> Result<()> {
     let bench = &bench_name(example);
-    let subjects =
-        Subject::value_variants().iter().filter(|&&subject| example.has_history || subject != Subject::History);
+    let subjects = Subject::value_variants().iter().filter(|subject| match subject {
+        Subject::History => example.has_history,
+        Subject::DepthFirst => example.depth.is_none(),
+        _ => true,
+    });
     let mut results: Vec<_> = subjects.map(|&subject| (subject, Vec::new())).collect();
     for _ in 0..runs.get() {
         for (subject, runs) in &mut results {

@@ -17,7 +17,9 @@ use std::time::Instant;
 pub enum Subject {
     /// The unchanged model, as `Registry::actors` checks it.
     Actors,
-    /// The same, with linearizability declared as a property of the history.
+    /// The same, depth first.
+    DepthFirst,
+    /// The same as `actors`, with linearizability declared as a property of the history.
     History,
     /// The unchanged model, as `Registry::plain` checks it.
     Plain,
@@ -46,6 +48,7 @@ impl Subject {
     pub fn name(self) -> &'static str {
         match self {
             Subject::Actors => "proofmark",
+            Subject::DepthFirst => "proofmark, depth first",
             Subject::History => "proofmark, history property",
             Subject::Plain => "proofmark, plain",
             Subject::Bfs => "stateright 0.31 bfs",
@@ -74,7 +77,8 @@ impl Job {
         declare: impl FnOnce(Actors<A, C, H>) -> Actors<A, C, H>,
     ) -> Run {
         let max_depth = self.depth.map(|depth| depth as u64);
-        let settings = Settings::from(Options { threads: self.threads, max_depth, ..Options::default() });
+        let mut settings = Settings::from(Options { threads: self.threads, max_depth, ..Options::default() });
+        settings.depth_first = self.subject == Subject::DepthFirst;
         let states = |checked: Result<(Outcome, _), String>| checked.expect("the options fit").0.distinct;
         let packed = |model| states(actors::check_with(&Arc::new(model), &|_| true, &settings, &()));
         let peer = |model: ActorModel<A, C, H>| {
@@ -85,7 +89,7 @@ impl Job {
         let finish =
             |states| Run { states, seconds: started.elapsed().as_secs_f64(), peak_bytes: memory::high_water() };
         match self.subject {
-            Subject::Actors => finish(packed(Actors::new(model))),
+            Subject::Actors | Subject::DepthFirst => finish(packed(Actors::new(model))),
             Subject::History => finish(packed(declare(Actors::new(model)))),
             Subject::Plain => finish(states(check_with(&Arc::new(Plain(model)), &|_| true, &settings, &()))),
             Subject::Bfs => finish(peer(model).spawn_bfs().join().unique_state_count() as u64),

@@ -10,6 +10,9 @@ pub const SUITES: &[Suite] = &[
         .with_parts()
         .with_helpers("--release -p proofmark-benches --bin with-mimalloc --bin with-system-allocator")
         .taking(&["--runs", "--participants", "--large"]),
+    Suite::new("plain", "models with maps and vectors, against Stateright", "--release -p proofmark-plain-benches --")
+        .with_parts()
+        .taking(&["--runs"]),
     Suite::new("actors", "actor models, against Stateright", "--release -p proofmark-actor-benches --")
         .with_parts()
         .taking(&["--runs"]),

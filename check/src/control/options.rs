@@ -36,6 +36,10 @@ pub struct Settings {
     /// Whether all states are kept in memory and compared with `==`, even if the model declares that its `Hash` omits
     /// variables. By default, a large search compares only a sample.
     pub exact: bool,
+    /// Whether the search is depth first. That is faster and needs less memory if states own memory on the heap, but
+    /// does not find [the depth](crate::Outcome::depth). A violation still gets a shortest counterexample, from a
+    /// breadth-first search. [`Comparison::traversal`](crate::Comparison::traversal) says which search has the result.
+    pub depth_first: bool,
 }
 
 /// A search engine.
@@ -76,6 +80,6 @@ impl Default for Options {
 
 impl From<Options> for Settings {
     fn from(options: Options) -> Self {
-        Self { options, exact: false }
+        Self { options, exact: false, depth_first: false }
     }
 }

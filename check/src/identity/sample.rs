@@ -1,10 +1,10 @@
 //! The states that a search keeps in order to compare them with later ones of the same fingerprint.
 //!
-//! It keeps all states until they fill the sample's capacity. From then on it keeps those whose fingerprint ends in a
-//! number of zeros, so that colliding states are chosen together. That number is chosen anew for each level.
+//! It keeps all of the first states. From then on it keeps those whose fingerprint ends in a number of zeros, so that
+//! colliding states are chosen together. That number is chosen anew for each level.
 
 use super::fingerprint::Print;
-use crate::model::{AnyState, ErasedState};
+use crate::model::{AnyModel, AnyState, ErasedState};
 use crate::results::Collision;
 use crate::runtime::panics::isolate;
 use foldhash::fast::FixedState;
@@ -20,6 +20,23 @@ pub(crate) struct Sample {
     earlier: ByPrint<(AnyState, usize)>,
     /// Number of levels that have begun.
     levels: u64,
+    /// Number of states in those levels.
+    found: u64,
+    /// Number of states that were ever kept.
+    copies: u64,
+}
+
+/// The size of a sample, which depends on the cost of copying and comparing a state.
+#[derive(Clone, Copy)]
+struct Effort {
+    /// A search compares all its states if they are no more than these.
+    all: usize,
+    /// Number of states that may be kept at a time.
+    capacity: usize,
+    /// The mask of the highest rate that a larger search can afford in all levels.
+    sustained: u64,
+    /// A bound on the heap of a state, in bytes for each character of its `Debug` text.
+    heap_per_character: usize,
 }
 
 /// The rule that selects states.
@@ -34,8 +51,10 @@ pub(crate) struct Rate {
     initial: [u64; 4],
     /// Bytes that the states may occupy.
     budget: usize,
-    /// Number of states that fit into the budget.
-    capacity: usize,
+    /// Its capacity is lowered to the number of states that fit into the budget.
+    effort: Effort,
+    /// Whether the search has levels. Otherwise all states but the initial ones count as one level.
+    has_levels: bool,
     /// Whether all states so far were selected and kept.
     is_complete: bool,
 }
@@ -51,20 +70,28 @@ type ByPrint<T> = HashMap<Print, T, FixedState>;
 
 impl Sample {
     /// Returns a sample that begins with all states. `memory` is the limit of the process.
-    pub(crate) fn new(memory: Option<u64>) -> Self {
+    pub(crate) fn new(model: &AnyModel, memory: Option<u64>) -> Self {
         let budget = memory.map_or(MOST_BYTES, |limit| MOST_BYTES.min((limit / 16) as usize));
-        Self { rate: Rate { mask: 0, budget, capacity: MOST_STATES, is_complete: true, ..Rate::NONE }, ..Self::none() }
+        let effort = if model.has_heap_states() { HEAP_STATES } else { FLAT_STATES };
+        Self { rate: Rate { mask: 0, budget, effort, is_complete: true, ..Rate::NONE }, ..Self::none() }
     }
 
     /// Returns a sample that has only some states of each level from the start.
-    pub(crate) fn partial(memory: Option<u64>) -> Self {
-        let sample = Self::new(memory);
+    pub(crate) fn partial(model: &AnyModel, memory: Option<u64>) -> Self {
+        let sample = Self::new(model, memory);
         Self { rate: Rate { is_complete: false, ..sample.rate }, ..sample }
     }
 
     /// Returns a sample that selects no state.
     pub(crate) fn none() -> Self {
-        Self { rate: Rate::NONE, level: ByPrint::default(), earlier: ByPrint::default(), levels: 0 }
+        Self {
+            rate: Rate::NONE,
+            level: ByPrint::default(),
+            earlier: ByPrint::default(),
+            levels: 0,
+            found: 0,
+            copies: 0,
+        }
     }
 
     pub(crate) fn rate(&self) -> Rate {
@@ -76,6 +103,11 @@ impl Sample {
         self.rate.is_complete
     }
 
+    /// Returns whether a search of so many states may compare all of them.
+    pub(crate) fn may_hold(&self, states: u64) -> bool {
+        states <= self.rate.effort.all as u64
+    }
+
     /// Returns whether a state of this fingerprint is kept.
     pub(crate) fn contains(&self, print: Print) -> bool {
         self.level.contains_key(&print) || self.earlier.contains_key(&print)
@@ -83,11 +115,11 @@ impl Sample {
 
     /// Prepares for the successors of a level of `width` states.
     pub(crate) fn begin_level(&mut self, width: u64) {
-        if self.rate.capacity == 0 {
+        if self.rate.effort.capacity == 0 {
             return;
         }
         // The level that has just ended stays whole, since a state often collides with its parent.
-        if !self.rate.is_complete && self.earlier.len() > self.rate.capacity / 2 {
+        if !self.rate.is_complete && self.earlier.len() > self.rate.effort.capacity / 2 {
             self.thin();
         }
         let mut ended: Vec<_> = std::mem::take(&mut self.level).into_iter().collect();
@@ -97,14 +129,24 @@ impl Sample {
         }
         self.earlier.extend(ended.into_iter().enumerate().map(|(rank, (print, state))| (print, (state, rank))));
         self.levels += 1;
-        self.rate.mask = 0;
-        self.rate.expected = width.div_ceil(PER_LEVEL).next_power_of_two() - 1;
+        self.found += width;
+        // The copies may be twice as many as the sustained rate would make.
+        let Effort { all, sustained, .. } = self.rate.effort;
+        let is_affordable = self.rate.is_complete || self.copies <= all as u64 + 2 * self.found / (sustained + 1);
+        self.rate.mask = if is_affordable { 0 } else { sustained };
+        self.rate.expected = sustained.max(width.div_ceil(PER_LEVEL).next_power_of_two() - 1);
+    }
+
+    /// Prepares for all states after the initial ones, in a search without levels.
+    pub(crate) fn begin_only_level(&mut self) {
+        self.begin_level(0);
+        self.rate.has_levels = false;
     }
 
     /// Reduces the earlier levels to a quarter of the capacity. Wide levels give way first.
     fn thin(&mut self) {
         let mut order: Vec<_> = self.earlier.iter().map(|(&print, &(_, rank))| (rank, rarity(print))).collect();
-        let (_, &mut first_dropped, _) = order.select_nth_unstable(self.rate.capacity / 4);
+        let (_, &mut first_dropped, _) = order.select_nth_unstable(self.rate.effort.capacity / 4);
         let initial = self.rate.initial;
         self.earlier.retain(|&print, (_, rank)| (*rank, rarity(print)) < first_dropped || initial.contains(&print.low));
     }
@@ -121,8 +163,15 @@ impl Sample {
         let mut least: Option<(Print, AnyState, AnyState)> = None;
         for (print, (state, second)) in piece.states {
             let earlier = self.earlier.get(&print).map(|(state, _)| state);
-            let known = earlier.unwrap_or_else(|| self.level.entry(print).or_insert_with(|| state.clone()));
-            let unequal = if known.is(state.erased()) { second } else { Some(state) };
+            let mut is_new = false;
+            let known = earlier.unwrap_or_else(|| {
+                self.level.entry(print).or_insert_with(|| {
+                    is_new = true;
+                    state.clone()
+                })
+            });
+            self.copies += u64::from(is_new);
+            let unequal = if is_new || known.is(state.erased()) { second } else { Some(state) };
             if let Some(unequal) = unequal.filter(|_| least.as_ref().is_none_or(|least| print < least.0)) {
                 least = Some((print, known.clone(), unequal));
             }
@@ -138,7 +187,8 @@ impl Sample {
     /// Weighs a state of a piece that may double the level. A long series of narrow levels is weighed now and then.
     fn weigh(&mut self, piece: &Selected) {
         let may_double = (self.level.len() + piece.states.len()).checked_ilog2() > self.level.len().checked_ilog2();
-        let is_due = piece.states.len() >= LEAST_STATES || self.levels.is_multiple_of(WEIGHED_EVERY);
+        let is_wide = piece.states.len() >= LEAST_STATES || !self.rate.has_levels;
+        let is_due = is_wide || self.levels.is_multiple_of(WEIGHED_EVERY);
         if may_double
             && is_due
             && let Some((_, (state, _))) = piece.states.iter().min_by_key(|(print, _)| **print)
@@ -150,7 +200,11 @@ impl Sample {
 
 /// Estimates the bytes of a state. Twice the length of its text stands for what it has on the heap.
 pub(crate) fn estimate_bytes(state: &dyn ErasedState) -> usize {
-    size_of_val(state) + 2 * isolate(|| format!("{state:?}").len()).unwrap_or(0)
+    size_of_val(state) + 2 * text_length(state)
+}
+
+fn text_length(state: &dyn ErasedState) -> usize {
+    isolate(|| format!("{state:?}").len()).unwrap_or(0)
 }
 
 /// Returns a key that is least for the fingerprints that the lowest rates select.
@@ -160,8 +214,15 @@ fn rarity(print: Print) -> (u64, u64) {
 
 impl Rate {
     /// No fingerprint is zero, so this selects none.
-    pub(crate) const NONE: Self =
-        Self { mask: u64::MAX, expected: 0, initial: [0; 4], budget: 0, capacity: 0, is_complete: false };
+    pub(crate) const NONE: Self = Self {
+        mask: u64::MAX,
+        expected: 0,
+        initial: [0; 4],
+        budget: 0,
+        effort: Effort { all: 0, capacity: 0, sustained: 0, heap_per_character: 0 },
+        has_levels: true,
+        is_complete: false,
+    };
 
     #[inline]
     fn selects(&self, print: Print) -> bool {
@@ -170,10 +231,10 @@ impl Rate {
 
     /// Halves the rate until the states of a level fit beside `earlier` ones, and drops those that it deselects.
     ///
-    /// Each level begins at the full rate and gives it up after a few states. So a level that is far narrower than
-    /// the one before it has a sample too, and a wide one costs little.
+    /// A level begins at the full rate if the search can afford that, and gives it up after a few states. So a level
+    /// that is far narrower than the one before it has a sample too, and a wide one costs little.
     fn fit<T>(&mut self, states: &mut ByPrint<T>, earlier: usize) {
-        self.is_complete &= self.mask == 0 && states.len() + earlier <= self.capacity;
+        self.is_complete &= self.mask == 0 && states.len() + earlier <= self.effort.all.min(self.effort.capacity);
         while !self.is_complete && states.len() > self.room() {
             self.mask = self.mask << 1 | 1;
             states.retain(|&print, _| self.selects(print));
@@ -182,13 +243,14 @@ impl Rate {
 
     /// Returns the number of states that a level may have at this rate. The initial ones always fit.
     fn room(&self) -> usize {
-        (self.capacity / 8).min(if self.mask < self.expected { LEAST_STATES } else { usize::MAX })
+        let share = if self.has_levels { self.effort.capacity / 8 } else { self.effort.capacity };
+        share.min(if self.mask < self.expected { LEAST_STATES } else { usize::MAX })
     }
 
     /// Lowers the capacity to the number of states like this one that fit.
     fn weigh(&mut self, state: &dyn ErasedState) {
-        let bytes = OVERHEAD + estimate_bytes(state);
-        self.capacity = self.capacity.min((self.budget / bytes).max(LEAST_STATES));
+        let bytes = OVERHEAD + size_of_val(state) + self.effort.heap_per_character * text_length(state);
+        self.effort.capacity = self.effort.capacity.min((self.budget / bytes).max(LEAST_STATES));
     }
 }
 
@@ -203,6 +265,11 @@ impl Selected {
         if self.rate.selects(print) {
             self.add(print, state);
         }
+    }
+
+    /// Returns the number of states.
+    pub(crate) fn len(&self) -> usize {
+        self.states.len()
     }
 
     /// Returns the states, and selects no further ones.
@@ -230,8 +297,13 @@ impl Selected {
     }
 }
 
-/// A search compares all its states if they are no more than these, and if they fit into [`MOST_BYTES`].
-pub(crate) const MOST_STATES: usize = 1 << 16;
+/// The effort for states that own no memory on the heap. Keeping one takes about a microsecond.
+const FLAT_STATES: Effort = Effort { all: 1 << 16, capacity: 1 << 16, sustained: 0, heap_per_character: 0 };
+
+/// The effort for other states. Each step to a selected state takes about three times as long as another step. A
+/// text says little about the heap: a tree with one entry has room for eleven.
+const HEAP_STATES: Effort = Effort { all: 1 << 11, capacity: 1 << 11, sustained: 63, heap_per_character: 8 };
+
 const MOST_BYTES: usize = 64 << 20;
 
 /// The capacity for states of any size. A level gives up a rate that is higher than expected after as many states.

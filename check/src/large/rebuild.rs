@@ -99,7 +99,7 @@ impl Rebuilder {
         let common = Arc::new(Common { roots: Roots::new(model, order), claims });
         let make = |_| {
             let trail = trail();
-            let expander = Expander::new(trail.stepper().empty_states(), common.report(), RECENT);
+            let expander = Expander::new(trail.stepper().as_ref(), common.report(), RECENT);
             Self { common: Arc::clone(&common), trail, expander }
         };
         (0..count).map(make).collect()
@@ -130,6 +130,10 @@ impl Rebuilder {
             report.panicked = Some(Panicked { number: paths.first, state: None, question: Question::State, panic });
         }
         report
+    }
+
+    pub(super) fn model(&self) -> &AnyModel {
+        &self.common.roots.model
     }
 
     /// Adds the initial states to the sample. The coordinator reports their collisions and panics.

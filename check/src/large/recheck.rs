@@ -2,7 +2,7 @@
 //! it generates, and none those from before a checkpoint.
 
 use crate::collections::distinct::Distinct;
-use crate::identity::{Key, MOST_STATES, Sample, Selected};
+use crate::identity::{Key, Sample, Selected};
 use crate::results::{Collision, Compared};
 use crate::runtime::panics::isolate;
 use crate::search::{SearchState, print_and_offer};
@@ -22,15 +22,16 @@ pub(super) enum Rechecked {
 
 /// Generates and compares the initial states, and the successors of the first `parents` states.
 pub(super) fn recheck(search: &SearchState<'_>, parents: u64) -> Rechecked {
-    if search.distinct > MOST_STATES as u64 || search.any.compared() != Compared::Sample {
+    let sample = Sample::new(search.any, search.options.memory);
+    if !sample.may_hold(search.distinct) || search.any.compared() != Compared::Sample {
         return Rechecked::Undecided;
     }
     // The search reports the panics that count.
-    isolate(|| compare(search, parents as usize)).unwrap_or(Rechecked::Undecided)
+    isolate(|| compare(search, sample, parents as usize)).unwrap_or(Rechecked::Undecided)
 }
 
-fn compare(search: &SearchState<'_>, parents: usize) -> Rechecked {
-    let (model, round, mut sample) = (search.any, search.round(), Sample::new(search.options.memory));
+fn compare(search: &SearchState<'_>, mut sample: Sample, parents: usize) -> Rechecked {
+    let (model, round) = (search.any, search.round());
     let (mut states, mut expanded) = (Distinct::of([]), 0);
     let mut successors = search.order.initial(model);
     loop {

@@ -178,7 +178,6 @@ impl<'a> Worker<'a> {
 
     fn start(&mut self, Method { order, by_text, compares }: Method, runs: &RunRecords) -> Result<(), String> {
         self.key = if by_text { Key::Text } else { Key::Hash };
-        self.sample = Mutex::new(if compares { Sample::partial(self.options.memory) } else { Sample::none() });
         self.depth = 0;
         self.grace.restart(self.options.timeout);
         self.partitions.clear();
@@ -186,6 +185,8 @@ impl<'a> Worker<'a> {
         self.kept.clear();
         self.pending_bytes = 0;
         self.rebuilders = (self.make_rebuilders)(order, self.options.threads.max(1) * REBUILDERS_PER_THREAD);
+        let model = self.rebuilders[0].model();
+        self.sample = Mutex::new(if compares { Sample::partial(model, self.options.memory) } else { Sample::none() });
         let owned: Vec<_> = (self.rank()..PARTITIONS).step_by(self.size()).collect();
         let limits = (self.budget.tables() / owned.len() as u64, self.budget.unwritten() / owned.len() as u64);
         let (disk, usage, width) = (&self.plan.disk, &self.usage, self.width);

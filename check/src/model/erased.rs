@@ -60,6 +60,11 @@ impl AnyModel {
         self.erased.state_bytes()
     }
 
+    /// Returns whether a state may own memory on the heap, so that it is costly to copy. Packed states rarely do.
+    pub(crate) fn has_heap_states(&self) -> bool {
+        self.original.is_none() && self.erased.has_heap_states()
+    }
+
     fn get<D: Describe>(&self) -> &D {
         let model: &dyn Any = &*self.erased;
         model.downcast_ref().expect("a claim is asked about its own model")
@@ -228,6 +233,7 @@ impl Describe for AnyModel {
 /// The methods of [`Describe`], for any type of states and actions.
 trait ErasedModel: Any + Send + Sync {
     fn state_bytes(&self) -> usize;
+    fn has_heap_states(&self) -> bool;
     fn init_states(&self) -> Vec<AnyState>;
     fn actions(&self, state: &AnyState, actions: &mut Vec<AnyAction>);
     fn next_state(&self, state: &AnyState, action: &AnyAction) -> Option<AnyState>;
@@ -260,6 +266,10 @@ trait ErasedModel: Any + Send + Sync {
 impl<D: Describe> ErasedModel for D {
     fn state_bytes(&self) -> usize {
         size_of::<D::State>()
+    }
+
+    fn has_heap_states(&self) -> bool {
+        std::mem::needs_drop::<D::State>()
     }
 
     fn init_states(&self) -> Vec<AnyState> {

@@ -191,6 +191,11 @@ impl Findings {
         self.0[claim].as_ref()
     }
 
+    #[inline]
+    pub(crate) fn is_empty(&self) -> bool {
+        self.0.iter().all(Option::is_none)
+    }
+
     /// Keeps evidence for a claim unless there is earlier evidence.
     pub(crate) fn offer(&mut self, claim: usize, evidence: impl FnOnce() -> Evidence) {
         self.0[claim].get_or_insert_with(evidence);

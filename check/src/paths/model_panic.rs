@@ -94,14 +94,24 @@ impl ModelPanic {
         log: &TraceLog,
         panicked: Panicked,
     ) -> Self {
-        let Panicked { number, state, question, panic } = panicked;
-        let made = isolate(|| match (Path::to(model, log, number)?, &state) {
+        let made = isolate(|| match (Path::to(model, log, panicked.number)?, &panicked.state) {
             (path, Some(state)) if !equal(state, path.last()) => Err(Unsteady::new("a path leads to another state")),
             (path, _) => Ok(path),
         });
         let is_unsteady = matches!(made, Ok(Err(_)));
-        let mut text = Self { context: "the model panicked\n".to_owned(), panic, is_unsteady };
-        let path = made.ok().and_then(Result::ok);
+        let mut text = Self::on_path(model, property, made.ok().and_then(Result::ok), panicked);
+        text.is_unsteady |= is_unsteady;
+        text
+    }
+
+    /// Describes a panic in the last state of a path, if that is known.
+    pub(crate) fn on_path(
+        model: OrderedModel<'_>,
+        property: Option<&str>,
+        path: Option<Path>,
+        Panicked { state, question, panic, .. }: Panicked,
+    ) -> Self {
+        let mut text = Self { context: "the model panicked\n".to_owned(), panic, is_unsteady: false };
         if let Some(path) = &path {
             text.add_steps(model, path);
         }

@@ -1,6 +1,7 @@
 //! The method by which a search compared states, and its doubts about hashes, symmetry and the boundary.
 
 use super::outcome::Step;
+use super::traversal::Traversal;
 use crate::display::state_text::{self, value_on_one_line};
 use crate::display::text::abridge;
 use serde::{Deserialize, Serialize};
@@ -28,6 +29,13 @@ pub struct Comparison {
     /// The liveness properties that are unknown because of the boundary.
     #[serde(skip)]
     pub undecided: Vec<Undecided>,
+    /// The search whose result this is.
+    #[serde(skip)]
+    pub traversal: Traversal,
+    /// Whether a depth-first search was not asked for, and would probably be faster.
+    #[doc(hidden)]
+    #[serde(skip)]
+    pub favours_depth_first: bool,
 }
 
 /// The states that a search has compared with `==`.

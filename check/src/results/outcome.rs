@@ -13,7 +13,8 @@ pub struct Outcome {
     pub generated: u64,
     /// Distinct states found; with symmetry, orbits.
     pub distinct: u64,
-    /// States on the longest shortest path, the initial one being 1.
+    /// States on the longest shortest path, the initial one being 1. It is 0 after a depth-first search, which does
+    /// not know the shortest paths.
     pub depth: u64,
     /// Successors that the model's boundary kept out.
     pub left_boundary: u64,

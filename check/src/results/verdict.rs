@@ -89,7 +89,7 @@ pub struct Judgement {
     pub generated: u64,
     /// Distinct states.
     pub distinct: u64,
-    /// States on the longest shortest path.
+    /// States on the longest shortest path; 0 after a depth-first search.
     pub depth: u64,
     /// Successors that the model's boundary kept out: behaviours that leave it were not judged.
     pub left_boundary: u64,
@@ -245,6 +245,11 @@ impl Judgement {
                 .collect(),
             vacuities,
         }
+    }
+
+    /// Returns the depth, unless a depth-first search has left it unknown.
+    pub fn known_depth(&self) -> Option<u64> {
+        (self.depth > 0 || self.distinct == 0).then_some(self.depth)
     }
 
     /// The exit code of this judgement alone: 12, 11 or 13 for a violation of safety, of deadlock freedom or

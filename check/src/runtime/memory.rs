@@ -8,10 +8,20 @@ use sysinfo::{MemoryRefreshKind, Pid, ProcessRefreshKind, ProcessesToUpdate, Ref
 /// Returns the resident memory of the process in bytes, or 0 if the platform does not report it.
 pub fn resident() -> u64 {
     #[cfg(target_os = "linux")]
-    if let Ok(pages) = procfs::process::Process::myself().and_then(|process| process.statm()) {
-        return pages.resident * procfs::page_size();
+    if let Some(pages) = resident_pages() {
+        return pages * procfs::page_size();
     }
     resident_by_sysinfo()
+}
+
+/// Reads the second number of `statm`. A search asks in each round, so the file stays open.
+#[cfg(target_os = "linux")]
+fn resident_pages() -> Option<u64> {
+    use std::{fs::File, os::unix::fs::FileExt, sync::OnceLock};
+    static STATM: OnceLock<Option<File>> = OnceLock::new();
+    let mut line = [0; 256];
+    let length = STATM.get_or_init(|| File::open("/proc/self/statm").ok()).as_ref()?.read_at(&mut line, 0).ok()?;
+    str::from_utf8(&line[..length]).ok()?.split(' ').nth(1)?.parse().ok()
 }
 
 /// Returns the peak resident memory of the process in bytes, or the current value if the platform reports no peak.

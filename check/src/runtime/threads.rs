@@ -2,6 +2,7 @@
 
 use rayon::prelude::*;
 use rayon::{ThreadPool, ThreadPoolBuilder};
+use std::sync::{Mutex, PoisonError};
 
 /// Starts the threads of a search, if it has more than one.
 pub(crate) fn start(threads: usize) -> Result<Option<ThreadPool>, String> {
@@ -21,6 +22,16 @@ pub(crate) fn each<T: Send>(spread: bool, items: &mut [T], work: &(dyn Fn(usize,
     } else {
         items.iter_mut().enumerate().for_each(|(at, item)| work(at, item));
     }
+}
+
+/// Calls `work` with all items at the same time, so the calls may wait for each other. There must be one item, or one
+/// for each thread of the current pool.
+pub(crate) fn at_once<T: Send>(items: &mut [T], work: &(dyn Fn(&mut T) + Sync)) {
+    if let [only] = items {
+        return work(only);
+    }
+    let items: Vec<_> = items.iter_mut().map(Mutex::new).collect();
+    rayon::broadcast(|thread| work(&mut items[thread.index()].lock().unwrap_or_else(PoisonError::into_inner)));
 }
 
 /// Returns the results of `work` in the order of the items. It runs on the pool if there is one.

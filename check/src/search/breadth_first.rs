@@ -3,8 +3,9 @@
 use super::expander::Expander;
 use super::failure::Failed;
 use super::frontier::{Child, FULL, Piece};
+use super::held::Known;
 use super::initial_states::{Initial, initial_states};
-use super::round::print;
+use super::round::{Round, print};
 use super::state::SearchState;
 use super::stepper::AnyStepper;
 use super::visited::{Answer, Batch, Origin, PARTITIONS, Partition, owner};
@@ -15,6 +16,7 @@ use crate::results::Cut;
 use crate::runtime::memory;
 use crate::runtime::threads::{self, each};
 use std::collections::VecDeque;
+use std::ops::Range;
 
 /// A breadth-first search in progress.
 ///
@@ -35,7 +37,7 @@ pub(crate) struct BreadthFirst<'a> {
     /// Maximum number of pieces in a round, and the largest size of a piece so far in bytes.
     pieces: usize,
     piece_bytes: u64,
-    /// The number of parents that the frontier has, and an estimate of the bytes of one.
+    /// The number of states that the frontier keeps, and an estimate of the bytes of one.
     kept: usize,
     state_bytes: usize,
     search: SearchState<'a>,
@@ -44,7 +46,8 @@ pub(crate) struct BreadthFirst<'a> {
 impl<'a> BreadthFirst<'a> {
     pub(crate) fn new(stepper: &'a dyn AnyStepper, search: SearchState<'a>) -> Result<Self, String> {
         let threads = search.options.threads.max(1);
-        let expanders = threads * PIECES_PER_THREAD;
+        // Successors that several pieces of a round have kept are dropped late, when they have left the cache.
+        let expanders = if threads == 1 && search.any.has_heap_states() { 1 } else { threads * PIECES_PER_THREAD };
         let partition = || Partition::new(search.round().fingerprinter.is_wide(), search.graph.is_some());
         let answers = || (0..expanders).map(|_| Answer::default()).collect();
         Ok(Self {
@@ -52,9 +55,7 @@ impl<'a> BreadthFirst<'a> {
             pool: threads::start(threads)?,
             partitions: (0..PARTITIONS).map(|_| partition()).collect(),
             answers: (0..PARTITIONS).map(|_| answers()).collect(),
-            expanders: (0..expanders)
-                .map(|_| Expander::new(stepper.empty_states(), search.empty_report(), RECENT))
-                .collect(),
+            expanders: (0..expanders).map(|_| Expander::new(stepper, search.empty_report(), RECENT)).collect(),
             frontier: VecDeque::new(),
             next: VecDeque::new(),
             pieces: if search.options.memory.is_some() { 1 } else { expanders },
@@ -134,6 +135,17 @@ impl<'a> BreadthFirst<'a> {
         self.state_bytes >= LARGE_STATE && self.kept * self.state_bytes > budget
     }
 
+    /// Returns how many new children of a state the next round keeps whole; `None` if it computes all of them again.
+    ///
+    /// An only child takes no more memory than its parent would. The states of a large family are cheaper to compute
+    /// again than to read from memory that has left the cache. So are all states without memory on the heap.
+    fn most_whole(&self) -> Option<usize> {
+        let is_plentiful = self.search.options.memory.is_none_or(|limit| self.search.resident < limit / 4);
+        // The graph of steps needs each successor, and relies on an order of actions that recomputing verifies.
+        let keeps = self.search.any.has_heap_states() && self.search.graph.is_none() && !self.is_full();
+        keeps.then_some(if is_plentiful { MOST_WHOLE } else { 1 })
+    }
+
     /// Numbers the initial states.
     fn start(&mut self) -> Result<(), Failed> {
         let is_wide = self.search.round().fingerprinter.is_wide();
@@ -188,10 +200,14 @@ impl<'a> BreadthFirst<'a> {
 
     /// Runs the three phases of a round. Returns false if it was stopped by the watch, the time or the memory.
     fn expand_and_absorb(&mut self, used: &mut [Expander], worth_threads: bool) -> bool {
-        let round = self.search.round();
+        let known = self.most_whole().map(|most_whole| Known::Unchanging { partitions: &self.partitions, most_whole });
+        let keeping = Round { known, ..self.search.round() };
+        let recomputing = self.search.round();
         let stop = self.search.stop();
         let spread = worth_threads && self.search.options.threads > 1;
-        each(spread, used, &|_, expander| expander.expand(self.stepper, &round));
+        each(spread, used, &|_, expander| {
+            expander.expand(self.stepper, if is_tested(expander.numbers()) { &recomputing } else { &keeping });
+        });
         // An expander that stopped has not seen all successors, even if memory is available again.
         if used.iter().any(|expander| expander.work.report.stopped) || stop.now() || self.exceeds_memory(used) {
             return false;
@@ -297,17 +313,30 @@ impl<'a> BreadthFirst<'a> {
     }
 }
 
+/// Returns whether all children of the piece with these states are computed again, which tests that the model is
+/// deterministic.
+fn is_tested(numbers: Range<u64>) -> bool {
+    numbers.start < ALL_TESTED || numbers.start / TESTED_EVERY != numbers.end / TESTED_EVERY
+}
+
 /// Average number of pieces per thread in a round. With this many, threads rarely wait long for each other.
 const PIECES_PER_THREAD: usize = 8;
 
 /// Number of fingerprints that an expander remembers: few enough to stay in cache.
 const RECENT: usize = 1 << 9;
 
+/// Number of new children of a state that are kept whole while memory is plentiful.
+const MOST_WHOLE: usize = 2;
+
+/// The pieces of so many first states are tested, and later one piece in [`TESTED_EVERY`] states.
+const ALL_TESTED: u64 = 2048;
+const TESTED_EVERY: u64 = 1 << 14;
+
 /// Bytes from which a state is large. Smaller ones are kept, since that is faster than computing them again.
 const LARGE_STATE: usize = 1 << 10;
 
 /// Bytes of large states that the frontier may keep.
-const KEPT_BYTES: usize = 128 << 20;
+const KEPT_BYTES: usize = 512 << 20;
 
 /// Up to this level, a path is made again at every level that is a power of two.
 const TRIED_DEPTH: u64 = 64;

@@ -9,6 +9,7 @@ use crate::identity::Selected;
 use crate::liveness::Position;
 use crate::paths::{Panicked, Question, Records, TraceLog};
 use crate::runtime::panics::{Caught, isolate};
+use std::ops::Range;
 use std::time::Instant;
 
 /// Expands one piece in each round. It shares nothing with other expanders.
@@ -18,6 +19,10 @@ pub(crate) struct Expander {
     first: u64,
     /// The states of the piece.
     pub(crate) states: Box<dyn States>,
+    /// The successors that may be new, or their parents, if the round keeps successors.
+    kept: Box<dyn States>,
+    /// Whether it does.
+    has_kept: bool,
     pub(crate) work: Work,
     /// The new candidates in order.
     fresh: Vec<Fresh>,
@@ -36,9 +41,18 @@ struct Fresh {
 
 impl Expander {
     /// Returns an expander that remembers `recent` fingerprints, a power of two.
-    pub(crate) fn new(states: Box<dyn States>, report: PieceReport, recent: usize) -> Self {
-        let work = Work::new(report, recent);
-        Self { piece: None, first: 0, states, work, fresh: Vec::new(), found: Vec::new(), records: Records::default() }
+    pub(crate) fn new(stepper: &dyn AnyStepper, report: PieceReport, recent: usize) -> Self {
+        Self {
+            piece: None,
+            first: 0,
+            states: stepper.empty_states(),
+            kept: stepper.empty_states(),
+            has_kept: false,
+            work: Work::new(report, recent),
+            fresh: Vec::new(),
+            found: Vec::new(),
+            records: Records::default(),
+        }
     }
 
     /// Takes the piece to expand.
@@ -50,20 +64,30 @@ impl Expander {
         work.question = Question::State;
         work.report.tally.clear();
         work.batches.iter_mut().for_each(Batch::clear);
+        work.held.clear();
         work.recording.clear();
         self.first = piece.first;
         self.piece = Some(piece);
+    }
+
+    /// Returns the numbers of the piece's states.
+    pub(crate) fn numbers(&self) -> Range<u64> {
+        self.first..self.first + self.work.report.taken
     }
 
     /// Judges the states of the piece and their steps, and sorts the fingerprints of their successors into batches.
     /// Returns early if the round is stopped or the model panics; the report then says so.
     pub(crate) fn expand(&mut self, stepper: &dyn AnyStepper, round: &Round<'_>) {
         let first = self.work.number;
+        self.has_kept = round.known.is_some();
         self.work.selected = Selected::new(round.rate);
         self.judge_states(stepper, round);
         if self.work.report.panicked.is_none() {
-            let expanded = isolate(|| stepper.expand_states(first, self.states.as_ref(), round, &mut self.work));
-            self.keep_panic(first, expanded);
+            let (states, kept) = (self.states.as_mut(), self.kept.as_mut());
+            let expanded = isolate(|| stepper.expand_states(first, states, kept, round, &mut self.work));
+            let last = self.states.len().saturating_sub(1);
+            let index = if self.has_kept { last } else { (self.work.number - first) as usize };
+            self.keep_panic(index, expanded);
         }
     }
 
@@ -73,15 +97,15 @@ impl Expander {
         let first = piece.first;
         self.work.measured = Instant::now();
         let judged = isolate(|| stepper.judge_states(piece, self.states.as_mut(), round, &mut self.work));
-        self.keep_panic(first, judged);
+        self.keep_panic((self.work.number - first) as usize, judged);
     }
 
-    /// Records where the model panicked, if it did. `first` is the number of the piece's first state.
-    fn keep_panic(&mut self, first: u64, done: Result<(), Caught>) {
+    /// Records where the model panicked, if it did. `index` is that of the state in question.
+    fn keep_panic(&mut self, index: usize, done: Result<(), Caught>) {
         let number = self.work.number;
         let question = self.work.question;
         self.work.report.panicked = done.err().map(|panic| {
-            let state = self.states.copy((number - first) as usize);
+            let state = self.states.copy(index);
             Panicked { number, state, question, panic }
         });
     }
@@ -106,15 +130,26 @@ impl Expander {
             recording.targets.extend(recording.sent.iter().map(|&sent| stored(sent)));
             recording.found.extend(self.fresh.iter().map(|new| stored(new.sent)));
         }
-        self.make_pieces(log);
+        // The search fails in this piece, and some of its successors may not have been sifted.
+        if self.work.report.panicked.is_some() {
+            return;
+        }
+        let (parents, children) = self.make_families();
+        if self.has_kept {
+            self.use_kept(children);
+        } else {
+            self.keep_parents(parents, children, log);
+        }
     }
 
-    fn make_pieces(&mut self, log: Option<&TraceLog>) {
+    /// Records the new states of each parent, and divides them into pieces. Returns the indices of each piece's parents
+    /// among the expanded states, and its children.
+    fn make_families(&mut self) -> (Vec<Vec<u32>>, Vec<Vec<Child>>) {
         self.records.clear();
         let mut parents: Vec<Vec<u32>> = Vec::new();
         let mut children: Vec<Vec<Child>> = Vec::new();
         let mut fresh = self.fresh.as_slice();
-        for parent in 0..self.states.len() as u32 {
+        for parent in 0..self.work.report.taken as u32 {
             let (family, others) = fresh.split_at(fresh.iter().take_while(|new| new.origin.parent == parent).count());
             self.records.push(family.iter().map(|new| new.origin.action));
             if family.is_empty() {
@@ -136,6 +171,34 @@ impl Expander {
             }));
             parents[piece].push(parent);
         }
+        (parents, children)
+    }
+
+    /// Makes pieces of those kept states that are new or have a new child, and drops the others.
+    fn use_kept(&mut self, mut children: Vec<Vec<Child>>) {
+        let mut fresh = self.fresh.iter();
+        let mut kept = self.work.held.kept().iter();
+        let mut groups = Vec::new();
+        for children in &mut children {
+            let mut group = Vec::with_capacity(children.len());
+            for (child, new) in children.iter_mut().zip(&mut fresh) {
+                let kept = kept.find(|kept| kept.successor.origin == new.origin).expect("a new state is kept");
+                if group.last() != Some(&kept.place) {
+                    group.push(kept.place);
+                }
+                child.parent = group.len() as u32 - 1;
+                if kept.is_whole {
+                    *child = child.whole(kept.successor.kind);
+                }
+            }
+            groups.push(group);
+        }
+        let pieces = self.kept.split(&groups).into_iter().zip(children);
+        self.found.extend(pieces.map(|(states, children)| Piece::new(0, states, children)));
+    }
+
+    /// Makes pieces that have the parents of their states.
+    fn keep_parents(&mut self, mut parents: Vec<Vec<u32>>, children: Vec<Vec<Child>>, log: Option<&TraceLog>) {
         let mut dropped = vec![Vec::new(); parents.len()];
         if let Some(log) = log {
             for ((parents, dropped), children) in parents.iter_mut().zip(&mut dropped).zip(&children) {

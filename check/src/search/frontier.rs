@@ -8,9 +8,10 @@ use std::hash::Hash;
 
 /// Consecutive states of one level, in the order of the search.
 ///
-/// A found state is kept as the action by which its parent reached it, and computed again when it is expanded: in a
-/// large space fewer parents have a new child than there are new children, and states are what fills the memory. Its
-/// fingerprint is kept too, since a model may list its actions in another order when it is asked again.
+/// A found state is either kept whole, as its own parent, or as the action by which its parent reached it. Then it is
+/// computed again when it is expanded, which saves memory: in a large space fewer parents have a new child than there
+/// are new children. Its fingerprint is kept too, since a model may list its actions in another order when it is asked
+/// again.
 pub(crate) struct Piece {
     /// The number of the first state.
     pub(crate) first: u64,
@@ -57,6 +58,9 @@ pub(crate) trait States: Any + Send + Sync {
 
     /// Removes and returns all states.
     fn take(&mut self) -> Box<dyn States>;
+
+    /// Removes and returns the states with odd indices.
+    fn take_odd(&mut self) -> Box<dyn States>;
 }
 
 impl Piece {
@@ -91,11 +95,26 @@ impl Piece {
 impl Child {
     /// Returns an initial state, which is its own parent.
     pub(crate) fn initial(print: u32, parent: usize) -> Self {
-        Self { print, parent: parent as u32, action: ITSELF }
+        Self { print, parent: parent as u32, action: INITIAL }
+    }
+
+    /// Returns this state as its own parent. An action of this kind has led to it.
+    pub(crate) fn whole(self, kind: u32) -> Self {
+        Self { action: WHOLE + kind, ..self }
     }
 
     pub(crate) fn is_initial(self) -> bool {
-        self.action == ITSELF
+        self.action == INITIAL
+    }
+
+    /// Returns whether the state is initial or kept whole.
+    pub(crate) fn is_own_parent(self) -> bool {
+        self.action >= WHOLE
+    }
+
+    /// Returns the kind of the action that has led to a state that is kept whole.
+    pub(crate) fn kind(self) -> usize {
+        (self.action - WHOLE) as usize
     }
 }
 
@@ -150,10 +169,21 @@ impl<S: Clone + PartialEq + Hash + Debug + Send + Sync + 'static> States for Vec
     fn take(&mut self) -> Box<dyn States> {
         Box::new(std::mem::take(self))
     }
+
+    fn take_odd(&mut self) -> Box<dyn States> {
+        let mut odd = Vec::new();
+        for (index, state) in std::mem::take(self).into_iter().enumerate() {
+            if index % 2 == 0 { &mut *self } else { &mut odd }.push(state);
+        }
+        Box::new(odd)
+    }
 }
 
 /// The action of an initial state.
-const ITSELF: u32 = u32::MAX;
+const INITIAL: u32 = u32::MAX;
+
+/// The least action of a state that is kept whole.
+const WHOLE: u32 = 1 << 31;
 
 /// Number of states in a full piece: enough to be worth a task, few enough that their successors stay in cache.
 pub(crate) const FULL: usize = 256;

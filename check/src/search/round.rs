@@ -1,5 +1,6 @@
 //! The inputs and outputs of the inner loops in one round.
 
+use super::held::{Held, Known, Successor};
 use super::piece_report::PieceReport;
 use super::visited::{Batch, Origin, PARTITIONS, owner};
 use crate::control::{Options, Watch};
@@ -24,6 +25,9 @@ pub(crate) struct Round<'a> {
     pub(crate) stop: Stop<'a>,
     /// The source of parents that pieces have dropped.
     pub(crate) origins: Option<Origins<'a>>,
+    /// The visited set, if successors that are new to it are kept. Otherwise only their fingerprints are, as
+    /// in each search that keeps the graph of steps.
+    pub(crate) known: Option<Known<'a>>,
 }
 
 impl<'a> Round<'a> {
@@ -36,7 +40,8 @@ impl<'a> Round<'a> {
         stop: Stop<'a>,
     ) -> Self {
         let fingerprinter = Fingerprinter::new(options.fingerprint);
-        Self { order, fingerprinter, key, rate, symmetry: options.symmetry, findings, stop, origins: None }
+        let symmetry = options.symmetry;
+        Self { order, fingerprinter, key, rate, symmetry, findings, stop, origins: None, known: None }
     }
 }
 
@@ -68,6 +73,7 @@ pub(crate) struct Work {
     /// The candidates for each partition.
     pub(crate) batches: Vec<Batch>,
     recent: Recent,
+    pub(crate) held: Held,
     pub(crate) selected: Selected,
     pub(crate) report: PieceReport,
     pub(crate) recording: Recording,
@@ -84,6 +90,7 @@ impl Work {
         Self {
             batches: (0..PARTITIONS).map(|_| Batch::default()).collect(),
             recent: Recent(vec![Print { low: 0, high: 0 }; recent]),
+            held: Held::default(),
             selected: Selected::new(Rate::NONE),
             report,
             recording: Recording::default(),
@@ -112,6 +119,27 @@ impl Work {
             return;
         }
         batch.push(print, round.fingerprinter.is_wide(), origin);
+    }
+
+    /// Holds a successor that may be new, until [`Self::sift`] decides. Returns whether it is held.
+    #[inline]
+    pub(crate) fn hold(&mut self, successor: Successor) -> bool {
+        let may_be_new = !self.recent.is_known(successor.print);
+        if may_be_new {
+            self.held.push(successor);
+        }
+        may_be_new
+    }
+
+    /// Looks up the successors that are held. Returns a set bit for each that is to be kept, the first one lowest.
+    pub(crate) fn sift(&mut self, round: &Round<'_>) -> u32 {
+        match round.known {
+            Some(Known::Unchanging { partitions, .. }) => {
+                self.held.look_up(partitions, &mut self.batches, round.fingerprinter.is_wide())
+            }
+            Some(Known::Shared(partitions)) => self.held.insert(partitions),
+            None => unreachable!("successors are held only if the round has a visited set"),
+        }
     }
 }
 

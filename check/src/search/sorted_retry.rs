@@ -59,13 +59,23 @@ pub(crate) fn in_any_order(search: &SearchOnce<'_>) -> Result<Steady, String> {
             (_, sorted) => sorted,
         };
     }
-    found.map(Ok).or_else(|failed| match failed {
-        Failed::Collided(collision) => Ok(Err(Merged::Certainly(collision))),
-        Failed::Misled(unsteady) => Ok(Err(Merged::Perhaps(unsteady))),
-        Failed::Refused(why) => Err(why),
-        Failed::Unsteady(unsteady) => unsteady.give_up(),
-        Failed::Panic(panic) => panic.pass_on(),
-    })
+    found.map(Ok).or_else(Failed::end_search)
+}
+
+impl Failed {
+    /// Returns the end of a search that no other order of actions would mend.
+    ///
+    /// # Panics
+    /// If the model has panicked, or is not deterministic.
+    pub(crate) fn end_search(self) -> Result<Steady, String> {
+        match self {
+            Failed::Collided(collision) => Ok(Err(Merged::Certainly(collision))),
+            Failed::Misled(unsteady) => Ok(Err(Merged::Perhaps(unsteady))),
+            Failed::Refused(why) => Err(why),
+            Failed::Unsteady(unsteady) => unsteady.give_up(),
+            Failed::Panic(panic) => panic.pass_on(),
+        }
+    }
 }
 
 impl Observed {

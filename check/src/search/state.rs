@@ -56,7 +56,7 @@ impl<'a> SearchState<'a> {
             any,
             order,
             key,
-            sample: if needs_sample { Sample::new(options.memory) } else { Sample::none() },
+            sample: if needs_sample { Sample::new(any, options.memory) } else { Sample::none() },
             claims,
             options,
             watch,

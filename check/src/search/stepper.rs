@@ -1,14 +1,17 @@
-//! The inner loops of the search: computes the states of a piece, judges them, and generates their successors.
+//! The inner loops of the searches: they judge states, and generate their successors.
 //!
 //! This is compiled for each model, so everything that does not need the model's type is elsewhere.
 
 use super::frontier::{Child, Piece, States};
+use super::held::{Known, Successor};
 use super::round::{Round, Work, print, print_and_offer};
+use super::stack::Stack;
 use super::visited::Origin;
 use crate::liveness::Classes;
 use crate::model::{Claims, Evidence, StateClaim, StepClaim, Unsteady};
 use crate::paths::Question;
 use proofmark_vocabulary::Describe;
+use std::mem::needs_drop;
 
 /// A model with its claims, and its type erased.
 pub(crate) trait AnyStepper: Sync {
@@ -18,8 +21,20 @@ pub(crate) trait AnyStepper: Sync {
     /// Replaces `states` with those of a piece, and judges them.
     fn judge_states(&self, piece: Piece, states: &mut dyn States, round: &Round<'_>, work: &mut Work);
 
-    /// Generates and judges the steps from some states. The first has the number `first`.
-    fn expand_states(&self, first: u64, states: &dyn States, round: &Round<'_>, work: &mut Work);
+    /// Generates and judges the steps from some states, of which the first has the number `first`. If the round keeps
+    /// successors, they or their parents are added to `kept`. `states` is then reversed, and loses each expanded state.
+    fn expand_states(
+        &self,
+        first: u64,
+        states: &mut dyn States,
+        kept: &mut dyn States,
+        round: &Round<'_>,
+        work: &mut Work,
+    );
+
+    /// Judges and expands up to `most` states from the top of a stack, and counts them in the report. Returns earlier
+    /// if the last state of the path has evidence, or if the visited set may have no room for the next successors.
+    fn descend(&self, stack: &mut Stack, most: u64, round: &Round<'_>, work: &mut Work);
 
     /// Returns [`Claims::witnessed`].
     fn witnessed(&self) -> Vec<Vec<(&'static str, u64)>>;
@@ -33,12 +48,17 @@ pub(crate) struct Stepper<'a, D: Describe> {
     pub(crate) classes: Option<&'a Classes<'a, D>>,
 }
 
-/// The claims of steps that have no finding yet.
-struct Open<'a, D: Describe> {
+/// The claims and the buffers with which some states are expanded.
+struct Expansion<'a, D: Describe> {
+    /// The claims of steps that have no finding yet.
     of_steps: Vec<(usize, StepClaim<'a, D>)>,
     of_deadlock: Option<usize>,
     /// Whether an action is needed after it was taken.
-    keeps_actions: bool,
+    needs_actions: bool,
+    /// The actions of the current state.
+    actions: Vec<D::Action>,
+    /// The successors that are kept, followed by those that are held.
+    kept: &'a mut Vec<D::State>,
 }
 
 impl<D: Describe> AnyStepper for Stepper<'_, D> {
@@ -61,12 +81,7 @@ impl<D: Describe> AnyStepper for Stepper<'_, D> {
         let of_states = self.claims.of_states(round.findings);
         for (state, number) in states.iter().zip(piece.first..) {
             work.number = number;
-            for &StateClaim { claim, predicate, deciding } in &of_states {
-                work.question = Question::Claim(claim);
-                if predicate(self.model, state) == deciding {
-                    work.report.of_states.offer(claim, || Evidence::State(number, None));
-                }
-            }
+            self.judge_state(state, &of_states, work);
             if let Some(classes) = self.classes {
                 let marks = classes.marks(self.model, state, |claim| work.question = Question::Claim(claim));
                 work.recording.marks.push(marks);
@@ -74,22 +89,72 @@ impl<D: Describe> AnyStepper for Stepper<'_, D> {
         }
     }
 
-    fn expand_states(&self, first: u64, states: &dyn States, round: &Round<'_>, work: &mut Work) {
-        let open = Open {
-            of_steps: self.claims.of_steps().filter(|&(claim, _)| round.findings.get(claim).is_none()).collect(),
-            of_deadlock: self.claims.of_deadlock(round.findings),
-            keeps_actions: !self.model.action_kinds().is_empty() || self.claims.judges_actions(),
+    fn expand_states(
+        &self,
+        first: u64,
+        states: &mut dyn States,
+        kept: &mut dyn States,
+        round: &Round<'_>,
+        work: &mut Work,
+    ) {
+        let mut expansion = self.expansion(kept.typed_mut(), round);
+        let states = states.typed_mut::<D::State>();
+        let most_whole = match round.known {
+            Some(Known::Unchanging { most_whole, .. }) if needs_drop::<D::State>() => Some(most_whole),
+            _ => None,
         };
-        let mut actions = Vec::new();
-        for (at, state) in states.typed::<D::State>().iter().enumerate() {
+        if most_whole.is_some() {
+            states.reverse();
+        }
+        for at in 0..states.len() {
             work.report.stopped |= round.stop.now();
             if work.report.stopped || at % MANY_STATES == MANY_STATES - 1 && work.must_stop(&round.stop) {
                 break;
             }
             work.number = first + at as u64;
             work.question = Question::Actions;
-            round.order.list(self.model, state, &mut actions);
-            self.expand_state(at as u32, state, &mut actions, &open, round, work);
+            let state = &states[if most_whole.is_some() { states.len() - 1 } else { at }];
+            let place = expansion.kept.len();
+            round.order.list(self.model, state, &mut expansion.actions);
+            self.expand_state(at as u32, state, &mut expansion, round, work);
+            if let Some(most_whole) = most_whole {
+                // What is not kept is dropped now, while it is in the cache.
+                let parent = states.pop();
+                let family = expansion.kept.len() - place;
+                work.held.place_family(family, place, family <= most_whole);
+                if family > most_whole {
+                    expansion.kept.truncate(place);
+                    expansion.kept.extend(parent);
+                }
+            }
+        }
+    }
+
+    fn descend(&self, stack: &mut Stack, most: u64, round: &Round<'_>, work: &mut Work) {
+        let of_states = self.claims.of_states(round.findings);
+        let path = stack.path.typed_mut::<D::State>();
+        let mut expansion = self.expansion(stack.waiting.typed_mut(), round);
+        for _ in 0..most {
+            // Only states with memory on the heap can fill the memory before the caller looks at it.
+            let must_stop = if needs_drop::<D::State>() { work.must_stop(&round.stop) } else { round.stop.now() };
+            let Some(state) = expansion.kept.pop_if(|_| !must_stop) else { return };
+            path.truncate(stack.marks.enter(expansion.kept.len()));
+            path.push(state);
+            let state = &path[path.len() - 1];
+            self.judge_state(state, &of_states, work);
+            work.question = Question::Actions;
+            round.order.list(self.model, state, &mut expansion.actions);
+            if !work.report.of_states.is_empty() || !work.held.may_insert(expansion.actions.len()) {
+                // It waits again. The path keeps it until the next call, and so leads to any evidence.
+                expansion.kept.push(state.clone());
+                stack.marks.pop();
+                return;
+            }
+            self.expand_state(0, state, &mut expansion, round, work);
+            work.report.taken += 1;
+            if !work.report.of_steps.is_empty() {
+                return;
+            }
         }
     }
 
@@ -99,6 +164,26 @@ impl<D: Describe> AnyStepper for Stepper<'_, D> {
 }
 
 impl<D: Describe> Stepper<'_, D> {
+    fn expansion<'a>(&'a self, kept: &'a mut Vec<D::State>, round: &Round<'_>) -> Expansion<'a, D> {
+        Expansion {
+            of_steps: self.claims.of_steps().filter(|&(claim, _)| round.findings.get(claim).is_none()).collect(),
+            of_deadlock: self.claims.of_deadlock(round.findings),
+            needs_actions: !self.model.action_kinds().is_empty() || self.claims.judges_actions(),
+            actions: Vec::new(),
+            kept,
+        }
+    }
+
+    #[inline]
+    fn judge_state(&self, state: &D::State, claims: &[StateClaim<'_, D>], work: &mut Work) {
+        for &StateClaim { claim, predicate, deciding } in claims {
+            work.question = Question::Claim(claim);
+            if predicate(self.model, state) == deciding {
+                work.report.of_states.offer(claim, || Evidence::State(work.number, None));
+            }
+        }
+    }
+
     /// Computes the parents that a piece has dropped, and puts them in their places.
     fn restore(&self, piece: &mut Piece, round: &Round<'_>) -> Result<(), Unsteady> {
         let Some(origins) = round.origins.filter(|_| !piece.dropped.is_empty()) else { return Ok(()) };
@@ -109,7 +194,8 @@ impl<D: Describe> Stepper<'_, D> {
         Ok(())
     }
 
-    /// Computes the states of a piece again, in order, unless the round is stopped.
+    /// Puts the states of a piece into `states`, in order, unless the round is stopped. Those that were not kept whole
+    /// are computed again.
     ///
     /// # Errors
     /// If the model leads to another state than before.
@@ -129,10 +215,13 @@ impl<D: Describe> Stepper<'_, D> {
             states.len().is_multiple_of(MANY_STATES) && work.must_stop(&round.stop)
         };
         for (place, parent) in parents.drain(..).enumerate() {
-            if let Some(child) = children.first().filter(|child| child.is_initial()) {
+            if let Some(child) = children.first().filter(|child| child.is_own_parent()) {
                 // A search on disk asks the model for its initial states again.
-                if print(self.model, round, &parent).short() != child.print {
+                if child.is_initial() && print(self.model, round, &parent).short() != child.print {
                     return Err(Unsteady::new("an initial state is missing"));
+                }
+                if let Some(led) = work.report.tally.led.get_mut(child.kind()).filter(|_| !child.is_initial()) {
+                    *led += 1;
                 }
                 children = &children[1..];
                 if keep(parent, work) {
@@ -196,15 +285,16 @@ impl<D: Describe> Stepper<'_, D> {
     }
 
     /// Takes the actions of the state with the index `parent` in its piece.
+    #[inline(never)]
     fn expand_state(
         &self,
         parent: u32,
         state: &D::State,
-        actions: &mut Vec<D::Action>,
-        open: &Open<'_, D>,
+        expansion: &mut Expansion<'_, D>,
         round: &Round<'_>,
         work: &mut Work,
     ) {
+        let Expansion { of_steps, of_deadlock, needs_actions, actions, kept } = expansion;
         let model = self.model;
         let classes = self.classes;
         let number = work.number;
@@ -214,13 +304,15 @@ impl<D: Describe> Stepper<'_, D> {
         for (index, action) in actions.drain(..).enumerate() {
             // A state may have more successors than there is time or memory for.
             if index % MANY_ACTIONS == MANY_ACTIONS - 1 && work.must_stop(&round.stop) {
+                // One of the other actions may be enabled.
+                is_final = false;
                 break;
             }
             work.question = Question::Action(index);
-            let kept = open.keeps_actions.then(|| action.clone());
+            let copy = needs_actions.then(|| action.clone());
             // By reference: moving the state out of the option costs more than making it.
             let reached = model.next_state(state, action);
-            let fair = kept.as_ref().filter(|_| classes.is_some_and(|classes| classes.asks_fairness));
+            let fair = copy.as_ref().filter(|_| classes.is_some_and(|classes| classes.asks_fairness));
             let Some(next) = &reached else {
                 if let Some(action) = fair {
                     self.record_excuses(state, action, None, work);
@@ -228,7 +320,7 @@ impl<D: Describe> Stepper<'_, D> {
                 continue;
             };
             is_final = false;
-            let label = classes.map(|classes| kept.as_ref().map_or(0, |action| classes.label(action)));
+            let label = classes.map(|classes| copy.as_ref().map_or(0, |action| classes.label(action)));
             let is_within_boundary = model.within_boundary(next);
             if let Some(action) = fair {
                 work.recording.push_fairness(&model.fairness(action), is_within_boundary);
@@ -243,11 +335,12 @@ impl<D: Describe> Stepper<'_, D> {
                 continue;
             }
             work.report.tally.generated += 1;
-            if let Some(action) = kept {
-                if let Some(taken) = work.report.tally.taken.get_mut(model.action_kind(&action)) {
+            let kind = copy.as_ref().map_or(0, |action| model.action_kind(action));
+            if let Some(action) = copy {
+                if let Some(taken) = work.report.tally.taken.get_mut(kind) {
                     *taken += 1;
                 }
-                for (claim, of_step) in &open.of_steps {
+                for (claim, of_step) in &*of_steps {
                     work.question = Question::Step { action: index, claim: *claim };
                     if let Err(explanation) = of_step.judge(model, state, &action, next) {
                         work.report.of_steps.offer(*claim, || Evidence::Step(number, index, explanation));
@@ -256,9 +349,20 @@ impl<D: Describe> Stepper<'_, D> {
                 work.question = Question::Action(index);
             }
             let print = print_and_offer(model, round, next, Some(&mut work.selected));
-            work.push(round, print, Origin { parent, action: index as u32 }, label);
+            let origin = Origin { parent, action: index as u32 };
+            if round.known.is_none() {
+                work.push(round, print, origin, label);
+            } else if work.hold(Successor { print, origin, kind: kind as u32 }) {
+                kept.extend(reached);
+                if work.held.is_full() {
+                    drop_known(kept, round, work);
+                }
+            }
         }
-        if let Some(claim) = open.of_deadlock.filter(|_| is_final) {
+        if work.held.len() > 0 {
+            drop_known(kept, round, work);
+        }
+        if let Some(claim) = of_deadlock.filter(|_| is_final) {
             work.question = Question::End { claim };
             if !model.may_end(state) {
                 work.report.of_steps.offer(claim, || Evidence::State(number, None));
@@ -278,6 +382,23 @@ impl<D: Describe> Stepper<'_, D> {
             work.recording.push_excuse(&self.model.fairness(action), after.is_some());
         }
     }
+}
+
+/// Drops those of the held successors that are known, while they are still in the cache. They are the last of `kept`.
+#[inline(never)]
+fn drop_known<S>(kept: &mut Vec<S>, round: &Round<'_>, work: &mut Work) {
+    let first = kept.len() - work.held.len();
+    let mut new = work.sift(round);
+    let mut end = first;
+    while new != 0 {
+        let at = first + new.trailing_zeros() as usize;
+        if at != end {
+            kept.swap(end, at);
+        }
+        end += 1;
+        new &= new - 1;
+    }
+    kept.truncate(end);
 }
 
 /// Number of states between two readings of the clock and, if due, of the memory.

@@ -1,7 +1,10 @@
 //! The visited set: which fingerprints were seen, one partition of it at a time.
 
+mod shared;
+
 use super::huge_pages::Slots;
 use crate::identity::Print;
+pub(crate) use shared::SharedPartition;
 
 /// Number of partitions. The topmost bits of a fingerprint select its partition, so no two partitions hold the same
 /// state. A partition is small enough to stay in the cache while it absorbs a batch.
@@ -129,10 +132,38 @@ impl Partition {
         }
     }
 
+    /// Returns the word in the slot where probing for a fingerprint starts. Loading several first lets their cache
+    /// misses overlap.
+    #[inline]
+    pub(crate) fn home_word(&self, print: Print) -> u64 {
+        let words = self.low.words();
+        words[home_among(words.len(), print.low)]
+    }
+
+    /// Returns whether the fingerprint was absorbed. `seen` is its [`Self::home_word`].
+    #[inline]
+    pub(crate) fn contains(&self, print: Print, mut seen: u64) -> bool {
+        let words = self.low.words();
+        let mut slot = home_among(words.len(), print.low);
+        while seen != 0 {
+            if seen == print.low && self.high.as_ref().is_none_or(|high| high[slot] == print.high) {
+                return true;
+            }
+            slot = (slot + 1) & (words.len() - 1);
+            seen = words[slot];
+        }
+        false
+    }
+
     /// Bytes by which the partition would grow to take `more` fingerprints.
     pub(crate) fn growth(&self, more: usize) -> u64 {
         let slots = self.capacity_for(self.len + more);
         if slots > self.low.words().len() { (slots * self.bytes_per_slot()) as u64 } else { 0 }
+    }
+
+    /// Returns the number of fingerprints.
+    pub(crate) fn len(&self) -> usize {
+        self.len
     }
 
     /// Bytes that the table occupies.
@@ -208,7 +239,8 @@ impl Partition {
         slots
     }
 
-    fn reserve(&mut self, more: usize) {
+    /// Grows the table until it can take `more` fingerprints.
+    pub(crate) fn reserve(&mut self, more: usize) {
         let slots = self.capacity_for(self.len + more);
         if slots == self.low.words().len() {
             return;

@@ -19,7 +19,7 @@ const COPIES_PER_STEP: usize = 64;
 
 /// Returns a counterexample to the claim of that index that is no longer than `found`. Returns the best one so far when
 /// the budget is spent, `must_stop` returns true, or the model panics on a candidate.
-pub(super) fn minimise(
+pub(crate) fn minimise(
     (model, order): (&AnyModel, Order),
     claims: &Claims<AnyModel>,
     claim: usize,

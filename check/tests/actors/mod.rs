@@ -5,7 +5,7 @@ mod random;
 use crate::large::processes::Processes;
 use proofmark_check::actors::{self, Actors, CheckableActor};
 use proofmark_check::large::{Disk, Plan};
-use proofmark_check::{Compared, Cut, Finding, Fingerprint, Options, Outcome, Settings, check_with, panics};
+use proofmark_check::{Compared, Cut, Finding, Fingerprint, Options, Outcome, Settings, Traversal, check_with, panics};
 use random::System;
 use stateright::Expectation;
 use stateright::actor::{Actor, ActorModel, Id, LossyNetwork, Network, Out};
@@ -50,6 +50,38 @@ fn random_systems_have_the_results_of_an_exact_search() {
         violated += usize::from(matches!(found.properties[0].finding, Finding::Violated(_)));
     }
     assert!(finished >= 10 && violated >= 10, "only {finished} systems finished and {violated} had a violation");
+}
+
+#[test]
+fn so_they_have_depth_first() {
+    let safety = |name: &str| name != "live";
+    let mut finished = 0;
+    for (system, options) in systems(120) {
+        let model = Arc::new(system.model());
+        let (expected, _) = check_with(&model, &safety, &exact(&options), &()).unwrap();
+        let mut settings = Settings::from(options);
+        settings.depth_first = true;
+        if expected.cut.is_some() {
+            continue;
+        }
+        let (found, comparison) = actors::check_with(&model, &safety, &settings, &()).unwrap();
+        let is_depth_first = comparison.traversal == Traversal::DepthFirst;
+        let depth = if is_depth_first { 0 } else { expected.depth };
+        assert_eq!(result(&found), result(&Outcome { depth, ..expected }), "{system:?}");
+        finished += usize::from(is_depth_first && found.distinct > 20);
+    }
+    assert!(finished >= 3, "only {finished} systems finished");
+}
+
+#[test]
+fn a_long_counterexample_is_shrunk_in_the_original_model() {
+    let greeters = alone((0..3).map(|_| Greeter(vec![1_u8, 2, 3])));
+    let model = greeters.property(Expectation::Always, "one waits", |_, state| state.actor_states[0].len() < 6);
+    let mut settings = Settings::from(Options { max_states: Some(1_000), ..Options::default() });
+    settings.depth_first = true;
+    let (found, comparison) = actors::check_with(&Arc::new(model.into()), &|_| true, &settings, &()).unwrap();
+    assert_eq!(comparison.traversal, Traversal::DepthFirstCounterexample);
+    assert_eq!(found.properties[0].counterexample().unwrap().steps.len(), 7);
 }
 
 #[test]

@@ -2,7 +2,7 @@
 
 mod grants;
 mod large;
-mod models;
+pub(crate) mod models;
 mod tally;
 mod timers;
 
@@ -53,6 +53,11 @@ fn is_violated_in_every_engine<D: Describe>(model: D, states: u64, steps: usize)
             assert_eq!((comparison.compared, outcome.collision_probability), (Compared::All, 0.0));
             assert!(comparison.collision.is_some());
         }
+    }
+    for count in [1, 3] {
+        let (outcome, comparison) = crate::depth_first::search(&model, threads(count));
+        assert_eq!(counts(&outcome), (states, Some(steps)), "depth first");
+        assert!(comparison.compared == Compared::All && comparison.collision.is_some());
     }
     for processes in [1, 2, 5] {
         let searched = large::spilled(&model, processes);

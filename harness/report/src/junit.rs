@@ -67,7 +67,8 @@ fn suite(report: &Report, check: &Checked) -> TestSuite {
     for (name, value) in &judgement.constants {
         suite.add_property(Property::new(format!("constant.{name}"), printable(&value.to_string())));
     }
-    let counts = [("distinct", judgement.distinct), ("generated", judgement.generated), ("depth", judgement.depth)];
+    let counts = [("distinct", judgement.distinct), ("generated", judgement.generated)];
+    let counts = counts.into_iter().chain(judgement.known_depth().map(|depth| ("depth", depth)));
     suite.add_properties(counts.map(|(name, count)| Property::new(name, count.to_string())));
 
     suite.add_test_cases(judgement.properties.iter().map(|property| property_case(report, check, property)));

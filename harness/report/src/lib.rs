@@ -230,8 +230,11 @@ impl Checked {
 
     /// Returns the recorded state counts if the search found others.
     pub fn other_recorded_counts(&self) -> Option<Counts> {
-        let Judgement { generated, distinct, depth, .. } = self.judgement;
-        self.comparable().filter(|recorded| *recorded != Counts { generated, distinct, depth })
+        let Judgement { generated, distinct, .. } = self.judgement;
+        let depth = self.judgement.known_depth();
+        let differs =
+            |recorded: &Counts| *recorded != Counts { generated, distinct, depth: depth.unwrap_or(recorded.depth) };
+        self.comparable().filter(differs)
     }
 
     /// Returns the reason why the check is incomplete, as a clause; `None` if it is not.

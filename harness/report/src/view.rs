@@ -433,7 +433,10 @@ fn figures(check: &Checked) -> Vec<Figure> {
     vec![
         counted("Distinct states", judgement.distinct, |counts| counts.distinct),
         counted("Generated states", judgement.generated, |counts| counts.generated),
-        counted("Depth", judgement.depth, |counts| counts.depth),
+        match judgement.known_depth() {
+            Some(depth) => counted("Depth", depth, |counts| counts.depth),
+            None => measured("Depth", "unknown".to_owned(), "searched depth first"),
+        },
         measured("Time", format::duration(judgement.seconds), &format!("{threads}, {} engine", judgement.engine)),
         measured("Generated per second", format::rate(judgement.generated, judgement.seconds), ""),
         measured("Peak memory", format::bytes(judgement.peak_memory_bytes), ""),

@@ -5,7 +5,7 @@ use proofmark_check::actors::{self, Actors, CheckableActor, CheckableHistory};
 use proofmark_check::counterexample_file::Saved;
 use proofmark_check::large::{self, Network, Part, Plan};
 use proofmark_check::state_space::{Space, Walk};
-use proofmark_check::{self as check, AnyModel, Comparison, Options, Outcome, Settings, Watch};
+use proofmark_check::{self as check, AnyModel, Comparison, Options, Outcome, Settings, Traversal, Watch};
 use proofmark_vocabulary::{Describe, Model};
 use std::any::type_name;
 use std::sync::Arc;
@@ -52,7 +52,11 @@ pub trait Subject: Send + Sync {
         if settings.exact {
             return Err("this implementation of `Subject` has no exact mode: implement `check_with`".to_owned());
         }
-        Ok((self.check(selected, &settings.options, watch)?, Comparison::default()))
+        let mut comparison = Comparison::default();
+        if settings.depth_first {
+            comparison.traversal = Traversal::BreadthFirstForEngine;
+        }
+        Ok((self.check(selected, &settings.options, watch)?, comparison))
     }
 
     /// Explores the model with a disk or with other processes: see [`large::search`].

@@ -288,10 +288,13 @@ pub(super) struct Check {
     pub(super) fail_fast: bool,
     /// Show which variables and actions make a model large, instead of checking it (default limits: 100000 states, 5s)
     #[arg(long, conflicts_with_all = [
-        "property", "skip_property", "fail_fast", "engine", "exact", "fingerprint", "simulate", "spill", "checkpoint",
-        "resume", "processes", "hosts",
+        "property", "skip_property", "fail_fast", "depth_first", "engine", "exact", "fingerprint", "simulate", "spill",
+        "checkpoint", "resume", "processes", "hosts",
     ])]
     pub(super) explain_size: bool,
+    /// Search depth first: faster for states with maps or vectors, but the depth stays unknown
+    #[arg(long, conflicts_with = "simulate")]
+    pub(super) depth_first: bool,
     /// Search engine
     #[arg(long, value_enum, default_value_t)]
     engine: EngineArg,
@@ -423,6 +426,7 @@ impl Check {
             limits.push("--fingerprint 128".to_owned());
         }
         limits.extend(self.exact.then(|| "--exact".to_owned()));
+        limits.extend(self.depth_first.then(|| "--depth-first".to_owned()));
         limits.extend(self.walks().map(|walks| format!("--simulate --seed {}", walks.seed)));
         limits.extend(self.simulation.walks.map(|walks| format!("--walks {walks}")));
         // Any directory will do, and a checkpoint could not be written twice.

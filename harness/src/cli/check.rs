@@ -5,8 +5,8 @@ use super::human::Extra;
 use super::large::Large;
 use super::session::Session;
 use super::{CommandResult, Failure, exit, interrupt, simulate, size};
-use proofmark_check::verdict::{Judgement, PropertyVerdict};
-use proofmark_check::{Cut, Settings, Watch};
+use proofmark_check::verdict::{Judgement, PropertyVerdict, Verdict};
+use proofmark_check::{Cut, Settings, Traversal, Watch};
 use proofmark_conform::links::Link;
 use proofmark_registry::labels;
 use proofmark_registry::{Case, InputError, ModelEntry, MutantEntry, Registry};
@@ -47,7 +47,8 @@ pub(super) fn run(session: &mut Session<'_>, args: &Check) -> CommandResult {
     session.exact = args.exact;
 
     let options = args.options();
-    let settings = session.settings(&options);
+    let mut settings = session.settings(&options);
+    settings.depth_first = args.depth_first;
     let large = args.scale.option().map(|_| Large::connect(&args.scale, &options)).transpose();
     if large.is_err() && interrupt::by_user() {
         return Ok(exit::INTERRUPTED);
@@ -71,6 +72,9 @@ pub(super) fn run(session: &mut Session<'_>, args: &Check) -> CommandResult {
             (None, None) => in_memory(case, &settings, watch),
         });
         let Some((judgement, mut extra)) = session.attempt(checked) else { continue };
+        if args.depth_first && large.is_some() {
+            extra.comparison.traversal = Traversal::BreadthFirstForScale;
+        }
         extra.remarks.extend(case.subject.advice().map(ToOwned::to_owned));
         extra.remarks.extend(size::hint(judgement.cut.as_deref(), &options).filter(|_| args.walks().is_none()));
         let planted = mutant.as_deref().map(|mutant| row.mutant(mutant)).transpose()?;
@@ -88,13 +92,18 @@ pub(super) fn run(session: &mut Session<'_>, args: &Check) -> CommandResult {
     Ok(exit::ended(session.with_failures(code), done == cases.len()))
 }
 
-/// Searches in memory, and gives advice if the memory is too small.
+/// Searches in memory, and gives advice if the search is slow or the memory is too small.
 fn in_memory(case: &Case, settings: &Settings, watch: &dyn Watch) -> Result<(Judgement, Extra), String> {
     let (judgement, comparison) = case.check_with(settings, watch)?;
     let mut extra = Extra { comparison, ..Extra::default() };
+    let favours_depth_first = extra.comparison.favours_depth_first;
+    if favours_depth_first && judgement.verdict == Verdict::Ok && judgement.seconds >= SLOW_SECONDS {
+        extra.remarks.push("--depth-first would probably be faster, and need less memory".to_owned());
+    }
     if settings.options.memory.is_some_and(|limit| judgement.cut == Some(Cut::Memory(limit).to_string())) {
         let advice = match skip_liveness(case) {
             _ if settings.exact => "without --exact, the search keeps only fingerprints".to_owned(),
+            _ if favours_depth_first => "--depth-first keeps fewer, and --spill DIR continues on disk".to_owned(),
             _ if of_behaviours(case).is_empty() => "--spill DIR continues on disk".to_owned(),
             Some(skip) => format!("try --simulate, or --spill DIR {skip}"),
             None => "try --simulate".to_owned(),
@@ -223,3 +232,6 @@ fn refusal(row: &ModelEntry, why: &str, skip: Option<String>, supports: fn(&Case
 fn of_behaviours(case: &Case) -> Vec<&'static str> {
     case.claims().iter().filter(|claim| claim.needs_graph).map(|claim| claim.name).collect()
 }
+
+/// Time of a search from which a faster one is worth a hint.
+const SLOW_SECONDS: f64 = 10.0;

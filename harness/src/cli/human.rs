@@ -57,7 +57,7 @@ impl Extra {
 pub(super) fn block(out: &mut Output, program: &str, judgement: &Judgement, extra: &Extra) {
     out.line(format_args!("{STRONG}{}{STRONG:#}{}", title(judgement), constants(judgement)));
     out.line(format_args!("  {}", figures(judgement)));
-    for line in remarks(judgement) {
+    for line in extra.comparison.traversal.remark().map(ToOwned::to_owned).into_iter().chain(remarks(judgement)) {
         out.line(format_args!("  {line}"));
     }
     for line in extra.comparison.lines().iter().chain(&extra.remarks) {
@@ -151,7 +151,7 @@ fn constants(judgement: &Judgement) -> String {
 }
 
 pub(super) fn figures(judgement: &Judgement) -> String {
-    let Judgement { distinct, generated, depth, seconds, peak_memory_bytes, symmetry, .. } = judgement;
+    let Judgement { distinct, generated, seconds, peak_memory_bytes, symmetry, .. } = judgement;
     let what = match (*symmetry, *distinct) {
         (true, 1) => "orbit of states",
         (true, _) => "orbits of states",
@@ -159,10 +159,10 @@ pub(super) fn figures(judgement: &Judgement) -> String {
         (false, _) => "distinct states",
     };
     let mut text = format!(
-        "{} {what}, {} generated, depth {}, {}, {}",
+        "{} {what}, {} generated, {}{}, {}",
         count(*distinct),
         count(*generated),
-        count(*depth),
+        judgement.known_depth().map_or_else(String::new, |depth| format!("depth {}, ", count(depth))),
         duration(*seconds),
         bytes(*peak_memory_bytes)
     );

@@ -7,7 +7,7 @@ use super::watch::Watcher;
 use super::{Failure, exit, human, interrupt, panics, report_failure};
 use proofmark_check::state_text::is_of_actors;
 use proofmark_check::verdict::Judgement;
-use proofmark_check::{Compared, Comparison, Options, Settings, Undecided};
+use proofmark_check::{Compared, Comparison, Options, Settings, Traversal, Undecided};
 use proofmark_conform::interleave::CaseResult;
 use proofmark_conform::outcome::Conformance;
 use proofmark_explore::ExplorerState;
@@ -287,6 +287,8 @@ impl<'a> Session<'a> {
             #[serde(flatten)]
             judgement: &'a Judgement,
             comparison: &'a Comparison,
+            #[serde(skip_serializing_if = "Option::is_none")]
+            traversal: Option<Traversal>,
             #[serde(skip_serializing_if = "<[_]>::is_empty")]
             skipped_properties: &'a [&'a str],
             #[serde(skip_serializing_if = "Vec::is_empty")]
@@ -299,8 +301,10 @@ impl<'a> Session<'a> {
         if self.json() {
             let Extra { comparison, skipped, json, .. } = extra;
             let (reservations, undecided) = (extra.reservations(judgement), &comparison.undecided[..]);
+            let traversal = comparison.traversal.remark().map(|_| comparison.traversal);
+            let skipped_properties = skipped;
             let line =
-                Line { judgement, comparison, skipped_properties: skipped, reservations, undecided, extra: json };
+                Line { judgement, comparison, traversal, skipped_properties, reservations, undecided, extra: json };
             return self.json_line(&line);
         }
         if self.global.quiet {

@@ -1,0 +1,18 @@
+//! The suite `plain` with our own models. Like those of real projects, they have states of maps, sets and vectors.
+
+mod models {
+    pub mod gossip;
+    pub mod outbox;
+    pub mod work_queue;
+}
+
+use models::{gossip::Gossip, outbox::Outbox, work_queue::WorkQueue};
+use proofmark_plain_benches::Case;
+
+fn main() -> anyhow::Result<()> {
+    proofmark_plain_benches::main(&[
+        Case::new("outbox", || Outbox { orders: 3, retries: 1 }),
+        Case::new("gossip", || Gossip { replicas: 3, keys: 2, writes: 4 }),
+        Case::new("work-queue", || WorkQueue { jobs: 5, workers: 3, attempts: 2 }),
+    ])
+}

@@ -1,0 +1,124 @@
+//! A check that begins depth first, and continues breadth first if that finds something.
+
+use crate::collections::distinct::equal;
+use crate::control::{Engine, Settings};
+use crate::model::behaviour::Replay;
+use crate::model::{AnyAction, AnyModel, AnyState, Claims, Order, OrderedModel, Unsteady, repeat_step, successors};
+use crate::paths::ModelPanic;
+use crate::results::{Comparison, Counterexample, Cut, Finding, Outcome, Traversal};
+use crate::runtime::panics::isolate;
+use crate::search::Lead;
+use crate::simulate::{Trace, minimise};
+use proofmark_vocabulary::{Describe, Model};
+use std::time::{Duration, Instant};
+
+/// Returns the search with which a check begins if it is asked to search depth first.
+pub(super) fn choose(any: &AnyModel, settings: &Settings, claims: &Claims<AnyModel>) -> Traversal {
+    match &settings.options {
+        options if options.engine != Engine::Native => Traversal::BreadthFirstForEngine,
+        options if options.max_depth.is_some() => Traversal::BreadthFirstForDepthLimit,
+        _ if claims.needs_graph() => Traversal::BreadthFirstForLiveness,
+        _ if any.hash_omits().is_some() && !settings.exact => Traversal::BreadthFirstForPartialHash,
+        _ => Traversal::DepthFirst,
+    }
+}
+
+/// Adds the lead of a depth-first search to the result of the breadth-first search after it, unless that has shown the
+/// same in a better way.
+///
+/// # Panics
+/// If the lead is a panic of the model, or cannot be repeated.
+pub(super) fn complete(
+    any: &AnyModel,
+    claims: &Claims<AnyModel>,
+    lead: Lead,
+    (outcome, comparison): &mut (Outcome, Comparison),
+) {
+    // A search that was to end at the first violation has all that was asked for.
+    let has_enough = outcome.cut == Some(Cut::FirstViolation);
+    comparison.traversal = match lead {
+        Lead::TooDeep => Traversal::BreadthFirstAfterLongPath,
+        Lead::Panic { .. } if has_enough => Traversal::BreadthFirstAfterViolation,
+        Lead::Panic { panicked, path } => {
+            let path = isolate(|| rebuild(any, &path)).ok().and_then(Result::ok).map(|trace| trace.to_path());
+            let property = panicked.question.claim().map(|claim| claims.name(claim));
+            let model = OrderedModel { any: any.original(), order: Order::Listed };
+            ModelPanic::on_path(model, property, path, panicked).pass_on()
+        }
+        Lead::Violation { claim, .. } if has_enough || outcome.properties[claim].counterexample().is_some() => {
+            Traversal::BreadthFirstAfterViolation
+        }
+        Lead::Violation { claim, path } => {
+            if outcome.cut.is_none() {
+                distrust(outcome, comparison);
+            }
+            let found = rebuild(any, &path).and_then(|trace| shrink(any.original(), claims.name(claim), trace));
+            outcome.properties[claim].finding = Finding::Violated(Box::new(found.unwrap_or_else(|why| why.give_up())));
+            Traversal::DepthFirstCounterexample
+        }
+    };
+}
+
+/// Makes the result of a search incomplete that has ended without a violation which is known to be real.
+fn distrust(outcome: &mut Outcome, comparison: &mut Comparison) {
+    for property in &mut outcome.properties {
+        match property.finding {
+            Finding::Holds if property.kind == "can" => {}
+            Finding::Holds | Finding::Unmet => property.finding = Finding::Unknown,
+            Finding::Violated(_) | Finding::Unknown => {}
+        }
+    }
+    outcome.cut = Some(Cut::States(outcome.distinct));
+    let why = "the breadth-first search has taken different states for one; try --exact, and no --symmetry";
+    comparison.unresolved = Some(why.to_owned());
+}
+
+/// Returns the behaviour with these states, in terms of the model that `any` packs.
+///
+/// An action is found by the state that it leads to, so the model may list its actions in any order. A packed model
+/// lists the same actions as its original, in a fixed order.
+fn rebuild(any: &AnyModel, states: &[AnyState]) -> Result<Trace, Unsteady> {
+    let model = OrderedModel { any, order: Order::Listed };
+    let original = model.original();
+    let is_packed = !std::ptr::eq(any, original.any);
+    let first = if is_packed { original.initial().pop() } else { states.first().cloned() };
+    let mut trace = Trace::starting_in(first.ok_or_else(|| Unsteady::new("an initial state is missing"))?);
+    for (before, after) in states.iter().zip(states.iter().skip(1)) {
+        let mut actions = model.actions(before);
+        let leads_there =
+            |action: &AnyAction| any.next_state(before, action.clone()).is_some_and(|next| equal(after, &next));
+        let index = actions.iter().position(leads_there).ok_or_else(|| Unsteady::new("a step is missing"))?;
+        if is_packed {
+            actions = original.actions(trace.current());
+        }
+        let next = repeat_step(original.any, trace.current(), &actions, index)?;
+        trace.push(actions.swap_remove(index), next);
+    }
+    Ok(trace)
+}
+
+/// Returns a short counterexample, given a path whose last state violates a property or has a step that does.
+fn shrink(model: &AnyModel, property: &str, mut trace: Trace) -> Result<Counterexample, Unsteady> {
+    let claims = Claims::new(model, &|name| name == property);
+    if !trace.violates(model, &claims, 0) {
+        let last = trace.current().clone();
+        let violating = successors(model, &last).find(|(action, next)| {
+            let mut step = Trace::starting_in(last.clone());
+            step.push(action.clone(), next.clone());
+            model.within_boundary(next) && step.violates(model, &claims, 0)
+        });
+        let (action, next) = violating.ok_or_else(|| Unsteady::new(format!("`{property}` is not violated again")))?;
+        trace.push(action, next);
+    }
+    // The user or the time limit may have stopped the search, but nobody can read thousands of steps.
+    let started = Instant::now();
+    let trace = minimise((model, Order::Listed), &claims, 0, trace, &mut || started.elapsed() >= SHRINKING_TIME);
+    let explanation = match trace.judge(model, &claims, 0) {
+        Replay::Reproduced(explanation) => explanation,
+        _ => None,
+    };
+    let model = OrderedModel { any: model, order: Order::Listed };
+    trace.to_path().verified_counterexample(model, &claims, 0, None, explanation)
+}
+
+const SHRINKING_TIME: Duration = Duration::from_secs(2);

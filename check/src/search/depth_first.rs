@@ -1,0 +1,198 @@
+//! The depth-first search: each thread has a stack, and all share one visited set.
+//!
+//! Threads run freely within a round, which lasts some milliseconds. Between two rounds, one thread merges their
+//! results, checks the limits and lets the visited set grow.
+
+mod exchange;
+mod worker;
+
+use super::failure::Failed;
+use super::held::Known;
+use super::initial_states::{Initial, initial_states};
+use super::round::Round;
+use super::state::SearchState;
+use super::stepper::AnyStepper;
+use super::visited::{PARTITIONS, Partition, owner};
+use crate::model::{AnyState, Evidence};
+use crate::paths::Panicked;
+use crate::results::Cut;
+use crate::runtime::threads::{self, each};
+use exchange::Exchange;
+use std::time::{Duration, Instant};
+use worker::{Task, Worker};
+
+/// A depth-first search in progress.
+pub(crate) struct DepthFirst<'a> {
+    stepper: &'a dyn AnyStepper,
+    partitions: Vec<Partition>,
+    workers: Vec<Worker>,
+    exchange: Exchange,
+    search: SearchState<'a>,
+}
+
+/// The end of a depth-first search.
+pub(crate) enum Descent {
+    /// It has found no violation, in all states or up to this limit.
+    Ended(Option<Cut>),
+    /// It has met something that a breadth-first search shows better.
+    Abandoned(Lead),
+}
+
+/// The reason to search breadth first after all. A path leads from an initial state to the state in question.
+pub(crate) enum Lead {
+    /// The last state of the path, or a step from there, violates the claim of this index.
+    Violation { claim: usize, path: Vec<AnyState> },
+    /// The model has panicked in the last state of the path.
+    Panic { panicked: Panicked, path: Vec<AnyState> },
+    /// A path is so long that the model may be infinite.
+    TooDeep,
+}
+
+impl<'a> DepthFirst<'a> {
+    pub(crate) fn new(stepper: &'a dyn AnyStepper, search: SearchState<'a>) -> Self {
+        let threads = search.options.threads.max(1);
+        let is_wide = search.round().fingerprinter.is_wide();
+        Self {
+            stepper,
+            partitions: (0..PARTITIONS).map(|_| Partition::new(is_wide, false)).collect(),
+            workers: (0..threads).map(|_| Worker::new(stepper, search.empty_report())).collect(),
+            exchange: Exchange::new(threads),
+            search,
+        }
+    }
+
+    /// Searches until all states are explored, a limit is reached, or there is a lead.
+    pub(crate) fn run(mut self) -> Result<(SearchState<'a>, Descent), Failed> {
+        let descent = match threads::start(self.workers.len())? {
+            Some(pool) => pool.install(|| self.explore()),
+            None => self.explore(),
+        };
+        Ok((self.search, descent?))
+    }
+
+    fn explore(&mut self) -> Result<Descent, Failed> {
+        if let Some(lead) = self.start()? {
+            return Ok(Descent::Abandoned(lead));
+        }
+        while self.has_waiting() {
+            if let Some(cut) = self.search.limit_reached().or_else(|| self.grow()) {
+                return Ok(Descent::Ended(Some(cut)));
+            }
+            self.run_round();
+            let lead = self.merge()?;
+            self.search.report_progress();
+            if let Some(lead) = lead {
+                return Ok(Descent::Abandoned(lead));
+            }
+            if self.workers.iter().any(|worker| worker.work.report.stopped) {
+                return Ok(Descent::Ended(Some(self.search.cut_within_piece())));
+            }
+        }
+        Ok(Descent::Ended(self.search.state_limit_reached()))
+    }
+
+    fn has_waiting(&self) -> bool {
+        self.workers.iter().any(|worker| worker.stack.waiting.len() > 0) || self.exchange.waiting() > 0
+    }
+
+    /// Gives the initial states to the first worker.
+    fn start(&mut self) -> Result<Option<Lead>, Failed> {
+        let states = initial_states(&mut self.search)?;
+        self.search.sample.begin_only_level();
+        if let Some((claim, &Evidence::State(number, _))) = self.search.findings.iter().next() {
+            return Ok(Some(Lead::Violation { claim, path: vec![states[number as usize].state.clone()] }));
+        }
+        for Initial { state, print, .. } in &states {
+            let partition = &mut self.partitions[owner(*print)];
+            partition.reserve(1);
+            let shared = partition.share();
+            shared.insert(*print, shared.home_word(*print));
+            partition.count(1);
+            self.workers[0].stack.waiting.push_copy(state);
+        }
+        self.search.distinct = states.len() as u64;
+        Ok(None)
+    }
+
+    /// Makes room in each partition and divides it among the workers, unless that exceeds the memory. One of the workers
+    /// that have lacked room gets enough for the successors of its next state.
+    fn grow(&mut self) -> Option<Cut> {
+        let lacking = self.workers.iter().zip(0..).filter_map(|(worker, at)| Some((worker.work.held.lacked?, at)));
+        let (lacked, favoured) = lacking.max().unwrap_or((0, 0));
+        let more = self.workers.len() * LEAST_ROOM + lacked;
+        // A partition that is nearly full grows too, or it would soon end another round.
+        let more = |partition: &Partition| more + partition.len() / 32;
+        let growth: u64 = self.partitions.iter().map(|partition| partition.growth(more(partition))).sum();
+        if let Some(limit) = self.search.options.memory.filter(|&limit| self.search.resident + growth > limit) {
+            return Some(Cut::Memory(limit));
+        }
+        let spread = growth >= WORTH_THREADS && self.workers.len() > 1;
+        each(spread, &mut self.partitions, &|_, partition| partition.reserve(more(partition)));
+        let room = (self.partitions.iter().map(Partition::room).min().unwrap_or(0) - lacked) / self.workers.len();
+        self.workers.iter_mut().for_each(|worker| worker.work.held.room = room);
+        self.workers[favoured].work.held.room += lacked;
+        None
+    }
+
+    fn run_round(&mut self) {
+        let threads = self.workers.len();
+        let quota = self.search.options.max_states.map(|limit| (limit - self.search.distinct).div_ceil(threads as u64));
+        let shared: Vec<_> = self.partitions.iter_mut().map(Partition::share).collect();
+        self.exchange.begin_round();
+        let task = Task {
+            model: self.search.any,
+            stepper: self.stepper,
+            round: Round { known: Some(Known::Shared(&shared)), ..self.search.round() },
+            exchange: &self.exchange,
+            quota,
+            end: Instant::now() + ROUND,
+        };
+        threads::at_once(&mut self.workers, &|worker| worker.run(&task));
+    }
+
+    /// Returns a violation that a worker has found in this round, and if possible one that is not tolerated.
+    fn violation(&self) -> Option<Lead> {
+        let SearchState { claims, options, .. } = self.search;
+        let decided = self.workers.iter().flat_map(|worker| {
+            let report = &worker.work.report;
+            report.of_states.iter().chain(report.of_steps.iter()).map(move |(claim, _)| (claim, worker))
+        });
+        let violated = decided.filter(|&(claim, _)| !claims.is_can(claim));
+        let (claim, worker) = violated.min_by_key(|&(claim, _)| !claims.is_intolerable(claim, options))?;
+        Some(Lead::Violation { claim, path: worker.stack.copy_path() })
+    }
+
+    /// Takes over the results of a round, and returns a lead if there is one. A violation is the best.
+    fn merge(&mut self) -> Result<Option<Lead>, Failed> {
+        let violation = self.violation();
+        let search = &mut self.search;
+        for worker in &mut self.workers {
+            search.distinct += worker.found();
+            search.take_expanded(&mut worker.work.report);
+            for (partition, &inserted) in self.partitions.iter_mut().zip(&worker.work.held.inserted) {
+                partition.count(inserted);
+            }
+        }
+        search.depth = self.workers.iter().map(|worker| worker.stack.path.len() as u64).max().unwrap_or(0);
+        if violation.is_some() {
+            return Ok(violation);
+        }
+        for worker in &mut self.workers {
+            if let Some(panicked) = worker.work.report.panicked.take() {
+                return Ok(Some(Lead::Panic { panicked, path: worker.stack.copy_path() }));
+            }
+            worker.work.report.collision = search.sample.merge(worker.work.selected.take());
+            search.propagate_failure(&mut worker.work.report)?;
+        }
+        Ok(self.workers.iter().any(|worker| worker.is_too_deep).then_some(Lead::TooDeep))
+    }
+}
+
+/// The longest time between two reports of progress, unless a few states take longer.
+const ROUND: Duration = Duration::from_millis(50);
+
+/// Number of fingerprints that each worker can add to each partition in a round, at least.
+const LEAST_ROOM: usize = 64;
+
+/// Bytes of new tables for which threads are woken.
+const WORTH_THREADS: u64 = 1 << 20;

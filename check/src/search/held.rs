@@ -1,0 +1,139 @@
+//! Successors that are held until the visited set says whether they are new.
+//!
+//! Those of one state are looked up together, so that their cache misses overlap. The states themselves are in a vector
+//! of the model's type, in the same order.
+
+use super::visited::{Batch, Origin, PARTITIONS, Partition, SharedPartition, owner};
+use crate::identity::Print;
+
+/// The visited set, as the inner loops see it.
+#[derive(Clone, Copy)]
+pub(crate) enum Known<'a> {
+    /// That of a breadth-first search, which absorbs the new successors after the expansion. They are kept whole if
+    /// their parent has no more than `most_whole` of them. Otherwise the parent is kept.
+    Unchanging { partitions: &'a [Partition], most_whole: usize },
+    /// That of a depth-first search, into which all threads insert.
+    Shared(&'a [SharedPartition<'a>]),
+}
+
+/// A successor without its state.
+#[derive(Clone, Copy)]
+pub(crate) struct Successor {
+    pub(crate) print: Print,
+    pub(crate) origin: Origin,
+    /// The kind of its action.
+    pub(crate) kind: u32,
+}
+
+/// A successor that was not in the visited set.
+pub(crate) struct Kept {
+    pub(crate) successor: Successor,
+    /// Whether its own state is kept, and not its parent's.
+    pub(crate) is_whole: bool,
+    /// The index of that state among all that are kept.
+    pub(crate) place: u32,
+}
+
+/// The successors that are held, and the results of earlier lookups.
+#[derive(Default)]
+pub(crate) struct Held {
+    /// No more than [`MOST`].
+    waiting: Vec<Successor>,
+    /// Those that [`Self::look_up`] has not found.
+    kept: Vec<Kept>,
+    /// Number of fingerprints that [`Self::insert`] has added to each partition.
+    pub(crate) inserted: [usize; PARTITIONS],
+    /// The greatest of those numbers.
+    most_inserted: usize,
+    /// Number of fingerprints that it may add to a partition.
+    pub(crate) room: usize,
+    /// The number of successors for which there was no room, if that has happened.
+    pub(crate) lacked: Option<usize>,
+}
+
+impl Held {
+    #[inline]
+    pub(crate) fn push(&mut self, successor: Successor) {
+        self.waiting.push(successor);
+    }
+
+    #[inline]
+    pub(crate) fn len(&self) -> usize {
+        self.waiting.len()
+    }
+
+    /// Returns whether they must be looked up before another is added.
+    #[inline]
+    pub(crate) fn is_full(&self) -> bool {
+        self.waiting.len() == MOST
+    }
+
+    pub(crate) fn kept(&self) -> &[Kept] {
+        &self.kept
+    }
+
+    /// Records where the states of the last `count` kept successors are: from `first` on if they are whole, and
+    /// otherwise their parent's at `first`.
+    #[inline]
+    pub(crate) fn place_family(&mut self, count: usize, first: usize, is_whole: bool) {
+        let start = self.kept.len() - count;
+        for (at, kept) in self.kept[start..].iter_mut().enumerate() {
+            kept.is_whole = is_whole;
+            kept.place = (if is_whole { first + at } else { first }) as u32;
+        }
+    }
+
+    pub(crate) fn clear(&mut self) {
+        self.waiting.clear();
+        self.kept.clear();
+        self.inserted.fill(0);
+        self.most_inserted = 0;
+        self.lacked = None;
+    }
+
+    /// Returns whether so many more successors can be inserted, even if one partition gets all.
+    #[inline]
+    pub(crate) fn may_insert(&mut self, successors: usize) -> bool {
+        self.lacked = (self.most_inserted + successors > self.room).then_some(successors);
+        self.lacked.is_none()
+    }
+
+    /// Keeps the successors that the partitions do not have, adds them to the batches, and returns a bit for each.
+    pub(crate) fn look_up(&mut self, partitions: &[Partition], batches: &mut [Batch], wide: bool) -> u32 {
+        let mut homes = [0; MOST];
+        for (home, successor) in homes.iter_mut().zip(&self.waiting) {
+            *home = partitions[owner(successor.print)].home_word(successor.print);
+        }
+        let mut new = 0;
+        for (at, (successor, &home)) in self.waiting.drain(..).zip(&homes).enumerate() {
+            let owner = owner(successor.print);
+            if !partitions[owner].contains(successor.print, home) {
+                new |= 1 << at;
+                self.kept.push(Kept { successor, is_whole: false, place: 0 });
+                batches[owner].push(successor.print, wide, successor.origin);
+            }
+        }
+        new
+    }
+
+    /// Inserts the successors, and returns a bit for each that was new.
+    pub(crate) fn insert(&mut self, partitions: &[SharedPartition<'_>]) -> u32 {
+        let mut homes = [0; MOST];
+        for (home, successor) in homes.iter_mut().zip(&self.waiting) {
+            *home = partitions[owner(successor.print)].home_word(successor.print);
+        }
+        let mut new = 0;
+        for (at, (successor, &home)) in self.waiting.drain(..).zip(&homes).enumerate() {
+            let owner = owner(successor.print);
+            if partitions[owner].insert(successor.print, home) {
+                new |= 1 << at;
+                self.inserted[owner] += 1;
+                self.most_inserted = self.most_inserted.max(self.inserted[owner]);
+            }
+        }
+        new
+    }
+}
+
+/// Number of successors that are looked up together. Each has a bit in the result.
+const MOST: usize = 16;
