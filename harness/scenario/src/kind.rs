@@ -56,6 +56,9 @@ pub enum FaultKind {
     Corruption,
     /// Only the wall clock jumps, in either direction, and jumps back at the end. It is not among [`ALL`](Self::ALL).
     WallClockJump,
+    /// Each sync that a failing disk fails discards the writes that it covers. It has neither hosts nor a duration, and
+    /// is not among [`ALL`](Self::ALL).
+    DiscardingSync,
 }
 
 /// The properties of a kind of fault that do not depend on the tool that injects it.
@@ -161,6 +164,7 @@ impl FaultKind {
             Self::Upgrade => Traits { version: 2, ..restart("upgrade") },
             Self::Corruption => Traits { version: 3, ..restart("corruption") },
             Self::WallClockJump => Traits { version: 3, amount: Amount::Exact, ..of("wall clock jump", Servers) },
+            Self::DiscardingSync => Traits { version: 4, timing: DISCARDING_SYNCS, ..of("discarding sync", Servers) },
         }
     }
 
@@ -216,3 +220,4 @@ pub fn kind_name(kind: FaultKind) -> String {
 }
 
 const TORN_WRITES: Timing = Timing::WholeRun("torn writes at each crash");
+const DISCARDING_SYNCS: Timing = Timing::WholeRun("each failed sync discards its data");

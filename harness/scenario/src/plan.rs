@@ -18,6 +18,8 @@ pub struct Plan {
     pub faults: Vec<Fault>,
     /// The way in which the clients use the workload.
     pub traffic: Traffic,
+    /// Whether the simulator interrupts tasks and threads that could go on. The seed decides where.
+    pub preemption: bool,
 }
 
 /// A plan as it is stored.
@@ -29,6 +31,8 @@ struct File {
     duration_ms: u64,
     #[serde(default, skip_serializing_if = "Traffic::is_default")]
     traffic: Traffic,
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    preemption: bool,
     faults: Vec<Fault>,
 }
 
@@ -39,13 +43,16 @@ pub struct PlanError(String);
 impl Plan {
     /// Returns a plan with these faults. [`validate`](Self::validate) tells whether it can be run.
     pub fn new(seed: u64, duration_ms: u64, faults: Vec<Fault>) -> Self {
-        Self { seed, duration_ms, faults, traffic: Traffic::default() }
+        Self { seed, duration_ms, faults, traffic: Traffic::default(), preemption: false }
     }
 
     /// Returns the plan as JSON, with a line for each fault.
     pub fn to_json(&self) -> String {
-        let Self { seed, duration_ms, faults, traffic } = self;
+        let Self { seed, duration_ms, faults, traffic, preemption } = self;
         let mut head = format!("\"version\":{},\"seed\":{seed},\"duration_ms\":{duration_ms}", self.version());
+        if *preemption {
+            head += ",\"preemption\":true";
+        }
         if !traffic.is_default() {
             head = format!("{head},\n \"traffic\":{}", serde_json::to_string(traffic).unwrap_or_default());
         }
@@ -126,7 +133,8 @@ impl Plan {
     fn version(&self) -> u64 {
         let of_fault =
             |fault: &Fault| fault.kind.traits().version.max(if fault.is_aimed() || fault.background { 2 } else { 1 });
-        self.faults.iter().map(of_fault).fold(if self.traffic.is_default() { 1 } else { 2 }, u64::max)
+        let of_fields = [if self.traffic.is_default() { 1 } else { 2 }, if self.preemption { 4 } else { 1 }];
+        self.faults.iter().map(of_fault).chain(of_fields).fold(1, u64::max)
     }
 
     fn problem(&self, fault: &Fault, servers: &[String], clients: &[String]) -> Option<String> {
@@ -171,20 +179,20 @@ impl Plan {
 }
 
 impl From<File> for Plan {
-    fn from(File { seed, duration_ms, traffic, faults, .. }: File) -> Self {
-        Self { seed, duration_ms, faults, traffic }
+    fn from(File { seed, duration_ms, traffic, preemption, faults, .. }: File) -> Self {
+        Self { seed, duration_ms, faults, traffic, preemption }
     }
 }
 
 impl From<Plan> for File {
     fn from(plan: Plan) -> Self {
         let version = plan.version();
-        let Plan { seed, duration_ms, faults, traffic } = plan;
-        Self { version, seed, duration_ms, traffic, faults }
+        let Plan { seed, duration_ms, faults, traffic, preemption } = plan;
+        Self { version, seed, duration_ms, traffic, preemption, faults }
     }
 }
 
-/// Writes a line for each fault, one for the traffic unless that is the default, and one for the end of the faults.
+/// Writes a line for each fault, one for each setting that is not the default, and one for the end of the faults.
 impl fmt::Display for Plan {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         for fault in &self.faults {
@@ -192,6 +200,9 @@ impl fmt::Display for Plan {
         }
         if !self.traffic.is_default() {
             writeln!(f, "{}", self.traffic)?;
+        }
+        if self.preemption {
+            writeln!(f, "tasks and threads are preempted")?;
         }
         write!(f, "no faults from {} ms on", self.duration_ms)
     }
@@ -205,7 +216,7 @@ impl fmt::Display for PlanError {
 
 impl std::error::Error for PlanError {}
 
-const VERSION: u64 = 3;
+const VERSION: u64 = 4;
 pub(crate) const LONGEST_MS: u64 = 24 * 60 * 60 * 1_000;
 
 #[cfg(test)]
@@ -232,6 +243,11 @@ mod tests {
   {"kind":"corruption","start_ms":10,"end_ms":30,"hosts":["a"],"file":".wal"},
   {"kind":"wall-clock-jump","start_ms":30,"end_ms":40,"hosts":["b"],"amount_ms":900,"backward":true},
   {"kind":"crash","start_ms":50,"end_ms":60,"hosts":["b"],"step":"after a rename"}
+]}
+"#;
+
+    const FOURTH: &str = r#"{"version":4,"seed":7,"duration_ms":500,"preemption":true,"faults":[
+  {"kind":"discarding-sync","start_ms":0,"end_ms":0}
 ]}
 "#;
 
@@ -292,9 +308,22 @@ mod tests {
     }
 
     #[test]
+    fn a_file_of_version_4_is_read_written_and_printed() {
+        let plan = read(FOURTH).unwrap();
+        assert_eq!(plan.to_json(), FOURTH);
+        assert_eq!(read(&serde_json::to_string(&plan).unwrap()).unwrap(), plan);
+        let printed = "each failed sync discards its data\ntasks and threads are preempted\nno faults from 500 ms on";
+        assert_eq!(plan.to_string(), printed);
+        for (old, new) in [("true", "false"), ("discarding-sync", "torn-write")] {
+            let error = read(&FOURTH.replace(old, new).replace(r#""version":4"#, r#""version":3"#)).unwrap_err();
+            assert!(error.contains("uses kinds or fields of version 4"), "{error}");
+        }
+    }
+
+    #[test]
     fn an_error_names_its_cause() {
         for (old, new, cause) in [
-            ("\"version\":1", "\"version\":4,\"more\":0", "has version 4"),
+            ("\"version\":1", "\"version\":5,\"more\":0", "has version 5"),
             ("\"crash\"", "\"upgrade\"", "uses kinds or fields of version 2"),
             ("\"crash\"", "\"crash\",\"step\":\"*\"", "uses kinds or fields of version 2"),
             ("\"crash\"", "\"Crash\"", "unknown variant `Crash`"),
@@ -318,7 +347,7 @@ mod tests {
     fn a_damaged_file_is_refused_or_survives_saving() {
         for seed in 0..2_000 {
             let mut rng = Rng::of(seed, &[]);
-            let saved = *rng.pick(&[SAVED, SECOND, THIRD]).unwrap();
+            let saved = *rng.pick(&[SAVED, SECOND, THIRD, FOURTH]).unwrap();
             let mut bytes = saved.as_bytes().to_vec();
             let at = rng.below(bytes.len() as u64) as usize;
             bytes[at] = *rng.pick(saved.as_bytes()).unwrap();

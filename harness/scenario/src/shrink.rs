@@ -6,14 +6,15 @@ use proofmark_shrink::{Attempt, Schedule};
 impl Plan {
     /// Shrinks a plan that is known to fail. `fails` runs a candidate, and returns whether it fails in the same way.
     ///
-    /// This deletes faults, shortens the run, gives each fault fewer hosts and less time, and simplifies the traffic.
-    /// It ends when none of these helps, or after 1,000 candidates.
+    /// This deletes faults, shortens the run, gives each fault fewer hosts and less time, simplifies the traffic,
+    /// and turns preemption off. It ends when none of these helps, or after 1,000 candidates.
     pub fn shrink(&mut self, mut fails: impl FnMut(&Self) -> bool) {
         let mut shrinker = Shrinker { plan: self, fails: &mut fails, attempts: 0 };
         loop {
             let before = shrinker.plan.clone();
             // This comes first since it makes the other attempts faster.
             shrinker.reduce(earlier_ends);
+            shrinker.reduce(|plan| vec![Plan { preemption: false, ..plan.clone() }]);
             shrinker.delete_faults();
             if shrinker.plan.faults.len() > FEW_FAULTS {
                 // Making each fault milder would use up the attempts.
@@ -105,7 +106,7 @@ fn earlier_ends(plan: &Plan) -> Vec<Plan> {
         }
         let mut traffic = plan.traffic.clone();
         traffic.move_bursts(|time| time.min(end_ms));
-        Plan { seed: plan.seed, duration_ms: end_ms, faults, traffic }
+        Plan { duration_ms: end_ms, faults, traffic, ..*plan }
     };
     let shorter = [2, 4, 8].map(|divisor| plan.duration_ms - plan.duration_ms / divisor);
     [last_end.min(plan.duration_ms)].into_iter().chain(shorter).map(ending_at).collect()
@@ -124,7 +125,7 @@ fn shifted(plan: &Plan, shift: impl Fn(u64) -> u64) -> Plan {
     }
     let mut traffic = plan.traffic.clone();
     traffic.move_bursts(&shift);
-    Plan { seed: plan.seed, duration_ms: shift(plan.duration_ms), faults, traffic }
+    Plan { duration_ms: shift(plan.duration_ms), faults, traffic, ..*plan }
 }
 
 /// Returns plans whose traffic is the default, wholly or in one respect.
