@@ -18,6 +18,7 @@ cfg_select! {
     ) => {
         #[expect(unsafe_code, reason = "see the documentation of the crate")]
         mod symbols;
+        pub use symbols::fairness::postpone_handovers;
         use symbols::raw::trap;
         /// Whether this build redirects any calls.
         pub const IS_AVAILABLE: bool = true;
@@ -26,6 +27,8 @@ cfg_select! {
         fn trap() -> bool {
             false
         }
+        /// Does nothing, since the hosts of this build have no threads.
+        pub fn postpone_handovers(_threads: usize) {}
         /// Whether this build redirects any calls.
         pub const IS_AVAILABLE: bool = false;
     }
@@ -60,9 +63,16 @@ pub fn outside<R>(function: impl FnOnce() -> R) -> R {
     function()
 }
 
+/// Returns whether this thread holds a pthread lock. Another thread would wait for that in real time.
+pub fn holds_real_lock() -> bool {
+    HELD_LOCKS.get() > 0
+}
+
 static SYSTEM: OnceLock<&'static dyn System> = OnceLock::new();
 
 thread_local! {
     /// It has no destructor, so an allocator or a signal handler can read it at any time.
     static IS_SIMULATED: Cell<bool> = const { Cell::new(false) };
+    /// The number of pthread locks that the thread has taken while it was simulated, and still holds.
+    static HELD_LOCKS: Cell<usize> = const { Cell::new(0) };
 }

@@ -36,7 +36,9 @@ macro_rules! hooks {
 mod descriptors;
 mod directories;
 mod events;
+pub(crate) mod fairness;
 mod files;
+mod locks;
 mod processes;
 pub(crate) mod raw;
 mod sockets;

@@ -21,7 +21,7 @@ pub type Prologue = Box<dyn FnOnce() + Send>;
 
 /// Clocks, random numbers and threads.
 pub trait Processes {
-    /// Reads the wall clock or the monotonic one. Allocators call it, so it must not allocate.
+    /// Reads the wall clock or the monotonic one. Allocators read the latter, so that must not allocate.
     fn now(&self, is_wall_clock: bool) -> Option<Duration>;
     /// Fills a buffer with random bytes. Allocators call it too.
     fn random(&self, bytes: &mut [u8]) -> Option<()>;

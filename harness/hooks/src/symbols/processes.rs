@@ -1,6 +1,6 @@
 //! Clocks, random numbers, threads, signals and other programs.
 
-use super::{number_of, raw, refuse, system, value};
+use super::{fairness, number_of, raw, refuse, system, value};
 use crate::{Escape, Prologue, SYSTEM, outside};
 use libc::{c_char, c_int, c_long, c_uint, c_void, clockid_t, pthread_attr_t, pthread_t, time_t, timespec, timeval};
 use std::sync::atomic::AtomicU32;
@@ -21,7 +21,7 @@ struct Start {
 
 hooks! {
     fn clock_gettime(clock: clockid_t, time: *mut timespec) -> c_int {
-        let now = now(clock)?;
+        let now = fairness::now().or_else(|| now(clock))?;
         time.write(timespec { tv_sec: now.as_secs() as time_t, tv_nsec: now.subsec_nanos().into() });
         Some(0)
     }
