@@ -44,7 +44,7 @@ async fn offer(State(store): State<Arc<Mutex<Store>>>, line: String) -> Result<S
 struct Store {
     versions: HashMap<i64, Version>,
     log: File,
-    /// The length of the complete lines of the log. A write that has failed may have left more.
+    /// The length of the complete lines of the log. A write or a sync that has failed may have left more.
     length: u64,
     bug: Option<Bug>,
 }
@@ -75,10 +75,10 @@ impl Store {
                 self.log.set_len(self.length)?;
             }
             self.log.write_all(line.as_bytes())?;
-            self.length += line.len() as u64;
             if self.bug != Some(Bug::NoSync) {
                 self.log.sync_data()?;
             }
+            self.length += line.len() as u64;
             *newest = version;
         }
         Ok(*newest)

@@ -3,24 +3,15 @@
 //! Such a fault starts in a later millisecond, and has no effect before. So the finished plan, in which it is a fault
 //! like any other, repeats the run without aiming.
 
+use crate::FaultKind;
 use crate::event::EventKind;
 use crate::world::World;
-use crate::{FaultKind, Plan};
-use proofmark_scenario::Aim;
-use std::sync::{Arc, Mutex, PoisonError};
-
-/// The source of the aimed faults of a run.
-pub(crate) struct Aiming {
-    pub(crate) aim: Aim,
-    /// A copy of the plan, which remains if the thread of the run hangs.
-    pub(crate) plan: Arc<Mutex<Plan>>,
-}
 
 impl World {
     pub(crate) fn reach(&mut self, host: usize, step: &'static str) {
         self.record(host, EventKind::Step(step));
-        let Some(aiming) = &mut self.aiming else { return };
-        let Some(mut fault) = aiming.aim.fault(step, &self.names[host], self.now_ms) else { return };
+        let Some(aim) = &mut self.aim else { return };
+        let Some(mut fault) = aim.fault(step, &self.names[host], self.now_ms) else { return };
         // A replay would let this crash interrupt a sync that has already succeeded.
         let has_synced = self.hosts[host].blocking_sync_ms == Some(self.now_ms);
         if has_synced && fault.kind == FaultKind::Crash && fault.start_ms == self.now_ms + 1 {
@@ -32,15 +23,8 @@ impl World {
         // The faults behind it have not started, so no event has their indices.
         let index = self.plan.faults.partition_point(|other| other.start_ms <= fault.start_ms);
         self.plan.faults.insert(index, fault);
-        self.publish_plan();
+        self.shared.set_plan(&self.plan);
         self.inject(index);
         self.aimed.push(step);
-    }
-
-    /// Updates the copy of a plan that has changed.
-    pub(crate) fn publish_plan(&self) {
-        if let Some(aiming) = &self.aiming {
-            aiming.plan.lock().unwrap_or_else(PoisonError::into_inner).clone_from(&self.plan);
-        }
     }
 }

@@ -115,7 +115,7 @@ impl Clients {
         self.session.borrow_mut().complete(index, answer, now());
         world::with(|world| {
             if outcome == Outcome::Ok {
-                world.leader.note_success(self.first_host + index);
+                world.leader.note_success(self.first_host + index, world.now_ms);
             }
             world.record(self.first_host + index, EventKind::Complete { operation, outcome, result });
         });

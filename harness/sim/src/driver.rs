@@ -3,12 +3,11 @@
 use crate::clients::Clients;
 use crate::cluster::{Check, Client, Cluster};
 use crate::event::EventKind;
-use crate::guard::{self, Heartbeat};
 use crate::network::Network;
 use crate::process::Process;
 use crate::run::Failure;
 use crate::servers::Server;
-use crate::{Simulation, world};
+use crate::{Simulation, guard, world};
 use proofmark_scenario::run::{Phase, Rule, Settings};
 use std::mem::take;
 use std::rc::Rc;
@@ -22,13 +21,12 @@ pub(crate) struct Driver<'a> {
     processes: Vec<Process>,
     clients: &'a Rc<Clients>,
     invariants: Vec<Check>,
-    heartbeat: &'a Heartbeat,
 }
 
 impl<'a> Driver<'a> {
-    pub(crate) fn new(clients: &'a Rc<Clients>, heartbeat: &'a Heartbeat) -> Self {
+    pub(crate) fn new(clients: &'a Rc<Clients>) -> Self {
         let (network, servers, processes, invariants) = Default::default();
-        Self { network, servers, processes, clients, invariants, heartbeat }
+        Self { network, servers, processes, clients, invariants }
     }
 
     pub(crate) fn start(&mut self, cluster: &mut Cluster, client: &Client) {
@@ -90,14 +88,14 @@ impl<'a> Driver<'a> {
         processes.iter().for_each(Process::tick);
         world::with(|world| network.collect(world));
         // The caller learns the cause by other means.
-        if guard::has_panicked() || world::with(|world| world.escape.get().is_some()) {
+        if guard::has_panicked() || world::with(|world| world.shared.escape.get().is_some()) {
             return Err(Failure::new(Rule::Panic, String::new()));
         }
         servers.iter_mut().try_for_each(|server| server.reap(network))?;
         check_all(&mut self.invariants)?;
         world::with(|world| {
             world.now_ms += 1;
-            self.heartbeat.beat(world.now_ms);
+            world.shared.heartbeat.beat(world.now_ms);
         });
         Ok(())
     }

@@ -42,6 +42,8 @@ pub(crate) enum EventKind {
         action: &'static str,
         path: FileName,
     },
+    /// A failed sync discards the writes to this file that it covers.
+    Discard(FileName),
     /// A crash finds writes to this file that are not durable.
     Unsynced(FileName),
     /// A crash finds changes of directories that are not durable.
@@ -94,7 +96,7 @@ impl Event {
     /// Returns whether a report should show it although it lies far before the failure.
     pub(crate) fn is_notable(&self, run: &Run) -> bool {
         match self.kind {
-            EventKind::Server(_) | EventKind::UnsyncedNames => true,
+            EventKind::Server(_) | EventKind::Discard(_) | EventKind::UnsyncedNames => true,
             EventKind::Status(_) | EventKind::Exit(_) | EventKind::Unsynced(_) => self.host.is_some(),
             EventKind::Step(_) => run.plan.faults.iter().any(|fault| self.precedes(fault, run)),
             EventKind::Invoke { operation, .. } | EventKind::Complete { operation, .. } => run.is_involved(operation),
@@ -125,6 +127,7 @@ impl Event {
             EventKind::Receive { send } => format!("receives {}", sent(run, *send)),
             EventKind::Lose { send } => format!("never receives {}", sent(run, *send)),
             EventKind::Disk { action, path } => format!("{action} {}", path.0.display()),
+            EventKind::Discard(path) => format!("loses its unsynced writes to {}", path.0.display()),
             EventKind::Unsynced(path) => format!("has unsynced writes to {}", path.0.display()),
             EventKind::UnsyncedNames => "has unsynced changes of a directory".to_owned(),
             EventKind::Invoke { operation, request: Request { function, key, value, .. } } => {
@@ -134,6 +137,8 @@ impl Event {
                 format!("invokes operation {}, `{}`", operation + 1, request.trim_end_matches(':'))
             }
             EventKind::Complete { operation, outcome, result } => match (outcome, result) {
+                // A run that hangs has no history.
+                (_, Ok(_)) if run.history.operations().is_empty() => format!("completes operation {}", operation + 1),
                 (_, Ok(_)) => format!("completes operation {}, `{}`", operation + 1, run.operation(*operation)),
                 (Outcome::Fail, Err(reason)) => format!("learns that operation {} failed: {reason}", operation + 1),
                 (_, Err(reason)) => format!("does not know the outcome of operation {}: {reason}", operation + 1),
@@ -171,12 +176,31 @@ impl Display for Message {
             Self::Syn => f.write_str("SYN"),
             Self::Fin => f.write_str("FIN"),
             Self::Rst => f.write_str("RST"),
-            Self::Data(bytes) | Self::Datagram(bytes) if bytes.len() > SHOWN_BYTES => {
-                write!(f, "\"{}…\" ({} bytes)", bytes[..SHOWN_BYTES].escape_ascii(), bytes.len())
+            Self::Data(bytes) | Self::Datagram(bytes) => {
+                match split_http(bytes) {
+                    Some((line, [])) => write!(f, "{}", quote(line))?,
+                    Some((line, body)) => write!(f, "{} with {}", quote(line), quote(body))?,
+                    None if bytes.len() > SHOWN_BYTES => write!(f, "{}", quote(bytes))?,
+                    None => return f.write_str(&quote(bytes)),
+                }
+                write!(f, " ({} bytes)", bytes.len())
             }
-            Self::Data(bytes) | Self::Datagram(bytes) => write!(f, "\"{}\"", bytes.escape_ascii()),
         }
     }
+}
+
+/// Returns the request line or the status line and the body, if the bytes begin a message of HTTP/1.
+fn split_http(bytes: &[u8]) -> Option<(&[u8], &[u8])> {
+    let find = |part: &[u8]| bytes.windows(part.len()).position(|window| window == part);
+    let line = &bytes[..find(b"\r\n")?];
+    let is_http = line.starts_with(b"HTTP/1.") || line.ends_with(b" HTTP/1.1") || line.ends_with(b" HTTP/1.0");
+    is_http.then(|| (line, find(b"\r\n\r\n").map_or(&[][..], |end| &bytes[end + 4..])))
+}
+
+/// Returns the first bytes in quotation marks.
+fn quote(bytes: &[u8]) -> String {
+    let rest = if bytes.len() > SHOWN_BYTES { "…" } else { "" };
+    format!("\"{}{rest}\"", bytes[..bytes.len().min(SHOWN_BYTES)].escape_ascii())
 }
 
 const SHOWN_BYTES: usize = 64;

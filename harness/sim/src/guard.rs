@@ -6,9 +6,9 @@ use proofmark_scenario::run::Rule;
 use std::backtrace::Backtrace;
 use std::cell::{Cell, RefCell};
 use std::panic::{self, AssertUnwindSafe};
+use std::sync::Once;
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::sync::mpsc::{RecvTimeoutError, channel};
-use std::sync::{Arc, Once};
 use std::thread;
 use std::time::Duration;
 
@@ -29,14 +29,14 @@ impl Heartbeat {
 
 /// Runs a function on a new thread, so that no thread-local state of another run is left.
 ///
-/// The error is the simulated time if that has stood still for `limit`. The thread is then abandoned.
+/// The error is the time of the heartbeat if that has stood still for `limit`. The thread is then abandoned.
 pub(crate) fn watch<R: Send + 'static>(
     limit: Duration,
-    function: impl FnOnce(&Heartbeat) -> R + Send + 'static,
+    heartbeat: &Heartbeat,
+    function: impl FnOnce() -> R + Send + 'static,
 ) -> Result<R, u64> {
-    let (heartbeat, (sender, receiver)) = (Arc::new(Heartbeat::default()), channel());
-    let beating = Arc::clone(&heartbeat);
-    let work = move || _ = sender.send(function(&beating));
+    let (sender, receiver) = channel();
+    let work = move || _ = sender.send(function());
     let thread = thread::Builder::new().stack_size(STACK_BYTES).spawn(work).expect("cannot start a thread for a run");
     let (mut before, mut waits) = (None, 0);
     loop {

@@ -5,6 +5,7 @@
 //! plan repeats the run without aiming.
 
 use crate::Plan;
+use crate::chase::Chase;
 use crate::world::World;
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::mem::take;
@@ -17,18 +18,25 @@ pub(crate) struct Leader {
     senders: BTreeMap<usize, BTreeSet<usize>>,
     /// The only server of the latest successful operation, and the number of such operations in a row.
     streak: Option<(usize, u32)>,
+    pub(crate) chase: Option<Chase>,
 }
 
 impl Leader {
     /// Takes the aims out of a plan.
-    pub(crate) fn take_from(plan: &mut Plan) -> Self {
+    pub(crate) fn take_from(plan: &mut Plan, chase: Option<Chase>) -> Self {
         let aimed = plan.faults.iter_mut().filter(|fault| !fault.leader.is_empty());
-        Self { aims: aimed.map(|fault| (fault.start_ms, take(&mut fault.leader))).collect(), ..Self::default() }
+        Self { aims: aimed.map(|fault| (fault.start_ms, take(&mut fault.leader))).collect(), chase, ..Self::default() }
     }
 
     /// Leaves the plan as it is, since the program has seen it.
     pub(crate) fn stop_aiming(&mut self) {
         self.aims.clear();
+        self.chase = None;
+    }
+
+    /// Forgets the aims of the faults that start before a time.
+    pub(crate) fn stop_aiming_before(&mut self, time_ms: u64) {
+        self.aims.retain(|(start_ms, _)| *start_ms >= time_ms);
     }
 
     pub(crate) fn note_request(&mut self, client: usize) {
@@ -36,17 +44,20 @@ impl Leader {
     }
 
     pub(crate) fn note_data(&mut self, from: usize, to: usize) {
-        if !self.aims.is_empty() {
+        if !self.aims.is_empty() || self.chase.is_some() {
             self.senders.entry(to).or_default().insert(from);
         }
     }
 
-    pub(crate) fn note_success(&mut self, client: usize) {
+    pub(crate) fn note_success(&mut self, client: usize, now_ms: u64) {
         let only = self.senders.get(&client).filter(|senders| senders.len() == 1).and_then(BTreeSet::first);
         self.streak = only.map(|&server| match self.streak {
             Some((earlier, count)) if earlier == server => (server, count + 1),
             _ => (server, 1),
         });
+        if let (Some(chase), Some((server, count))) = (&mut self.chase, self.streak) {
+            chase.note_streak(server, count, now_ms);
+        }
     }
 }
 
@@ -71,11 +82,9 @@ impl World {
                 name.clone_from(&pair[1 - position]);
             }
         }
-        self.faults.truncate(first);
-        (first..self.plan.faults.len()).for_each(|index| self.inject(index));
-        self.publish_plan();
+        self.inject_from(first);
     }
 }
 
 /// The number of operations in a row that make a server the leader.
-const LEAST_STREAK: u32 = 3;
+pub(crate) const LEAST_STREAK: u32 = 3;

@@ -43,6 +43,7 @@
 //! ```
 
 mod aim;
+mod chase;
 mod clients;
 mod clock;
 mod cluster;
@@ -55,10 +56,13 @@ mod leader;
 pub mod net;
 mod network;
 mod page;
+mod plans;
+mod preemption;
 mod process;
 mod report;
 mod run;
 mod servers;
+mod shared;
 pub mod signal;
 mod simulation;
 mod socket;

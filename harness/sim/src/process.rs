@@ -42,6 +42,7 @@ impl Process {
             {
                 let keys = world::with(|world| [world.plan.seed, host as u64, world.now_ms]);
                 builder.rng_seed(tokio::runtime::RngSeed::from_bytes(keys.map(u64::to_le_bytes).as_flattened()));
+                builder.on_before_task_poll(|_| crate::preemption::shorten_budget());
             }
             let runtime = builder.build().expect("cannot start a runtime");
             let (now, waker) = runtime.block_on(poll_fn(|it| Poll::Ready((Instant::now(), it.waker().clone()))));
@@ -91,50 +92,58 @@ impl Process {
 
     /// Ends it as the kernel does. Its destructors still run, but they reach nothing.
     pub(crate) fn kill(self) {
-        self.end(false);
+        let host = self.host;
+        end(host, || {
+            release_resources(host);
+            world::drop_tasks(|| self.drop_tasks());
+        });
     }
 
     /// Ends it as the return from `main` does. Its destructors and its threads can still reach its files.
     pub(crate) fn finish(self) {
-        self.end(true);
+        let host = self.host;
+        end(host, || {
+            crate::fs::complete_writes(host);
+            guard::ignore_panics(|| self.drop_tasks());
+            guard::ignore_panics(|| threads::finish_all(host));
+            release_resources(host);
+        });
     }
 
-    fn end(self, is_graceful: bool) {
-        let Self { host, runtime, local } = self;
-        let (clock, randomness, events) = world::with(|world| {
-            world.close_all(host);
-            let state = &mut world.hosts[host];
-            state.pace = None;
-            (state.clock, state.randomness, world.events.len())
-        });
-        let mut tasks = Some((runtime, local));
-        let mut drop_tasks = || {
-            if let Some((runtime, _local)) = tasks.take() {
-                runtime.shutdown_background();
-            }
-        };
-        world::as_host(host, || {
-            if is_graceful {
-                crate::fs::complete_writes(host);
-                guard::ignore_panics(&mut drop_tasks);
-                guard::ignore_panics(|| threads::finish_all(host));
-            }
-            world::with(|world| {
-                world.close_all(host);
-                let state = &mut world.hosts[host];
-                (state.exit, state.has_disk_error) = (None, false);
-                drop((take(&mut state.descriptors), take(&mut state.signals), take(&mut state.writes)));
-                state.disk.release_locks();
-            });
-            world::drop_tasks(drop_tasks);
-            world::drop_tasks(|| threads::end_all(host));
-        });
-        // tokio drops the tasks in an order that depends on other threads, so that must leave no trace.
-        world::with(|world| {
-            (world.hosts[host].clock, world.hosts[host].randomness) = (clock, randomness);
-            world.events.truncate(events);
-        });
+    fn drop_tasks(self) {
+        self.runtime.shutdown_background();
+        drop(self.local);
     }
+}
+
+/// Closes the sockets of a process, calls a function that drops its tasks, and ends its threads.
+fn end(host: usize, drop_tasks: impl FnOnce()) {
+    let (clock, randomness, events) = world::with(|world| {
+        world.close_all(host);
+        let state = &mut world.hosts[host];
+        state.pace = None;
+        (state.clock, state.randomness, world.shared.events().len())
+    });
+    world::as_host(host, || {
+        drop_tasks();
+        world::drop_tasks(|| threads::end_all(host));
+    });
+    // tokio drops the tasks in an order that depends on other threads, so that must leave no trace.
+    world::with(|world| {
+        (world.hosts[host].clock, world.hosts[host].randomness) = (clock, randomness);
+        world.shared.events().truncate(events);
+    });
+}
+
+/// Takes away all that the kernel has kept for a process.
+fn release_resources(host: usize) {
+    world::with(|world| {
+        world.close_all(host);
+        let state = &mut world.hosts[host];
+        (state.exit, state.has_disk_error) = (None, false);
+        drop((take(&mut state.descriptors), take(&mut state.signals), take(&mut state.writes)));
+        state.disk.release_locks();
+    });
 }
 
 impl World {

@@ -346,5 +346,4 @@ const CAUSES: &[&str] = &[
     "`futures::select!`, and fastrand on a further thread. Use `tokio::select!` and rand.",
     "The IDs of tasks and threads, addresses in memory, and the processor's own clock, which quanta reads.",
     "A thread that another test has started. Start it in the server.",
-    "A lock of parking_lot for which several threads wait. Use that of the standard library.",
 ];

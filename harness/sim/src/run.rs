@@ -1,14 +1,14 @@
 //! Runs one plan, and checks the result.
 
-use crate::aim::Aiming;
+use crate::chase::Chase;
 use crate::clients::Clients;
 use crate::cluster::{Check, Cluster};
 use crate::driver::{Driver, check_all};
 use crate::event::{Event, EventKind};
-use crate::guard::{self, Heartbeat};
 use crate::leader::Leader;
+use crate::shared::Shared;
 use crate::world::{self, World};
-use crate::{Plan, Simulation, system};
+use crate::{Plan, Simulation, guard, plans, system};
 use proofmark_history::{CheckResult, Limits, Outcome, RecordedHistory, durability};
 use proofmark_hooks::outside;
 use proofmark_scenario::run::{self, Ending, Errors, Evidence, Finding, Rule};
@@ -18,7 +18,7 @@ use std::mem::take;
 use std::num::NonZero;
 use std::rc::Rc;
 use std::sync::atomic::Ordering;
-use std::sync::{Arc, Mutex, OnceLock, PoisonError, RwLock};
+use std::sync::{Arc, RwLock};
 use std::time::Duration;
 
 /// A finished run.
@@ -73,18 +73,18 @@ pub(crate) struct Failure {
 impl Run {
     /// Runs a valid plan.
     pub(crate) fn of(simulation: &Simulation, plan: &Plan) -> Self {
-        Self::watch(simulation, plan, None)
+        Self::undisturbed(|| Self::attempt(simulation, plan.clone(), None, None))
     }
 
-    /// Runs the plan of a seed, and adds the faults that aim at the steps of the program.
+    /// Runs the plan of a seed, and aims its faults at the leader and at the steps of the program.
     pub(crate) fn of_seed(simulation: &Simulation, nemesis: &Nemesis, seed: u64) -> Self {
-        Self::watch(simulation, &nemesis.plan(seed), Some(&nemesis.aim(seed)))
+        let plan = plans::draw(nemesis, seed, simulation.preempts);
+        Self::undisturbed(|| Self::attempt(simulation, plan.clone(), Some(nemesis.aim(seed)), Chase::of(nemesis, seed)))
     }
 
-    /// Runs a plan. If other threads have disturbed that, it runs it again while no other run does.
-    fn watch(simulation: &Simulation, plan: &Plan, aim: Option<&Aim>) -> Self {
+    /// Makes a run. If other threads have disturbed it, it makes it again while no other run is under way.
+    fn undisturbed(attempt: impl Fn() -> Self) -> Self {
         static RUNS: RwLock<()> = RwLock::new(());
-        let attempt = || Self::attempt(simulation, plan.clone(), aim.cloned());
         let shared = RUNS.read();
         let mut run = attempt();
         drop(shared);
@@ -100,30 +100,46 @@ impl Run {
         run
     }
 
-    fn attempt(simulation: &Simulation, mut plan: Plan, aim: Option<Aim>) -> Self {
-        let copy = simulation.clone();
-        let leader = Leader::take_from(&mut plan);
-        let latest = Arc::new(Mutex::new(plan.clone()));
-        let aiming = aim.map(|aim| Aiming { aim, plan: Arc::clone(&latest) });
-        let escape = Arc::<OnceLock<String>>::default();
-        let shared = Arc::clone(&escape);
-        let execute = move |heartbeat: &Heartbeat| {
-            World::install(&plan, copy.options(), aiming, shared);
-            world::with(|world| world.leader = leader);
-            Self::execute(&copy, plan, heartbeat)
-        };
-        guard::watch(simulation.watchdog, execute).unwrap_or_else(|now_ms| {
-            let plan = latest.lock().unwrap_or_else(PoisonError::into_inner).clone();
-            if let Some(escape) = escape.get() {
-                return Self { escape: Some(escape.clone()), ..Self::empty(plan, Vec::new()) };
+    /// Runs a plan on a thread of its own.
+    fn attempt(simulation: &Simulation, mut plan: Plan, aim: Option<Aim>, chase: Option<Chase>) -> Self {
+        let leader = Leader::take_from(&mut plan, chase);
+        let shared = Arc::new(Shared::new(plan));
+        let execute = {
+            let (simulation, shared) = (simulation.clone(), Arc::clone(&shared));
+            move || {
+                World::install(Arc::clone(&shared), simulation.options(), aim, leader);
+                Self::execute(&simulation, &shared)
             }
-            let text = format!(
-                "Simulated time stands still at {now_ms} ms. A task or a check blocks its thread, a thread waits for a \
-                 lock of C code, or either loops without waiting. If it only computes for long, raise \
-                 `Simulation::watchdog`."
-            );
-            Self { failure: Some(Failure::new(Rule::Hang, text)), ..Self::empty(plan, Vec::new()) }
-        })
+        };
+        guard::watch(simulation.watchdog, &shared.heartbeat, execute)
+            .unwrap_or_else(|now_ms| Self::hung(&shared, now_ms))
+    }
+
+    /// Returns what is known of a run whose thread was abandoned.
+    fn hung(shared: &Shared, now_ms: u64) -> Self {
+        let empty = Self::empty(shared.plan(), Vec::new());
+        if let Some(escape) = shared.escape.get() {
+            return Self { escape: Some(escape.clone()), ..empty };
+        }
+        let hosts = shared.names.get().cloned().unwrap_or_default();
+        let run = Self { events: take(&mut shared.events()), ..Self::empty(shared.plan(), hosts) };
+        let host = shared.host();
+        let cause = match host.and_then(|host| run.hosts.get(host)) {
+            Some(name) => format!("A task or a thread of {name} blocks for good, waits for a lock of C code,"),
+            None => "The setup or a check blocks for good,".to_owned(),
+        };
+        let text = format!(
+            "Simulated time stands still at {now_ms} ms. {cause} or loops without waiting. If it only computes for \
+             long, raise `Simulation::watchdog`."
+        );
+        let mut failure = Failure::new(Rule::Hang, text);
+        let events: Vec<_> = run.events.iter().filter(|event| host.is_none() || event.host == host).collect();
+        if !events.is_empty() {
+            failure.explanation.push(if host.is_some() { "Its last events:" } else { "The last events:" }.to_owned());
+            let last = &events[events.len().saturating_sub(EVENTS_OF_HANG)..];
+            failure.explanation.extend(last.iter().map(|event| event.line(&run)));
+        }
+        Self { failure: Some(failure), ..empty }
     }
 
     fn empty(plan: Plan, hosts: Vec<String>) -> Self {
@@ -147,7 +163,8 @@ impl Run {
         }
     }
 
-    fn execute(simulation: &Simulation, plan: Plan, heartbeat: &Heartbeat) -> Self {
+    fn execute(simulation: &Simulation, shared: &Shared) -> Self {
+        let plan = shared.plan();
         system::enter();
         let unseeded = fastrand::get_seed();
         let mut cluster = Cluster::new(plan.seed, &*simulation.setup);
@@ -156,7 +173,7 @@ impl Run {
         world::with(|world| world.add_hosts(&run.hosts, cluster.server_names.len()));
         let (workload, client) = cluster.clients.take().expect("a cluster has clients");
         let clients = Rc::new(Clients::new(workload, &cluster, simulation, &run.plan.traffic));
-        let mut driver = Driver::new(&clients, heartbeat);
+        let mut driver = Driver::new(&clients);
         let ended = guard::catch(&run.hosts, || {
             driver.start(&mut cluster, &client);
             driver.drive(run.plan.duration_ms, simulation)
@@ -164,15 +181,15 @@ impl Run {
         // A panic or an exit may have followed a reported violation in the same millisecond.
         let ended = check_all(&mut []).and(ended);
         world::with(|world| {
-            run.events = take(&mut world.events);
+            run.events = take(&mut shared.events());
             run.aimed = take(&mut world.aimed);
             run.plan.clone_from(&world.plan);
             run.fired = world.faults.iter().map(|fault| fault.has_fired).collect();
-            run.escape = world.escape.get().cloned();
+            run.escape = shared.escape.get().cloned();
             run.needs_synced_names =
                 !world.options.sync_covers_names && run.events.iter().any(|it| it.kind == EventKind::UnsyncedNames);
         });
-        heartbeat.start_checks();
+        shared.heartbeat.start_checks();
         run.history = clients.session.borrow_mut().take_history();
         run.errors = clients.session.borrow_mut().take_errors();
         // Any failure may be a result of the escape.
@@ -182,7 +199,7 @@ impl Run {
             run.failure = failures.next();
             run.further_failures = failures.collect();
         }
-        heartbeat.beat(world::with(|world| world.now_ms));
+        shared.heartbeat.beat(world::with(|world| world.now_ms));
         run.is_disturbed = world::with(|world| world.disturbance.load(Ordering::Relaxed));
         driver.end_processes();
         run.may_be_disturbed = world::with(|world| world.may_be_disturbed || world.disturbance.load(Ordering::Relaxed));
@@ -299,6 +316,7 @@ fn seed_fastrand(unseeded: u64, seed: u64) {
     }
 }
 
+const EVENTS_OF_HANG: usize = 10;
 const MOST_DRAWS_OF_SETUP: usize = 10_000;
 const LONGEST_CHECK: Duration = Duration::from_mins(1);
 /// The number of times that a disturbed run is repeated.

@@ -11,7 +11,7 @@ use std::num::NonZero;
 use std::path::{Path, PathBuf};
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::sync::{Arc, Mutex, PoisonError};
-use std::time::Duration;
+use std::time::{Duration, Instant};
 use std::{panic, thread};
 
 /// A test that runs a cluster with many plans of faults.
@@ -22,6 +22,7 @@ pub struct Simulation {
     pub(crate) timeout_ms: u64,
     pub(crate) watchdog: Duration,
     pub(crate) operation_timeout_ms: Option<u64>,
+    pub(crate) preempts: bool,
     duration_ms: Option<u64>,
     recovery_ms: Option<u64>,
     quiet_ms: Option<u64>,
@@ -43,6 +44,7 @@ impl Simulation {
             timeout_ms: 1_000,
             watchdog: Duration::from_mins(1),
             operation_timeout_ms: None,
+            preempts: true,
             duration_ms: None,
             recovery_ms: None,
             quiet_ms: None,
@@ -122,7 +124,13 @@ impl Simulation {
         Self { shrinks, ..self }
     }
 
-    /// Adds pauses, graceful stops and jumps of the wall clock to the kinds of fault, and limits the
+    /// Sets whether half of the seeds interrupt the tasks and threads of servers. The default is true. Turn it off for
+    /// a program that runs on one thread, and relies on tokio not to yield at an operation that can complete.
+    pub fn preemption(self, preempts: bool) -> Self {
+        Self { preempts, ..self }
+    }
+
+    /// Adds pauses, graceful stops, jumps of the wall clock and discarding syncs to the kinds of fault, and limits the
     /// [buffers of connections](Self::socket_buffer) to 256 KiB. Later versions may add more. Call
     /// [`without`](Self::without) afterwards.
     pub fn all_faults(self) -> Self {
@@ -239,12 +247,13 @@ impl Simulation {
         let tally = Mutex::new(tally);
         let next = AtomicU64::new(0);
         let lowest = AtomicU64::new(self.seeds);
+        let (start, progress) = (Instant::now(), Mutex::new(Progress::default()));
         let work = || loop {
             let seed = next.fetch_add(1, Ordering::Relaxed);
             if seed >= lowest.load(Ordering::Relaxed) {
                 return None;
             }
-            if seed > 0 && seed.is_multiple_of(1_000) {
+            if progress.lock().unwrap_or_else(PoisonError::into_inner).is_due(start.elapsed()) {
                 saved::note(&format!("starting seed {seed} of {}", self.seeds));
             }
             let (run, coverage) = self.run_seed(seed);
@@ -336,7 +345,8 @@ impl Simulation {
     }
 
     /// Runs a plan again. The first run of a test program may initialise statics, which changes the order of later hash
-    /// maps. So a run that differs is replaced if the next three are equal, and fail whenever it does.
+    /// maps. So a run that differs is replaced by the next three, unless that would lose its failure. If those differ
+    /// too, their difference has the cause that remains.
     fn run_again(&self, run: Run) -> ShownRun {
         let first = self.compare(run);
         if first.other.is_none() {
@@ -344,8 +354,7 @@ impl Simulation {
         }
         let second = self.compare(Run::of(self, &first.run.plan));
         let later = if second.other.is_none() { self.compare(second.run) } else { second };
-        let agrees = later.other.is_none() && later.run.failure.is_some() >= first.run.failure.is_some();
-        if agrees { later } else { first }
+        if later.run.failure.is_some() >= first.run.failure.is_some() { later } else { first }
     }
 
     fn compare(&self, run: Run) -> ShownRun {
@@ -386,9 +395,25 @@ impl Simulation {
     }
 }
 
+/// The time after the start of a campaign at which it has last printed its progress.
+#[derive(Default)]
+struct Progress(Duration);
+
+impl Progress {
+    /// Returns whether to print it again. The intervals double from ten seconds up to a minute.
+    fn is_due(&mut self, elapsed: Duration) -> bool {
+        let is_due = elapsed >= self.0 + self.0.clamp(Duration::from_secs(10), Duration::from_mins(1));
+        if is_due {
+            self.0 = elapsed;
+        }
+        is_due
+    }
+}
+
 /// Returns the kinds of fault that the simulator can inject.
 fn all_kinds() -> Vec<FaultKind> {
-    [FaultKind::ALL, &[FaultKind::Pause, FaultKind::GracefulStop, FaultKind::WallClockJump]].concat()
+    use FaultKind::{DiscardingSync, GracefulStop, Pause, WallClockJump};
+    [FaultKind::ALL, &[Pause, GracefulStop, WallClockJump, DiscardingSync]].concat()
 }
 
 #[track_caller]

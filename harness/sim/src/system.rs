@@ -9,9 +9,8 @@ mod sockets;
 pub(crate) use descriptors::Table;
 pub(crate) use events::has_events;
 
-use crate::threads;
 use crate::threads::futex::{self, Outsider};
-use crate::world;
+use crate::{preemption, threads, world};
 use proofmark_hooks::{Escape, Outcome, Processes, Prologue, System, outside};
 use std::cell::Cell;
 use std::io;
@@ -59,6 +58,9 @@ impl System for Kernel {}
 
 impl Processes for Kernel {
     fn now(&self, is_wall_clock: bool) -> Option<Duration> {
+        if is_wall_clock {
+            preemption::switch_threads();
+        }
         world::peek(|world| world.read_clock(world.current, is_wall_clock))
     }
 

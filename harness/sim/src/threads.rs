@@ -37,6 +37,8 @@ pub(crate) enum Cause {
     Mutex,
     /// Another host, which cannot run while the main thread blocks.
     Network,
+    /// It could go on, but lets the other threads run first.
+    Preemption,
 }
 
 /// The end of a wait.
@@ -60,6 +62,9 @@ struct Wait {
 
 /// Starts a thread of a host, which waits for its first turn.
 pub(crate) fn spawn(host: usize, create: &mut dyn FnMut(Prologue) -> io::Result<u64>) -> io::Result<()> {
+    if !world::with(|world| std::mem::replace(&mut world.has_started_thread, true)) {
+        proofmark_hooks::postpone_handovers(seat::count() + OTHER_THREADS);
+    }
     let seat = Arc::<Seat>::default();
     let its_seat = Arc::clone(&seat);
     let id = create(Box::new(|| its_seat.take()))?;
@@ -104,6 +109,13 @@ pub(crate) fn block(
             Some(None) if run_next(host, false) || run_ahead(host, deadline_ms) => {}
             Some(None) | None => return Waited::Stuck,
         }
+    }
+}
+
+/// Lets the seed choose again among the threads that can go on, of which the current one is a further thread.
+pub(crate) fn give_way(host: usize) {
+    if world::with(|world| !ready(world, host).is_empty()) {
+        seat::pass(Wait { cause: Cause::Preemption, is_ready: Arc::new(|_| true), deadline_ms: None, start_ms: None });
     }
 }
 
@@ -162,13 +174,22 @@ fn run_last_turns(host: usize) {
 
 /// Runs a random thread that can go on, and returns whether there was one. With `may_be_late`, a thread that another
 /// has woken sometimes starts only in the next millisecond, so that a fault can come first.
+///
+/// No thread is left preempted, since it may hold a lock that all hosts share.
 fn run_next(host: usize, may_be_late: bool) -> bool {
+    let has_run = run_turn(host, may_be_late);
+    while world::with(|world| world.hosts[host].threads.iter().any(|thread| thread.waits_for(Cause::Preemption))) {
+        run_turn(host, may_be_late);
+    }
+    has_run
+}
+
+/// Runs a random thread until it blocks, ends or is preempted.
+fn run_turn(host: usize, may_be_late: bool) -> bool {
     let next = world::with(|world| {
         loop {
             let now_ms = world.clock_ms(host);
-            let threads = world.hosts[host].threads.iter().enumerate();
-            let can_run = |thread: &Thread| thread.next_ms(world, host).is_some_and(|time_ms| time_ms <= now_ms);
-            let ready: Vec<_> = threads.filter_map(|(index, thread)| can_run(thread).then_some(index)).collect();
+            let ready = ready(world, host);
             ready.first()?;
             let mut rng = world.rng(host);
             let is_late = may_be_late && world.hosts[host].exit.is_none() && rng.one_in(4);
@@ -188,6 +209,14 @@ fn run_next(host: usize, may_be_late: bool) -> bool {
         threads.iter_mut().filter(|thread| thread.wait.is_none()).for_each(|thread| thread.wait.clone_from(&wait));
     });
     true
+}
+
+/// Returns the indices of the waiting threads that can go on.
+fn ready(world: &World, host: usize) -> Vec<usize> {
+    let now_ms = world.clock_ms(host);
+    let can_run = |thread: &Thread| thread.next_ms(world, host).is_some_and(|time_ms| time_ms <= now_ms);
+    let threads = world.hosts[host].threads.iter().enumerate();
+    threads.filter_map(|(index, thread)| can_run(thread).then_some(index)).collect()
 }
 
 /// Advances the clock of a host whose main thread blocks to the next time at which a thread can go on. Returns whether
@@ -232,6 +261,8 @@ thread_local! {
 
 /// Each thread has four of the 65,530 mappings that Linux allows by default.
 const MOST_LEAKED: usize = 12_000;
+/// An estimate of the number of threads that no host has started.
+const OTHER_THREADS: usize = 64;
 const MOST_YIELDS: u32 = 10_000;
 const MOST_FAILURES: u32 = 10_000;
 /// The number of turns for each thread of an ended process.

@@ -1,7 +1,6 @@
 //! The state of a run that sockets and files can reach. Each run has a thread of its own, which lends the state to the
 //! [threads](crate::threads) of its hosts.
 
-use crate::aim::Aiming;
 use crate::clock::Clock;
 use crate::event::{Event, EventKind};
 use crate::fs::Buffered;
@@ -10,18 +9,20 @@ use crate::leader::Leader;
 use crate::network::Packet;
 use crate::process::Pace;
 use crate::run::Failure;
+use crate::shared::Shared;
 use crate::signal::Signals;
 use crate::socket::Sockets;
 use crate::system::Table;
 use crate::threads::Thread;
 use crate::threads::futex::Disturbance;
 use crate::{Fault, FaultKind, Plan, Rng, guard};
+use proofmark_scenario::Aim;
 use std::cell::RefCell;
 use std::collections::BTreeSet;
 use std::mem::take;
 use std::net::{IpAddr, Ipv4Addr};
 use std::path::PathBuf;
-use std::sync::{Arc, OnceLock};
+use std::sync::Arc;
 use std::task::Waker;
 use std::time::Duration;
 
@@ -45,7 +46,7 @@ pub(crate) struct World {
     pub(crate) test_lead: Duration,
     /// The real paths that it has changed.
     pub(crate) test_paths: BTreeSet<PathBuf>,
-    pub(crate) events: Vec<Event>,
+    pub(crate) shared: Arc<Shared>,
     /// The faults of the plan, in its order.
     pub(crate) faults: Vec<Injection>,
     /// Indices of the faults that have started and not ended.
@@ -55,15 +56,15 @@ pub(crate) struct World {
     /// The tasks to wake as soon as the world is not in use.
     pub(crate) wakers: Vec<Waker>,
     pub(crate) violation: Option<Failure>,
-    /// The first thing that a host has done and that cannot be simulated, with its remedy. It remains if the run hangs.
-    pub(crate) escape: Arc<OnceLock<String>>,
     pub(crate) disturbance: Disturbance,
+    /// Whether any host has started a thread.
+    pub(crate) has_started_thread: bool,
     /// Whether a process has ended while a thread waited for a mutex. That is a disturbance, or a deadlock.
     pub(crate) may_be_disturbed: bool,
     /// Whether the tasks of a process that has ended are being dropped. Their destructors must have no effect.
     pub(crate) is_dropping: bool,
-    /// `None` if the plan is complete.
-    pub(crate) aiming: Option<Aiming>,
+    /// The source of the faults that aim at steps, or `None` if the plan is complete.
+    pub(crate) aim: Option<Aim>,
     pub(crate) leader: Leader,
     /// The step of each fault that has been added to the plan.
     pub(crate) aimed: Vec<&'static str>,
@@ -112,12 +113,18 @@ pub(crate) struct Host {
 /// The numbers of random streams that were drawn in one millisecond.
 #[derive(Clone, Copy, Default)]
 pub(crate) struct Randomness {
-    /// The time of the latest stream of the simulator, and the number of earlier ones at that time.
-    streams: (u64, u64),
-    /// The same for the program's requests to the system, by their lengths. A library that asks only once in the life
+    /// Those of the simulator.
+    streams: Draws,
+    /// Those of the chances for preemption.
+    pub(crate) chances: Draws,
+    /// Those of the program's requests to the system, by their lengths. A library that asks only once in the life
     /// of the test program then changes few other answers.
     entropy: (u64, [u64; 17]),
 }
+
+/// The time of the latest draw, and the number of earlier ones at that time.
+#[derive(Clone, Copy, Default)]
+pub(crate) struct Draws(u64, u64);
 
 /// A fault with the indices of its hosts.
 pub(crate) struct Injection {
@@ -125,7 +132,7 @@ pub(crate) struct Injection {
     pub(crate) index: usize,
     pub(crate) kind: FaultKind,
     pub(crate) start_ms: u64,
-    end_ms: u64,
+    pub(crate) end_ms: u64,
     pub(crate) amount_ms: u64,
     hosts: Vec<usize>,
     peers: Vec<usize>,
@@ -173,10 +180,10 @@ pub(crate) fn as_host<R>(host: usize, function: impl FnOnce() -> R) -> R {
     struct Leave;
     impl Drop for Leave {
         fn drop(&mut self) {
-            peek(|world| world.current = None);
+            peek(|world| world.set_current(None));
         }
     }
-    with(|world| world.current = Some(host));
+    with(|world| world.set_current(Some(host)));
     let _leave = Leave;
     function()
 }
@@ -205,9 +212,9 @@ pub(crate) fn current_host() -> Option<usize> {
 
 impl World {
     /// Creates the world of this thread, without hosts.
-    pub(crate) fn install(plan: &Plan, options: Options, aiming: Option<Aiming>, escape: Arc<OnceLock<String>>) {
+    pub(crate) fn install(shared: Arc<Shared>, options: Options, aim: Option<Aim>, leader: Leader) {
         let world = Self {
-            plan: plan.clone(),
+            plan: shared.plan(),
             options,
             now_ms: 0,
             delayed_until_ms: 0,
@@ -219,18 +226,18 @@ impl World {
             randomness: Randomness::default(),
             test_lead: Duration::ZERO,
             test_paths: BTreeSet::new(),
-            events: Vec::new(),
+            shared,
             faults: Vec::new(),
             active: Vec::new(),
             outbox: Vec::new(),
             wakers: Vec::new(),
             violation: None,
-            escape,
             disturbance: Disturbance::default(),
+            has_started_thread: false,
             may_be_disturbed: false,
             is_dropping: false,
-            aiming,
-            leader: Leader::default(),
+            aim,
+            leader,
             aimed: Vec::new(),
         };
         replace(Some(Box::new(world)));
@@ -246,7 +253,15 @@ impl World {
         self.addresses = given.iter().filter_map(|address| address.or_else(|| free.next())).collect();
         self.hosts = names.iter().map(|_| Host::default()).collect();
         self.names = names.to_vec();
-        (0..self.plan.faults.len()).for_each(|index| self.inject(index));
+        self.shared.names.get_or_init(|| names.to_vec());
+        self.inject_from(0);
+    }
+
+    /// Prepares the faults of the plan anew from an index on. None of them may have started.
+    pub(crate) fn inject_from(&mut self, first: usize) {
+        self.faults.truncate(first);
+        (first..self.plan.faults.len()).for_each(|index| self.inject(index));
+        self.shared.set_plan(&self.plan);
     }
 
     /// Prepares the fault that has been inserted into the plan at this index.
@@ -261,6 +276,7 @@ impl World {
 
     /// Starts and ends the faults of this millisecond. A fault without duration is active for that millisecond.
     pub(crate) fn update_faults(&mut self) {
+        self.chase_leader();
         self.aim_at_leader();
         for index in 0..self.faults.len() {
             let Injection { kind, start_ms, end_ms, .. } = self.faults[index];
@@ -312,6 +328,11 @@ impl World {
         self.options.syncs_may_fail && crashes && self.rng(server).one_in(2)
     }
 
+    /// Returns the fault of a kind that lasts for the whole run, if the plan has it.
+    pub(crate) fn lasting_fault(&mut self, kind: FaultKind) -> Option<&mut Injection> {
+        self.faults.iter_mut().find(|fault| fault.kind == kind)
+    }
+
     /// Returns whether no fault is active.
     pub(crate) fn is_calm(&self) -> bool {
         self.active.is_empty()
@@ -329,10 +350,8 @@ impl World {
 
     /// Returns a new random stream. It does not depend on other hosts, nor on earlier milliseconds.
     pub(crate) fn rng(&mut self, host: usize) -> Rng {
-        let (time_ms, count) = &mut self.hosts[host].randomness.streams;
-        *count = if *time_ms == self.now_ms { *count + 1 } else { 0 };
-        *time_ms = self.now_ms;
-        Rng::of(self.plan.seed, &[host as u64, self.now_ms, *count])
+        let count = self.hosts[host].randomness.streams.count(self.now_ms);
+        Rng::of(self.plan.seed, &[host as u64, self.now_ms, count])
     }
 
     /// Returns a new stream for a request of the running code for some random bytes.
@@ -349,8 +368,22 @@ impl World {
 
     /// Appends an event, and returns its index.
     pub(crate) fn record(&mut self, host: impl Into<Option<usize>>, kind: EventKind) -> usize {
-        self.events.push(Event { time_ms: self.now_ms, host: host.into(), kind });
-        self.events.len() - 1
+        let mut events = self.shared.events();
+        events.push(Event { time_ms: self.now_ms, host: host.into(), kind });
+        events.len() - 1
+    }
+
+    fn set_current(&mut self, host: Option<usize>) {
+        self.current = host;
+        self.shared.set_host(host);
+    }
+}
+
+impl Draws {
+    /// Counts a draw, and returns a number that no earlier one in this millisecond has got.
+    pub(crate) fn count(&mut self, now_ms: u64) -> u64 {
+        *self = Self(now_ms, if self.0 == now_ms { self.1 + 1 } else { 0 });
+        self.1
     }
 }
 

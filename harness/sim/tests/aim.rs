@@ -11,7 +11,7 @@ use std::io;
 use std::rc::Rc;
 use std::time::Duration;
 
-/// Returns servers of which one makes a promise, once, and syncs it a millisecond later.
+/// Returns servers of which one makes a promise at 300 ms if it is up, and syncs it a millisecond later.
 fn late_sync(names_step: bool, on_loss: fn()) -> Simulation {
     let simulation = Simulation::new(move |cluster| {
         let has_promised = Rc::new(Cell::new(false));
@@ -21,7 +21,7 @@ fn late_sync(names_step: bool, on_loss: fn()) -> Simulation {
                 on_loss();
             }
             sleep(300_u64.saturating_sub(now().as_millis() as u64)).await;
-            if !has_promised.replace(true) {
+            if now().as_millis() == 300 && !has_promised.replace(true) {
                 File::create("promise")?;
                 if names_step {
                     reached("promises");
@@ -127,3 +127,37 @@ fn an_episode_begins_at_the_server_that_answers_the_clients() {
     // Without aiming, a seed would have the same victim for each leader.
     assert!((0..12).any(|seed| ["a", "b", "c"].into_iter().all(|leader| begins_at(seed, leader))));
 }
+
+#[test]
+fn some_seeds_isolate_one_leader_after_another() {
+    // Each server leads for 100 ms in turn. A chase is seen in the run of its own seed only, so that one fails.
+    let chased = |seed| {
+        let simulation = Simulation::new(move |cluster| {
+            for name in NAMES {
+                cluster.server(name, async || -> io::Result<()> {
+                    let socket = UdpSocket::bind("0.0.0.0:1").await?;
+                    loop {
+                        socket.send_to(&[], socket.recv_from(&mut []).await?.1).await?;
+                    }
+                });
+            }
+            let connect = async |_| Ok(UdpSocket::bind("0.0.0.0:0").await?);
+            cluster.clients(1, Reads(CheckResult::valid()), connect, async |socket, _| {
+                socket.send_to(&[], (NAMES[now().as_millis() as usize / 100 % 3], 1)).await?;
+                Ok(Reply::ok(socket.recv(&mut []).await.map(|_| 0)?))
+            });
+            let fails = cluster.seed() == seed;
+            cluster.final_check("the end", move || if fails { Err(String::new()) } else { Ok(()) });
+        });
+        let simulation = simulation.timeout(TIMEOUT).quiet_time(Duration::ZERO).faults([FaultKind::Partition]);
+        let report = simulation.shrinking(false).run();
+        assert!(report.rule() == Some("the end") && !report.to_string().contains("differs"), "{report}");
+        report.plan().unwrap().faults.windows(4).any(|faults| {
+            let is_seamless = faults.windows(2).all(|pair| pair[0].end_ms == pair[1].start_ms);
+            is_seamless && faults.iter().zip(NAMES.iter().cycle()).all(|(fault, name)| fault.hosts == [*name])
+        })
+    };
+    assert!((0..12).any(chased));
+}
+
+const NAMES: [&str; 3] = ["a", "b", "c"];

@@ -45,7 +45,7 @@ fn plan(seed: u64, faults: &[(&str, u64, u64, &str)]) -> Plan {
         format!(r#"{{"kind":"{kind}","start_ms":{start},"end_ms":{end}{comma}{rest}}}"#)
     });
     let faults = faults.collect::<Vec<_>>().join(",");
-    Plan::from_json(&format!(r#"{{"version":3,"seed":{seed},"duration_ms":200,"faults":[{faults}]}}"#)).unwrap()
+    Plan::from_json(&format!(r#"{{"version":4,"seed":{seed},"duration_ms":200,"faults":[{faults}]}}"#)).unwrap()
 }
 
 async fn sleep(millis: u64) {

@@ -297,3 +297,48 @@ fn a_rename_between_directories_is_atomic() {
         assert_eq!(outcomes(1, false, steps), ["new"], "{synced}");
     }
 }
+
+#[test]
+fn a_discarding_sync_loses_its_writes_and_each_open_file_reports_that_once() {
+    let repeat_sync = async |is_a: bool, log: &crate::faults::Log| {
+        let mut file = blocking::File::create("file")?;
+        let other = blocking::File::open("file")?;
+        file.write_all(b"old")?;
+        file.sync_all()?;
+        sleep(10).await;
+        file.write_all(b"new")?;
+        sleep(20).await;
+        if is_a && file.sync_all().is_err() {
+            sleep(30).await;
+            let syncs = [&file, &other, &other].map(|file| file.sync_all().is_ok());
+            log.add(&format_args!("{syncs:?} {}", blocking::read("file")?.escape_ascii()));
+        }
+        Ok(())
+    };
+    let results = |faults: &[_]| -> BTreeSet<_> {
+        (0..8).flat_map(|seed| observe(&plan(seed, faults), repeat_sync).0.texts()).collect()
+    };
+    let faults = [("discarding-sync", 0, 0, ""), ("failing-disk", 20, 50, A)];
+    assert_eq!(results(&faults), [r"[true, false, true] old\x00\x00\x00".to_owned()].into());
+    assert_eq!(results(&faults[1..]), ["[true, true, true] oldnew".to_owned()].into());
+}
+
+#[test]
+fn a_recovery_often_meets_a_failing_disk() {
+    let simulation = Simulation::new(|cluster| {
+        let errors = Rc::new(Cell::new(0));
+        cluster.server("a", async move || {
+            if !blocking::exists("log")? {
+                blocking::write("log", "record")?;
+            }
+            errors.set(errors.get() + u8::from(blocking::read("log").is_err()));
+            if errors.get() == 4 {
+                proofmark_sim::violation("few errors", "four recoveries could not read the log");
+            }
+            forever().await
+        });
+        add_idle_client(cluster);
+    });
+    let simulation = simulation.timeout(TIMEOUT).faults([FaultKind::Kill, FaultKind::FailingDisk]);
+    assert_eq!(simulation.shrinking(false).seeds(20).run().rule(), Some("few errors"));
+}

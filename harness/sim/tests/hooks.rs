@@ -4,6 +4,7 @@ mod clocks;
 mod escapes;
 mod files;
 mod libraries;
+mod preemption;
 mod threads;
 
 use crate::faults::Log;

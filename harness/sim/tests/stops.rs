@@ -81,5 +81,6 @@ fn the_further_kinds_must_be_asked_for() {
     for kind in [FaultKind::Pause, FaultKind::GracefulStop, FaultKind::WallClockJump] {
         assert!(usual.fired(kind) == 0 && all.fired(kind) > 0, "{usual}\n{all}");
     }
+    assert!(!usual.to_string().contains("discarding sync") && all.to_string().contains("discarding sync"), "{all}");
     assert!(all.to_string().contains("note: each graceful stop was a kill"), "{all}");
 }

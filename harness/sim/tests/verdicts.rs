@@ -256,6 +256,7 @@ fn a_blocked_thread_is_a_hang() {
     let report = simulation(|cluster| {
         cluster.server("a", async || {
             sleep(7).await;
+            proofmark_sim::note("parks");
             loop {
                 std::thread::park();
             }
@@ -268,8 +269,9 @@ fn a_blocked_thread_is_a_hang() {
     assert_starts(
         &report,
         Verdict::Violated,
-        "violated: hang, in the run of seed 0\n  Simulated time stands still at 7 ms",
+        "violated: hang, in the run of seed 0\n  Simulated time stands still at 7 ms. A task or a thread of a ",
     );
+    assert!(report.to_string().contains("Its last events:\n       7 ms  a notes: parks\n"), "{report}");
 }
 
 #[test]
@@ -336,4 +338,23 @@ fn a_plan_with_a_corruption_cannot_be_pinned() {
         add_idle_client(cluster);
     });
     _ = simulation.pin(&plan(0, &[("corruption", 1, 2, r#""hosts":["a"]"#)]).to_json());
+}
+
+#[test]
+fn a_message_of_http_is_shown_without_its_headers() {
+    let simulation = simulation(|cluster| {
+        cluster.server("a", async || {
+            let socket = proofmark_sim::net::UdpSocket::bind("a:1").await?;
+            for message in ["PUT /k HTTP/1.1\r\nhost: a\r\n\r\nvalue", "HTTP/1.1 404 Not Found\r\nserver: a\r\n\r\n"] {
+                socket.send_to(message.as_bytes(), "client-0:1").await?;
+            }
+            sleep(1).await;
+            proofmark_sim::violation("the end", "");
+            forever().await
+        });
+        add_idle_client(cluster);
+    });
+    let text = simulation.replay(&plan(0, &[])).unwrap().to_string();
+    assert!(text.contains(r#"a sends "PUT /k HTTP/1.1" with "value" (33 bytes) from"#), "{text}");
+    assert!(text.contains(r#"a sends "HTTP/1.1 404 Not Found" (37 bytes) from"#), "{text}");
 }

@@ -37,6 +37,8 @@ pub(crate) struct Contents {
     durable: Vec<u8>,
     /// The changes that lead from `durable` to `current`, with their stamps.
     pending: Vec<(u64, Change)>,
+    /// The number of syncs that have discarded writes.
+    pub(super) discards: u64,
     /// The path of the latest change, for events.
     path: Arc<Path>,
 }
@@ -212,8 +214,13 @@ impl Disk {
 
 impl Inode {
     fn new(number: u64, bytes: Option<Vec<u8>>, path: &Path) -> Self {
-        let file =
-            |durable: Vec<u8>| Contents { current: durable.clone(), durable, pending: Vec::new(), path: path.into() };
+        let file = |durable: Vec<u8>| Contents {
+            current: durable.clone(),
+            durable,
+            pending: Vec::new(),
+            discards: 0,
+            path: path.into(),
+        };
         Self { number, contents: bytes.map(|bytes| Arc::new(file(bytes).into())) }
     }
 
@@ -236,6 +243,24 @@ impl Inode {
 }
 
 impl Contents {
+    /// Forgets the data of the pending writes up to a stamp, and returns whether there were any. The file keeps its
+    /// length, so what they have appended reads as zeros.
+    pub(super) fn discard(&mut self, last: u64) -> bool {
+        let mut has_discarded = false;
+        self.current.clone_from(&self.durable);
+        for (stamp, change) in &mut self.pending {
+            if let Change::Write { offset, bytes } = change
+                && *stamp <= last
+            {
+                *change = Change::Resize(self.current.len().max(*offset + bytes.len()));
+                has_discarded = true;
+            }
+            change.apply(&mut self.current);
+        }
+        self.discards += u64::from(has_discarded);
+        has_discarded
+    }
+
     /// Makes a prefix of each pending write durable, and returns whether anything was kept. A change of the length
     /// survives half of the time, and nothing after it survives without it.
     fn tear(&mut self, rng: &mut Rng) -> bool {

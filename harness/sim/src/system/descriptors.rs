@@ -5,6 +5,7 @@
 use super::events::{Counter, Epoll};
 use super::files::OpenFile;
 use super::{Kernel, Processes, escape, events, host, sockets};
+use crate::preemption;
 use crate::socket::SocketId;
 use crate::world::{self, World};
 use proofmark_hooks::{Descriptors, FIRST_DESCRIPTOR, Transfer};
@@ -66,7 +67,9 @@ impl Descriptors for Kernel {
     fn read(&self, descriptor: i32, length: usize, how: Transfer) -> io::Result<(Vec<u8>, Option<SocketAddr>)> {
         let bytes = match find(descriptor)? {
             (_, Object::File(file)) => file.read(length, how.offset)?,
-            (_, Object::Shared(Shared::Socket(id))) => return sockets::read(id, length, how),
+            (_, Object::Shared(Shared::Socket(id))) => {
+                return sockets::read(id, length, how).inspect(|_| preemption::shorten_budget());
+            }
             (host, Object::Shared(Shared::Counter(number))) => events::read_counter(host, number)?,
             (_, Object::Shared(Shared::Epoll(_))) => return Err(ErrorKind::InvalidInput.into()),
             (_, Object::Random) => {

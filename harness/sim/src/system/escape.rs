@@ -36,7 +36,7 @@ pub(super) fn refuse(escape: Escape<'_>) -> Option<io::Error> {
 /// Ends the run as incomplete, if a running process is the caller. The text follows the name of its host.
 pub(super) fn note(text: impl std::fmt::Display) {
     if let Some(Caller::Process(host)) = Caller::current() {
-        world::with(|world| _ = world.escape.set(format!("{} {text}", world.names[host])));
+        world::with(|world| _ = world.shared.escape.set(format!("{} {text}", world.names[host])));
     }
 }
 

@@ -160,7 +160,8 @@ fn wait_for_events(epoll: i32, count: usize, timeout: Option<Duration>) -> io::R
 }
 
 fn take_events(world: &mut World, host: usize, number: i32, count: usize) -> Vec<(u64, Readiness)> {
-    let found: Vec<_> = events(world, host, number).take(count).collect();
+    let mut found: Vec<_> = events(world, host, number).take(count).collect();
+    world.reorder(host, &mut found);
     let changes = world.hosts[host].changes;
     let Some(epoll) = world.hosts[host].descriptors.epolls.get_mut(&number) else { return Vec::new() };
     epoll.idle_at = found.is_empty().then_some(changes);

@@ -5,7 +5,7 @@ use super::{Caller, Kernel, escape, host};
 use crate::fs::blocking::{self, File};
 use crate::fs::disk::Inode;
 use crate::world::{self, World};
-use crate::{FaultKind, clock, fs, threads};
+use crate::{FaultKind, clock, fs, preemption, threads};
 use proofmark_hooks::{At, Change, Escape, FIRST_DESCRIPTOR, Files, OpenFlags, Outcome, Status, outside};
 use std::ffi::OsString;
 use std::fs::TryLockError;
@@ -68,6 +68,7 @@ impl Files for Kernel {
     }
 
     fn status_of(&self, descriptor: i32) -> io::Result<Status> {
+        preemption::switch_threads();
         Ok(match find(descriptor)? {
             (host, Object::File(open)) => status(host, open.file.inode()),
             _ => Status { length: Some(0), ..Status::default() },
@@ -86,6 +87,7 @@ impl Files for Kernel {
     }
 
     fn seek(&self, descriptor: i32, position: SeekFrom) -> io::Result<u64> {
+        preemption::switch_threads();
         (&*find_file(descriptor)?.1).seek(position)
     }
 
@@ -94,6 +96,7 @@ impl Files for Kernel {
     }
 
     fn resize(&self, descriptor: i32, length: u64) -> io::Result<()> {
+        preemption::switch_threads();
         find_file(descriptor)?.1.set_len(length)
     }
 
@@ -118,6 +121,7 @@ impl Files for Kernel {
 
 impl OpenFile {
     pub(super) fn read(&self, length: usize, offset: Option<u64>) -> io::Result<Vec<u8>> {
+        preemption::switch_threads();
         let mut bytes = vec![0; length.min(self.file.inode().contents()?.current.len())];
         let length = self.file.read_from(&mut bytes, offset)?;
         bytes.truncate(length);
@@ -125,6 +129,7 @@ impl OpenFile {
     }
 
     pub(super) fn write(&self, host: usize, bytes: &[u8], offset: Option<u64>) -> io::Result<usize> {
+        preemption::switch_threads();
         let length = self.file.write_to(bytes, offset)?;
         self.syncs.then(|| sync(host, &self.file)).transpose()?;
         Ok(length)
@@ -174,6 +179,7 @@ fn locate(at: At<'_>, changes: bool) -> Outcome<(usize, PathBuf)> {
     if is_real(path, changes) && !must_copy {
         return None;
     }
+    preemption::switch_threads();
     let copy = |world: &mut World| {
         // The host may change a file of the setup while it reads that through this call's descriptor.
         let with_file = changes || must_copy || world.test_paths.iter().any(|it| path.starts_with(it));

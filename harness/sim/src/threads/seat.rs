@@ -7,7 +7,7 @@ use crate::guard::{self, Panic};
 use crate::world::{self, World};
 use proofmark_hooks::outside;
 use std::cell::{Cell, OnceCell};
-use std::sync::atomic::{AtomicBool, Ordering};
+use std::sync::atomic::{AtomicBool, AtomicUsize, Ordering};
 use std::sync::{Arc, Condvar, Mutex, PoisonError};
 
 /// The place at which a thread and the main thread meet.
@@ -40,6 +40,7 @@ impl Seat {
         drop(Baton::take());
         guard::catch_on_this_thread();
         IS_SECONDARY.set(true);
+        TAKEN.fetch_add(1, Ordering::Relaxed);
         self.await_turn();
         SEAT.with(|seat| _ = seat.set(Taken(self)));
         crate::system::enter();
@@ -102,12 +103,18 @@ impl Baton {
 
 impl Drop for Taken {
     fn drop(&mut self) {
+        TAKEN.fetch_sub(1, Ordering::Relaxed);
         if IS_RELEASED.replace(true) {
             LEAKED.fetch_sub(1, Ordering::Relaxed);
         } else {
             self.0.give(Turn::Main(Baton::take(), None));
         }
     }
+}
+
+/// Returns the number of threads that the hosts of all runs have started, and that have not ended.
+pub(super) fn count() -> usize {
+    TAKEN.load(Ordering::Relaxed)
 }
 
 /// Returns whether a host has started the current thread.
@@ -139,6 +146,8 @@ pub(super) fn wait_for_ever() -> ! {
         empty.await_turn_of(true);
     }
 }
+
+static TAKEN: AtomicUsize = AtomicUsize::new(0);
 
 thread_local! {
     static SEAT: OnceCell<Taken> = const { OnceCell::new() };

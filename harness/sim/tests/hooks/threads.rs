@@ -189,3 +189,21 @@ fn a_runtime_with_several_threads_runs_on_a_thread_and_can_be_killed() {
     });
     assert_eq!(log.texts(), ["listens"; 2]);
 }
+
+#[test]
+fn a_lock_of_parking_lot_does_not_depend_on_earlier_runs() {
+    let (log, _) = observe(&plan(0, &[]), async |is_a, log| {
+        let lock = parking_lot::Mutex::new(());
+        // Without a handover, a thread takes the lock again before the other one runs.
+        let work = |name| {
+            for _ in 0..20 {
+                let _held = lock.lock();
+                log.add(&name);
+                thread::sleep(ms(2));
+            }
+        };
+        is_a.then(|| thread::scope(|scope| (0..2).for_each(|name| _ = scope.spawn(move || work(name)))));
+        Ok(())
+    });
+    assert_eq!(log.texts().chunk_by(PartialEq::eq).count(), 2, "{:?}", log.texts());
+}

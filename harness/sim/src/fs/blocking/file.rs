@@ -21,6 +21,8 @@ pub(crate) struct Open {
     inode: Inode,
     options: OpenOptions,
     position: AtomicU64,
+    /// The number of the file's discarding syncs that it has reported, or that came before it was opened.
+    known_discards: AtomicU64,
     /// The path with which it was opened, for events.
     path: Arc<Path>,
 }
@@ -92,7 +94,8 @@ impl File {
 
     /// Syncs the changes up to a stamp of the disk.
     pub(crate) fn sync_until(&self, last: u64) -> io::Result<()> {
-        self.fail_sometimes("cannot sync")?;
+        let result = self.fail_sometimes("cannot sync").inspect_err(|_| self.discard(last));
+        result.and(self.report_discards())?;
         with_host(|world, host| {
             world.hosts[host].disk.sync(&self.0.inode, last);
             if world.options.sync_covers_names {
@@ -151,7 +154,14 @@ impl File {
     }
 
     pub(super) fn new(inode: Inode, options: &OpenOptions, path: &Path) -> io::Result<Self> {
-        let file = Self(Arc::new(Open { inode, options: options.clone(), position: 0.into(), path: path.into() }));
+        let known_discards = inode.contents().map_or(0, |contents| contents.discards).into();
+        let file = Self(Arc::new(Open {
+            inode,
+            options: options.clone(),
+            position: 0.into(),
+            known_discards,
+            path: path.into(),
+        }));
         if options.truncate && file.metadata()?.len() > 0 {
             file.change("truncates", Change::Resize(0))?;
         }
@@ -196,6 +206,28 @@ impl File {
             }
             Ok(())
         })?
+    }
+
+    /// Discards the writes that a failed sync covers, if the plan says so.
+    fn discard(&self, last: u64) {
+        _ = with_host(|world, host| {
+            if let Some(fault) = world.lasting_fault(FaultKind::DiscardingSync)
+                && self.0.inode.contents().is_ok_and(|mut contents| contents.discard(last))
+            {
+                fault.fire();
+                world.record(host, EventKind::Discard(Arc::clone(&self.0.path).into()));
+            }
+        });
+    }
+
+    /// Fails once after writes were discarded. As on Linux, that includes a sync through another handle.
+    fn report_discards(&self) -> io::Result<()> {
+        let discards = self.0.inode.contents().map_or(0, |contents| contents.discards);
+        if self.0.known_discards.swap(discards, Ordering::Relaxed) == discards {
+            return Ok(());
+        }
+        with_host(|world, host| world.hosts[host].has_disk_error = true)?;
+        Err(io::Error::other("input/output error"))
     }
 
     /// Returns the bytes for which the disk has space.
