@@ -18,7 +18,8 @@ pub(crate) fn pool(threads: usize) -> Result<ThreadPool, String> {
 /// Calls `work` with each item and its index, spread over the threads of the current pool or on this thread alone.
 pub(crate) fn each<T: Send>(spread: bool, items: &mut [T], work: &(dyn Fn(usize, &mut T) + Sync)) {
     if spread {
-        items.par_iter_mut().enumerate().for_each(|(at, item)| work(at, item));
+        // Otherwise a thread takes several items at once, and the others may wait for it.
+        items.par_iter_mut().with_max_len(1).enumerate().for_each(|(at, item)| work(at, item));
     } else {
         items.iter_mut().enumerate().for_each(|(at, item)| work(at, item));
     }
