@@ -77,7 +77,7 @@ pub(crate) fn check_as<D: Describe>(
 type Native<'a> = dyn Fn(&mut Search<'_>) -> Result<(), String> + 'a;
 
 /// A search, which gets the claims that are judged over the graph too.
-type Search<'a> = dyn FnMut(&dyn AnyStepper, &[GraphClaim]) + 'a;
+type Search<'a, T = ()> = dyn FnMut(&dyn AnyStepper, &[GraphClaim]) -> T + 'a;
 
 fn check_any(
     any: &AnyModel,
@@ -118,11 +118,10 @@ struct Check<'a> {
 }
 
 /// Results of the searches so far that their outcomes have no fields for.
+#[derive(Default)]
 struct Record {
     /// That of the last search with an outcome.
     comparison: Comparison,
-    /// The search with which the check has begun.
-    traversal: Traversal,
     /// The reason why a depth-first search was abandoned.
     lead: Option<Lead>,
 }
@@ -130,10 +129,9 @@ struct Record {
 impl Check<'_> {
     fn run(&self) -> Result<(Outcome, Comparison), String> {
         let possible = depth_first::choose(self.any, self.settings, self.claims);
-        let traversal = if self.settings.depth_first { possible } else { Traversal::BreadthFirst };
-        let record = RefCell::new(Record { comparison: Comparison::default(), traversal, lead: None });
+        let record = RefCell::new(Record::default());
         let mut result = self.keep_states_apart(&record)?;
-        result.1.traversal = traversal;
+        result.1.traversal = if self.settings.depth_first { possible } else { Traversal::BreadthFirst };
         let would_gain = self.any.has_heap_states() && result.1.compared == Compared::Sample;
         result.1.favours_depth_first = would_gain && possible == Traversal::DepthFirst && !self.settings.depth_first;
         if let Some(lead) = record.into_inner().lead {
@@ -189,7 +187,8 @@ impl Check<'_> {
             record.borrow_mut().comparison = comparison;
             outcome
         };
-        if record.borrow().traversal == Traversal::DepthFirst && record.borrow().lead.is_none() {
+        let is_possible = depth_first::choose(any, self.settings, claims) == Traversal::DepthFirst;
+        if self.settings.depth_first && is_possible && record.borrow().lead.is_none() {
             match self.once(&mut |stepper, _| descend(stepper, begin(Order::Listed))) {
                 Ok(Err(lead)) => record.borrow_mut().lead = Some(lead),
                 Ok(Ok(result)) => return Ok(Ok(remember(result))),
@@ -203,10 +202,7 @@ impl Check<'_> {
     }
 
     /// Returns the result of one search of our own engine.
-    fn once<T>(
-        &self,
-        search: &mut dyn FnMut(&dyn AnyStepper, &[GraphClaim]) -> Result<T, Failed>,
-    ) -> Result<T, Failed> {
+    fn once<T>(&self, search: &mut Search<'_, Result<T, Failed>>) -> Result<T, Failed> {
         let mut result = None;
         (self.native)(&mut |stepper, of_graph| result = Some(search(stepper, of_graph)))?;
         result.expect("the search is run unless it is refused")

@@ -190,6 +190,16 @@ fn a_panic_that_only_the_depth_first_search_reaches_has_its_steps() {
     assert!(text.ends_with("  property: in range\n  panic: node 16380 is broken"), "{text}");
 }
 
+/// The depth-first search meets the panic first. The default search has stopped judging the property by then.
+#[test]
+fn a_panic_in_a_property_does_not_hide_its_violation() {
+    let model = Arc::new(Tree { broken: Broken::Property, from: 9_000, wrong: Some(1) });
+    let mut settings = Settings::from(threads(1));
+    settings.depth_first = true;
+    let (outcome, _) = check_with(&model, &|name| name == "in range", &settings, &()).unwrap();
+    assert_eq!(outcome.properties[0].counterexample().unwrap().steps.len(), 2);
+}
+
 #[test]
 fn a_panic_in_the_first_state_shows_it_once() {
     let context = "the model panicked\n  steps:\n    0  initially\n         node  0\n         odd   false\n";

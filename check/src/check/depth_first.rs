@@ -4,7 +4,7 @@ use crate::collections::distinct::equal;
 use crate::control::{Engine, Settings};
 use crate::model::behaviour::Replay;
 use crate::model::{AnyAction, AnyModel, AnyState, Claims, Order, OrderedModel, Unsteady, repeat_step, successors};
-use crate::paths::ModelPanic;
+use crate::paths::{ModelPanic, Panicked};
 use crate::results::{Comparison, Counterexample, Cut, Finding, Outcome, Traversal};
 use crate::runtime::panics::isolate;
 use crate::search::Lead;
@@ -38,12 +38,12 @@ pub(super) fn complete(
     let has_enough = outcome.cut == Some(Cut::FirstViolation);
     comparison.traversal = match lead {
         Lead::TooDeep => Traversal::BreadthFirstAfterLongPath,
-        Lead::Panic { .. } if has_enough => Traversal::BreadthFirstAfterViolation,
+        Lead::Panic { panicked, .. } if outweighs(outcome, &panicked) => Traversal::BreadthFirstAfterViolation,
         Lead::Panic { panicked, path } => {
             let path = isolate(|| rebuild(any, &path)).ok().and_then(Result::ok).map(|trace| trace.to_path());
             let property = panicked.question.claim().map(|claim| claims.name(claim));
             let model = OrderedModel { any: any.original(), order: Order::Listed };
-            ModelPanic::on_path(model, property, path, panicked).pass_on()
+            ModelPanic::on_path(model, property, path.as_ref(), panicked).pass_on()
         }
         Lead::Violation { claim, .. } if has_enough || outcome.properties[claim].counterexample().is_some() => {
             Traversal::BreadthFirstAfterViolation
@@ -57,6 +57,17 @@ pub(super) fn complete(
             Traversal::DepthFirstCounterexample
         }
     };
+}
+
+/// Returns whether the outcome of a search that has not panicked is the result. A search stops judging a property once
+/// that is decided, so it need not meet a panic there. And a violation says more than a long path to a panic.
+fn outweighs(outcome: &Outcome, panicked: &Panicked) -> bool {
+    let is_met = |claim: usize| {
+        let property = &outcome.properties[claim];
+        property.kind == "can" && matches!(property.finding, Finding::Holds)
+    };
+    outcome.properties.iter().any(|property| property.counterexample().is_some())
+        || panicked.question.claim().is_some_and(is_met)
 }
 
 /// Makes the result of a search incomplete that has ended without a violation which is known to be real.

@@ -99,7 +99,7 @@ impl ModelPanic {
             (path, _) => Ok(path),
         });
         let is_unsteady = matches!(made, Ok(Err(_)));
-        let mut text = Self::on_path(model, property, made.ok().and_then(Result::ok), panicked);
+        let mut text = Self::on_path(model, property, made.ok().and_then(Result::ok).as_ref(), panicked);
         text.is_unsteady |= is_unsteady;
         text
     }
@@ -108,16 +108,16 @@ impl ModelPanic {
     pub(crate) fn on_path(
         model: OrderedModel<'_>,
         property: Option<&str>,
-        path: Option<Path>,
+        path: Option<&Path>,
         Panicked { state, question, panic, .. }: Panicked,
     ) -> Self {
         let mut text = Self { context: "the model panicked\n".to_owned(), panic, is_unsteady: false };
-        if let Some(path) = &path {
+        if let Some(path) = path {
             text.add_steps(model, path);
         }
-        let state = state.as_ref().or_else(|| path.as_ref().map(Path::last));
+        let state = state.as_ref().or_else(|| path.map(Path::last));
         // A path without a step shows the state already.
-        if let Some(state) = state.filter(|_| path.as_ref().is_none_or(|path| path.steps().len() > 1)) {
+        if let Some(state) = state.filter(|_| path.is_none_or(|path| path.steps().len() > 1)) {
             text.add_lines("state", &UNSTYLED.state(&shown(model, state)));
         }
         let action = state.and_then(|state| text.find_action(model, state, question));

@@ -26,7 +26,7 @@ pub enum Traversal {
     BreadthFirstForScale,
     /// Breadth first, after the depth-first search has met a path so long that the model may be infinite.
     BreadthFirstAfterLongPath,
-    /// Breadth first, after the depth-first search has found a violation.
+    /// Breadth first, after the depth-first search has found a violation or a panic.
     BreadthFirstAfterViolation,
     /// The same, but the breadth-first search has not found that violation. Its counterexample is that of the
     /// depth-first search, shrunk.

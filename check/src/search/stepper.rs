@@ -134,9 +134,8 @@ impl<D: Describe> AnyStepper for Stepper<'_, D> {
         let of_states = self.claims.of_states(round.findings);
         let path = stack.path.typed_mut::<D::State>();
         let mut expansion = self.expansion(stack.waiting.typed_mut(), round);
-        for _ in 0..most {
-            // Only states with memory on the heap can fill the memory before the caller looks at it.
-            let must_stop = if needs_drop::<D::State>() { work.must_stop(&round.stop) } else { round.stop.now() };
+        for taken in 1..=most {
+            let must_stop = round.stop.now() || taken.is_multiple_of(FEW_STATES) && work.must_stop(&round.stop);
             let Some(state) = expansion.kept.pop_if(|_| !must_stop) else { return };
             path.truncate(stack.marks.enter(expansion.kept.len()));
             path.push(state);
@@ -403,6 +402,9 @@ fn drop_known<S>(kept: &mut Vec<S>, round: &Round<'_>, work: &mut Work) {
 
 /// Number of states between two readings of the clock and, if due, of the memory.
 const MANY_STATES: usize = 16;
+
+/// The same in a depth-first search, which keeps all new successors.
+const FEW_STATES: u64 = 8;
 
 /// Likewise after this many actions of one state.
 const MANY_ACTIONS: usize = 1024;

@@ -100,6 +100,16 @@ fn in_memory(case: &Case, settings: &Settings, watch: &dyn Watch) -> Result<(Jud
     if favours_depth_first && judgement.verdict == Verdict::Ok && judgement.seconds >= SLOW_SECONDS {
         extra.remarks.push("--depth-first would probably be faster, and need less memory".to_owned());
     }
+    let remark = match extra.comparison.traversal {
+        Traversal::DepthFirst if !judgement.complete => Some(
+            "an incomplete depth-first search can miss states near the initial ones; the default one cannot".to_owned(),
+        ),
+        Traversal::BreadthFirstForLiveness => {
+            skip_liveness(case).map(|skip| format!("to search depth first for the other properties, add: {skip}"))
+        }
+        _ => None,
+    };
+    extra.remarks.extend(remark);
     if settings.options.memory.is_some_and(|limit| judgement.cut == Some(Cut::Memory(limit).to_string())) {
         let advice = match skip_liveness(case) {
             _ if settings.exact => "without --exact, the search keeps only fingerprints".to_owned(),
@@ -234,4 +244,4 @@ fn of_behaviours(case: &Case) -> Vec<&'static str> {
 }
 
 /// Time of a search from which a faster one is worth a hint.
-const SLOW_SECONDS: f64 = 10.0;
+const SLOW_SECONDS: f64 = 5.0;

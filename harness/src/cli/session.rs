@@ -164,6 +164,9 @@ impl<'a> Session<'a> {
         if extra.comparison.has_warning() {
             purpose = format!("{}. Note: {}.", purpose.trim_end_matches('.'), extra.comparison);
         }
+        if let Some(remark) = extra.comparison.traversal.remark() {
+            purpose = format!("{}. Note: {remark}.", purpose.trim_end_matches('.'));
+        }
         extra.skipped = case.skipped().to_vec();
         if !extra.skipped.is_empty() {
             let labels: Vec<_> = extra.skipped.iter().map(|name| format!("“{}”", labels::label(name))).collect();
