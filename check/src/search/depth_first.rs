@@ -114,8 +114,8 @@ impl<'a> DepthFirst<'a> {
         Ok(None)
     }
 
-    /// Makes room in each partition and divides it among the workers, unless that exceeds the memory. One of the workers
-    /// that have lacked room gets enough for the successors of its next state.
+    /// Makes room in each partition and divides it among the workers, unless that exceeds the memory. One of the
+    /// workers that have lacked room gets enough for the successors of its next state.
     fn grow(&mut self) -> Option<Cut> {
         let lacking = self.workers.iter().zip(0..).filter_map(|(worker, at)| Some((worker.work.held.lacked?, at)));
         let (lacked, favoured) = lacking.max().unwrap_or((0, 0));
