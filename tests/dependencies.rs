@@ -179,6 +179,11 @@ const RULE: &[Row] = &[
         stateright: true,
     },
     Row {
+        name: "proofmark-plain-benches",
+        ours: &["proofmark-check", "proofmark-measurement", "proofmark-vocabulary"],
+        stateright: true,
+    },
+    Row {
         name: "proofmark-history-benches",
         ours: &["proofmark-check", "proofmark-history", "proofmark-measurement"],
         stateright: true,
@@ -231,6 +236,7 @@ const ALONE: &[(&str, &str)] = &[
     ("proofmark-large-benches", "benches"),
     ("proofmark-ring-benches", "benches"),
     ("proofmark-actor-benches", "benches"),
+    ("proofmark-plain-benches", "benches"),
     ("proofmark-bench-runner", "benches"),
     ("proofmark-measurement", "benches"),
     ("proofmark-raft-runs", "recorders"),
