@@ -1,7 +1,7 @@
 //! The result of a checker: a verdict with its explanation, or an error in the input.
 
 use crate::RecordedHistory;
-use crate::transactions::Numbering;
+use crate::transactions::{Consistency, Numbering};
 use std::fmt;
 
 /// The result of checking a history. The terminal, JSON and the page all show this.
@@ -17,6 +17,8 @@ pub struct CheckResult {
     /// The numbers by which the sentences name transactions, if they do not use [`RecordedHistory::label`].
     pub(crate) numbering: Option<Numbering>,
     pub(crate) is_vacuous: bool,
+    pub(crate) satisfied: Vec<Consistency>,
+    pub(crate) violated: Vec<Consistency>,
 }
 
 /// The verdict on a history.
@@ -98,6 +100,27 @@ impl CheckResult {
     /// Returns whether the result is undecided only because the history could not have shown an anomaly.
     pub fn is_vacuous(&self) -> bool {
         self.is_vacuous && self.validity() == Validity::Undecided
+    }
+
+    /// Returns the strongest levels that a history of transactions was shown to satisfy.
+    pub fn satisfied_levels(&self) -> &[Consistency] {
+        &self.satisfied
+    }
+
+    /// Returns the weakest levels that a history of transactions was shown to violate.
+    pub fn violated_levels(&self) -> &[Consistency] {
+        &self.violated
+    }
+
+    /// Returns a sentence with the satisfied and the violated levels, if there are any.
+    #[doc(hidden)]
+    pub fn describe_levels(&self) -> Option<String> {
+        let clauses = [("satisfies", &self.satisfied), ("violates", &self.violated)].into_iter();
+        let clauses = clauses.filter(|(_, levels)| !levels.is_empty()).map(|(verb, levels)| {
+            let names: Vec<_> = levels.iter().map(|level| level.name()).collect();
+            format!("{verb} {}", names.join(" and "))
+        });
+        Some(format!("The history {}.", clauses.reduce(|one, other| format!("{one}, but {other}"))?))
     }
 
     /// Returns the verdict.

@@ -26,27 +26,29 @@
 
 mod anomaly;
 mod cycles;
+mod decide;
 mod dependencies;
 mod explain;
 mod graph;
 mod input;
+mod key_order;
+mod levels;
+mod options;
 mod search;
+mod survey;
 mod table;
 #[cfg(test)]
 mod tests;
 mod versions;
+mod visibility;
 
 pub(crate) use input::Numbering;
+pub use levels::Consistency;
+pub use options::Options;
 
 use crate::durability::{self, Objects};
 use crate::{CheckResult, HistoryError, Limits, RecordedHistory};
-use anomaly::{Anomaly, Cycle};
-use dependencies::Dependencies;
-use explain::Explainer;
-use graph::Shape;
-use search::Outcome;
-use table::Table;
-use versions::Versions;
+use decide::Task;
 
 /// The objects that the transactions use. Each write to a key must have a value of its own.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -56,21 +58,6 @@ pub enum Workload {
     ListAppend,
     /// Registers, which have no value at first. A write replaces the value.
     RwRegister,
-}
-
-/// A consistency level. Each forbids all that the ones before it forbid.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
-#[non_exhaustive]
-pub enum Consistency {
-    /// Adya's PL-2, which forbids G0, G1a, G1b and G1c.
-    ReadCommitted,
-    /// Forbids every cycle without two adjacent anti-dependencies.
-    SnapshotIsolation,
-    /// Adya's PL-3, which forbids every cycle.
-    Serializable,
-    /// Also orders a transaction after each one that completed before it was invoked.
-    #[default]
-    StrictSerializable,
 }
 
 /// Checks a history in which the value of each operation is a list of steps, such as `[[:r 1 [7]] [:append 1 8]]`.
@@ -87,21 +74,48 @@ pub fn check(
     level: Consistency,
     limits: &Limits,
 ) -> Result<CheckResult, HistoryError> {
+    check_with(history, workload, level, &Options::default(), limits)
+}
+
+/// Like [`check`], with options.
+///
+/// # Errors
+/// As for [`check`].
+pub fn check_with(
+    history: &RecordedHistory,
+    workload: Workload,
+    level: Consistency,
+    options: &Options,
+    limits: &Limits,
+) -> Result<CheckResult, HistoryError> {
     let numbering = Numbering::of(history);
-    let verdict = input::transactions(history, workload, numbering)?.check(level, &|| limits.advance(1).is_err());
-    let result = match verdict.map_err(|error| HistoryError::operation(history, error.transaction, error.message))? {
-        Verdict::Valid => CheckResult::valid(),
-        Verdict::Violated(anomalies) => {
-            let notes = vec![numbering.explain(history, anomalies[0].operations[0])];
-            CheckResult { notes, numbering: Some(numbering), ..CheckResult::of(anomalies) }
-        }
-        Verdict::Undecided => {
-            let reason = limits.advance(0).err().unwrap_or_else(|| "The history has too many steps.".to_owned());
-            CheckResult::undecided(reason)
-        }
-    };
+    let table = input::transactions(history, workload, numbering)?;
+    let task = Task { table: &table, workload, options, must_stop: &|| limits.advance(1).is_err() };
+    let survey = survey::run(task, level).map_err(|it| HistoryError::operation(history, it.transaction, it.message))?;
+    let mut result = CheckResult::of(survey.anomalies);
+    if !survey.is_decided {
+        result.undecided = limits.advance(0).err().or_else(|| Some("The history has too many steps.".to_owned()));
+    }
+    result.notes.extend(survey.accepted.iter().map(|accepted| {
+        let example: Vec<_> = accepted.sentences.iter().map(|sentence| sentence.text.as_str()).collect();
+        format!("The history has {}, which is accepted. {}", accepted.name, example.join(" "))
+    }));
+    if let Some(first) = result.anomalies.iter().chain(&survey.accepted).next() {
+        result.notes.push(numbering.explain(history, first.operations[0]));
+        result.numbering = Some(numbering);
+    }
+    let known = result.anomalies.len();
     let objects = if workload == Workload::ListAppend { Objects::Lists } else { Objects::Registers };
-    Ok(input::observations(history).mark_if_vacuous(durability::add_losses(result, history, objects), history, "write"))
+    let result = durability::add_losses(result, history, objects);
+    let mut result = input::observations(history).mark_if_vacuous(result, history, "write");
+    if result.anomalies.len() > known {
+        // Every level forbids the loss of a write.
+        result.violated = vec![Consistency::ReadUncommitted];
+    } else if !result.is_vacuous() {
+        result.satisfied = survey.satisfied;
+        result.violated = survey.violated;
+    }
+    Ok(result)
 }
 
 impl Workload {
@@ -117,43 +131,6 @@ impl Workload {
     }
 }
 
-impl Consistency {
-    /// All levels, from the weakest.
-    pub const ALL: [Self; 4] =
-        [Self::ReadCommitted, Self::SnapshotIsolation, Self::Serializable, Self::StrictSerializable];
-
-    /// Returns the name of the level on the command line.
-    pub fn name(self) -> &'static str {
-        match self {
-            Self::ReadCommitted => "read-committed",
-            Self::SnapshotIsolation => "snapshot-isolation",
-            Self::Serializable => "serializable",
-            Self::StrictSerializable => "strict-serializable",
-        }
-    }
-
-    fn forbids(self, anomaly: Anomaly) -> bool {
-        self >= match anomaly {
-            Anomaly::Cycle { real_time: true, .. } => Self::StrictSerializable,
-            Anomaly::Cycle { cycle: Cycle::G2Item, .. } => Self::Serializable,
-            Anomaly::Cycle { cycle: Cycle::GSingle | Cycle::GNonadjacent, .. } => Self::SnapshotIsolation,
-            _ => Self::ReadCommitted,
-        }
-    }
-
-    fn shape(self) -> Shape {
-        if self == Self::SnapshotIsolation { Shape::Split } else { Shape::Atomic }
-    }
-}
-
-#[derive(Debug, PartialEq, Eq)]
-enum Verdict {
-    Valid,
-    Violated(Vec<crate::Anomaly>),
-    /// The check was stopped before it had found an anomaly.
-    Undecided,
-}
-
 /// The error for a second write of a value to a key, after which a read does not identify its write.
 #[derive(Debug)]
 struct RepeatedWrite {
@@ -161,42 +138,8 @@ struct RepeatedWrite {
     message: String,
 }
 
-fn decide(
-    table: &Table,
-    workload: Workload,
-    level: Consistency,
-    must_stop: &dyn Fn() -> bool,
-) -> Result<Verdict, RepeatedWrite> {
-    let versions = Versions::infer(table, workload, level).map_err(|pair| explain::ambiguity(table, &pair))?;
-    let explainer = Explainer { table, versions: &versions, workload };
-    let mut findings: Vec<_> = versions.flaws.iter().map(|(&anomaly, &flaw)| explainer.flaw(anomaly, flaw)).collect();
-    let conclude =
-        |findings: Vec<_>| if findings.is_empty() { Verdict::Undecided } else { Verdict::Violated(findings) };
-    if must_stop() {
-        return Ok(conclude(findings));
-    }
-
-    let dependencies = Dependencies::of(table, &versions, workload, level);
-    let cycles = cycles::find(&dependencies, level, must_stop);
-    findings.extend(cycles.iter().flatten().map(|(&anomaly, edges)| explainer.cycle(anomaly, edges)));
-    if cycles.is_some() || !findings.is_empty() {
-        return Ok(conclude(findings));
-    }
-
-    // In the other cases, any topological order of the graph puts the remaining versions into a valid order.
-    let needs_search = match workload {
-        Workload::ListAppend => level == Consistency::SnapshotIsolation,
-        Workload::RwRegister => level >= Consistency::SnapshotIsolation,
-    };
-    if !needs_search {
-        return Ok(Verdict::Valid);
-    }
-    Ok(match search::order_versions(dependencies, &versions, level.shape(), must_stop) {
-        Outcome::Ordered => Verdict::Valid,
-        Outcome::Refuted(refutation) => Verdict::Violated(vec![explainer.refutation(refutation)]),
-        Outcome::Stopped => Verdict::Undecided,
-    })
-}
+/// The error for work that a limit has ended.
+struct Stopped;
 
 /// The index of a transaction, step, key, value, version, vertex or edge.
 type Id = u32;

@@ -6,6 +6,7 @@
 use super::anomaly::{Anomaly, Cycle};
 use super::dependencies::Dependencies;
 use super::graph::{Edge, Graph, Kind, Paths, Shape, join};
+use super::levels::Timing;
 use super::{Consistency, Id, NONE};
 use std::collections::BTreeMap;
 
@@ -28,19 +29,23 @@ pub(super) fn find(
     let edges: Vec<Edge> = dependencies.edges.iter().copied().filter(is_on_cycle).collect();
 
     let mut found = BTreeMap::new();
-    for real_time in [false, true] {
-        for cycle in CYCLES {
-            let wanted = Anomaly::Cycle { cycle, real_time };
-            let is_implied = real_time && found.contains_key(&Anomaly::Cycle { cycle, real_time: false });
-            if level.forbids(wanted) && !is_implied && !must_stop() {
-                search(dependencies, &edges, cycle, real_time, &mut found);
+    // A cycle that needs the order of time adds nothing if one of its kind needs less of it.
+    let is_implied = |found: &BTreeMap<Anomaly, _>, anomaly| {
+        found.keys().any(|&other| other != anomaly && Anomaly::includes(other, anomaly))
+    };
+    for timing in [Timing::None, Timing::Process, Timing::RealTime] {
+        if timing != Timing::None && edges.iter().all(|edge| edge.kind.timing() != timing) {
+            continue;
+        }
+        for cycle in Cycle::ALL {
+            if level.forbids(cycle) && !is_implied(&found, Anomaly::Cycle { timing, cycle }) && !must_stop() {
+                search(dependencies, &edges, cycle, timing, &mut found);
             }
         }
     }
-    // A cycle with real-time edges adds nothing if one of its kind needs none.
-    for cycle in CYCLES {
-        if found.contains_key(&Anomaly::Cycle { cycle, real_time: false }) {
-            found.remove(&Anomaly::Cycle { cycle, real_time: true });
+    for anomaly in Vec::from_iter(found.keys().copied()) {
+        if is_implied(&found, anomaly) {
+            found.remove(&anomaly);
         }
     }
     Some(found)
@@ -52,7 +57,7 @@ fn search(
     dependencies: &Dependencies,
     edges: &[Edge],
     cycle: Cycle,
-    real_time: bool,
+    timing: Timing,
     found: &mut BTreeMap<Anomaly, Vec<Edge>>,
 ) {
     let (closing, shape) = match cycle {
@@ -63,14 +68,17 @@ fn search(
     };
     let graph = Graph::new(dependencies.nodes, edges, shape, |kind| match kind {
         Kind::WriteWrite | Kind::ToWriter => true,
-        Kind::WriteRead => cycle >= Cycle::G1c,
+        Kind::WriteRead | Kind::ToReader => cycle >= Cycle::G1c,
         Kind::ReadWrite => cycle >= Cycle::GNonadjacent,
-        Kind::RealTime | Kind::ToLater => real_time,
+        Kind::Process | Kind::ToNext | Kind::RealTime | Kind::ToLater | Kind::KeyOrder => kind.timing() <= timing,
     });
     let ranks = graph.ranks(&dependencies.completions);
     let mut paths = Paths::new(graph.vertices());
-    for edge in edges.iter().filter(|edge| edge.kind == closing) {
-        let shortest = found.get(&Anomaly::Cycle { cycle, real_time }).map_or(NONE, |edges| edges.len() as Id);
+    let is_closing = |edge: &&Edge| {
+        edge.kind == closing || (edge.kind == Kind::KeyOrder && cycle == Cycle::G0 && timing == Timing::RealTime)
+    };
+    for edge in edges.iter().filter(is_closing) {
+        let shortest = found.get(&Anomaly::Cycle { timing, cycle }).map_or(NONE, |edges| edges.len() as Id);
         if shortest == 2 || paths.work > 2 * edges.len() + SPARE_WORK {
             break;
         }
@@ -98,8 +106,6 @@ fn first_loop(path: Vec<Edge>) -> Vec<Edge> {
     let repeated = path.iter().enumerate().find_map(|(index, edge)| Some(arrivals.insert(edge.to, index)? + 1..=index));
     repeated.map(|range| path[range].to_vec()).unwrap_or(path)
 }
-
-const CYCLES: [Cycle; 5] = [Cycle::G0, Cycle::G1c, Cycle::GSingle, Cycle::GNonadjacent, Cycle::G2Item];
 
 /// Number of links that each search may examine beyond its linear share. It lets small histories be searched in full.
 const SPARE_WORK: usize = 1_000_000;

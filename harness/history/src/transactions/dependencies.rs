@@ -1,7 +1,9 @@
 //! Builds the part of Adya's serialization graph that follows directly from the reads.
 
 use super::graph::{Edge, Kind};
-use super::table::{Status, Table};
+use super::key_order::{KeyOrder, Use};
+use super::levels::{Isolation, Timing};
+use super::table::{Table, Transaction};
 use super::versions::{Version, Versions};
 use super::{Consistency, Id, NONE, Workload};
 
@@ -35,27 +37,33 @@ impl End {
 
 impl Dependencies {
     pub(super) fn of(table: &Table, versions: &Versions, workload: Workload, level: Consistency) -> Self {
-        let completions = table.transactions.iter().map(|transaction| match transaction.status {
-            Status::Committed => transaction.completed,
-            Status::Failed | Status::Unknown => u64::MAX,
-        });
         let mut graph = Self {
             nodes: table.transactions.len() as Id,
             edges: Vec::new(),
-            completions: completions.collect(),
+            completions: table.transactions.iter().map(Transaction::committed_by).collect(),
             unordered: unordered(table, versions, workload),
         };
-        for read in &versions.reads {
+        for read in versions.reads.iter().filter(|_| level.isolation() >= Isolation::Committed) {
             graph.add(Kind::WriteRead, End::writer_of(read.version, versions), End::without_version(read.reader));
         }
         if workload == Workload::ListAppend {
             graph.add_write_dependencies(versions);
         }
-        if level >= Consistency::SnapshotIsolation {
+        if level.isolation() >= Isolation::Snapshot {
             graph.add_anti_dependencies(versions);
         }
-        if level == Consistency::StrictSerializable {
-            graph.add_real_time(table, versions);
+        let mut committed: Vec<_> = (0..table.transactions.len() as Id).collect();
+        committed.retain(|&id| versions.committed[id as usize]);
+        let process = |&id: &Id| table.transactions[id as usize].process;
+        match level.timing() {
+            Timing::None => {}
+            Timing::Process => {
+                committed.sort_by_key(process);
+                for members in committed.chunk_by(|one, other| process(one) == process(other)) {
+                    graph.add_time_order(table, members, [Kind::Process, Kind::ToNext]);
+                }
+            }
+            Timing::RealTime => graph.add_time_order(table, &committed, [Kind::RealTime, Kind::ToLater]),
         }
         graph
     }
@@ -95,7 +103,7 @@ impl Dependencies {
     fn add_anti_dependencies(&mut self, versions: &Versions) {
         // For each key, the auxiliary node that precedes the writers of all its unordered chains.
         let mut hubs = vec![NONE; self.unordered.len()];
-        for read in &versions.reads {
+        for read in versions.reads.iter().filter(|read| !read.is_excused) {
             let Version { key, next, update, .. } = *versions.get(read.version);
             let from = End { node: read.reader, version: read.version };
             let last = versions.last_known[key as usize];
@@ -116,11 +124,11 @@ impl Dependencies {
         }
     }
 
-    /// Adds a chain of auxiliary nodes, one for each run of completions that no invocation interrupts.
-    fn add_real_time(&mut self, table: &Table, versions: &Versions) {
-        let committed = (0..table.transactions.len() as Id).filter(|&id| versions.committed[id as usize]);
-        let mut invoked: Vec<_> = committed.map(|id| (table.transactions[id as usize].invoked, id)).collect();
-        let mut completed: Vec<_> = table.committed().map(|id| (self.completions[id as usize], id)).collect();
+    /// Orders each of these transactions after those that completed before it was invoked. It adds a chain of auxiliary
+    /// nodes, one for each run of completions that no invocation interrupts.
+    fn add_time_order(&mut self, table: &Table, members: &[Id], [kind, continuation]: [Kind; 2]) {
+        let mut invoked: Vec<_> = members.iter().map(|&id| (table.transactions[id as usize].invoked, id)).collect();
+        let mut completed: Vec<_> = members.iter().map(|&id| (self.completions[id as usize], id)).collect();
         invoked.sort_unstable();
         completed.sort_unstable();
         let mut completed = completed.as_slice();
@@ -130,12 +138,41 @@ impl Dependencies {
             completed = rest;
             if !before.is_empty() {
                 let previous = std::mem::replace(&mut instant, self.add_node());
-                self.add(Kind::ToLater, End::without_version(previous), End::without_version(instant));
+                self.add(continuation, End::without_version(previous), End::without_version(instant));
                 for &(_, earlier) in before {
-                    self.add(Kind::RealTime, End::without_version(earlier), End::without_version(instant));
+                    self.add(kind, End::without_version(earlier), End::without_version(instant));
                 }
             }
-            self.add(Kind::ToLater, End::without_version(instant), End::without_version(transaction));
+            self.add(continuation, End::without_version(instant), End::without_version(transaction));
+        }
+    }
+
+    /// Adds the write dependencies that follow from the real-time order of each key.
+    pub(super) fn add_key_order(&mut self, order: &KeyOrder, versions: &Versions) {
+        for &[earlier, later] in &order.pairs {
+            let [from, to] = [earlier, later].map(|used| End::writer_of(used.version, versions));
+            // The initial version is never the later one, except in a stale read.
+            if to.node != NONE {
+                self.add(Kind::KeyOrder, from, to);
+            }
+        }
+        if let Some(Use { version, transaction }) = order.early {
+            let [reader, writer] = [transaction, versions.get(version).writer].map(End::without_version);
+            self.add(Kind::RealTime, reader, writer);
+        }
+    }
+
+    /// Adds a read dependency on the writer of each element of a list, through an auxiliary node for each prefix.
+    pub(super) fn add_elements(&mut self, versions: &Versions) {
+        let first = self.nodes;
+        let prefix = |version| End::without_version(first + version);
+        self.nodes += versions.all.len() as Id;
+        for (version, id) in versions.all.iter().zip(0..).filter(|(version, _)| version.has_previous()) {
+            self.add(Kind::WriteRead, End::writer_of(id, versions), prefix(id));
+            self.add(Kind::ToReader, prefix(version.previous), prefix(id));
+        }
+        for read in versions.reads.iter().filter(|read| versions.is_ordered(read.version)) {
+            self.add(Kind::ToReader, prefix(read.version), End::without_version(read.reader));
         }
     }
 }
@@ -144,10 +181,10 @@ fn unordered(table: &Table, versions: &Versions, workload: Workload) -> Vec<Vec<
     let mut unordered = vec![Vec::new(); table.keys as usize];
     for (version, id) in versions.all.iter().zip(0..).skip(table.keys as usize) {
         let represents_writer = match workload {
-            Workload::ListAppend => version.own_previous == NONE || versions.get(version.own_previous).has_previous,
+            Workload::ListAppend => version.own_previous == NONE || versions.get(version.own_previous).has_previous(),
             Workload::RwRegister => version.own_next == NONE,
         };
-        if represents_writer && !version.has_previous && versions.committed[version.writer as usize] {
+        if represents_writer && !version.has_previous() && versions.committed[version.writer as usize] {
             unordered[version.key as usize].push(id);
         }
     }

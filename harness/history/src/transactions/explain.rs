@@ -2,20 +2,31 @@
 
 use super::anomaly::{Anomaly, Cycle};
 use super::graph::{Edge, Kind};
+use super::key_order::{KeyOrder, StaleRead, Use};
 use super::search::{Basis, Refutation, Step};
 use super::table::Table;
 use super::versions::{Ambiguity, Flaw, Observation, Version, Versions};
-use super::{Id, NONE, RepeatedWrite, Workload};
+use super::visibility::Miss;
+use super::{Consistency, Id, NONE, RepeatedWrite, Workload};
 use crate::Value;
+use std::fmt::Write;
+
+/// An anomaly with its explanation.
+#[derive(Debug)]
+pub(super) struct Finding {
+    pub(super) kind: Anomaly,
+    pub(super) explained: crate::Anomaly,
+}
 
 pub(super) struct Explainer<'a> {
     pub(super) table: &'a Table,
     pub(super) versions: &'a Versions,
+    pub(super) key_order: &'a KeyOrder,
     pub(super) workload: Workload,
 }
 
 impl Explainer<'_> {
-    pub(super) fn flaw(&self, anomaly: Anomaly, flaw: Flaw) -> crate::Anomaly {
+    pub(super) fn flaw(&self, anomaly: Anomaly, flaw: Flaw) -> Finding {
         let writer = |version| self.versions.get(version).writer;
         let (read, other, rest) = match flaw {
             Flaw::Unwritten { read, value } => {
@@ -44,7 +55,9 @@ impl Explainer<'_> {
             Flaw::NotRepeatable { read, first } => {
                 (read, NONE, format!("it had read {} before, and its own writes do not explain that", self.seen(first)))
             }
-            Flaw::NoPrefix { read, longest } => (read, longest.reader, self.divergence(read, longest)),
+            Flaw::NoPrefix { read, longest, position, values } => {
+                (read, longest.reader, self.divergence(longest, position, values))
+            }
             Flaw::OutOfOrder { read, version } => {
                 let name = self.name(writer(version));
                 let value = self.value(version);
@@ -59,16 +72,54 @@ impl Explainer<'_> {
         finding(anomaly, summary, transactions, Vec::new())
     }
 
-    fn divergence(&self, read: Observation, longest: Observation) -> String {
-        let pairs = self.table.values_read(read.step).iter().zip(self.table.values_read(longest.step));
-        let position = pairs.take_while(|(one, other)| one == other).count();
-        let [one, other] = [read, longest].map(|read| self.table.value(self.table.values_read(read.step)[position]));
+    fn divergence(&self, longest: Observation, position: usize, values: [Id; 2]) -> String {
+        let [one, other] = values.map(|value| self.table.value(value));
         let name = self.name(longest.reader);
         let list = self.seen(longest);
-        format!("{name} read it as {list}: element {} is {one} in one and {other} in the other", position + 1)
+        let is_counted = self.table.values_read(longest.step)[position] == values[1];
+        let element = if is_counted { "element" } else { "committed element" };
+        format!("{name} read it as {list}: {element} {} is {one} in one and {other} in the other", position + 1)
     }
 
-    fn lost_update(&self, read: Id, updates: [Id; 2]) -> crate::Anomaly {
+    pub(super) fn stale_read(&self, StaleRead { older, newer, read }: StaleRead) -> Finding {
+        let mut summary = format!("{}, but {} before it was invoked.", self.describe_use(read), self.ended(newer));
+        if older.transaction != NONE {
+            let newer = self.name(newer.transaction);
+            write!(summary, " That is the later version, since {} before {newer} was invoked.", self.ended(older))
+                .expect("a string takes any text");
+        }
+        let transactions = [older, newer, read].map(|used| used.transaction).into_iter().filter(|&id| id != NONE);
+        finding(Anomaly::StaleRead, summary, transactions.collect(), Vec::new())
+    }
+
+    pub(super) fn miss(&self, Miss { cycle, reason, premises }: Miss) -> Finding {
+        let is_direct = |cycle: &Vec<Edge>| cycle.len() == 2 && cycle[1].kind == Kind::WriteRead;
+        let rests_on_process = reason.iter().flatten().any(|edge| edge.kind == Kind::Process);
+        let is_fractured = is_direct(&cycle) && premises.iter().all(is_direct) && !rests_on_process;
+        let anomaly = if is_fractured { Anomaly::FracturedRead } else { Anomaly::CausalityViolation };
+        let involved = cycle.iter().chain(reason.iter().flatten()).chain(premises.iter().flatten());
+        let mut transactions: Vec<_> = involved.map(|edge| edge.from).collect();
+        transactions.extend(self.witness(&cycle[0]));
+        let mut steps: Vec<_> = cycle.iter().map(|&edge| Step { edge, basis: Basis::Observed }).collect();
+        steps[0].basis = reason.map_or(Basis::Observed, Basis::Cycle);
+        let mut summary = format!(
+            "{} must see the writes of {}, but misses one: {}.",
+            self.name(cycle[0].from),
+            self.name(cycle[0].to),
+            self.path(&cycle)
+        );
+        for premise in &premises {
+            let (reader, seen) = (self.name(premise[0].from), self.describe_write(premise[0].later));
+            let [writer, later] = [premise[0].to, self.versions.get(premise[0].earlier).writer].map(|id| self.name(id));
+            let (read, sight) = (self.describe_read(premise[0].earlier), self.path(&premise[1..]));
+            write!(summary, " {writer} precedes {later}, since it {seen}, and {reader} {read} after {sight}.")
+                .expect("a string takes any text");
+        }
+        let edges = steps.iter().map(|step| (step.edge, self.inferred_reason(step))).collect();
+        finding(anomaly, summary, transactions, edges)
+    }
+
+    fn lost_update(&self, read: Id, updates: [Id; 2]) -> Finding {
         let writers = updates.map(|version| self.versions.get(version).writer);
         let [one, other] = writers.map(|id| self.name(id));
         let [first, second] = updates.map(|id| self.value(id));
@@ -77,10 +128,14 @@ impl Explainer<'_> {
         finding(Anomaly::LostUpdate, summary, writers.into(), Vec::new())
     }
 
-    pub(super) fn cycle(&self, anomaly: Anomaly, edges: &[Edge]) -> crate::Anomaly {
+    pub(super) fn cycle(&self, anomaly: Anomaly, edges: &[Edge]) -> Finding {
         let cycle = edges.iter().map(|edge| (*edge, format!("{}.", self.reason(edge)))).collect();
-        let witnesses: Vec<_> = edges.iter().filter_map(|edge| Some(self.witness(edge)? as usize)).collect();
-        finding(anomaly, self.summary(edges), edges.iter().map(|edge| edge.from).collect(), cycle).involving(&witnesses)
+        let timed = edges.iter().filter(|edge| edge.kind == Kind::KeyOrder);
+        let timed = timed.flat_map(|edge| self.key_order.evidence(edge.earlier, edge.later));
+        let witnesses = edges.iter().filter_map(|edge| self.witness(edge)).chain(timed.map(|used| used.transaction));
+        let mut found = finding(anomaly, self.summary(edges), edges.iter().map(|edge| edge.from).collect(), cycle);
+        found.explained = found.explained.involving(&Vec::from_iter(witnesses.map(|id| id as usize)));
+        found
     }
 
     fn summary(&self, cycle: &[Edge]) -> String {
@@ -88,7 +143,7 @@ impl Explainer<'_> {
     }
 
     /// Explains the cycle with more anti-dependencies. The other one is the reason for its first edge.
-    pub(super) fn refutation(&self, Refutation { cycles, transactions }: Refutation) -> crate::Anomaly {
+    pub(super) fn refutation(&self, Refutation { cycles, transactions }: Refutation, level: Consistency) -> Finding {
         let edges = |steps: &[Step]| steps.iter().map(|step| step.edge).collect::<Vec<_>>();
         let Some(mut cycles) = cycles else {
             let names: Vec<_> = transactions.iter().take(MOST_NAMES).map(|&id| self.name(id)).collect();
@@ -100,7 +155,17 @@ impl Explainer<'_> {
             );
             return finding(Anomaly::NoVersionOrder, summary, Vec::from_iter(transactions), Vec::new());
         };
-        cycles.sort_by_key(|steps| steps.iter().filter(|step| step.edge.kind == Kind::ReadWrite).count());
+        let anti_dependencies = |steps: &[Step]| steps.iter().filter(|step| step.edge.kind == Kind::ReadWrite).count();
+        cycles.sort_by_key(|steps| anti_dependencies(steps));
+        if anti_dependencies(&cycles[1]) == 0 {
+            let is_forbidden = |steps: &Vec<Step>| level.forbids_cycle(Anomaly::of_cycle(&edges(steps)));
+            if let Some(stale) = self.stale_update(&cycles[1]).filter(is_forbidden) {
+                cycles[1] = stale;
+            } else if let Some(stale) = self.stale_update(&cycles[0]).filter(is_forbidden) {
+                cycles[0] = stale;
+                cycles.reverse();
+            }
+        }
         let [other, mut steps] = cycles;
         steps[0].basis = Basis::Cycle(edges(&other));
         let anomaly = match Anomaly::of_cycle(&edges(&steps)) {
@@ -110,6 +175,20 @@ impl Explainer<'_> {
         };
         let cycle = steps.iter().map(|step| (step.edge, self.inferred_reason(step))).collect();
         finding(anomaly, self.summary(&edges(&steps)), Vec::from_iter(transactions), cycle)
+    }
+
+    /// Restates a cycle that starts with a write dependency as one that starts with a stale read.
+    ///
+    /// That is possible if the cycle reaches a transaction that read a version of the same chain and overwrote it.
+    fn stale_update(&self, steps: &[Step]) -> Option<Vec<Step>> {
+        let closing = steps[0].edge;
+        let chain = self.versions.shown_by(closing.earlier, true).map(|id| self.versions.get(id));
+        let updates = chain.filter(|version| version.has_previous() && self.workload == Workload::RwRegister);
+        let arrivals = updates.filter_map(|it| Some((steps.iter().position(|step| step.edge.to == it.writer)?, it)));
+        let (end, update) = arrivals.min_by_key(|&(end, _)| end)?;
+        let mut steps = steps[..=end].to_vec();
+        steps[0].edge = Edge { from: update.writer, kind: Kind::ReadWrite, earlier: update.previous, ..closing };
+        Some(steps)
     }
 
     fn inferred_reason(&self, Step { edge, basis }: &Step) -> String {
@@ -125,7 +204,9 @@ impl Explainer<'_> {
     fn reason(&self, edge: &Edge) -> String {
         let (from, to) = (self.name(edge.from), self.name(edge.to));
         match edge.kind {
-            Kind::WriteRead => format!("{from} {}, and {to} read that", self.describe_write(edge.earlier)),
+            Kind::WriteRead | Kind::ToReader => {
+                format!("{from} {}, and {to} read that", self.describe_write(edge.earlier))
+            }
             Kind::WriteWrite => {
                 format!("{from} {}, and {to} {}", self.describe_write(edge.earlier), self.later_write(edge))
             }
@@ -133,7 +214,25 @@ impl Explainer<'_> {
                 format!("{from} {}, and {to} {}", self.describe_read(edge.earlier), self.later_write(edge))
             }
             Kind::RealTime | Kind::ToLater => format!("{from} completed before {to} was invoked"),
+            Kind::Process | Kind::ToNext => format!("one process ran {from} and later {to}"),
+            Kind::KeyOrder => {
+                let [earlier, later] = self.key_order.evidence(edge.earlier, edge.later);
+                let (written, value) = (self.describe_write(edge.earlier), self.value(edge.later));
+                let verb = if self.workload == Workload::ListAppend { "appended" } else { "wrote" };
+                let (ended, began) = (self.ended(earlier), self.describe_use(later));
+                format!("{from} {written}, and {to} {verb} {value} later, since {ended} before {began}")
+            }
         }
+    }
+
+    fn describe_use(&self, Use { version, transaction }: Use) -> String {
+        let is_write = self.versions.get(version).writer == transaction;
+        let access = if is_write { self.describe_write(version) } else { self.describe_read(version) };
+        format!("{} {access}", self.name(transaction))
+    }
+
+    fn ended(&self, used: Use) -> String {
+        format!("{} and completed", self.describe_use(used))
     }
 
     /// Describes the later write of an edge, with the read that shows it to be later.
@@ -163,7 +262,7 @@ impl Explainer<'_> {
             return None;
         }
         let earlier = self.versions.get(edge.earlier);
-        let is_shown = earlier.next == edge.later || (edge.kind == Kind::WriteWrite && earlier.has_previous);
+        let is_shown = earlier.next == edge.later || (edge.kind == Kind::WriteWrite && earlier.has_previous());
         is_shown.then_some(self.versions.longest[earlier.key as usize].reader)
     }
 
@@ -211,14 +310,14 @@ impl Explainer<'_> {
     }
 }
 
-fn finding(kind: Anomaly, summary: String, transactions: Vec<Id>, cycle: Vec<(Edge, String)>) -> crate::Anomaly {
+fn finding(kind: Anomaly, summary: String, transactions: Vec<Id>, cycle: Vec<(Edge, String)>) -> Finding {
     let mut operations: Vec<usize> = transactions.into_iter().map(|id| id as usize).collect();
     operations.dedup();
     let mut anomaly = crate::Anomaly::new(kind.name()).sentence(summary, &operations);
     for (edge, reason) in cycle {
         anomaly = anomaly.edge(edge.from as usize, edge.to as usize, edge.kind.abbreviation(), reason);
     }
-    anomaly
+    Finding { kind, explained: anomaly }
 }
 
 /// Says why a history with a repeated write cannot be checked.

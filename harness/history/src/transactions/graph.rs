@@ -1,5 +1,6 @@
 //! Directed graphs of dependencies: a topological order, and shortest paths.
 
+use super::levels::Timing;
 use super::{Id, NONE};
 use std::collections::VecDeque;
 
@@ -24,22 +25,40 @@ pub(super) enum Kind {
     WriteRead,
     /// An anti-dependency.
     ReadWrite,
+    /// The order of one process.
+    Process,
     RealTime,
+    /// A write dependency that follows from the real-time order of a key.
+    KeyOrder,
     /// Continues an anti-dependency from an auxiliary node.
     ToWriter,
     /// Continues a real-time edge from an auxiliary node.
     ToLater,
+    /// Continues the order of a process from an auxiliary node.
+    ToNext,
+    /// Continues a read dependency from an auxiliary node.
+    ToReader,
 }
 
 impl Kind {
     pub(super) fn is_continuation(self) -> bool {
-        matches!(self, Self::ToWriter | Self::ToLater)
+        matches!(self, Self::ToWriter | Self::ToLater | Self::ToNext | Self::ToReader)
+    }
+
+    /// Returns the order of time that an edge of this kind rests on.
+    pub(super) fn timing(self) -> Timing {
+        match self {
+            Self::Process | Self::ToNext => Timing::Process,
+            Self::RealTime | Self::ToLater | Self::KeyOrder => Timing::RealTime,
+            Self::WriteWrite | Self::WriteRead | Self::ReadWrite | Self::ToWriter | Self::ToReader => Timing::None,
+        }
     }
 
     pub(super) fn abbreviation(self) -> &'static str {
         match self {
-            Self::WriteWrite => "ww",
-            Self::WriteRead => "wr",
+            Self::WriteWrite | Self::KeyOrder => "ww",
+            Self::WriteRead | Self::ToReader => "wr",
+            Self::Process | Self::ToNext => "po",
             Self::ReadWrite | Self::ToWriter => "rw",
             Self::RealTime | Self::ToLater => "rt",
         }

@@ -1,7 +1,7 @@
 //! Reads the steps of transactions from the values of a recorded history.
 
-use super::Workload;
-use super::table::{Status, Steps, Transactions};
+use super::table::{Status, Steps, Table};
+use super::{Id, Workload};
 use crate::evidence::Observations;
 use crate::{HistoryError, Operation, Outcome, RecordedHistory, Value};
 use std::collections::BTreeSet;
@@ -47,8 +47,8 @@ pub(super) fn transactions(
     history: &RecordedHistory,
     workload: Workload,
     numbering: Numbering,
-) -> Result<Transactions, HistoryError> {
-    let mut transactions = Transactions::new(workload);
+) -> Result<Table, HistoryError> {
+    let mut transactions = Table::default();
     for (index, operation) in history.operations().iter().enumerate() {
         let status = match operation.outcome() {
             Outcome::Ok => Status::Committed,
@@ -57,7 +57,8 @@ pub(super) fn transactions(
         };
         let number = numbering.number(history, index);
         let times = operation.invoked() as u64..=operation.completed().unwrap_or(usize::MAX) as u64;
-        add_steps(operation, workload, &mut transactions.add(number, status, times)).ok_or_else(|| {
+        let mut steps = transactions.add(number, operation.process() as Id, status, times);
+        add_steps(operation, workload, &mut steps).ok_or_else(|| {
             let problem = match workload {
                 Workload::ListAppend => "expected a list of steps, each [append KEY VALUE] or [r KEY LIST]",
                 Workload::RwRegister => {
@@ -140,11 +141,17 @@ struct Step<'a> {
 
 impl<'a> Step<'a> {
     fn parse(step: &'a Value) -> Option<Self> {
-        let [function, key, value] = step.as_mixed_list()? else { return None };
-        Some(Self { function: function.as_text()?, key, value })
+        match step.as_mixed_list()? {
+            [function, key, value] => Some(Self { function: function.as_text()?, key, value }),
+            // As in Elle, a read may omit `nil`.
+            [function, key] => Some(Self { function: function.as_text().filter(|it| is_read(it))?, key, value: &NIL }),
+            _ => None,
+        }
     }
 }
 
 fn is_read(function: &str) -> bool {
     function.eq_ignore_ascii_case("r") || function.eq_ignore_ascii_case("read")
 }
+
+static NIL: Value = Value::NIL;

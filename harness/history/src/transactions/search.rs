@@ -9,7 +9,7 @@
 use super::dependencies::Dependencies;
 use super::graph::{Edge, Graph, Kind, Link, Paths, Shape, join};
 use super::versions::{Read, Versions};
-use super::{Id, NONE};
+use super::{Id, NONE, Stopped};
 use std::collections::BTreeSet;
 use std::ops::Range;
 
@@ -17,7 +17,8 @@ pub(super) enum Outcome {
     /// There is an order without a forbidden cycle.
     Ordered,
     Refuted(Refutation),
-    Stopped,
+    /// The search has used up the work that it was allowed.
+    Exhausted,
 }
 
 /// The proof that every order of the versions has a forbidden cycle.
@@ -30,12 +31,14 @@ pub(super) struct Refutation {
 }
 
 /// An edge of a cycle.
+#[derive(Clone)]
 pub(super) struct Step {
     pub(super) edge: Edge,
     pub(super) basis: Basis,
 }
 
 /// The reason for the order of an edge's versions.
+#[derive(Clone)]
 pub(super) enum Basis {
     /// The reads show it.
     Observed,
@@ -50,14 +53,15 @@ pub(super) fn order_versions(
     dependencies: Dependencies,
     versions: &Versions,
     shape: Shape,
+    work: usize,
     must_stop: &dyn Fn() -> bool,
-) -> Outcome {
+) -> Result<Outcome, Stopped> {
     let mut keys: Vec<Vec<Chain>> = (dependencies.unordered.iter())
         .filter(|firsts| firsts.len() > 1)
         .map(|firsts| firsts.iter().map(|&first| Chain::starting_at(first, versions)).collect())
         .collect();
     if keys.is_empty() {
-        return Outcome::Ordered;
+        return Ok(Outcome::Ordered);
     }
     let mut search = Search::new(dependencies, versions, shape);
     for chain in keys.iter_mut().flatten() {
@@ -68,15 +72,18 @@ pub(super) fn order_versions(
     loop {
         let overlaps = search.overlaps(&mut keys);
         if overlaps.is_empty() {
-            return Outcome::Ordered;
+            return Ok(Outcome::Ordered);
         }
         for order in overlaps {
             while !search.holds(order) && !search.holds(order.reversed()) {
                 if must_stop() {
-                    return Outcome::Stopped;
+                    return Err(Stopped);
+                }
+                if search.paths.work > work {
+                    return Ok(Outcome::Exhausted);
                 }
                 if let Err(refutation) = search.order_pair(order) {
-                    return Outcome::Refuted(refutation);
+                    return Ok(Outcome::Refuted(refutation));
                 }
             }
         }
@@ -175,7 +182,7 @@ impl<'a> Search<'a> {
         for (&position, vertex) in positions.iter().zip(0..) {
             sorted[position as usize] = vertex;
         }
-        let mut reads = versions.reads.clone();
+        let mut reads: Vec<_> = versions.reads.iter().copied().filter(|read| !read.is_excused).collect();
         reads.sort_by_key(|read| read.version);
         let added = vec![Vec::new(); graph.vertices()];
         let paths = Paths::new(graph.vertices());

@@ -1,16 +1,10 @@
 //! Stores transactions in flat arrays, with an ID for each key and value. Keys are numbered from 0.
 
-use super::{Consistency, Id, RepeatedWrite, Verdict, Workload};
+use super::Id;
 use crate::Value;
 use foldhash::fast::FixedState;
 use std::collections::HashMap;
 use std::ops::RangeInclusive;
-
-/// A history of transactions.
-pub(super) struct Transactions {
-    workload: Workload,
-    table: Table,
-}
 
 /// The outcome of a transaction, as its client saw it.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -25,32 +19,6 @@ pub(super) enum Status {
 
 /// Adds the steps of a transaction, in their order.
 pub(super) struct Steps<'a>(&'a mut Table);
-
-impl Transactions {
-    /// Returns an empty history.
-    pub(super) fn new(workload: Workload) -> Self {
-        Self { workload, table: Table::default() }
-    }
-
-    /// Adds a transaction with the times of its invocation and completion. Explanations call it `T` and its number.
-    pub(super) fn add(&mut self, number: usize, status: Status, times: RangeInclusive<u64>) -> Steps<'_> {
-        let (invoked, completed) = times.into_inner();
-        let completed = completed.max(invoked);
-        let first_step = self.table.steps.len() as Id;
-        self.table.transactions.push(Transaction { number, status, invoked, completed, first_step });
-        Steps(&mut self.table)
-    }
-
-    /// Checks the history. `must_stop` is called between phases and for each step of a search; it can enforce limits.
-    /// A history with 2^28 transactions and steps, or 2^31 values in its reads, is too large to be decided.
-    pub(super) fn check(&self, level: Consistency, must_stop: &dyn Fn() -> bool) -> Result<Verdict, RepeatedWrite> {
-        let Table { transactions, steps, values, .. } = &self.table;
-        if transactions.len() + steps.len() >= 1 << 28 || values.len() + steps.len() >= INTERNED as usize {
-            return Ok(Verdict::Undecided);
-        }
-        super::decide(&self.table, self.workload, level, must_stop)
-    }
-}
 
 impl Steps<'_> {
     /// Adds a read. It returned the elements of a list, or the value of a register, if that has one.
@@ -75,6 +43,7 @@ impl Steps<'_> {
     }
 }
 
+/// A history of transactions.
 #[derive(Default)]
 pub(super) struct Table {
     pub(super) transactions: Vec<Transaction>,
@@ -89,10 +58,18 @@ pub(super) struct Table {
 
 pub(super) struct Transaction {
     number: usize,
+    pub(super) process: Id,
     pub(super) status: Status,
     pub(super) invoked: u64,
-    pub(super) completed: u64,
+    completed: u64,
     first_step: Id,
+}
+
+impl Transaction {
+    /// Returns the time of the completion, or `u64::MAX` if the transaction is not known to have committed by then.
+    pub(super) fn committed_by(&self) -> u64 {
+        if self.status == Status::Committed { self.completed } else { u64::MAX }
+    }
 }
 
 pub(super) struct Step {
@@ -111,6 +88,21 @@ pub(super) enum Access {
 }
 
 impl Table {
+    /// Adds a transaction with the times of its invocation and completion. Explanations call it `T` and its number.
+    pub(super) fn add(&mut self, number: usize, process: Id, status: Status, times: RangeInclusive<u64>) -> Steps<'_> {
+        let (invoked, completed) = times.into_inner();
+        let completed = completed.max(invoked);
+        let first_step = self.steps.len() as Id;
+        self.transactions.push(Transaction { number, process, status, invoked, completed, first_step });
+        Steps(self)
+    }
+
+    /// Returns whether IDs may run out: the history has 2^28 transactions and steps, or 2^31 values in its reads.
+    pub(super) fn is_too_large(&self) -> bool {
+        self.transactions.len() + self.steps.len() >= 1 << 28
+            || self.values.len() + self.steps.len() >= INTERNED as usize
+    }
+
     pub(super) fn key(&self, key: Id) -> &Value {
         &self.key_ids.items[key as usize]
     }

@@ -2,19 +2,21 @@
 
 mod brute_force;
 mod database;
+mod levels;
 
 use super::Consistency::{ReadCommitted, Serializable, SnapshotIsolation, StrictSerializable};
 use super::Workload::{ListAppend, RwRegister};
-use super::table::{Status, Transactions};
+use super::survey::Survey;
+use super::table::{Status, Table};
 use super::*;
 use crate::{Anomaly as Finding, Value};
 use database::{Bug, Setup, Step, Transaction};
 use std::collections::BTreeSet;
 
 /// Parses transactions such as `rx=1,2 wy=3`, separated by `|` if they overlap and by `;` if they do not. A transaction
-/// may start with `fail` or `info`.
-fn parse(text: &str, workload: Workload) -> Transactions {
-    let mut history = Transactions::new(workload);
+/// may start with `fail` or `info`. Those that have the word `same` belong to one process.
+fn parse(text: &str) -> Table {
+    let mut history = Table::default();
     let transactions = text.split(';').zip(0..).flat_map(|(group, time)| group.split('|').map(move |one| (one, time)));
     for ((transaction, time), line) in transactions.zip(1..) {
         let status = match transaction.split_whitespace().next() {
@@ -22,7 +24,8 @@ fn parse(text: &str, workload: Workload) -> Transactions {
             Some("info") => Status::Unknown,
             _ => Status::Committed,
         };
-        let mut steps = history.add(line, status, time..=time);
+        let process = if transaction.contains("same") { 0 } else { line as Id };
+        let mut steps = history.add(line, process, status, time..=time);
         for (access, values) in transaction.split_whitespace().filter_map(|step| step.split_once('=')) {
             let mut values = values.split_terminator(',').map(|value| value.parse::<Value>().unwrap());
             match access.split_at(1) {
@@ -34,25 +37,27 @@ fn parse(text: &str, workload: Workload) -> Transactions {
     history
 }
 
-fn findings(verdict: Result<Verdict, RepeatedWrite>) -> Vec<Finding> {
-    match verdict.unwrap() {
-        Verdict::Valid => Vec::new(),
-        Verdict::Violated(findings) => findings,
-        Verdict::Undecided => panic!("no limit was set"),
-    }
+fn survey(table: &Table, workload: Workload, level: Consistency, options: &Options) -> Survey {
+    let survey = survey::run(Task { table, workload, options, must_stop: &|| false }, level).unwrap();
+    assert!(survey.is_decided);
+    survey
 }
 
 fn check_text(text: &str, workload: Workload, level: Consistency) -> Vec<Finding> {
-    findings(parse(text, workload).check(level, &|| false))
+    survey(&parse(text), workload, level, &Options::default()).anomalies
 }
 
 fn check_run(transactions: &[Transaction], workload: Workload, level: Consistency) -> Vec<Finding> {
+    survey(&table_of(transactions), workload, level, &Options::default()).anomalies
+}
+
+fn table_of(transactions: &[Transaction]) -> Table {
     // Values of both kinds of ID.
     let value = |&number: &usize| Value::from(i64::try_from(number).unwrap() * [1, -1, 1 << 31][number % 3]);
-    let mut history = Transactions::new(workload);
+    let mut history = Table::default();
     for (transaction, line) in transactions.iter().zip(1..) {
         let times = transaction.invoked as u64..=transaction.completed as u64;
-        let mut steps = history.add(line, transaction.outcome, times);
+        let mut steps = history.add(line, transaction.process as Id, transaction.outcome, times);
         for step in &transaction.steps {
             match step {
                 Step::Read(key, values) => steps.read(&value(key), values.iter().map(value)),
@@ -60,51 +65,11 @@ fn check_run(transactions: &[Transaction], workload: Workload, level: Consistenc
             }
         }
     }
-    findings(history.check(level, &|| false))
+    history
 }
 
 fn names(findings: &[Finding]) -> Vec<String> {
     findings.iter().map(|finding| finding.name.clone()).collect()
-}
-
-#[test]
-fn each_anomaly_is_named_and_forbidden_from_its_level_on() {
-    let both = [ListAppend, RwRegister].as_slice();
-    let (lists, registers) = both.split_at(1);
-    for (workloads, text, weakest, name) in [
-        (both, "wx=1 | rx=2", ReadCommitted, "unwritten-value"),
-        (lists, "wx=1 | rx=1,1", ReadCommitted, "duplicate-element"),
-        (both, "fail wx=1 | rx=1", ReadCommitted, "G1a"),
-        (both, "wx=1 wx=2 | rx=1", ReadCommitted, "G1b"),
-        (both, "wx=1 rx=", ReadCommitted, "internal"),
-        (both, "rx=1 wx=1", ReadCommitted, "internal"),
-        (both, "wx=1 | rx= rx=1", SnapshotIsolation, "internal"),
-        (lists, "wx=1 | wx=2 | rx=1,2 | rx=2,1", ReadCommitted, "incompatible-order"),
-        (lists, "wx=1 wx=2 | rx=2", ReadCommitted, "incompatible-order"),
-        (lists, "wx=1 wy=1 | wx=2 wy=2 | rx=1,2 ry=2,1", ReadCommitted, "G0"),
-        (both, "wx=1 ry=2 | wy=2 rx=1", ReadCommitted, "G1c"),
-        (both, "rx= wx=1 | rx= wx=2", SnapshotIsolation, "lost-update"),
-        (both, "wx=1 wy=1 | rx= ry=1", SnapshotIsolation, "G-single"),
-        (both, "info wx=1 wy=1 | rx= ry=1", SnapshotIsolation, "G-single"),
-        (both, "wx=1 | wy=1 | rx=1 ry= | rx= ry=1", SnapshotIsolation, "G-nonadjacent"),
-        (both, "rx= wy=1 | ry= wx=1", Serializable, "G2-item"),
-        // Fekete, O'Neil and O'Neil, *A read-only transaction anomaly under snapshot isolation* (2004).
-        (both, "ry= wy=1 | rx= ry= wx=1 | rx= ry=1", Serializable, "G2-item"),
-        (both, "wx=1 ; rx=", StrictSerializable, "G-single-realtime"),
-        (both, "rx=1 ; info wx=1", StrictSerializable, "G1c-realtime"),
-        (lists, "wx=1 ; wx=2 ; rx=2,1", StrictSerializable, "G0-realtime"),
-        (registers, "wx=1 ; wx=2 ; rx=1", StrictSerializable, "G-single-realtime"),
-        // Write skew, but both also write a third key, in an order that nobody has read.
-        (both, "rx= wy=1 wz=1 | ry= wx=1 wz=2", SnapshotIsolation, "G-single"),
-    ] {
-        for &workload in workloads {
-            assert!(names(&check_text(text, workload, weakest)).contains(&name.to_owned()), "{text}: {workload:?}");
-            for level in Consistency::ALL {
-                let found = check_text(text, workload, level);
-                assert_eq!(found.is_empty(), level < weakest, "{text}: {workload:?} {level:?} {found:?}");
-            }
-        }
-    }
 }
 
 #[test]
@@ -159,14 +124,21 @@ fn a_commit_must_have_the_writes_of_its_invocation() {
 
 #[test]
 fn a_check_that_is_stopped_at_any_point_is_never_valid() {
-    for text in ["wx=1 ; wx=2 ; rx=1", "wx=1 ; rx="] {
+    for (text, level) in [
+        ("wx=1 ; wx=2 ; rx=1", StrictSerializable),
+        ("wx=1 ; rx=", StrictSerializable),
+        ("wx=1 wy=1 | rx=1 ry=", Consistency::ReadAtomic),
+        ("same wx=1 ; same rx=", Consistency::Causal),
+    ] {
         let verdicts = (0..20).map(|allowed| {
             let calls = std::cell::Cell::new(0);
-            parse(text, RwRegister).check(StrictSerializable, &|| calls.replace(calls.get() + 1) >= allowed).unwrap()
+            let must_stop = &|| calls.replace(calls.get() + 1) >= allowed;
+            let task = Task { table: &parse(text), workload: RwRegister, options: &Options::default(), must_stop };
+            let survey = survey::run(task, level).unwrap();
+            assert!(survey.is_decided != survey.anomalies.is_empty() && survey.satisfied.is_empty());
+            survey.is_decided
         });
-        let verdicts: Vec<_> = verdicts.collect();
-        assert!(matches!(verdicts[..], [Verdict::Undecided, .., Verdict::Violated(_)]));
-        assert!(!verdicts.contains(&Verdict::Valid));
+        assert!(matches!(Vec::from_iter(verdicts)[..], [false, .., true]));
     }
 }
 
@@ -178,22 +150,30 @@ fn agrees_with_brute_force() {
     let mut seen = BTreeSet::new();
     for seed in 0..if proofmark_test_support::is_deep() { 300_000 } else { 2_000 } {
         let workload = [ListAppend, RwRegister][seed % 2];
-        let level = Consistency::ALL[seed / 2 % 4];
-        let bug = bugs[seed % bugs.len()];
-        let transactions = 3 + seed / 8 % 4;
-        let keys = 1 + seed % 3;
-        let history = database::run(Setup { workload, level, bug, transactions, clients: 3, keys }, seed as u64);
-        for level in Consistency::ALL {
-            let found = check_run(&history, workload, level);
-            let expected = brute_force::is_valid(&history, workload, level);
-            assert_eq!(found.is_empty(), expected, "seed {seed}, {level:?}: {found:#?} {history:?}");
+        let mut random = database::Random(seed as u64);
+        let level = Consistency::LEVELS[random.below(Consistency::LEVELS.len())];
+        let bug = bugs[random.below(bugs.len())];
+        let [transactions, clients, keys] = [3 + random.below(4), 1 + random.below(3), 1 + random.below(3)];
+        let history = database::run(Setup { workload, level, bug, transactions, clients, keys }, seed as u64);
+        let table = table_of(&history);
+        let mut options = Options::default();
+        options.linearizable_keys = random.below(4) == 0;
+        let mut valid = Vec::new();
+        // Real time says nothing certain about the order of dirty reads.
+        for &level in &Consistency::LEVELS[usize::from(options.linearizable_keys)..] {
+            let found = survey(&table, workload, level, &options).anomalies;
+            let expected = brute_force::is_valid(&history, workload, level, options.linearizable_keys);
+            assert_eq!(found.is_empty(), expected, "seed {seed}, {level:?}, {options:?}: {found:#?} {history:?}");
             for finding in &found {
                 assert_is_simple_cycle(finding);
             }
             seen.extend(names(&found));
+            let implied = Consistency::LEVELS[1..].iter().filter(|&&other| other != level && level.implies(other));
+            assert!(!expected || implied.into_iter().all(|other| valid.contains(other)), "seed {seed}, {level:?}");
+            valid.extend(expected.then_some(level));
         }
     }
-    assert!(seen.len() >= 12, "{seen:?}");
+    assert!(seen.len() >= 18, "{seen:?}");
 }
 
 fn assert_is_simple_cycle(finding: &Finding) {
@@ -267,7 +247,7 @@ fn encode(variables: usize, clauses: &[[usize; 3]]) -> Vec<Transaction> {
         });
         encoder.exclude(&unused);
     }
-    let commit = |steps| Transaction { outcome: Status::Committed, invoked: 0, completed: 0, steps };
+    let commit = |steps| Transaction { process: 0, outcome: Status::Committed, invoked: 0, completed: 0, steps };
     encoder.transactions.into_iter().map(commit).collect()
 }
 
@@ -281,11 +261,12 @@ fn simulate(workload: Workload, level: Consistency, bug: Option<Bug>) -> Vec<Tra
 #[test]
 fn a_correct_database_has_its_level_and_no_stronger_one() {
     for workload in [ListAppend, RwRegister] {
-        for provided in Consistency::ALL {
+        for &provided in &Consistency::LEVELS[1..] {
             let history = simulate(workload, provided, None);
-            for level in Consistency::ALL {
+            for &level in Consistency::LEVELS {
                 let found = check_run(&history, workload, level);
-                assert_eq!(found.is_empty(), level <= provided, "{workload:?} {provided:?} {level:?}: {found:#?}");
+                let expected = provided.allows_no_more_than(level);
+                assert_eq!(found.is_empty(), expected, "{workload:?} {provided:?} {level:?}: {found:#?}");
             }
         }
     }

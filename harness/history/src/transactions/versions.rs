@@ -2,15 +2,17 @@
 //! cycles.
 
 use super::anomaly::Anomaly;
+use super::levels::Isolation;
 use super::table::{Access, Status, Table};
-use super::{Consistency, Id, NONE, Workload};
+use super::{Id, NONE, Workload};
 use foldhash::fast::FixedState;
+use std::borrow::Cow;
 use std::collections::{BTreeMap, HashMap};
 
 /// All versions of all keys. The initial version of a key has the key's ID.
 pub(super) struct Versions {
     pub(super) all: Vec<Version>,
-    /// The reads that precede the reader's own writes of the key.
+    /// The versions of others that committed transactions read, in the order of the readers.
     pub(super) reads: Vec<Read>,
     /// For each key, the last version whose position is known. All versions without a known position follow it. It is
     /// `NONE` if the reads of the key contradict each other.
@@ -37,8 +39,10 @@ pub(super) struct Version {
     pub(super) next: Id,
     /// The version of the first transaction that read this one and then wrote the key.
     pub(super) update: Id,
-    /// Whether this is the `next` of another version.
-    pub(super) has_previous: bool,
+    /// The version whose `next` this is.
+    pub(super) previous: Id,
+    /// The length of the list that ends with this version, or `NONE` if no read shows it.
+    pub(super) position: Id,
 }
 
 #[derive(Clone, Copy)]
@@ -47,6 +51,8 @@ pub(super) struct Read {
     pub(super) reader: Id,
     /// Whether the reader went on to write the key.
     pub(super) updates: bool,
+    /// Whether the read may precede any other write, because it is part of an accepted anomaly.
+    pub(super) is_excused: bool,
 }
 
 /// A step of a transaction that reads.
@@ -66,7 +72,7 @@ pub(super) enum Flaw {
     MissesOwnWrite { read: Observation, version: Id },
     SeesOwnFuture { read: Observation, version: Id },
     NotRepeatable { read: Observation, first: Observation },
-    NoPrefix { read: Observation, longest: Observation },
+    NoPrefix { read: Observation, longest: Observation, position: usize, values: [Id; 2] },
     OutOfOrder { read: Observation, version: Id },
     LostUpdate { read: Id, updates: [Id; 2] },
 }
@@ -89,9 +95,9 @@ impl Flaw {
 pub(super) struct Ambiguity(pub(super) [Version; 2]);
 
 impl Versions {
-    pub(super) fn infer(table: &Table, workload: Workload, level: Consistency) -> Result<Self, Ambiguity> {
+    pub(super) fn infer(table: &Table, workload: Workload, isolation: Isolation) -> Result<Self, Ambiguity> {
         let versions = Self {
-            all: (0..table.keys).map(|key| Version::new(key, NONE, NONE)).collect(),
+            all: (0..table.keys).map(|key| Version { position: 0, ..Version::new(key, NONE, NONE) }).collect(),
             reads: Vec::new(),
             last_known: (0..table.keys).collect(),
             longest: vec![NO_READ; table.keys as usize],
@@ -101,12 +107,13 @@ impl Versions {
         let mut inference = Inference {
             table,
             workload,
-            has_snapshots: level >= Consistency::SnapshotIsolation,
+            isolation,
             versions,
             by_value: Vec::new(),
             of_step: vec![NONE; table.steps.len()],
             orders: vec![Vec::new(); table.keys as usize],
             listed_by: Vec::new(),
+            has_retries: vec![false; table.keys as usize],
         };
         inference.index_writes()?;
         if workload == Workload::ListAppend {
@@ -123,27 +130,65 @@ impl Versions {
         &self.all[version as usize]
     }
 
+    /// Returns the last version that each committed transaction wrote to each key.
+    pub(super) fn installed(&self) -> impl Iterator<Item = Id> {
+        let written = self.all.iter().zip(0..).skip(self.last_known.len());
+        written.filter(|(it, _)| it.own_next == NONE && self.committed[it.writer as usize]).map(|(_, id)| id)
+    }
+
+    /// Returns the versions whose values a read of this one returns, from the last.
+    pub(super) fn shown_by(&self, version: Id, is_list: bool) -> impl Iterator<Item = Id> {
+        let is_list = is_list && self.is_ordered(version);
+        let previous = move |&id: &Id| Some(self.get(id).previous).filter(|&previous| is_list && previous != NONE);
+        std::iter::successors(Some(version), previous).filter(|&id| self.get(id).writer != NONE)
+    }
+
+    /// Returns whether the reads of a version's key agree with each other.
+    pub(super) fn is_ordered(&self, version: Id) -> bool {
+        self.last_known[self.get(version).key as usize] != NONE
+    }
+
+    /// Allows the transactions of each lost update to overwrite versions that they have not seen.
+    pub(super) fn excuse_lost_updates(&mut self, workload: Workload) {
+        let mut updates = vec![0; self.all.len()];
+        for read in self.reads.iter().filter(|read| read.updates) {
+            updates[read.version as usize] += 1;
+        }
+        for read in self.reads.iter_mut().filter(|read| read.updates && updates[read.version as usize] > 1) {
+            read.is_excused = true;
+            let next = self.all[read.version as usize].next;
+            if workload == Workload::RwRegister && next != NONE {
+                self.all[read.version as usize].next = NONE;
+                self.all[next as usize].previous = NONE;
+            }
+        }
+    }
+
     fn report(&mut self, flaw: Flaw) {
         self.flaws.entry(flaw.anomaly()).or_insert(flaw);
     }
 
     fn link(&mut self, earlier: Id, later: Id) {
         self.all[earlier as usize].next = later;
-        self.all[later as usize].has_previous = true;
+        self.all[later as usize].previous = earlier;
     }
 }
 
 impl Version {
     fn new(key: Id, value: Id, writer: Id) -> Self {
-        Self { key, value, writer, own_previous: NONE, own_next: NONE, next: NONE, update: NONE, has_previous: false }
+        let [own_previous, own_next, next, update, previous, position] = [NONE; 6];
+        Self { key, value, writer, own_previous, own_next, next, update, previous, position }
+    }
+
+    pub(super) fn has_previous(&self) -> bool {
+        self.previous != NONE
     }
 }
 
 struct Inference<'a> {
     table: &'a Table,
     workload: Workload,
-    /// Whether a transaction must read from one snapshot, and may only overwrite what that contains.
-    has_snapshots: bool,
+    isolation: Isolation,
     versions: Versions,
     /// For each key, the version of each value. Most keys are used for a short time, so their maps stay in the cache.
     by_value: Vec<HashMap<Id, Id, FixedState>>,
@@ -153,6 +198,8 @@ struct Inference<'a> {
     orders: Vec<Vec<Id>>,
     /// For each version, the last step in whose list it was found.
     listed_by: Vec<Id>,
+    /// For each key, whether a value of a failed transaction was written again.
+    has_retries: Vec<bool>,
 }
 
 /// The earlier accesses of a transaction to one key.
@@ -179,7 +226,7 @@ impl View {
     }
 }
 
-impl Inference<'_> {
+impl<'a> Inference<'a> {
     fn index_writes(&mut self) -> Result<(), Ambiguity> {
         let table = self.table;
         let all = &mut self.versions.all;
@@ -204,6 +251,7 @@ impl Inference<'_> {
                 self.of_step[index as usize] = id;
                 // A client may write the values of a failed transaction again.
                 let known = self.by_value[step.key as usize].entry(value).or_insert(id);
+                self.has_retries[step.key as usize] |= *known != id;
                 if has_failed(&all[*known as usize]) {
                     *known = id;
                 } else if *known != id && !has_failed(&version) {
@@ -221,7 +269,7 @@ impl Inference<'_> {
         let mut lengths = vec![0; table.keys as usize];
         for reader in table.committed() {
             for (index, step) in table.steps_of(reader) {
-                let length = table.values_read(index).len();
+                let length = self.evidence(index).len();
                 if length > lengths[step.key as usize] {
                     lengths[step.key as usize] = length;
                     self.versions.longest[step.key as usize] = Observation { reader, step: index };
@@ -231,8 +279,9 @@ impl Inference<'_> {
         for key in (0..table.keys as usize).filter(|&key| lengths[key] > 0) {
             let order = self.resolve(self.versions.longest[key]);
             let mut last = key as Id;
-            for &version in &order {
+            for (&version, position) in order.iter().zip(1..) {
                 self.versions.link(last, version);
+                self.versions.all[version as usize].position = position;
                 last = version;
             }
             self.versions.last_known[key] = if order.len() == lengths[key] { last } else { NONE };
@@ -240,9 +289,24 @@ impl Inference<'_> {
         }
     }
 
+    /// Returns the values that a step read, without those that a level with dirty reads may have taken back.
+    fn evidence(&self, step: Id) -> Cow<'a, [Id]> {
+        let table = self.table;
+        let key = table.steps[step as usize].key as usize;
+        let is_dirty = |value: &Id| {
+            let writer = self.by_value[key].get(value).map(|&version| self.versions.get(version).writer);
+            writer.is_some_and(|writer| self.has_retries[key] || table.status(writer) != Status::Committed)
+        };
+        if self.isolation == Isolation::Uncommitted {
+            table.values_read(step).iter().copied().filter(|value| !is_dirty(value)).collect()
+        } else {
+            Cow::Borrowed(table.values_read(step))
+        }
+    }
+
     /// Returns the version of each value that a step read, up to the first flaw, which it reports.
     fn resolve(&mut self, read: Observation) -> Vec<Id> {
-        let values = self.table.values_read(read.step);
+        let values = self.evidence(read.step);
         values.iter().map_while(|&value| self.resolve_value(read, value)).collect()
     }
 
@@ -288,7 +352,7 @@ impl Inference<'_> {
     fn replay_write(&mut self, mut version: Id, view: &mut View) {
         view.last_write = version;
         view.writes += 1;
-        if view.writes > 1 || view.read == NONE || !self.has_snapshots {
+        if view.writes > 1 || view.read == NONE || self.isolation < Isolation::Snapshot {
             return;
         }
         // Others see only the last value that a transaction writes to a register.
@@ -309,6 +373,12 @@ impl Inference<'_> {
 
     fn replay_register_read(&mut self, read: Observation, key: Id, view: &mut View) {
         let value = self.table.values_read(read.step).first();
+        if let Some(&dirty) = value.filter(|_| self.evidence(read.step).is_empty()) {
+            if view.writes > 0 && self.versions.get(view.last_write).value != dirty {
+                self.versions.report(Flaw::MissesOwnWrite { read, version: view.last_write });
+            }
+            return;
+        }
         let Some(version) = value.map_or(Some(key), |&value| self.resolve_value(read, value)) else { return };
         if view.writes == 0 {
             self.record_read(read, version, view);
@@ -318,13 +388,19 @@ impl Inference<'_> {
     }
 
     fn replay_list_read(&mut self, read: Observation, key: Id, view: &mut View) {
-        let values = self.table.values_read(read.step);
+        if self.isolation == Isolation::Uncommitted && self.has_retries[key as usize] {
+            return;
+        }
+        let values = self.evidence(read.step);
         let longest = self.versions.longest[key as usize];
+        let expected = if values.is_empty() { Cow::default() } else { self.evidence(longest.step) };
         let resolved;
-        let order = if values.is_empty() || self.table.values_read(longest.step).starts_with(values) {
+        let order = if expected.starts_with(&values) {
             &self.orders[key as usize]
         } else {
-            self.versions.report(Flaw::NoPrefix { read, longest });
+            let position = values.iter().zip(expected.iter()).take_while(|(one, other)| one == other).count();
+            let values = [values[position], expected[position]];
+            self.versions.report(Flaw::NoPrefix { read, longest, position, values });
             self.versions.last_known[key as usize] = NONE;
             resolved = self.resolve(read);
             &resolved
@@ -338,6 +414,12 @@ impl Inference<'_> {
             }
             own = self.versions.get(own).own_previous;
         }
+        // The stronger levels find this as a cycle, unless it is the last element.
+        if self.isolation == Isolation::Uncommitted
+            && let Some(&version) = rest.clone().find(|&&version| self.versions.get(version).writer == read.reader)
+        {
+            return self.versions.report(Flaw::SeesOwnFuture { read, version });
+        }
         let version = rest.next().copied().unwrap_or(key);
         self.record_read(read, version, view);
     }
@@ -348,19 +430,20 @@ impl Inference<'_> {
         if writer == read.reader {
             return self.versions.report(Flaw::SeesOwnFuture { read, version });
         }
-        if own_next != NONE {
+        if own_next != NONE && self.isolation >= Isolation::Committed {
             return self.versions.report(Flaw::Intermediate { read, version });
         }
         match view.snapshot {
             Some(earlier) if earlier.version == version => return,
-            Some(Snapshot { read: first, .. }) if self.has_snapshots => {
+            Some(Snapshot { read: first, .. }) if self.isolation >= Isolation::Atomic => {
                 return self.versions.report(Flaw::NotRepeatable { read, first });
             }
             _ => view.snapshot = Some(Snapshot { read, version }),
         }
-        if view.writes == 0 {
+        // With snapshots, the write dependency of an append says all that a read after it could.
+        if view.writes == 0 || matches!(self.isolation, Isolation::Atomic | Isolation::Causal) {
             view.read = self.versions.reads.len() as Id;
-            self.versions.reads.push(Read { version, reader: read.reader, updates: false });
+            self.versions.reads.push(Read { version, reader: read.reader, updates: false, is_excused: false });
         }
     }
 }

@@ -1,10 +1,13 @@
 //! A simulated database with several versions of each key, and the clients that record its history.
 
+use crate::transactions::levels::{Isolation, Timing};
 use crate::transactions::table::Status;
 use crate::transactions::{Consistency, Workload};
+use std::collections::VecDeque;
 
 #[derive(Clone, Debug)]
 pub(super) struct Transaction {
+    pub(super) process: usize,
     pub(super) outcome: Status,
     pub(super) invoked: usize,
     pub(super) completed: usize,
@@ -41,7 +44,8 @@ pub(super) struct Setup {
     pub(super) keys: usize,
 }
 
-/// Returns the history of a run. A tenth of the transactions abort, and a tenth get no answer.
+/// Returns the history of a run. A tenth of the transactions abort, and a tenth get no answer. Half of those end their
+/// process. At every level, only what has committed is read.
 pub(super) fn run(setup: Setup, seed: u64) -> Vec<Transaction> {
     let mut database = Database {
         setup,
@@ -50,17 +54,22 @@ pub(super) fn run(setup: Setup, seed: u64) -> Vec<Transaction> {
         versions: vec![vec![Version { time: 0, values: Vec::new() }]; setup.keys],
     };
     let mut clients: Vec<Client> = Vec::new();
-    let mut history = Vec::new();
+    let mut idle: VecDeque<_> = (0..setup.clients).collect();
+    let mut history: Vec<Transaction> = Vec::new();
     while history.len() < setup.transactions {
         database.time += 1;
         let index = database.random.below(setup.clients);
         if index >= clients.len() {
             if history.len() + clients.len() < setup.transactions {
-                clients.push(database.begin());
+                let process = idle.pop_front().unwrap();
+                let previous = history.iter().rfind(|transaction| transaction.process == process);
+                clients.push(database.begin(process, previous.map_or(0, |previous| previous.completed)));
             }
         } else if let Some(outcome) = clients[index].outcome {
-            let Client { invoked, steps, .. } = clients.swap_remove(index);
-            history.push(Transaction { outcome, invoked, completed: database.time, steps });
+            let Client { process, invoked, steps, .. } = clients.swap_remove(index);
+            let is_replaced = outcome == Status::Unknown && database.time % 2 == 0;
+            idle.push_back(if is_replaced { process + setup.clients } else { process });
+            history.push(Transaction { process, outcome, invoked, completed: database.time, steps });
         } else if clients[index].steps.len() < clients[index].length {
             database.step(&mut clients[index]);
         } else {
@@ -85,6 +94,7 @@ struct Version {
 }
 
 struct Client {
+    process: usize,
     invoked: usize,
     snapshot: usize,
     length: usize,
@@ -97,11 +107,15 @@ impl Database {
         self.setup.bug == Some(bug) && self.random.below(3) == 0
     }
 
-    fn begin(&mut self) -> Client {
-        let lag = if self.setup.level == Consistency::StrictSerializable { 0 } else { self.random.below(20) };
-        let snapshot = self.time.saturating_sub(lag);
+    fn begin(&mut self, process: usize, previous: usize) -> Client {
+        let oldest = match self.setup.level.timing() {
+            Timing::None => 0,
+            Timing::Process => previous,
+            Timing::RealTime => self.time,
+        };
+        let snapshot = self.time.saturating_sub(self.random.below(40)).max(oldest);
         let length = 1 + self.random.below(4);
-        Client { invoked: self.time, snapshot, length, steps: Vec::new(), outcome: None }
+        Client { process, invoked: self.time, snapshot, length, steps: Vec::new(), outcome: None }
     }
 
     fn step(&mut self, client: &mut Client) {
@@ -113,7 +127,7 @@ impl Database {
             }
             return;
         }
-        let mut time = if self.setup.level == Consistency::ReadCommitted { self.time } else { client.snapshot };
+        let mut time = if self.setup.level.isolation() < Isolation::Atomic { self.time } else { client.snapshot };
         if self.has(Bug::ReadsAnyVersion) {
             time = self.random.below(self.time);
         }
@@ -156,14 +170,14 @@ impl Database {
         let writes = client.steps.iter().any(|step| matches!(step, Step::Write(..)));
         client.steps.iter().any(|step| match *step {
             // This takes the place of a lock on the list, so that a transaction can read its own appends.
-            Step::Write(key, _) if level == Consistency::ReadCommitted => {
+            Step::Write(key, _) if level.isolation() < Isolation::Snapshot => {
                 let is_own = |step: &Step| matches!(step, Step::Write(other, _) if *other == key);
                 let mut later = client.steps.iter().skip_while(|step| !is_own(step));
                 let reads = later.any(|step| matches!(step, Step::Read(other, _) if *other == key));
                 workload == Workload::ListAppend && reads && has_changed(key)
             }
-            Step::Write(key, _) => level == Consistency::SnapshotIsolation && has_changed(key),
-            Step::Read(key, _) => level >= Consistency::Serializable && writes && has_changed(key),
+            Step::Write(key, _) => level.isolation() == Isolation::Snapshot && has_changed(key),
+            Step::Read(key, _) => level.isolation() == Isolation::Serial && writes && has_changed(key),
         })
     }
 

@@ -1,0 +1,106 @@
+//! Decides one consistency level.
+
+use super::anomaly::Anomaly;
+use super::dependencies::Dependencies;
+use super::explain::{self, Explainer, Finding};
+use super::key_order::KeyOrder;
+use super::levels::Isolation;
+use super::search::{self, Outcome};
+use super::table::Table;
+use super::versions::Versions;
+use super::{Consistency, Options, RepeatedWrite, Stopped, Workload, cycles, visibility};
+
+/// A history with all that a check needs besides the level.
+#[derive(Clone, Copy)]
+pub(super) struct Task<'a> {
+    pub(super) table: &'a Table,
+    pub(super) workload: Workload,
+    pub(super) options: &'a Options,
+    /// It is called between phases and for each step of a search, and can enforce limits.
+    pub(super) must_stop: &'a dyn Fn() -> bool,
+}
+
+/// The result for one level.
+pub(super) struct Decision {
+    /// An example of each kind of anomaly that was found, including the accepted ones.
+    pub(super) findings: Vec<Finding>,
+    pub(super) end: End,
+}
+
+/// The reason why a check ended.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum End {
+    /// There is nothing more to find.
+    Complete,
+    /// It found an anomaly, which may hide others.
+    Anomaly,
+    /// It found a cycle in each order of the versions. The finding is named after one of them.
+    Refuted,
+    /// The search has used up the work that it was allowed.
+    Exhausted,
+    Stopped,
+}
+
+impl Task<'_> {
+    /// Checks a level. A search for the order of the versions may examine about `work` edges.
+    pub(super) fn decide(self, level: Consistency, work: usize) -> Result<Decision, RepeatedWrite> {
+        let Self { table, workload, options, .. } = self;
+        let mut versions =
+            Versions::infer(table, workload, level.isolation()).map_err(|pair| explain::ambiguity(table, &pair))?;
+        if options.accepts(Anomaly::LostUpdate) {
+            versions.excuse_lost_updates(workload);
+        }
+        let key_order = if options.linearizable_keys { KeyOrder::of(table, &versions) } else { KeyOrder::default() };
+        let explainer = Explainer { table, versions: &versions, key_order: &key_order, workload };
+        let mut findings: Vec<_> = versions.flaws.iter().map(|(&kind, &flaw)| explainer.flaw(kind, flaw)).collect();
+        findings.extend(key_order.stale.map(|stale| explainer.stale_read(stale)));
+        let end = self.find_cycles(&explainer, level, work, &mut findings).unwrap_or(End::Stopped);
+        Ok(Decision { findings, end })
+    }
+
+    fn find_cycles(
+        self,
+        explainer: &Explainer,
+        level: Consistency,
+        work: usize,
+        findings: &mut Vec<Finding>,
+    ) -> Result<End, Stopped> {
+        let Self { table, workload, options, must_stop } = self;
+        let versions = explainer.versions;
+        if must_stop() {
+            return Err(Stopped);
+        }
+        let mut dependencies = Dependencies::of(table, versions, workload, level);
+        dependencies.add_key_order(explainer.key_order, versions);
+        if let Some(cycles) = cycles::find(&dependencies, level, must_stop) {
+            findings.extend(cycles.iter().map(|(&anomaly, edges)| explainer.cycle(anomaly, edges)));
+            return if cycles.is_empty() || must_stop() { Err(Stopped) } else { Ok(End::Anomaly) };
+        }
+        if findings.iter().any(|finding| !options.accepts(finding.kind)) {
+            return Ok(End::Anomaly);
+        }
+        match (level.isolation(), workload) {
+            // Any topological order of the graph puts the remaining versions into a valid order.
+            (Isolation::Uncommitted | Isolation::Committed, _) | (Isolation::Serial, Workload::ListAppend) => {
+                Ok(End::Complete)
+            }
+            (isolation @ (Isolation::Atomic | Isolation::Causal), _) => {
+                let Some(miss) = visibility::find_miss(self, dependencies, versions, isolation)? else {
+                    return Ok(End::Complete);
+                };
+                findings.push(explainer.miss(miss));
+                Ok(End::Anomaly)
+            }
+            (Isolation::Snapshot | Isolation::Serial, _) => {
+                match search::order_versions(dependencies, versions, level.shape(), work, must_stop)? {
+                    Outcome::Ordered => Ok(End::Complete),
+                    Outcome::Exhausted => Ok(End::Exhausted),
+                    Outcome::Refuted(refutation) => {
+                        findings.push(explainer.refutation(refutation, level));
+                        Ok(End::Refuted)
+                    }
+                }
+            }
+        }
+    }
+}

@@ -1,0 +1,310 @@
+//! Decides read atomicity and causal consistency, without a search.
+//!
+//! A read returns the latest version of those that its transaction *sees*. So each other version of the key that it
+//! sees precedes the one that it read. The level holds if these orders close no cycle (Biswas and Enea, *On the
+//! Complexity of Checking Transactional Consistency*, OOPSLA 2019).
+//!
+//! With read atomicity, a transaction sees those whose writes it read. With causal consistency, it also sees the
+//! earlier ones of its process, and all that any of them sees.
+
+use super::decide::Task;
+use super::dependencies::Dependencies;
+use super::graph::{Edge, Graph, Kind, Paths, Shape, join};
+use super::levels::Isolation;
+use super::table::Table;
+use super::versions::{Read, Versions};
+use super::{Id, NONE, Stopped, Workload};
+use foldhash::fast::FixedState;
+use std::collections::HashMap;
+use std::rc::Rc;
+
+/// A read that misses a version which its transaction sees.
+pub(super) struct Miss {
+    /// An anti-dependency of the reader, and then the path by which it sees the writer.
+    pub(super) cycle: Vec<Edge>,
+    /// The cycle that shows the missed version to be the later one, unless the reads show that.
+    pub(super) reason: Option<Vec<Edge>>,
+    /// The other orders in that cycle that were inferred, each as a `cycle` like the first.
+    pub(super) premises: Vec<Vec<Edge>>,
+}
+
+/// Returns a read that misses a version, if there is one. The dependencies must have no cycle.
+pub(super) fn find_miss(
+    Task { table, workload, must_stop, .. }: Task,
+    dependencies: Dependencies,
+    versions: &Versions,
+    isolation: Isolation,
+) -> Result<Option<Miss>, Stopped> {
+    let mut check = Check::new(dependencies, versions, workload);
+    if isolation == Isolation::Causal {
+        check.order_by_causes(table, must_stop)?;
+    } else {
+        check.order_by_writers(must_stop)?;
+    }
+    Ok(check.into_miss())
+}
+
+struct Check<'a> {
+    versions: &'a Versions,
+    is_list: bool,
+    dependencies: Dependencies,
+    /// The edges along which a transaction sees others.
+    sights: Graph,
+    /// The versions that each transaction installed, sorted by key.
+    writes: Vec<Id>,
+    /// The orders that follow from what transactions see.
+    inferred: Vec<Inference>,
+    /// A read that misses a version in every order.
+    missed: Option<Inference>,
+}
+
+/// The fact that a reader sees another version of a key than it read.
+#[derive(Clone, Copy)]
+struct Inference {
+    read: Read,
+    seen: Id,
+}
+
+impl<'a> Check<'a> {
+    fn new(mut dependencies: Dependencies, versions: &'a Versions, workload: Workload) -> Self {
+        let is_list = workload == Workload::ListAppend;
+        if is_list {
+            dependencies.add_elements(versions);
+        }
+        let is_sight = |kind| matches!(kind, Kind::WriteRead | Kind::ToReader | Kind::Process | Kind::ToNext);
+        let sights = Graph::new(dependencies.nodes, &dependencies.edges, Shape::Atomic, is_sight);
+        let mut writes: Vec<Id> = versions.installed().collect();
+        writes.sort_by_key(|&id| (versions.get(id).writer, versions.get(id).key));
+        Self { versions, is_list, dependencies, sights, writes, inferred: Vec::new(), missed: None }
+    }
+
+    /// Returns where the items of each transaction start in a list that is sorted by transaction.
+    fn offsets(&self, owners: impl Iterator<Item = Id>) -> Vec<usize> {
+        let mut offsets = vec![0; self.dependencies.nodes as usize + 1];
+        owners.for_each(|owner| offsets[owner as usize + 1] += 1);
+        for index in 1..offsets.len() {
+            offsets[index] += offsets[index - 1];
+        }
+        offsets
+    }
+
+    fn infer(&mut self, read: Read, seen: Id) {
+        let [returned, other] = [read.version, seen].map(|id| self.versions.get(id));
+        let is_listed = other.position <= returned.position || !self.versions.is_ordered(seen);
+        if seen == read.version || (self.is_list && is_listed) {
+            return;
+        }
+        if self.is_list || returned.writer == NONE {
+            self.missed.get_or_insert(Inference { read, seen });
+        } else {
+            self.inferred.push(Inference { read, seen });
+        }
+    }
+
+    /// Compares the reads of each transaction with the writes of those that it read from.
+    fn order_by_writers(&mut self, must_stop: &dyn Fn() -> bool) -> Result<(), Stopped> {
+        let versions = self.versions;
+        let key = |version: Id| versions.get(version).key;
+        let all_writes = std::mem::take(&mut self.writes);
+        let offsets = self.offsets(all_writes.iter().map(|&id| versions.get(id).writer));
+        let mut last_reader = vec![NONE; offsets.len()];
+        for (reads, count) in versions.reads.chunk_by(|one, other| one.reader == other.reader).zip(0..) {
+            if count % POLL_INTERVAL == 0 && must_stop() {
+                return Err(Stopped);
+            }
+            let mut reads = reads.to_vec();
+            reads.sort_by_key(|read| key(read.version));
+            let reader = reads[0].reader;
+            let writers = reads.iter().flat_map(|read| versions.shown_by(read.version, self.is_list));
+            let mut writers: Vec<_> = writers.map(|version| versions.get(version).writer as usize).collect();
+            writers.retain(|&writer| std::mem::replace(&mut last_reader[writer], reader) != reader);
+            for writes in writers.into_iter().map(|writer| &all_writes[offsets[writer]..offsets[writer + 1]]) {
+                // One large transaction may meet many small ones, so the shorter list is the one to go through.
+                if writes.len() < reads.len() {
+                    for &write in writes {
+                        if let Ok(index) = reads.binary_search_by_key(&key(write), |read| key(read.version)) {
+                            self.infer(reads[index], write);
+                        }
+                    }
+                } else {
+                    for &read in &reads {
+                        if let Ok(index) = writes.binary_search_by_key(&key(read.version), |&write| key(write)) {
+                            self.infer(read, writes[index]);
+                        }
+                    }
+                }
+            }
+        }
+        Ok(())
+    }
+
+    /// Compares each read with the latest version that it sees on each chain, in a topological order.
+    fn order_by_causes(&mut self, table: &Table, must_stop: &dyn Fn() -> bool) -> Result<(), Stopped> {
+        let versions = self.versions;
+        let writes = std::mem::take(&mut self.writes);
+        let write_offsets = self.offsets(writes.iter().map(|&id| versions.get(id).writer));
+        let read_offsets = self.offsets(versions.reads.iter().map(|read| read.reader));
+        let mut chains = Chains::new(self.sights.vertices(), table, versions);
+        let ranks = self.sights.ranks(&self.dependencies.completions);
+        let mut sorted: Vec<usize> = (0..ranks.len()).collect();
+        sorted.sort_unstable_by_key(|&node| ranks[node]);
+        for (node, count) in sorted.into_iter().zip(0..) {
+            if count % POLL_INTERVAL == 0 && must_stop() {
+                return Err(Stopped);
+            }
+            let mut clock = chains.clocks[node].take().unwrap_or_default();
+            for &read in &versions.reads[read_offsets[node]..read_offsets[node + 1]] {
+                for seen in chains.rivals(read.version, &clock) {
+                    self.infer(read, seen);
+                }
+            }
+            let links = self.sights.links(node as Id);
+            let written = &writes[write_offsets[node]..write_offsets[node + 1]];
+            if !written.is_empty() && !links.is_empty() {
+                chains.add(node as Id, written, &mut clock);
+            }
+            for link in links {
+                chains.pass(&clock, link.to);
+            }
+        }
+        Ok(())
+    }
+
+    fn into_miss(mut self) -> Option<Miss> {
+        if let Some(missed) = self.missed {
+            return Some(Miss { cycle: self.cycle_of(missed), reason: None, premises: Vec::new() });
+        }
+        let writer = |version| self.versions.get(version).writer;
+        let first = self.dependencies.edges.len();
+        self.dependencies.edges.extend(self.inferred.iter().map(|&Inference { read, seen }| {
+            let (earlier, later) = (seen, read.version);
+            Edge { from: writer(earlier), to: writer(later), kind: Kind::WriteWrite, earlier, later }
+        }));
+        let edges = &self.dependencies.edges;
+        let graph = Graph::new(self.dependencies.nodes, edges, Shape::Atomic, |_| true);
+        let components = graph.components();
+        let component = |node: Id| components.of[node as usize];
+        let mut paths = Paths::new(graph.vertices());
+        let mut shortest: Option<Vec<Id>> = None;
+        for (edge, index) in edges.iter().zip(0..).skip(first) {
+            if component(edge.from) != component(edge.to) {
+                continue;
+            }
+            let may_enter = |node| component(node) == component(edge.from);
+            paths.search(edges, edge.to, NONE, |node| graph.links(node).iter(), may_enter, |node| node == edge.from);
+            let cycle = [vec![index], paths.path_to(edge.from)].concat();
+            shortest = shortest.filter(|shortest| shortest.len() <= cycle.len()).or(Some(cycle));
+            if paths.work > edges.len() {
+                break;
+            }
+        }
+        let shortest = shortest?;
+        let inferred = shortest.iter().filter_map(|&index| self.inferred.get((index as usize).checked_sub(first)?));
+        let mut premises: Vec<_> = inferred.map(|&inference| self.cycle_of(inference)).collect();
+        let reason = join(shortest.iter().map(|&index| edges[index as usize]));
+        Some(Miss { cycle: premises.remove(0), reason: Some(reason), premises })
+    }
+
+    /// Returns the cycle that exists if the version that was read precedes the one that was seen.
+    fn cycle_of(&self, Inference { read, seen }: Inference) -> Vec<Edge> {
+        let edges = &self.dependencies.edges;
+        let writer = self.versions.get(seen).writer;
+        let mut paths = Paths::new(self.sights.vertices());
+        paths.search(edges, writer, NONE, |node| self.sights.links(node).iter(), |_| true, |node| node == read.reader);
+        let missed = Edge { from: read.reader, to: writer, kind: Kind::ReadWrite, earlier: read.version, later: seen };
+        join([missed].into_iter().chain(paths.path_to(read.reader).into_iter().map(|index| edges[index as usize])))
+    }
+}
+
+/// For each chain, the number of its writers that a node sees.
+type Clock = Rc<Vec<Id>>;
+
+/// The writers so far, in *chains*: sequences in which each sees the one before.
+///
+/// A process keeps its chain, and a new process continues that of one which has ended. So there are about as many
+/// chains as concurrent clients, even if processes are replaced all the time.
+struct Chains<'a> {
+    table: &'a Table,
+    versions: &'a Versions,
+    /// For each chain, the number of its writers, and the last one.
+    lengths: Vec<Id>,
+    tails: Vec<Id>,
+    /// The last writer of each process.
+    last_writers: HashMap<Id, Id, FixedState>,
+    /// The clock of each node that is still to come, as far as its predecessors have been passed.
+    clocks: Vec<Option<Clock>>,
+    /// For each key, its versions on each chain that has some.
+    of_key: Vec<Vec<Writes>>,
+    /// The clock of each writer.
+    of_writer: Vec<Clock>,
+}
+
+/// The versions of one key on one chain.
+struct Writes {
+    chain: usize,
+    /// Each has the number of writers that precede it on the chain, and the version.
+    versions: Vec<(Id, Id)>,
+}
+
+impl<'a> Chains<'a> {
+    fn new(nodes: usize, table: &'a Table, versions: &'a Versions) -> Self {
+        let of_key = versions.last_known.iter().map(|_| Vec::new()).collect();
+        let of_writer = vec![Clock::default(); versions.committed.len()];
+        let writers = versions.installed().map(|version| versions.get(version).writer);
+        let last_writers = writers.map(|writer| (table.transactions[writer as usize].process, writer)).collect();
+        let clocks = vec![None; nodes];
+        Self { table, versions, lengths: Vec::new(), tails: Vec::new(), last_writers, clocks, of_key, of_writer }
+    }
+
+    /// Puts a writer at the end of a chain, and advances its clock.
+    fn add(&mut self, writer: Id, written: &[Id], shared: &mut Clock) {
+        let clock = Rc::make_mut(shared);
+        let process = |transaction: Id| self.table.transactions[transaction as usize].process;
+        let mut seen = (0..clock.len()).filter(|&chain| clock[chain] == self.lengths[chain]);
+        let own = seen.clone().find(|&chain| process(self.tails[chain]) == process(writer));
+        let has_ended = |&chain: &usize| self.last_writers[&process(self.tails[chain])] == self.tails[chain];
+        let chain = own.or_else(|| seen.find(has_ended)).unwrap_or_else(|| {
+            self.lengths.push(0);
+            self.tails.push(writer);
+            clock.resize(self.lengths.len(), 0);
+            self.lengths.len() - 1
+        });
+        for &version in written {
+            let of_key = &mut self.of_key[self.versions.get(version).key as usize];
+            let index = of_key.iter().position(|writes| writes.chain == chain).unwrap_or_else(|| {
+                of_key.push(Writes { chain, versions: Vec::new() });
+                of_key.len() - 1
+            });
+            of_key[index].versions.push((self.lengths[chain], version));
+        }
+        self.lengths[chain] += 1;
+        clock[chain] += 1;
+        self.tails[chain] = writer;
+        self.of_writer[writer as usize] = shared.clone();
+    }
+
+    /// Lets a node see all that a predecessor sees.
+    fn pass(&mut self, clock: &Clock, node: Id) {
+        let Some(own) = &mut self.clocks[node as usize] else {
+            self.clocks[node as usize] = Some(clock.clone());
+            return;
+        };
+        let own = Rc::make_mut(own);
+        own.resize(own.len().max(clock.len()), 0);
+        own.iter_mut().zip(clock.iter()).for_each(|(own, &other)| *own = other.max(*own));
+    }
+
+    /// Returns the latest version of a key on each chain that a reader sees, unless the writer of `read` saw it too.
+    fn rivals(&self, read: Id, clock: &[Id]) -> impl Iterator<Item = Id> {
+        let read = self.versions.get(read);
+        let known = self.of_writer.get(read.writer as usize).map_or([].as_slice(), |clock| clock);
+        self.of_key[read.key as usize].iter().filter_map(move |Writes { chain, versions }| {
+            let [seen, known] = [clock, known].map(|clock| clock.get(*chain).copied().unwrap_or(0));
+            let &(index, version) = versions[..versions.partition_point(|&(index, _)| index < seen)].last()?;
+            (index >= known).then_some(version)
+        })
+    }
+}
+
+/// Number of transactions between two looks at the limits.
+const POLL_INTERVAL: usize = 256;
