@@ -182,11 +182,23 @@ impl Explainer<'_> {
     /// That is possible if the cycle reaches a transaction that read a version of the same chain and overwrote it.
     fn stale_update(&self, steps: &[Step]) -> Option<Vec<Step>> {
         let closing = steps[0].edge;
-        let chain = self.versions.shown_by(closing.earlier, true).map(|id| self.versions.get(id));
+        let chain = self.versions.chain_to(closing.earlier).map(|id| self.versions.get(id));
         let updates = chain.filter(|version| version.has_previous() && self.workload == Workload::RwRegister);
-        let arrivals = updates.filter_map(|it| Some((steps.iter().position(|step| step.edge.to == it.writer)?, it)));
+        let arrivals =
+            updates.clone().filter_map(|it| Some((steps.iter().position(|step| step.edge.to == it.writer)?, it)));
         let (end, update) = arrivals.min_by_key(|&(end, _)| end)?;
         let mut steps = steps[..=end].to_vec();
+        // An edge of time may lead to earlier transactions of the chain too, and the first one is the cause.
+        let arrival = &mut steps[end].edge;
+        let source = &self.table.transactions[arrival.from as usize];
+        let is_reached = |update: &&Version| {
+            let writer = &self.table.transactions[update.writer as usize];
+            let is_ordered =
+                arrival.kind == Kind::RealTime || (arrival.kind == Kind::Process && writer.process == source.process);
+            is_ordered && source.committed_by() < writer.invoked
+        };
+        let update = updates.filter(is_reached).last().unwrap_or(update);
+        arrival.to = update.writer;
         steps[0].edge = Edge { from: update.writer, kind: Kind::ReadWrite, earlier: update.previous, ..closing };
         Some(steps)
     }

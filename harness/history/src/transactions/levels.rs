@@ -141,7 +141,7 @@ impl Consistency {
 
     /// Returns whether an anomaly is a kind of cycle that the level forbids.
     pub(super) fn forbids_cycle(self, anomaly: Anomaly) -> bool {
-        matches!(anomaly, Anomaly::Cycle { cycle, .. } if self.forbids(cycle))
+        matches!(anomaly, Anomaly::Cycle { cycle, timing } if self.forbids(cycle) && timing <= self.timing())
     }
 
     pub(super) fn shape(self) -> Shape {

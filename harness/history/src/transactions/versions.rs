@@ -136,10 +136,9 @@ impl Versions {
         written.filter(|(it, _)| it.own_next == NONE && self.committed[it.writer as usize]).map(|(_, id)| id)
     }
 
-    /// Returns the versions whose values a read of this one returns, from the last.
-    pub(super) fn shown_by(&self, version: Id, is_list: bool) -> impl Iterator<Item = Id> {
-        let is_list = is_list && self.is_ordered(version);
-        let previous = move |&id: &Id| Some(self.get(id).previous).filter(|&previous| is_list && previous != NONE);
+    /// Returns a version and those that are known to come right before it, from the last, without the initial one.
+    pub(super) fn chain_to(&self, version: Id) -> impl Iterator<Item = Id> + Clone {
+        let previous = |&id: &Id| Some(self.get(id).previous).filter(|&previous| previous != NONE);
         std::iter::successors(Some(version), previous).filter(|&id| self.get(id).writer != NONE)
     }
 

@@ -115,7 +115,8 @@ impl<'a> Check<'a> {
             let mut reads = reads.to_vec();
             reads.sort_by_key(|read| key(read.version));
             let reader = reads[0].reader;
-            let writers = reads.iter().flat_map(|read| versions.shown_by(read.version, self.is_list));
+            let shown = |read: &Read| if self.is_list && versions.is_ordered(read.version) { usize::MAX } else { 1 };
+            let writers = reads.iter().flat_map(|read| versions.chain_to(read.version).take(shown(read)));
             let mut writers: Vec<_> = writers.map(|version| versions.get(version).writer as usize).collect();
             writers.retain(|&writer| std::mem::replace(&mut last_reader[writer], reader) != reader);
             for writes in writers.into_iter().map(|writer| &all_writes[offsets[writer]..offsets[writer + 1]]) {

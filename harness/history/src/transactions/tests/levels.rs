@@ -42,7 +42,7 @@ const ANOMALIES: &[(&[Workload], &str, &[Consistency], &str)] = &[
     // Fekete, O'Neil and O'Neil, *A read-only transaction anomaly under snapshot isolation* (2004).
     (BOTH, "ry= wy=1 | rx= ry= wx=1 | rx= ry=1", &[RepeatableRead], "G2-item"),
     (LISTS, "same wx=1 | wy=1 | rx= ry=1 ; same ry=", &[StrongSessionSnapshotIsolation], "G-nonadjacent-process"),
-    (BOTH, "same wx=1 | rx= wy=1 ; same ry=", &[StrongSessionSerializable], "G2-item-process"),
+    (BOTH, "same wx=1 | rx= wy=1 ; same ry=", &[StrongSessionSerializable, StrongSnapshotIsolation], "G2-item-process"),
     (BOTH, "wx=1 ; rx=", &[StrongSnapshotIsolation], "G-single-realtime"),
     (BOTH, "rx=1 ; info wx=1", &[StrongSnapshotIsolation], "G1c-realtime"),
     (LISTS, "wx=1 ; wx=2 ; rx=2,1", &[StrongSnapshotIsolation], "G0-realtime"),
