@@ -14,6 +14,7 @@ mod timed;
 
 pub use order::Order;
 
+use crate::recorded::Flag;
 use crate::{HistoryBuilder, HistoryError, Limits, Outcome, Place, RecordedHistory, Value};
 use edn::Cursor;
 use foldhash::fast::FixedState;
@@ -97,6 +98,8 @@ struct Record {
     call: Value,
     returned: Value,
     is_final: Value,
+    final_flag: Value,
+    seek_flag: Value,
     /// `input` or `output`, which other tools record instead of `value`.
     misplaced_value: Value,
 }
@@ -114,6 +117,8 @@ impl Record {
             "call" => &mut self.call,
             "return" => &mut self.returned,
             "final" => &mut self.is_final,
+            "final?" => &mut self.final_flag,
+            "seek-to-beginning?" => &mut self.seek_flag,
             "input" | "output" => &mut self.misplaced_value,
             _ if name.bytes().any(|byte| byte.is_ascii_uppercase()) => return self.field(&name.to_ascii_lowercase()),
             _ => return None,
@@ -130,6 +135,11 @@ impl Record {
 
     fn is_final(&self) -> bool {
         self.is_final.as_bool().unwrap_or_else(|| name(&self.is_final).eq_ignore_ascii_case("true"))
+    }
+
+    fn flag(&self) -> Option<Flag> {
+        let fields = [(&self.final_flag, Flag::Final), (&self.seek_flag, Flag::SeekToBeginning)];
+        fields.into_iter().find(|(field, _)| field.as_bool() == Some(true)).map(|(_, flag)| flag)
     }
 
     fn is(&self, kind: &str) -> bool {
@@ -336,6 +346,7 @@ impl<'a> Events<'a> {
         let is_invocation = record.is("invoke");
         let outcome = record.outcome();
         let is_final = record.is_final();
+        let flag = record.flag();
         let Record { process, kind, function, value, key, time, .. } = record;
         let function = name(&function);
         let at = Place::new(Some(self.line), time.as_int());
@@ -360,6 +371,7 @@ impl<'a> Events<'a> {
             self.push_time(&time, None)?;
             let operation = self.builder.invoke(process.clone(), function, value, at);
             self.builder.set_key(operation, key);
+            self.builder.set_flag(operation, flag);
             if is_final {
                 self.builder.mark_final(operation);
             }

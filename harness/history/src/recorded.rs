@@ -42,10 +42,20 @@ pub struct Operation {
     process: u32,
     outcome: Outcome,
     is_final: bool,
+    flag: Option<Flag>,
     invoked: u32,
     /// [`NEVER`] if there is no completion.
     completed: u32,
     places: [Place; 2],
+}
+
+/// A field of Jepsen's events that has a meaning only in one workload.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Flag {
+    /// `final?`, which Maelstrom sets on the last reads of `broadcast`. Other tests may mean less by it than `final`.
+    Final,
+    /// `seek-to-beginning?`, on an `assign` of `kafka`.
+    SeekToBeginning,
 }
 
 /// The type of a completion.
@@ -259,6 +269,10 @@ impl Operation {
         self.is_final
     }
 
+    pub(crate) fn has_flag(&self, flag: Flag) -> bool {
+        self.flag == Some(flag)
+    }
+
     /// Returns the position of the invocation.
     pub fn invoked(&self) -> usize {
         self.invoked as usize
@@ -356,6 +370,7 @@ impl HistoryBuilder {
             process,
             outcome: Outcome::Info,
             is_final: false,
+            flag: None,
             invoked: self.next_position(),
             completed: NEVER,
             places: [at, Place::UNKNOWN],
@@ -379,6 +394,10 @@ impl HistoryBuilder {
     /// If there is no such operation.
     pub fn mark_final(&mut self, operation: usize) {
         self.history.operations[operation].is_final = true;
+    }
+
+    pub(crate) fn set_flag(&mut self, operation: usize, flag: Option<Flag>) {
+        self.history.operations[operation].flag = flag;
     }
 
     /// Appends the completion of an operation.
