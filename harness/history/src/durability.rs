@@ -5,6 +5,7 @@
 
 mod onset;
 
+use crate::invariants::kafka;
 use crate::{Anomaly, CheckResult, Operation, Outcome, RecordedHistory, Value};
 use foldhash::fast::FixedState;
 pub(crate) use onset::Reads;
@@ -15,7 +16,7 @@ use std::collections::{BTreeMap, HashMap, HashSet};
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 #[non_exhaustive]
 pub enum Objects {
-    /// Sets with `add` and `read`.
+    /// Sets with `add` or `broadcast`, and `read`.
     Sets,
     /// Lists, with steps that append to them and read them.
     Lists,
@@ -23,6 +24,8 @@ pub enum Objects {
     Registers,
     /// Accounts with `transfer` and `read`. All of them start with the same balance.
     Accounts,
+    /// The partitions of a log, with `send`, `poll`, and a `read` of all of them from their beginnings.
+    Logs,
 }
 
 /// The updates of a history that have taken effect or may have, by object.
@@ -30,13 +33,15 @@ pub struct Updates {
     objects: Objects,
     /// An object is the pair of its operation's key and its own name.
     by_object: HashMap<[Value; 2], Vec<Update>, FixedState>,
+    /// For logs, the position of each record among the updates of its object. A poll has only a few of them.
+    records: HashMap<([Value; 2], Value), usize, FixedState>,
 }
 
 struct Update {
     operation: usize,
     value: Value,
     invoked: usize,
-    /// The position of the completion, if that is `ok`. For an element of a set, a read that has it counts too.
+    /// The position of the completion, if that is `ok`. For a set or a log, a read that has it counts too.
     acknowledged: Option<usize>,
 }
 
@@ -61,7 +66,7 @@ struct Balance {
 impl Updates {
     /// Collects the updates among some operations.
     pub fn of(objects: Objects, operations: &[Operation]) -> Self {
-        let mut by_object = HashMap::<_, Vec<_>, _>::default();
+        let mut by_object = HashMap::<_, Vec<_>, FixedState>::default();
         for (index, operation) in operations.iter().enumerate().filter(|(_, it)| it.outcome() != Outcome::Fail) {
             let acknowledged = operation.completed().filter(|_| operation.outcome() == Outcome::Ok);
             for (object, value) in writes(objects, operation) {
@@ -69,15 +74,24 @@ impl Updates {
                 by_object.entry([operation.key().clone(), object]).or_default().push(update);
             }
         }
-        let mut updates = Self { objects, by_object };
+        let mut records = HashMap::default();
+        if objects == Objects::Logs {
+            for (object, sends) in &by_object {
+                records.extend(sends.iter().enumerate().map(|(at, send)| ((object.clone(), send.value.clone()), at)));
+            }
+        }
+        let mut updates = Self { objects, by_object, records };
         for operation in operations.iter().filter(|it| it.outcome() == Outcome::Ok) {
             updates.observe(operation);
         }
         updates
     }
 
-    /// Takes a successful operation. The checker of a set requires an element that a read has seen in all later reads.
+    /// Takes a successful operation. The checkers of sets and logs require what a read has seen in later reads too.
     pub fn observe(&mut self, read: &Operation) {
+        if self.objects == Objects::Logs {
+            self.observe_records(read);
+        }
         if self.objects != Objects::Sets || read.function() != "read" {
             return;
         }
@@ -85,6 +99,18 @@ impl Updates {
         for add in self.by_object.get_mut(&[read.key().clone(), Value::NIL]).into_iter().flatten() {
             if add.acknowledged.is_none() && elements.contains(&add.value) {
                 add.acknowledged = read.completed();
+            }
+        }
+    }
+
+    fn observe_records(&mut self, poll: &Operation) {
+        for batch in kafka::polled(poll).into_iter().flatten() {
+            let object = [poll.key().clone(), batch.partition];
+            let Some(sends) = self.by_object.get_mut(&object) else { continue };
+            for (_, value) in batch.records {
+                if let Some(&at) = self.records.get(&(object.clone(), value)) {
+                    sends[at].acknowledged = sends[at].acknowledged.into_iter().chain(poll.completed()).min();
+                }
             }
         }
     }
@@ -105,8 +131,15 @@ impl Updates {
         if self.objects == Objects::Accounts {
             return self.wrong_balances(read);
         }
+        let mut seen = seen_by(self.objects, read);
+        if self.objects == Objects::Logs && read.function() == "read" {
+            // A partition that the read omits is empty.
+            let listed: HashSet<_, FixedState> = seen.iter().map(|(partition, _)| partition.clone()).collect();
+            let omitted = self.by_object.keys().filter(|[key, name]| key == read.key() && !listed.contains(name));
+            seen.extend(omitted.map(|[_, name]| (name.clone(), Value::NIL)));
+        }
         let mut losses = Vec::new();
-        for (object, value) in seen_by(self.objects, read) {
+        for (object, value) in seen {
             let updates = self.of_object(read, &object);
             let owed = updates.iter().filter(is_owed);
             if self.objects == Objects::Registers {
@@ -182,10 +215,20 @@ pub fn first_read_of_loss(result: &CheckResult, anomaly: &str) -> Option<usize> 
 
 /// Puts an anomaly first if a final read lacks an update, unless the result already has one of that name. It
 /// explains the loss that shows first.
-pub(crate) fn add_losses(mut result: CheckResult, history: &RecordedHistory, objects: Objects) -> CheckResult {
-    let name = if objects == Objects::Sets { LOST_ELEMENT } else { "lost-write" };
+pub(crate) fn add_losses(result: CheckResult, history: &RecordedHistory, objects: Objects) -> CheckResult {
+    add_losses_of(result, history, objects, &Operation::is_final)
+}
+
+/// Does the same as [`add_losses`], with another rule for the reads that are final.
+pub(crate) fn add_losses_of(
+    mut result: CheckResult,
+    history: &RecordedHistory,
+    objects: Objects,
+    is_final: &dyn Fn(&Operation) -> bool,
+) -> CheckResult {
+    let name = if objects == Objects::Sets { LOST_ELEMENT } else { LOST_WRITE };
     let operations = history.operations().iter().enumerate();
-    let reads: Vec<_> = operations.filter(|(_, it)| it.is_final() && it.outcome() == Outcome::Ok).collect();
+    let reads: Vec<_> = operations.filter(|(_, it)| is_final(it) && it.outcome() == Outcome::Ok).collect();
     if reads.is_empty() || result.anomalies.iter().any(|anomaly| anomaly.name == name) {
         return result;
     }
@@ -305,6 +348,10 @@ fn seen_by(objects: Objects, operation: &Operation) -> Vec<(Value, Value)> {
         Objects::Lists | Objects::Registers => steps(operation.output(), true).collect(),
         _ if operation.function() != "read" => Vec::new(),
         Objects::Sets => vec![(Value::NIL, operation.output().clone())],
+        Objects::Logs => {
+            let batches = kafka::polled(operation).into_iter().flatten();
+            batches.map(|it| (it.partition, Value::list(it.records.into_iter().map(|(_, value)| value)))).collect()
+        }
         Objects::Accounts => {
             let balances = operation.output().entries().unwrap_or_default();
             balances.iter().map(|(account, balance)| (account_name(account), balance.clone())).collect()
@@ -315,8 +362,9 @@ fn seen_by(objects: Objects, operation: &Operation) -> Vec<(Value, Value)> {
 /// Returns the objects that an operation changes, each with the value that it adds or writes.
 fn writes(objects: Objects, operation: &Operation) -> Vec<(Value, Value)> {
     match objects {
-        Objects::Sets if operation.function() == "add" => vec![(Value::NIL, operation.input().clone())],
+        Objects::Sets if is_add(operation.function()) => vec![(Value::NIL, operation.input().clone())],
         Objects::Sets => Vec::new(),
+        Objects::Logs => kafka::sent(operation.input()).unwrap_or_default(),
         Objects::Accounts => {
             let field = |name| operation.input().get(name);
             let amount = field("amount").and_then(Value::as_int).unwrap_or(0);
@@ -330,6 +378,11 @@ fn writes(objects: Objects, operation: &Operation) -> Vec<(Value, Value)> {
             steps(listed, false).collect()
         }
     }
+}
+
+/// Returns whether a function adds an element to a set.
+pub(crate) fn is_add(function: &str) -> bool {
+    matches!(function, "add" | "broadcast")
 }
 
 /// Returns the key and the value of each step that reads, or else of each that writes.
@@ -349,6 +402,8 @@ fn account_name(account: &Value) -> Value {
 
 /// The name of the anomaly of a set that has lost an element.
 pub const LOST_ELEMENT: &str = "lost-element";
+/// The name of the anomaly of any other object that has lost an update.
+pub(crate) const LOST_WRITE: &str = "lost-write";
 
 #[cfg(test)]
 mod tests;

@@ -1,14 +1,18 @@
-//! Checks invariants of Jepsen's workloads, which need no search.
+//! Checks invariants of Jepsen's workloads. Only a linearizable counter needs a search.
 
+mod counter;
+pub(crate) mod kafka;
 mod long_fork;
 mod observed;
 #[cfg(test)]
 mod tests;
+mod total_queue;
 
 use crate::durability::{self, Objects, Reads};
+use crate::recorded::Flag;
 use crate::{Anomaly, CheckResult, HistoryError, Limits, Operation, Outcome, RecordedHistory, Value};
 use foldhash::fast::FixedState;
-use std::collections::{BTreeSet, HashMap};
+use std::collections::{BTreeMap, BTreeSet, HashMap};
 
 /// A workload with its invariant.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -27,6 +31,14 @@ pub enum Invariant {
     /// Each key is written once, and each `read` returns a fixed group of keys. Of two reads of a group, one has seen
     /// all writes that the other has.
     LongFork,
+    /// Each value of an `enqueue` comes out in a `dequeue` or a `drain`, and no other does. The queue may reorder and
+    /// repeat values.
+    TotalQueue,
+    /// Each `send` appends one record to a partition of a log, at an offset on which all clients agree. A consumer
+    /// gets the records in order and without gaps from `poll`, and from the beginning from `read`.
+    Kafka,
+    /// As [`SetFull`](Self::SetFull), and the final `read` of each node has every message of a `broadcast`.
+    Broadcast,
 }
 
 /// Options of the invariants.
@@ -37,13 +49,27 @@ pub struct Options {
     pub total: Option<i64>,
     /// Whether the bank allows negative balances.
     pub negative_balances: bool,
-    /// Whether `set-full` rejects a read that lacks an element which later reads have again.
+    /// Whether `set-full` rejects a read that lacks an element which later reads have again, and whether the reads of
+    /// a `counter` must fit one order of its adds. `broadcast` is like `set-full`.
     pub linearizable: bool,
 }
 
 impl Invariant {
-    /// All invariants.
+    /// The first six invariants. [`EVERY`](Self::EVERY) has the others too.
     pub const ALL: [Self; 6] = [Self::Set, Self::SetFull, Self::Counter, Self::Bank, Self::UniqueIds, Self::LongFork];
+
+    /// All invariants. Later versions may add more.
+    pub const EVERY: &[Self] = &[
+        Self::Set,
+        Self::SetFull,
+        Self::Counter,
+        Self::Bank,
+        Self::UniqueIds,
+        Self::LongFork,
+        Self::TotalQueue,
+        Self::Kafka,
+        Self::Broadcast,
+    ];
 
     /// Returns Jepsen's name, such as `set-full`.
     pub fn name(self) -> &'static str {
@@ -54,22 +80,35 @@ impl Invariant {
             Self::Bank => "bank",
             Self::UniqueIds => "unique-ids",
             Self::LongFork => "long-fork",
+            Self::TotalQueue => "total-queue",
+            Self::Kafka => "kafka",
+            Self::Broadcast => "broadcast",
         }
     }
 
-    /// Returns the function whose results are checked, and the function that changes the object.
+    /// Returns the main function whose results are checked, and the main function that changes the object.
     fn functions(self) -> [&'static str; 2] {
         match self {
             Self::Set | Self::SetFull | Self::Counter => ["read", "add"],
             Self::Bank => ["read", "transfer"],
             Self::UniqueIds => ["generate"; 2],
             Self::LongFork => ["read", "write"],
+            Self::TotalQueue => ["dequeue", "enqueue"],
+            Self::Kafka => ["poll", "send"],
+            Self::Broadcast => ["read", "broadcast"],
+        }
+    }
+
+    fn is_update(self, function: &str) -> bool {
+        match self {
+            Self::Set | Self::SetFull | Self::Broadcast => durability::is_add(function),
+            _ => function == self.functions()[1],
         }
     }
 }
 
 /// Checks each key of a history, and reports the first anomaly of each kind and counts the others. Limits apply
-/// between keys.
+/// between keys, and during the search for a linearizable counter.
 ///
 /// A [final read](crate::HistoryBuilder::mark_final) must have all acknowledged updates. The result is
 /// [vacuous](CheckResult::is_vacuous) unless a read and an update succeeded, or two `generate`.
@@ -82,50 +121,45 @@ pub fn check(
     options: &Options,
     limits: &Limits,
 ) -> Result<CheckResult, HistoryError> {
-    let [read, update] = invariant.functions();
-    let mut checker = Checker { history, options, result: CheckResult::valid(), extents: Vec::new(), reads: None };
+    let result = CheckResult::valid();
+    let mut checker = Checker { history, options, limits, result, extents: Vec::new(), reads: None };
     let mut unread = None;
     for (key, indices) in history.by_key() {
         if let Err(reason) = limits.advance(indices.len() as u64) {
             checker.result.undecided = Some(reason);
             break;
         }
-        let mut reads = Vec::new();
-        let mut updates = Vec::new();
-        for index in indices {
-            let operation = &history.operations()[index];
-            match (operation.function(), operation.outcome()) {
-                (name, Outcome::Ok) if name == read => reads.push(Indexed { index, operation }),
-                (name, Outcome::Ok | Outcome::Info) if name == update => updates.push(Indexed { index, operation }),
-                (name, _) if name == read || name == update => {}
-                _ => {
-                    let known = if read == update { format!("`{read}`") } else { format!("`{read}` and `{update}`") };
-                    return Err(checker.refuse(index, &format!("`{}` has only {known}", invariant.name())));
-                }
-            }
-        }
-        match invariant {
-            _ if reads.is_empty() => {
-                let of_key = if key.is_nil() { String::new() } else { format!(" of the key {}", key.brief()) };
-                unread.get_or_insert_with(|| format!("No `{read}`{of_key} succeeded"));
-            }
-            Invariant::Set => checker.check_set(&reads[reads.len() - 1..], &updates)?,
-            Invariant::SetFull => checker.check_set(&reads, &updates)?,
-            Invariant::Counter => checker.check_counter(&reads, &updates)?,
-            Invariant::Bank => checker.check_bank(&reads)?,
-            Invariant::UniqueIds => checker.check_unique_ids(&reads)?,
-            Invariant::LongFork => checker.check_long_fork(&reads, &updates)?,
+        let operations = indices.into_iter().map(|index| Indexed { index, operation: &history.operations()[index] });
+        if !checker.check_key(invariant, &operations.collect::<Vec<_>>())? {
+            let [read, _] = invariant.functions();
+            let of_key = if key.is_nil() { String::new() } else { format!(" of the key {}", key.brief()) };
+            unread.get_or_insert_with(|| format!("No `{read}`{of_key} succeeded"));
         }
     }
     let result = observed::mark_if_vacuous(checker.finish(), history, invariant, options, unread);
     Ok(match invariant {
         Invariant::Set | Invariant::SetFull => durability::add_losses(result, history, Objects::Sets),
+        Invariant::Broadcast => check_final_reads_of_nodes(result, history),
         // If no read has ever seen an update, the client is more likely at fault than the system.
         _ if result.is_vacuous() => result,
         Invariant::Bank if result.anomalies.is_empty() => durability::add_losses(result, history, Objects::Accounts),
         Invariant::LongFork => durability::add_losses(result, history, Objects::Registers),
-        Invariant::Bank | Invariant::Counter | Invariant::UniqueIds => result,
+        Invariant::Bank | Invariant::Counter | Invariant::UniqueIds | Invariant::TotalQueue | Invariant::Kafka => {
+            result
+        }
     })
+}
+
+/// Requires every message of a broadcast in each final read, including those that Maelstrom marks.
+fn check_final_reads_of_nodes(mut result: CheckResult, history: &RecordedHistory) -> CheckResult {
+    let is_final = |read: &Operation| read.is_final() || read.has_flag(Flag::Final);
+    let finals = history.operations().iter().enumerate().filter(|(_, read)| is_final(read));
+    let last_of_process: BTreeMap<_, _> = finals.map(|(index, read)| (read.process(), index)).collect();
+    if let Some(index) = last_of_process.into_values().find(|&at| history.operations()[at].outcome() != Outcome::Ok) {
+        let at = history.label(index);
+        result.undecided.get_or_insert(format!("The final read at {at} has no result, so its node may lack messages."));
+    }
+    durability::add_losses_of(result, history, Objects::Sets, &is_final)
 }
 
 /// An operation with its index in the history. Lists of them are in the order of their invocations.
@@ -138,6 +172,7 @@ struct Indexed<'a> {
 struct Checker<'a> {
     history: &'a RecordedHistory,
     options: &'a Options,
+    limits: &'a Limits,
     result: CheckResult,
     /// For each anomaly, the elements or operations that an anomaly of its kind affects.
     extents: Vec<BTreeSet<Affected>>,
@@ -148,6 +183,7 @@ struct Checker<'a> {
 #[derive(PartialEq, Eq, PartialOrd, Ord)]
 enum Affected {
     Element { key: Value, element: Value },
+    Record { key: Value, partition: Value, value: Value },
     Operation(usize),
 }
 
@@ -184,6 +220,38 @@ impl Element {
 }
 
 impl Checker<'_> {
+    /// Checks the operations of one key. Returns whether a read among them succeeded.
+    fn check_key(&mut self, invariant: Invariant, operations: &[Indexed<'_>]) -> Result<bool, HistoryError> {
+        let check: fn(&mut Self, &[Indexed<'_>], &[Indexed<'_>]) -> _ = match invariant {
+            Invariant::TotalQueue => return self.check_total_queue(operations),
+            Invariant::Kafka => return self.check_kafka(operations),
+            Invariant::Set => |checker, reads, adds| checker.check_set(&reads[reads.len() - 1..], adds),
+            Invariant::SetFull | Invariant::Broadcast => Self::check_set,
+            Invariant::Counter => Self::check_counter,
+            Invariant::Bank => |checker, reads, _| checker.check_bank(reads),
+            Invariant::UniqueIds => |checker, generated, _| checker.check_unique_ids(generated),
+            Invariant::LongFork => Self::check_long_fork,
+        };
+        let [read, update] = invariant.functions();
+        let mut reads = Vec::new();
+        let mut updates = Vec::new();
+        for &indexed in operations {
+            match (indexed.operation.function(), indexed.operation.outcome()) {
+                (name, Outcome::Ok) if name == read => reads.push(indexed),
+                (name, Outcome::Ok | Outcome::Info) if invariant.is_update(name) => updates.push(indexed),
+                (name, _) if name == read || invariant.is_update(name) => {}
+                _ => {
+                    let known = if read == update { format!("`{read}`") } else { format!("`{read}` and `{update}`") };
+                    return Err(self.refuse(indexed.index, &format!("`{}` has only {known}", invariant.name())));
+                }
+            }
+        }
+        if !reads.is_empty() {
+            check(self, &reads, &updates)?;
+        }
+        Ok(!reads.is_empty())
+    }
+
     fn check_set(&mut self, reads: &[Indexed<'_>], adds: &[Indexed<'_>]) -> Result<(), HistoryError> {
         let mut numbers: HashMap<&Value, usize, FixedState> = HashMap::default();
         let mut elements = Vec::new();
@@ -199,8 +267,11 @@ impl Checker<'_> {
             elements[number].add_witness(index, add);
         }
         for (before, &Indexed { index, operation: read }) in reads.iter().enumerate() {
-            let items = read.output().items().ok_or_else(|| self.refuse(index, "a read returns a list or a set"))?;
-            for item in items {
+            let items = read.output().items();
+            if items.is_none() && !read.output().is_nil() {
+                return Err(self.refuse(index, "a read returns a list or a set"));
+            }
+            for item in items.into_iter().flatten() {
                 let element = numbers.get(&item).map(|&number| &mut elements[number]);
                 let Some(element) = element.filter(|element| Some(element.invoked) < acknowledged_at(read)) else {
                     self.report_on(affected(&item), "unexpected-element", [index], |[read]| {
@@ -272,31 +343,6 @@ impl Checker<'_> {
             explained = explained.sentence(text, &[proof]);
         }
         *anomaly = Anomaly { first_read: Some(first), ..explained };
-    }
-
-    fn check_counter(&mut self, reads: &[Indexed<'_>], adds: &[Indexed<'_>]) -> Result<(), HistoryError> {
-        let mut invoked = Vec::new();
-        let mut completed = Vec::new();
-        for &Indexed { index, operation: add } in adds {
-            let amount = add.input().as_int().ok_or_else(|| self.refuse(index, "an add takes an integer"))?;
-            invoked.push((add.invoked(), amount));
-            if let Some(position) = acknowledged_at(add) {
-                completed.push((position, amount));
-            }
-        }
-        completed.sort_unstable();
-        let (possible, certain) = (sums_before(&invoked), sums_before(&completed));
-        for &Indexed { index, operation: read } in reads {
-            let value = read.output().as_int().ok_or_else(|| self.refuse(index, "a read returns an integer"))?;
-            let possible = possible(acknowledged_at(read).unwrap_or(usize::MAX));
-            let [low, high] = certain(read.invoked()).bounds(possible);
-            if !(low..=high).contains(&value.into()) {
-                self.report("counter-out-of-range", [index], |[read]| {
-                    format!("The read at {read} returns {value}, but the adds allow only {low} to {high}.")
-                });
-            }
-        }
-        Ok(())
     }
 
     fn check_bank(&mut self, reads: &[Indexed<'_>]) -> Result<(), HistoryError> {
@@ -391,13 +437,18 @@ impl Checker<'_> {
         let describe = |affected: &Affected| match affected {
             Affected::Element { key, element } if key.is_nil() => element.brief(),
             Affected::Element { key, element } => format!("{} of key {}", element.brief(), key.brief()),
+            Affected::Record { partition, value, .. } => format!("{} of key {}", value.brief(), partition.brief()),
             Affected::Operation(index) => self.history.label(*index),
         };
         let anomalies = self.result.anomalies.into_iter().zip(&self.extents).map(|(anomaly, extent)| {
-            let noun = if matches!(extent.first(), Some(Affected::Element { .. })) { "elements" } else { "operations" };
+            let noun = match extent.first() {
+                Some(Affected::Element { .. }) => "elements",
+                Some(Affected::Record { .. }) => "records",
+                _ => "operations",
+            };
             let shown = extent.iter().take(SHOWN).map(describe).collect::<Vec<_>>().join(", ");
             match extent.len() {
-                1 => anomaly,
+                0 | 1 => anomaly,
                 count @ ..=SHOWN => anomaly.sentence(format!("This affects {count} {noun}: {shown}."), &[]),
                 count => anomaly.sentence(format!("This affects {count} {noun}, starting with {shown}."), &[]),
             }
@@ -412,7 +463,7 @@ impl Checker<'_> {
 
 /// Returns the sentence that a read lacks an element, although an earlier `witness` has added or read it.
 fn missing_element(history: &RecordedHistory, element: &Value, witness: usize, read: usize) -> String {
-    let verb = if history.operations()[witness].function() == "add" { "added" } else { "read" };
+    let verb = if durability::is_add(history.operations()[witness].function()) { "added" } else { "read" };
     let [at, read] = [witness, read].map(|index| history.label(index));
     format!("The element {} was {verb} at {at}, but the later read at {read} lacks it.", element.brief())
 }

@@ -1,6 +1,6 @@
 //! The observations without which an invariant holds for lack of cases.
 
-use super::{Invariant, Options};
+use super::{Invariant, Options, kafka, total_queue};
 use crate::evidence::{self, Observations};
 use crate::{CheckResult, Operation, Outcome, RecordedHistory, Validity, durability};
 
@@ -13,7 +13,10 @@ pub(super) fn mark_if_vacuous(
     unread: Option<String>,
 ) -> CheckResult {
     let [read, update] = invariant.functions();
-    let invoked = |function| history.operations().iter().filter(move |it| it.function() == function);
+    let invoked = |function| {
+        let is_named = move |name: &str| name == function || (function == update && invariant.is_update(name));
+        history.operations().iter().filter(move |it| is_named(it.function()))
+    };
     let succeeded = |function| invoked(function).filter(|it| it.outcome() == Outcome::Ok);
     // Jepsen accepts tests of a counter that never read, and of a bank that never transfer.
     let omitted = match invariant {
@@ -40,15 +43,24 @@ pub(super) fn mark_if_vacuous(
             let reads: Vec<_> = succeeded(read).collect();
             unseen_transfers(&reads, succeeded(update), options).map(str::to_owned)
         }
-        Invariant::Set | Invariant::SetFull | Invariant::Counter => {
+        Invariant::TotalQueue => {
+            let mut values = history.operations().iter().flat_map(total_queue::delivered);
+            values.next().is_none().then(|| "No `dequeue` or `drain` returned a value".to_owned())
+        }
+        Invariant::Kafka => {
+            let mut records = history.operations().iter().filter_map(kafka::polled).flatten();
+            records.all(|batch| batch.records.is_empty()).then(|| "No `poll` or `read` returned a record".to_owned())
+        }
+        Invariant::Set | Invariant::SetFull | Invariant::Broadcast | Invariant::Counter => {
             let mut observations = Observations::default();
             for seen in succeeded(read).map(Operation::output) {
-                observations.read(seen.items().map_or(seen.as_int() == Some(0), |items| items.len() == 0));
+                let is_zero = seen.is_nil() || seen.as_int() == Some(0);
+                observations.read(seen.items().map_or(is_zero, |items| items.len() == 0));
             }
             if succeeded(update).next().is_some() {
                 observations.update();
             }
-            return observations.mark_if_vacuous(result, history, "`add`");
+            return observations.mark_if_vacuous(result, history, &format!("`{update}`"));
         }
     };
     evidence::mark_if_vacuous(result, history, missing)

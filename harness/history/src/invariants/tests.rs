@@ -1,5 +1,41 @@
+mod counter;
+mod kafka;
+mod simulation;
+mod total_queue;
+
 use super::*;
 use crate::Validity;
+use std::fmt::Write as _;
+
+/// Returns a history of operations such as `0 ok add 1; 1 ok read nil -> [1]`, which do not overlap. The result is the
+/// argument unless it follows an arrow, and fields such as `:final true` may follow the argument.
+fn sequential(operations: &str) -> RecordedHistory {
+    let mut text = String::new();
+    for operation in operations.split_terminator("; ") {
+        let [process, outcome, function, values] = operation.splitn(4, ' ').collect::<Vec<_>>()[..] else {
+            panic!("`{operation}` lacks a part");
+        };
+        let (input, output) = values.split_once(" -> ").unwrap_or((values, values));
+        for (kind, value) in [("invoke", input), (outcome, output)] {
+            writeln!(text, "{{:process {process}, :type :{kind}, :f :{function}, :value {value}}}").unwrap();
+        }
+    }
+    RecordedHistory::parse(&text).unwrap()
+}
+
+fn checked(invariant: Invariant, history: &RecordedHistory) -> CheckResult {
+    check(history, invariant, &Options::default(), &Limits::default()).unwrap()
+}
+
+/// Returns the sorted names of the anomalies, or else the verdict.
+fn summary(result: &CheckResult) -> String {
+    let names: BTreeSet<_> = result.anomalies.iter().map(|anomaly| anomaly.name.as_str()).collect();
+    match result.validity() {
+        Validity::Violated => Vec::from_iter(names).join(" "),
+        _ if result.is_vacuous() => "vacuous".to_owned(),
+        validity => validity.name().to_owned(),
+    }
+}
 
 fn run(invariant: Invariant, text: &str) -> CheckResult {
     check(&RecordedHistory::parse(text).unwrap(), invariant, &Options::default(), &Limits::default()).unwrap()
@@ -91,4 +127,47 @@ fn reads_of_a_group_must_agree_on_the_order_of_its_writes() {
     ] {
         assert!(checked(&rest).unwrap_err().to_string().contains(cause), "{rest}");
     }
+}
+
+#[test]
+fn sets_accept_broadcast_as_add_and_nil_as_empty() {
+    for invariant in [Invariant::Set, Invariant::SetFull, Invariant::Broadcast] {
+        for (operations, expected) in [
+            ("0 ok read nil; 0 ok broadcast 8; 1 ok read nil -> [8]", "valid"),
+            ("0 ok add 8; 1 ok read nil", "lost-element"),
+            ("0 fail broadcast 8; 1 ok read nil -> [8]", "unexpected-element"),
+            ("0 info broadcast 8; 1 ok read nil", "vacuous"),
+        ] {
+            assert_eq!(summary(&checked(invariant, &sequential(operations))), expected, "{operations}");
+        }
+    }
+}
+
+#[test]
+fn each_final_read_of_a_broadcast_needs_every_message() {
+    for (read, expected) in [
+        ("ok read nil -> []", "valid"),
+        ("ok read nil :final? true -> [8]", "valid"),
+        ("ok read nil :final? true -> []", "lost-element"),
+        ("ok read nil :final true -> []", "lost-element"),
+        ("fail read nil :final? true", "undecided"),
+    ] {
+        let history = sequential(&format!("0 ok broadcast 8; 1 {read}; 0 ok read nil :final? true -> [8]"));
+        assert_eq!(summary(&checked(Invariant::Broadcast, &history)), expected, "{read}");
+    }
+}
+
+#[test]
+fn the_mark_of_maelstrom_does_not_make_a_read_of_a_bank_final() {
+    // Jepsen's banks start with the whole total in one account, which a final read would show as a loss.
+    let transfer = "0 ok transfer {:from 0, :to 1, :amount 1}";
+    let reads = ["{0 10, 1 0}", "{0 9, 1 1}"].map(|balances| format!("0 ok read nil :final? true -> {balances}"));
+    let history = sequential(&reads.join(&format!("; {transfer}; ")));
+    assert_eq!(summary(&checked(Invariant::Bank, &history)), "valid");
+}
+
+#[test]
+fn the_released_invariants_come_first_and_names_are_unique() {
+    assert!(Invariant::EVERY.starts_with(&Invariant::ALL));
+    assert_eq!(Invariant::EVERY.iter().map(|it| it.name()).collect::<BTreeSet<_>>().len(), Invariant::EVERY.len());
 }
