@@ -87,6 +87,9 @@ impl Checker<'_> {
 fn find_conflict(adds: &Adds, reads: &[Answered], limits: &Limits) -> Result<Option<Vec<Answered>>, String> {
     let mut effort = Effort::FIRST;
     loop {
+        if matches!(adds.search(reads, effort.looking_ahead(), limits)?, Searched::Fits) {
+            return Ok(None);
+        }
         let (position, is_refuted) = match adds.search(reads, effort, limits)? {
             Searched::Fits => return Ok(None),
             Searched::Refuted(position) => (position, true),

@@ -43,6 +43,8 @@ pub(super) struct Effort {
     round: u32,
     /// Whether each read may use the unanswered adds again. That only adds orders, and leaves far fewer states.
     is_relaxed: bool,
+    /// Whether later reads rule out states. That is faster, but the search may then end long before a conflict.
+    looks_ahead: bool,
 }
 
 /// The result of a search. A position is that of the latest completion that it reached.
@@ -93,6 +95,13 @@ struct Task {
     moves: Moves,
 }
 
+/// The greatest [`State::value`] and [`State::spent`] that later reads allow, if the counter only grows.
+#[derive(Clone, Copy)]
+struct Ceiling {
+    value: i128,
+    spent: i128,
+}
+
 struct Search<'a> {
     adds: &'a Adds,
     effort: Effort,
@@ -100,6 +109,8 @@ struct Search<'a> {
     operations: Vec<(Answered, bool)>,
     /// The position and the operation of each invocation and completion, in order.
     events: Vec<(usize, u32)>,
+    /// The ceiling at each event, or none if the search does not look ahead.
+    ceilings: Vec<Ceiling>,
     states: Vec<Rc<State>>,
     visited: HashSet<Rc<State>, FixedState>,
     queue: BinaryHeap<Task>,
@@ -134,11 +145,14 @@ impl Adds {
         let events = operations.iter().zip(0..).flat_map(|((it, _), at)| [(it.invoked, at), (it.completed, at)]);
         let mut events: Vec<_> = events.collect();
         events.sort_unstable();
+        let looks_ahead = effort.looks_ahead && self.only_grow;
+        let ceilings = if looks_ahead { ceilings(&operations, &events, value) } else { Vec::new() };
         let mut search = Search {
             adds: self,
             effort,
             operations,
             events,
+            ceilings,
             states: Vec::new(),
             visited: HashSet::default(),
             queue: BinaryHeap::new(),
@@ -159,7 +173,7 @@ impl Adds {
 }
 
 impl Effort {
-    pub(super) const FIRST: Self = Self { round: 0, is_relaxed: false };
+    pub(super) const FIRST: Self = Self { round: 0, is_relaxed: false, looks_ahead: false };
 
     pub(super) fn increased(self) -> Self {
         Self { round: self.round + 1, ..self }
@@ -167,6 +181,10 @@ impl Effort {
 
     pub(super) fn relaxed(self) -> Self {
         Self { is_relaxed: true, ..self }
+    }
+
+    pub(super) fn looking_ahead(self) -> Self {
+        Self { looks_ahead: true, ..self }
     }
 
     /// Returns the number of steps without progress after which the search gives up.
@@ -327,6 +345,9 @@ impl Search<'_> {
         if self.adds.only_grow && self.open(&state, true).any(|(_, result)| result < value) {
             return;
         }
+        if self.ceilings.get(state.next).is_some_and(|ceiling| value > ceiling.value || state.spent > ceiling.spent) {
+            return;
+        }
         let state = Rc::new(state);
         if self.visited.insert(Rc::clone(&state)) {
             self.queue.push(Task {
@@ -343,6 +364,26 @@ impl Search<'_> {
         let selected = state.open.iter().filter(move |&&at| self.operations[at as usize].1 == reads);
         selected.map(|&at| (at, self.operations[at as usize].0.number.into()))
     }
+}
+
+/// Returns for each event the ceiling of the reads that are invoked from there on.
+fn ceilings(operations: &[(Answered, bool)], events: &[(usize, u32)], initial: i128) -> Vec<Ceiling> {
+    let adds = operations.iter().filter(|(_, is_read)| !is_read);
+    // The sum of the adds that have completed before the event.
+    let mut certain = initial + adds.map(|(add, _)| i128::from(add.number)).sum::<i128>();
+    let mut ceiling = Ceiling { value: i128::MAX, spent: i128::MAX };
+    let mut ceilings = vec![ceiling; events.len()];
+    for (at, &(position, operation)) in events.iter().enumerate().rev() {
+        let (operation, is_read) = operations[operation as usize];
+        let number = i128::from(operation.number);
+        if is_read && position == operation.invoked {
+            ceiling = Ceiling { value: ceiling.value.min(number), spent: ceiling.spent.min(number - certain) };
+        } else if !is_read && position == operation.completed {
+            certain -= number;
+        }
+        ceilings[at] = ceiling;
+    }
+    ceilings
 }
 
 fn signed(index: usize) -> i64 {
