@@ -108,7 +108,7 @@ impl Invariant {
 }
 
 /// Checks each key of a history, and reports the first anomaly of each kind and counts the others. Limits apply
-/// between keys, and during the search for a linearizable counter.
+/// between keys, and also within a log and in the search for a linearizable counter.
 ///
 /// A [final read](crate::HistoryBuilder::mark_final) must have all acknowledged updates. The result is
 /// [vacuous](CheckResult::is_vacuous) unless a read and an update succeeded, or two `generate`.
@@ -424,6 +424,13 @@ impl Checker<'_> {
             self.result.anomalies.push(Anomaly::new(name).sentence(text, &operations));
             self.extents.push(BTreeSet::from([affected]));
         }
+    }
+
+    /// Returns whether a limit has ended the check, and then makes the result undecided.
+    fn is_stopped(&mut self) -> bool {
+        let Err(reason) = self.limits.advance(0) else { return false };
+        self.result.undecided = Some(reason);
+        true
     }
 
     fn note(&mut self, note: &str) {

@@ -65,6 +65,9 @@ impl Checker<'_> {
         let mut log = self.collect_sends(operations)?;
         let mut has_read = false;
         for &by in operations {
+            if self.is_stopped() {
+                return Ok(has_read);
+            }
             match (by.operation.function(), by.operation.outcome()) {
                 ("send", Outcome::Ok) => {
                     let sends = steps::acknowledged(by.operation).ok_or_else(|| self.refuse(by.index, SEND_RESULT))?;
@@ -85,7 +88,9 @@ impl Checker<'_> {
             }
         }
         let mut losses = self.follow_clients(operations, &log);
-        losses.extend(lacking_from_final_reads(operations, &log));
+        if !self.is_stopped() {
+            losses.extend(lacking_from_final_reads(operations, &log));
+        }
         self.report_lost_records(losses);
 
         let records = log.values().flat_map(|partition| partition.records.values());

@@ -49,6 +49,9 @@ impl Checker<'_> {
         // A new process may have inherited the subscription of the one that it replaces.
         let mut has_subscriptions = false;
         for &Indexed { index, operation } in operations {
+            if follower.checker.is_stopped() {
+                break;
+            }
             has_subscriptions |= operation.function() == "subscribe";
             let unknown = || Consumer { is_subscribed: has_subscriptions, ..Consumer::default() };
             let consumer = consumers.entry(operation.process()).or_insert_with(unknown);

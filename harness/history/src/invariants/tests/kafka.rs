@@ -4,7 +4,8 @@ use crate::durability::Updates;
 use fastrand::Rng;
 
 /// Returns a history in which key 3 has the values 10, 12 and 15 at the offsets 0, 2 and 5. In the operations that
-/// follow, `poll 0 2` stands for a poll of process 1 that gets the records at these offsets. `read` and `final` are alike.
+/// follow, `poll 0 2` stands for a poll of process 1 that gets the records at these offsets. `read` and `final`
+/// are alike.
 fn log_with(operations: &str) -> RecordedHistory {
     let sends = [0, 2, 5].map(|at| format!("0 ok send [[:send 3 {0}]] -> [[:send 3 [{at} {0}]]]", at + 10));
     let operations = operations.split_terminator("; ").map(|operation| {
