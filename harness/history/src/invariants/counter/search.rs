@@ -320,7 +320,7 @@ impl Search<'_> {
         let unit = self.effort.penalty();
         let adds: i64 = cover.iter().map(|&(_, count)| i64::from(count)).sum();
         let scarcity = cover.iter().map(|&(stock, count)| unit * i64::from(count) / i64::from(stock.count)).max();
-        (unit * (adds - 1).min(3) + scarcity.unwrap_or(0)) / 2
+        i64::midpoint(unit * (adds - 1).min(3), scarcity.unwrap_or(0))
     }
 
     /// Moves a state to the first completion that it must wait at, and queues it if it is new.
