@@ -204,6 +204,26 @@ impl Graph {
         }
         components.of.iter().map(|&component| ranks[component as usize]).collect()
     }
+
+    /// Returns the vertices of an acyclic graph in a topological order that needs no times.
+    ///
+    /// A vertex is placed halfway between the longest path that ends there and the longest one that starts there.
+    pub(super) fn sorted_by_depth(&self) -> Vec<Id> {
+        let mut sorted = self.components().finished;
+        let mut heights = vec![0_i64; self.vertices()];
+        for &vertex in &sorted {
+            let below = self.links(vertex).iter().map(|link| heights[link.to as usize] + 1);
+            heights[vertex as usize] = below.max().unwrap_or(0);
+        }
+        let mut depths = vec![0; self.vertices()];
+        for &vertex in sorted.iter().rev() {
+            for link in self.links(vertex) {
+                depths[link.to as usize] = depths[link.to as usize].max(depths[vertex as usize] + 1);
+            }
+        }
+        sorted.sort_by_key(|&vertex| depths[vertex as usize] - heights[vertex as usize]);
+        sorted
+    }
 }
 
 /// A frame of the depth-first search in Tarjan's algorithm.

@@ -69,6 +69,7 @@ pub(super) fn order_versions(
         chain.reads_start = before(chain.last);
         chain.reads_end = before(chain.last + 1);
     }
+    search.choose_first_order(&mut keys);
     loop {
         let overlaps = search.overlaps(&mut keys);
         if overlaps.is_empty() {
@@ -190,6 +191,26 @@ impl<'a> Search<'a> {
         Self { versions, reads, shape, graph, edges, added, choices: Vec::new(), sorted, positions, paths }
     }
 
+    /// Replaces the order of the times by that of the graph, if fewer chains overlap in that. The times of a history
+    /// that was merged from several logs may mean little.
+    fn choose_first_order(&mut self, keys: &mut [Vec<Chain>]) {
+        let overlaps = self.overlaps(keys).len();
+        if overlaps > 0 {
+            let by_time = self.reorder(self.graph.sorted_by_depth());
+            if self.overlaps(keys).len() >= overlaps {
+                self.reorder(by_time);
+            }
+        }
+    }
+
+    /// Replaces the topological order, and returns the old one.
+    fn reorder(&mut self, sorted: Vec<Id>) -> Vec<Id> {
+        for (&vertex, position) in sorted.iter().zip(0..) {
+            self.positions[vertex as usize] = position;
+        }
+        std::mem::replace(&mut self.sorted, sorted)
+    }
+
     fn position(&self, chain: Chain) -> Id {
         self.positions[self.shape.commit(self.versions.get(chain.first).writer) as usize]
     }
@@ -305,6 +326,7 @@ impl<'a> Search<'a> {
         let start = self.positions[vertex as usize];
         let end = sources.iter().map(|&source| self.positions[source as usize]).fold(start, Id::max);
         let window = &mut self.sorted[start as usize..=end as usize];
+        self.paths.work += window.len() / 4;
         window.sort_by_key(|&vertex| self.paths.has_reached(vertex));
         for (&vertex, position) in window.iter().zip(start..) {
             self.positions[vertex as usize] = position;

@@ -86,7 +86,7 @@ impl Surveyor<'_> {
     fn decide_fully(&mut self, level: Consistency) -> Result<Decision, RepeatedWrite> {
         let mut work = self.first_work();
         loop {
-            let decision = self.decide(level, work)?;
+            let decision = self.decide(level, work / GROWTH)?;
             if decision.end != End::Exhausted {
                 return Ok(decision);
             }
