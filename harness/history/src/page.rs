@@ -36,7 +36,8 @@ pub fn html(title: &str, history: &RecordedHistory, result: &CheckResult) -> Str
         let [from, to] = [start, end].map(|event| moment(event.position, event.place));
         json!([id, "fault", "nemesis", "fault", format!("{}{value}", start.function), [], from, to])
     });
-    let sentences = result.undecided.iter().chain(&result.notes).chain(history.notes());
+    let levels = result.describe_levels();
+    let sentences = result.undecided.iter().chain(&levels).chain(&result.notes).chain(history.notes());
     let head = json!({
         "title": title,
         "verdict": result.validity().name(),

@@ -104,7 +104,8 @@ impl CheckResult {
 
     /// Returns the strongest levels that a history of transactions was shown to satisfy.
     pub fn satisfied_levels(&self) -> &[Consistency] {
-        &self.satisfied
+        // The rest of a history that was cut off may violate any level.
+        if self.undecided.is_some() { &[] } else { &self.satisfied }
     }
 
     /// Returns the weakest levels that a history of transactions was shown to violate.
@@ -115,7 +116,7 @@ impl CheckResult {
     /// Returns a sentence with the satisfied and the violated levels, if there are any.
     #[doc(hidden)]
     pub fn describe_levels(&self) -> Option<String> {
-        let clauses = [("satisfies", &self.satisfied), ("violates", &self.violated)].into_iter();
+        let clauses = [("satisfies", self.satisfied_levels()), ("violates", self.violated_levels())].into_iter();
         let clauses = clauses.filter(|(_, levels)| !levels.is_empty()).map(|(verb, levels)| {
             let names: Vec<_> = levels.iter().map(|level| level.name()).collect();
             format!("{verb} {}", names.join(" and "))

@@ -25,6 +25,7 @@
 //! is valid only if there is an order of all versions without a forbidden cycle.
 
 mod anomaly;
+mod clocks;
 mod cycles;
 mod decide;
 mod dependencies;

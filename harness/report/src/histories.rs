@@ -30,6 +30,8 @@ pub struct CheckedHistory {
     pub operations: usize,
     /// Lines of text with the anomalies, the reason why the check is incomplete, and notes.
     pub explanation: Vec<String>,
+    /// A sentence with the consistency levels that the history satisfies and violates, if any were decided.
+    pub levels: Option<String>,
     /// Duration of reading and checking.
     pub seconds: f64,
     /// File name of its page in the directory of the report.
@@ -57,6 +59,7 @@ impl CheckedHistory {
             validity: result.validity(),
             operations: history.operations().len(),
             explanation,
+            levels: result.describe_levels(),
             seconds: 0.0,
             page: None,
             line: involved

@@ -7,6 +7,7 @@
 //! With read atomicity, a transaction sees those whose writes it read. With causal consistency, it also sees the
 //! earlier ones of its process, and all that any of them sees.
 
+use super::clocks::Clocks;
 use super::decide::Task;
 use super::dependencies::Dependencies;
 use super::graph::{Edge, Graph, Kind, Paths, Shape, join};
@@ -14,9 +15,6 @@ use super::levels::Isolation;
 use super::table::Table;
 use super::versions::{Read, Versions};
 use super::{Id, NONE, Stopped, Workload};
-use foldhash::fast::FixedState;
-use std::collections::HashMap;
-use std::rc::Rc;
 
 /// A read that misses a version which its transaction sees.
 pub(super) struct Miss {
@@ -145,27 +143,32 @@ impl<'a> Check<'a> {
         let writes = std::mem::take(&mut self.writes);
         let write_offsets = self.offsets(writes.iter().map(|&id| versions.get(id).writer));
         let read_offsets = self.offsets(versions.reads.iter().map(|read| read.reader));
-        let mut chains = Chains::new(self.sights.vertices(), table, versions);
         let ranks = self.sights.ranks(&self.dependencies.completions);
         let mut sorted: Vec<usize> = (0..ranks.len()).collect();
         sorted.sort_unstable_by_key(|&node| ranks[node]);
-        for (node, count) in sorted.into_iter().zip(0..) {
-            if count % POLL_INTERVAL == 0 && must_stop() {
+        let mut horizons = ranks;
+        for &node in sorted.iter().rev() {
+            let reached = self.sights.links(node as Id).iter().map(|link| horizons[link.to as usize]);
+            horizons[node] = reached.fold(horizons[node], Id::max);
+        }
+        let mut clocks = Clocks::new(table, versions, horizons);
+        for (rank, node) in sorted.into_iter().enumerate() {
+            if rank % POLL_INTERVAL == 0 && must_stop() {
                 return Err(Stopped);
             }
-            let mut clock = chains.clocks[node].take().unwrap_or_default();
+            let mut clock = clocks.take(node);
             for &read in &versions.reads[read_offsets[node]..read_offsets[node + 1]] {
-                for seen in chains.rivals(read.version, &clock) {
+                for seen in clocks.rivals(read.version, &clock) {
                     self.infer(read, seen);
                 }
             }
             let links = self.sights.links(node as Id);
             let written = &writes[write_offsets[node]..write_offsets[node + 1]];
             if !written.is_empty() && !links.is_empty() {
-                chains.add(node as Id, written, &mut clock);
+                clocks.add(node as Id, rank as Id, written, &mut clock);
             }
             for link in links {
-                chains.pass(&clock, link.to);
+                clocks.pass(&clock, link.to);
             }
         }
         Ok(())
@@ -214,96 +217,6 @@ impl<'a> Check<'a> {
         paths.search(edges, writer, NONE, |node| self.sights.links(node).iter(), |_| true, |node| node == read.reader);
         let missed = Edge { from: read.reader, to: writer, kind: Kind::ReadWrite, earlier: read.version, later: seen };
         join([missed].into_iter().chain(paths.path_to(read.reader).into_iter().map(|index| edges[index as usize])))
-    }
-}
-
-/// For each chain, the number of its writers that a node sees.
-type Clock = Rc<Vec<Id>>;
-
-/// The writers so far, in *chains*: sequences in which each sees the one before.
-///
-/// A process keeps its chain, and a new process continues that of one which has ended. So there are about as many
-/// chains as concurrent clients, even if processes are replaced all the time.
-struct Chains<'a> {
-    table: &'a Table,
-    versions: &'a Versions,
-    /// For each chain, the number of its writers, and the last one.
-    lengths: Vec<Id>,
-    tails: Vec<Id>,
-    /// The last writer of each process.
-    last_writers: HashMap<Id, Id, FixedState>,
-    /// The clock of each node that is still to come, as far as its predecessors have been passed.
-    clocks: Vec<Option<Clock>>,
-    /// For each key, its versions on each chain that has some.
-    of_key: Vec<Vec<Writes>>,
-    /// The clock of each writer.
-    of_writer: Vec<Clock>,
-}
-
-/// The versions of one key on one chain.
-struct Writes {
-    chain: usize,
-    /// Each has the number of writers that precede it on the chain, and the version.
-    versions: Vec<(Id, Id)>,
-}
-
-impl<'a> Chains<'a> {
-    fn new(nodes: usize, table: &'a Table, versions: &'a Versions) -> Self {
-        let of_key = versions.last_known.iter().map(|_| Vec::new()).collect();
-        let of_writer = vec![Clock::default(); versions.committed.len()];
-        let writers = versions.installed().map(|version| versions.get(version).writer);
-        let last_writers = writers.map(|writer| (table.transactions[writer as usize].process, writer)).collect();
-        let clocks = vec![None; nodes];
-        Self { table, versions, lengths: Vec::new(), tails: Vec::new(), last_writers, clocks, of_key, of_writer }
-    }
-
-    /// Puts a writer at the end of a chain, and advances its clock.
-    fn add(&mut self, writer: Id, written: &[Id], shared: &mut Clock) {
-        let clock = Rc::make_mut(shared);
-        let process = |transaction: Id| self.table.transactions[transaction as usize].process;
-        let mut seen = (0..clock.len()).filter(|&chain| clock[chain] == self.lengths[chain]);
-        let own = seen.clone().find(|&chain| process(self.tails[chain]) == process(writer));
-        let has_ended = |&chain: &usize| self.last_writers[&process(self.tails[chain])] == self.tails[chain];
-        let chain = own.or_else(|| seen.find(has_ended)).unwrap_or_else(|| {
-            self.lengths.push(0);
-            self.tails.push(writer);
-            clock.resize(self.lengths.len(), 0);
-            self.lengths.len() - 1
-        });
-        for &version in written {
-            let of_key = &mut self.of_key[self.versions.get(version).key as usize];
-            let index = of_key.iter().position(|writes| writes.chain == chain).unwrap_or_else(|| {
-                of_key.push(Writes { chain, versions: Vec::new() });
-                of_key.len() - 1
-            });
-            of_key[index].versions.push((self.lengths[chain], version));
-        }
-        self.lengths[chain] += 1;
-        clock[chain] += 1;
-        self.tails[chain] = writer;
-        self.of_writer[writer as usize] = shared.clone();
-    }
-
-    /// Lets a node see all that a predecessor sees.
-    fn pass(&mut self, clock: &Clock, node: Id) {
-        let Some(own) = &mut self.clocks[node as usize] else {
-            self.clocks[node as usize] = Some(clock.clone());
-            return;
-        };
-        let own = Rc::make_mut(own);
-        own.resize(own.len().max(clock.len()), 0);
-        own.iter_mut().zip(clock.iter()).for_each(|(own, &other)| *own = other.max(*own));
-    }
-
-    /// Returns the latest version of a key on each chain that a reader sees, unless the writer of `read` saw it too.
-    fn rivals(&self, read: Id, clock: &[Id]) -> impl Iterator<Item = Id> {
-        let read = self.versions.get(read);
-        let known = self.of_writer.get(read.writer as usize).map_or([].as_slice(), |clock| clock);
-        self.of_key[read.key as usize].iter().filter_map(move |Writes { chain, versions }| {
-            let [seen, known] = [clock, known].map(|clock| clock.get(*chain).copied().unwrap_or(0));
-            let &(index, version) = versions[..versions.partition_point(|&(index, _)| index < seen)].last()?;
-            (index >= known).then_some(version)
-        })
     }
 }
 

@@ -1,10 +1,12 @@
 //! The models of `history`, and the options that only some of them take.
 
-use clap::builder::{PossibleValuesParser, TypedValueParser};
+use clap::builder::{PossibleValue, PossibleValuesParser, TypedValueParser};
+use clap::{Arg, Command};
 use proofmark_conform::history::invariants::{self, Invariant};
 use proofmark_conform::history::objects::{self, Model};
 use proofmark_conform::history::transactions::{self, Consistency, Workload};
 use proofmark_conform::history::{CheckResult, HistoryError, Limits, RecordedHistory, Value};
+use std::ffi::OsStr;
 
 /// A model with the algorithm that checks it.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -20,9 +22,14 @@ pub(super) enum Checker {
 #[expect(clippy::struct_excessive_bools, reason = "each is a flag of the command line")]
 pub(super) struct Rules {
     /// Transactions: consistency level (default: strict-serializable)
-    #[arg(long, value_name = "LEVEL", ignore_case = true)]
-    #[arg(value_parser = named(Consistency::ALL.into(), Consistency::name))]
+    #[arg(long, value_name = "LEVEL", value_parser = LevelParser)]
     consistency: Option<Consistency>,
+    /// Transactions: the versions of each key must follow real time
+    #[arg(long)]
+    linearizable_keys: bool,
+    /// Transactions: anomalies that only get a note, such as lost-update,G2-item
+    #[arg(long, value_name = "ANOMALY", value_delimiter = ',', value_parser = acceptable)]
+    accept: Vec<String>,
     /// Registers: value before the first write, in EDN (default: nil)
     #[arg(long, value_name = "VALUE", allow_negative_numbers = true, value_parser = str::parse::<Value>)]
     initial: Option<Value>,
@@ -38,7 +45,7 @@ pub(super) struct Rules {
     /// bank: allow negative balances
     #[arg(long)]
     negative_balances: bool,
-    /// set-full: reject stale reads
+    /// set-full, broadcast: reject stale reads; counter: the reads must fit one order of the adds
     #[arg(long)]
     linearizable: bool,
 }
@@ -51,9 +58,11 @@ impl Rules {
             ("--failed-cas-compares", self.failed_cas_compares),
             ("--negative-balances", self.negative_balances),
             ("--linearizable", self.linearizable),
+            ("--linearizable-keys", self.linearizable_keys),
         ];
         let initial = self.initial.iter().map(|value| format!("--initial {value}"));
         let values = initial.chain(self.total.map(|total| format!("--total {total}")));
+        let values = values.chain(self.accept.iter().map(|name| format!("--accept {name}")));
         values.chain(flags.into_iter().filter(|(_, is_given)| *is_given).map(|(flag, _)| flag.to_owned()))
     }
 }
@@ -61,7 +70,8 @@ impl Rules {
 impl Checker {
     fn all() -> Vec<Self> {
         let objects = Model::ALL.iter().copied().map(Self::Object);
-        objects.chain(Workload::ALL.map(Self::Transactions)).chain(Invariant::ALL.map(Self::Invariant)).collect()
+        let invariants = Invariant::EVERY.iter().copied().map(Self::Invariant);
+        objects.chain(Workload::ALL.map(Self::Transactions)).chain(invariants).collect()
     }
 
     pub(super) fn parser() -> impl TypedValueParser<Value = Self> {
@@ -90,8 +100,14 @@ impl Checker {
     /// Without the order of real time, a transaction may read from one that is invoked after the cut.
     pub(super) fn can_check_prefix(self, rules: &Rules) -> bool {
         match self {
-            Self::Transactions(_) => rules.consistency.unwrap_or_default() == Consistency::StrictSerializable,
-            _ => !matches!(self, Self::Invariant(Invariant::Set | Invariant::SetFull)),
+            Self::Transactions(_) => {
+                rules.consistency.unwrap_or_default().implies(Consistency::StrongSnapshotIsolation)
+                    && rules.accept.is_empty()
+            }
+            Self::Invariant(Invariant::Set | Invariant::SetFull | Invariant::Broadcast | Invariant::TotalQueue) => {
+                false
+            }
+            _ => true,
         }
     }
 
@@ -99,14 +115,18 @@ impl Checker {
     pub(super) fn refuse_other_rules(self, rules: &Rules) -> Result<(), String> {
         let registers = [Model::Register, Model::CasRegister, Model::MultiRegister].map(Self::Object);
         let bank = [Self::Invariant(Invariant::Bank)];
-        let options: [(_, _, &[Self]); 7] = [
-            ("--consistency", rules.consistency.is_some(), &Workload::ALL.map(Self::Transactions)),
+        let transactions = Workload::ALL.map(Self::Transactions);
+        let lagging = [Invariant::SetFull, Invariant::Counter, Invariant::Broadcast].map(Self::Invariant);
+        let options: [(_, _, &[Self]); 9] = [
+            ("--consistency", rules.consistency.is_some(), &transactions),
+            ("--linearizable-keys", rules.linearizable_keys, &transactions),
+            ("--accept", !rules.accept.is_empty(), &transactions),
             ("--initial", rules.initial.is_some(), &registers),
             ("--nil-reads-anything", rules.nil_reads_anything, &registers),
             ("--failed-cas-compares", rules.failed_cas_compares, &[Self::Object(Model::CasRegister)]),
             ("--total", rules.total.is_some(), &bank),
             ("--negative-balances", rules.negative_balances, &bank),
-            ("--linearizable", rules.linearizable, &[Self::Invariant(Invariant::SetFull)]),
+            ("--linearizable", rules.linearizable, &lagging),
         ];
         let Some((option, _, models)) = options.iter().find(|(_, given, models)| *given && !models.contains(&self))
         else {
@@ -116,9 +136,11 @@ impl Checker {
         Err(format!("`{}` does not take {option}, which applies to: {}", self.name(), names.join(", ")))
     }
 
+    /// Checks a history, or the start of one that was cut off.
     pub(super) fn check(
         self,
         history: &RecordedHistory,
+        is_whole: bool,
         rules: &Rules,
         limits: &Limits,
     ) -> Result<CheckResult, HistoryError> {
@@ -131,7 +153,11 @@ impl Checker {
                 objects::check(history, model, &options, limits)
             }
             Self::Transactions(workload) => {
-                transactions::check(history, workload, rules.consistency.unwrap_or_default(), limits)
+                let mut options = transactions::Options::default();
+                options.linearizable_keys = rules.linearizable_keys;
+                options.tries_other_levels = is_whole;
+                rules.accept.iter().try_for_each(|name| options.accept(name)).map_err(HistoryError::new)?;
+                transactions::check_with(history, workload, rules.consistency.unwrap_or_default(), &options, limits)
             }
             Self::Invariant(invariant) => {
                 let mut options = invariants::Options::default();
@@ -142,6 +168,26 @@ impl Checker {
             }
         }
     }
+}
+
+/// Parses a level. Unlike clap's parser of names, it does not suggest a similar one, which may be weaker.
+#[derive(Clone)]
+struct LevelParser;
+
+impl TypedValueParser for LevelParser {
+    type Value = Consistency;
+
+    fn parse_ref(&self, command: &Command, arg: Option<&Arg>, value: &OsStr) -> Result<Consistency, clap::Error> {
+        str::parse::<Consistency>.parse_ref(command, arg, value)
+    }
+
+    fn possible_values(&self) -> Option<Box<dyn Iterator<Item = PossibleValue> + '_>> {
+        Some(Box::new(Consistency::LEVELS.iter().map(|level| PossibleValue::new(level.name()))))
+    }
+}
+
+fn acceptable(name: &str) -> Result<String, String> {
+    transactions::Options::default().accept(name).map(|()| name.to_owned())
 }
 
 /// Returns a parser that finds an item by its name, and lists the names in the help.
