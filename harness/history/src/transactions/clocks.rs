@@ -1,18 +1,12 @@
 //! Vector clocks that say which writers a transaction causally follows.
 //!
-//! The writers are divided into *chains*, in which each sees the one before. A clock has an entry for each chain. One
-//! chain for each process would do, but tests replace their processes all the time. So a new process continues the
-//! chain of one that has ended, as soon as it sees all of it.
-//!
-//! That may never happen, since a process can end with writes that nobody reads. The *horizon* of a node is the rank of
-//! the last node that sees it, in the topological order. The writers of a chain have the same horizon, and the chain is
-//! used again after it.
+//! The writers are divided into *chains*, in which each sees the one before, and a clock has an entry for each chain.
+//! One chain for each process would do, but tests replace their processes all the time. So a version is on a chain only
+//! as long as reads of earlier versions are still to come in the topological order, and chains are used again.
 
 use super::Id;
 use super::table::Table;
 use super::versions::Versions;
-use foldhash::fast::FixedState;
-use std::collections::HashMap;
 use std::rc::Rc;
 
 /// For each chain, the number of its writers that a node sees.
@@ -21,10 +15,11 @@ pub(super) type Clock = Rc<Vec<Id>>;
 pub(super) struct Clocks<'a> {
     table: &'a Table,
     versions: &'a Versions,
-    horizons: Vec<Id>,
+    ranks: &'a [Id],
+    /// For the key and the place of each version that was read, in order: the rank of the last read of that version or
+    /// an earlier one.
+    last_reads: Vec<((Id, Id), Id)>,
     chains: Vec<Chain>,
-    /// The last writer of each process with each horizon.
-    last_writers: HashMap<(Id, Id), Id, FixedState>,
     /// The clock of each node that is still to come, as far as its predecessors have been passed.
     pending: Vec<Option<Clock>>,
     /// The clock of each writer.
@@ -36,9 +31,11 @@ pub(super) struct Clocks<'a> {
 #[derive(Clone, Copy, Default)]
 struct Chain {
     length: Id,
-    /// Number of writers that belong to earlier uses of the chain. No node that is still to come sees them.
+    /// Number of writers that belong to earlier uses of the chain.
     expired: Id,
-    last_writer: Id,
+    process: Id,
+    /// The rank of the last read that may miss one of its versions.
+    needed_until: Id,
 }
 
 /// The versions of one key on one chain.
@@ -49,18 +46,30 @@ struct Writes {
 }
 
 impl<'a> Clocks<'a> {
-    pub(super) fn new(table: &'a Table, versions: &'a Versions, horizons: Vec<Id>) -> Self {
-        let writers = versions.installed().map(|version| versions.get(version).writer);
-        let owner = |writer: Id| (table.transactions[writer as usize].process, horizons[writer as usize]);
+    /// Returns the clocks for a pass in the order of `ranks`. A read counts as one of an earlier version unless the rank
+    /// of that version's writer is greater by at least `margin`.
+    pub(super) fn new(table: &'a Table, versions: &'a Versions, ranks: &'a [Id], margin: Id) -> Self {
+        let reads = versions.reads.iter().map(|read| {
+            let version = versions.get(read.version);
+            let written = ranks.get(version.writer as usize).map_or(0, |&rank| (rank + 1).saturating_sub(margin));
+            ((version.key, written), ranks[read.reader as usize])
+        });
+        let mut last_reads: Vec<_> = reads.collect();
+        last_reads.sort_unstable();
+        for of_key in last_reads.chunk_by_mut(|((one, _), _), ((other, _), _)| one == other) {
+            for index in 1..of_key.len() {
+                of_key[index].1 = of_key[index].1.max(of_key[index - 1].1);
+            }
+        }
         Self {
             table,
             versions,
+            ranks,
+            last_reads,
             chains: Vec::new(),
-            last_writers: writers.map(|writer| (owner(writer), writer)).collect(),
-            pending: vec![None; horizons.len()],
+            pending: vec![None; ranks.len()],
             of_writer: vec![Clock::default(); table.transactions.len()],
             of_key: (0..table.keys).map(|_| Vec::new()).collect(),
-            horizons,
         }
     }
 
@@ -69,41 +78,46 @@ impl<'a> Clocks<'a> {
         self.pending[node].take().unwrap_or_default()
     }
 
-    /// Puts a writer at the end of a chain, and advances its clock.
-    pub(super) fn add(&mut self, writer: Id, rank: Id, written: &[Id], clock: &mut Clock) {
-        let chain = self.chain_to_continue(writer, clock).unwrap_or_else(|| self.empty_chain(rank));
-        let length = self.chains[chain].length;
+    /// Puts those versions of a node on a chain that a later read may miss, and advances its clock.
+    pub(super) fn add(&mut self, node: usize, written: &[Id], clock: &mut Clock) {
+        let rank = self.ranks[node];
+        let mut own = None;
         for &version in written {
-            let of_key = &mut self.of_key[self.versions.get(version).key as usize];
+            let key = self.versions.get(version).key;
+            let earlier = &self.last_reads[..self.last_reads.partition_point(|&(read, _)| read <= (key, rank))];
+            let Some(&(_, needed_until)) = earlier.last().filter(|((read, _), last)| *read == key && *last > rank)
+            else {
+                continue;
+            };
+            let chain = *own.get_or_insert_with(|| self.extend_chain(node, clock));
+            self.chains[chain].needed_until = needed_until.max(self.chains[chain].needed_until);
+            let of_key = &mut self.of_key[key as usize];
             let index = of_key.iter().position(|writes| writes.chain == chain).unwrap_or_else(|| {
                 of_key.push(Writes { chain, versions: Vec::new() });
                 of_key.len() - 1
             });
-            of_key[index].versions.push((length, version));
+            of_key[index].versions.push((self.chains[chain].length - 1, version));
         }
-        self.chains[chain] = Chain { length: length + 1, last_writer: writer, ..self.chains[chain] };
-        let entries = Rc::make_mut(clock);
-        entries.resize(entries.len().max(chain + 1), 0);
-        entries[chain] = length + 1;
-        self.of_writer[writer as usize] = clock.clone();
+        if !written.is_empty() {
+            self.of_writer[node] = clock.clone();
+        }
     }
 
-    fn chain_to_continue(&self, writer: Id, clock: &[Id]) -> Option<usize> {
-        let owner = |writer: Id| (self.table.transactions[writer as usize].process, self.horizons[writer as usize]);
-        let seen = self.chains.iter().zip(clock).enumerate().filter(|(_, (chain, seen))| chain.length == **seen);
-        let mut ends = seen.map(|(index, (chain, _))| (index, chain.last_writer));
-        let own = ends.clone().find(|&(_, last)| owner(last) == owner(writer));
-        let is_free = |last| owner(last).1 == owner(writer).1 && self.last_writers[&owner(last)] == last;
-        own.or_else(|| ends.find(|&(_, last)| is_free(last))).map(|(index, _)| index)
-    }
-
-    fn empty_chain(&mut self, rank: Id) -> usize {
-        let expired = self.chains.iter().position(|chain| self.horizons[chain.last_writer as usize] < rank);
-        let index = expired.unwrap_or_else(|| {
-            self.chains.push(Chain::default());
-            self.chains.len() - 1
+    /// Adds a writer to the chain of its process, or to one that is no longer needed, and returns the chain.
+    fn extend_chain(&mut self, writer: usize, clock: &mut Clock) -> usize {
+        let process = self.table.transactions[writer].process;
+        let is_own = |(chain, &seen): (&Chain, &Id)| chain.process == process && chain.length == seen;
+        let index = self.chains.iter().zip(clock.iter()).position(is_own).unwrap_or_else(|| {
+            let free = self.chains.iter().position(|chain| chain.needed_until <= self.ranks[writer]);
+            let index = free.unwrap_or(self.chains.len());
+            self.chains.resize(self.chains.len().max(index + 1), Chain::default());
+            self.chains[index] = Chain { process, expired: self.chains[index].length, ..self.chains[index] };
+            index
         });
-        self.chains[index].expired = self.chains[index].length;
+        self.chains[index].length += 1;
+        let entries = Rc::make_mut(clock);
+        entries.resize(entries.len().max(index + 1), 0);
+        entries[index] = self.chains[index].length;
         index
     }
 

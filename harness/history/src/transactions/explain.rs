@@ -102,21 +102,24 @@ impl Explainer<'_> {
         transactions.extend(self.witness(&cycle[0]));
         let mut steps: Vec<_> = cycle.iter().map(|&edge| Step { edge, basis: Basis::Observed }).collect();
         steps[0].basis = reason.map_or(Basis::Observed, Basis::Cycle);
-        let mut summary = format!(
+        let summary = format!(
             "{} must see the writes of {}, but misses one: {}.",
             self.name(cycle[0].from),
             self.name(cycle[0].to),
             self.path(&cycle)
         );
-        for premise in &premises {
-            let (reader, seen) = (self.name(premise[0].from), self.describe_write(premise[0].later));
-            let [writer, later] = [premise[0].to, self.versions.get(premise[0].earlier).writer].map(|id| self.name(id));
-            let (read, sight) = (self.describe_read(premise[0].earlier), self.path(&premise[1..]));
-            write!(summary, " {writer} precedes {later}, since it {seen}, and {reader} {read} after {sight}.")
-                .expect("a string takes any text");
-        }
         let edges = steps.iter().map(|step| (step.edge, self.inferred_reason(step))).collect();
-        finding(anomaly, summary, transactions, edges)
+        let mut found = finding(anomaly, summary, transactions, edges);
+        for premise in &premises {
+            let Edge { from: reader, to: writer, earlier: returned, later: seen, .. } = premise[0];
+            let involved = [reader, writer, self.versions.get(returned).writer];
+            let [reader, writer, later] = involved.map(|id| self.name(id));
+            let [seen, read] = [self.describe_write(seen), self.describe_read(returned)];
+            let sight = self.path(&premise[1..]);
+            let text = format!("{writer} precedes {later}, since it {seen}, and {reader} {read} after {sight}.");
+            found.explained = found.explained.sentence(text, &involved.map(|id| id as usize));
+        }
+        found
     }
 
     fn lost_update(&self, read: Id, updates: [Id; 2]) -> Finding {

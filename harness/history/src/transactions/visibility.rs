@@ -50,7 +50,7 @@ struct Check<'a> {
     sights: Graph,
     /// The versions that each transaction installed, sorted by key.
     writes: Vec<Id>,
-    /// The orders that follow from what transactions see.
+    /// The orders that follow from what transactions see. Their edges are the last of the dependencies.
     inferred: Vec<Inference>,
     /// A read that misses a version in every order.
     missed: Option<Inference>,
@@ -96,6 +96,8 @@ impl<'a> Check<'a> {
             self.missed.get_or_insert(Inference { read, seen });
         } else {
             self.inferred.push(Inference { read, seen });
+            let [from, to] = [other.writer, returned.writer];
+            self.dependencies.edges.push(Edge { from, to, kind: Kind::WriteWrite, earlier: seen, later: read.version });
         }
     }
 
@@ -137,21 +139,46 @@ impl<'a> Check<'a> {
         Ok(())
     }
 
-    /// Compares each read with the latest version that it sees on each chain, in a topological order.
+    /// Infers orders of versions until a topological order agrees with all that transactions see, or none exists.
+    ///
+    /// Only a version that follows the one that was read can contradict the order, so a round looks at few. If one
+    /// does, the order changes, and another round follows. Late rounds also look at versions that come earlier, and at
+    /// last at all, which bounds their number.
     fn order_by_causes(&mut self, table: &Table, must_stop: &dyn Fn() -> bool) -> Result<(), Stopped> {
-        let versions = self.versions;
-        let writes = std::mem::take(&mut self.writes);
-        let write_offsets = self.offsets(writes.iter().map(|&id| versions.get(id).writer));
-        let read_offsets = self.offsets(versions.reads.iter().map(|read| read.reader));
-        let ranks = self.sights.ranks(&self.dependencies.completions);
-        let mut sorted: Vec<usize> = (0..ranks.len()).collect();
-        sorted.sort_unstable_by_key(|&node| ranks[node]);
-        let mut horizons = ranks;
-        for &node in sorted.iter().rev() {
-            let reached = self.sights.links(node as Id).iter().map(|link| horizons[link.to as usize]);
-            horizons[node] = reached.fold(horizons[node], Id::max);
+        let growing = std::iter::successors(Some(1_024), |margin: &Id| Some(margin.saturating_mul(16)));
+        for margin in std::iter::repeat_n(0, NARROW_ROUNDS).chain(growing) {
+            let Dependencies { nodes, edges, completions, .. } = &self.dependencies;
+            let ranks = Graph::new(*nodes, edges, Shape::Atomic, |_| true).ranks(completions);
+            // The nodes of a cycle share a rank.
+            if !ranks.contains(&nodes.saturating_sub(1)) {
+                break;
+            }
+            let known = self.dependencies.edges.len();
+            self.pass_clocks(table, &ranks, margin, must_stop)?;
+            let agrees = |edge: &Edge| ranks[edge.from as usize] < ranks[edge.to as usize];
+            if self.missed.is_some() || self.dependencies.edges[known..].iter().all(agrees) {
+                break;
+            }
         }
-        let mut clocks = Clocks::new(table, versions, horizons);
+        Ok(())
+    }
+
+    /// Compares each read with the latest version that it sees on each chain, in a topological order.
+    fn pass_clocks(
+        &mut self,
+        table: &Table,
+        ranks: &[Id],
+        margin: Id,
+        must_stop: &dyn Fn() -> bool,
+    ) -> Result<(), Stopped> {
+        let versions = self.versions;
+        let write_offsets = self.offsets(self.writes.iter().map(|&id| versions.get(id).writer));
+        let read_offsets = self.offsets(versions.reads.iter().map(|read| read.reader));
+        let mut sorted = vec![0; ranks.len()];
+        for (node, &rank) in ranks.iter().enumerate() {
+            sorted[rank as usize] = node;
+        }
+        let mut clocks = Clocks::new(table, versions, ranks, margin);
         for (rank, node) in sorted.into_iter().enumerate() {
             if rank % POLL_INTERVAL == 0 && must_stop() {
                 return Err(Stopped);
@@ -162,28 +189,19 @@ impl<'a> Check<'a> {
                     self.infer(read, seen);
                 }
             }
-            let links = self.sights.links(node as Id);
-            let written = &writes[write_offsets[node]..write_offsets[node + 1]];
-            if !written.is_empty() && !links.is_empty() {
-                clocks.add(node as Id, rank as Id, written, &mut clock);
-            }
-            for link in links {
+            clocks.add(node, &self.writes[write_offsets[node]..write_offsets[node + 1]], &mut clock);
+            for link in self.sights.links(node as Id) {
                 clocks.pass(&clock, link.to);
             }
         }
         Ok(())
     }
 
-    fn into_miss(mut self) -> Option<Miss> {
+    fn into_miss(self) -> Option<Miss> {
         if let Some(missed) = self.missed {
             return Some(Miss { cycle: self.cycle_of(missed), reason: None, premises: Vec::new() });
         }
-        let writer = |version| self.versions.get(version).writer;
-        let first = self.dependencies.edges.len();
-        self.dependencies.edges.extend(self.inferred.iter().map(|&Inference { read, seen }| {
-            let (earlier, later) = (seen, read.version);
-            Edge { from: writer(earlier), to: writer(later), kind: Kind::WriteWrite, earlier, later }
-        }));
+        let first = self.dependencies.edges.len() - self.inferred.len();
         let edges = &self.dependencies.edges;
         let graph = Graph::new(self.dependencies.nodes, edges, Shape::Atomic, |_| true);
         let components = graph.components();
@@ -220,5 +238,7 @@ impl<'a> Check<'a> {
     }
 }
 
+/// Number of rounds that look only at the versions that contradict the order.
+const NARROW_ROUNDS: usize = 12;
 /// Number of transactions between two looks at the limits.
 const POLL_INTERVAL: usize = 256;
