@@ -427,7 +427,10 @@ fn read_workload(root: &Table<'_>, names: &Names) -> Result<Selection, Wrong> {
     item.table(&[&["name"], selection.options()].concat())?;
     for entry in entries.iter().filter(|entry| entry.key != "name") {
         let refuse = |reason| entry.wrong(format!("`{}` cannot have this value", entry.key), reason);
-        selection.set(entry.key, &entry.text(names)?).map_err(refuse)?;
+        let is_list = entry.key == "accept" && entry.is_list();
+        let items = if is_list { entry.list("a list of anomalies")? } else { vec![entry.clone()] };
+        let values = items.iter().map(|item| item.text(names)).collect::<Result<Vec<_>, _>>()?;
+        selection.set(entry.key, &values.join(",")).map_err(refuse)?;
     }
     Ok(selection)
 }

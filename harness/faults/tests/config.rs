@@ -57,6 +57,20 @@ fn a_mistake_is_shown_with_its_line_and_its_cause() {
 }
 
 #[test]
+fn a_workload_takes_numbers_and_a_list_of_anomalies() {
+    let with = |lines: &str| {
+        let table = FILE.find("[workload]").unwrap();
+        let next = table + FILE[table..].find("\n\n").unwrap();
+        parse(&format!("{}[workload]\nname = 'list-append'\n{lines}{}", &FILE[..table], &FILE[next..]))
+    };
+    with("min_steps = 6\nmax_steps = 8\naccept = ['G2-item', 'G-single']").unwrap();
+    for (line, cause) in [("keys = 0", "from 1 to 1000"), ("keys = [1]", "a list"), ("accept = ['G0', 'G9']", "`G9`")] {
+        let error = with(line).unwrap_err();
+        assert!(error.contains(cause), "{line}: {error}");
+    }
+}
+
+#[test]
 fn graceful_stops_and_upgrades_must_be_asked_for() {
     let has = |text: &str| {
         let faults = parse(text).unwrap().plan(1).faults;

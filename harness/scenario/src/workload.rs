@@ -3,21 +3,26 @@
 //! The functions and values are those of Jepsen, except for locks. docs/reference/workloads.md lists them.
 
 mod lock;
+mod messages;
+mod options;
 pub(crate) mod selection;
 mod simple;
 #[cfg(test)]
 mod tests;
+mod transactions;
 
 pub use lock::{fenced_lock, lock};
+pub use messages::{kafka, total_queue};
 pub use selection::Selection;
 pub use simple::{bank, kv, long_fork, queue, unique_ids};
+pub use transactions::{list_append, multi_register, rw_register};
 
 use crate::Rng;
 use crate::run::FinalReads;
+use options::Options;
 use proofmark_history::durability;
 use proofmark_history::invariants::{self, Invariant};
 use proofmark_history::objects::{self, Model};
-use proofmark_history::transactions::{self, Consistency};
 use proofmark_history::{CheckResult, HistoryError, Limits, Outcome, RecordedHistory, Value};
 
 /// The requests of one run, and the checker of its history.
@@ -65,6 +70,41 @@ pub trait Workload {
     fn check(&self, history: &RecordedHistory, limits: &Limits) -> Result<CheckResult, HistoryError>;
 }
 
+/// Lets the workload of a [`Selection`] be used wherever that of a function can.
+impl Workload for Box<dyn Workload + Send> {
+    fn generate(&mut self, client: usize, rng: &mut Rng) -> Request {
+        (**self).generate(client, rng)
+    }
+
+    fn generate_read(&mut self, client: usize, rng: &mut Rng) -> Option<Request> {
+        (**self).generate_read(client, rng)
+    }
+
+    fn use_one_key(&mut self) {
+        (**self).use_one_key();
+    }
+
+    fn observe(&mut self, client: usize, outcome: Outcome, result: &Value) {
+        (**self).observe(client, outcome, result);
+    }
+
+    fn holds_lock(&self, client: usize) -> Option<bool> {
+        (**self).holds_lock(client)
+    }
+
+    fn final_requests(&self) -> Vec<Request> {
+        (**self).final_requests()
+    }
+
+    fn final_reads(&self) -> FinalReads {
+        (**self).final_reads()
+    }
+
+    fn check(&self, history: &RecordedHistory, limits: &Limits) -> Result<CheckResult, HistoryError> {
+        (**self).check(history, limits)
+    }
+}
+
 /// The invocation of an operation.
 #[derive(Clone, Debug, PartialEq, Eq)]
 #[non_exhaustive]
@@ -87,12 +127,12 @@ impl Request {
 /// Returns a workload of linearizable registers with the keys 0 to 3. `write` stores a value that no other write has.
 /// `read` returns the value, or `nil` before the first write.
 pub fn register() -> impl Workload {
-    Registers::default()
+    Registers::new(&Options::default())
 }
 
 /// Like [`register`], with `cas [old new]`. It must fail if the register has another value than `old`.
 pub fn cas_register() -> impl Workload {
-    Registers { has_cas: true, ..Registers::default() }
+    Registers::with_cas(&Options::default())
 }
 
 /// Returns a workload of one set that loses no element. `add` inserts a new element, and `read` returns a list of all.
@@ -101,42 +141,50 @@ pub fn set() -> impl Workload {
     Accumulator::new(Invariant::SetFull)
 }
 
+/// Like [`set`], with the names of Maelstrom: `broadcast` sends a new message to all nodes, and `read` returns a list
+/// of those that the client's node has received.
+pub fn broadcast() -> impl Workload {
+    Accumulator { thins_reads: true, ..Accumulator::new(Invariant::Broadcast) }
+}
+
 /// Returns a workload of one counter, which starts at 0. `add` increases it, and `read` returns it. No read may miss a
 /// completed `add`, or count one twice.
 pub fn counter() -> impl Workload {
     Accumulator::new(Invariant::Counter)
 }
 
-/// Returns a workload of transactions on lists, which must have a level of consistency. The value of `txn` is a list of
-/// steps, each `[append KEY VALUE]` or `[r KEY nil]`. It returns the steps with the lists that were read.
-pub fn list_append(level: Consistency) -> impl Workload {
-    Transactions::new(Objects::Lists(level))
-}
-
-/// Like [`list_append`], with registers and the step `[w KEY VALUE]`.
-pub fn rw_register(level: Consistency) -> impl Workload {
-    Transactions::new(Objects::Registers(level))
-}
-
-/// Like [`rw_register`], with the keys 0 to 3. The transactions must be linearizable.
-pub fn multi_register() -> impl Workload {
-    Transactions::new(Objects::MultiRegister)
-}
-
-#[derive(Default)]
 struct Registers {
     has_cas: bool,
     has_one_key: bool,
     written: i64,
     /// The value of the latest write to each key, which a `cas` expects.
-    latest: [i64; KEYS],
+    latest: Vec<i64>,
 }
 
 impl Registers {
+    fn new(options: &Options) -> Self {
+        Self { has_cas: false, has_one_key: false, written: 0, latest: vec![0; options.key_count() as usize] }
+    }
+
+    fn with_cas(options: &Options) -> Self {
+        Self { has_cas: true, ..Self::new(options) }
+    }
+
     /// Draws a key. Low keys are contended. High keys are rarely written, so the loss of a write is seen before the
     /// next one.
     fn key(&self, rng: &mut Rng) -> usize {
-        if self.has_one_key { 0 } else { rng.below(1 << KEYS).max(1).leading_zeros() as usize + KEYS - 64 }
+        if self.has_one_key {
+            return 0;
+        }
+        let quarter = match rng.below(8) {
+            4.. => 0,
+            2 | 3 => 1,
+            1 => 2,
+            0 => 3,
+        };
+        let [first, end] = [quarter, quarter + 1].map(|quarter| quarter * self.latest.len() / 4);
+        // A quarter of one key takes no random number, since that would change the requests of saved plans.
+        if end - first > 1 { first + rng.below((end - first) as u64) as usize } else { first }
     }
 }
 
@@ -164,7 +212,7 @@ impl Workload for Registers {
     }
 
     fn final_requests(&self) -> Vec<Request> {
-        (0..KEYS as u64).map(|key| Request::new("read", integer(key), Value::NIL)).collect()
+        (0..self.latest.len() as u64).map(|key| Request::new("read", integer(key), Value::NIL)).collect()
     }
 
     fn check(&self, history: &RecordedHistory, limits: &Limits) -> Result<CheckResult, HistoryError> {
@@ -172,7 +220,7 @@ impl Workload for Registers {
     }
 }
 
-/// A set or a counter.
+/// A set, a broadcast or a counter.
 struct Accumulator {
     invariant: Invariant,
     options: invariants::Options,
@@ -194,7 +242,7 @@ impl Workload for Accumulator {
         }
         self.added += 1;
         let value = if self.invariant == Invariant::Counter { 1 + integer(rng.below(5)) } else { self.added };
-        Request::new("add", Value::NIL, value)
+        Request::new(if self.invariant == Invariant::Broadcast { "broadcast" } else { "add" }, Value::NIL, value)
     }
 
     /// A client that only read a set would make the size of the history quadratic.
@@ -209,94 +257,13 @@ impl Workload for Accumulator {
     fn final_reads(&self) -> FinalReads {
         match self.invariant {
             Invariant::SetFull if self.options.linearizable => FinalReads::Fresh,
-            Invariant::SetFull => FinalReads::Lagging(durability::Objects::Sets),
+            Invariant::SetFull | Invariant::Broadcast => FinalReads::Lagging(durability::Objects::Sets),
             _ => FinalReads::Unmarked,
         }
     }
 
     fn check(&self, history: &RecordedHistory, limits: &Limits) -> Result<CheckResult, HistoryError> {
         invariants::check(history, self.invariant, &self.options, limits)
-    }
-}
-
-struct Transactions {
-    objects: Objects,
-    /// Number of keys that are in use at a time.
-    keys: u64,
-    written: i64,
-}
-
-#[derive(Clone, Copy, PartialEq, Eq)]
-enum Objects {
-    Lists(Consistency),
-    Registers(Consistency),
-    MultiRegister,
-}
-
-impl Transactions {
-    fn new(objects: Objects) -> Self {
-        Self { objects, keys: KEYS as u64, written: 0 }
-    }
-
-    fn key(&self, rng: &mut Rng) -> i64 {
-        self.first_key() + integer(rng.below(self.keys))
-    }
-
-    /// Returns the lowest key in use. It rises, so that the lists stay short.
-    fn first_key(&self) -> i64 {
-        if self.objects == Objects::MultiRegister { 0 } else { self.written / 16 }
-    }
-}
-
-impl Workload for Transactions {
-    fn generate(&mut self, _: usize, rng: &mut Rng) -> Request {
-        let steps = (0..=rng.below(4)).map(|_| {
-            let key = self.key(rng);
-            if rng.one_in(2) {
-                return step("r", key, Value::NIL);
-            }
-            self.written += 1;
-            step(if matches!(self.objects, Objects::Lists(_)) { "append" } else { "w" }, key, self.written.into())
-        });
-        Request::new("txn", Value::NIL, Value::list(steps))
-    }
-
-    fn generate_read(&mut self, _: usize, rng: &mut Rng) -> Option<Request> {
-        let steps = (0..=rng.below(4)).map(|_| step("r", self.key(rng), Value::NIL));
-        Some(Request::new("txn", Value::NIL, Value::list(steps)))
-    }
-
-    /// Most anomalies of transactions need two keys, so two stay in use.
-    fn use_one_key(&mut self) {
-        self.keys = 2;
-    }
-
-    fn final_requests(&self) -> Vec<Request> {
-        let reads = (0..self.first_key() + integer(KEYS as u64)).map(|key| step("r", key, Value::NIL));
-        vec![Request::new("txn", Value::NIL, Value::list(reads))]
-    }
-
-    fn final_reads(&self) -> FinalReads {
-        match self.objects {
-            Objects::MultiRegister => FinalReads::Unmarked,
-            Objects::Lists(Consistency::StrictSerializable) | Objects::Registers(Consistency::StrictSerializable) => {
-                FinalReads::Fresh
-            }
-            Objects::Lists(_) => FinalReads::Lagging(durability::Objects::Lists),
-            Objects::Registers(_) => FinalReads::Lagging(durability::Objects::Registers),
-        }
-    }
-
-    fn check(&self, history: &RecordedHistory, limits: &Limits) -> Result<CheckResult, HistoryError> {
-        match self.objects {
-            Objects::Lists(level) => transactions::check(history, transactions::Workload::ListAppend, level, limits),
-            Objects::Registers(level) => {
-                transactions::check(history, transactions::Workload::RwRegister, level, limits)
-            }
-            Objects::MultiRegister => {
-                objects::check(history, Model::MultiRegister, &objects::Options::default(), limits)
-            }
-        }
     }
 }
 
@@ -307,5 +274,3 @@ fn step(function: &str, key: i64, value: Value) -> Value {
 fn integer(small: u64) -> i64 {
     small.cast_signed()
 }
-
-const KEYS: usize = 4;

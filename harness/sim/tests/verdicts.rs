@@ -116,10 +116,11 @@ fn a_stale_read_is_no_loss_if_the_run_ends_early() {
 fn a_restart_may_not_lose_writes_at_any_level() {
     let report = simulation(|cluster| {
         let (starts, values) = (count_starts(cluster), RefCell::new(BTreeMap::new()));
-        let workload = workload::rw_register(Consistency::ReadCommitted);
+        let mut selection = workload::Selection::new("rw-register").unwrap();
+        selection.set("consistency", Consistency::ReadCommitted.name()).unwrap();
         cluster.clients(
             1,
-            workload,
+            selection.build(),
             async |_| Ok(()),
             async move |(), request| {
                 let steps = request.value.items().unwrap().map(|step| {

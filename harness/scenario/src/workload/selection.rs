@@ -3,10 +3,12 @@
 //! A new workload implements [`Workload`], with its generator, its final requests and its checker, and gets a row in
 //! `WORKLOADS`. Tools know workloads only through that trait and these tables.
 
-use super::{Accumulator, Workload};
+use super::messages::Logs;
+use super::simple::{Bank, LongFork, Strings};
+use super::transactions::{Objects, Transactions};
+use super::{Accumulator, Options, Registers, Workload};
 use proofmark_history::Value;
 use proofmark_history::invariants::Invariant;
-use proofmark_history::transactions::Consistency;
 
 /// A workload's name and options, as a user gives them.
 ///
@@ -15,25 +17,26 @@ use proofmark_history::transactions::Consistency;
 ///
 /// let mut selection = Selection::new("list-append").unwrap();
 /// selection.set("consistency", "snapshot-isolation").unwrap();
+/// selection.set("max_steps", "8").unwrap();
 /// assert_eq!(selection.build().final_requests()[0].function, "txn");
 /// assert_eq!(selection.set("linearizable", "true").unwrap_err(), "`list-append` has no option `linearizable`");
 /// ```
 #[derive(Clone, Debug)]
 pub struct Selection {
     row: &'static Row,
-    consistency: Consistency,
-    linearizable: bool,
-    negative_balances: bool,
+    options: Options,
 }
 
 #[derive(Debug)]
 struct Row {
     name: &'static str,
     options: &'static [&'static str],
+    /// The least value of the option `keys`.
+    fewest_keys: u64,
     build: Build,
 }
 
-type Build = fn(&Selection) -> Box<dyn Workload + Send>;
+type Build = fn(&Options) -> Box<dyn Workload + Send>;
 
 /// The value that a client must return when an operation succeeds.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -61,7 +64,7 @@ impl Selection {
     /// Returns the workload of a name with its default options, or `None` if there is no such workload.
     pub fn new(name: &str) -> Option<Self> {
         let row = WORKLOADS.iter().find(|row| row.name == name)?;
-        Some(Self { row, consistency: Consistency::Serializable, linearizable: false, negative_balances: false })
+        Some(Self { row, options: Options::default() })
     }
 
     /// Returns the name.
@@ -74,52 +77,52 @@ impl Selection {
         self.row.options
     }
 
-    /// Sets an option.
+    /// Sets an option. docs/reference/workloads.md lists the options and their limits.
     ///
     /// # Errors
     /// If the workload has no such option, or the option no such value.
     pub fn set(&mut self, option: &str, value: &str) -> Result<(), String> {
-        let flag = || value.parse().map_err(|_| format!("`{option}` is true or false, not `{value}`"));
-        match self.options().iter().find(|&&known| known == option) {
-            None => return Err(format!("`{}` has no option `{option}`", self.name())),
-            Some(&"linearizable") => self.linearizable = flag()?,
-            Some(&"negative_balances") => self.negative_balances = flag()?,
-            Some(_) => {
-                let levels = Consistency::ALL.map(Consistency::name).join(", ");
-                let level = Consistency::ALL.into_iter().find(|level| level.name() == value);
-                self.consistency = level.ok_or_else(|| format!("there is no level `{value}`; use one of {levels}"))?;
-            }
+        if !self.options().contains(&option) {
+            return Err(format!("`{}` has no option `{option}`", self.name()));
         }
-        Ok(())
+        self.options.set(option, value, self.row.fewest_keys)
     }
 
     /// Returns the workload for one run.
     pub fn build(&self) -> Box<dyn Workload + Send> {
-        (self.row.build)(self)
+        (self.row.build)(&self.options)
     }
 }
 
 const WORKLOADS: &[Row] = &[
-    row("register", &[], |_| Box::new(super::register())),
-    row("cas-register", &[], |_| Box::new(super::cas_register())),
-    row("multi-register", &[], |_| Box::new(super::multi_register())),
-    row("kv", &[], |_| Box::new(super::kv())),
+    row("register", &["keys"], |it| Box::new(Registers::new(it))),
+    row("cas-register", &["keys"], |it| Box::new(Registers::with_cas(it))),
+    row("multi-register", &["keys", "min_steps", "max_steps"], |it| {
+        Box::new(Transactions::new(Objects::MultiRegister, it))
+    }),
+    row("kv", &["keys"], |it| Box::new(Strings::new(it))),
     row("queue", &[], |_| Box::new(super::queue())),
+    row("total-queue", &[], |_| Box::new(super::total_queue())),
+    row("kafka", &["keys", "writes_per_key"], |it| Box::new(Logs::new(it))),
     row("set", &["linearizable"], |it| Box::new(long_running_set(it.linearizable))),
-    row("counter", &[], |_| Box::new(super::counter())),
-    row("bank", &["negative_balances"], |it| Box::new(super::bank(it.negative_balances))),
+    row("broadcast", &[], |_| Box::new(super::broadcast())),
+    row("counter", &["linearizable"], |it| Box::new(counter(it.linearizable))),
+    Row { fewest_keys: 2, ..row("bank", &["negative_balances", "keys"], |it| Box::new(Bank::new(it))) },
     row("unique-ids", &[], |_| Box::new(super::unique_ids())),
-    row("long-fork", &[], |_| Box::new(super::long_fork())),
-    row("list-append", &["consistency"], |it| Box::new(super::list_append(it.consistency))),
-    row("rw-register", &["consistency"], |it| Box::new(super::rw_register(it.consistency))),
+    Row { fewest_keys: 2, ..row("long-fork", &["keys"], |it| Box::new(LongFork::new(it))) },
+    row("list-append", OF_TRANSACTIONS, |it| Box::new(Transactions::new(Objects::Lists, it))),
+    row("rw-register", OF_TRANSACTIONS, |it| Box::new(Transactions::new(Objects::Registers, it))),
     row("lock", &[], |_| Box::new(super::lock())),
     row("fenced-lock", &[], |_| Box::new(super::fenced_lock())),
 ];
 
+const OF_TRANSACTIONS: &[&str] =
+    &["consistency", "linearizable_keys", "accept", "keys", "min_steps", "max_steps", "writes_per_key"];
+
 /// Returns the value that a function of these workloads needs as its result.
 pub fn returns(function: &str) -> Returns {
     match function {
-        "read" | "dequeue" | "txn" => Returns::Integers,
+        "read" | "dequeue" | "drain" | "send" | "poll" | "txn" => Returns::Integers,
         "get" | "generate" => Returns::Anything,
         _ => Returns::Nothing,
     }
@@ -129,14 +132,20 @@ pub fn returns(function: &str) -> Returns {
 pub fn is_update(function: &str, argument: &Value) -> bool {
     let writes = |step: &Value| step.as_tuple().is_some_and(|[function, _, _]| function.as_text() != Some("r"));
     match function {
-        "read" | "get" | "hold" | "release" => false,
+        "read" | "get" | "poll" | "assign" | "hold" | "release" => false,
         "txn" => argument.as_mixed_list().is_some_and(|steps| steps.iter().any(writes)),
         _ => true,
     }
 }
 
 const fn row(name: &'static str, options: &'static [&'static str], build: Build) -> Row {
-    Row { name, options, build }
+    Row { name, options, fewest_keys: 1, build }
+}
+
+fn counter(is_linearizable: bool) -> Accumulator {
+    let mut counter = Accumulator::new(Invariant::Counter);
+    counter.options.linearizable = is_linearizable;
+    counter
 }
 
 fn long_running_set(is_linearizable: bool) -> Accumulator {

@@ -1,6 +1,6 @@
 //! The workloads of strings, queues, accounts, IDs and long forks.
 
-use super::{KEYS, Request, Workload, integer, step};
+use super::{Options, Request, Workload, integer, step};
 use crate::Rng;
 use crate::run::FinalReads;
 use proofmark_history::durability::Objects;
@@ -12,7 +12,7 @@ use std::collections::BTreeSet;
 /// Returns a workload of linearizable strings with the keys 0 to 3. `put` replaces a string, `append` extends it, and
 /// `get` returns it, or `nil` if it is empty.
 pub fn kv() -> impl Workload {
-    Strings { keys: KEYS as u64, written: 0 }
+    Strings::new(&Options::default())
 }
 
 /// Returns a workload of one linearizable queue. `enqueue` adds a new value, and `dequeue` removes and returns the
@@ -25,7 +25,7 @@ pub fn queue() -> impl Workload {
 /// `amount`, and must fail if it would overdraw an account, unless `negative_balances` allows that. `read` returns a
 /// map of all balances, whose total must be 100.
 pub fn bank(negative_balances: bool) -> impl Workload {
-    Bank { negative_balances }
+    Bank { negative_balances, accounts: ACCOUNTS }
 }
 
 /// Returns a workload in which `generate` returns a value that it has never returned before.
@@ -36,17 +36,25 @@ pub fn unique_ids() -> impl Workload {
 /// Returns a workload of registers that are written once. `write` takes `[[w KEY 1]]`. `read` takes a list of
 /// `[r KEY nil]` and returns it with the values. No two reads may see two writes in opposite orders.
 pub fn long_fork() -> impl Workload {
-    LongFork { written: 0 }
+    LongFork::new(&Options::default())
 }
 
-struct Strings {
+pub(super) struct Strings {
     keys: u64,
+    /// Number of keys that the requests use before the final ones.
+    used_keys: u64,
     written: u64,
+}
+
+impl Strings {
+    pub(super) fn new(options: &Options) -> Self {
+        Self { keys: options.key_count(), used_keys: options.key_count(), written: 0 }
+    }
 }
 
 impl Workload for Strings {
     fn generate(&mut self, _: usize, rng: &mut Rng) -> Request {
-        let key = integer(rng.below(self.keys));
+        let key = integer(rng.below(self.used_keys));
         if rng.one_in(2) {
             return Request::new("get", key, Value::NIL);
         }
@@ -55,15 +63,15 @@ impl Workload for Strings {
     }
 
     fn generate_read(&mut self, _: usize, rng: &mut Rng) -> Option<Request> {
-        Some(Request::new("get", integer(rng.below(self.keys)), Value::NIL))
+        Some(Request::new("get", integer(rng.below(self.used_keys)), Value::NIL))
     }
 
     fn use_one_key(&mut self) {
-        self.keys = 1;
+        self.used_keys = 1;
     }
 
     fn final_requests(&self) -> Vec<Request> {
-        (0..KEYS as u64).map(|key| Request::new("get", integer(key), Value::NIL)).collect()
+        (0..self.keys).map(|key| Request::new("get", integer(key), Value::NIL)).collect()
     }
 
     fn check(&self, history: &RecordedHistory, limits: &Limits) -> Result<CheckResult, HistoryError> {
@@ -106,8 +114,15 @@ impl Workload for Queue {
     }
 }
 
-struct Bank {
+pub(super) struct Bank {
     negative_balances: bool,
+    accounts: u64,
+}
+
+impl Bank {
+    pub(super) fn new(options: &Options) -> Self {
+        Self { negative_balances: options.negative_balances, accounts: options.keys.unwrap_or(ACCOUNTS) }
+    }
 }
 
 impl Workload for Bank {
@@ -115,8 +130,8 @@ impl Workload for Bank {
         if rng.one_in(2) {
             return Request::new("read", Value::NIL, Value::NIL);
         }
-        let from = rng.below(ACCOUNTS);
-        let to = (from + 1 + rng.below(ACCOUNTS - 1)) % ACCOUNTS;
+        let from = rng.below(self.accounts);
+        let to = (from + 1 + rng.below(self.accounts - 1)) % self.accounts;
         let fields = [("from", from), ("to", to), ("amount", 1 + rng.below(5))];
         Request::new("transfer", Value::NIL, Value::map(fields.map(|(name, value)| (name, integer(value)))))
     }
@@ -135,7 +150,7 @@ impl Workload for Bank {
 
     fn check(&self, history: &RecordedHistory, limits: &Limits) -> Result<CheckResult, HistoryError> {
         let mut options = invariants::Options::default();
-        options.total = Some(integer(ACCOUNTS * OPENING_BALANCE));
+        options.total = Some(integer(self.accounts * OPENING_BALANCE));
         options.negative_balances = self.negative_balances;
         invariants::check(history, Invariant::Bank, &options, limits)
     }
@@ -153,14 +168,25 @@ impl Workload for UniqueIds {
     }
 }
 
-struct LongFork {
+pub(super) struct LongFork {
+    /// Number of keys that a read has.
+    group_size: i64,
     /// Number of writes, which is also the next key.
     written: i64,
 }
 
 impl LongFork {
+    pub(super) fn new(options: &Options) -> Self {
+        Self { group_size: integer(options.keys.unwrap_or(GROUP_SIZE)), written: 0 }
+    }
+
+    fn read_group(&self, group: i64) -> Request {
+        let keys = group * self.group_size..(group + 1) * self.group_size;
+        Request::new("read", Value::NIL, Value::list(keys.map(|key| step("r", key, Value::NIL))))
+    }
+
     fn latest_group(&self) -> i64 {
-        (self.written - 1).max(0) / GROUP
+        (self.written - 1).max(0) / self.group_size
     }
 }
 
@@ -171,15 +197,15 @@ impl Workload for LongFork {
             return Request::new("write", Value::NIL, Value::list([step("w", self.written - 1, 1.into())]));
         }
         // Only the group of the latest write can still fork.
-        read_group(self.latest_group())
+        self.read_group(self.latest_group())
     }
 
     fn generate_read(&mut self, _: usize, _: &mut Rng) -> Option<Request> {
-        Some(read_group(self.latest_group()))
+        Some(self.read_group(self.latest_group()))
     }
 
     fn final_requests(&self) -> Vec<Request> {
-        (0..=self.latest_group()).map(read_group).collect()
+        (0..=self.latest_group()).map(|group| self.read_group(group)).collect()
     }
 
     fn final_reads(&self) -> FinalReads {
@@ -191,14 +217,8 @@ impl Workload for LongFork {
     }
 }
 
-fn read_group(group: i64) -> Request {
-    let keys = group * GROUP..(group + 1) * GROUP;
-    Request::new("read", Value::NIL, Value::list(keys.map(|key| step("r", key, Value::NIL))))
-}
-
 /// The length of a queue at which both functions are about equally likely.
 const USUAL_LENGTH: u64 = 8;
 const ACCOUNTS: u64 = 5;
 const OPENING_BALANCE: u64 = 20;
-/// Number of keys that a read of `long-fork` has.
-const GROUP: i64 = 3;
+const GROUP_SIZE: u64 = 3;

@@ -2,6 +2,8 @@
 
 mod broken;
 mod database;
+mod messages;
+mod options;
 
 use super::{Request, Selection, Workload};
 use crate::Rng;
@@ -16,8 +18,8 @@ fn serial_run(
     mut execute: impl FnMut(usize, &Request) -> Option<Value>,
 ) -> (Validity, RecordedHistory) {
     let (mut workload, mut history, mut rng) = (selection.build(), HistoryBuilder::new(), Rng::of(1, &[]));
+    let mut process = 0;
     let mut perform = |request: &Request, is_lost| {
-        let process = super::integer(history.operations().len() as u64);
         let operation = history.invoke(process, request.function, request.value.clone(), Place::UNKNOWN);
         history.set_key(operation, request.key.clone());
         let (outcome, result) = match execute(operation, request) {
@@ -26,6 +28,7 @@ fn serial_run(
             None => (Outcome::Fail, Value::NIL),
         };
         history.complete(operation, outcome, result.clone(), Place::UNKNOWN);
+        process += i64::from(is_lost);
         (outcome, result)
     };
     for _ in 0..REQUESTS {
@@ -45,26 +48,37 @@ fn serial_run(
 fn each_workload_accepts_a_serial_database_and_rejects_a_split_one() {
     for &name in Selection::NAMES.iter().filter(|name| !name.ends_with("lock")) {
         let (selection, mut database) = (Selection::new(name).unwrap(), Database::new(name));
-        assert_eq!(serial_run(&selection, |_, request| database.execute(request)).0, Validity::Valid, "{name}");
+        assert_eq!(serial_run(&selection, |_, request| database.execute(0, request)).0, Validity::Valid, "{name}");
         // Each half of a split bank keeps its total, so that one allows overdrafts instead.
         let mut halves = [Database::new(name), Database::new(name)];
         halves[0].allows_overdrafts = true;
         let wrong =
-            |number: usize, request: &Request| halves[if name == "bank" { 0 } else { number % 2 }].execute(request);
+            |number: usize, request: &Request| halves[if name == "bank" { 0 } else { number % 2 }].execute(0, request);
         assert_eq!(serial_run(&selection, wrong).0, Validity::Violated, "{name}");
     }
 }
 
 #[test]
 fn the_final_requests_notice_lost_writes() {
-    for name in ["register", "cas-register", "multi-register", "kv", "queue", "set", "counter", "list-append"] {
+    for name in [
+        "register",
+        "cas-register",
+        "multi-register",
+        "kv",
+        "queue",
+        "total-queue",
+        "set",
+        "broadcast",
+        "counter",
+        "list-append",
+    ] {
         let (mut selection, mut database) = (Selection::new(name).unwrap(), Database::new(name));
         assert_eq!(selection.set("consistency", "strict-serializable").is_ok(), name == "list-append");
         let lossy = |number, request: &Request| {
             if number == REQUESTS {
                 database = Database::new(name);
             }
-            database.execute(request)
+            database.execute(0, request)
         };
         assert_eq!(serial_run(&selection, lossy).0, Validity::Violated, "{name}");
     }
@@ -79,13 +93,13 @@ fn an_option_allows_overdrafts() {
     );
     selection.set("negative_balances", "true").unwrap();
     database.allows_overdrafts = true;
-    assert_eq!(serial_run(&selection, |_, request| database.execute(request)).0, Validity::Valid);
+    assert_eq!(serial_run(&selection, |_, request| database.execute(0, request)).0, Validity::Valid);
 }
 
 #[test]
 fn the_reads_of_a_set_grow_linearly() {
     let mut database = Database::new("set");
-    let (_, history) = serial_run(&Selection::new("set").unwrap(), |_, request| database.execute(request));
+    let (_, history) = serial_run(&Selection::new("set").unwrap(), |_, request| database.execute(0, request));
     let elements: usize = history.operations().iter().filter_map(|it| Some(it.output().items()?.len())).sum();
     assert!(elements < 40 * REQUESTS, "{elements}");
 }

@@ -38,30 +38,33 @@ struct System {
     empty: Database,
     database: Database,
     replica: Database,
-    /// The updates that the replica lacks, each with its time.
-    backlog: VecDeque<(u64, Request)>,
+    /// The updates that the replica lacks, each with its time and its client.
+    backlog: VecDeque<(u64, usize, Request)>,
     rng: Rng,
 }
 
 impl System {
-    fn execute(&mut self, now: u64, request: &Request) -> Option<Value> {
-        while let Some((_, update)) = self.backlog.pop_front_if(|(time, _)| *time + LAG <= now) {
-            self.replica.execute(&update);
+    fn execute(&mut self, now: u64, client: usize, request: &Request) -> Option<Value> {
+        while let Some((_, writer, update)) = self.backlog.pop_front_if(|(time, ..)| *time + LAG <= now) {
+            self.replica.execute(writer, &update);
         }
         match (self.flaw, is_update(request)) {
             (Flaw::DoesNothing, _) => return Some(Value::NIL),
             (Flaw::Echoes, _) => return Some(request.value.clone()),
             (Flaw::Fails, true) => return None,
-            (Flaw::Lags | Flaw::Freezes, false) => return self.replica.execute(request),
-            (Flaw::Drops, true) if self.rng.one_in(5) => return self.database.clone().execute(request),
+            (Flaw::Lags | Flaw::Freezes, false) => return self.replica.execute(client, request),
+            (Flaw::Drops, true) if self.rng.one_in(5) => return self.database.clone().execute(client, request),
             (Flaw::Repeats, true) if self.rng.one_in(5) => {
-                return self.database.execute(request).inspect(|_| drop(self.database.execute(request)));
+                return self
+                    .database
+                    .execute(client, request)
+                    .inspect(|_| drop(self.database.execute(client, request)));
             }
             (Flaw::Freezes, true) if now >= FAULTS / 2 => {}
-            (_, true) => self.backlog.push_back((now, request.clone())),
+            (_, true) => self.backlog.push_back((now, client, request.clone())),
             (_, false) => {}
         }
-        self.database.execute(request)
+        self.database.execute(client, request)
     }
 }
 
@@ -82,7 +85,7 @@ fn verdict(selection: &Selection, flaw: Flaw, seed: u64) -> &'static str {
         }
         let client = now as usize % CLIENTS;
         if let Some((_, request)) = session.invoke(client, &mut rng, Duration::from_millis(now)) {
-            let result = system.execute(now, &request);
+            let result = system.execute(now, client, &request);
             let outcome = if result.is_some() { Outcome::Ok } else { Outcome::Fail };
             session.complete(client, Answer { outcome, value: result.into(), error: None }, Duration::from_millis(now));
         }
@@ -105,21 +108,40 @@ fn verdict(selection: &Selection, flaw: Flaw, seed: u64) -> &'static str {
     }
 }
 
-/// Returns each workload at each of its levels, with its name in the table.
-fn rows() -> Vec<(String, Selection)> {
-    let mut rows = Vec::new();
+/// Returns each workload at each of its levels and with each of its flags, together with the name of that variant.
+fn variants() -> Vec<(&'static str, Selection)> {
+    let mut variants = Vec::new();
     for &name in Selection::NAMES {
         let selection = Selection::new(name).unwrap();
-        let with = |option, value, label: &str| {
+        let with = |option, value| {
             let mut selection = selection.clone();
-            selection.set(option, value).unwrap();
-            (format!("`{name}`, {label}"), selection)
+            selection.set(option, value).ok().map(|()| selection)
         };
         if selection.options().contains(&"consistency") {
-            rows.extend(Consistency::ALL.map(|level| with("consistency", level.name(), level.name())));
+            let levels = Consistency::LEVELS.iter().map(|level| level.name());
+            variants.extend(levels.map(|level| (level, with("consistency", level).unwrap())));
         } else {
-            rows.push((format!("`{name}`"), selection.clone()));
-            rows.extend(selection.options().iter().map(|option| with(option, "true", option)));
+            variants.push(("", selection.clone()));
+        }
+        variants.extend(FLAGS.into_iter().filter_map(|flag| Some((flag, with(flag, "true")?))));
+    }
+    variants
+}
+
+/// Returns the rows of the table, each with its name. The levels of a workload that have the verdicts of its default
+/// level share one row.
+fn rows() -> Vec<(String, [&'static str; FLAWS.len()])> {
+    let verdicts = |selection: &Selection| FLAWS.map(|flaw| verdict(selection, flaw, 0));
+    let mut rows = Vec::new();
+    for variants in variants().chunk_by(|one, other| one.1.name() == other.1.name()) {
+        let name = variants[0].1.name();
+        let usual = verdicts(&Selection::new(name).unwrap());
+        rows.push((format!("`{name}`"), usual));
+        for (variant, selection) in variants.iter().filter(|(variant, _)| !variant.is_empty()) {
+            let own = verdicts(selection);
+            if own != usual || FLAGS.contains(variant) {
+                rows.push((format!("`{name}`, {variant}"), own));
+            }
         }
     }
     rows
@@ -127,8 +149,9 @@ fn rows() -> Vec<(String, Selection)> {
 
 #[test]
 fn a_correct_system_passes_every_workload() {
-    for (name, selection) in rows() {
-        assert_eq!([0, 1, 2].map(|seed| verdict(&selection, Flaw::None, seed)), ["**ok**"; 3], "{name}");
+    for (variant, selection) in variants() {
+        let name = selection.name();
+        assert_eq!([0, 1, 2].map(|seed| verdict(&selection, Flaw::None, seed)), ["**ok**"; 3], "{name} {variant}");
     }
 }
 
@@ -136,8 +159,8 @@ fn a_correct_system_passes_every_workload() {
 fn broken_systems_get_the_verdicts_that_the_manual_states() {
     let mut table = format!("| Workload | {} |\n", FLAWS.map(|flaw| format!("{flaw:?}")).join(" | "));
     table = table.replace("DoesNothing", "Does nothing") + &"| --- ".repeat(1 + FLAWS.len()) + "|\n";
-    for (name, selection) in rows() {
-        writeln!(table, "| {name} | {} |", FLAWS.map(|flaw| verdict(&selection, flaw, 0)).join(" | ")).unwrap();
+    for (name, verdicts) in rows() {
+        writeln!(table, "| {name} | {} |", verdicts.join(" | ")).unwrap();
     }
     let manual = std::fs::read_to_string(concat!(env!("CARGO_MANIFEST_DIR"), "/../../docs/reference/workloads.md"));
     assert!(manual.unwrap().contains(&format!("\n{table}\n")), "the manual has another table than this:\n{table}");
@@ -153,6 +176,7 @@ const FLAWS: [Flaw; 8] = [
     Flaw::Freezes,
     Flaw::Fails,
 ];
+const FLAGS: [&str; 3] = ["linearizable", "linearizable_keys", "negative_balances"];
 const CLIENTS: usize = 3;
 /// The length of the phase with faults, and the delay of the replica. Each millisecond has one request.
 const FAULTS: u64 = 900;
