@@ -5,6 +5,7 @@ mod decide;
 mod explain;
 mod hints;
 mod multi_register;
+mod prefix;
 mod spec;
 mod strings;
 mod sweep;
@@ -21,7 +22,8 @@ use crate::evidence::{self, Observations};
 use crate::{Anomaly, CheckResult, HistoryError, Limits, Operation, Outcome, RecordedHistory, Value};
 use decide::Key;
 use hints::Hints;
-use spec::{Rules, Spec};
+use prefix::{Effort, Prefix, first_violation};
+use spec::{Action, Rules, Spec};
 use std::sync::atomic::{AtomicUsize, Ordering};
 use unique::Finding;
 
@@ -77,7 +79,8 @@ pub struct Options {
     pub failed_cas_compares: bool,
 }
 
-/// Checks each key, in parallel, and reports an anomaly for each that is not linearizable.
+/// Checks each key, in parallel, and reports an anomaly for each that is not linearizable. It explains the first
+/// response of its key that no order explains, and the anomalies are in the order of these responses.
 ///
 /// The result is [vacuous](CheckResult::is_vacuous) unless a read and a write succeeded, a `dequeue` returned a value,
 /// or a lock was acquired twice.
@@ -90,33 +93,66 @@ pub fn check(
     options: &Options,
     limits: &Limits,
 ) -> Result<CheckResult, HistoryError> {
-    let spec = Spec::of(model, options);
-    let rules = Rules::of(history, model, options);
-    validate(history, &|operation| rules.action(operation).map(drop))?;
-    // Actions are made on demand: stored, they would take most of the memory of the check of unique values.
-    let action = |index: usize| rules.action(&history.operations()[index]).ok().flatten();
-    let has_registers = matches!(model, Model::Register | Model::CasRegister | Model::MultiRegister);
-    let mut result = check_each_key(history, limits, &|indices| {
-        let finding = unique::check(history, model, &spec.initial, indices, &action);
-        if matches!(finding, Some(Finding::Valid)) {
-            return Ok(None);
-        }
-        with_steps(indices, action, |steps| {
-            let anomaly = match (finding, model) {
-                (Some(finding), _) => finding.anomaly(history, steps),
-                (None, Model::Kv) => strings::check(history, steps, limits)?,
-                (None, Model::Queue) => Key::new(history, steps, limits).check(&spec)?,
-                (None, Model::MultiRegister) => multi_register::check(history, &spec, &options.initial, steps, limits)?,
-                (None, _) => Key::new(history, steps, limits).check_finite(&spec, &spec)?,
-            };
-            let hints = Hints { history, indices, steps, initial: &options.initial };
-            Ok(anomaly.map(|anomaly| if has_registers { hints.add_to(anomaly) } else { anomaly }))
-        })
-    });
+    let checker = Checker::new(history, model, options);
+    validate(history, &|operation| checker.rules.action(operation).map(drop))?;
+    let mut result = check_each_key(history, limits, &|indices| checker.check_key(indices, limits));
     if !result.anomalies.is_empty() {
         result.notes.extend(hints::keys_in_values(history, model));
     }
-    Ok(require_observations(result, history, model, &rules))
+    Ok(require_observations(result, history, model, &checker.rules))
+}
+
+/// Checks the keys of a history against a built-in model.
+struct Checker<'a> {
+    history: &'a RecordedHistory,
+    model: Model,
+    spec: Spec,
+    rules: Rules<'a>,
+}
+
+impl<'a> Checker<'a> {
+    fn new(history: &'a RecordedHistory, model: Model, options: &'a Options) -> Self {
+        Self { history, model, spec: Spec::of(model, options), rules: Rules::of(history, model, options) }
+    }
+
+    fn check_key(&self, indices: &[usize], limits: &Limits) -> Verdict {
+        let decide = |prefix: &Prefix, indices: &[usize], effort: &Effort| self.decide(prefix, indices, effort);
+        let Some(mut refutation) = first_violation(self.history, indices, limits, &decide)? else { return Ok(None) };
+        if matches!(self.model, Model::Register | Model::CasRegister | Model::MultiRegister) {
+            let history = &Prefix::whole(self.history);
+            let initial = &self.rules.options.initial;
+            let action = |index| self.action(history, index);
+            refutation.anomaly = with_steps(indices, action, |steps| {
+                Hints { history, indices, steps, initial }.add_to(refutation.anomaly)
+            });
+        }
+        Ok(Some(refutation))
+    }
+
+    /// Decides the operations of a key in a prefix, with the fastest algorithm that applies.
+    fn decide(&self, prefix: &Prefix, indices: &[usize], effort: &Effort) -> Verdict {
+        let spec = &self.spec;
+        let action = |index| self.action(prefix, index);
+        let finding = unique::check(prefix, self.model, &spec.initial, indices, &action);
+        if matches!(finding, Some(Finding::Valid)) {
+            return Ok(None);
+        }
+        let initial = &self.rules.options.initial;
+        with_steps(indices, action, |steps| match (finding, self.model) {
+            (Some(finding), _) => Ok(finding.refutation(prefix, steps)),
+            (None, Model::Kv) => strings::check(prefix, steps, effort),
+            (None, Model::Queue) => Key::new(prefix, steps, effort).check(spec),
+            (None, Model::MultiRegister) => multi_register::check(prefix, spec, initial, steps, effort),
+            (None, _) => Key::new(prefix, steps, effort).check_finite(spec, spec),
+        })
+    }
+
+    /// Returns the meaning of an operation in a prefix. Actions are made on demand: stored, they would take most of the
+    /// memory of the check of unique values.
+    fn action(&self, prefix: &Prefix, index: usize) -> Option<Action> {
+        let action = self.rules.action(&self.history.operations()[index]).ok()??;
+        if prefix.completes_later(index) { action.without_result() } else { Some(action) }
+    }
 }
 
 /// Makes a valid result vacuous if the history could not have shown a violation.
@@ -208,16 +244,19 @@ fn combine_verdicts(history: &RecordedHistory, mut verdicts: Vec<(usize, Verdict
     verdicts.sort_unstable_by_key(|(first, _)| *first);
     let keys = verdicts.len();
     let mut total = CheckResult::valid();
+    let mut refutations = Vec::new();
     let mut undecided = Vec::new();
     for (first, verdict) in verdicts {
         match verdict {
-            Ok(anomaly) => total.anomalies.extend(anomaly),
+            Ok(refutation) => refutations.extend(refutation),
             Err(reason) => {
                 total.undecided = Some(reason);
                 undecided.push(history.operations()[first].key());
             }
         }
     }
+    refutations.sort_by_key(|it| history.operations()[it.blamed].completed().unwrap_or(usize::MAX));
+    total.anomalies = refutations.into_iter().map(|refutation| refutation.anomaly).collect();
     if keys > 1
         && let Some(first) = undecided.first()
     {
@@ -242,22 +281,37 @@ struct Completion {
 
 impl Completion {
     /// Returns `None` if the operation is pending.
-    fn of(history: &RecordedHistory, index: usize) -> Option<Self> {
+    fn of(history: &Prefix, index: usize) -> Option<Self> {
         Some(Self { position: returned(history, index)?, index })
     }
 }
 
-/// The anomaly of one key, if it has one. The error is the reason why that is undecided.
-type Verdict = Result<Option<Anomaly>, String>;
+/// The explanation of why a key is not linearizable.
+#[derive(Debug, PartialEq, Eq)]
+struct Refutation {
+    anomaly: Anomaly,
+    /// The index of the operation whose result it calls impossible.
+    blamed: usize,
+}
+
+impl Refutation {
+    /// Appends a sentence to the explanation.
+    fn sentence(self, text: impl Into<String>, operations: &[usize]) -> Self {
+        Self { anomaly: self.anomaly.sentence(text, operations), ..self }
+    }
+}
+
+/// The refutation of one key, if it has one. The error is the reason why that is undecided.
+type Verdict = Result<Option<Refutation>, String>;
 
 /// Returns the position by which an operation took effect, or `None` if it is pending.
-fn returned(history: &RecordedHistory, index: usize) -> Option<usize> {
+fn returned(history: &Prefix, index: usize) -> Option<usize> {
     let operation = &history.operations()[index];
-    operation.completed().filter(|_| operation.outcome() != Outcome::Info)
+    operation.completed().filter(|&position| operation.outcome() != Outcome::Info && history.contains(position))
 }
 
 /// Returns whether an operation took effect before another was invoked. Both are indices in the history.
-fn precedes(history: &RecordedHistory, first: usize, second: usize) -> bool {
+fn precedes(history: &Prefix, first: usize, second: usize) -> bool {
     returned(history, first).is_some_and(|position| position < history.operations()[second].invoked())
 }
 

@@ -1,7 +1,8 @@
 //! Users' own models, which may be non-deterministic.
 
 use super::decide::Key;
-use super::{Step, check_each_key, validate, with_steps};
+use super::prefix::{Effort, Prefix, first_violation};
+use super::{check_each_key, validate, with_steps};
 use crate::{CheckResult, HistoryError, Limits, Operation, RecordedHistory, Sequential, evidence};
 use std::hash::Hash;
 
@@ -91,8 +92,11 @@ pub fn check_with<S: Specification>(
 ) -> Result<CheckResult, HistoryError> {
     validate(history, &|operation| specification.action(operation).map(drop))?;
     let action = |index: usize| specification.action(&history.operations()[index]).ok().flatten();
-    let decide = |steps: &[Step<S::Action>]| Key::new(history, steps, limits).check(&Subsets(specification));
-    let result = check_each_key(history, limits, &|indices| with_steps(indices, action, decide));
+    // An action cannot be separated from its result, so one that completes after a prefix keeps it.
+    let decide = |prefix: &Prefix, indices: &[usize], effort: &Effort| {
+        with_steps(indices, action, |steps| Key::new(prefix, steps, effort).check(&Subsets(specification)))
+    };
+    let result = check_each_key(history, limits, &|indices| first_violation(history, indices, limits, &decide));
     Ok(evidence::mark_if_vacuous(result, history, None))
 }
 

@@ -1,10 +1,11 @@
 //! Decides one key by searching, and reduces a violation to a few operations.
 
+use super::prefix::{Effort, Prefix};
 use super::sweep::{Sweeper, Swept};
 use super::usage::{Classes, Pending, Precision};
-use super::{Step, Verdict, explain, returned};
+use super::{Refutation, Step, Verdict, explain, returned};
 use crate::linearizability::{minimise_while, resumable_search};
-use crate::{Anomaly, Event, History, Limits, OperationId, RecordedHistory, Sequential, Stuck, Value};
+use crate::{Event, History, OperationId, Sequential, Stuck, Value};
 use foldhash::fast::FixedState;
 use proofmark_shrink::{Attempt, Schedule, shrink};
 use std::collections::HashMap;
@@ -12,13 +13,13 @@ use std::hash::Hash;
 
 /// The operations of one key. A *step* is an index among them.
 pub(super) struct Key<'a, A> {
-    history: &'a RecordedHistory,
+    history: &'a Prefix<'a>,
     /// The index of each step in `history`.
     indices: Vec<usize>,
     searched: History<A, ()>,
     /// Number of steps without a response.
     pending: usize,
-    limits: &'a Limits,
+    effort: &'a Effort<'a>,
 }
 
 struct Invocation<'a, A> {
@@ -49,17 +50,17 @@ pub(super) trait Finite: Sequential<Response = (), Operation: Clone + Eq + Hash>
 }
 
 impl<'a, A: Clone> Key<'a, A> {
-    pub(super) fn new(history: &'a RecordedHistory, steps: &[Step<A>], limits: &'a Limits) -> Self {
-        Self::with_deadlines(history, steps, &|_| None, limits)
+    pub(super) fn new(history: &'a Prefix<'a>, steps: &[Step<A>], effort: &'a Effort<'a>) -> Self {
+        Self::with_deadlines(history, steps, &|_| None, effort)
     }
 
     /// Treats an unanswered operation as completed if `deadline` returns a position for its index in the history. Its
     /// response follows the event at that position.
     pub(super) fn with_deadlines(
-        history: &'a RecordedHistory,
+        history: &'a Prefix<'a>,
         steps: &[Step<A>],
         deadline: &dyn Fn(usize) -> Option<usize>,
-        limits: &'a Limits,
+        effort: &'a Effort<'a>,
     ) -> Self {
         let indices: Vec<_> = steps.iter().map(|step| step.index).collect();
         // The time and the step of each event. Positions are doubled, so that a deadline fits between two of them.
@@ -81,7 +82,7 @@ impl<'a, A: Clone> Key<'a, A> {
                 None => ids.push(searched.invoke(steps[step].action.clone())),
             }
         }
-        Self { history, indices, searched, pending, limits }
+        Self { history, indices, searched, pending, effort }
     }
 
     /// Decides any model with the depth-first search.
@@ -91,13 +92,12 @@ impl<'a, A: Clone> Key<'a, A> {
             match search(SHORT_SLICE) {
                 Some(Ok(())) => return Ok(None),
                 Some(Err(stuck)) => break stuck,
-                None => self.limits.advance(SHORT_SLICE)?,
+                None => self.effort.advance(SHORT_SLICE)?,
             }
         };
-        let may_continue = || self.limits.advance(1).is_ok();
-        let is_short = self.indices.len() <= MINIMISED_OPERATIONS;
-        let small =
-            if is_short { minimise_while(spec, &self.searched, MINIMISING_BUDGET, &may_continue) } else { None };
+        let may_continue = || self.effort.limits.advance(1).is_ok();
+        let reduces = self.effort.reduces && self.indices.len() <= MINIMISED_OPERATIONS;
+        let small = if reduces { minimise_while(spec, &self.searched, MINIMISING_BUDGET, &may_continue) } else { None };
         Ok(Some(match small.filter(|small| small.operations.len() <= SHOWN) {
             Some(small) => {
                 let shown: Vec<_> = small.operations.iter().map(|id| self.indices[id.index()]).collect();
@@ -130,11 +130,11 @@ impl<'a, A: Clone> Key<'a, A> {
                         stuck = Some(found);
                         break;
                     }
-                    None => self.limits.advance(turn.min(SLICE))?,
+                    None => self.effort.advance(turn.min(SLICE))?,
                 }
             }
-            if let Some(anomaly) = stuck.as_ref().and_then(|stuck| self.explain_lock::<S>(stuck.overdue)) {
-                return Ok(Some(anomaly));
+            if let Some(refutation) = stuck.as_ref().and_then(|stuck| self.explain_lock::<S>(stuck.overdue)) {
+                return Ok(Some(refutation));
             }
             let events = self.searched.events();
             let (sweeper, precisions) = sweeps.get_or_insert_with(|| self.sweeper(spec, &events));
@@ -182,7 +182,7 @@ impl<'a, A: Clone> Key<'a, A> {
         }
         let classes = Classes::new(self.indices.len(), pending);
         let precisions = classes.precisions();
-        (Sweeper { spec, history: &self.searched, classes, limits: self.limits }, precisions)
+        (Sweeper { spec, history: &self.searched, classes, limits: self.effort.limits }, precisions)
     }
 
     /// Explains why the last of `events` is impossible, as a sweep with this precision found.
@@ -191,16 +191,19 @@ impl<'a, A: Clone> Key<'a, A> {
         sweeper: &Sweeper<S>,
         events: &[Event],
         precision: &Precision,
-    ) -> Anomaly {
+    ) -> Refutation {
         let answered = |event: &Event| if let Event::Answered(id) = event { Some(id.index()) } else { None };
         let mut earlier: Vec<_> = events.iter().rev().filter_map(answered).collect();
         let culprit = earlier.remove(0);
         if let Some(&Event::Answered(id)) = events.last()
-            && let Some(anomaly) = self.explain_lock::<S>(id)
+            && let Some(refutation) = self.explain_lock::<S>(id)
         {
-            return anomaly;
+            return refutation;
         }
         let last: Vec<_> = earlier.iter().copied().take(3).collect();
+        if !self.effort.reduces {
+            return self.explain_steps(last.into_iter(), culprit, explain::unreduced);
+        }
         // Operations that are still in progress rarely matter, and are costly to keep.
         let mut is_open = vec![false; self.indices.len()];
         for invocation in self.invocations(events) {
@@ -223,7 +226,7 @@ impl<'a, A: Clone> Key<'a, A> {
             }
         });
         let needed = self.invocations(events).find(|it| it.step == culprit).and_then(|it| S::needed(it.action));
-        let anomaly = if kept.len() >= SHOWN {
+        let refutation = if kept.len() >= SHOWN {
             self.explain_steps(last.into_iter(), culprit, explain::unreduced)
         } else {
             // The last operation that wrote what the culprit saw is no part of the proof, but helps the reader.
@@ -233,8 +236,8 @@ impl<'a, A: Clone> Key<'a, A> {
             self.explain_steps(kept.into_iter().chain(sources.last().map(|source| source.step)), culprit, explain)
         };
         match needed.and_then(|needed| Self::alternatives(sweeper, events, precision, needed)) {
-            Some(values) => explain::alternatives(self.history, anomaly, self.indices[culprit], &values),
-            None => anomaly,
+            Some(values) => explain::alternatives(self.history, refutation, &values),
+            None => refutation,
         }
     }
 
@@ -274,18 +277,18 @@ impl<'a, A: Clone> Key<'a, A> {
     }
 
     /// Explains a violation of a lock without a search, if that is possible.
-    fn explain_lock<S: Finite<Operation = A>>(&self, overdue: OperationId) -> Option<Anomaly> {
+    fn explain_lock<S: Finite<Operation = A>>(&self, overdue: OperationId) -> Option<Refutation> {
         let index = self.indices[overdue.index()];
         if self.searched.operation(overdue).is_some_and(S::has_token)
-            && let Some(anomaly) = explain::old_token(self.history, &self.indices, index)
+            && let Some(refutation) = explain::old_token(self.history, &self.indices, index)
         {
-            return Some(anomaly);
+            return Some(refutation);
         }
         explain::surplus(self.history, &self.indices, index)
     }
 
     /// Shows the end of the longest order, and the operation that cannot follow it.
-    fn explain_unreduced(&self, stuck: &Stuck) -> Anomaly {
+    fn explain_unreduced(&self, stuck: &Stuck) -> Refutation {
         let last = stuck.prefix.iter().rev().take(3).map(|id| id.index());
         self.explain_steps(last, stuck.overdue.index(), explain::unreduced)
     }
@@ -294,8 +297,8 @@ impl<'a, A: Clone> Key<'a, A> {
         &self,
         steps: impl Iterator<Item = usize>,
         culprit: usize,
-        explain: fn(&RecordedHistory, &[usize], usize) -> Anomaly,
-    ) -> Anomaly {
+        explain: fn(&Prefix, &[usize], usize) -> Refutation,
+    ) -> Refutation {
         let shown: Vec<_> = steps.chain([culprit]).map(|step| self.indices[step]).collect();
         explain(self.history, &shown, self.indices[culprit])
     }

@@ -1,21 +1,25 @@
 //! Explains violations in sentences.
 
+use super::prefix::Prefix;
 use super::spec::{Action, token};
-use super::{Completion, Step, unique_queue, unique_writes};
-use crate::{Anomaly, Outcome, RecordedHistory, Value};
+use super::{Completion, Refutation, Step, unique_queue, unique_writes};
+use crate::{Anomaly, Outcome, Value};
 
 /// Explains why a register with unique values is not linearizable.
 pub(super) fn register(
-    history: &RecordedHistory,
+    history: &Prefix,
     steps: &[Step<Action>],
-    &unique_writes::Evidence { conflict, ref shown }: &unique_writes::Evidence,
-) -> Anomaly {
+    &unique_writes::Evidence { conflict, ref shown, blamed }: &unique_writes::Evidence,
+) -> Refutation {
     use unique_writes::Conflict;
     let label = |step: u32| history.label(steps[step as usize].index);
     let has_cas = shown.iter().any(|&step| matches!(steps[step as usize].action, Action::Cas(..)));
+    let by_then = by_then(history);
     let conclusion = match conflict {
-        Conflict::Unwritten if has_cas => "No write that may have taken effect has the old value of the `cas`.",
-        Conflict::Unwritten => "No write that may have taken effect has this value.",
+        Conflict::Unwritten if has_cas => {
+            &format!("No write that may have taken effect{by_then} has the old value of the `cas`.")
+        }
+        Conflict::Unwritten => &format!("No write that may have taken effect{by_then} has this value."),
         Conflict::Circular => "No write leads to this value, only a circle of `cas` that need each other's values.",
         Conflict::Fork => "Two `cas` replaced the same value, which the register had only once.",
         Conflict::Early if has_cas => "A value was seen before the operation that writes it was invoked.",
@@ -38,18 +42,18 @@ pub(super) fn register(
         }
     };
     let shown: Vec<_> = shown.iter().map(|&step| steps[step as usize].index).collect();
-    let listed = listed(history, &shown);
-    let shown = listed.operations.clone();
+    let listed = listed(history, &shown, steps[blamed as usize].index);
+    let shown = listed.anomaly.operations.clone();
     listed.sentence(conclusion, &shown)
 }
 
 /// Explains why the result of a dequeue from a queue with unique values is impossible.
 pub(super) fn queue(
-    history: &RecordedHistory,
+    history: &Prefix,
     steps: &[Step<Action>],
     dequeue: u32,
     conflict: &unique_queue::Conflict,
-) -> Anomaly {
+) -> Refutation {
     use unique_queue::Conflict;
     let index = |step: u32| steps[step as usize].index;
     let at = history.label(index(dequeue));
@@ -61,7 +65,7 @@ pub(super) fn queue(
         Conflict::NotEmpty { stays } => (vec![], &stays[..]),
     };
     let conclusion = match conflict {
-        Conflict::Unwritten => "No enqueue that may have taken effect has this value.",
+        Conflict::Unwritten => &format!("No enqueue that may have taken effect{} has this value.", by_then(history)),
         Conflict::Early { .. } => "The dequeue completed before the enqueue was invoked.",
         Conflict::Twice { .. } => "The value was enqueued once, but dequeued twice.",
         Conflict::Overtook { .. } => &format!("The result at {at} overtook an earlier value that was in the queue."),
@@ -69,99 +73,119 @@ pub(super) fn queue(
     };
     let last = &stays[stays.len().saturating_sub(SHOWN_VALUES)..];
     shown.extend(last.iter().flat_map(|stay| [Some(stay.enqueue), stay.dequeue]).flatten().chain([dequeue]));
-    let mut anomaly = listed(history, &shown.into_iter().map(index).collect::<Vec<_>>());
+    let mut refutation = listed(history, &shown.into_iter().map(index).collect::<Vec<_>>(), index(dequeue));
     if last.len() < stays.len() {
         let text = format!("The violation involves {} more values, which are not shown.", stays.len() - last.len());
-        anomaly = anomaly.sentence(text, &[]);
+        refutation = refutation.sentence(text, &[]);
     }
     let leftovers: Vec<_> = stays.iter().filter(|stay| stay.is_leftover).collect();
     if let Some((leftover, earlier)) = leftovers.split_last() {
         let enqueue = index(leftover.enqueue);
         let count = earlier.len();
+        let by_then = by_then(history);
         let text = match (history.label(enqueue), count) {
-            (label, 0) => format!("No dequeue returned the value of {label}, and no unanswered one came in time."),
+            (label, 0) => {
+                format!("No dequeue returned the value of {label}{by_then}, and no unanswered one came in time.")
+            }
             (label, _) => format!(
-                "No dequeue returned the value of {label}, nor {count} of the earlier values. An unanswered dequeue \
-                 can remove only one of them, and too few came in time."
+                "No dequeue returned the value of {label}{by_then}, nor {count} of the earlier values. An unanswered \
+                 dequeue can remove only one of them, and too few came in time."
             ),
         };
-        anomaly = anomaly.sentence(text, &[enqueue]);
+        refutation = refutation.sentence(text, &[enqueue]);
     }
-    anomaly.sentence(conclusion, &[index(dequeue)])
+    refutation.sentence(conclusion, &[index(dequeue)])
 }
 
 /// Explains that the operations in `shown` have no valid order, whichever others took effect.
-pub(super) fn reduced(history: &RecordedHistory, shown: &[usize], culprit: usize) -> Anomaly {
+pub(super) fn reduced(history: &Prefix, shown: &[usize], culprit: usize) -> Refutation {
     let label = history.label(culprit);
     let text = format!("No order explains the result at {label}, whichever of the other operations took effect.");
-    listed(history, shown).sentence(text, &[culprit])
+    listed(history, shown, culprit).sentence(text, &[culprit])
 }
 
 /// Like [`reduced`], for a violation that repeating unanswered operations would hide.
-pub(super) fn exhausted(history: &RecordedHistory, shown: &[usize], culprit: usize) -> Anomaly {
+pub(super) fn exhausted(history: &Prefix, shown: &[usize], culprit: usize) -> Refutation {
     let text = "Too few unanswered operations are left for it, since each takes effect at most once.";
     reduced(history, shown, culprit).sentence(text, &[culprit])
 }
 
 /// Adds the values that a register can have held during an operation.
-pub(super) fn alternatives(history: &RecordedHistory, anomaly: Anomaly, culprit: usize, values: &[Value]) -> Anomaly {
+pub(super) fn alternatives(history: &Prefix, refutation: Refutation, values: &[Value]) -> Refutation {
+    let culprit = refutation.blamed;
     let values: Vec<_> = values.iter().map(Value::brief).collect();
     let text = format!("During {}, the register can only have held {}.", history.label(culprit), values.join(" or "));
-    anomaly.sentence(text, &[culprit])
+    refutation.sentence(text, &[culprit])
 }
 
 /// Adds that an unanswered write took effect, since `reader` saw a value that only it has.
-pub(super) fn witnessed(history: &RecordedHistory, anomaly: Anomaly, write: usize, reader: usize) -> Anomaly {
+pub(super) fn witnessed(history: &Prefix, refutation: Refutation, write: usize, reader: usize) -> Refutation {
     let [at, seen] = [write, reader].map(|index| history.label(index));
     let operation = &history.operations()[write];
-    let text = format!("At {at}, `{operation}` was unanswered, but had taken effect when {seen} read its value.");
-    anomaly.sentence(text, &[write, reader])
+    let state = if operation.outcome() == Outcome::Info { "was unanswered" } else { "completed later" };
+    let text = format!("At {at}, `{operation}` {state}, but had taken effect when {seen} read its value.");
+    refutation.sentence(text, &[write, reader])
+}
+
+/// Names the first response that no order explains, if the explanation is about the result of another operation.
+pub(super) fn first_unexplained(history: &Prefix, refutation: Refutation, first: usize) -> Refutation {
+    let text = format!("The first response that no order explains is at {}.", history.label(first));
+    Refutation { blamed: first, ..refutation }.sentence(text, &[first])
+}
+
+/// Adds that the history before the blamed response could not be decided.
+pub(super) fn perhaps_not_first(history: &Prefix, refutation: Refutation) -> Refutation {
+    let blamed = refutation.blamed;
+    let label = history.label(blamed);
+    let text = format!("The history before {label} could not be decided, so it may have an earlier violation.");
+    refutation.sentence(text, &[blamed])
 }
 
 /// Points to a violation that could not be reduced to a few operations.
-pub(super) fn unreduced(history: &RecordedHistory, shown: &[usize], culprit: usize) -> Anomaly {
+pub(super) fn unreduced(history: &Prefix, shown: &[usize], culprit: usize) -> Refutation {
     let text = format!(
         "The operations have no valid order, and the search got no further than {}. The violation could not be reduced \
          to a few operations, so its cause may be among those that are not shown.",
         history.label(culprit)
     );
-    listed(history, shown).sentence(text, &[culprit])
+    listed(history, shown, culprit).sentence(text, &[culprit])
 }
 
 /// Explains that a get shows `first` before `second`, which may be the get itself, against the order of real time.
-pub(super) fn reversed(history: &RecordedHistory, get: usize, first: usize, second: usize) -> Anomaly {
+pub(super) fn reversed(history: &Prefix, get: usize, first: usize, second: usize) -> Refutation {
     let [at, early, late] = [get, first, second].map(|index| history.label(index));
     let text = format!("The result at {at} shows that {early} took effect before {late}, but it was invoked too late.");
-    listed(history, &[get, first, second]).sentence(text, &[get])
+    listed(history, &[get, first, second], get).sentence(text, &[get])
 }
 
 /// Explains that a get lacks the text of `missing`, although it has that of an `earlier` operation or no put at all.
-pub(super) fn missing(history: &RecordedHistory, get: usize, missing: usize, earlier: Option<usize>) -> Anomaly {
+pub(super) fn missing(history: &Prefix, get: usize, missing: usize, earlier: Option<usize>) -> Refutation {
     let reason = earlier.map_or("the result does not begin with the text of a put".to_owned(), |earlier| {
         format!("the result still has the earlier text of {}", history.label(earlier))
     });
     let [at, lost] = [get, missing].map(|index| history.label(index));
     let text = format!("The result at {at} lacks the text of {lost}. No put has overwritten that text: {reason}.");
-    listed(history, &[get, missing, earlier.unwrap_or(get)]).sentence(text, &[get])
+    listed(history, &[get, missing, earlier.unwrap_or(get)], get).sentence(text, &[get])
 }
 
 /// Explains that a get ends where `witness`, another get, shows the text of `append`, which had taken effect before.
-pub(super) fn shortened(history: &RecordedHistory, get: usize, witness: usize, append: usize) -> Anomaly {
+pub(super) fn shortened(history: &Prefix, get: usize, witness: usize, append: usize) -> Refutation {
     let [at, shown, lost] = [get, witness, append].map(|index| history.label(index));
     let text =
         format!("The result at {at} is stale: {shown} shows that {lost} had extended it before {at} was invoked.");
-    listed(history, &[get, witness, append]).sentence(text, &[get])
+    listed(history, &[get, witness, append], get).sentence(text, &[get])
 }
 
 /// Explains that two gets show an append after different strings.
-pub(super) fn moved(history: &RecordedHistory, gets: [usize; 2], append: usize) -> Anomaly {
+pub(super) fn moved(history: &Prefix, gets: [usize; 2], append: usize) -> Refutation {
     let [first, second, once] = [gets[0], gets[1], append].map(|index| history.label(index));
     let place = if gets[0] == gets[1] {
         format!("The result at {first} shows the text of {once} twice")
     } else {
         format!("The results at {first} and {second} show the text of {once} after different strings")
     };
-    listed(history, &[gets[0], gets[1], append]).sentence(format!("{place}, but it was appended only once."), &gets)
+    let text = format!("{place}, but it was appended only once.");
+    listed(history, &[gets[0], gets[1], append], later(history, gets)).sentence(text, &gets)
 }
 
 /// An append, and a get that shows which string it extended. Both are indices in the history.
@@ -172,15 +196,16 @@ pub(super) struct SeenAppend {
 }
 
 /// Explains that two appends extend the same string.
-pub(super) fn forked(history: &RecordedHistory, one: SeenAppend, other: SeenAppend) -> Anomaly {
+pub(super) fn forked(history: &Prefix, one: SeenAppend, other: SeenAppend) -> Refutation {
     let shown = [one.get, other.get, one.append, other.append];
     let [a, b, c, d] = shown.map(|index| history.label(index));
     let text = format!("The results at {a} and {b} show that {c} and {d} both extended the same string.");
-    listed(history, &shown).sentence(text, &[one.get, other.get])
+    let gets = [one.get, other.get];
+    listed(history, &shown, later(history, gets)).sentence(text, &gets)
 }
 
 /// Explains that the token of `overdue` does not exceed an earlier one, if that is so.
-pub(super) fn old_token(history: &RecordedHistory, indices: &[usize], overdue: usize) -> Option<Anomaly> {
+pub(super) fn old_token(history: &Prefix, indices: &[usize], overdue: usize) -> Option<Refutation> {
     let operations = history.operations();
     let token = |index: usize| token(&operations[index]).filter(|_| operations[index].function() == "acquire");
     let old = token(overdue)?;
@@ -191,12 +216,12 @@ pub(super) fn old_token(history: &RecordedHistory, indices: &[usize], overdue: u
         .max()?;
     let [at, earlier] = [overdue, other].map(|index| history.label(index));
     let text = format!("The token {old} at {at} is not greater than the token {greatest} at {earlier}.");
-    Some(listed(history, &[other, overdue]).sentence(text, &[overdue]))
+    Some(listed(history, &[other, overdue], overdue).sentence(text, &[overdue]))
 }
 
 /// Explains a violation of a lock by counting up to the completion of `overdue`, if that is possible. Acquisitions and
 /// releases alternate. Deleting operations would not help: where clients always wait, each earlier one matters.
-pub(super) fn surplus(history: &RecordedHistory, indices: &[usize], overdue: usize) -> Option<Anomaly> {
+pub(super) fn surplus(history: &Prefix, indices: &[usize], overdue: usize) -> Option<Refutation> {
     let operations = history.operations();
     let function = operations[overdue].function();
     let (opposite, allowed, rule) = match function {
@@ -221,11 +246,21 @@ pub(super) fn surplus(history: &RecordedHistory, indices: &[usize], overdue: usi
         "Up to {label}, the count of successful `{function}` is {succeeded}, and that of `{opposite}` is at most \
              {possible}. {rule}"
     );
-    Some(listed(history, &shown).sentence(text, &[overdue]))
+    Some(listed(history, &shown, overdue).sentence(text, &[overdue]))
 }
 
-/// Returns an anomaly with a sentence for each operation, in the order of their invocations.
-fn listed(history: &RecordedHistory, shown: &[usize]) -> Anomaly {
+/// Returns the one of two operations that completed later.
+fn later(history: &Prefix, [first, second]: [usize; 2]) -> usize {
+    std::cmp::max_by_key(first, second, |&index| super::returned(history, index))
+}
+
+/// Returns the words that restrict a statement about all operations to those of a prefix.
+fn by_then(history: &Prefix) -> &'static str {
+    if history.is_whole() { "" } else { " by then" }
+}
+
+/// Returns a refutation with a sentence for each operation, in the order of their invocations.
+fn listed(history: &Prefix, shown: &[usize], blamed: usize) -> Refutation {
     let mut shown = shown.to_vec();
     shown.sort_unstable();
     shown.dedup();
@@ -245,7 +280,7 @@ fn listed(history: &RecordedHistory, shown: &[usize]) -> Anomaly {
         let text = format!("At {label}, `{operation}` of process {process} {outcome}.{}", after.unwrap_or_default());
         anomaly = anomaly.sentence(text, &[index]);
     }
-    anomaly
+    Refutation { anomaly, blamed }
 }
 
 /// Largest number of values that an explanation shows in a queue.

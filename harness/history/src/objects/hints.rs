@@ -1,12 +1,13 @@
 //! Adds likely causes to the explanation of a violation. They are no part of its proof.
 
+use super::prefix::Prefix;
 use super::spec::{Action, Cell, transaction};
 use super::{Completion, Model, Step, returned};
 use crate::{Anomaly, Operation, Outcome, RecordedHistory, Value};
 
 /// The operations of one key, if the model has registers.
 pub(super) struct Hints<'a> {
-    pub(super) history: &'a RecordedHistory,
+    pub(super) history: &'a Prefix<'a>,
     /// All operations, also those that failed.
     pub(super) indices: &'a [usize],
     pub(super) steps: &'a [Step<'a, Action>],

@@ -5,19 +5,20 @@
 //! unanswered if values are unique.
 
 use super::decide::Key;
+use super::prefix::{Effort, Prefix};
 use super::spec::{Action, Cell, Spec};
 use super::{Completion, Step, Verdict, explain, precedes, returned};
-use crate::{Limits, RecordedHistory, Value};
+use crate::Value;
 use foldhash::fast::FixedState;
 use std::collections::{BTreeMap, HashMap};
 
 /// Checks the transactions of a key. `initial` is the value of each register before its first write.
 pub(super) fn check(
-    history: &RecordedHistory,
+    history: &Prefix,
     spec: &Spec,
     initial: &Value,
     steps: &[Step<Action>],
-    limits: &Limits,
+    effort: &Effort,
 ) -> Verdict {
     let read = values_read(history, initial, steps);
     let mut needed = Vec::with_capacity(steps.len());
@@ -39,21 +40,21 @@ pub(super) fn check(
         needed.push(Step { index, action });
     }
     let deadline = |index| witnesses.get(&index).map(|witness| witness.position);
-    let key = Key::with_deadlines(history, &needed, &deadline, limits);
-    let Some(mut anomaly) = key.check_finite(spec, spec)? else { return Ok(None) };
+    let key = Key::with_deadlines(history, &needed, &deadline, effort);
+    let Some(mut refutation) = key.check_finite(spec, spec)? else { return Ok(None) };
 
     // The proof may rely on the deadline of a transaction that it shows, or whose value one of those has read.
-    let shown = anomaly.operations.clone();
+    let shown = refutation.anomaly.operations.clone();
     let is_shown = |index: usize| shown.binary_search(&index).is_ok();
     let seen: Vec<_> = needed.iter().filter(|step| is_shown(step.index)).flat_map(|step| step.action.reads()).collect();
     for &Step { index, action } in &needed {
         if let Some(witness) = witnesses.get(&index)
             && (is_shown(index) || action.writes().iter().any(|written| seen.contains(written)))
         {
-            anomaly = explain::witnessed(history, anomaly, index, witness.index);
+            refutation = explain::witnessed(history, refutation, index, witness.index);
         }
     }
-    Ok(Some(anomaly))
+    Ok(Some(refutation))
 }
 
 /// A value that was read from a register.
@@ -65,7 +66,7 @@ struct ValueRead {
 }
 
 fn values_read<'a>(
-    history: &RecordedHistory,
+    history: &Prefix,
     initial: &Value,
     steps: &[Step<'a, Action>],
 ) -> HashMap<Cell<'a>, ValueRead, FixedState> {

@@ -43,6 +43,20 @@ impl Action {
         self.cells(Spec::written)
     }
 
+    /// Returns its meaning before its response, or `None` if it only reads.
+    pub(super) fn without_result(self) -> Option<Self> {
+        match self {
+            Self::Read(_) | Self::Differs(_) => None,
+            Self::Transaction(mut parts) => {
+                parts.retain(|(_, part)| !matches!(part, Self::Read(_)));
+                Some(Self::Transaction(parts))
+            }
+            Self::Acquire(client, _) => Some(Self::Acquire(client, None)),
+            Self::Dequeue(_) => Some(Self::Dequeue(Value::NIL)),
+            Self::Write(_) | Self::Cas(..) | Self::Append(_) | Self::Release(_) | Self::Enqueue(_) => Some(self),
+        }
+    }
+
     /// Adds what it shows of a register or a string, given that it has taken effect.
     pub(super) fn observe(&self, initial: &Value, observations: &mut Observations) {
         if let Self::Read(seen) | Self::Cas(seen, _) = self {

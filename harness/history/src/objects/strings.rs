@@ -5,27 +5,28 @@
 
 use super::decide::{Finite, Key};
 use super::explain::SeenAppend;
+use super::prefix::{Effort, Prefix};
 use super::spec::Action;
-use super::{Completion, Step, Verdict, explain, precedes, returned};
-use crate::{Anomaly, Limits, RecordedHistory, Sequential};
+use super::{Completion, Refutation, Step, Verdict, explain, precedes, returned};
+use crate::{Limits, Sequential};
 use foldhash::fast::FixedState;
 use std::collections::HashMap;
 
 /// Checks the gets, puts and appends of a key.
-pub(super) fn check(history: &RecordedHistory, steps: &[Step<Action>], limits: &Limits) -> Verdict {
-    with_key(history, steps, limits, &mut |key, spec| key.check_finite(&spec, &Strings { prunes: true, ..spec }))
+pub(super) fn check(history: &Prefix, steps: &[Step<Action>], effort: &Effort) -> Verdict {
+    with_key(history, steps, effort, &mut |key, spec| key.check_finite(&spec, &Strings { prunes: true, ..spec }))
 }
 
-/// Returns an anomaly that the gets show, or else lets `decide` decide the operations that an order may need.
+/// Returns a refutation that the gets show, or else lets `decide` decide the operations that an order may need.
 pub(super) fn with_key(
-    history: &RecordedHistory,
+    history: &Prefix,
     steps: &[Step<Action>],
-    limits: &Limits,
+    effort: &Effort,
     decide: &mut dyn for<'a> FnMut(&Key<Edit<'a>>, Strings<'a>) -> Verdict,
 ) -> Verdict {
-    let Shown { extended, is_whole } = match Writers::of(history, steps).shown(limits)? {
+    let Shown { extended, is_whole } = match Writers::of(history, steps).shown(effort.limits)? {
         Ok(shown) => shown,
-        Err(anomaly) => return Ok(Some(anomaly)),
+        Err(refutation) => return Ok(Some(refutation)),
     };
     let gets = steps.iter().filter(|step| matches!(step.action, Action::Read(_)));
     let mut observed: Vec<_> = gets.map(|step| text(step.action)).chain([&[][..]]).collect();
@@ -48,7 +49,7 @@ pub(super) fn with_key(
         .filter(is_needed)
         .map(|piece| Step { index: steps[piece].index, action: &edits[piece] })
         .collect();
-    decide(&Key::new(history, &steps, limits), spec)
+    decide(&Key::new(history, &steps, effort), spec)
 }
 
 fn text(action: &Action) -> &[u8] {
@@ -58,7 +59,7 @@ fn text(action: &Action) -> &[u8] {
 
 /// The puts and appends of a key. A *piece* is the index of one among the steps.
 struct Writers<'a> {
-    history: &'a RecordedHistory,
+    history: &'a Prefix<'a>,
     steps: &'a [Step<'a, Action>],
     /// The pieces whose text is not empty, in ascending order.
     visible: Vec<usize>,
@@ -101,7 +102,7 @@ struct Extended<'a> {
 }
 
 impl<'a> Writers<'a> {
-    fn of(history: &'a RecordedHistory, steps: &'a [Step<'a, Action>]) -> Self {
+    fn of(history: &'a Prefix<'a>, steps: &'a [Step<'a, Action>]) -> Self {
         let mut by_text = HashMap::with_capacity_and_hasher(steps.len(), FixedState::default());
         let mut clears = false;
         let mut visible = Vec::new();
@@ -125,8 +126,8 @@ impl<'a> Writers<'a> {
         Self { history, steps, visible, by_text, lengths, clears }
     }
 
-    /// Returns the string that each piece extended, as far as gets show it, or an anomaly that they show.
-    fn shown(&self, limits: &Limits) -> Result<Result<Shown<'a>, Anomaly>, String> {
+    /// Returns the string that each piece extended, as far as gets show it, or a refutation that they show.
+    fn shown(&self, limits: &Limits) -> Result<Result<Shown<'a>, Refutation>, String> {
         let mut are_whole = true;
         let mut extended = vec![None; self.steps.len()];
         let mut pieces = Vec::new();
@@ -138,8 +139,8 @@ impl<'a> Writers<'a> {
                 limits.advance(256)?;
             }
             let is_whole = self.split(get, text(action), &mut pieces);
-            if let Some(anomaly) = self.contradiction(get, &pieces, is_whole) {
-                return Ok(Err(anomaly));
+            if let Some(refutation) = self.contradiction(get, &pieces, is_whole) {
+                return Ok(Err(refutation));
             }
             let mut previous = None;
             let mut length = 0;
@@ -162,8 +163,8 @@ impl<'a> Writers<'a> {
         Ok(self.conflict(&extended, &results).map_or(Ok(Shown { extended, is_whole: are_whole }), Err))
     }
 
-    /// Returns an anomaly if two appends extend the same string, or a get returned a string that had been extended.
-    fn conflict(&self, extended: &[Option<Extended>], results: &[WholeResult]) -> Option<Anomaly> {
+    /// Returns a refutation if two appends extend the same string, or a get returned a string that had been extended.
+    fn conflict(&self, extended: &[Option<Extended>], results: &[WholeResult]) -> Option<Refutation> {
         // The key has the string that ends with a piece only once. It can have the empty one again if a put clears it.
         let slot = |last: Option<usize>| last.or((!self.clears).then_some(self.steps.len()));
         // The append that extended each such string, and the get that shows this.
@@ -207,8 +208,8 @@ impl<'a> Writers<'a> {
         matches!(self.steps[piece].action, Action::Write(_))
     }
 
-    /// Returns an anomaly if the pieces of a get contradict real time.
-    fn contradiction(&self, get: usize, pieces: &[usize], is_whole: bool) -> Option<Anomaly> {
+    /// Returns a refutation if the pieces of a get contradict real time.
+    fn contradiction(&self, get: usize, pieces: &[usize], is_whole: bool) -> Option<Refutation> {
         let history = self.history;
         let invoked = |index: usize| history.operations()[index].invoked();
         let indices = || pieces.iter().map(|&piece| self.steps[piece].index);
@@ -240,7 +241,7 @@ impl<'a> Writers<'a> {
 
 /// The string of a key. It is `None` unless an observed string begins with it: whatever is appended then, no get is
 /// allowed before the next put.
-type Prefix = Option<ObservedPrefix>;
+type Text = Option<ObservedPrefix>;
 
 #[derive(Clone, Copy, PartialEq, Eq, Hash)]
 pub(super) struct ObservedPrefix {
@@ -257,10 +258,10 @@ impl ObservedPrefix {
 
 #[derive(Clone, PartialEq, Eq, Hash)]
 pub(super) enum Edit<'a> {
-    Get(Prefix),
-    Put(Prefix),
+    Get(Text),
+    Put(Text),
     /// The suffix, and the string that it extended if a get shows that.
-    Append(&'a [u8], Option<Prefix>),
+    Append(&'a [u8], Option<Text>),
 }
 
 #[derive(Clone, Copy)]
@@ -272,12 +273,12 @@ pub(super) struct Strings<'a> {
 }
 
 impl Strings<'_> {
-    fn locate(&self, text: &[u8]) -> Prefix {
+    fn locate(&self, text: &[u8]) -> Text {
         let at = self.observed.partition_point(|seen| *seen < text);
         self.observed.get(at)?.starts_with(text).then_some(ObservedPrefix::new(at, text.len()))
     }
 
-    fn append(&self, state: Prefix, suffix: &[u8]) -> Prefix {
+    fn append(&self, state: Text, suffix: &[u8]) -> Text {
         let (first, length) = state.map(|prefix| (prefix.first as usize, prefix.length as usize))?;
         if self.observed[first][length..].starts_with(suffix) {
             return Some(ObservedPrefix::new(first, length + suffix.len()));
@@ -290,15 +291,15 @@ impl Strings<'_> {
 }
 
 impl<'a> Sequential for Strings<'a> {
-    type State = Prefix;
+    type State = Text;
     type Operation = Edit<'a>;
     type Response = ();
 
-    fn initial(&self) -> Prefix {
+    fn initial(&self) -> Text {
         Some(ObservedPrefix::new(0, 0))
     }
 
-    fn after(&self, state: &Prefix, edit: &Edit, _: Option<&()>) -> Option<Prefix> {
+    fn after(&self, state: &Text, edit: &Edit, _: Option<&()>) -> Option<Text> {
         match *edit {
             Edit::Get(seen) => (seen == *state).then_some(seen),
             Edit::Put(written) => Some(written),
@@ -313,11 +314,11 @@ impl<'a> Sequential for Strings<'a> {
 }
 
 impl Finite for Strings<'_> {
-    fn written(edit: &Self::Operation) -> Option<&Prefix> {
+    fn written(edit: &Self::Operation) -> Option<&Text> {
         if let Edit::Put(written) = edit { Some(written) } else { None }
     }
 
-    fn needed(edit: &Self::Operation) -> Option<&Prefix> {
+    fn needed(edit: &Self::Operation) -> Option<&Text> {
         if let Edit::Get(seen) = edit { Some(seen) } else { None }
     }
 }

@@ -126,7 +126,7 @@ fn an_explanation_names_the_cause() {
         (Model::Register, "write 1, write 2, write 1, read 2", "During line 8, the register can only have held 1."),
         (Model::CasRegister, "write 1, cas [1 2], cas [1 3]", "Two `cas` replaced the same value"),
         (Model::CasRegister, "write 1, cas [1 2], read 1", "puts line 6 before line 4"),
-        (Model::CasRegister, "write 1, cas [2 3], cas [3 2]", "a circle of `cas`"),
+        (Model::CasRegister, "write 1, cas [2 3], cas [3 2]", "No write that may have taken effect by then has"),
         (Model::MultiRegister, "write [[w x 1]], read [[r x nil]]", "No order explains the result at line 4"),
         (Model::Mutex, "acquire 7, release 7, acquire 1, acquire 2", "two processes held the lock at once"),
         (Model::FencedLock, "acquire 5, release nil, acquire 4", "4 at line 6 is not greater than the token 5"),
@@ -138,6 +138,8 @@ fn an_explanation_names_the_cause() {
         let text = conclusion(model, &sequential(operations), 2);
         assert!(text.contains(expected), "{operations}: {text}");
     }
+    let circle = "1 :invoke :cas [3 2]; ".to_owned() + &sequential("write 1, cas [2 3]");
+    assert!(conclusion(Model::CasRegister, &circle, 1).contains("a circle of `cas`"));
     let failed = "1 :invoke :write 1; 1 :fail :write 1; ".to_owned() + &sequential("write 2, read 1");
     assert!(conclusion(Model::Register, &failed, 1).starts_with("At line 2, `write 1` failed"));
     let failed = "1 :invoke :txn [[w x 1]]; 1 :fail :txn [[w x 1]]; ".to_owned() + &sequential("txn [[r x 1]]");

@@ -1,8 +1,9 @@
 //! Decides a register or a queue without a search, if no value is written twice.
 
+use super::prefix::Prefix;
 use super::spec::Action;
-use super::{Model, Step, explain, returned, unique_queue, unique_writes};
-use crate::{Anomaly, RecordedHistory, Value};
+use super::{Model, Refutation, Step, explain, returned, unique_queue, unique_writes};
+use crate::Value;
 use foldhash::fast::FixedState;
 use std::collections::HashMap;
 
@@ -28,7 +29,7 @@ pub(super) struct Access {
 
 /// Checks the operations with these indices. Returns `None` if they must be searched.
 pub(super) fn check(
-    history: &RecordedHistory,
+    history: &Prefix,
     model: Model,
     initial: &Value,
     indices: &[usize],
@@ -54,7 +55,7 @@ pub(super) fn check(
 }
 
 impl Finding {
-    pub(super) fn anomaly(&self, history: &RecordedHistory, steps: &[Step<Action>]) -> Option<Anomaly> {
+    pub(super) fn refutation(&self, history: &Prefix, steps: &[Step<Action>]) -> Option<Refutation> {
         match self {
             Self::Valid => None,
             Self::Register(evidence) => Some(explain::register(history, steps, evidence)),
@@ -72,7 +73,7 @@ impl Access {
 /// Returns an access for each step and the number of values, or `None` if a value is written twice or an action is of
 /// another kind.
 fn accesses(
-    history: &RecordedHistory,
+    history: &Prefix,
     initial: &Value,
     indices: &[usize],
     action: &dyn Fn(usize) -> Option<Action>,

@@ -33,6 +33,8 @@ pub(super) enum Conflict {
 pub(super) struct Evidence {
     pub(super) conflict: Conflict,
     pub(super) shown: Vec<u32>,
+    /// The one of them whose result is impossible.
+    pub(super) blamed: u32,
 }
 
 /// Returns a conflict if the accesses are not linearizable.
@@ -164,13 +166,23 @@ impl Register<'_> {
             while open.pop_front_if(|other| other.last_call.time < chain.first_return.time).is_some() {}
             // This chain must precede all of them. If the first need not precede it, no other must.
             if let Some(other) = open.front().filter(|other| other.first_return.time < chain.last_call.time) {
-                return Err(self.stale_evidence(other, chain));
+                let (old, new) = if self.is_older(other, chain) { (*other, chain) } else { (chain, *other) };
+                return Err(self.stale_evidence(old, new));
             }
             if open.back().is_none_or(|other| other.last_call < chain.last_call) {
                 open.push_back(chain);
             }
         }
         Ok(())
+    }
+
+    /// Returns whether the stale access is in `first`, of two chains that must precede each other. `first` has the earlier
+    /// return. If that does not precede the write of `second`, either may be older, and the later response is stale.
+    fn is_older(&self, first: &Chain, second: &Chain) -> bool {
+        let write = self.values[second.root as usize].writer;
+        let response = |chain: &Chain| Some(self.access(self.witness(chain.last_call.access?)?).returned);
+        write.is_none_or(|write| first.first_return.time < self.access(write).call)
+            || response(second) < response(first)
     }
 
     /// Shows that each of two chains must precede the other, with their writes where these suffice.
@@ -206,7 +218,12 @@ impl Register<'_> {
                 shown.extend([self.values[value as usize].writer, self.witness(index)].into_iter().flatten());
             }
         }
-        Evidence { conflict, shown }
+        let blamed = match conflict {
+            Conflict::Stale { stale, .. } => Some(stale),
+            Conflict::Early => accesses.last().copied().flatten(),
+            _ => shown.iter().filter_map(|&index| self.witness(index)).max_by_key(|&index| self.access(index).returned),
+        };
+        Evidence { conflict, shown, blamed: blamed.expect("a conflict has a completed access") }
     }
 
     fn access(&self, index: u32) -> &Access {

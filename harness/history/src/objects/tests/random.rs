@@ -1,7 +1,8 @@
 //! Compares verdicts and explanations with brute force, on seeded random histories.
 
+mod first;
+
 use super::super::decide::Finite;
-use super::super::spec::Action;
 use super::super::sweep::Swept;
 use super::super::usage::Precision;
 use super::*;
@@ -259,7 +260,11 @@ fn verdicts_and_explanations_agree_with_brute_force() {
             verdicts[usize::from(is_valid)] += 1;
             with_all_steps(&case, &history, |spec, steps| {
                 // The search must decide, since it takes no longer than brute force.
-                let found = searched_within(spec, &Key::new(&history, steps, &Limits::default()), 100_000_000);
+                let found = searched_within(
+                    spec,
+                    &Key::new(&Prefix::whole(&history), steps, &Effort::full(&Limits::default())),
+                    100_000_000,
+                );
                 assert_eq!(found, Some(is_valid), "{history:?}");
             });
             // A count of acquisitions is about operations that are not shown.
@@ -280,11 +285,14 @@ fn checks_of_unique_values_agree_with_the_search() {
             with_all_steps(&case, &history, |spec, steps| {
                 let indices: Vec<_> = steps.iter().map(|step| step.index).collect();
                 let action = |index| Some(steps[indices.binary_search(&index).ok()?].action.clone());
-                let Some(finding) = unique::check(&history, model, &spec.initial, &indices, &action) else {
+                let Some(finding) = unique::check(&Prefix::whole(&history), model, &spec.initial, &indices, &action)
+                else {
                     return assert!(model == Model::CasRegister && case.options.failed_cas_compares, "{history:?}");
                 };
-                if let Some(is_valid) = searched(spec, &Key::new(&history, steps, &Limits::default())) {
-                    let anomaly = finding.anomaly(&history, steps);
+                if let Some(is_valid) =
+                    searched(spec, &Key::new(&Prefix::whole(&history), steps, &Effort::full(&Limits::default())))
+                {
+                    let anomaly = finding.refutation(&Prefix::whole(&history), steps);
                     assert_eq!(anomaly.is_none(), is_valid, "{history:?} {anomaly:?}");
                     verdicts[usize::from(is_valid)] += 1;
                 }
@@ -301,7 +309,9 @@ fn checks_of_transactions_and_strings_agree_with_the_search() {
         let mut verdicts = [0, 0];
         for (case, history) in longer_cases(model, 24, 500) {
             with_all_steps(&case, &history, |spec, steps| {
-                if let Some(is_valid) = searched(spec, &Key::new(&history, steps, &Limits::default())) {
+                if let Some(is_valid) =
+                    searched(spec, &Key::new(&Prefix::whole(&history), steps, &Effort::full(&Limits::default())))
+                {
                     let result = check(&history, model, &case.options, &Limits::default()).unwrap();
                     assert_eq!(result.anomalies.is_empty(), is_valid, "{history:?} {result:?}");
                     verdicts[usize::from(is_valid)] += 1;
@@ -316,16 +326,18 @@ fn checks_of_transactions_and_strings_agree_with_the_search() {
 #[test]
 fn sweeps_of_each_precision_agree_with_the_search() {
     let limits = Limits::default();
+    let effort = Effort::full(&limits);
     let mut verdicts = [0, 0];
     let mut too_narrow = 0;
     for model in [Model::CasRegister, Model::MultiRegister, Model::Kv, Model::Mutex, Model::FencedLock] {
         for (case, history) in longer_cases(model, 20, if model == Model::CasRegister { 1_000 } else { 150 }) {
             with_all_steps(&case, &history, |spec, steps| {
-                let key = Key::new(&history, steps, &limits);
+                let whole = Prefix::whole(&history);
+                let key = Key::new(&whole, steps, &effort);
                 let Some(is_valid) = searched(spec, &key) else { return };
                 verdicts[usize::from(is_valid)] += 1;
                 if model == Model::Kv {
-                    let verdict = strings::with_key(&history, steps, &limits, &mut |key, spec| {
+                    let verdict = strings::with_key(&whole, steps, &effort, &mut |key, spec| {
                         too_narrow += compare_sweeps(&spec, key, is_valid, &history);
                         Ok(None)
                     });
