@@ -40,6 +40,7 @@ impl RecordedHistory {
     }
 
     /// Reads a history like [`parse`](Self::parse) from a stream of UTF-8, of which it holds little more than an event.
+    /// In a text log, the lines without an event may have any bytes.
     ///
     /// If the stream is empty, its last line is cut off or a limit is reached, this returns the events so far and a
     /// sentence that says why. They can show a violation, but not validity. The limits are checked after each read,
@@ -126,7 +127,12 @@ impl Record {
         Some(field).filter(|field| field.is_nil())
     }
 
-    fn refuse_misplaced_value(&self) -> Result<(), String> {
+    /// Refuses a value that would be lost, and a name or a time that is too long to be shown in messages.
+    fn validate(&self) -> Result<(), String> {
+        let shown = [&self.process, &self.function, &self.key, &self.time, &self.call, &self.returned];
+        if shown.iter().any(|field| field.size() > LARGEST_NAME) {
+            return Err(format!("the process, function, key or time exceeds the limit of {} MiB", LARGEST_NAME >> 20));
+        }
         if self.value.is_nil() && !self.misplaced_value.is_nil() && !is_nemesis(&self.process) {
             return Err("`input` and `output` are not read; put the argument or the result into `value`".to_owned());
         }
@@ -157,7 +163,7 @@ enum End {
     Malformed(String),
     /// The stream cannot be read. This is the whole message.
     Unreadable(String),
-    /// The text has only white space or a header, as this sentence says.
+    /// The text has only white space, a header or lines without operations, as this sentence says.
     Empty(String),
     /// The last line ends within an event or a list.
     CutOff,
@@ -239,14 +245,23 @@ impl<'a> Events<'a> {
         let mut events = Self::new(limits, order);
         let mut source = Source::new(reader, limits);
         let format = source.beginning(BEGINNING).and_then(|text| {
-            let is_empty = text.len() < BEGINNING && text.trim().is_empty();
-            if is_empty { Err(End::Empty("The file is empty.".to_owned())) } else { Ok(Format::of(text)) }
+            if text.len() < BEGINNING && text.trim().is_empty() {
+                Err(End::Empty("The file is empty.".to_owned()))
+            } else if text.chars().take(2).any(|character| character == '\0') {
+                // A Latin letter in UTF-16 has a zero byte, and no history starts with one.
+                Err(End::Malformed(NOT_TEXT.to_owned()))
+            } else {
+                Ok(Format::of(text))
+            }
         });
         let end = format.and_then(|format| events.read_as(format, &mut source));
         (events, end)
     }
 
     fn read_as(&mut self, format: Format, source: &mut Source<'_>) -> Result<(), End> {
+        if !matches!(format, Format::Log) {
+            source.require_utf_8()?;
+        }
         match format {
             Format::Csv(header) => self.read_csv(*header, source),
             Format::Maps => self.read_maps(source),
@@ -342,7 +357,7 @@ impl<'a> Events<'a> {
     }
 
     fn push(&mut self, record: Record) -> Result<(), String> {
-        record.refuse_misplaced_value()?;
+        record.validate()?;
         let is_invocation = record.is("invoke");
         let outcome = record.outcome();
         let is_final = record.is_final();
@@ -424,5 +439,10 @@ fn name(value: &Value) -> &str {
 
 /// Number of bytes that show the format. They suffice for the longest title and header of CSV.
 const BEGINNING: usize = 128 << 10;
+/// Largest size of a field other than the value.
+const LARGEST_NAME: usize = 1 << 20;
+const NOT_TEXT: &str = "a NUL character shows that the file is binary, or UTF-16 without a byte-order mark; save it as \
+    UTF-8";
+const NUL: &str = "there is a NUL character outside quotes, as a crash can leave; remove it";
 const ONLY_TIMES: &str = "operations with `call` and `return` have no order of lines; leave out `--order-by line`";
 const CUT_OFF: &str = "the history is cut off";

@@ -189,6 +189,34 @@ impl RecordedHistory {
         Ok(self)
     }
 
+    /// Renames the functions of operations, each pair from its first name to its second, in any letter case.
+    ///
+    /// All pairs apply at once, so two names can be swapped. Of pairs with the same old name, the first counts. A
+    /// [note](Self::notes) names each old name that no operation has.
+    ///
+    /// ```
+    /// # use proofmark_history::RecordedHistory;
+    /// let history = RecordedHistory::parse("{:process 0, :type :invoke, :f :broadcast, :value 8}")?;
+    /// assert_eq!(history.rename_functions(&[("broadcast", "add")]).operations()[0].function(), "add");
+    /// # Ok::<(), proofmark_history::HistoryError>(())
+    /// ```
+    #[must_use]
+    pub fn rename_functions(mut self, names: &[(&str, &str)]) -> Self {
+        for (old, new) in names {
+            if !self.operations.iter().any(|operation| operation.function.eq_ignore_ascii_case(old)) {
+                self.note(format!("No operation has the function `{old}`, so none was renamed to `{new}`."));
+            }
+        }
+        let names: Vec<(&str, Arc<str>)> =
+            names.iter().map(|&(old, new)| (old, new.to_ascii_lowercase().into())).collect();
+        for Operation { function, .. } in &mut self.operations {
+            if let Some((_, new)) = names.iter().find(|(old, _)| function.eq_ignore_ascii_case(old)) {
+                function.clone_from(new);
+            }
+        }
+        self
+    }
+
     pub(crate) fn note(&mut self, sentence: String) {
         self.notes.push(sentence);
     }

@@ -1,6 +1,6 @@
 //! The values of recorded operations.
 
-use std::fmt::{self, Display};
+use std::fmt::{self, Display, Write};
 use std::sync::Arc;
 
 /// A value of EDN or JSON. It takes 24 bytes, and a clone shares the contents.
@@ -132,12 +132,22 @@ impl Value {
 
     /// Returns the value as text of about 80 characters at most, for messages.
     pub fn brief(&self) -> String {
-        let mut text = self.to_string();
-        if let Some((end, _)) = text.char_indices().nth(BRIEF) {
-            text.truncate(end);
-            text.push('…');
+        let mut brief = Brief { text: String::new(), room: BRIEF };
+        if write!(brief, "{self}").is_err() {
+            brief.text.push('…');
         }
-        text
+        brief.text
+    }
+
+    /// Returns a lower bound on the number of bytes that it takes in a file.
+    pub(crate) fn size(&self) -> usize {
+        match &self.0 {
+            Repr::Nil | Repr::Bool(_) | Repr::Int(_) => 1,
+            Repr::Number(text) | Repr::Text(text) => text.len().max(1),
+            Repr::Ints(ints) => 1 + ints.len(),
+            Repr::List(items) | Repr::Set(items) => 1 + items.iter().map(Self::size).sum::<usize>(),
+            Repr::Map(entries) => 1 + entries.iter().map(|(key, value)| key.size() + value.size()).sum::<usize>(),
+        }
     }
 }
 
@@ -179,7 +189,7 @@ impl Display for Value {
             Repr::List(items) => write_all(f, ["[", " ", "]"], items.iter()),
             Repr::Set(items) => write_all(f, ["#{", " ", "}"], items.iter()),
             Repr::Map(entries) => {
-                write_all(f, ["{", ", ", "}"], entries.iter().map(|(key, value)| format!("{key} {value}")))
+                write_all(f, ["{", ", ", "}"], entries.iter().map(|(key, value)| Entry { key, value }))
             }
         }
     }
@@ -188,6 +198,34 @@ impl Display for Value {
 impl fmt::Debug for Value {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         Display::fmt(self, f)
+    }
+}
+
+/// An entry of a map, for writing.
+struct Entry<'a> {
+    key: &'a Value,
+    value: &'a Value,
+}
+
+impl Display for Entry<'_> {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(f, "{} {}", self.key, self.value)
+    }
+}
+
+/// A text that refuses the characters for which it has no room, so that a huge value is never written in full.
+struct Brief {
+    text: String,
+    room: usize,
+}
+
+impl Write for Brief {
+    fn write_str(&mut self, text: &str) -> fmt::Result {
+        for character in text.chars() {
+            self.room = self.room.checked_sub(1).ok_or(fmt::Error)?;
+            self.text.push(character);
+        }
+        Ok(())
     }
 }
 

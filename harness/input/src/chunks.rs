@@ -32,17 +32,30 @@ impl Chunks {
         let decoder = Decoder::new(reader).map_err(|why| cannot_read(name, &why))?;
         Ok(Self { name: name.to_owned(), decoder: Some(decoder) })
     }
+
+    /// Returns the pieces as bytes, for a format that allows more than text. They are decompressed, and UTF-16 with a
+    /// byte-order mark becomes UTF-8. The caller must deal with NUL, CR and bytes that are not UTF-8.
+    pub fn into_bytes(mut self) -> impl Iterator<Item = Result<Vec<u8>, FileError>> {
+        std::iter::from_fn(move || self.next_with(Decoder::fill_bytes))
+    }
+
+    fn next_with<T: Default>(
+        &mut self,
+        fill: fn(&mut Decoder<'static>, &mut T) -> Result<bool, String>,
+    ) -> Option<Result<T, FileError>> {
+        let mut chunk = T::default();
+        let has_more = fill(self.decoder.as_mut()?, &mut chunk);
+        if has_more != Ok(true) {
+            self.decoder = None;
+        }
+        Some(has_more.map(|_| chunk).map_err(|why| cannot_read(&self.name, &why)))
+    }
 }
 
 impl Iterator for Chunks {
     type Item = Result<String, FileError>;
 
     fn next(&mut self) -> Option<Self::Item> {
-        let mut text = String::new();
-        let has_more = self.decoder.as_mut()?.fill(&mut text);
-        if has_more != Ok(true) {
-            self.decoder = None;
-        }
-        Some(has_more.map(|_| text).map_err(|why| cannot_read(&self.name, &why)))
+        self.next_with(Decoder::fill)
     }
 }

@@ -69,6 +69,19 @@ impl<'a> Decoder<'a> {
         Ok(!is_last)
     }
 
+    /// Appends the next chunk like [`fill`](Self::fill), but converts only UTF-16. Other bytes stay as they are.
+    pub(crate) fn fill_bytes(&mut self, bytes: &mut Vec<u8>) -> Result<bool, String> {
+        if let Encoding::Utf16(_) = self.encoding {
+            let mut text = String::new();
+            let has_more = self.fill(&mut text)?;
+            bytes.extend(text.as_bytes());
+            return Ok(has_more);
+        }
+        let has_more = self.read(CHUNK)? == CHUNK;
+        bytes.append(&mut self.pending);
+        Ok(has_more)
+    }
+
     /// Reads `length` bytes, or fewer at the end of the stream. Returns their number.
     fn read(&mut self, length: usize) -> Result<usize, String> {
         let read = self.reader.by_ref().take(length as u64).read_to_end(&mut self.pending);

@@ -1,7 +1,7 @@
 //! Reads CSV with a header, and one operation on each line.
 
 use super::scratch::Scratch;
-use super::{Record, edn, json};
+use super::{NUL, Record, edn, json};
 use crate::Value;
 use csv_core::{ReadFieldResult, Reader, ReaderBuilder};
 
@@ -17,7 +17,7 @@ impl Header {
     /// Finds the line that names the columns `call` and `return`. The lines before it are a title.
     pub(super) fn find(text: &str) -> Option<Self> {
         let lines = text.lines().zip(1..).filter(|(line, _)| !line.trim().is_empty()).take(LONGEST_TITLE + 1);
-        let mut lines = lines.filter(|(line, _)| line.len() < 4096 && !line.contains(['{', '[']));
+        let mut lines = lines.filter(|(line, _)| line.len() < MOST_COLUMNS && !line.contains(['{', '[']));
         lines.find_map(|(text, line)| {
             b",;\t|".iter().filter(|separator| text.as_bytes().contains(separator)).find_map(|&separator| {
                 let mut reader = ReaderBuilder::new().delimiter(separator).build();
@@ -66,7 +66,10 @@ impl Header {
         if cells.len() != self.names.len() {
             return Err(format!("the row has {} cells, but the header has {}", cells.len(), self.names.len()));
         }
-        Ok(Some(self.fields(cells.iter().map(|cell| value(cell, scratch)))))
+        let record = self.fields(cells.iter().map(|cell| value(cell, scratch)));
+        // A collection with too many elements would count as text.
+        scratch.refuse_excess()?;
+        Ok(Some(record))
     }
 }
 
@@ -77,6 +80,9 @@ fn cells(reader: &mut Reader, line: &str) -> Result<Vec<String>, String> {
     let mut rest = &line[..];
     let mut cell = vec![0; line.len()];
     while line.len() > 1 {
+        if cells.len() == MOST_COLUMNS {
+            return Err(format!("the row has more than the limit of {MOST_COLUMNS} columns"));
+        }
         let (ReadFieldResult::Field { record_end }, read, written) = reader.read_field(rest, &mut cell) else {
             return Err("a quoted cell does not end on its line".to_owned());
         };
@@ -84,6 +90,9 @@ fn cells(reader: &mut Reader, line: &str) -> Result<Vec<String>, String> {
         let text = String::from_utf8_lossy(&cell[..written]);
         let after_quote = raw.len() - raw.trim_ascii_end().len();
         let quoted = text.get(..text.len().saturating_sub(after_quote)).filter(|_| raw.starts_with(b"\""));
+        if quoted.is_none() && text.contains('\0') {
+            return Err(NUL.to_owned());
+        }
         cells.push(quoted.unwrap_or(text.trim()).to_owned());
         rest = &rest[read..];
         if record_end {
@@ -111,3 +120,5 @@ fn value(cell: &str, scratch: &mut Scratch) -> Value {
 
 /// Number of lines with text that may precede the header.
 const LONGEST_TITLE: usize = 20;
+/// Largest number of cells of a row. A header must have fewer bytes than this, so it cannot have more cells.
+const MOST_COLUMNS: usize = 4096;

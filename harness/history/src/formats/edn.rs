@@ -6,7 +6,7 @@
 //! that may stand in the same list.
 
 use super::scratch::{Collection, Scratch};
-use super::{CUT_OFF, Record, json};
+use super::{CUT_OFF, NUL, Record, json};
 use crate::Value;
 use std::str::Chars;
 
@@ -104,13 +104,13 @@ impl<'a> Cursor<'a> {
                 Ok(self.scratch.list(list))
             }
             b'{' => match self.collection(b'}', depth)? {
-                (map, items) if items % 2 == 0 => Ok(self.scratch.map(map)),
+                (map, items) if items % 2 == 0 => Ok(self.scratch.map(map)?),
                 _ => Err(ODD_MAP.to_owned()),
             },
             b'#' if self.rest.starts_with("#{") => {
                 self.skip(1);
                 let (set, _) = self.collection(b'}', depth)?;
-                Ok(self.scratch.set(set))
+                Ok(self.scratch.set(set)?)
             }
             b'#' => match self.word() {
                 word if word.starts_with("##") => Ok(Value::number(word)),
@@ -119,6 +119,7 @@ impl<'a> Cursor<'a> {
             },
             b'"' => self.string(),
             close @ (b']' | b')' | b'}') => Err(format!("unexpected `{}`", char::from(close))),
+            0 => Err(NUL.to_owned()),
             _ => Ok(self.atom()),
         }
     }
@@ -126,11 +127,11 @@ impl<'a> Cursor<'a> {
     /// Reads the items of the collection that opens here, and counts them.
     fn collection(&mut self, close: u8, depth: usize) -> Result<(Collection, usize), String> {
         self.skip(1);
-        let collection = self.scratch.open();
+        let collection = self.scratch.open()?;
         let mut items = 0;
         while !self.eat_close(close, depth)? {
             let item = self.value(depth + 1)?;
-            self.scratch.push(collection, item);
+            self.scratch.push(collection, item)?;
             items += 1;
         }
         Ok((collection, items))
@@ -154,8 +155,9 @@ impl<'a> Cursor<'a> {
     }
 
     fn word(&mut self) -> &'a str {
-        let ends =
-            |byte| matches!(byte, b' ' | b'\t' | b'\n' | b',' | b';' | b'"' | b'(' | b')' | b'[' | b']' | b'{' | b'}');
+        let ends = |byte| {
+            matches!(byte, b' ' | b'\t' | b'\n' | b',' | b';' | b'"' | b'(' | b')' | b'[' | b']' | b'{' | b'}' | 0)
+        };
         // A character literal, such as `\(`, may be a delimiter.
         let first = 1 + usize::from(self.rest.starts_with('\\'));
         self.skip(self.rest.bytes().skip(first).position(ends).map_or(self.rest.len(), |at| first + at))

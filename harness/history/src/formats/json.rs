@@ -16,6 +16,7 @@ pub(super) fn is_object(text: &str) -> bool {
 pub(super) fn first(text: &str, scratch: &mut Scratch) -> Result<(Record, usize), String> {
     let mut deserializer = serde_json::Deserializer::from_str(text);
     let record = deserializer.deserialize_map(RecordVisitor(scratch));
+    scratch.refuse_excess()?;
     let length = deserializer.into_iter::<IgnoredAny>().byte_offset();
     record.map(|record| (record, length)).map_err(|error| {
         // An ignored number that is cut off, such as `1.`, is reported as invalid.
@@ -121,21 +122,21 @@ impl<'de> Visitor<'de> for ValueVisitor<'_> {
     }
 
     fn visit_seq<A: SeqAccess<'de>>(self, mut seq: A) -> Result<Value, A::Error> {
-        let list = self.0.open();
+        let list = self.0.open().map_err(A::Error::custom)?;
         while let Some(item) = seq.next_element_seed(ValueVisitor(self.0))? {
-            self.0.push(list, item);
+            self.0.push(list, item).map_err(A::Error::custom)?;
         }
         Ok(self.0.list(list))
     }
 
     fn visit_map<A: MapAccess<'de>>(self, mut entries: A) -> Result<Value, A::Error> {
-        let map = self.0.open();
+        let map = self.0.open().map_err(A::Error::custom)?;
         while let Some(key) = entries.next_key_seed(ValueVisitor(self.0))? {
-            self.0.push(map, key);
+            self.0.push(map, key).map_err(A::Error::custom)?;
             let value = entries.next_value_seed(ValueVisitor(self.0))?;
-            self.0.push(map, value);
+            self.0.push(map, value).map_err(A::Error::custom)?;
         }
-        Ok(self.0.map(map))
+        self.0.map(map).map_err(A::Error::custom)
     }
 }
 

@@ -3,40 +3,69 @@
 use super::edn::Cursor;
 use super::scratch::Scratch;
 use super::source::Source;
-use super::{BEGINNING, End, Events, Record, is_nemesis};
+use super::{BEGINNING, End, Events, NOT_TEXT, NUL, Record, is_nemesis};
 use crate::Value;
 
 impl Events<'_> {
     pub(super) fn read_log(&mut self, source: &mut Source<'_>) -> Result<(), End> {
         let mut line = String::new();
-        let mut skipped = 0_u64;
-        let mut first_skipped = None;
+        let mut skipped = Skipped::default();
+        let mut has_event = false;
         while let Some(number) = next_nonblank_line(source, &mut line)? {
             self.line = number;
             self.limits.advance(1).map_err(End::Stopped)?;
-            match find_event(&line).map(|event| parse_record(event, &mut source.scratch)) {
-                Some(Ok(record)) => {
-                    if record.is("ok") && !line.ends_with(['\n', '\t', ' ', ']', ')', '}', '"']) {
-                        self.builder.note(format!("Line {number} has no line ending, so its value may be cut off."));
-                    }
-                    self.push(record)?;
+            let Some(event) = find_event(&line) else {
+                if !line.ends_with('\n') && !self.open.is_empty() {
+                    return Err(End::CutOff);
                 }
-                Some(Err(problem)) => return Err(End::of(problem, next_nonblank_line(source, &mut line)?.is_none())),
-                None if !line.ends_with('\n') && !self.open.is_empty() => return Err(End::CutOff),
-                None => {
-                    skipped += 1;
-                    first_skipped.get_or_insert_with(|| (number, Value::from(line.trim()).brief()));
-                }
+                skipped.push(number, &line);
+                continue;
+            };
+            source.refuse_other_encoding(number)?;
+            let record = match parse_record(event, &mut source.scratch) {
+                Ok(record) => record,
+                Err(problem) => return Err(End::of(problem, next_nonblank_line(source, &mut line)?.is_none())),
+            };
+            if record.is("ok") && !line.ends_with(['\n', '\t', ' ', ']', ')', '}', '"']) {
+                self.builder.note(format!("Line {number} has no line ending, so its value may be cut off."));
             }
+            self.push(record)?;
+            has_event = true;
         }
-        if let Some((first, text)) = first_skipped {
-            if self.builder.operations().is_empty() {
+        if let Some((first, text)) = skipped.first {
+            if !has_event && !skipped.has_message {
                 self.line = first;
-                return Err(format!("{UNKNOWN_FORMAT}; it starts with {text}").into());
+                let unknown = || format!("{UNKNOWN_FORMAT}; it starts with {text}");
+                return Err(if skipped.has_nul { NOT_TEXT.to_owned() } else { unknown() }.into());
             }
-            self.builder.note(format!("Skipped lines without an event: {skipped}, from line {first} on."));
+            self.builder.note(format!("Skipped lines without an event: {}, from line {first} on.", skipped.count));
+        }
+        if self.builder.operations().is_empty() {
+            return Err(End::Empty("The log has no operations.".to_owned()));
         }
         Ok(())
+    }
+}
+
+/// The lines without an event.
+#[derive(Default)]
+struct Skipped {
+    count: u64,
+    /// The number of the first, and its beginning.
+    first: Option<(usize, String)>,
+    /// Whether one has the level of a logger, which shows that the text is a log.
+    has_message: bool,
+    has_nul: bool,
+}
+
+impl Skipped {
+    fn push(&mut self, number: usize, line: &str) {
+        self.count += 1;
+        self.first.get_or_insert_with(|| (number, Value::from(line.trim()).brief()));
+        if !self.has_message {
+            self.has_message = line.split([' ', '\t', '[', ']']).take(PREFIX_WORDS).any(|word| LEVELS.contains(&word));
+            self.has_nul |= line.contains('\0');
+        }
     }
 }
 
@@ -95,6 +124,9 @@ fn parse_record(event: &str, scratch: &mut Scratch) -> Result<Record, String> {
     // Jepsen separates the value and an error by tabs, and its old versions print strings without quotes.
     let more = cursor.rest().split('\t').next().unwrap_or_default();
     if !more.trim().is_empty() && (record.is("invoke") || record.is("ok")) {
+        if more.contains('\0') {
+            return Err(NUL.to_owned());
+        }
         if !rest.starts_with('\t') {
             return Err("text follows the value; put a string with spaces into quotes".to_owned());
         }
@@ -103,4 +135,7 @@ fn parse_record(event: &str, scratch: &mut Scratch) -> Result<Record, String> {
     Ok(record)
 }
 
+const LEVELS: [&str; 6] = ["TRACE", "DEBUG", "INFO", "WARN", "ERROR", "FATAL"];
+/// Number of words at the start of a line among which a logger writes its level.
+const PREFIX_WORDS: usize = 16;
 const UNKNOWN_FORMAT: &str = "this is not EDN, JSON, a log of Jepsen, or CSV with the columns `call` and `return`";

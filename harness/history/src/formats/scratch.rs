@@ -10,6 +10,10 @@ pub(super) struct Scratch {
     ints: Vec<i64>,
     /// Short texts, each at the index of its hash.
     texts: Vec<Value>,
+    /// The weight of the elements of the current event. A short text of tiny elements must not fill the memory.
+    weight: usize,
+    /// The largest weight of an event. Tests lower it.
+    pub(super) heaviest: usize,
     /// Whether only plain integers are numbers. In CSV, a value must be the same within a collection as in a cell.
     pub(super) has_only_integers: bool,
 }
@@ -20,7 +24,25 @@ pub(super) struct Collection(usize);
 
 impl Scratch {
     pub(super) fn new() -> Self {
-        Self { items: Vec::new(), ints: Vec::new(), texts: vec![Value::NIL; TEXTS], has_only_integers: false }
+        Self {
+            items: Vec::new(),
+            ints: Vec::new(),
+            texts: vec![Value::NIL; TEXTS],
+            weight: 0,
+            heaviest: HEAVIEST_EVENT,
+            has_only_integers: false,
+        }
+    }
+
+    /// Starts to count the elements of another event.
+    pub(super) fn begin_event(&mut self) {
+        self.weight = 0;
+    }
+
+    /// Refuses the current event if it has too many elements.
+    #[inline]
+    pub(super) fn refuse_excess(&self) -> Result<(), &'static str> {
+        if self.weight > self.heaviest { Err(TOO_MANY_ELEMENTS) } else { Ok(()) }
     }
 
     /// Forgets the collections that an error left open.
@@ -56,21 +78,26 @@ impl Scratch {
         int.map_or_else(|| self.text(written), Value::from)
     }
 
-    pub(super) fn open(&mut self) -> Collection {
-        self.spill();
-        Collection(self.items.len())
+    pub(super) fn open(&mut self) -> Result<Collection, &'static str> {
+        self.spill()?;
+        Ok(Collection(self.items.len()))
     }
 
     /// Appends an item to the innermost collection.
     #[inline]
-    pub(super) fn push(&mut self, Collection(start): Collection, item: Value) {
+    pub(super) fn push(&mut self, Collection(start): Collection, item: Value) -> Result<(), &'static str> {
         match item.as_int() {
-            Some(int) if self.items.len() == start => self.ints.push(int),
+            Some(int) if self.items.len() == start => {
+                self.weight += 1;
+                self.ints.push(int);
+            }
             _ => {
-                self.spill();
+                self.spill()?;
+                self.weight += ITEM_WEIGHT;
                 self.items.push(item);
             }
         }
+        self.refuse_excess()
     }
 
     /// Closes the innermost collection as a list.
@@ -84,27 +111,36 @@ impl Scratch {
     }
 
     /// Closes the innermost collection as a set.
-    pub(super) fn set(&mut self, Collection(start): Collection) -> Value {
-        self.spill();
-        Value::set(self.items.drain(start..))
+    pub(super) fn set(&mut self, Collection(start): Collection) -> Result<Value, &'static str> {
+        self.spill()?;
+        Ok(Value::set(self.items.drain(start..)))
     }
 
     /// Closes the innermost collection as a map, in which keys and values alternate. A last key is dropped.
-    pub(super) fn map(&mut self, Collection(start): Collection) -> Value {
-        self.spill();
+    pub(super) fn map(&mut self, Collection(start): Collection) -> Result<Value, &'static str> {
+        self.spill()?;
         let mut items = self.items.drain(start..);
-        Value::map(std::iter::from_fn(|| items.next().zip(items.next())))
+        Ok(Value::map(std::iter::from_fn(|| items.next().zip(items.next()))))
     }
 
     /// Moves the integers of the innermost collection to `items`.
     #[inline]
-    fn spill(&mut self) {
+    fn spill(&mut self) -> Result<(), &'static str> {
         if !self.ints.is_empty() {
+            self.weight += (ITEM_WEIGHT - 1) * self.ints.len();
+            self.refuse_excess()?;
             self.items.extend(self.ints.drain(..).map(Value::from));
         }
+        Ok(())
     }
 }
 
 /// Number of texts that are remembered, and their largest length.
 const TEXTS: usize = 1024;
 const LONGEST_TEXT: usize = 40;
+
+/// The weight of an element, except in a list of integers, where it is 1.
+const ITEM_WEIGHT: usize = 4;
+/// Largest weight of the elements of an event. Parsing such an event takes about 1 GiB at most.
+const HEAVIEST_EVENT: usize = 32_000_000;
+const TOO_MANY_ELEMENTS: &str = "the event exceeds the limit of 8 million elements, or 32 million in lists of integers";

@@ -1,3 +1,5 @@
+mod bytes;
+
 use super::{Events, Format, Scratch, Source};
 use crate::{Limits, Operation, RecordedHistory, Value};
 use proptest::collection::vec;
@@ -191,6 +193,16 @@ fn independent_keys_are_combined_with_recorded_ones() {
     assert_eq!(*history.split_keys().unwrap().operations()[0].key(), Value::list([1, 2]));
 }
 
+#[test]
+fn functions_are_renamed_at_once() {
+    let history =
+        RecordedHistory::parse("0 :invoke :a 1\n1 :invoke :B 1\n2 :invoke :c 1\n:nemesis :info :d\n").unwrap();
+    let renamed = history.rename_functions(&[("A", "B"), ("b", "a"), ("a", "x"), ("d", "e")]);
+    assert_eq!(renamed.operations().iter().map(Operation::function).collect::<Vec<_>>(), ["b", "a", "c"]);
+    assert_eq!(renamed.faults()[0].function, "d");
+    assert_eq!(renamed.notes(), ["No operation has the function `d`, so none was renamed to `e`."]);
+}
+
 /// A reader that returns at most `size` bytes at a time.
 struct Pieces<'a> {
     rest: &'a [u8],
@@ -248,7 +260,7 @@ fn a_list_on_one_line_is_read_until_a_limit_is_reached() {
 fn a_stream_must_be_utf_8() {
     for bytes in [b"[\n\xff]".as_slice(), b"[\n\xc3"] {
         let error = RecordedHistory::read(bytes, &Limits::default()).unwrap_err();
-        assert_eq!(error.to_string(), "line 2: the text is not UTF-8");
+        assert!(error.to_string().starts_with("line 2: the text is not UTF-8"), "{error}");
     }
 }
 

@@ -26,7 +26,7 @@ impl Timed {
         if record.process.is_nil() {
             return Err("the operation has no `process`".to_owned());
         }
-        record.refuse_misplaced_value()?;
+        record.validate()?;
         let call = self.times.read(&record.call, "call")?;
         let returned = (!record.returned.is_nil()).then(|| self.times.read(&record.returned, "return")).transpose()?;
         let outcome = match (record.kind.is_nil(), returned) {

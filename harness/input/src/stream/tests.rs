@@ -65,6 +65,18 @@ fn gzip_that_is_cut_or_damaged_is_refused() {
 }
 
 #[test]
+fn chunks_of_bytes_are_decompressed_and_only_utf_16_is_converted() {
+    let bytes_of = |file: Vec<u8>| {
+        let chunks = crate::Chunks::new("pipe", Cursor::new(file))?.into_bytes();
+        chunks.collect::<Result<Vec<_>, _>>().map(|chunks| chunks.concat())
+    };
+    let binary = b"caf\xe9 \0\r\n".repeat(CHUNK / 3);
+    assert_eq!(bytes_of(gzip(&binary)).unwrap(), binary);
+    assert_eq!(bytes_of("\u{feff}é".encode_utf16().flat_map(u16::to_be_bytes).collect()).unwrap(), "é".as_bytes());
+    assert!(bytes_of(gzip(&binary)[..20].to_vec()).unwrap_err().to_string().contains("cut off"));
+}
+
+#[test]
 fn readers_of_a_pipe_are_independent() {
     let expected: Vec<_> = (0..CHUNK).map(|number| number.to_string()).collect();
     let input = Input::pipe("pipe", Cursor::new(expected.join("\n"))).unwrap();

@@ -7,11 +7,12 @@ use std::io::{self, Cursor, ErrorKind, Read};
 use std::path::Path;
 use std::sync::mpsc::{self, Receiver, RecvTimeoutError};
 
-/// The text of a file in UTF-8. A read that has waited for a while fails with [`ErrorKind::Interrupted`].
+/// The bytes of a file, decompressed and with UTF-8 in place of UTF-16. A read that has waited for a while fails with
+/// [`ErrorKind::Interrupted`].
 pub(super) struct Reader {
     /// `None` marks the end of the file, so that a thread that panics cannot be mistaken for it.
-    chunks: Receiver<Option<Result<String, FileError>>>,
-    chunk: Cursor<String>,
+    chunks: Receiver<Option<Result<Vec<u8>, FileError>>>,
+    chunk: Cursor<Vec<u8>>,
     has_ended: bool,
     /// The reason why a read has failed.
     pub(super) error: Option<FileError>,
@@ -24,7 +25,7 @@ impl Reader {
         let (file, name) = (file.to_owned(), name.to_owned());
         std::thread::spawn(move || {
             match if is_stdin(&file) { Chunks::new(&name, io::stdin()) } else { Chunks::open(&file) } {
-                Ok(chunks) => chunks.map(Some).chain([None]).try_for_each(|chunk| sender.send(chunk)),
+                Ok(chunks) => chunks.into_bytes().map(Some).chain([None]).try_for_each(|chunk| sender.send(chunk)),
                 Err(error) => sender.send(Some(Err(error))),
             }
         });
