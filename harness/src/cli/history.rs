@@ -1,7 +1,9 @@
 //! `history`: checks recorded histories for linearizability, transaction isolation or an invariant.
 
+mod address_space;
 mod checker;
 mod reader;
+mod rename;
 #[cfg(test)]
 mod tests;
 
@@ -19,6 +21,7 @@ use proofmark_input::units::parse_positive_duration;
 use proofmark_report::histories::{CheckedHistory, HistoryReport};
 use proofmark_report::{format, write_atomically};
 use reader::Reader;
+use rename::Rename;
 use serde_json::json;
 use std::collections::BTreeSet;
 use std::num::NonZeroUsize;
@@ -39,6 +42,9 @@ pub(super) struct History {
     /// Read each value as [key value], and check each key separately
     #[arg(long)]
     independent: bool,
+    /// Read the function OLD as NEW, such as broadcast=add (repeatable)
+    #[arg(long, value_name = "OLD=NEW")]
+    rename: Vec<Rename>,
     /// Take the order of real time from the events' field `time`, or from their lines (default: both must agree)
     #[arg(long, value_enum, ignore_case = true, value_name = "SOURCE")]
     order_by: Option<OrderBy>,
@@ -74,7 +80,8 @@ impl History {
             OrderBy::Line => "--order-by line",
         });
         let own = self.independent.then_some("--independent").into_iter().chain(order);
-        own.map(str::to_owned).chain(self.rules.options()).collect()
+        let renames = self.rename.iter().map(|rename| format!("--rename {rename}"));
+        own.map(str::to_owned).chain(renames).chain(self.rules.options()).collect()
     }
 }
 
@@ -125,6 +132,7 @@ pub(super) fn run(session: &mut Session<'_>, args: &History) -> CommandResult {
 
 fn refuse_misuse(session: &Session<'_>, args: &History) -> Result<(), Failure> {
     args.model.refuse_other_rules(&args.rules).map_err(Failure::Usage)?;
+    rename::refuse_repeated(&args.rename).map_err(Failure::Usage)?;
     let problem = if session.global.itf.is_some() {
         "`history` does not take --itf; `verify`, `check` and `conform` do"
     } else if args.page.is_some() && args.files.len() > 1 {
@@ -178,7 +186,7 @@ fn label(name: &str) -> String {
 fn within_limits<T>(args: &History, watcher: Watcher, work: impl FnOnce(&Limits, &AtomicBool) -> T) -> T {
     let limits = args.timeout.into_iter().fold(Limits::default(), Limits::with_timeout);
     let limits = &args.threads.into_iter().fold(limits, Limits::with_threads);
-    let (most_memory, started) = (args.memory.or_else(memory::safe_share), Instant::now());
+    let (most_memory, started) = (args.memory.or_else(default_memory), Instant::now());
     let has_read = &AtomicBool::new(false);
     let poll = move || {
         let (memory, steps, elapsed) = (memory::resident(), limits.steps(), started.elapsed());
@@ -202,6 +210,11 @@ fn within_limits<T>(args: &History, watcher: Watcher, work: impl FnOnce(&Limits,
         });
         work(limits, has_read)
     })
+}
+
+/// Returns the default of `--memory`.
+fn default_memory() -> Option<u64> {
+    memory::safe_share().into_iter().chain(address_space::safe_share()).min()
 }
 
 /// Reads and checks one file. The error is the reason why it was refused.
@@ -228,6 +241,7 @@ fn check(
     if let Err(reason) = limits.advance(0) {
         return Ok((history, CheckResult::undecided(format!("{reason} The file was still being read."))));
     }
+    let history = rename::apply(&args.rename, history);
     if !args.independent && has_keys_in_values(&history) {
         return Err(refuse(HistoryError::new("its values have the form [key value]; add --independent")));
     }
@@ -236,7 +250,7 @@ fn check(
         let reason = "The history is cut off at its end, and this check needs all of it, so nothing was checked.";
         return Ok((history, CheckResult::undecided(reason)));
     }
-    let mut result = args.model.check(&history, &args.rules, limits).map_err(refuse)?;
+    let mut result = args.model.check(&history, &args.rules, limits).map_err(rename::with_hint).map_err(refuse)?;
     result.undecided = incomplete.or(result.undecided);
     Ok((history, result))
 }
