@@ -360,6 +360,8 @@ fn json_of(
         "consistency": args.model.consistency(&args.rules),
         "options": args.options(),
         "verdict": summary.validity.name(),
+        "satisfies": result.satisfied_levels().iter().map(|level| level.name()).collect::<Vec<_>>(),
+        "violates": result.violated_levels().iter().map(|level| level.name()).collect::<Vec<_>>(),
         "operations": summary.operations,
         "anomalies": result.anomalies.iter().map(anomaly).collect::<Vec<_>>(),
         "undecided": result.undecided,
