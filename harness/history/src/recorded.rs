@@ -196,8 +196,8 @@ impl RecordedHistory {
     ///
     /// ```
     /// # use proofmark_history::RecordedHistory;
-    /// let history = RecordedHistory::parse("{:process 0, :type :invoke, :f :broadcast, :value 8}")?;
-    /// assert_eq!(history.rename_functions(&[("broadcast", "add")]).operations()[0].function(), "add");
+    /// let history = RecordedHistory::parse("{:process 0, :type :invoke, :f :insert, :value 8}")?;
+    /// assert_eq!(history.rename_functions(&[("insert", "add")]).operations()[0].function(), "add");
     /// # Ok::<(), proofmark_history::HistoryError>(())
     /// ```
     #[must_use]

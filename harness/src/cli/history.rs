@@ -42,7 +42,7 @@ pub(super) struct History {
     /// Read each value as [key value], and check each key separately
     #[arg(long)]
     independent: bool,
-    /// Read the function OLD as NEW, such as broadcast=add (repeatable)
+    /// Read the function OLD as NEW, such as get=read (repeatable)
     #[arg(long, value_name = "OLD=NEW")]
     rename: Vec<Rename>,
     /// Take the order of real time from the events' field `time`, or from their lines (default: both must agree)
@@ -250,7 +250,8 @@ fn check(
         let reason = "The history is cut off at its end, and this check needs all of it, so nothing was checked.";
         return Ok((history, CheckResult::undecided(reason)));
     }
-    let mut result = args.model.check(&history, &args.rules, limits).map_err(rename::with_hint).map_err(refuse)?;
+    let checked = args.model.check(&history, incomplete.is_none(), &args.rules, limits);
+    let mut result = checked.map_err(rename::with_hint).map_err(refuse)?;
     result.undecided = incomplete.or(result.undecided);
     Ok((history, result))
 }

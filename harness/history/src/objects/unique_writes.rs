@@ -176,8 +176,8 @@ impl Register<'_> {
         Ok(())
     }
 
-    /// Returns whether the stale access is in `first`, of two chains that must precede each other. `first` has the earlier
-    /// return. If that does not precede the write of `second`, either may be older, and the later response is stale.
+    /// Returns whether the stale access is in `first`, of two chains that must precede each other. `first` has the
+    /// earlier return. Unless that precedes the write of `second`, either may be older, so the later response is stale.
     fn is_older(&self, first: &Chain, second: &Chain) -> bool {
         let write = self.values[second.root as usize].writer;
         let response = |chain: &Chain| Some(self.access(self.witness(chain.last_call.access?)?).returned);

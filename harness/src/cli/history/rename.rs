@@ -21,7 +21,7 @@ impl FromStr for Rename {
         let name = |name: &str| name.strip_prefix(':').unwrap_or(name).to_ascii_lowercase();
         match text.split('=').map(|part| name(part.trim())).collect::<Vec<_>>().as_slice() {
             [old, new] if !old.is_empty() && !new.is_empty() => Ok(Self { old: old.clone(), new: new.clone() }),
-            _ => Err("expected OLD=NEW, such as broadcast=add; repeat the option for each function"),
+            _ => Err("expected OLD=NEW, such as get=read; repeat the option for each function"),
         }
     }
 }

@@ -5,7 +5,7 @@ use clap::Parser;
 use proofmark_conform::history::{CheckResult, Limits, Validity};
 use std::sync::atomic::AtomicBool;
 
-const BROADCAST: &str = "0 :invoke :broadcast 8\n0 :ok :broadcast 8\n1 :invoke :read nil\n1 :ok :read [8]\n";
+const INSERT: &str = "0 :invoke :insert 8\n0 :ok :insert 8\n1 :invoke :read nil\n1 :ok :read [8]\n";
 
 fn parsed(arguments: &str) -> Option<History> {
     match Cli::try_parse_from(format!("toy history {arguments} -").split_whitespace()).ok()?.command {
@@ -22,20 +22,20 @@ fn checked(arguments: &str, text: &str) -> Result<(RecordedHistory, CheckResult)
 
 #[test]
 fn a_renamed_function_is_checked_and_an_absent_one_gets_a_note() {
-    let arguments = "set-full --rename :Broadcast=add --rename poll=read";
-    let (history, result) = checked(arguments, BROADCAST).unwrap();
+    let arguments = "set-full --rename :Insert=add --rename poll=read";
+    let (history, result) = checked(arguments, INSERT).unwrap();
     assert_eq!(result.validity(), Validity::Valid);
     assert_eq!(history.notes(), ["No operation has the function `poll`, so none was renamed to `read`."]);
-    assert_eq!(parsed(arguments).unwrap().options(), ["--rename broadcast=add", "--rename poll=read"]);
+    assert_eq!(parsed(arguments).unwrap().options(), ["--rename insert=add", "--rename poll=read"]);
 }
 
 #[test]
 fn only_the_refusal_of_a_function_points_to_the_option() {
     for model in ["register", "queue", "bank", "unique-ids"] {
-        let error = checked(model, BROADCAST).unwrap_err();
+        let error = checked(model, INSERT).unwrap_err();
         assert!(error.ends_with("use --rename OLD=NEW"), "{error}");
     }
-    let error = checked("cas-register --rename broadcast=cas", BROADCAST).unwrap_err();
+    let error = checked("cas-register --rename insert=cas", INSERT).unwrap_err();
     assert!(error.ends_with("its value must be [old new]"), "{error}");
 }
 
