@@ -38,7 +38,7 @@ def execute(connection: Connection, positions: dict[int, int], f: str, value: An
         return [["send", key, [connection.request(f"log.{key}", record)["seq"], record]]]
     if f == "read":
         return [["poll", {key: fetch(connection, key, 1, sys.maxsize) for key in value}]]
-    if f == "assign":
+    if f == "rewind":
         positions.clear()
         positions.update(dict.fromkeys(value, 1))
         return value

@@ -321,6 +321,9 @@ fn show(session: &mut Session<'_>, summary: &CheckedHistory, page: Option<&Path>
             session.out.line(format_args!("  {}", plain(line)));
         }
     }
+    if let Some(levels) = summary.levels.as_ref().filter(|_| !session.global.quiet) {
+        session.out.line(format_args!("  {levels}"));
+    }
     if let Some(page) = page.filter(|_| !session.global.quiet) {
         session.out.line(format_args!("  page: {}", plain(&page.display().to_string())));
     }

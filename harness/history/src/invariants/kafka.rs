@@ -108,7 +108,7 @@ impl Checker<'_> {
         for &Indexed { index, operation } in operations {
             let sends = match operation.function() {
                 "send" => sent(operation.input()).ok_or_else(|| self.refuse(index, "a send is [[send KEY VALUE]]"))?,
-                "poll" | "read" | "assign" | "subscribe" | "crash" | "debug-topic-partitions" => continue,
+                "poll" | "read" | "assign" | "rewind" | "subscribe" | "crash" | "debug-topic-partitions" => continue,
                 "txn" => return Err(self.refuse(index, "`kafka` does not check transactions; record a run without")),
                 _ => return Err(self.refuse(index, FUNCTIONS)),
             };
@@ -227,6 +227,6 @@ fn describe(partition: &Value, value: &Value) -> String {
     format!("the value {} of key {}", value.brief(), partition.brief())
 }
 
-const FUNCTIONS: &str = "`kafka` has only `send`, `poll`, `read`, `assign`, `subscribe` and `crash`";
+const FUNCTIONS: &str = "`kafka` has only `send`, `poll`, `read`, `assign`, `rewind`, `subscribe` and `crash`";
 const SEND_RESULT: &str = "a send returns [[send KEY [OFFSET VALUE]]], with the key and the value of its invocation";
 const POLL_RESULT: &str = "a poll or a read returns [[poll {KEY [[OFFSET VALUE] …]}]]";

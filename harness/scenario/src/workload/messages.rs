@@ -18,7 +18,7 @@ pub fn total_queue() -> impl Workload {
 /// Returns a workload of logs with offsets, one for each key. Each client is a producer and a consumer.
 ///
 /// - `send` takes `[[send KEY VALUE]]`, and returns `[[send KEY [OFFSET VALUE]]]`.
-/// - `assign` takes a list of keys. It replaces those of the consumer, and puts it at the beginning of each.
+/// - `rewind` takes a list of keys. It replaces those of the consumer, and puts it at the beginning of each.
 /// - `poll` takes `[[poll]]`, and returns the consumer's next records as `[[poll {KEY [[OFFSET VALUE] …]}]]`.
 /// - At the end, `read` takes a list of keys, and returns all their records in the same form. It does not move the
 ///   consumer.
@@ -70,16 +70,16 @@ pub(super) struct Logs {
     keys: u64,
     writes_per_key: i64,
     sent: i64,
-    /// The clients that have been asked to assign keys since they were last replaced.
+    /// The clients that have been asked to rewind since they were last replaced.
     consumers: BTreeMap<usize, Consumer>,
 }
 
 #[derive(Clone, Copy)]
 enum Consumer {
-    /// Its `assign` is open.
-    Assigning,
+    /// Its `rewind` is open.
+    Rewinding,
     /// It has keys, and may be asked to poll.
-    Assigned,
+    Rewound,
 }
 
 impl Logs {
@@ -99,11 +99,11 @@ impl Logs {
     }
 
     fn consume(&mut self, client: usize, rng: &mut Rng) -> Request {
-        if matches!(self.consumers.get(&client), Some(Consumer::Assigned)) && !rng.one_in(POLLS_PER_ASSIGN) {
+        if matches!(self.consumers.get(&client), Some(Consumer::Rewound)) && !rng.one_in(POLLS_PER_REWIND) {
             return Request::new("poll", Value::NIL, Value::list([Value::list(["poll"])]));
         }
-        self.consumers.insert(client, Consumer::Assigning);
-        self.with_keys_from("assign", self.first_key())
+        self.consumers.insert(client, Consumer::Rewinding);
+        self.with_keys_from("rewind", self.first_key())
     }
 }
 
@@ -127,9 +127,9 @@ impl Workload for Logs {
 
     fn observe(&mut self, client: usize, outcome: Outcome, _: &Value) {
         match (self.consumers.get(&client), outcome) {
-            (Some(Consumer::Assigning), Outcome::Ok) => _ = self.consumers.insert(client, Consumer::Assigned),
+            (Some(Consumer::Rewinding), Outcome::Ok) => _ = self.consumers.insert(client, Consumer::Rewound),
             // After an unknown outcome the client may be a new process, which has no keys.
-            (_, Outcome::Info) | (Some(Consumer::Assigning), _) => _ = self.consumers.remove(&client),
+            (_, Outcome::Info) | (Some(Consumer::Rewinding), _) => _ = self.consumers.remove(&client),
             _ => {}
         }
     }
@@ -150,4 +150,4 @@ impl Workload for Logs {
 /// The length below which the queue grows. A fault can lose only the values that wait in it.
 const BACKLOG: usize = 32;
 /// A consumer must follow the keys in use, but it can skip or repeat a record only between two polls.
-const POLLS_PER_ASSIGN: u64 = 8;
+const POLLS_PER_REWIND: u64 = 8;

@@ -132,7 +132,7 @@ pub fn returns(function: &str) -> Returns {
 pub fn is_update(function: &str, argument: &Value) -> bool {
     let writes = |step: &Value| step.as_tuple().is_some_and(|[function, _, _]| function.as_text() != Some("r"));
     match function {
-        "read" | "get" | "poll" | "assign" | "hold" | "release" => false,
+        "read" | "get" | "poll" | "rewind" | "hold" | "release" => false,
         "txn" => argument.as_mixed_list().is_some_and(|steps| steps.iter().any(writes)),
         _ => true,
     }

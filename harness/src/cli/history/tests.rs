@@ -35,6 +35,9 @@ fn verdicts_and_options_decide_the_exit_code() {
     let failed_cas = format!("{READ}0 :invoke :cas [1 2]\n0 :fail :cas [1 2]");
     let two_keys = "0 :invoke :write [x 1]\n0 :ok :write [x 1]\n0 :invoke :read [y nil]\n0 :ok :read [y nil]";
     let cut_off_write = "0 :invoke :txn [[:r 1 nil]]\n0 :ok :txn [[:r 1 [2]]]\n1 :invoke :txn [[:append 1";
+    let missed_write =
+        "0 :invoke :txn [[:w 1 2]]\n0 :ok :txn [[:w 1 2]]\n1 :invoke :txn [[:r 1]]\n1 :ok :txn [[:r 1]]\n";
+    let partial_add = "0 :invoke :add 10\n1 :invoke :read nil\n1 :ok :read 7\n0 :ok :add 10\n";
     for (arguments, text, expected) in [
         ("Register", READ, exit::OK),
         ("register", WRITE, exit::INCOMPLETE),
@@ -51,6 +54,16 @@ fn verdicts_and_options_decide_the_exit_code() {
         ("cas-register --failed-cas-compares", &failed_cas, exit::SAFETY),
         ("list-append", WRITE_SKEW, exit::SAFETY),
         ("list-append --consistency snapshot-isolation", WRITE_SKEW, exit::OK),
+        ("list-append --consistency strong-snapshot-isolation", WRITE_SKEW, exit::OK),
+        ("list-append --consistency Strong-Serializable", WRITE_SKEW, exit::SAFETY),
+        ("list-append --consistency strong-serialisable", WRITE_SKEW, exit::USAGE),
+        ("list-append --accept lost-update,G2-item", WRITE_SKEW, exit::OK),
+        ("list-append --accept lost-update", WRITE_SKEW, exit::SAFETY),
+        ("list-append --accept skew", WRITE_SKEW, exit::USAGE),
+        ("rw-register --consistency serializable", missed_write, exit::OK),
+        ("rw-register --consistency serializable --linearizable-keys", missed_write, exit::SAFETY),
+        ("counter", partial_add, exit::OK),
+        ("counter --linearizable", partial_add, exit::SAFETY),
         ("bank", overdrawn, exit::SAFETY),
         ("bank --negative-balances", overdrawn, exit::OK),
         ("bank --negative-balances --total 5", overdrawn, exit::SAFETY),

@@ -63,11 +63,11 @@ impl Checker<'_> {
                 ("read", Outcome::Ok) => {
                     follower.poll(&mut Consumer { rewound: Some(index), ..Consumer::default() }, index, batches);
                 }
-                ("assign", Outcome::Ok) => {
-                    let rewound = operation.has_flag(Flag::SeekToBeginning).then_some(index);
+                (function @ ("assign" | "rewind"), Outcome::Ok) => {
+                    let rewound = (function == "rewind" || operation.has_flag(Flag::SeekToBeginning)).then_some(index);
                     *consumer = Consumer { rewound, ..Consumer::default() };
                 }
-                ("poll" | "assign" | "subscribe" | "crash", _) => *consumer = unknown(),
+                ("poll" | "assign" | "rewind" | "subscribe" | "crash", _) => *consumer = unknown(),
                 _ => {}
             }
         }

@@ -39,6 +39,7 @@ fn a_consumer_neither_skips_nor_goes_back() {
         ("poll 0 2 5; poll 5", "nonmonotonic-poll"),
         ("read 0 2 5; 1 ok assign [3] :seek-to-beginning? true; poll 2 5", "poll-skip"),
         ("read 0 2 5; 1 ok assign [3]; poll 2 5", "valid"),
+        ("read 0 2 5; 1 ok rewind [3]; poll 2 5", "poll-skip"),
     ]);
 }
 

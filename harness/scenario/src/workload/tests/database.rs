@@ -81,7 +81,7 @@ impl Database {
                 log.push(value.clone());
                 return Value::list([Value::list([function, key, record(log.len() - 1, &value)])]);
             }
-            "assign" => {
+            "rewind" => {
                 self.positions.insert(client, beginnings());
                 return value.clone();
             }
@@ -102,6 +102,6 @@ impl Database {
 pub(super) fn is_update(request: &Request) -> bool {
     match request.value.as_mixed_list() {
         Some(steps) => steps.iter().filter_map(Value::as_tuple).any(|[_, _, value]| !value.is_nil()),
-        None => !matches!(request.function, "read" | "get" | "hold" | "assign"),
+        None => !matches!(request.function, "read" | "get" | "hold" | "rewind"),
     }
 }

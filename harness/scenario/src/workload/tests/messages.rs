@@ -7,7 +7,7 @@ use crate::{Rng, Workload};
 use proofmark_history::{Outcome, Value};
 
 #[test]
-fn a_consumer_polls_only_after_an_assign_of_its_own_process() {
+fn a_consumer_polls_only_after_a_rewind_of_its_own_process() {
     let mut workload = workload::kafka();
     let mut rng = Rng::of(1, &[]);
     let mut has_keys = [false; 3];
@@ -19,7 +19,7 @@ fn a_consumer_polls_only_after_an_assign_of_its_own_process() {
         let outcome = *rng.pick(&[Outcome::Ok, Outcome::Ok, Outcome::Ok, Outcome::Fail, Outcome::Info]).unwrap();
         workload.observe(client, outcome, &Value::NIL);
         has_keys[client] =
-            outcome != Outcome::Info && (has_keys[client] || function == "assign" && outcome == Outcome::Ok);
+            outcome != Outcome::Info && (has_keys[client] || function == "rewind" && outcome == Outcome::Ok);
     }
     assert!(polls > REQUESTS / 5, "{polls}");
 }
