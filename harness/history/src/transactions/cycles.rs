@@ -43,7 +43,7 @@ pub(super) fn find(
             }
         }
     }
-    for anomaly in Vec::from_iter(found.keys().copied()) {
+    for anomaly in found.keys().copied().collect::<Vec<_>>() {
         if is_implied(&found, anomaly) {
             found.remove(&anomaly);
         }

@@ -137,7 +137,7 @@ impl Explainer<'_> {
         let timed = timed.flat_map(|edge| self.key_order.evidence(edge.earlier, edge.later));
         let witnesses = edges.iter().filter_map(|edge| self.witness(edge)).chain(timed.map(|used| used.transaction));
         let mut found = finding(anomaly, self.summary(edges), edges.iter().map(|edge| edge.from).collect(), cycle);
-        found.explained = found.explained.involving(&Vec::from_iter(witnesses.map(|id| id as usize)));
+        found.explained = found.explained.involving(&witnesses.map(|id| id as usize).collect::<Vec<_>>());
         found
     }
 

@@ -4,7 +4,7 @@
 //! one that the first did. A pass over time keeps the versions that no later one is known to follow yet. Their number
 //! is at most that of the concurrent transactions.
 
-use super::table::Table;
+use super::table::{Table, Transaction};
 use super::versions::Versions;
 use super::{Id, NONE};
 
@@ -37,7 +37,7 @@ pub(super) struct StaleRead {
 
 impl KeyOrder {
     pub(super) fn of(table: &Table, versions: &Versions) -> Self {
-        let completed = |used: &Use| table.transactions.get(used.transaction as usize).map(|it| it.committed_by());
+        let completed = |used: &Use| table.transactions.get(used.transaction as usize).map(Transaction::committed_by);
         let invoked = |used: &Use| table.transactions[used.transaction as usize].invoked;
         let reads = versions.reads.iter().filter(|read| versions.get(read.version).own_next == NONE);
         let reads = reads.map(|read| Use { version: read.version, transaction: read.reader });
@@ -55,16 +55,16 @@ impl KeyOrder {
 
         let mut latest: Vec<_> = (0..table.keys).map(|version| vec![Use { version, transaction: NONE }]).collect();
         let mut replaced: Vec<Option<[Use; 2]>> = vec![None; versions.all.len()];
-        let mut order = Self { early, ..Self::default() };
+        let mut found = Self { early, ..Self::default() };
         for (_, is_completion, used) in events {
             let latest = &mut latest[versions.get(used.version).key as usize];
             let precedes = |other: &Use| other.version != used.version && completed(other) < Some(invoked(&used));
             let is_read = versions.get(used.version).writer != used.transaction;
             match replaced[used.version as usize] {
                 Some([older, newer]) if is_read && !is_completion => {
-                    order.stale.get_or_insert(StaleRead { older, newer, read: used });
+                    found.stale.get_or_insert(StaleRead { older, newer, read: used });
                 }
-                _ if !is_completion => order.pairs.extend(latest.iter().copied().filter(precedes).map(|it| [it, used])),
+                _ if !is_completion => found.pairs.extend(latest.iter().copied().filter(precedes).map(|it| [it, used])),
                 // A concurrent transaction has shown a later version, which stands for this one.
                 Some(_) => {}
                 None => {
@@ -77,9 +77,9 @@ impl KeyOrder {
                 }
             }
         }
-        order.pairs.sort_by_key(|pair| pair.map(|used| used.version));
-        order.pairs.dedup_by_key(|pair| pair.map(|used| used.version));
-        order
+        found.pairs.sort_by_key(|pair| pair.map(|used| used.version));
+        found.pairs.dedup_by_key(|pair| pair.map(|used| used.version));
+        found
     }
 
     /// Returns the uses that show the order of two versions, which must be one of the pairs.

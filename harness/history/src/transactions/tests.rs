@@ -1,6 +1,7 @@
 //! Tests the checker with histories from the literature, against brute force, and with a simulated database.
 
 mod brute_force;
+mod causal;
 mod database;
 mod levels;
 
@@ -138,7 +139,7 @@ fn a_check_that_is_stopped_at_any_point_is_never_valid() {
             assert!(survey.is_decided != survey.anomalies.is_empty() && survey.satisfied.is_empty());
             survey.is_decided
         });
-        assert!(matches!(Vec::from_iter(verdicts)[..], [false, .., true]));
+        assert!(matches!(verdicts.collect::<Vec<_>>()[..], [false, .., true]));
     }
 }
 

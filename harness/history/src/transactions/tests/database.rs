@@ -67,7 +67,7 @@ pub(super) fn run(setup: Setup, seed: u64) -> Vec<Transaction> {
             }
         } else if let Some(outcome) = clients[index].outcome {
             let Client { process, invoked, steps, .. } = clients.swap_remove(index);
-            let is_replaced = outcome == Status::Unknown && database.time % 2 == 0;
+            let is_replaced = outcome == Status::Unknown && database.time.is_multiple_of(2);
             idle.push_back(if is_replaced { process + setup.clients } else { process });
             history.push(Transaction { process, outcome, invoked, completed: database.time, steps });
         } else if clients[index].steps.len() < clients[index].length {

@@ -103,7 +103,7 @@ fn other_names_are_accepted_and_no_hint_leads_to_a_weaker_level() {
 fn a_stale_read_before_a_write_is_explained_as_that() {
     let found = check_text("wx=10 ; wx=20 ; rx=10 wx=30 ; rx=30 wx=40", RwRegister, StrictSerializable).remove(0);
     assert_eq!(
-        Vec::from_iter(found.cycle.iter().map(|edge| edge.reason.as_str())),
+        found.cycle.iter().map(|edge| edge.reason.as_str()).collect::<Vec<_>>(),
         [
             "T3 read key x as 10, and T2 wrote 20 later. Writing 20 before 10 would close the cycle T2 -ww-> T1 -rt-> T2.",
             "T2 completed before T3 was invoked."
