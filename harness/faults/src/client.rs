@@ -105,6 +105,8 @@ pub(crate) fn parse_answer(line: &str, request: &Request) -> Result<Answer, Stri
     let result = returns(request.function);
     let has_result = result != Returns::Nothing;
     let value = match fields.get("value") {
+        // An interrupted drain may list the values that it has taken.
+        Some(taken @ Json::Array(_)) if outcome == Outcome::Info && request.function == "drain" => from_json(taken),
         _ if outcome != Outcome::Ok => request.value.clone(),
         Some(value) if result == Returns::Integers => {
             // The checker would blame the system for a value that nobody has written.

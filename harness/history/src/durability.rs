@@ -5,7 +5,7 @@
 
 mod onset;
 
-use crate::invariants::kafka;
+use crate::invariants::{kafka, total_queue};
 use crate::{Anomaly, CheckResult, Operation, Outcome, RecordedHistory, Value};
 use foldhash::fast::FixedState;
 pub(crate) use onset::Reads;
@@ -26,6 +26,8 @@ pub enum Objects {
     Accounts,
     /// The partitions of a log, with `send`, `poll`, and a `read` of all of them from their beginnings.
     Logs,
+    /// A queue with `enqueue`, `dequeue` and `drain`. A broker may hide a value for a while after a failed delivery.
+    Queues,
 }
 
 /// The updates of a history that have taken effect or may have, by object.
@@ -35,6 +37,9 @@ pub struct Updates {
     by_object: HashMap<[Value; 2], Vec<Update>, FixedState>,
     /// For logs, the position of each record among the updates of its object. A poll has only a few of them.
     records: HashMap<([Value; 2], Value), usize, FixedState>,
+    /// For a queue, the acknowledged values that have not come out, and the number of unanswered `dequeue`s.
+    undelivered: HashSet<Value, FixedState>,
+    unanswered: usize,
 }
 
 struct Update {
@@ -80,7 +85,13 @@ impl Updates {
                 records.extend(sends.iter().enumerate().map(|(at, send)| ((object.clone(), send.value.clone()), at)));
             }
         }
-        let mut updates = Self { objects, by_object, records };
+        let of_queue = |function, outcome| {
+            let operations = operations.iter().filter(|_| objects == Objects::Queues);
+            operations.filter(move |it| it.function() == function && it.outcome() == outcome)
+        };
+        let undelivered = of_queue("enqueue", Outcome::Ok).map(|enqueue| enqueue.input().clone()).collect();
+        let unanswered = of_queue("dequeue", Outcome::Info).count();
+        let mut updates = Self { objects, by_object, records, undelivered, unanswered };
         for operation in operations.iter().filter(|it| it.outcome() == Outcome::Ok) {
             updates.observe(operation);
         }
@@ -91,6 +102,9 @@ impl Updates {
     pub fn observe(&mut self, read: &Operation) {
         if self.objects == Objects::Logs {
             self.observe_records(read);
+        }
+        for value in total_queue::delivered(read).into_iter().filter(|_| self.objects == Objects::Queues) {
+            self.undelivered.remove(&value);
         }
         if self.objects != Objects::Sets || read.function() != "read" {
             return;
@@ -118,7 +132,7 @@ impl Updates {
     /// Returns whether a successful read lacks an update that was acknowledged before it, and that no later one can
     /// have replaced.
     pub fn are_lacking_from(&self, read: &Operation) -> bool {
-        !self.losses(read).is_empty()
+        self.undelivered.len() > self.unanswered || !self.losses(read).is_empty()
     }
 
     fn of_object(&self, read: &Operation, object: &Value) -> &[Update] {
@@ -136,6 +150,7 @@ impl Updates {
             // A partition that the read omits is empty.
             let listed: HashSet<_, FixedState> = seen.iter().map(|(partition, _)| partition.clone()).collect();
             let omitted = self.by_object.keys().filter(|[key, name]| key == read.key() && !listed.contains(name));
+            let omitted = omitted.filter(|[_, name]| kafka::is_asked_for(read, name));
             seen.extend(omitted.map(|[_, name]| (name.clone(), Value::NIL)));
         }
         let mut losses = Vec::new();
@@ -346,11 +361,18 @@ fn elements(collection: &Value) -> HashSet<Value, FixedState> {
 fn seen_by(objects: Objects, operation: &Operation) -> Vec<(Value, Value)> {
     match objects {
         Objects::Lists | Objects::Registers => steps(operation.output(), true).collect(),
+        Objects::Queues => Vec::new(),
         _ if operation.function() != "read" => Vec::new(),
         Objects::Sets => vec![(Value::NIL, operation.output().clone())],
         Objects::Logs => {
-            let batches = kafka::polled(operation).into_iter().flatten();
-            batches.map(|it| (it.partition, Value::list(it.records.into_iter().map(|(_, value)| value)))).collect()
+            let mut partitions = BTreeMap::<_, Vec<_>>::new();
+            for batch in kafka::polled(operation).into_iter().flatten() {
+                partitions
+                    .entry(batch.partition)
+                    .or_default()
+                    .extend(batch.records.into_iter().map(|(_, value)| value));
+            }
+            partitions.into_iter().map(|(partition, values)| (partition, Value::list(values))).collect()
         }
         Objects::Accounts => {
             let balances = operation.output().entries().unwrap_or_default();
@@ -363,7 +385,7 @@ fn seen_by(objects: Objects, operation: &Operation) -> Vec<(Value, Value)> {
 fn writes(objects: Objects, operation: &Operation) -> Vec<(Value, Value)> {
     match objects {
         Objects::Sets if is_add(operation.function()) => vec![(Value::NIL, operation.input().clone())],
-        Objects::Sets => Vec::new(),
+        Objects::Sets | Objects::Queues => Vec::new(),
         Objects::Logs => kafka::sent(operation.input()).unwrap_or_default(),
         Objects::Accounts => {
             let field = |name| operation.input().get(name);

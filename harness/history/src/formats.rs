@@ -40,7 +40,7 @@ impl RecordedHistory {
     }
 
     /// Reads a history like [`parse`](Self::parse) from a stream of UTF-8, of which it holds little more than an event.
-    /// In a text log, the lines without an event may have any bytes.
+    /// In a text log, the lines without an event need not be UTF-8.
     ///
     /// If the stream is empty, its last line is cut off or a limit is reached, this returns the events so far and a
     /// sentence that says why. They can show a violation, but not validity. The limits are checked after each read,

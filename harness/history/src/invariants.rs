@@ -6,7 +6,7 @@ mod long_fork;
 mod observed;
 #[cfg(test)]
 mod tests;
-mod total_queue;
+pub(crate) mod total_queue;
 
 use crate::durability::{self, Objects, Reads};
 use crate::recorded::Flag;
@@ -155,6 +155,10 @@ fn check_final_reads_of_nodes(mut result: CheckResult, history: &RecordedHistory
     let is_final = |read: &Operation| read.is_final() || read.has_flag(Flag::Final);
     let finals = history.operations().iter().enumerate().filter(|(_, read)| is_final(read));
     let last_of_process: BTreeMap<_, _> = finals.map(|(index, read)| (read.process(), index)).collect();
+    if last_of_process.is_empty() {
+        let note = "No read is marked as final, so only the last read must have every message, and not each node.";
+        result.notes.push(note.to_owned());
+    }
     if let Some(index) = last_of_process.into_values().find(|&at| history.operations()[at].outcome() != Outcome::Ok) {
         let at = history.label(index);
         result.undecided.get_or_insert(format!("The final read at {at} has no result, so its node may lack messages."));

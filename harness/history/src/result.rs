@@ -19,6 +19,8 @@ pub struct CheckResult {
     pub(crate) is_vacuous: bool,
     pub(crate) satisfied: Vec<Consistency>,
     pub(crate) violated: Vec<Consistency>,
+    /// Whether those levels were checked with the real-time order of each key.
+    pub(crate) has_linearizable_keys: bool,
 }
 
 /// The verdict on a history.
@@ -121,7 +123,8 @@ impl CheckResult {
             let names: Vec<_> = levels.iter().map(|level| level.name()).collect();
             format!("{verb} {}", names.join(" and "))
         });
-        Some(format!("The history {}.", clauses.reduce(|one, other| format!("{one}, but {other}"))?))
+        let subject = if self.has_linearizable_keys { "With linearizable keys required, the" } else { "The" };
+        Some(format!("{subject} history {}.", clauses.reduce(|one, other| format!("{one}, but {other}"))?))
     }
 
     /// Returns the verdict.

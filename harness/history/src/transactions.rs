@@ -115,6 +115,7 @@ pub fn check_with(
     } else if !result.is_vacuous() {
         result.satisfied = survey.satisfied;
         result.violated = survey.violated;
+        result.has_linearizable_keys = options.linearizable_keys;
     }
     Ok(result)
 }
@@ -139,8 +140,14 @@ struct RepeatedWrite {
     message: String,
 }
 
-/// The error for work that a limit has ended.
-struct Stopped;
+/// The reason why a check gave up.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+enum Stopped {
+    /// The user's limit.
+    Limit,
+    /// The work that was allowed for this turn.
+    Work,
+}
 
 /// The index of a transaction, step, key, value, version, vertex or edge.
 type Id = u32;

@@ -45,6 +45,7 @@ impl Timed {
         }
 
         let is_final = record.is_final();
+        let flag = record.flag();
         let Record { process, function, value, key, .. } = record;
         let function = name(&function);
         let at = Place::new(Some(line), None);
@@ -55,6 +56,7 @@ impl Timed {
         }
         let operation = builder.invoke(process, function, value.clone(), at);
         builder.set_key(operation, key);
+        builder.set_flag(operation, flag);
         if is_final {
             builder.mark_final(operation);
         }

@@ -11,7 +11,7 @@ use crate::durability::LOST_WRITE;
 use crate::{HistoryError, Outcome, Value};
 use foldhash::fast::FixedState;
 use std::collections::{BTreeMap, HashMap, HashSet};
-pub(crate) use steps::{polled, sent};
+pub(crate) use steps::{is_asked_for, polled, sent};
 
 /// The partitions by their names, which Jepsen calls keys.
 type Log = BTreeMap<Value, Partition>;
@@ -26,15 +26,13 @@ struct Partition {
 /// The operations with one value of a partition.
 #[derive(Default)]
 struct Record {
-    /// The position of the first `send` that did not fail.
+    /// The position of the `send` that did not fail.
     invoked: Option<usize>,
-    /// Number of `send`s that did not fail.
-    sends: usize,
     /// The index of a `send` that failed.
     failed: Option<usize>,
     /// The first completion that shows it to be in the log.
     known: Option<Witness>,
-    /// Its offsets, each with the index of the first operation that shows it. There is at most one more than `sends`.
+    /// Its offsets, each with the index of the first operation that shows it. At most two are kept.
     offsets: Vec<(i64, usize)>,
     is_polled: bool,
 }
@@ -116,9 +114,8 @@ impl Checker<'_> {
                 let record = log.entry(partition).or_default().records.entry(value).or_default();
                 if operation.outcome() == Outcome::Fail {
                     record.failed = Some(index);
-                } else {
-                    record.invoked.get_or_insert(operation.invoked());
-                    record.sends += 1;
+                } else if record.invoked.replace(operation.invoked()).is_some() {
+                    return Err(self.refuse(index, "the value was already sent to that key; give each send its own"));
                 }
             }
         }
@@ -159,16 +156,14 @@ impl Checker<'_> {
             record.known = Some(Witness { position, index });
         }
         let is_new = |offset: &i64| record.offsets.iter().all(|(known, _)| known != offset);
-        let Some(offset) = offset.filter(|it| record.offsets.len() <= record.sends && is_new(it)) else { return };
+        let Some(offset) = offset.filter(|it| record.offsets.len() < 2 && is_new(it)) else { return };
         record.offsets.push((offset, index));
-        if record.offsets.len() > record.sends {
-            let (first, witness) = record.offsets[0];
-            let times = if record.sends == 1 { "once".to_owned() } else { format!("{} times", record.sends) };
+        if let [(first, witness), _] = record.offsets[..] {
             self.report_on(affected(), "duplicate", [witness, index], |[a, b]| {
                 let record = describe(name, value);
                 format!(
                     "The log has {record} at offset {first} ({a}) and again at offset {offset} ({b}), but it was sent \
-                     only {times}."
+                     only once."
                 )
             });
         }
@@ -208,7 +203,7 @@ fn lacking_from_final_reads(operations: &[Indexed<'_>], log: &Log) -> Vec<Loss> 
         let batches = polled(read).unwrap_or_default();
         let found = batches.iter().flat_map(|it| it.records.iter().map(|(_, value)| (&it.partition, value)));
         let found: HashSet<_, FixedState> = found.collect();
-        for (name, partition) in log {
+        for (name, partition) in log.iter().filter(|(name, _)| is_asked_for(read, name)) {
             for (value, record) in &partition.records {
                 if let Some(known) = record.known.filter(|known| known.position < read.invoked())
                     && !found.contains(&(name, value))

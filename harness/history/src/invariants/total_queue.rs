@@ -140,7 +140,7 @@ impl Checker<'_> {
 }
 
 /// Returns the values that an operation has taken from the queue. An interrupted `drain` may list some too.
-pub(super) fn delivered(operation: &Operation) -> Vec<Value> {
+pub(crate) fn delivered(operation: &Operation) -> Vec<Value> {
     match (operation.function(), operation.outcome()) {
         ("dequeue", Outcome::Ok) if !operation.output().is_nil() => vec![operation.output().clone()],
         ("drain", Outcome::Ok | Outcome::Info) => operation.output().items().into_iter().flatten().collect(),

@@ -24,6 +24,8 @@ pub(super) struct Clocks<'a> {
     pending: Vec<Option<Clock>>,
     /// The clock of each writer.
     of_writer: Vec<Clock>,
+    /// Number of entries in those clocks.
+    pub(super) entries: usize,
     /// For each key, its versions on each chain that has some.
     of_key: Vec<Vec<Writes>>,
 }
@@ -67,6 +69,7 @@ impl<'a> Clocks<'a> {
             ranks,
             last_reads,
             chains: Vec::new(),
+            entries: 0,
             pending: vec![None; ranks.len()],
             of_writer: vec![Clock::default(); table.transactions.len()],
             of_key: (0..table.keys).map(|_| Vec::new()).collect(),
@@ -100,6 +103,7 @@ impl<'a> Clocks<'a> {
         }
         if !written.is_empty() {
             self.of_writer[node] = clock.clone();
+            self.entries += clock.len();
         }
     }
 

@@ -5,7 +5,7 @@ use super::dependencies::Dependencies;
 use super::explain::{self, Explainer, Finding};
 use super::key_order::KeyOrder;
 use super::levels::Isolation;
-use super::search::{self, Outcome};
+use super::search::{self, Refutation};
 use super::table::Table;
 use super::versions::Versions;
 use super::{Consistency, Options, RepeatedWrite, Stopped, Workload, cycles, visibility};
@@ -34,19 +34,15 @@ pub(super) enum End {
     Complete,
     /// It found an anomaly, which may hide others.
     Anomaly,
-    /// It found a cycle in each order of the versions. The finding is named after one of them.
-    Refuted,
-    /// The search has used up the work that it was allowed.
-    Exhausted,
-    Stopped,
+    Stopped(Stopped),
 }
 
 impl Task<'_> {
-    /// Checks a level. A search for the order of the versions may examine about `work` edges.
+    /// Checks a level. What is not linear, such as a search for the order of the versions, may take about `work` steps.
     pub(super) fn decide(self, level: Consistency, work: usize) -> Result<Decision, RepeatedWrite> {
         let Self { table, workload, options, .. } = self;
-        let mut versions =
-            Versions::infer(table, workload, level.isolation()).map_err(|pair| explain::ambiguity(table, &pair))?;
+        let mut versions = Versions::infer(table, workload, level.isolation(), options)
+            .map_err(|pair| explain::ambiguity(table, &pair))?;
         if options.accepts(Anomaly::LostUpdate) {
             versions.excuse_lost_updates(workload);
         }
@@ -54,7 +50,7 @@ impl Task<'_> {
         let explainer = Explainer { table, versions: &versions, key_order: &key_order, workload };
         let mut findings: Vec<_> = versions.flaws.iter().map(|(&kind, &flaw)| explainer.flaw(kind, flaw)).collect();
         findings.extend(key_order.stale.map(|stale| explainer.stale_read(stale)));
-        let end = self.find_cycles(&explainer, level, work, &mut findings).unwrap_or(End::Stopped);
+        let end = self.find_cycles(&explainer, level, work, &mut findings).unwrap_or_else(End::Stopped);
         Ok(Decision { findings, end })
     }
 
@@ -68,13 +64,13 @@ impl Task<'_> {
         let Self { table, workload, options, must_stop } = self;
         let versions = explainer.versions;
         if must_stop() {
-            return Err(Stopped);
+            return Err(Stopped::Limit);
         }
         let mut dependencies = Dependencies::of(table, versions, workload, level);
         dependencies.add_key_order(explainer.key_order, versions);
         if let Some(cycles) = cycles::find(&dependencies, level, must_stop) {
             findings.extend(cycles.iter().map(|(&anomaly, edges)| explainer.cycle(anomaly, edges)));
-            return if cycles.is_empty() || must_stop() { Err(Stopped) } else { Ok(End::Anomaly) };
+            return if cycles.is_empty() || must_stop() { Err(Stopped::Limit) } else { Ok(End::Anomaly) };
         }
         if findings.iter().any(|finding| !options.accepts(finding.kind)) {
             return Ok(End::Anomaly);
@@ -85,22 +81,26 @@ impl Task<'_> {
                 Ok(End::Complete)
             }
             (isolation @ (Isolation::Atomic | Isolation::Causal), _) => {
-                let Some(miss) = visibility::find_miss(self, dependencies, versions, isolation)? else {
-                    return Ok(End::Complete);
-                };
-                findings.push(explainer.miss(miss));
-                Ok(End::Anomaly)
+                let miss = visibility::find_miss(self, dependencies, versions, isolation, work)?;
+                let end = if miss.is_some() { End::Anomaly } else { End::Complete };
+                findings.extend(miss.map(|miss| explainer.miss(miss)));
+                Ok(end)
             }
             (Isolation::Snapshot | Isolation::Serial, _) => {
-                match search::order_versions(dependencies, versions, level.shape(), work, must_stop)? {
-                    Outcome::Ordered => Ok(End::Complete),
-                    Outcome::Exhausted => Ok(End::Exhausted),
-                    Outcome::Refuted(refutation) => {
-                        findings.push(explainer.refutation(refutation, level));
-                        Ok(End::Refuted)
-                    }
-                }
+                let refutation = search::refute(dependencies, versions, level.shape(), work, must_stop)?;
+                let end = if refutation.is_some() { End::Anomaly } else { End::Complete };
+                findings.extend(refutation.map(|refutation| self.explain(explainer, refutation, level)));
+                Ok(end)
             }
         }
+    }
+
+    /// Explains a refutation. It counts as accepted if it needs an accepted cycle, since some order may have no other.
+    fn explain(self, explainer: &Explainer, refutation: Refutation, level: Consistency) -> Finding {
+        let accepted = refutation.kinds.iter().copied().find(|&kind| self.options.accepts(kind));
+        let found = explainer.refutation(refutation, level);
+        let Some(kind) = accepted.filter(|_| !self.options.accepts(found.kind)) else { return found };
+        let text = format!("Another order of the writes has {} instead.", found.explained.name);
+        Finding { kind, explained: crate::Anomaly::new(kind.name()).sentence(text, &found.explained.operations) }
     }
 }

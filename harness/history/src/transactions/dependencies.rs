@@ -184,7 +184,8 @@ fn unordered(table: &Table, versions: &Versions, workload: Workload) -> Vec<Vec<
             Workload::ListAppend => version.own_previous == NONE || versions.get(version.own_previous).has_previous(),
             Workload::RwRegister => version.own_next == NONE,
         };
-        if represents_writer && !version.has_previous() && versions.committed[version.writer as usize] {
+        let is_open = represents_writer && !version.has_previous() && versions.is_ordered(id);
+        if is_open && versions.committed[version.writer as usize] {
             unordered[version.key as usize].push(id);
         }
     }

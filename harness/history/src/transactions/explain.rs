@@ -4,7 +4,7 @@ use super::anomaly::{Anomaly, Cycle};
 use super::graph::{Edge, Kind};
 use super::key_order::{KeyOrder, StaleRead, Use};
 use super::search::{Basis, Refutation, Step};
-use super::table::Table;
+use super::table::{Access, Table};
 use super::versions::{Ambiguity, Flaw, Observation, Version, Versions};
 use super::visibility::Miss;
 use super::{Consistency, Id, NONE, RepeatedWrite, Workload};
@@ -56,7 +56,7 @@ impl Explainer<'_> {
                 (read, NONE, format!("it had read {} before, and its own writes do not explain that", self.seen(first)))
             }
             Flaw::NoPrefix { read, longest, position, values } => {
-                (read, longest.reader, self.divergence(longest, position, values))
+                (read, longest.reader, self.divergence(read, longest, position, values))
             }
             Flaw::OutOfOrder { read, version } => {
                 let name = self.name(writer(version));
@@ -72,11 +72,11 @@ impl Explainer<'_> {
         finding(anomaly, summary, transactions, Vec::new())
     }
 
-    fn divergence(&self, longest: Observation, position: usize, values: [Id; 2]) -> String {
+    fn divergence(&self, read: Observation, longest: Observation, position: usize, values: [Id; 2]) -> String {
         let [one, other] = values.map(|value| self.table.value(value));
         let name = self.name(longest.reader);
         let list = self.seen(longest);
-        let is_counted = self.table.values_read(longest.step)[position] == values[1];
+        let is_counted = [read, longest].map(|read| self.table.values_read(read.step)[position]) == values;
         let element = if is_counted { "element" } else { "committed element" };
         format!("{name} read it as {list}: {element} {} is {one} in one and {other} in the other", position + 1)
     }
@@ -146,7 +146,11 @@ impl Explainer<'_> {
     }
 
     /// Explains the cycle with more anti-dependencies. The other one is the reason for its first edge.
-    pub(super) fn refutation(&self, Refutation { cycles, transactions }: Refutation, level: Consistency) -> Finding {
+    pub(super) fn refutation(
+        &self,
+        Refutation { cycles, transactions, .. }: Refutation,
+        level: Consistency,
+    ) -> Finding {
         let edges = |steps: &[Step]| steps.iter().map(|step| step.edge).collect::<Vec<_>>();
         let Some(mut cycles) = cycles else {
             let names: Vec<_> = transactions.iter().take(MOST_NAMES).map(|&id| self.name(id)).collect();
@@ -226,7 +230,11 @@ impl Explainer<'_> {
                 format!("{from} {}, and {to} {}", self.describe_write(edge.earlier), self.later_write(edge))
             }
             Kind::ReadWrite | Kind::ToWriter => {
-                format!("{from} {}, and {to} {}", self.describe_read(edge.earlier), self.later_write(edge))
+                let key = self.versions.get(edge.earlier).key;
+                let first = self.table.steps_of(edge.from).find(|(_, step)| step.key == key);
+                let has_appended = first.is_some_and(|(_, step)| matches!(step.access, Access::Write(_)));
+                let own = if has_appended { ", apart from its own appends" } else { "" };
+                format!("{from} {}{own}, and {to} {}", self.describe_read(edge.earlier), self.later_write(edge))
             }
             Kind::RealTime | Kind::ToLater => format!("{from} completed before {to} was invoked"),
             Kind::Process | Kind::ToNext => format!("one process ran {from} and later {to}"),

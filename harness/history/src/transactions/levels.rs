@@ -177,9 +177,7 @@ impl FromStr for Consistency {
         }
         if let Some((level, _)) = IMPLIED.iter().find(|(_, names)| names.iter().copied().any(is_meant)) {
             let level = level.name();
-            return Err(format!(
-                "`{text}` cannot be checked by itself; `{level}` is stronger, so a history that has it has both"
-            ));
+            return Err(format!("`{text}` cannot be checked by itself; check `{level}`, which implies it"));
         }
         let names: Vec<_> = Self::LEVELS.iter().map(|level| level.name()).collect();
         Err(format!("there is no level `{text}`; use one of {}", names.join(", ")))

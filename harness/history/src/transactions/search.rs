@@ -6,20 +6,13 @@
 //! inferred. If neither would, one is guessed. If both would, the latest guess that they rest on is reversed, and only
 //! what rests on that guess is withdrawn (Ginsberg, *Dynamic Backtracking*, 1993).
 
+use super::anomaly::Anomaly;
 use super::dependencies::Dependencies;
 use super::graph::{Edge, Graph, Kind, Link, Paths, Shape, join};
 use super::versions::{Read, Versions};
 use super::{Id, NONE, Stopped};
 use std::collections::BTreeSet;
 use std::ops::Range;
-
-pub(super) enum Outcome {
-    /// There is an order without a forbidden cycle.
-    Ordered,
-    Refuted(Refutation),
-    /// The search has used up the work that it was allowed.
-    Exhausted,
-}
 
 /// The proof that every order of the versions has a forbidden cycle.
 pub(super) struct Refutation {
@@ -28,6 +21,8 @@ pub(super) struct Refutation {
     pub(super) cycles: Option<[Vec<Step>; 2]>,
     /// All transactions that the proof uses.
     pub(super) transactions: BTreeSet<Id>,
+    /// The kinds of all its cycles. Every order has a cycle of one of them.
+    pub(super) kinds: BTreeSet<Anomaly>,
 }
 
 /// An edge of a cycle.
@@ -48,20 +43,20 @@ pub(super) enum Basis {
     Cases,
 }
 
-/// Completes the order of the versions. The dependencies must have no cycle.
-pub(super) fn order_versions(
+/// Completes the order of the versions, or returns the proof that none is valid. The dependencies must have no cycle.
+pub(super) fn refute(
     dependencies: Dependencies,
     versions: &Versions,
     shape: Shape,
     work: usize,
     must_stop: &dyn Fn() -> bool,
-) -> Result<Outcome, Stopped> {
+) -> Result<Option<Refutation>, Stopped> {
     let mut keys: Vec<Vec<Chain>> = (dependencies.unordered.iter())
         .filter(|firsts| firsts.len() > 1)
         .map(|firsts| firsts.iter().map(|&first| Chain::starting_at(first, versions)).collect())
         .collect();
     if keys.is_empty() {
-        return Ok(Outcome::Ordered);
+        return Ok(None);
     }
     let mut search = Search::new(dependencies, versions, shape);
     for chain in keys.iter_mut().flatten() {
@@ -73,18 +68,18 @@ pub(super) fn order_versions(
     loop {
         let overlaps = search.overlaps(&mut keys);
         if overlaps.is_empty() {
-            return Ok(Outcome::Ordered);
+            return Ok(None);
         }
         for order in overlaps {
             while !search.holds(order) && !search.holds(order.reversed()) {
                 if must_stop() {
-                    return Err(Stopped);
+                    return Err(Stopped::Limit);
                 }
                 if search.paths.work > work {
-                    return Ok(Outcome::Exhausted);
+                    return Err(Stopped::Work);
                 }
                 if let Err(refutation) = search.order_pair(order) {
-                    return Ok(Outcome::Refuted(refutation));
+                    return Ok(Some(refutation));
                 }
             }
         }
@@ -142,6 +137,7 @@ struct Proof {
     /// The cycle that the order closes. It is empty if the proof has cases.
     cycle: Vec<ProofEdge>,
     transactions: Vec<Id>,
+    kinds: Vec<Anomaly>,
 }
 
 struct ProofEdge {
@@ -288,9 +284,10 @@ impl<'a> Search<'a> {
             let path = self.paths.path_to(source).into_iter().map(|index| index as usize);
             cycle.extend(path.map(|index| ProofEdge { edge: self.edges[index], choice: self.choice_of(index) }));
             let premises = cycle.iter().map(|step| step.choice).filter(|&choice| choice != NONE).collect();
-            let mut transactions: Vec<Id> = edges_of(&cycle).iter().map(|edge| edge.from).collect();
+            let joined = edges_of(&cycle);
+            let mut transactions: Vec<Id> = joined.iter().map(|edge| edge.from).collect();
             transactions.push(self.versions.get(order.before.last).writer);
-            Some(Proof { premises, cycle, transactions })
+            Some(Proof { premises, cycle, transactions, kinds: vec![Anomaly::of_cycle(&joined)] })
         })
     }
 
@@ -337,19 +334,18 @@ impl<'a> Search<'a> {
     fn backtrack(&mut self, mut conflict: [Proof; 2]) -> Result<(), Refutation> {
         loop {
             let support = self.support(&conflict);
-            let mut transactions: BTreeSet<Id> =
-                conflict.iter().flat_map(|proof| &proof.transactions).copied().collect();
             let Some(&guess) = support.iter().rfind(|&&id| self.choices[id as usize].proof.is_none()) else {
-                transactions.extend(support.iter().flat_map(|&id| self.transactions_of(id)));
+                let (transactions, kinds) = self.evidence(&conflict, &support);
                 let has_cycles = conflict.iter().all(|proof| !proof.cycle.is_empty());
                 let cycles = has_cycles.then(|| conflict.map(|proof| self.steps(&proof)));
-                return Err(Refutation { cycles, transactions });
+                return Err(Refutation { cycles, transactions, kinds });
             };
             self.withdraw(guess);
             let (withdrawn, premises): (Vec<Id>, Vec<Id>) =
                 support.iter().partition(|&&id| self.choices[id as usize].is_withdrawn);
-            transactions.extend(withdrawn.iter().flat_map(|&id| self.transactions_of(id)));
-            let proof = Proof { premises, cycle: Vec::new(), transactions: transactions.into_iter().collect() };
+            let (transactions, kinds) = self.evidence(&conflict, &withdrawn);
+            let (transactions, kinds) = (Vec::from_iter(transactions), Vec::from_iter(kinds));
+            let proof = Proof { premises, cycle: Vec::new(), transactions, kinds };
             let order = self.choices[guess as usize].order.reversed();
             let Some(other) = self.disprove(order) else {
                 self.choose(order, Some(proof));
@@ -371,8 +367,16 @@ impl<'a> Search<'a> {
         support
     }
 
-    fn transactions_of(&self, choice: Id) -> impl Iterator<Item = Id> {
-        self.choices[choice as usize].proof.iter().flat_map(|proof| &proof.transactions).copied()
+    /// Returns the transactions and the kinds of cycles in a conflict and in the proofs of some choices.
+    fn evidence<'b>(
+        &self,
+        conflict: &[Proof],
+        choices: impl IntoIterator<Item = &'b Id>,
+    ) -> (BTreeSet<Id>, BTreeSet<Anomaly>) {
+        let proofs: Vec<_> =
+            choices.into_iter().flat_map(|&id| &self.choices[id as usize].proof).chain(conflict).collect();
+        let transactions = proofs.iter().flat_map(|proof| &proof.transactions).copied().collect();
+        (transactions, proofs.iter().flat_map(|proof| &proof.kinds).copied().collect())
     }
 
     /// Removes the edges of a choice and of its consequences. The topological order stays valid.

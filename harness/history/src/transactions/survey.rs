@@ -3,10 +3,9 @@
 //! A stronger level has more edges, so its search has fewer choices, and what it finds valid is valid at every weaker
 //! level. So searches take turns, with ever more work.
 
-use super::anomaly::Anomaly;
 use super::decide::{Decision, End, Task};
 use super::explain::Finding;
-use super::{Consistency, RepeatedWrite};
+use super::{Consistency, RepeatedWrite, Stopped};
 
 /// The result of a check.
 #[derive(Debug, Default)]
@@ -52,19 +51,15 @@ struct Surveyor<'a> {
 impl Surveyor<'_> {
     /// Looks for anomalies that are not accepted, and returns whether that was decided.
     fn judge(&mut self, level: Consistency) -> Result<bool, RepeatedWrite> {
-        // An accepted cycle may hide other anomalies. The weaker levels that allow it do not have that problem.
+        // An accepted anomaly may hide other anomalies. The weaker levels that allow it do not have that problem.
         let mut passed: Vec<Consistency> = Vec::new();
         for &weaker in Consistency::LEVELS.iter().rev().filter(|&&weaker| level.implies(weaker)) {
             if passed.iter().any(|other| other.implies(weaker)) {
                 continue;
             }
-            let Decision { mut findings, end } = self.decide_fully(weaker)?;
+            let Decision { findings, end } = self.decide_fully(weaker)?;
             let options = self.task.options;
-            let mut allowed = Anomaly::acceptable().filter(|&kind| options.accepts(kind));
-            if end == End::Refuted && allowed.any(|kind| weaker.forbids_cycle(kind)) {
-                // Some order of the versions may have only cycles that are accepted.
-                findings.pop_if(|refutation| !options.accepts(refutation.kind));
-            }
+            let is_clean = findings.is_empty();
             for Finding { kind, explained } in findings {
                 if !options.accepts(kind) {
                     self.survey.anomalies.push(explained);
@@ -74,9 +69,9 @@ impl Surveyor<'_> {
             }
             match end {
                 _ if !self.survey.anomalies.is_empty() => return Ok(true),
-                End::Complete => passed.push(weaker),
-                End::Anomaly | End::Refuted => {}
-                End::Exhausted | End::Stopped => return Ok(false),
+                End::Complete if is_clean => passed.push(weaker),
+                End::Complete | End::Anomaly => {}
+                End::Stopped(_) => return Ok(false),
             }
         }
         Ok(true)
@@ -87,7 +82,7 @@ impl Surveyor<'_> {
         let mut work = self.first_work();
         loop {
             let decision = self.decide(level, work / GROWTH)?;
-            if decision.end != End::Exhausted {
+            if decision.end != End::Stopped(Stopped::Work) {
                 return Ok(decision);
             }
             for &stronger in Consistency::LEVELS.iter().rev() {

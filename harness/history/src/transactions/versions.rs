@@ -4,10 +4,10 @@
 use super::anomaly::Anomaly;
 use super::levels::Isolation;
 use super::table::{Access, Status, Table};
-use super::{Id, NONE, Workload};
+use super::{Id, NONE, Options, Workload};
 use foldhash::fast::FixedState;
 use std::borrow::Cow;
-use std::collections::{BTreeMap, HashMap};
+use std::collections::{BTreeMap, HashMap, HashSet};
 
 /// All versions of all keys. The initial version of a key has the key's ID.
 pub(super) struct Versions {
@@ -95,7 +95,12 @@ impl Flaw {
 pub(super) struct Ambiguity(pub(super) [Version; 2]);
 
 impl Versions {
-    pub(super) fn infer(table: &Table, workload: Workload, isolation: Isolation) -> Result<Self, Ambiguity> {
+    pub(super) fn infer(
+        table: &Table,
+        workload: Workload,
+        isolation: Isolation,
+        options: &Options,
+    ) -> Result<Self, Ambiguity> {
         let versions = Self {
             all: (0..table.keys).map(|key| Version { position: 0, ..Version::new(key, NONE, NONE) }).collect(),
             reads: Vec::new(),
@@ -113,10 +118,16 @@ impl Versions {
             of_step: vec![NONE; table.steps.len()],
             orders: vec![Vec::new(); table.keys as usize],
             listed_by: Vec::new(),
+            longest_values: vec![Cow::default(); table.keys as usize],
+            ignored: HashSet::default(),
             has_retries: vec![false; table.keys as usize],
         };
         inference.index_writes()?;
         if workload == Workload::ListAppend {
+            let flaws = [Anomaly::UnwrittenValue, Anomaly::DuplicateElement, Anomaly::AbortedRead];
+            if flaws.into_iter().any(|flaw| options.accepts(flaw)) {
+                inference.ignore_flawed_lists();
+            }
             inference.order_lists();
         }
         let mut views = vec![View::of(NONE); table.keys as usize];
@@ -195,6 +206,10 @@ struct Inference<'a> {
     of_step: Vec<Id>,
     /// For each key of a list, the versions of its longest read, up to the first flaw.
     orders: Vec<Vec<Id>>,
+    /// For each key of a list, the values of its longest read that count as evidence.
+    longest_values: Vec<Cow<'a, [Id]>>,
+    /// The reads that count as no evidence, since they have a flaw that may be accepted.
+    ignored: HashSet<Id, FixedState>,
     /// For each version, the last step in whose list it was found.
     listed_by: Vec<Id>,
     /// For each key, whether a value of a failed transaction was written again.
@@ -262,6 +277,19 @@ impl<'a> Inference<'a> {
         Ok(())
     }
 
+    /// Reports the flaws of single reads in advance, so that the other reads of their keys can still be compared.
+    fn ignore_flawed_lists(&mut self) {
+        let table = self.table;
+        for reader in table.committed() {
+            for (step, _) in table.steps_of(reader) {
+                if self.resolve(Observation { reader, step }).len() < self.evidence(step).len() {
+                    self.ignored.insert(step);
+                }
+            }
+        }
+        self.listed_by.fill(NONE);
+    }
+
     /// Takes the order of each key's versions from its longest read.
     fn order_lists(&mut self) {
         let table = self.table;
@@ -269,7 +297,7 @@ impl<'a> Inference<'a> {
         for reader in table.committed() {
             for (index, step) in table.steps_of(reader) {
                 let length = self.evidence(index).len();
-                if length > lengths[step.key as usize] {
+                if length > lengths[step.key as usize] && !self.ignored.contains(&index) {
                     lengths[step.key as usize] = length;
                     self.versions.longest[step.key as usize] = Observation { reader, step: index };
                 }
@@ -285,6 +313,7 @@ impl<'a> Inference<'a> {
             }
             self.versions.last_known[key] = if order.len() == lengths[key] { last } else { NONE };
             self.orders[key] = order;
+            self.longest_values[key] = self.evidence(self.versions.longest[key].step);
         }
     }
 
@@ -387,12 +416,13 @@ impl<'a> Inference<'a> {
     }
 
     fn replay_list_read(&mut self, read: Observation, key: Id, view: &mut View) {
-        if self.isolation == Isolation::Uncommitted && self.has_retries[key as usize] {
+        let is_ambiguous = self.isolation == Isolation::Uncommitted && self.has_retries[key as usize];
+        if is_ambiguous || self.ignored.contains(&read.step) {
             return;
         }
         let values = self.evidence(read.step);
         let longest = self.versions.longest[key as usize];
-        let expected = if values.is_empty() { Cow::default() } else { self.evidence(longest.step) };
+        let expected = &self.longest_values[key as usize];
         let resolved;
         let order = if expected.starts_with(&values) {
             &self.orders[key as usize]

@@ -32,8 +32,9 @@ pub(super) fn find_miss(
     dependencies: Dependencies,
     versions: &Versions,
     isolation: Isolation,
+    work: usize,
 ) -> Result<Option<Miss>, Stopped> {
-    let mut check = Check::new(dependencies, versions, workload);
+    let mut check = Check::new(dependencies, versions, workload, work);
     if isolation == Isolation::Causal {
         check.order_by_causes(table, must_stop)?;
     } else {
@@ -45,6 +46,8 @@ pub(super) fn find_miss(
 struct Check<'a> {
     versions: &'a Versions,
     is_list: bool,
+    /// The limit on the size of the clocks in one round.
+    work: usize,
     dependencies: Dependencies,
     /// The edges along which a transaction sees others.
     sights: Graph,
@@ -64,7 +67,7 @@ struct Inference {
 }
 
 impl<'a> Check<'a> {
-    fn new(mut dependencies: Dependencies, versions: &'a Versions, workload: Workload) -> Self {
+    fn new(mut dependencies: Dependencies, versions: &'a Versions, workload: Workload, work: usize) -> Self {
         let is_list = workload == Workload::ListAppend;
         if is_list {
             dependencies.add_elements(versions);
@@ -73,7 +76,7 @@ impl<'a> Check<'a> {
         let sights = Graph::new(dependencies.nodes, &dependencies.edges, Shape::Atomic, is_sight);
         let mut writes: Vec<Id> = versions.installed().collect();
         writes.sort_by_key(|&id| (versions.get(id).writer, versions.get(id).key));
-        Self { versions, is_list, dependencies, sights, writes, inferred: Vec::new(), missed: None }
+        Self { versions, is_list, work, dependencies, sights, writes, inferred: Vec::new(), missed: None }
     }
 
     /// Returns where the items of each transaction start in a list that is sorted by transaction.
@@ -110,7 +113,7 @@ impl<'a> Check<'a> {
         let mut last_reader = vec![NONE; offsets.len()];
         for (reads, count) in versions.reads.chunk_by(|one, other| one.reader == other.reader).zip(0..) {
             if count % POLL_INTERVAL == 0 && must_stop() {
-                return Err(Stopped);
+                return Err(Stopped::Limit);
             }
             let mut reads = reads.to_vec();
             reads.sort_by_key(|read| key(read.version));
@@ -181,7 +184,10 @@ impl<'a> Check<'a> {
         let mut clocks = Clocks::new(table, versions, ranks, margin);
         for (rank, node) in sorted.into_iter().enumerate() {
             if rank % POLL_INTERVAL == 0 && must_stop() {
-                return Err(Stopped);
+                return Err(Stopped::Limit);
+            }
+            if clocks.entries / ENTRIES_PER_STEP > self.work {
+                return Err(Stopped::Work);
             }
             let mut clock = clocks.take(node);
             for &read in &versions.reads[read_offsets[node]..read_offsets[node + 1]] {
@@ -238,6 +244,8 @@ impl<'a> Check<'a> {
     }
 }
 
+/// Number of entries of clocks that count as one step of work.
+const ENTRIES_PER_STEP: usize = 4;
 /// Number of rounds that look only at the versions that contradict the order.
 const NARROW_ROUNDS: usize = 12;
 /// Number of transactions between two looks at the limits.

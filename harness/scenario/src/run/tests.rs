@@ -52,6 +52,25 @@ fn a_final_read_is_repeated_until_the_limit_of_the_recovery() {
 }
 
 #[test]
+fn a_queue_is_drained_again_while_a_value_may_only_be_hidden() {
+    for (returns_at, anomalies) in [(0, 0), (500, 0), (1_001, 1)] {
+        let mut waiting = Vec::new();
+        let (failure, history) = run(workload::total_queue(), |phase, time, _, request, _| {
+            waiting.extend((request.function == "enqueue").then(|| request.value.clone()));
+            let hidden = usize::from(phase != Phase::Final || time < returns_at).min(waiting.len());
+            Some(if request.function == "drain" {
+                Value::list(waiting.split_off(hidden))
+            } else {
+                request.value.clone()
+            })
+        });
+        assert_eq!(failure, None);
+        let checked = workload::total_queue().check(&history, &Limits::default()).unwrap();
+        assert!(checked.anomalies.len() == anomalies && checked.undecided.is_none(), "{checked:?}");
+    }
+}
+
+#[test]
 fn the_recovery_asks_for_nothing_else_while_it_waits_only_for_the_read_of_a_set() {
     let mut adds = 0;
     let (failure, _) = run(workload::set(), |phase, time, _, request, added| {

@@ -60,6 +60,10 @@ impl Workload for TotalQueue {
         vec![Request::new("drain", Value::NIL, Value::NIL)]
     }
 
+    fn final_reads(&self) -> FinalReads {
+        FinalReads::Lagging(Objects::Queues)
+    }
+
     fn check(&self, history: &RecordedHistory, limits: &Limits) -> Result<CheckResult, HistoryError> {
         invariants::check(history, Invariant::TotalQueue, &invariants::Options::default(), limits)
     }

@@ -29,6 +29,8 @@ struct Consumer {
     polled: LastOffsets,
     /// The index of its last failed `poll`. A client may fail to commit records that it has already taken.
     failed: Option<usize>,
+    /// Whether a failed `poll` leaves it where it is, as the workload with `rewind` requires.
+    stays_after_failure: bool,
 }
 
 struct Follower<'a, 'b> {
@@ -59,13 +61,13 @@ impl Checker<'_> {
             match (operation.function(), operation.outcome()) {
                 ("send", Outcome::Ok) => follower.send(producers.entry(operation.process()).or_default(), index),
                 ("poll", Outcome::Ok) => follower.poll(consumer, index, batches),
-                ("poll", Outcome::Fail) => consumer.failed = Some(index),
+                ("poll", Outcome::Fail) => consumer.failed = Some(index).filter(|_| !consumer.stays_after_failure),
                 ("read", Outcome::Ok) => {
                     follower.poll(&mut Consumer { rewound: Some(index), ..Consumer::default() }, index, batches);
                 }
                 (function @ ("assign" | "rewind"), Outcome::Ok) => {
                     let rewound = (function == "rewind" || operation.has_flag(Flag::SeekToBeginning)).then_some(index);
-                    *consumer = Consumer { rewound, ..Consumer::default() };
+                    *consumer = Consumer { rewound, stays_after_failure: function == "rewind", ..Consumer::default() };
                 }
                 ("poll" | "assign" | "rewind" | "subscribe" | "crash", _) => *consumer = unknown(),
                 _ => {}

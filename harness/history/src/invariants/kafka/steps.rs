@@ -54,6 +54,14 @@ pub(crate) fn polled(poll: &Operation) -> Option<Vec<Batch>> {
     Some(batches)
 }
 
+/// Returns whether a `read` must return a partition. Its argument may be a list of keys, and otherwise it reads all.
+pub(crate) fn is_asked_for(read: &Operation, partition: &Value) -> bool {
+    let keys: Vec<_> = read.input().items().into_iter().flatten().collect();
+    // The argument of a poll is a list too.
+    let is_step = |key: &Value| key.as_mixed_list().and_then(<[_]>::first).is_some_and(|it| is_named(it, "poll"));
+    keys.iter().all(is_step) || keys.iter().any(|key| partition_name(key) == *partition)
+}
+
 /// Returns the integer for a key such as `"3"`, since JSON has only text as the key of a map.
 fn partition_name(key: &Value) -> Value {
     let number = key.as_text().and_then(|text| text.parse::<i64>().ok().filter(|number| number.to_string() == text));

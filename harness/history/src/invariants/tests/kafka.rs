@@ -54,6 +54,7 @@ fn some_operations_move_a_consumer() {
         ("read 0 2 5; 1 ok subscribe [3]; poll 0 5", "int-poll-skip"),
         ("poll 0; 1 info poll [[:poll]]; poll 5", "undecided"),
         ("poll 0; 1 fail poll [[:poll]]; poll 5", "undecided"),
+        ("read 0 2 5; 1 ok rewind [3]; poll 0; 1 fail poll [[:poll]]; poll 5", "poll-skip"),
         ("poll 0 2 5; 1 fail poll [[:poll]]; poll 5", "nonmonotonic-poll"),
         ("read 0 2 5; 1 fail poll [[:poll]]; poll 0; poll 5", "poll-skip"),
     ]);
@@ -68,6 +69,8 @@ fn a_loss_needs_a_consumer_that_passes_over_it_or_a_final_read() {
         ("read 0 2", "undecided"),
         ("poll 0 5", "int-poll-skip lost-write"),
         ("final 0 2", "lost-write"),
+        ("poll 0 2 5; 1 ok read [4] :final true -> [[:poll {}]]", "valid"),
+        ("poll 0 2 5; 1 ok read [3 4] :final true -> [[:poll {}]]", "lost-write"),
         ("1 ok read nil :final true -> [[:poll {}]]", "lost-write"),
         ("2 info send [[:send 3 17]]; final 0 2 5", "valid"),
         ("2 info send [[:send 3 17]]; poll 7; final 0 2 5", "lost-write"),
@@ -83,11 +86,19 @@ fn sends_and_polls_agree_on_the_records() {
         ("0 fail send [[:send 3 17]]; poll 0 2 5 7", "G1a"),
         ("0 ok send [[:send 3 17]] -> [[:send 3 [nil 17]]]; poll 0 2 5 7", "valid"),
         ("1 ok poll [[:poll]] -> [[:poll {3 [[5 15] [6 15]]}]]", "duplicate"),
-        ("0 ok send [[:send 3 15]] -> [[:send 3 [6 15]]]; poll 0 2 5", "valid"),
+        ("0 fail send [[:send 3 15]]; poll 0 2 5", "valid"),
         ("2 ok send [[:send 3 17]] -> [[:send 3 [5 17]]]", "inconsistent-offsets"),
         ("0 ok send [[:send 3 17]] -> [[:send 3 [4 17]]]", "nonmonotonic-send"),
         ("0 ok send [[:send 3 1] [:send 3 2]] -> [[:send 3 [7 1]] [:send 3 [6 2]]]", "int-nonmonotonic-send"),
     ]);
+}
+
+#[test]
+fn a_value_that_is_sent_twice_is_refused() {
+    let history = log_with("2 info send [[:send 3 15]]");
+    let options = crate::invariants::Options::default();
+    let error = crate::invariants::check(&history, Invariant::Kafka, &options, &crate::Limits::default()).unwrap_err();
+    assert!(error.to_string().contains("already sent"), "{error}");
 }
 
 #[test]

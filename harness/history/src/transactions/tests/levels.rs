@@ -95,7 +95,7 @@ fn other_names_are_accepted_and_no_hint_leads_to_a_weaker_level() {
         assert_eq!(name.parse(), Ok(StrictSerializable));
     }
     let error = |name: &str| name.parse::<Consistency>().unwrap_err();
-    assert!(error("strong-read-committed").contains("`strong-snapshot-isolation` is stronger"));
+    assert!(error("strong-read-committed").contains("check `strong-snapshot-isolation`"));
     assert!(Consistency::LEVELS.iter().all(|level| error("strong-serialisable").contains(level.name())));
 }
 
@@ -146,6 +146,10 @@ fn an_accepted_anomaly_does_not_hide_another() {
         (BOTH, "G-single-realtime", "same wy=1 ; same wy=2 ; same ry=1".to_owned(), Some("G-single-process")),
         (BOTH, "G-single", "wx=1 wy=1 | rx= ry=1".to_owned(), None),
         (BOTH, "G1a", "fail wx=1 | rx=1 | wy=1 ; wy=2 ; ry=1".to_owned(), Some("G-single-realtime")),
+        (LISTS, "G1a", "fail wx=1 | wx=2 ; rx=2,1 ; rx=".to_owned(), Some("G-single-realtime")),
+        (LISTS, "G1a", "fail wx=1 | wx=2 | rx=1,2 | rx=2".to_owned(), None),
+        (LISTS, "incompatible-order", "wx=1 ; wx=2 ; wx=3 ; wx=4 ; wx=5 ; rx=1,2,3 ; rx=5,4".to_owned(), None),
+        (REGISTERS, "lost-update", "wx=1 wy=1 | rx= wx=2 | rx= ry=1 wx=3".to_owned(), Some("fractured-read")),
     ] {
         let mut options = Options::default();
         options.accept(accepted).unwrap();
@@ -155,6 +159,10 @@ fn an_accepted_anomaly_does_not_hide_another() {
             assert!(!survey.accepted.is_empty() && !survey.satisfied.contains(&StrictSerializable), "{text}");
         }
     }
+    let mut options = Options::default();
+    options.accept("G-nonadjacent").unwrap();
+    let survey = survey(&parse("wx=1 ; wx=2 ; rx=1"), RwRegister, StrictSerializable, &options);
+    assert!(names(&survey.anomalies) == ["G-single-realtime"] && survey.accepted.is_empty());
     assert!(Options::default().accept("lost-write").unwrap_err().contains("lost-update"));
 }
 
