@@ -72,11 +72,15 @@ fn sections<'a>(text: &'a str, words: &str) -> impl Iterator<Item = &'a str> {
 fn options(help: &str) -> BTreeMap<String, BTreeSet<String>> {
     let mut options: BTreeMap<String, BTreeSet<String>> = BTreeMap::new();
     let mut names: Vec<&str> = Vec::new();
+    let mut is_in_list = false;
     for line in help.lines().map(str::trim) {
         let values: Vec<_> = if let Some(value) = line.strip_prefix("- ") {
             value.split(':').take(1).collect()
-        } else if let Some((_, values)) = line.split_once("[possible values: ") {
-            values.trim_end_matches(']').split(", ").collect()
+        } else if let Some(values) = line.split_once("[possible values: ").map(|it| it.1).or(is_in_list.then_some(line))
+        {
+            // A long list continues on the next line.
+            is_in_list = !values.ends_with(']');
+            values.trim_end_matches([']', ',']).split(", ").collect()
         } else if line.starts_with('-') {
             names = line.split([' ', ',']).filter(|word| word.starts_with('-')).collect();
             Vec::new()

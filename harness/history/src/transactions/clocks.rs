@@ -48,8 +48,8 @@ struct Writes {
 }
 
 impl<'a> Clocks<'a> {
-    /// Returns the clocks for a pass in the order of `ranks`. A read counts as one of an earlier version unless the rank
-    /// of that version's writer is greater by at least `margin`.
+    /// Returns the clocks for a pass in the order of `ranks`. A read counts as one of an earlier version unless the
+    /// rank of that version's writer is greater by at least `margin`.
     pub(super) fn new(table: &'a Table, versions: &'a Versions, ranks: &'a [Id], margin: Id) -> Self {
         let reads = versions.reads.iter().map(|read| {
             let version = versions.get(read.version);

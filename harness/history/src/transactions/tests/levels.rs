@@ -105,7 +105,8 @@ fn a_stale_read_before_a_write_is_explained_as_that() {
     assert_eq!(
         found.cycle.iter().map(|edge| edge.reason.as_str()).collect::<Vec<_>>(),
         [
-            "T3 read key x as 10, and T2 wrote 20 later. Writing 20 before 10 would close the cycle T2 -ww-> T1 -rt-> T2.",
+            "T3 read key x as 10, and T2 wrote 20 later. Writing 20 before 10 would close the cycle \
+             T2 -ww-> T1 -rt-> T2.",
             "T2 completed before T3 was invoked."
         ]
     );
