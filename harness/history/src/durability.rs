@@ -386,7 +386,7 @@ fn writes(objects: Objects, operation: &Operation) -> Vec<(Value, Value)> {
     match objects {
         Objects::Sets if is_add(operation.function()) => vec![(Value::NIL, operation.input().clone())],
         Objects::Sets | Objects::Queues => Vec::new(),
-        Objects::Logs => kafka::sent(operation.input()).unwrap_or_default(),
+        Objects::Logs => kafka::sent(operation).unwrap_or_default(),
         Objects::Accounts => {
             let field = |name| operation.input().get(name);
             let amount = field("amount").and_then(Value::as_int).unwrap_or(0);

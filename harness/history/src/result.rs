@@ -104,13 +104,14 @@ impl CheckResult {
         self.is_vacuous && self.validity() == Validity::Undecided
     }
 
-    /// Returns the strongest levels that a history of transactions was shown to satisfy.
+    /// Returns the strongest levels that a history of transactions was shown to satisfy. There are none unless
+    /// [`tries_other_levels`](crate::transactions::Options::tries_other_levels) was set.
     pub fn satisfied_levels(&self) -> &[Consistency] {
         // The rest of a history that was cut off may violate any level.
         if self.undecided.is_some() { &[] } else { &self.satisfied }
     }
 
-    /// Returns the weakest levels that a history of transactions was shown to violate.
+    /// Returns the weakest levels that a history of transactions was shown to violate, under the same condition.
     pub fn violated_levels(&self) -> &[Consistency] {
         &self.violated
     }
@@ -121,7 +122,10 @@ impl CheckResult {
         let clauses = [("satisfies", self.satisfied_levels()), ("violates", self.violated_levels())].into_iter();
         let clauses = clauses.filter(|(_, levels)| !levels.is_empty()).map(|(verb, levels)| {
             let names: Vec<_> = levels.iter().map(|level| level.name()).collect();
-            format!("{verb} {}", names.join(" and "))
+            match names.split_last() {
+                Some((last, others @ [_, ..])) => format!("{verb} {} and {last}", others.join(", ")),
+                _ => format!("{verb} {}", names.concat()),
+            }
         });
         let subject = if self.has_linearizable_keys { "With linearizable keys required, the" } else { "The" };
         Some(format!("{subject} history {}.", clauses.reduce(|one, other| format!("{one}, but {other}"))?))

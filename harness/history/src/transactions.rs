@@ -109,6 +109,9 @@ pub fn check_with(
     let objects = if workload == Workload::ListAppend { Objects::Lists } else { Objects::Registers };
     let result = durability::add_losses(result, history, objects);
     let mut result = input::observations(history).mark_if_vacuous(result, history, "write");
+    if !options.tries_other_levels {
+        return Ok(result);
+    }
     if result.anomalies.len() > known {
         // Every level forbids the loss of a write.
         result.violated = vec![Consistency::ReadUncommitted];

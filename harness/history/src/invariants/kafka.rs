@@ -91,13 +91,34 @@ impl Checker<'_> {
         }
         self.report_lost_records(losses);
 
-        let records = log.values().flat_map(|partition| partition.records.values());
-        let unseen = records.filter(|record| record.known.is_some() && !record.is_polled).count();
-        if unseen > 0 && has_read && self.result.anomalies.is_empty() {
-            let reason = format!("Records that were acknowledged but never polled, and may be lost: {unseen}.");
-            self.result.undecided.get_or_insert(reason);
+        if has_read && self.result.anomalies.is_empty() {
+            self.mention_unseen(&log, operations);
         }
         Ok(has_read)
+    }
+
+    /// Makes the verdict undecided if a record was acknowledged but never polled.
+    fn mention_unseen(&mut self, log: &Log, operations: &[Indexed<'_>]) {
+        let records = log.iter().flat_map(|(name, partition)| partition.records.iter().map(move |it| (name, it)));
+        let unseen = records.filter(|(_, (_, record))| !record.is_polled);
+        let unseen: Vec<_> = unseen.filter_map(|(name, (value, it))| Some((it.known?.index, name, value))).collect();
+        let Some(&(send, name, value)) = unseen.iter().min() else { return };
+        self.result.undecided.get_or_insert(format!(
+            "Records that were acknowledged but never polled, and may be lost: {}. The first is {}, at {}.",
+            unseen.len(),
+            describe(name, value),
+            self.history.label(send)
+        ));
+        let is_bare = |it: &&Indexed<'_>| {
+            it.operation.outcome() == Outcome::Ok
+                && it.operation.output().as_tuple().is_some_and(|[step]| step.as_tuple::<1>().is_some())
+        };
+        if let Some(poll) = operations.iter().find(is_bare) {
+            let at = self.history.label(poll.index);
+            self.result
+                .notes
+                .push(format!("The poll at {at} is ok but has no result. Maelstrom's history.txt may have it."));
+        }
     }
 
     /// Collects the invocations of `send`, and refuses functions that do not belong to the workload.
@@ -105,7 +126,7 @@ impl Checker<'_> {
         let mut log = Log::new();
         for &Indexed { index, operation } in operations {
             let sends = match operation.function() {
-                "send" => sent(operation.input()).ok_or_else(|| self.refuse(index, "a send is [[send KEY VALUE]]"))?,
+                "send" => sent(operation).ok_or_else(|| self.refuse(index, "a send is [[send KEY VALUE]]"))?,
                 "poll" | "read" | "assign" | "rewind" | "subscribe" | "crash" | "debug-topic-partitions" => continue,
                 "txn" => return Err(self.refuse(index, "`kafka` does not check transactions; record a run without")),
                 _ => return Err(self.refuse(index, FUNCTIONS)),

@@ -44,10 +44,14 @@ impl Hints<'_> {
         let mut has_source = value == self.initial;
         // The last write that completed before the read was invoked, and whether it wrote another value.
         let mut last = None;
+        let mut lookalike = None;
         for &Step { index, action } in self.steps.iter().take_while(|step| operations[step.index].invoked() < end) {
             let completion = Completion::of(history, index).filter(|it| it.position < operations[reader].invoked());
             for written in action.writes().into_iter().filter(|written| written.register == register) {
                 has_source |= written.value == value;
+                lookalike = Some(index)
+                    .filter(|_| is_quoted(value, written.value) || is_quoted(written.value, value))
+                    .or(lookalike);
                 last = last.max(completion.map(|completion| (completion, written.value != value)));
             }
         }
@@ -61,6 +65,9 @@ impl Hints<'_> {
         let failed = if has_source { None } else { self.indices.iter().copied().rfind(has_failed) };
         if let Some(failed) = failed {
             add_hint(failed, "failed, so it must have no effect");
+        }
+        if let Some(write) = lookalike.filter(|_| !has_source) {
+            add_hint(write, "has the same digits, but a number and a string are different values");
         }
         if let Some(register) = register
             && let Some((write, differs)) = last
@@ -91,6 +98,11 @@ pub(super) fn keys_in_values(history: &RecordedHistory, model: Model) -> Option<
     let mut completed = history.operations().iter().filter(|operation| operation.outcome() == Outcome::Ok);
     (model != Model::MultiRegister && completed.all(has_key))
         .then(|| "All values are pairs. If they have the form [key value], use `--independent`.".to_owned())
+}
+
+/// Returns whether a value is a string with the digits of a number.
+fn is_quoted(text: &Value, number: &Value) -> bool {
+    number.as_int().is_some_and(|number| text.as_text().is_some_and(|text| text.parse() == Ok(number)))
 }
 
 fn failed_to_write(operation: &Operation, cell: Cell<'_>) -> bool {

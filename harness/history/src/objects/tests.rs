@@ -142,6 +142,7 @@ fn an_explanation_names_the_cause() {
     assert!(conclusion(Model::CasRegister, &circle, 1).contains("a circle of `cas`"));
     let failed = "1 :invoke :write 1; 1 :fail :write 1; ".to_owned() + &sequential("write 2, read 1");
     assert!(conclusion(Model::Register, &failed, 1).starts_with("At line 2, `write 1` failed"));
+    assert!(conclusion(Model::Register, &sequential("write 6, read \"6\""), 1).contains("a number and a string"));
     let failed = "1 :invoke :txn [[w x 1]]; 1 :fail :txn [[w x 1]]; ".to_owned() + &sequential("txn [[r x 1]]");
     assert!(conclusion(Model::MultiRegister, &failed, 1).starts_with("At line 2, `txn [[w x 1]]` failed"));
 }

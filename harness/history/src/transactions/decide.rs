@@ -100,7 +100,8 @@ impl Task<'_> {
         let accepted = refutation.kinds.iter().copied().find(|&kind| self.options.accepts(kind));
         let found = explainer.refutation(refutation, level);
         let Some(kind) = accepted.filter(|_| !self.options.accepts(found.kind)) else { return found };
-        let text = format!("Another order of the writes has {} instead.", found.explained.name);
-        Finding { kind, explained: crate::Anomaly::new(kind.name()).sentence(text, &found.explained.operations) }
+        let text = format!("Every order of the writes closes a cycle, but in some it may be a {}.", kind.name());
+        let anomaly = crate::Anomaly::new(Anomaly::NoVersionOrder.name()).sentence(text, &found.explained.operations);
+        Finding { kind, explained: anomaly }
     }
 }

@@ -29,7 +29,7 @@ pub(super) struct KeyOrder {
 /// Three uses of a key, each of which completed before the next was invoked.
 #[derive(Clone, Copy)]
 pub(super) struct StaleRead {
-    /// Its transaction is `NONE` for an initial version.
+    /// Its transaction is `NONE` if the order of the versions is known: the older is the initial one, or a shorter list.
     pub(super) older: Use,
     pub(super) newer: Use,
     pub(super) read: Use,
@@ -60,9 +60,23 @@ impl KeyOrder {
             let latest = &mut latest[versions.get(used.version).key as usize];
             let precedes = |other: &Use| other.version != used.version && completed(other) < Some(invoked(&used));
             let is_read = versions.get(used.version).writer != used.transaction;
+            let is_longer = |other: &&Use| {
+                versions.is_ordered(used.version)
+                    && versions.get(other.version).position > versions.get(used.version).position
+            };
             match replaced[used.version as usize] {
                 Some([older, newer]) if is_read && !is_completion => {
                     found.stale.get_or_insert(StaleRead { older, newer, read: used });
+                }
+                _ if is_read
+                    && !is_completion
+                    && let Some(&newer) = latest.iter().find(is_longer) =>
+                {
+                    found.stale.get_or_insert(StaleRead {
+                        older: Use { transaction: NONE, ..used },
+                        newer,
+                        read: used,
+                    });
                 }
                 _ if !is_completion => found.pairs.extend(latest.iter().copied().filter(precedes).map(|it| [it, used])),
                 // A concurrent transaction has shown a later version, which stands for this one.

@@ -9,8 +9,19 @@ pub(crate) struct Batch {
     pub(crate) records: Vec<(i64, Value)>,
 }
 
+/// Returns the partition and the value of each record that a `send` was invoked with.
+pub(crate) fn sent(send: &Operation) -> Option<Vec<(Value, Value)>> {
+    let steps = arguments(send.input())?;
+    if send.outcome() != Outcome::Ok || send.input() != send.output() {
+        return Some(steps);
+    }
+    // A row with times has one value, which is the result.
+    let value_of = |result: Value| result.as_tuple().map_or(result, |[_, value]| value);
+    Some(steps.into_iter().map(|(partition, result)| (partition, value_of(result))).collect())
+}
+
 /// Returns the partition and the argument of each step in `[[send KEY ARGUMENT] …]`.
-pub(crate) fn sent(steps: &Value) -> Option<Vec<(Value, Value)>> {
+fn arguments(steps: &Value) -> Option<Vec<(Value, Value)>> {
     let steps = steps.as_mixed_list()?.iter().map(|step| {
         let [function, key, argument] = step.as_tuple()?;
         is_named(&function, "send").then(|| (partition_name(&key), argument))
@@ -20,8 +31,8 @@ pub(crate) fn sent(steps: &Value) -> Option<Vec<(Value, Value)>> {
 
 /// Returns the partition, the offset and the value of each record of a successful `send`. An offset may be unknown.
 pub(super) fn acknowledged(send: &Operation) -> Option<Vec<(Value, Option<i64>, Value)>> {
-    let requests = sent(send.input())?;
-    let results = sent(send.output()).filter(|results| results.len() == requests.len())?;
+    let requests = sent(send)?;
+    let results = arguments(send.output()).filter(|results| results.len() == requests.len())?;
     let records = requests.into_iter().zip(results).map(|(request, (partition, result))| {
         let [offset, value] = result.as_tuple()?;
         let is_valid = partition == request.0 && value == request.1 && (offset.is_nil() || offset.as_int().is_some());

@@ -102,6 +102,19 @@ fn a_value_that_is_sent_twice_is_refused() {
 }
 
 #[test]
+fn a_row_has_only_the_result_of_a_send() {
+    let rows = "process,f,value,call,return\n0,send,[[send 3 [0 7]]],1,2\n1,poll,[[poll {3 [[0 7]]}]],3,4\n";
+    assert_eq!(summary(&checked(Invariant::Kafka, &crate::RecordedHistory::parse(rows).unwrap())), "valid");
+}
+
+#[test]
+fn a_record_that_nobody_polls_is_named() {
+    let result = checked(Invariant::Kafka, &log_with("poll 0; 1 ok poll [[:poll]]"));
+    assert!(result.undecided.unwrap().ends_with("lost: 2. The first is the value 12 of key 3, at line 4."));
+    assert!(result.notes[0].starts_with("The poll at line 10 is ok but has no result."));
+}
+
+#[test]
 fn explanations_cite_their_operations() {
     let result = checked(Invariant::Kafka, &log_with("poll 0; poll 5; poll 5"));
     assert_eq!(

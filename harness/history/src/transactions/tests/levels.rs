@@ -124,6 +124,9 @@ fn linearizable_keys_forbid_stale_reads_but_do_not_order_different_keys() {
                 .replace("wrote", if workload == ListAppend { "appended" } else { "wrote" })
         );
         assert_eq!(names(&found("wx=1 ; wx=2 ; rx=1"))[0], "stale-read");
+        if workload == ListAppend {
+            assert_eq!(names(&found("wx=1 | wx=2 ; rx=1 | rx=1,2")), ["stale-read"]);
+        }
         assert_eq!(names(&found("info wx=1 ; rx=1 ; rx="))[0], "stale-read");
         // The reader overlaps both writes, and sees only the second. CockroachDB allows this.
         let history = "0 :invoke :txn [[:r 1 nil] [:r 2 nil]]\n1 :invoke :txn [[:w 1 1]]\n1 :ok :txn [[:w 1 1]]\n\
@@ -172,5 +175,21 @@ fn a_read_may_omit_its_value() {
     let text =
         "0 :invoke :txn [[:append 1 2]]\n0 :ok :txn [[:append 1 2]]\n0 :invoke :txn [[:r 1]]\n0 :ok :txn [[:r 1]]\n";
     let result = check(&RecordedHistory::parse(text).unwrap(), ListAppend, Causal, &Limits::default()).unwrap();
-    assert_eq!(result.describe_levels().unwrap(), "The history violates causal.");
+    assert_eq!(result.anomalies[0].name, "causality-violation");
+}
+
+#[test]
+fn a_result_names_its_levels_if_they_are_asked_for() {
+    let text = "0 :invoke :txn [[:w 1 2]]\n0 :ok :txn [[:w 1 2]]\n1 :invoke :txn [[:r 1]]\n1 :ok :txn [[:r 1]]\n";
+    let history = RecordedHistory::parse(text).unwrap();
+    let mut options = Options::default();
+    let levels = |options: &Options| {
+        check_with(&history, RwRegister, ReadCommitted, options, &Limits::default()).unwrap().describe_levels()
+    };
+    assert_eq!(levels(&options), None);
+    options.tries_other_levels = true;
+    let expected = "The history satisfies strong-session-serializable, but violates strong-snapshot-isolation.";
+    assert_eq!(levels(&options).unwrap(), expected);
+    options.linearizable_keys = true;
+    assert_eq!(levels(&options).unwrap(), "With linearizable keys required, the history violates read-uncommitted.");
 }
