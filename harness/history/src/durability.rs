@@ -103,8 +103,10 @@ impl Updates {
         if self.objects == Objects::Logs {
             self.observe_records(read);
         }
-        for value in total_queue::delivered(read).into_iter().filter(|_| self.objects == Objects::Queues) {
-            self.undelivered.remove(&value);
+        if self.objects == Objects::Queues {
+            for value in total_queue::delivered(read) {
+                self.undelivered.remove(&value);
+            }
         }
         if self.objects != Objects::Sets || read.function() != "read" {
             return;
@@ -150,7 +152,8 @@ impl Updates {
             // A partition that the read omits is empty.
             let listed: HashSet<_, FixedState> = seen.iter().map(|(partition, _)| partition.clone()).collect();
             let omitted = self.by_object.keys().filter(|[key, name]| key == read.key() && !listed.contains(name));
-            let omitted = omitted.filter(|[_, name]| kafka::is_asked_for(read, name));
+            let is_asked_for = kafka::asked_for(read);
+            let omitted = omitted.filter(|[_, name]| is_asked_for(name));
             seen.extend(omitted.map(|[_, name]| (name.clone(), Value::NIL)));
         }
         let mut losses = Vec::new();

@@ -11,7 +11,7 @@ use crate::durability::LOST_WRITE;
 use crate::{HistoryError, Outcome, Value};
 use foldhash::fast::FixedState;
 use std::collections::{BTreeMap, HashMap, HashSet};
-pub(crate) use steps::{is_asked_for, polled, sent};
+pub(crate) use steps::{asked_for, polled, sent};
 
 /// The partitions by their names, which Jepsen calls keys.
 type Log = BTreeMap<Value, Partition>;
@@ -224,7 +224,8 @@ fn lacking_from_final_reads(operations: &[Indexed<'_>], log: &Log) -> Vec<Loss> 
         let batches = polled(read).unwrap_or_default();
         let found = batches.iter().flat_map(|it| it.records.iter().map(|(_, value)| (&it.partition, value)));
         let found: HashSet<_, FixedState> = found.collect();
-        for (name, partition) in log.iter().filter(|(name, _)| is_asked_for(read, name)) {
+        let is_asked_for = asked_for(read);
+        for (name, partition) in log.iter().filter(|(name, _)| is_asked_for(name)) {
             for (value, record) in &partition.records {
                 if let Some(known) = record.known.filter(|known| known.position < read.invoked())
                     && !found.contains(&(name, value))

@@ -38,7 +38,7 @@ pub(super) enum End {
 }
 
 impl Task<'_> {
-    /// Checks a level. What is not linear, such as a search for the order of the versions, may take about `work` steps.
+    /// Checks a level. A search for the order of the versions, or a pass of vector clocks, may take about `work` steps.
     pub(super) fn decide(self, level: Consistency, work: usize) -> Result<Decision, RepeatedWrite> {
         let Self { table, workload, options, .. } = self;
         let mut versions = Versions::infer(table, workload, level.isolation(), options)

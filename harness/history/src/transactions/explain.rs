@@ -241,7 +241,7 @@ impl Explainer<'_> {
             Kind::KeyOrder => {
                 let [earlier, later] = self.key_order.evidence(edge.earlier, edge.later);
                 let (written, value) = (self.describe_write(edge.earlier), self.value(edge.later));
-                let verb = if self.workload == Workload::ListAppend { "appended" } else { "wrote" };
+                let verb = self.verb_of_writes();
                 let (ended, began) = (self.ended(earlier), self.describe_use(later));
                 format!("{from} {written}, and {to} {verb} {value} later, since {ended} before {began}")
             }
@@ -294,8 +294,12 @@ impl Explainer<'_> {
         self.name(edges[0].from) + &hops.collect::<Vec<_>>().concat()
     }
 
+    fn verb_of_writes(&self) -> &'static str {
+        if self.workload == Workload::ListAppend { "appended" } else { "wrote" }
+    }
+
     fn describe_write(&self, version: Id) -> String {
-        let verb = if self.workload == Workload::ListAppend { "appended" } else { "wrote" };
+        let verb = self.verb_of_writes();
         format!("{verb} {} to key {}", self.value(version), self.table.key(self.versions.get(version).key))
     }
 

@@ -198,10 +198,7 @@ impl Graph {
         }
         let mut order: Vec<Id> = (0..components.count).rev().collect();
         order.sort_by_key(|&component| due[component as usize]);
-        let mut ranks = vec![0; order.len()];
-        for (&component, rank) in order.iter().zip(0..) {
-            ranks[component as usize] = rank;
-        }
+        let ranks = inverse(&order);
         components.of.iter().map(|&component| ranks[component as usize]).collect()
     }
 
@@ -350,6 +347,15 @@ impl Paths {
         path.reverse();
         path
     }
+}
+
+/// Turns the vertices in some order into the position of each vertex, or the reverse.
+pub(super) fn inverse(permutation: &[Id]) -> Vec<Id> {
+    let mut inverse = vec![0; permutation.len()];
+    for (&item, index) in permutation.iter().zip(0..) {
+        inverse[item as usize] = index;
+    }
+    inverse
 }
 
 /// Joins each edge of a path with its continuations, so that only transactions remain.

@@ -15,7 +15,7 @@ pub(super) struct Use {
     pub(super) transaction: Id,
 }
 
-/// What real time shows of the versions.
+/// The order of versions that follows from real time, and the reads that contradict it.
 #[derive(Default)]
 pub(super) struct KeyOrder {
     /// Pairs of uses of different versions, of which the first completed before the second was invoked.
@@ -29,7 +29,7 @@ pub(super) struct KeyOrder {
 /// Three uses of a key, each of which completed before the next was invoked.
 #[derive(Clone, Copy)]
 pub(super) struct StaleRead {
-    /// Its transaction is `NONE` if the order of the versions is known: the older is the initial one, or a shorter list.
+    /// Its transaction is `NONE` if the older version is the initial one or a shorter list, which needs no evidence.
     pub(super) older: Use,
     pub(super) newer: Use,
     pub(super) read: Use,
@@ -64,30 +64,22 @@ impl KeyOrder {
                 versions.is_ordered(used.version)
                     && versions.get(other.version).position > versions.get(used.version).position
             };
-            match replaced[used.version as usize] {
-                Some([older, newer]) if is_read && !is_completion => {
+            let replacement = replaced[used.version as usize];
+            if !is_completion {
+                let unnamed = Use { transaction: NONE, ..used };
+                let newer_list = || latest.iter().find(is_longer).map(|&newer| [unnamed, newer]);
+                if let Some([older, newer]) = replacement.or_else(newer_list).filter(|_| is_read) {
                     found.stale.get_or_insert(StaleRead { older, newer, read: used });
+                } else {
+                    found.pairs.extend(latest.iter().copied().filter(precedes).map(|it| [it, used]));
                 }
-                _ if is_read
-                    && !is_completion
-                    && let Some(&newer) = latest.iter().find(is_longer) =>
-                {
-                    found.stale.get_or_insert(StaleRead {
-                        older: Use { transaction: NONE, ..used },
-                        newer,
-                        read: used,
-                    });
+            } else if replacement.is_none() {
+                // Otherwise a concurrent transaction has shown a later version, which stands for this one.
+                for older in latest.extract_if(.., |other| precedes(other)) {
+                    replaced[older.version as usize] = Some([older, used]);
                 }
-                _ if !is_completion => found.pairs.extend(latest.iter().copied().filter(precedes).map(|it| [it, used])),
-                // A concurrent transaction has shown a later version, which stands for this one.
-                Some(_) => {}
-                None => {
-                    for older in latest.extract_if(.., |other| precedes(other)) {
-                        replaced[older.version as usize] = Some([older, used]);
-                    }
-                    if latest.iter().all(|other| other.version != used.version) {
-                        latest.push(used);
-                    }
+                if latest.iter().all(|other| other.version != used.version) {
+                    latest.push(used);
                 }
             }
         }

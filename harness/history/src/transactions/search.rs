@@ -8,7 +8,7 @@
 
 use super::anomaly::Anomaly;
 use super::dependencies::Dependencies;
-use super::graph::{Edge, Graph, Kind, Link, Paths, Shape, join};
+use super::graph::{Edge, Graph, Kind, Link, Paths, Shape, inverse, join};
 use super::versions::{Read, Versions};
 use super::{Id, NONE, Stopped};
 use std::collections::BTreeSet;
@@ -175,10 +175,7 @@ impl<'a> Search<'a> {
     fn new(dependencies: Dependencies, versions: &'a Versions, shape: Shape) -> Self {
         let graph = Graph::new(dependencies.nodes, &dependencies.edges, shape, |_| true);
         let positions = graph.ranks(&dependencies.completions);
-        let mut sorted = vec![0; positions.len()];
-        for (&position, vertex) in positions.iter().zip(0..) {
-            sorted[position as usize] = vertex;
-        }
+        let sorted = inverse(&positions);
         let mut reads: Vec<_> = versions.reads.iter().copied().filter(|read| !read.is_excused).collect();
         reads.sort_by_key(|read| read.version);
         let added = vec![Vec::new(); graph.vertices()];
@@ -201,9 +198,7 @@ impl<'a> Search<'a> {
 
     /// Replaces the topological order, and returns the old one.
     fn reorder(&mut self, sorted: Vec<Id>) -> Vec<Id> {
-        for (&vertex, position) in sorted.iter().zip(0..) {
-            self.positions[vertex as usize] = position;
-        }
+        self.positions = inverse(&sorted);
         std::mem::replace(&mut self.sorted, sorted)
     }
 

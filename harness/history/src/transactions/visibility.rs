@@ -10,7 +10,7 @@
 use super::clocks::Clocks;
 use super::decide::Task;
 use super::dependencies::Dependencies;
-use super::graph::{Edge, Graph, Kind, Paths, Shape, join};
+use super::graph::{Edge, Graph, Kind, Paths, Shape, inverse, join};
 use super::levels::Isolation;
 use super::table::Table;
 use super::versions::{Read, Versions};
@@ -79,7 +79,7 @@ impl<'a> Check<'a> {
         Self { versions, is_list, work, dependencies, sights, writes, inferred: Vec::new(), missed: None }
     }
 
-    /// Returns where the items of each transaction start in a list that is sorted by transaction.
+    /// Returns the offset of each transaction's items in a list that is sorted by transaction.
     fn offsets(&self, owners: impl Iterator<Item = Id>) -> Vec<usize> {
         let mut offsets = vec![0; self.dependencies.nodes as usize + 1];
         owners.for_each(|owner| offsets[owner as usize + 1] += 1);
@@ -177,12 +177,8 @@ impl<'a> Check<'a> {
         let versions = self.versions;
         let write_offsets = self.offsets(self.writes.iter().map(|&id| versions.get(id).writer));
         let read_offsets = self.offsets(versions.reads.iter().map(|read| read.reader));
-        let mut sorted = vec![0; ranks.len()];
-        for (node, &rank) in ranks.iter().enumerate() {
-            sorted[rank as usize] = node;
-        }
         let mut clocks = Clocks::new(table, versions, ranks, margin);
-        for (rank, node) in sorted.into_iter().enumerate() {
+        for (rank, node) in inverse(ranks).into_iter().map(|node| node as usize).enumerate() {
             if rank % POLL_INTERVAL == 0 && must_stop() {
                 return Err(Stopped::Limit);
             }

@@ -1,6 +1,7 @@
 //! Reads the values of the operations of a log. Each function returns `None` if a value has another form.
 
 use crate::{Operation, Outcome, Value};
+use std::collections::BTreeSet;
 
 /// The records of one partition that one step of a poll returns.
 pub(crate) struct Batch {
@@ -65,12 +66,14 @@ pub(crate) fn polled(poll: &Operation) -> Option<Vec<Batch>> {
     Some(batches)
 }
 
-/// Returns whether a `read` must return a partition. Its argument may be a list of keys, and otherwise it reads all.
-pub(crate) fn is_asked_for(read: &Operation, partition: &Value) -> bool {
+/// Returns a test for the partitions that a `read` must return: those that its argument lists, or else all.
+pub(crate) fn asked_for(read: &Operation) -> impl Fn(&Value) -> bool {
     let keys: Vec<_> = read.input().items().into_iter().flatten().collect();
     // The argument of a poll is a list too.
     let is_step = |key: &Value| key.as_mixed_list().and_then(<[_]>::first).is_some_and(|it| is_named(it, "poll"));
-    keys.iter().all(is_step) || keys.iter().any(|key| partition_name(key) == *partition)
+    let reads_all = keys.iter().all(is_step);
+    let listed: BTreeSet<_> = keys.iter().map(partition_name).collect();
+    move |partition| reads_all || listed.contains(partition)
 }
 
 /// Returns the integer for a key such as `"3"`, since JSON has only text as the key of a map.
