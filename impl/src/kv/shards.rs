@@ -7,12 +7,14 @@ mod backup;
 mod bug;
 mod bundle;
 mod config;
+mod gate;
 mod gateway;
 mod mover;
 mod node;
 mod placement;
 mod record;
 mod replica;
+mod rivals;
 mod transactions;
 mod validate;
 

@@ -343,16 +343,25 @@ impl Store {
     pub(super) fn check_puts<'a>(&self, puts: impl Iterator<Item = &'a PutRequest> + Clone) -> Result<(), Rejection> {
         puts.clone().filter(|put| put.lease != 0).try_for_each(|put| self.leases.get(put.lease).map(drop))?;
         let new = |put: &PutRequest| Size::of_pair(&put.key, &put.value).bytes();
-        let old = |put: &PutRequest| self.keys.get(&put.key).map_or(0, |kv| Size::from(kv).bytes());
-        let growth = |put: &PutRequest| new(put).saturating_sub(old(put));
+        let growth = |put: &PutRequest| self.growth([put].into_iter());
         mutate!(self, QuotaCheckedPerPut => return puts.map(growth).try_for_each(|bytes| self.check_growth(bytes)));
         // The old values are looked up only near the quota.
         self.check_growth(puts.clone().map(new).sum()).or_else(|_| self.check_growth(puts.map(growth).sum()))
     }
 
-    fn check_growth(&self, bytes: u64) -> Result<(), Rejection> {
-        let quota = self.limits.quota_bytes;
-        if bytes > quota.saturating_sub(self.size()) { Err(Rejection::QuotaExceeded(quota)) } else { Ok(()) }
+    /// Returns the greatest number of bytes that puts add to the size.
+    pub(super) fn growth<'a>(&self, puts: impl Iterator<Item = &'a PutRequest>) -> u64 {
+        let old = |put: &PutRequest| self.keys.get(&put.key).map_or(0, |kv| Size::from(kv).bytes());
+        puts.map(|put| Size::of_pair(&put.key, &put.value).bytes().saturating_sub(old(put))).sum()
+    }
+
+    /// Returns the bytes that are left of the quota.
+    pub(super) fn room(&self) -> u64 {
+        self.limits.quota_bytes.saturating_sub(self.size())
+    }
+
+    pub(super) fn check_growth(&self, bytes: u64) -> Result<(), Rejection> {
+        if bytes > self.room() { Err(Rejection::QuotaExceeded(self.limits.quota_bytes)) } else { Ok(()) }
     }
 
     pub(super) fn put(&mut self, put: &PutRequest, revision: u64) {

@@ -61,4 +61,8 @@ pub enum Bug {
     ForwardsWithNewNumber,
     /// A node reads single keys from its own replica, whether or not that leads.
     ReadsAtAnyReplica,
+    /// A coordinator takes locks for a request although one of its shards is unavailable.
+    AsksUnavailableShards,
+    /// A gateway that has read a false comparison answers at once, without recording that in the client's session.
+    FailsOutsideSession,
 }

@@ -4,8 +4,9 @@
 
 use super::bundle::{Item, Lead, Step, Target};
 use super::placement::{Placement, Replicas};
-use super::{Answer, Bug, ShardId};
-use crate::kv::{Call, Rejection, Request, watches};
+use super::rivals::{Next, Rivals};
+use super::{Answer, Bug, ShardId, is_local, route};
+use crate::kv::{self, Call, Rejection, Request, watches};
 use crate::replicated::Response;
 use proofmark_core::{NodeId, Time};
 use std::collections::BTreeMap;
@@ -15,8 +16,9 @@ use std::time::Duration;
 pub(super) struct Gateway {
     /// The calls without an answer, by their operations.
     ///
-    /// Invariant: there are at most `MOST_CALLS`.
+    /// Invariant: with those that wait for rivals, there are at most `MOST_CALLS`.
     calls: BTreeMap<u64, Pending>,
+    rivals: Rivals,
     /// The leader of each group. In term 0, it is a guess.
     ///
     /// Invariant: it has only shards that exist.
@@ -32,6 +34,8 @@ pub(super) struct Gateway {
 struct Pending {
     target: Target,
     call: Call,
+    /// Whether the client's request is a transaction over several shards. `call` may be its substitute.
+    spans_shards: bool,
     is_repeated: bool,
     repeat_at: Time,
     deadline: Time,
@@ -39,7 +43,7 @@ struct Pending {
 
 impl Gateway {
     pub(super) fn len(&self) -> usize {
-        self.calls.len()
+        self.calls.len() + self.rivals.waiting()
     }
 
     /// Uses the preferred leaders as a guess for the shards whose leaders are unknown.
@@ -50,13 +54,47 @@ impl Gateway {
     }
 
     pub(super) fn start(&mut self, id: u64, target: Target, call: Call, step: &mut Step) {
-        if self.calls.len() >= MOST_CALLS {
-            return step.reply(Response::Busy { id });
+        if self.len() >= MOST_CALLS {
+            step.reply(Response::Busy { id });
+        } else if matches!(*call.request, Request::Txn(_)) && !is_local(&call.request, step.settings.shards) {
+            let next = self.rivals.admit(id, call, step);
+            self.proceed(next, step);
+        } else {
+            self.forward(id, target, call, false, step);
         }
+    }
+
+    /// Takes the next steps of transactions over several shards.
+    fn proceed(&mut self, steps: impl IntoIterator<Item = Next>, step: &mut Step) {
+        for next in steps {
+            match next {
+                Next::Forward(id, call) => {
+                    let target = Target::Shard(route(&call.request, step.settings.shards));
+                    self.forward(id, target, call, true, step);
+                }
+                Next::Read(target, item) => self.send(target, item, step),
+            }
+        }
+    }
+
+    fn forward(&mut self, id: u64, target: Target, call: Call, spans_shards: bool, step: &mut Step) {
         let repeat_at = step.now + retransmission_delay(&call);
         let deadline = step.now + TIMEOUT;
         self.send(target, Item::Forward { to: target, id, call: call.clone() }, step);
-        self.calls.insert(id, Pending { target, call, is_repeated: false, repeat_at, deadline });
+        self.calls.insert(id, Pending { target, call, spans_shards, is_repeated: false, repeat_at, deadline });
+    }
+
+    /// Answers the client of a call.
+    fn end(&mut self, id: u64, mut reply: Response<kv::Outcome>, step: &mut Step) {
+        if let Some(Pending { call, spans_shards: true, .. }) = self.calls.remove(&id) {
+            // A substitute is answered with the revision of one shard.
+            if let Response::Done { output: Ok(kv::Response::Txn(txn)), .. } = &mut reply {
+                txn.revision = 0;
+            }
+            let reads = self.rivals.end(id, &call, step.settings.shards);
+            self.proceed(reads, step);
+        }
+        step.reply(reply);
     }
 
     /// Sends a message to the leader of a group.
@@ -74,7 +112,10 @@ impl Gateway {
     /// A refusal is about one copy of the call, and another copy may have taken effect. So the client of a write gets
     /// only a result, or *unknown*.
     pub(super) fn handle_answer(&mut self, from: NodeId, id: u64, answer: Answer, step: &mut Step) {
-        let Some(pending) = self.calls.get_mut(&id) else { return };
+        let Some(pending) = self.calls.get_mut(&id) else {
+            let next = self.rivals.handle_answer(id, &answer, step);
+            return self.proceed(next, step);
+        };
         let mut is_in_doubt = pending.call.request.writes();
         mutate!(step.settings, RefusesAfterSend => is_in_doubt = false);
         let reply = match answer {
@@ -89,8 +130,7 @@ impl Gateway {
         let target = pending.target;
         self.note_heard_from(target, from);
         if let Some(reply) = reply {
-            self.calls.remove(&id);
-            step.reply(reply);
+            self.end(id, reply, step);
         }
     }
 
@@ -116,11 +156,15 @@ impl Gateway {
     /// Times out or retransmits the calls that are due, and looks for the leaders of silent shards.
     pub(super) fn tick(&mut self, placement: &Placement, step: &mut Step) {
         let now = step.now;
-        for (id, _) in self.calls.extract_if(.., |_, pending| pending.deadline <= now) {
+        let overdue: Vec<_> =
+            self.calls.iter().filter(|(_, pending)| pending.deadline <= now).map(|(id, _)| *id).collect();
+        for id in overdue {
             let mut reply = Response::Unknown { id };
             mutate!(step.settings, RefusesAfterSend => reply = Response::Busy { id });
-            step.reply(reply);
+            self.end(id, reply, step);
         }
+        let overdue = self.rivals.tick(step);
+        self.proceed(overdue, step);
         self.retransmit(|pending| pending.repeat_at <= now, step);
         let ticks = step.ticks;
         let most = step.settings.ticks(TIMEOUT);
@@ -134,7 +178,8 @@ impl Gateway {
 
     pub(super) fn check_invariants(&self, step: &Step) {
         let end = ShardId(step.settings.shards);
-        assert!(self.calls.len() <= MOST_CALLS, "the gateway has too many calls");
+        assert!(self.len() <= MOST_CALLS, "the gateway has too many calls");
+        self.rivals.check_invariants(|id| self.calls.contains_key(&id));
         assert!(self.leaders.keys().next_back() < Some(&Target::Shard(end)), "an unknown shard has a leader");
         if let Some((shard, since)) = self.silent.last_key_value() {
             assert!(*shard < end, "the gateway waits for an unknown shard");

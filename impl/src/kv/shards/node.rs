@@ -11,6 +11,7 @@ mod tests;
 use super::backup::Backups;
 use super::bundle::{Item, Lead, Pin, Step, Target};
 use super::config::Settings;
+use super::gate::{Gate, Held};
 use super::gateway::Gateway;
 use super::placement::{Placement, ReplicaId};
 use super::record::RecordsByGroup;
@@ -38,6 +39,7 @@ pub struct Node {
     /// Invariant: these are exactly the replicas that the placement lists for the node.
     replicas: BTreeMap<ShardId, Replica>,
     gateway: Gateway,
+    gate: Gate,
     backups: Backups,
     /// The preferred leader of each shard.
     ///
@@ -102,6 +104,7 @@ impl Core for Node {
             placement: placement.unwrap_or_else(first),
             replicas: BTreeMap::new(),
             gateway: Gateway::default(),
+            gate: Gate::default(),
             backups: Backups::default(),
             preferred: Vec::new(),
             rebalance_at: None,
@@ -391,10 +394,16 @@ impl Node {
             Item::Answer { id, answer } => self.gateway.handle_answer(node, id, answer, step),
             Item::Transaction { from, sender, to, hops, message } => {
                 self.gateway.learn_leader(Target::Shard(from), sender, sender.node, step);
+                self.hear_leader(from, step);
                 self.relay(from, sender, to, hops, message, step);
             }
             Item::FindLeader(shard) => self.send_leader_hint(shard, node, step),
-            Item::Leader(shard, leader) => self.gateway.learn_leader(Target::Shard(shard), leader, node, step),
+            Item::Leader(shard, leader) => {
+                self.gateway.learn_leader(Target::Shard(shard), leader, node, step);
+                if leader.node == node {
+                    self.hear_leader(shard, step);
+                }
+            }
             Item::Announce(domain) => self.control.note_domain(node, domain),
             Item::Moved { shard, version } => self.control.note_move(shard, version),
             Item::Backup(message) => self.backups.receive(step.now, node, message).send(step),
@@ -408,8 +417,31 @@ impl Node {
             Some(_) if self.is_disk_full && call.request.writes() => {
                 step.send(origin.node, Item::Answer { id: origin.id, answer: Answer::Busy });
             }
-            Some(replica) => replica.request(origin, call, step),
+            Some(replica) => {
+                mutate!(step.settings, AsksUnavailableShards => return replica.request(origin, call, step));
+                if replica.server.machine().has_answered(&call)
+                    || self.gate.admit(shard, origin, &call, &self.placement, step)
+                {
+                    replica.request(origin, call, step);
+                }
+            }
             None => self.send_leader_hint(shard, origin.node, step),
+        }
+    }
+
+    /// Begins the requests that have waited for a sign of a shard's leader.
+    fn hear_leader(&mut self, shard: ShardId, step: &mut Step) {
+        for held in self.gate.hear(shard, self.ticks) {
+            self.release(held, step);
+        }
+    }
+
+    /// Gives a coordinator a request that the gate has held. If it no longer leads, the gateway repeats the request.
+    fn release(&mut self, Held { coordinator, origin, call, silent, .. }: Held, step: &mut Step) {
+        let Some(replica) = self.replicas.get_mut(&coordinator) else { return };
+        match silent.first() {
+            Some(&unavailable) => replica.abort(origin, call, unavailable, step),
+            None => replica.request(origin, call, step),
         }
     }
 
@@ -457,6 +489,9 @@ impl Node {
             {
                 step.send(to, Item::Moved { shard, version: replicas.version });
             }
+        }
+        for held in self.gate.tick(&self.placement, step) {
+            self.release(held, step);
         }
         self.gateway.tick(&self.placement, step);
         self.tick_control(step);

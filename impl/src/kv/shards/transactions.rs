@@ -10,6 +10,7 @@ mod inspect;
 mod leader;
 mod locks;
 mod queue;
+mod quota;
 mod sessions;
 mod shard;
 #[cfg(test)]
@@ -18,8 +19,10 @@ mod work;
 
 pub use inspect::AttemptView;
 pub use leader::{Leader, LeaderConfig};
+pub(super) use quota::puts;
 pub use shard::Shard;
 pub use work::{Reads, Work, route};
+pub(super) use work::{is_local, participants};
 
 use super::ShardId;
 use crate::kv::{Call, Limits, Outcome};

@@ -9,6 +9,7 @@ impl Node {
         assert!(self.preferred.len() == self.placement.shards.len(), "a shard has no preferred leader");
         assert!(self.rebalance_at.is_none_or(|due| due > self.ticks), "the preferred leaders are overdue");
         self.control.check_invariants();
+        self.gate.check_invariants();
         self.gateway.check_invariants(step);
         self.backups.check_invariants(self.settings.shards);
     }

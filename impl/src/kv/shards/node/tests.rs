@@ -2,6 +2,7 @@
 
 mod arbitrary;
 mod cluster;
+mod contention;
 mod formats;
 
 use super::*;

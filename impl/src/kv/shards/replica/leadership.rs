@@ -39,8 +39,8 @@ pub(super) struct Leadership {
     ///
     /// Invariant: it has one name for each pending operation that has a name, and no others.
     names: BTreeSet<Name>,
-    /// The pending operations for which the log had no room. If they were dropped, their transactions would keep
-    /// their locks until the next retransmission.
+    /// The pending operations for which the log had no room, or which need space that transactions have reserved. If
+    /// they were dropped, their transactions would keep their locks until the next retransmission.
     ///
     /// Invariant: all are in `pending`, and there are at most `MOST_POSTPONED`.
     postponed: Vec<u64>,
@@ -221,6 +221,11 @@ impl Replica {
         self.end_step(step);
     }
 
+    pub(in crate::kv::shards) fn abort(&mut self, origin: Origin, call: Call, unavailable: ShardId, step: &mut Step) {
+        self.with_leader(step, |leader, shard, actions| leader.abort(shard, origin, call, unavailable, actions));
+        self.end_step(step);
+    }
+
     pub(in crate::kv::shards) fn deliver(&mut self, from: ShardId, message: Message, step: &mut Step) {
         self.with_leader(step, |leader, shard, actions| leader.receive(shard, from, message, actions));
         self.end_step(step);
@@ -229,7 +234,16 @@ impl Replica {
     /// Gives the log all operations of the step at once, so that they share records and messages.
     pub(in crate::kv::shards) fn submit_queued(&mut self, step: &mut Step) {
         let Some(leadership) = &mut self.leadership else { return };
-        let operations = std::mem::take(&mut leadership.queued);
+        let mut operations = std::mem::take(&mut leadership.queued);
+        let must_wait = |operation: &mut replicated::Operation<Command>| {
+            let others = leadership.pending.iter().filter(|(id, _)| **id != operation.id);
+            let ahead = others.filter(|(id, other)| **id < operation.id || other.origin.is_none());
+            self.server.machine().takes_reserved_space(&operation.command, ahead.map(|(_, other)| &other.command))
+        };
+        let waiting: Vec<_> = operations.extract_if(.., must_wait).map(|operation| operation.id).collect();
+        for id in waiting {
+            self.handle_log_reply(Response::Busy { id }, step);
+        }
         let now = step.now;
         self.with_server(step, |server, inner| server.submit(now, operations, inner));
     }

@@ -62,8 +62,15 @@ impl Coordinator {
         Self { config, next, attempts: BTreeMap::new(), acknowledged: BTreeSet::new() }
     }
 
-    /// Begins an attempt, unless the request has one already, which then keeps its place in the queues.
-    pub(super) fn handle_request(&mut self, origin: Origin, call: Call, actions: &mut Actions) {
+    /// Begins an attempt, unless the request has one already, which then keeps its place in the queues. If a
+    /// participant is unavailable, the new attempt has none, and aborts at once.
+    pub(super) fn handle_request(
+        &mut self,
+        origin: Origin,
+        call: Call,
+        unavailable: Option<ShardId>,
+        actions: &mut Actions,
+    ) {
         // A read may only share the attempt of the same operation, since an earlier one can return stale values.
         let is_same = |other: &&mut Attempt| {
             other.call.session == call.session && (call.session.is_some() || other.origin == origin)
@@ -73,12 +80,16 @@ impl Coordinator {
         } else if self.attempts.len() >= MOST_ATTEMPTS {
             actions.answers.push((origin, Answer::Busy));
         } else {
-            let parts = split(&call.request, self.config.shards);
+            let parts = if unavailable.is_some() { Parts::new() } else { split(&call.request, self.config.shards) };
             let votes = BTreeMap::new();
-            self.begin(
-                Attempt { origin, call, parts, votes, is_ordered: false, is_deciding: false, has_news: true },
-                actions,
-            );
+            let attempt = Attempt { origin, call, parts, votes, is_ordered: false, is_deciding: false, has_news: true };
+            match unavailable {
+                Some(shard) => {
+                    let id = self.add(attempt);
+                    self.time_out(id, shard, actions);
+                }
+                None => self.begin(attempt, actions),
+            }
         }
     }
 
@@ -180,8 +191,7 @@ impl Coordinator {
             }
         }
         for (id, shard) in silent {
-            let reason = format!("shard {shard} does not answer, or its keys stay locked");
-            self.decide(id, Err(Rejection::Aborted(reason)), Decision::none(), actions);
+            self.time_out(id, shard, actions);
         }
     }
 
@@ -198,11 +208,21 @@ impl Coordinator {
     }
 
     fn begin(&mut self, attempt: Attempt, actions: &mut Actions) {
-        let id = self.next;
         let has_participants = !attempt.parts.is_empty();
+        let id = self.add(attempt);
+        if has_participants { self.send_prepares(id, actions) } else { self.conclude(id, actions) }
+    }
+
+    fn add(&mut self, attempt: Attempt) -> AttemptId {
+        let id = self.next;
         self.next.number += 1;
         self.attempts.insert(id, attempt);
-        if has_participants { self.send_prepares(id, actions) } else { self.conclude(id, actions) }
+        id
+    }
+
+    fn time_out(&mut self, id: AttemptId, silent: ShardId, actions: &mut Actions) {
+        let reason = format!("shard {silent} does not answer, or its keys stay locked");
+        self.decide(id, Err(Rejection::Aborted(reason)), Decision::none(), actions);
     }
 
     /// Aborts an attempt after a no vote, and begins an ordered one. If it was ordered already, the cause is a full

@@ -51,7 +51,13 @@ impl Leader {
 
     /// Takes a request that [`route`](super::route) sends to this shard. A write needs a session to be repeatable.
     pub fn request(&mut self, shard: &Shard, origin: Origin, call: Call, actions: &mut Actions) {
-        self.handle_request(shard, origin, call, actions);
+        self.handle_request(shard, origin, call, None, actions);
+        self.end_step();
+    }
+
+    /// Takes a request that needs an unavailable shard. It aborts without asking for locks, unless it has begun before.
+    pub fn abort(&mut self, shard: &Shard, origin: Origin, call: Call, unavailable: ShardId, actions: &mut Actions) {
+        self.handle_request(shard, origin, call, Some(unavailable), actions);
         self.end_step();
     }
 
@@ -130,7 +136,14 @@ impl Leader {
         }
     }
 
-    fn handle_request(&mut self, shard: &Shard, origin: Origin, mut call: Call, actions: &mut Actions) {
+    fn handle_request(
+        &mut self,
+        shard: &Shard,
+        origin: Origin,
+        mut call: Call,
+        unavailable: Option<ShardId>,
+        actions: &mut Actions,
+    ) {
         if !call.request.writes() {
             call.session = None;
         }
@@ -141,7 +154,7 @@ impl Leader {
         mutate!(self.config, RetryCommitsAgain => earlier = None);
         match (earlier, &mut self.coordinator) {
             (Some(outcome), _) => actions.answers.push((origin, Answer::Done(outcome))),
-            (None, Some(coordinator)) => coordinator.handle_request(origin, call, actions),
+            (None, Some(coordinator)) => coordinator.handle_request(origin, call, unavailable, actions),
             (None, None) => actions.answers.push((origin, Answer::Busy)),
         }
     }
@@ -256,7 +269,7 @@ fn acknowledge(Finish { attempt, commit, .. }: Finish, actions: &mut Actions) {
 impl Leader {
     fn vote_early(&self, shard: &Shard, prepare: &Prepare, actions: &mut Actions) {
         if !shard.is_locked(&Command::Prepare(prepare.clone())) {
-            self.vote_yes(prepare, Arc::new(prepare.work.preview(shard.store())), actions);
+            self.vote_yes(prepare, Arc::new(prepare.work.preview(shard.store(), || 0)), actions);
         }
     }
 }

@@ -158,6 +158,11 @@ impl Shard {
         })
     }
 
+    /// Returns whether a request of a session has an answer, which a repetition gets without any locks.
+    pub fn has_answered(&self, call: &Call) -> bool {
+        call.request.writes() && call.session.is_some_and(|session| self.sessions.answer(session).is_some())
+    }
+
     /// Returns whether an attempt has no locks here, and never gets any.
     pub(super) fn has_ended(&self, attempt: AttemptId) -> bool {
         !self.prepared.contains_key(&attempt) && (self.finished.contains(&attempt) || self.is_behind_horizon(attempt))
@@ -229,7 +234,7 @@ impl Shard {
         if !self.prepared.contains_key(attempt) && self.is_locked(command) {
             return Output::Locked;
         }
-        let output = Output::Prepared(Arc::new(work.preview(&self.store)));
+        let output = Output::Prepared(Arc::new(work.preview(&self.store, || self.reserved(Some(*attempt)))));
         mutate!(self, ReadLocksReleasedEarly if !work.writes() => return output);
         self.prepared.insert(*attempt, work.clone());
         output

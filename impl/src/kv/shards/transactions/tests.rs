@@ -201,7 +201,7 @@ fn the_shards_together_read_little_more_than_a_page() {
     }
     let success = vec![RequestOp::Range(KeyRange::prefix(""))];
     let parts = work::split(&Request::Txn(TxnRequest { success, ..TxnRequest::default() }), 16);
-    let reads = parts.iter().map(|(shard, work)| work.preview(cluster.sites[shard.index()].shard.store()));
+    let reads = parts.iter().map(|(shard, work)| work.preview(cluster.sites[shard.index()].shard.store(), || 0));
     assert!((4 << 20..10 << 20).contains(&reads.map(|reads| crate::replicated::size(&reads)).sum::<u64>()));
 }
 

@@ -1,5 +1,6 @@
 //! Splits a request among shards, computes each shard's results, and merges them.
 
+use super::quota::puts;
 use super::{Branch, Decision};
 use crate::kv::keyspace::Keyspace;
 use crate::kv::shards::{ShardId, shard_of};
@@ -59,7 +60,7 @@ pub fn route(request: &Request, shards: u16) -> ShardId {
 }
 
 /// Returns whether a request needs no other shard than the one to which it is routed.
-pub(super) fn is_local(request: &Request, shards: u16) -> bool {
+pub(in crate::kv::shards) fn is_local(request: &Request, shards: u16) -> bool {
     match request {
         Request::Range(read) => shards == 1 || read.range.range_end.is_empty(),
         Request::DeleteRange(range) => shards == 1 || range.range_end.is_empty(),
@@ -74,6 +75,20 @@ pub(super) fn is_local(request: &Request, shards: u16) -> bool {
         Request::Snapshot => false,
         _ => true,
     }
+}
+
+/// Returns the shards that a request needs, unless it is local. A shard may be named more than once.
+pub(in crate::kv::shards) fn participants(request: &Request, shards: u16) -> impl Iterator<Item = ShardId> {
+    let mut ranges = Vec::new();
+    match request {
+        _ if is_local(request, shards) => {}
+        Request::Txn(txn) => {
+            ranges.extend(txn.compare.iter().map(|compare| only(shard_of(&compare.key, shards))));
+            ranges.extend(txn.success.iter().chain(&txn.failure).map(|op| shards_of(op, shards)));
+        }
+        _ => ranges.push(0..shards),
+    }
+    ranges.into_iter().flatten().map(ShardId)
 }
 
 /// Returns the work of each shard for a request that is not local.
@@ -135,10 +150,11 @@ pub(super) fn merge(request: &Request, shards: u16, parts: &Parts, votes: &[(Sha
 }
 
 impl Work {
-    /// Returns the results that the work would have now, without changing anything.
-    pub(super) fn preview(&self, store: &Store) -> Reads {
+    /// Returns the results that the work would have now, without changing anything. `reserved` returns the part of the
+    /// quota that other transactions need.
+    pub(super) fn preview(&self, store: &Store, reserved: impl Fn() -> u64) -> Reads {
         let (holds, _) = store.choose(&self.txn);
-        let of = |ops| self.preview_branch(store, ops);
+        let of = |ops| self.preview_branch(store, ops, &reserved);
         Reads { success: holds.then(|| of(&self.txn.success)), failure: of(&self.txn.failure) }
     }
 
@@ -160,8 +176,16 @@ impl Work {
         self.txn.success.iter().chain(&self.txn.failure).any(writes)
     }
 
-    fn preview_branch(&self, store: &Store, ops: &[RequestOp]) -> Result<Vec<ResponseOp>, Rejection> {
-        store.check_puts(ops.iter().filter_map(|op| if let RequestOp::Put(put) = op { Some(put) } else { None }))?;
+    fn preview_branch(
+        &self,
+        store: &Store,
+        ops: &[RequestOp],
+        reserved: impl Fn() -> u64,
+    ) -> Result<Vec<ResponseOp>, Rejection> {
+        store.check_puts(puts(ops))?;
+        if let growth @ 1.. = store.growth(puts(ops)) {
+            store.check_growth(growth + reserved())?;
+        }
         // The keys are cloned only if a later result can depend on a write.
         let last_read = ops.iter().rposition(|op| !matches!(op, RequestOp::Put(_))).unwrap_or(0);
         let mut keys = Cow::<Keyspace>::Borrowed(&store.keys);

@@ -1,0 +1,105 @@
+//! Holds a request over several shards back at its coordinator's node until the leaders of all these shards answer.
+//!
+//! A request that needs an unavailable shard can only abort. Without the gate, it would keep locks in the other shards
+//! until then. The gate only delays requests, as the network may, so it matters for availability and not for safety.
+
+use super::bundle::{Item, Step};
+use super::placement::{Placement, Replicas};
+use super::{Answer, Origin, ShardId, participants};
+use crate::kv::Call;
+use std::collections::{BTreeMap, BTreeSet};
+use std::time::Duration;
+
+#[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
+pub(super) struct Gate {
+    /// The last tick at which each shard's leader has spoken. A leader that loses its quorum steps down.
+    heard: BTreeMap<ShardId, u64>,
+    /// The shards whose replicas were asked for their leader since the last tick.
+    asked: BTreeSet<ShardId>,
+    /// Invariant: there are at most `MOST_HELD`. Each has a silent shard, and no two have the same origin.
+    held: Vec<Held>,
+}
+
+/// A request that has no locks yet.
+#[derive(Clone, Debug, PartialEq, Eq, Hash)]
+pub(super) struct Held {
+    pub(super) coordinator: ShardId,
+    pub(super) origin: Origin,
+    pub(super) call: Call,
+    /// The participants whose leaders have not answered.
+    pub(super) silent: BTreeSet<ShardId>,
+    /// The tick at which it is aborted.
+    deadline: u64,
+}
+
+impl Gate {
+    /// Returns whether the coordinator may begin a request now. If not, the gate keeps it, or answers that it is busy.
+    pub(super) fn admit(
+        &mut self,
+        coordinator: ShardId,
+        origin: Origin,
+        call: &Call,
+        placement: &Placement,
+        step: &mut Step,
+    ) -> bool {
+        let is_silent = |shard: &ShardId| {
+            *shard != coordinator && self.heard.get(shard).is_none_or(|heard| step.ticks - heard > RECENT_TICKS)
+        };
+        let silent: BTreeSet<_> = participants(&call.request, step.settings.shards).filter(is_silent).collect();
+        if silent.is_empty() {
+            self.held.retain(|held| held.origin != origin);
+            return true;
+        }
+        if self.held.iter().any(|held| held.origin == origin) {
+            return false;
+        }
+        if self.held.len() >= MOST_HELD {
+            step.send(origin.node, Item::Answer { id: origin.id, answer: Answer::Busy });
+            return false;
+        }
+        ask(&mut self.asked, &silent, placement, step);
+        let deadline = step.ticks + step.settings.ticks(PATIENCE);
+        self.held.push(Held { coordinator, origin, call: call.clone(), silent, deadline });
+        false
+    }
+
+    /// Notes a message of a shard's leader. Returns the requests that have waited only for it.
+    pub(super) fn hear(&mut self, shard: ShardId, ticks: u64) -> Vec<Held> {
+        self.heard.insert(shard, ticks);
+        self.held.extract_if(.., |held| held.silent.remove(&shard) && held.silent.is_empty()).collect()
+    }
+
+    /// Asks the silent shards again. Returns the requests that have waited too long.
+    pub(super) fn tick(&mut self, placement: &Placement, step: &mut Step) -> Vec<Held> {
+        let overdue = self.held.extract_if(.., |held| held.deadline <= step.ticks).collect();
+        self.asked.clear();
+        for held in &self.held {
+            ask(&mut self.asked, &held.silent, placement, step);
+        }
+        overdue
+    }
+
+    pub(super) fn check_invariants(&self) {
+        assert!(self.held.len() <= MOST_HELD, "the gate holds too many requests");
+        if let Some((last, earlier)) = self.held.split_last() {
+            assert!(!last.silent.is_empty(), "a request is held although all its shards answer");
+            assert!(earlier.iter().all(|held| held.origin != last.origin), "a request is held twice");
+        }
+    }
+}
+
+/// Asks all replicas of these shards for their leader, unless they were asked already.
+fn ask(asked: &mut BTreeSet<ShardId>, shards: &BTreeSet<ShardId>, placement: &Placement, step: &mut Step) {
+    for &shard in shards.iter().filter(|shard| asked.insert(**shard)) {
+        for (_, node) in placement.get(shard).into_iter().flat_map(Replicas::all) {
+            step.send(node, Item::FindLeader(shard));
+        }
+    }
+}
+
+/// The number of held requests at which more are refused as busy.
+const MOST_HELD: usize = 4_096;
+/// The ticks for which a leader's message shows that its shard is available.
+const RECENT_TICKS: u64 = 5;
+/// The time after which a held request is aborted. It covers an election.
+const PATIENCE: Duration = Duration::from_secs(4);
