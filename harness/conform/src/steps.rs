@@ -75,6 +75,9 @@ pub trait Protocol: Clone + Send + Sync + 'static {
     const ABSENT: &'static [(&'static str, &'static str)] = &[];
     /// The names of the properties that [`Self::judge_run`] checks. If there are none, that method is not called.
     const RUN_PROPERTIES: &'static [&'static str] = &[];
+    /// Whether guided runs kill its mutants sooner than consecutive seeds do, which `mutants --guided` measures. If so,
+    /// `conform` and `verify` give them a part of the time of trace validation.
+    const GAINS_FROM_GUIDANCE: bool = false;
 
     /// Returns the constants that bounds and `--set` choose, such as the number of nodes. By default there are none.
     fn constants() -> Vec<Constant> {

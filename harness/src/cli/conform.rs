@@ -4,7 +4,7 @@ use super::args::{Conform, defaults};
 use super::depth::Depth;
 use super::output::{BAD, DOUBT, FAINT, GOOD, Output, STRONG, plain_lines};
 use super::session::Session;
-use super::{CommandResult, Failure, cases, exit, interrupt, panics, services};
+use super::{CommandResult, Failure, cases, exit, guided, interrupt, panics, services};
 use anstyle::Style;
 use proofmark_check::verdict::{Judgement, Verdict};
 use proofmark_check::{Options, counterexample_file};
@@ -174,7 +174,7 @@ fn by_links(session: &mut Session<'_>, planned: &Planned<'_>, shown: Shown) -> R
     let of_runs: Vec<_> = planned.links.iter().copied().filter(|link| matches!(link, Link::L2 | Link::L5)).collect();
     if !of_runs.is_empty() && !interrupt::requested() {
         let watcher = session.watcher(planned.system.name.to_owned());
-        let simulate = if planned.is_guided { Links::simulate_guided } else { Links::simulate };
+        let simulate = if planned.is_guided { Links::simulate_guided } else { guided::simulate_both_ways };
         let found = caught(planned.system, || simulate(&*planned.system.links, &planned.plan, &of_runs, &watcher))?;
         drop(watcher);
         for (mut found, kept) in found {
@@ -207,7 +207,9 @@ fn failed_run(session: &Session<'_>, planned: &Planned<'_>, found: &Conformance)
     let unstored = found.divergence.as_ref().filter(|divergence| divergence.id.is_empty());
     let runs = match unstored.map(|divergence| divergence.seed) {
         Some(Some(seed)) => format!("--seed {seed}"),
-        Some(None) if planned.is_guided => format!("--guided --seeds {}", found.runs),
+        Some(None) if planned.is_guided || system.links.gains_from_guidance() => {
+            format!("--guided --seeds {}", found.runs)
+        }
         _ => return Ok(Vec::new()),
     };
     let mut lines =

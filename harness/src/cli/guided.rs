@@ -1,11 +1,46 @@
-//! `mutants --guided`: compares the guided search with consecutive seeds.
+//! Combines the guided search with consecutive seeds, and compares the two for `mutants --guided`.
 
 use super::session::Session;
 use super::{CommandResult, Failure, exit, interrupt, panics};
-use proofmark_conform::links::{Link, steps_to_kill};
+use proofmark_check::Watch;
+use proofmark_conform::links::{Link, LinkResult, Links, Plan, steps_to_kill};
+use proofmark_conform::outcome::ConformVerdict;
 use proofmark_input::names::InputError;
 use proofmark_registry::SystemEntry;
 use proofmark_report::format::count;
+
+/// Checks the runs of a plan's seeds. If the system gains from guidance, a guided search by trace validation
+/// replaces the last quarter of the seeds.
+pub(super) fn simulate_both_ways(
+    system: &(dyn Links + 'static),
+    plan: &Plan<'_>,
+    links: &[Link],
+    watch: &dyn Watch,
+) -> Result<Vec<LinkResult>, InputError> {
+    let (first, seeds) = (plan.seeds.start, plan.seeds.end - plan.seeds.start);
+    if !system.gains_from_guidance() || !links.contains(&Link::L2) || seeds < LEAST_SEEDS {
+        return system.simulate(plan, links, watch);
+    }
+    let with_runs = |runs| Plan { seeds: first..first + runs, ..plan.clone() };
+    let mut results = system.simulate(&with_runs(seeds - seeds / 4), links, watch)?;
+    let is_open = |(found, _): &&mut LinkResult| found.link == Link::L2 && found.divergence.is_none();
+    let Some(result) = results.iter_mut().find(is_open).filter(|_| !interrupt::requested()) else { return Ok(results) };
+    for (guided, kept) in system.simulate_guided(&with_runs(seeds / 4), &[Link::L2], watch)? {
+        // A divergence keeps its own number of runs, with which `--guided` repeats it.
+        if guided.divergence.is_some() {
+            *result = (guided, kept);
+            continue;
+        }
+        let (found, _) = result;
+        found.runs += guided.runs;
+        found.steps += guided.steps;
+        found.seconds += guided.seconds;
+        if guided.verdict == ConformVerdict::Incomplete {
+            found.verdict = ConformVerdict::Incomplete;
+        }
+    }
+    Ok(results)
+}
 
 pub(super) fn run(session: &mut Session<'_>, names: &[String]) -> CommandResult {
     // Only systems that are linked step by step have a guided search, and their traces have a later version.
@@ -55,3 +90,6 @@ fn measure(session: &Session<'_>, system: &SystemEntry, mutant: &str, link: Link
         Err(panicked) => Err(Failure::Internal(format!("while checking {label}: {panicked}"))),
     }
 }
+
+/// The number of seeds below which all runs are consecutive. A short guided search has nothing to build on.
+const LEAST_SEEDS: u64 = 200;

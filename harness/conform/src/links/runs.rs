@@ -87,6 +87,12 @@ pub trait Links: Send + Sync {
         self.simulate(plan, links, watch)
     }
 
+    /// Returns whether [`Self::simulate_guided`] is known to find divergences sooner than [`Self::simulate`].
+    #[doc(hidden)]
+    fn gains_from_guidance(&self) -> bool {
+        false
+    }
+
     /// The name of the model.
     fn model(&self) -> &'static str;
 

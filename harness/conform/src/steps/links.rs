@@ -115,6 +115,10 @@ impl<P: Protocol> Links for StepLinks<P> {
         with_runs::<P>(plan, &|runs| runs.judge_guided(plan, links, watch))
     }
 
+    fn gains_from_guidance(&self) -> bool {
+        P::GAINS_FROM_GUIDANCE
+    }
+
     fn model(&self) -> &'static str {
         P::Model::NAME
     }

@@ -146,6 +146,7 @@ impl Protocol for Raft {
         ("ReportUnreachable", "a leader learns of lost messages from its followers alone"),
     ];
     const RUN_PROPERTIES: &'static [&'static str] = runs::PROPERTIES;
+    const GAINS_FROM_GUIDANCE: bool = true;
 
     fn constants() -> Vec<Constant> {
         bounds::constants()
