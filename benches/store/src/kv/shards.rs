@@ -69,6 +69,8 @@ enum Case {
     SharedTransfer,
     /// Transfers between 10 accounts, from 16 clients
     HotTransfer,
+    /// The same from clients that are spread over the three nodes
+    SpreadTransfer,
     /// Processor time of nodes without clients
     Idle,
 }
@@ -110,7 +112,7 @@ pub fn run(options: &Options) -> Result<()> {
                 (Contender::Postgresql, None) => Ok(()),
                 (Contender::Postgresql, Some(programs)) => {
                     let servers = postgres::Servers::start(programs, &options.setup.scratch)?;
-                    suite.transfer(contender, None, servers.connect(TRANSFER_CLIENTS).await?).await
+                    suite.transfer(contender, None, servers.connect(TRANSFER_CLIENTS).await?, |_| true).await
                 }
                 _ => suite.turn_of_store(contender, has_idle).await,
             }
@@ -123,7 +125,7 @@ pub fn run(options: &Options) -> Result<()> {
 
 impl Case {
     fn is_transfer(self) -> bool {
-        matches!(self, Self::Transfer | Self::SharedTransfer | Self::HotTransfer)
+        matches!(self, Self::Transfer | Self::SharedTransfer | Self::HotTransfer | Self::SpreadTransfer)
     }
 
     fn clients(self) -> &'static [u16] {
@@ -131,7 +133,7 @@ impl Case {
             Self::Put => &[1, TRANSFER_CLIENTS, PUT_CLIENTS, 1_024],
             Self::SeparatePut => &[PUT_CLIENTS],
             Self::Transfer => &[1, TRANSFER_CLIENTS],
-            Self::SharedTransfer | Self::HotTransfer => &[TRANSFER_CLIENTS],
+            Self::SharedTransfer | Self::HotTransfer | Self::SpreadTransfer => &[TRANSFER_CLIENTS],
             Self::Idle => &[],
         }
     }
@@ -187,13 +189,27 @@ impl Suite<'_> {
             workload.visit_all_keys(Operation::Get).await?;
         }
         let connection = Connection::connect(leader).await?;
-        self.transfer(contender, Some(nodes), vec![connection; TRANSFER_CLIENTS.into()]).await
+        let is_spread = |case| case == Case::SpreadTransfer;
+        self.transfer(contender, Some(nodes), vec![connection; TRANSFER_CLIENTS.into()], |case| !is_spread(case))
+            .await?;
+        let mut connections = Vec::new();
+        for addresses in &nodes.addresses {
+            connections.push(Connection::connect(addresses.client).await?);
+        }
+        let spread = connections.into_iter().cycle().take(TRANSFER_CLIENTS.into()).collect();
+        self.transfer(contender, Some(nodes), spread, is_spread).await
     }
 
-    /// Runs the chosen kinds of transfers, and checks all balances after each.
-    async fn transfer(&mut self, contender: Contender, nodes: Option<&Nodes>, banks: Vec<impl Bank>) -> Result<()> {
+    /// Runs the chosen kinds of transfers that suit these clients, and checks all balances after each.
+    async fn transfer(
+        &mut self,
+        contender: Contender,
+        nodes: Option<&Nodes>,
+        banks: Vec<impl Bank>,
+        suits: impl Fn(Case) -> bool,
+    ) -> Result<()> {
         let transfers = Transfers::open(banks, self.options.shards).await?;
-        for case in self.cases.clone().into_iter().filter(|case| case.is_transfer()) {
+        for case in self.cases.clone().into_iter().filter(|case| case.is_transfer() && suits(*case)) {
             let transfer = async |clients, duration| transfers.run(case, clients, duration).await;
             self.measure(case, contender, nodes, transfer).await?;
             transfers.audit().await?;

@@ -60,7 +60,8 @@ impl<B: Bank> Transfers<B> {
     /// Makes transfers between random accounts for some time.
     pub(super) async fn run(&self, case: Case, clients: u16, duration: Duration) -> Result<Sample> {
         let is_alone = case == Case::Transfer;
-        let accounts = if case == Case::HotTransfer { HOT_ACCOUNTS } else { ACCOUNTS };
+        let is_hot = matches!(case, Case::HotTransfer | Case::SpreadTransfer);
+        let accounts = if is_hot { HOT_ACCOUNTS } else { ACCOUNTS };
         let tellers = (0..clients).zip(&self.banks).map(|(index, bank)| {
             let evens: Vec<_> =
                 (0..accounts).step_by(2).filter(|even| !is_alone || even / 2 % clients == index).collect();
