@@ -10,6 +10,7 @@ use crate::replicated::{Bytes, discard};
 use encoder::Encoder;
 use proofmark_core::Time;
 use std::collections::BTreeMap;
+use std::fmt::Display;
 use std::io::{self, BufRead, Read};
 use std::time::Duration;
 
@@ -21,6 +22,8 @@ pub struct Backup {
     pub(super) checksum: u32,
     /// Whether the file is that of a sharded store.
     pub(super) is_sharded: bool,
+    /// The number of parts for each of which the quota held: the shards, or 1.
+    pub(super) parts: usize,
 }
 
 /// The snapshots that clients are downloading from a node.
@@ -60,7 +63,8 @@ impl Backup {
         }
         let (checksum, is_sharded) = (u32::from_le_bytes(*checksum), version == VERSION_WITH_SHARDS);
         if is_sharded {
-            return Ok(Self { store: Box::new(sharded::decode(body).ok_or_else(damaged)?), checksum, is_sharded });
+            let (store, parts) = sharded::decode(body).ok_or_else(damaged)?;
+            return Ok(Self { store: Box::new(store), checksum, is_sharded, parts });
         }
         let ((changes, keys, leases), rest) = postcard::take_from_bytes(body).map_err(|_| damaged())?;
         let leases = leases::Decoded::with_keys(leases, &keys);
@@ -73,7 +77,7 @@ impl Backup {
         if version >= VERSION_WITH_LOCKS {
             store.tail.locks = Locks::restore(postcard::from_bytes(rest).map_err(|_| damaged())?);
         }
-        Ok(Self { store, checksum, is_sharded })
+        Ok(Self { store, checksum, is_sharded, parts: 1 })
     }
 
     /// Verifies the checksum of a snapshot file without keeping it in memory. Returns its revision and its number of
@@ -172,6 +176,17 @@ pub(super) fn encode(store: &Store) -> Vec<u8> {
         encoder.fill(&mut file, usize::MAX);
     }
     file
+}
+
+/// Tells the operator if a restored store or shard begins above its quota.
+pub(super) fn warn_if_over_quota(name: impl Display, store: &Store, quota: u64) {
+    let size = store.size();
+    if size > quota {
+        tracing::warn!(
+            "{name} gets {size} bytes of the snapshot, but the quota is {quota}; it has all keys, and rejects writes \
+             that add data until you delete keys or restart the nodes with a larger --quota"
+        );
+    }
 }
 
 /// Returns the earliest version of the file that can hold a store.

@@ -74,9 +74,9 @@ impl Writer {
     }
 }
 
-/// Returns one store with the keys of all shards, at the greatest of their revisions. `body` has the bytes between the
-/// version and the checksum.
-pub(super) fn decode(body: &[u8]) -> Option<Store> {
+/// Returns one store with the keys of all shards, at the greatest of their revisions, and the number of shards. `body`
+/// has the bytes between the version and the checksum.
+pub(super) fn decode(body: &[u8]) -> Option<(Store, usize)> {
     let ((locks, shards), mut rest) = postcard::take_from_bytes::<(Option<Saved>, usize)>(body).ok()?;
     let (mut kvs, mut revision, mut complete) = (Vec::new(), 1, 0);
     while complete < shards {
@@ -91,7 +91,7 @@ pub(super) fn decode(body: &[u8]) -> Option<Store> {
     kvs.sort_unstable_by(|first, second| first.key.cmp(&second.key));
     let mut store = store_of(kvs, revision);
     store.tail.locks = locks.map(Locks::restore).unwrap_or_default();
-    (totals(rest)? == (revision, store.keys.len() as u64) && store.has_possible_keys()).then_some(store)
+    (totals(rest)? == (revision, store.keys.len() as u64) && store.has_possible_keys()).then_some((store, shards))
 }
 
 /// Returns the greatest revision and the number of keys, from the bytes before the checksum.

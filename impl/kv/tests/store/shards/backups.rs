@@ -3,8 +3,8 @@
 use super::{fill, put, read_all, sharded};
 use crate::cluster::{Cluster, assert_has, patient, wait_until};
 use proofmark_impl::kv::{
-    Backup, Client, Compare, CompareResult, CompareTarget, KeyRange, KeyValue, Protocol, ServeOptions, Start,
-    TxnRequest,
+    Backup, Client, Compare, CompareResult, CompareTarget, KeyRange, KeyValue, Protocol, Rejection, ServeOptions,
+    Start, TxnRequest,
 };
 use proofmark_impl::locks::client as locks;
 use std::sync::Arc;
@@ -31,15 +31,19 @@ async fn transfer(client: Client, seed: u64, commits: Arc<AtomicU64>) {
     }
 }
 
-/// Takes a lock, and returns its sequencer.
 async fn sequencer(cluster: &Cluster) -> u64 {
+    sequencer_at(cluster.nodes[&1].address()).await
+}
+
+/// Takes a lock, and returns its sequencer.
+pub(super) async fn sequencer_at(address: &str) -> u64 {
     let mut options = locks::Options::default();
     options.network = patient();
-    let client = locks::Client::connect([cluster.nodes[&1].address()], options).await.unwrap();
+    let client = locks::Client::connect([address], options).await.unwrap();
     client.lock(format!("lock-{}", fastrand::u64(..)).as_str()).await.unwrap().sequencer()
 }
 
-fn restore(file: &[u8], nodes: u16, shards: Option<u16>, change: impl Fn(&mut ServeOptions)) -> Cluster {
+pub(super) fn restore(file: &[u8], nodes: u16, shards: Option<u16>, change: impl Fn(&mut ServeOptions)) -> Cluster {
     Cluster::start(Protocol::Raft, nodes, |options| {
         (options.shards, options.start) = (shards, Start::Restore(Backup::read(file).unwrap()));
         change(options);
@@ -99,6 +103,21 @@ async fn a_store_gets_shards_and_drops_them_unless_it_has_leases_or_exceeds_the_
     let plain_again = restore(&file, 1, None, |_| {});
     assert_eq!(read_all(&plain_again.client, "").await, keys);
     assert!(sequencer(&plain_again).await > next_sequencer);
+}
+
+#[tokio::test]
+async fn a_backup_above_the_quota_opens_whole_with_its_own_number_of_shards() {
+    let source = sharded(1, 2, |_| {});
+    fill(&source.client, 200).await;
+    let (file, keys) = (source.client.snapshot().await.unwrap(), read_all(&source.client, "").await);
+    let lower_quota = |options: &mut ServeOptions| options.limits.quota_bytes = 10_000;
+    assert_has(&restore(&file, 1, Some(3), lower_quota).node(1).failure().await, "or --shards 2 as in the snapshot");
+
+    let restored = restore(&file, 3, Some(2), lower_quota);
+    assert_eq!(read_all(&restored.client, "").await, keys);
+    assert_eq!(restored.client.put("new", "").await, Err(Rejection::QuotaExceeded(10_000).into()));
+    restored.client.delete_range(KeyRange::prefix("key/")).await.unwrap();
+    restored.client.put("new", "").await.unwrap();
 }
 
 const ACCOUNTS: u8 = 12;
