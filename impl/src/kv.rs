@@ -39,6 +39,8 @@ pub use client::{Client, ClientError, ClientOptions, Watcher};
 pub use node::{Config, Entry, Node, Timer};
 pub use protocol::{Consensus, LogSettings, Protocol};
 pub use salvage::salvage;
+#[doc(hidden)]
+pub use salvage::salvage_nodes;
 pub use serve::{RaftNode, ServeError, ServeOptions, Start, serve};
 pub use store::{Command, Limits, Store};
 pub use validate::check_address;

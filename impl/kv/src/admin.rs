@@ -3,7 +3,7 @@
 use crate::args::{Member, Snapshot};
 use crate::output::{Format, keys};
 use crate::serve::peer_list;
-use crate::{Result, files, program, quote, status, usage};
+use crate::{Exit, Failure, Result, files, program, quote, salvage, status, usage};
 use proofmark_core::NodeId;
 use proofmark_impl::kv::{Client, Protocol, Role};
 use serde_json::json;
@@ -45,6 +45,7 @@ pub(crate) async fn move_leader(client: &Client, id: NodeId, format: Format) -> 
 
 pub(crate) async fn snapshot(client: &Client, command: Snapshot, format: Format) -> Result {
     let (Snapshot::Save { file, .. } | Snapshot::Status { file }) = &command;
+    let mut report = None;
     let (revision, count) = match &command {
         Snapshot::Status { .. } => {
             files::read_snapshot(file).map(|backup| (backup.revision(), backup.keys() as u64))?
@@ -52,8 +53,30 @@ pub(crate) async fn snapshot(client: &Client, command: Snapshot, format: Format)
         Snapshot::Save { .. } if file.exists() => {
             return Err(usage(format!("{} exists; name a new file", file.display())));
         }
-        Snapshot::Save { from, .. } => files::save_snapshot(file, client, from.as_deref()).await?,
+        Snapshot::Save { from, .. } if from.is_empty() => {
+            files::save_snapshot(file, client).await.map_err(|failure| suggest_salvage(failure, client))?
+        }
+        Snapshot::Save { from, .. } => {
+            let summary;
+            (summary, report) = files::salvage_snapshot(file, from)?;
+            summary
+        }
     };
     let json = json!({ "revision": revision, "keys": count });
-    format.print(&format!("{} has {} at revision {revision}", file.display(), keys(count)), &json)
+    let text = format!("{} has {} at revision {revision}", file.display(), keys(count));
+    match report {
+        Some(report) => salvage::print(&report, text, json, format),
+        None => format.print(&text, &json),
+    }
+}
+
+/// Adds the remedy to the failure of a backup that may have waited for a shard.
+fn suggest_salvage(Failure(exit, mut message): Failure, client: &Client) -> Failure {
+    if client.shards().is_some() && matches!(exit, Exit::Rejected | Exit::Unavailable | Exit::Unknown) {
+        message.push_str(
+            "\nA backup needs every shard and a majority of the members; see `kv status`. If nodes are lost for good, \
+             stop the others, and save what is left with `kv snapshot save FILE --from DIR`, with one --from for each.",
+        );
+    }
+    Failure(exit, message)
 }

@@ -225,9 +225,10 @@ pub(crate) enum Snapshot {
     Save {
         /// File, which must not exist
         file: PathBuf,
-        /// Read the directory of a stopped node instead, after the loss of a quorum; it may lack the last writes
+        /// Read the directory of a stopped node instead, after the loss of a quorum; it may lack the last writes. With
+        /// shards, repeat this for each surviving node, or name the directory that has their directories
         #[arg(long, value_name = "DIR")]
-        from: Option<PathBuf>,
+        from: Vec<PathBuf>,
     },
     /// Check a snapshot, and print its revision and its number of keys
     Status {

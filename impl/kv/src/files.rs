@@ -3,7 +3,8 @@
 use crate::{Exit, Failure, Result, note, usage};
 use bytesize::ByteSize;
 use proofmark_impl::drive::Tls;
-use proofmark_impl::kv::{Backup, Client, salvage};
+use proofmark_impl::kv::shards::SalvageReport;
+use proofmark_impl::kv::{Backup, Client, salvage_nodes};
 use std::fs::File;
 use std::io::{self, BufReader, Read, Seek, Write};
 use std::path::{Path, PathBuf};
@@ -46,38 +47,50 @@ pub(crate) fn read_snapshot(path: &Path) -> Result<Backup> {
     Backup::read(&read(path, Backup::MAX_BYTES)?).map_err(|problem| usage(format!("{}: {problem}", path.display())))
 }
 
-/// Creates a snapshot file from a cluster, or from the directory of a stopped node. Returns its revision and its number
-/// of keys.
-pub(crate) async fn save_snapshot(path: &Path, client: &Client, from: Option<&Path>) -> Result<(u64, u64)> {
+/// Creates a snapshot file from a cluster. Returns its revision and its number of keys.
+pub(crate) async fn save_snapshot(path: &Path, client: &Client) -> Result<(u64, u64)> {
     // A download can take minutes, and an interruption must not leave its temporary file behind.
     #[cfg(unix)]
-    if from.is_none() {
+    {
         use crate::signals::{Signals, die_by};
         use nix::sys::signal::Signal::{SIGHUP, SIGINT, SIGTERM};
 
         let mut signals = Signals::catch([SIGINT, SIGTERM, SIGHUP].map(|signal| signal as i32))?;
         let signal = tokio::select! {
-            result = write_snapshot(path, client, from) => return result,
+            result = download_snapshot(path, client) => return result,
             signal = signals.next() => signal,
         };
         die_by(signal);
-        return Err(Failure(Exit::Io, "the download was interrupted".to_owned()));
+        Err(Failure(Exit::Io, "the download was interrupted".to_owned()))
     }
-    write_snapshot(path, client, from).await
+    #[cfg(not(unix))]
+    download_snapshot(path, client).await
 }
 
-async fn write_snapshot(path: &Path, client: &Client, from: Option<&Path>) -> Result<(u64, u64)> {
+/// Creates a snapshot file from the directories of stopped nodes. Returns its revision and its number of keys, and for
+/// a store with shards what it may lack.
+pub(crate) fn salvage_snapshot(path: &Path, from: &[PathBuf]) -> Result<((u64, u64), Option<SalvageReport>)> {
+    let mut temporary = temporary_file(path).map_err(failed(path))?;
+    let (contents, report) = salvage_nodes(from)?;
+    temporary.as_file_mut().write_all(&contents).map_err(failed(path))?;
+    Ok((finish_snapshot(temporary, path)?, report))
+}
+
+async fn download_snapshot(path: &Path, client: &Client) -> Result<(u64, u64)> {
     let temporary = temporary_file(path).map_err(failed(path))?;
     let mut file = temporary.as_file();
-    let mut write = |offset, part: &[u8]| {
+    let write = |offset, part: &[u8]| {
         let start = if offset == 0 { file.set_len(0).and_then(|()| file.rewind()) } else { Ok(()) };
         // One sync of gigabytes would delay those of a node on the same disk.
         start.and_then(|()| file.write_all(part)).and_then(|()| file.sync_data()).map_err(failed(path))
     };
-    match from {
-        Some(directory) => write(0, &salvage(directory)?)?,
-        None => client.snapshot_in_parts(write).await?,
-    }
+    client.snapshot_in_parts(write).await?;
+    finish_snapshot(temporary, path)
+}
+
+/// Verifies a snapshot file, and gives it its name.
+fn finish_snapshot(temporary: NamedTempFile, path: &Path) -> Result<(u64, u64)> {
+    let mut file = temporary.as_file();
     let summary = file.rewind().and_then(|()| Backup::verify(BufReader::new(file))).map_err(failed(path))?;
     if file.metadata().is_ok_and(|file| file.len() > Backup::MAX_BYTES) {
         note(&format!(

@@ -13,6 +13,7 @@ mod local;
 #[cfg(unix)]
 mod lock;
 mod output;
+mod salvage;
 mod serve;
 #[cfg(unix)]
 mod signals;

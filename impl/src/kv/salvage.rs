@@ -1,32 +1,114 @@
-//! A snapshot from the data directory of a stopped node, for a cluster that has lost its quorum for good.
+//! A snapshot from the data directories of stopped nodes, for a cluster that has lost a quorum for good.
+
+mod read_only;
 
 use super::serve::shards_in;
+use super::shards::{SalvageReport, Survivors};
 use super::{Consensus, Node, ServeError, ServeOptions, Timer, backup};
-use crate::drive::{Opened, Storage};
+use crate::drive::{Identity, Opened, Storage};
+use crate::wal;
 use proofmark_core::{Core, Input, MemoryLog, Output, Time};
+use read_only::ReadOnly;
 use std::collections::{BTreeMap, VecDeque};
-use std::path::Path;
+use std::path::{Path, PathBuf};
+use std::sync::Arc;
 
 /// Returns the contents of a snapshot file with every entry in a node's log, committed or not. It lacks acknowledged
-/// writes that had not reached this node. With Multi-Paxos, the log ends at its first gap.
+/// writes that had not reached this node. With Multi-Paxos, the log ends at its first gap. The directory is only read.
 ///
 /// # Errors
 /// If the directory is in use, damaged, not that of a node, or that of a store with shards.
 pub fn salvage(directory: &Path) -> Result<Vec<u8>, ServeError> {
-    let no_data = || ServeError::Settings(format!("{} is not the directory of a node (node-ID)", directory.display()));
-    // Opening another directory would create a log in it.
-    let mut files = directory.read_dir().map_err(|_| no_data())?.flatten();
-    files.find(|file| file.path().extension().is_some_and(|extension| extension == "wal")).ok_or_else(no_data)?;
-    let Opened::Used(storage) = Storage::open(directory, crate::wal::Options::default())? else {
-        return Err(no_data());
-    };
+    let storage = open(directory)?;
     if shards_in(&storage.identity().protocol).is_some() {
         return Err(ServeError::Settings(format!(
-            "{} has only some replicas of a store with shards, which make no consistent snapshot; start enough of the \
-             nodes again, or restore an earlier snapshot",
+            "{} has only some replicas of a store with shards; give the directories of all surviving nodes to `kv \
+             snapshot save --from`",
             directory.display()
         )));
     }
+    salvage_without_shards(storage, directory)
+}
+
+/// Like [`salvage`], but also takes the surviving nodes of a store with shards, and then reports what the file may
+/// lack. Each path is the directory of a node, or has such directories with the names `node-ID`.
+///
+/// This function is public only for the command line. It may change in any release.
+///
+/// # Errors
+/// If a directory is in use, damaged or not that of a node, if the nodes are of different clusters, or if there are
+/// several of a store without shards.
+pub fn salvage_nodes(paths: &[PathBuf]) -> Result<(Vec<u8>, Option<SalvageReport>), ServeError> {
+    let directories: Vec<_> = paths.iter().flat_map(|path| node_directories(path)).collect();
+    let (first, others) = directories.split_first().ok_or(ServeError::Settings("no directory is given".to_owned()))?;
+    let storage = open(first)?;
+    let expected = storage.identity().clone();
+    let Some(shards) = shards_in(&expected.protocol) else {
+        if !others.is_empty() {
+            return Err(ServeError::Settings(format!(
+                "{} is of a store without shards, where each node has all keys; save one file from each node's \
+                 directory, and restore the one with the highest revision",
+                first.display()
+            )));
+        }
+        return Ok((salvage_without_shards(storage, first)?, None));
+    };
+    let mut survivors = Survivors::new(shards);
+    let mut add = |storage: Storage, directory: &Path| {
+        let identity = storage.identity().clone();
+        check_cluster((directory, &identity), (first, &expected))?;
+        let added = survivors.add(&identity, storage.into_records()?);
+        added.map_err(|problem| ServeError::Settings(format!("{}: {problem}", directory.display())))
+    };
+    add(storage, first)?;
+    for directory in others {
+        add(open(directory)?, directory)?;
+    }
+    let (file, report) = survivors.finish().map_err(ServeError::Settings)?;
+    Ok((file, Some(report)))
+}
+
+/// Returns the directories `node-ID` in a path that have a log, or else the path itself.
+fn node_directories(path: &Path) -> Vec<PathBuf> {
+    let has_name = |child: &PathBuf| {
+        let id = child.file_name().and_then(|name| name.to_str()?.strip_prefix("node-"));
+        id.is_some_and(|id| id.parse::<u16>().is_ok())
+    };
+    // A directory that cannot be listed must be reported, not taken for an empty one.
+    let may_have_log = |child: &PathBuf| has_log(child).unwrap_or(true);
+    let children = path.read_dir().into_iter().flatten().flatten().map(|child| child.path());
+    let mut nodes: Vec<_> = children.filter(has_name).filter(may_have_log).collect();
+    nodes.sort();
+    if nodes.is_empty() { vec![path.to_owned()] } else { nodes }
+}
+
+fn has_log(directory: &Path) -> std::io::Result<bool> {
+    Ok(directory.read_dir()?.flatten().any(|file| file.path().extension().is_some_and(|extension| extension == "wal")))
+}
+
+/// Locks and reads the directory of a node, without changing it.
+fn open(directory: &Path) -> Result<Storage, ServeError> {
+    let no_data = format!("{} is not the directory of a node (node-ID)", directory.display());
+    if !has_log(directory).map_err(|error| ServeError::Settings(format!("{no_data}: {error}")))? {
+        return Err(ServeError::Settings(no_data));
+    }
+    match Storage::open(directory, wal::Options { file_system: Arc::new(ReadOnly), ..wal::Options::default() })? {
+        Opened::Used(storage) => Ok(storage),
+        Opened::Blank(_) => Err(ServeError::Settings(no_data)),
+    }
+}
+
+fn check_cluster(one: (&Path, &Identity), other: (&Path, &Identity)) -> Result<(), ServeError> {
+    if (one.1.cluster, &one.1.protocol) == (other.1.cluster, &other.1.protocol) {
+        return Ok(());
+    }
+    let [one, other] = [one, other].map(|(directory, Identity { cluster, protocol, .. })| {
+        format!("{} is of cluster {cluster} ({protocol})", directory.display())
+    });
+    Err(ServeError::Settings(format!("{one}, but {other}; give only the directories of one cluster")))
+}
+
+fn salvage_without_shards(storage: Storage, directory: &Path) -> Result<Vec<u8>, ServeError> {
     let options = ServeOptions::new(storage.identity().node, BTreeMap::new(), directory);
     let protocol = options.stored_protocol(storage.identity()).map_err(ServeError::Settings)?;
     (protocol.engine().salvage)(storage, &options)

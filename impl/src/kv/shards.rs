@@ -15,6 +15,7 @@ mod placement;
 mod record;
 mod replica;
 mod rivals;
+mod salvage;
 mod transactions;
 mod validate;
 
@@ -25,6 +26,8 @@ pub use config::Config;
 pub use node::{Node, Timer};
 pub use record::Record;
 pub use replica::Group;
+pub(super) use salvage::Survivors;
+pub use salvage::{SalvageReport, SalvagedShard};
 pub use transactions::*;
 
 use serde::{Deserialize, Serialize};

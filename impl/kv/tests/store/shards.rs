@@ -2,6 +2,7 @@
 
 mod backups;
 mod commands;
+mod salvage;
 
 use crate::cluster::{Cluster, Node, address, assert_has, patient, wait_for, wait_until};
 use crate::tls::{Authority, tls};

@@ -179,7 +179,8 @@ async fn settings_that_do_not_fit_are_refused() {
         ("@ --domain a", "--domain needs a store with shards"),
         ("@ --data-dir plain --moves 1", "--moves needs a store with shards"),
         ("@ --data-dir plain --shards 4", "with no shards, so it cannot have 4; remove --shards, or save a snapshot"),
-        ("kv snapshot save file --from sharded/node-1", "has only some replicas of a store with shards"),
+        ("kv snapshot save file --from sharded --from plain", "give only the directories of one cluster"),
+        ("kv snapshot save file --from plain --from sharded", "save one file from each node's directory"),
     ] {
         assert_has(&shell.run(&line.replace('@', &serve), 2).await, cause);
     }

@@ -164,7 +164,7 @@ impl Shard {
     }
 
     /// Returns whether an attempt has no locks here, and never gets any.
-    pub(super) fn has_ended(&self, attempt: AttemptId) -> bool {
+    pub(in crate::kv::shards) fn has_ended(&self, attempt: AttemptId) -> bool {
         !self.prepared.contains_key(&attempt) && (self.finished.contains(&attempt) || self.is_behind_horizon(attempt))
     }
 
