@@ -213,6 +213,7 @@ fn restore<L: Consensus>(config: &Config<L::Config>, backup: Backup) -> Result<V
     if backup.is_sharded && size > quota {
         return Err(format!("the snapshot has {size} bytes, but the quota is {quota}; use shards or a larger quota"));
     }
+    super::backup::warn_if_over_quota("the store", &backup.store, quota);
     Ok(L::restore(&config.server.log, replicated::encode_snapshot(&Sessions::new(*backup.store))))
 }
 
