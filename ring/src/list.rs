@@ -21,6 +21,7 @@ mod collector;
 mod entry;
 mod fields;
 mod haproxy;
+mod infer;
 mod lines;
 mod nginx;
 mod pool;

@@ -1,8 +1,8 @@
 //! Recognises addresses and gives each one a single spelling.
 
-use super::fields::{quote, whole_number};
+use super::fields::{is_number, quote, whole_number};
 
-use std::net::Ipv6Addr;
+use std::net::{IpAddr, Ipv6Addr};
 
 /// The first field of a server's line.
 pub(super) struct Address<'a> {
@@ -75,6 +75,14 @@ pub(super) fn has_port(field: &str) -> bool {
 /// Returns whether a field is an address that cannot be an ordinary word.
 pub(super) fn is_address(field: &str) -> bool {
     matches!(Address::parse(field), Ok(Some(address)) if !address.is_word())
+}
+
+/// Returns whether a field is an IP address or a host with a port, which no title and no other value resembles.
+pub(super) fn is_exact(field: &str) -> bool {
+    // A MAC address can look like `host:port:weight`.
+    let has_port = |address: Address| address.port.is_some() && address.weight.is_none_or(is_number);
+    field.trim_matches(['[', ']']).parse::<IpAddr>().is_ok()
+        || Address::parse(field).ok().flatten().is_some_and(has_port)
 }
 
 /// Puts an IPv6 address in brackets, for formats in which it is followed by a fixed number of fields.

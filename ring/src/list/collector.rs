@@ -2,7 +2,7 @@
 
 use super::entry::Entry;
 use super::{Ignored, MAX_IGNORED, ParseError, ServerList, secrets};
-use crate::Ring;
+use crate::{Member, Ring};
 use std::collections::HashMap;
 
 #[derive(Default)]
@@ -24,6 +24,10 @@ impl Collector {
 
     pub(super) fn has_members(&self) -> bool {
         !self.list.members.is_empty()
+    }
+
+    pub(super) fn members(&self) -> &[Member] {
+        &self.list.members
     }
 
     pub(super) fn finish(mut self) -> ServerList {

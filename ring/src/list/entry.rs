@@ -36,9 +36,12 @@ pub(super) fn plain(line: &str, accept_word: bool) -> Result<Entry, String> {
     // An item of a YAML list may be quoted as a whole.
     let line = line.trim_start().strip_prefix("- ").map_or(line, fields::unquote);
     let mut words = fields::words(line);
-    let Some(mut address) = words.next().map_or(Ok(None), Address::parse)? else { return Ok(Entry::NOT_A_SERVER) };
+    let ignore = |otherwise| if fields::words(line).skip(1).any(address::is_exact) { NOT_FIRST } else { otherwise };
+    let Some(mut address) = words.next().map_or(Ok(None), Address::parse)? else {
+        return Ok(ignore(Entry::NOT_A_SERVER));
+    };
     if address.is_word() && !accept_word && !fields::words(line).any(is_setting) {
-        return Ok(Entry::Ignored("not a server address (a name without a port or a dot needs weight=1)"));
+        return Ok(ignore(Entry::Ignored("not a server address (a name without a port or a dot needs weight=1)")));
     }
 
     let mut settings = Settings::default();
@@ -133,6 +136,9 @@ impl Settings {
 fn is_setting(word: &str) -> bool {
     word.split_once('=').is_some_and(|(key, _)| is_one_of(key, WEIGHT) || is_one_of(key, DOMAIN))
 }
+
+const NOT_FIRST: Entry =
+    Entry::Ignored("the address is not the first field (put it first, or use a header row such as name,address)");
 
 /// Reasons why a server takes no keys.
 pub(super) const OUT_OF_SERVICE: &str = "the server is out of service";

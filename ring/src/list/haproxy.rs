@@ -46,7 +46,9 @@ pub(super) fn matches(text: &str) -> bool {
             [keyword, name, host]
                 if keyword.eq_ignore_ascii_case("server")
                     && name.contains(char::is_alphanumeric)
-                    && !name.contains(DELIMITERS) =>
+                    && !name.contains(DELIMITERS)
+                    // Quotes may join the keyword with the words after it.
+                    && self::words(line).first().is_some_and(|first| first == keyword) =>
             {
                 let is_nginx = host.contains(';') || nginx::is_parameter(host);
                 let is_header = is_one_of(host, &["port", "weight"]) || is_one_of(host, entry::DOMAIN);

@@ -4,11 +4,74 @@ use super::ParseError;
 use super::address::{self, Address};
 use super::collector::Collector;
 use super::entry::{self, Entry};
+use super::infer::{self, Table};
 use super::table::{self, Header};
 use super::{fields, secrets, url};
+use std::cmp::Ordering;
 
-/// Reads a list. URLs are servers only if nothing else is, since they may be links in a list of addresses.
+/// Reads a list by the titles or positions of its fields. If that finds no servers, or misreads a table whose titles are
+/// not known, the values decide on the columns.
 pub(super) fn read(text: &str, out: &mut Collector) -> Result<(), ParseError> {
+    let result = read_as_written(text, out);
+    let is_empty = result.is_ok() && !out.has_members();
+    let table = match infer::table(text) {
+        Ok(Some(table)) if is_empty || !has_known_header(text) => table,
+        Err(error) if !out.has_members() && !has_known_header(text) && (is_empty || has_addresses(text)) => {
+            return Err(error);
+        }
+        _ => return result,
+    };
+    // A mistake in a later line of a plain list must not turn its weights into an unknown column.
+    if out.has_members() && table.header.has_only_leading_addresses() && result.is_err() {
+        return result;
+    }
+    let mut inferred = Collector::default();
+    let inferred_result = read_table(text, &table, &mut inferred);
+    let agrees = out.members().len() >= inferred.members().len()
+        && out.members().iter().zip(inferred.members()).all(|(one, other)| table.header.agree(one, other));
+    if result.is_ok() && out.has_members() && (agrees || inferred_result.is_err()) {
+        return result;
+    }
+    *out = inferred;
+    inferred_result
+}
+
+fn has_known_header(text: &str) -> bool {
+    fields::code_lines(text).any(|line| !matches!(Header::parse(line), Ok(None)))
+}
+
+fn has_addresses(text: &str) -> bool {
+    fields::code_lines(text).flat_map(fields::words).any(address::is_exact)
+}
+
+fn read_table(text: &str, table: &Table<'_>, out: &mut Collector) -> Result<(), ParseError> {
+    let is_blank = |line| fields::words(fields::strip_comment(line)).next().is_none();
+    for (number, line) in (1..).zip(text.lines()).filter(|(_, line)| !is_blank(line)) {
+        match number.cmp(&table.line) {
+            Ordering::Less => out.add(number, line, Ok(Entry::NOT_A_SERVER))?,
+            Ordering::Equal => table.unused.iter().try_for_each(|it| out.add(number, it, Ok(table::unused(it))))?,
+            Ordering::Greater => read_row(&table.header, number, line, true, out)?,
+        }
+    }
+    Ok(())
+}
+
+fn read_row(
+    header: &Header,
+    number: usize,
+    line: &str,
+    accept_urls: bool,
+    out: &mut Collector,
+) -> Result<(), ParseError> {
+    let masked = url::without_passwords(line);
+    // In a table, an `@` may belong to a later column than the URL before it.
+    let entry = header.row(fields::strip_comment(if header.is_single_column() { &masked } else { line }), accept_urls);
+    let entry = entry.map_err(|error| if masked == line { error } else { secrets::hide_quotes(&error) });
+    out.add(number, fields::strip_comment(&masked), entry)
+}
+
+/// URLs are servers only if nothing else is, since they may be links in a list of addresses.
+fn read_as_written(text: &str, out: &mut Collector) -> Result<(), ParseError> {
     let result = read_lines(text, false, out);
     if out.has_members() || !text.contains("://") {
         return result;
@@ -26,7 +89,6 @@ fn read_lines(text: &str, accept_urls: bool, out: &mut Collector) -> Result<(), 
     let is_one_line = fields::code_lines(text).nth(1).is_none();
     let mut header: Option<Header> = None;
     for (number, whole) in (1..).zip(text.lines()) {
-        // In a table, an `@` may belong to a later column than the URL before it.
         let is_row = header.as_ref().is_some_and(|header| !header.is_single_column());
         let masked = url::without_passwords(whole);
         let line = fields::strip_comment(if is_row { whole } else { &masked });
@@ -42,9 +104,7 @@ fn read_lines(text: &str, accept_urls: bool, out: &mut Collector) -> Result<(), 
             header = Some(found);
             unused.iter().try_for_each(|title| out.add(number, title, Ok(table::unused(title))))?;
         } else if let Some(header) = &header {
-            let entry = header.row(line, accept_urls);
-            let entry = entry.map_err(|error| if masked == whole { error } else { secrets::hide_quotes(&error) });
-            out.add(number, fields::strip_comment(&masked), entry)?;
+            read_row(header, number, whole, accept_urls, out)?;
         } else if first.eq_ignore_ascii_case("server") {
             let mut statements = line.split_inclusive(';').filter(|text| fields::words(text).next().is_some());
             statements.try_for_each(|statement| out.add(number, statement, server_statement(statement)))?;

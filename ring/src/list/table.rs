@@ -4,6 +4,7 @@ use super::address::{self, Address, has_port};
 use super::entry::{self, Entry, Settings};
 use super::fields::{self, DELIMITERS, is_number, is_one_of};
 use super::url;
+use crate::Member;
 
 /// The layout of a table.
 pub(super) struct Header {
@@ -11,6 +12,8 @@ pub(super) struct Header {
     delimiter: Option<char>,
     /// The meaning of each column, or `None` if it is not read.
     columns: Vec<Option<Column>>,
+    /// Whether the addresses were recognised by their values. A word among them, such as `none`, is then no server.
+    is_inferred: bool,
 }
 
 #[derive(Clone, Copy, PartialEq, Eq)]
@@ -34,16 +37,53 @@ impl Header {
         // Leading columns without a title are a margin or hold row numbers.
         let named = titles.iter().zip(&columns).skip_while(|(title, _)| title.is_empty());
         let unknown: Vec<_> = named.filter(|(_, column)| column.is_none()).map(|(&title, _)| title).collect();
-        let has_data = unknown.iter().any(|title| is_number(title) || has_port(title));
+        let has_data = unknown.iter().any(|title| is_number(title) || has_port(title) || address::is_exact(title));
         // Without delimiters, an unknown word may belong to a title ("Server list") or to the next column.
         let is_title = delimiter.is_none() && !unknown.is_empty();
         if !columns.contains(&Some(Column::Address)) || has_data || is_title {
             return Ok(None);
         }
-        match (0..columns.len()).find(|&i| columns[i].is_some() && columns[..i].contains(&columns[i])) {
-            Some(i) => Err(format!("the column {} repeats an earlier one; remove one", fields::quote(titles[i]))),
-            None => Ok(Some((Self { delimiter, columns }, unknown))),
+        refuse_repeated(&columns, &titles)?;
+        Ok(Some((Self { delimiter, columns, is_inferred: false }, unknown)))
+    }
+
+    /// Returns the layout with the addresses and ports at these positions, and the titles of the unused columns.
+    pub(super) fn with_columns<'a>(
+        titles: &[&'a str],
+        delimiter: char,
+        addresses: usize,
+        ports: Option<usize>,
+    ) -> Result<(Self, Vec<&'a str>), String> {
+        let by_title =
+            |title: &&str| Column::named(title).map(|(column, _)| column).filter(|&it| it != Column::Address);
+        let mut columns: Vec<_> = titles.iter().map(by_title).collect();
+        columns[addresses] = Some(Column::Address);
+        if let Some(ports) = ports {
+            columns[ports] = Some(Column::Port);
         }
+        refuse_repeated(&columns, titles)?;
+        let unused = titles.iter().zip(&columns).filter(|(title, column)| column.is_none() && !title.is_empty());
+        let unused = unused.map(|(&title, _)| title).collect();
+        Ok((Self { delimiter: Some(delimiter), columns, is_inferred: true }, unused))
+    }
+
+    pub(super) fn knows(title: &str) -> bool {
+        Column::named(title).is_some()
+    }
+
+    /// Returns whether the first column has the addresses, and no other is read.
+    pub(super) fn has_only_leading_addresses(&self) -> bool {
+        self.columns.iter().skip(1).all(Option::is_none)
+    }
+
+    /// Returns whether two readings of a row have the same port, weight and domain, as far as those have columns.
+    pub(super) fn agree(&self, one: &Member, other: &Member) -> bool {
+        self.columns.iter().flatten().all(|column| match column {
+            Column::Address => true,
+            Column::Port => one.name() == other.name(),
+            Column::Weight => one.weight() == other.weight(),
+            Column::Domain => one.domain() == other.domain(),
+        })
     }
 
     /// Returns whether there is only a column of addresses, so that rows are read like the lines of a plain list.
@@ -68,14 +108,14 @@ impl Header {
             let Some(url) = url::parse(host)? else { return Ok(url::LINK) };
             url.weight.map(|weight| settings.set_weight(weight)).transpose()?;
             url.address.to_owned()
-        } else if self.columns.contains(&Some(Column::Port)) {
-            // The port has its own column, so an IPv6 address needs no brackets.
+        } else if self.columns.contains(&Some(Column::Port)) || self.is_inferred {
+            // A port has its own column, so an IPv6 address needs no brackets.
             address::bracket_ipv6(host, 0)
         } else {
             host.to_owned()
         };
         let Some(mut address) = Address::parse(&host)? else { return Ok(Entry::NOT_A_SERVER) };
-        if address.is_word() && split(line, self.delimiter).nth(1).is_none() {
+        if address.is_word() && (self.is_inferred || split(line, self.delimiter).nth(1).is_none()) {
             return Ok(Entry::NOT_A_SERVER);
         }
         if split(line, self.delimiter).skip(self.columns.len()).any(|cell| !cell.is_empty()) {
@@ -111,8 +151,15 @@ pub(super) fn unused(title: &str) -> Entry {
     Entry::Ignored(match Column::named(title) {
         Some((Column::Address, _)) => "another column has the address",
         Some(_) => "another column has the failure domain",
-        None => "unknown column",
+        None => "unknown column (known titles include address, port, weight and zone)",
     })
+}
+
+fn refuse_repeated(columns: &[Option<Column>], titles: &[&str]) -> Result<(), String> {
+    match (0..columns.len()).find(|&i| columns[i].is_some() && columns[..i].contains(&columns[i])) {
+        Some(i) => Err(format!("the column {} repeats an earlier one; remove one", fields::quote(titles[i]))),
+        None => Ok(()),
+    }
 }
 
 fn split(line: &str, delimiter: Option<char>) -> Box<dyn Iterator<Item = &str> + '_> {
@@ -122,4 +169,4 @@ fn split(line: &str, delimiter: Option<char>) -> Box<dyn Iterator<Item = &str> +
     }
 }
 
-const MAX_COLUMNS: usize = 256;
+pub(super) const MAX_COLUMNS: usize = 256;

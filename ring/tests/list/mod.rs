@@ -2,6 +2,7 @@
 
 mod generated;
 mod haproxy;
+mod inferred;
 mod nginx;
 mod twemproxy;
 mod urls;
@@ -87,6 +88,7 @@ fn other_lines_are_reported() {
     for line in ["Servers", "Server list", "Server list;;", "2024-01-31 12:30", "31.01.2024", "---", "b:1 0", "b 2"] {
         assert_eq!(read(&format!("{line}\na:1 2")), ("a:1 2".into(), vec![1]), "{line}");
     }
+    assert_eq!(read("\"server one b:1\"\na:1"), ("a:1 1".into(), vec![1]));
     assert_eq!(read("host,memory\na:1,512\nTotal,512\nEnd"), ("a:1 1".into(), vec![1, 3, 4]));
     assert_eq!(read("host weight failure domain\na:1 2 x"), ("a:1 2 x".into(), vec![1]));
     assert_eq!(parse("name,host\nx,a:1").unwrap().ignored[0].text, "name");

@@ -1,0 +1,50 @@
+//! Tables whose titles do not say which column has the addresses.
+
+use super::{assert_refused, read};
+use proofmark_ring::list::parse;
+
+#[test]
+fn the_columns_are_recognised_by_their_values() {
+    for (text, ignored) in [
+        ("Server name,Internal address,Weight,Zone\nc1,10.0.0.1:11211,2,x\nc2,10.0.0.2:11211,1,y", vec![1]),
+        ("Zone;Weight;Internal address;Port\nx;2;10.0.0.1;11211\n;;;\ny;1;10.0.0.2;11211", vec![]),
+        ("Rack\tInternal address\tTCP port\tWeight\nx\t10.0.0.1\t11211\t2\ny\t10.0.0.2\t11211\t1", vec![]),
+        ("Adresse,Dienst,RAM,Weight,Zone\n10.0.0.1,11211,4096,2,x\n10.0.0.2,11211,8192,1,y", vec![1]),
+        ("Zone,Endpoint,Weight\nx,redis://me:pw@10.0.0.1:11211,2\ny,redis://10.0.0.2:11211,1", vec![]),
+        ("Name,Endpoint,Weight,Zone\nCache one,10.0.0.1:11211,2,x\nCache two,10.0.0.2:11211,1,y", vec![1]),
+        ("FQDN,Endpoint,Weight,Zone\na.net,10.0.0.1:11211,2,x\nb.net,10.0.0.2:11211,1,y", vec![1]),
+        (
+            "Caches,,,\nOwner,Ops,,\n,Zone,Endpoint,Weight\n,z,tbd,1\n,x,10.0.0.1:11211,2\n,Zone,Endpoint,Weight\n\
+             ,y,10.0.0.2:11211,1\nTotal,,,3",
+            vec![1, 2, 4, 6, 8],
+        ),
+    ] {
+        assert_eq!(read(text), ("10.0.0.1:11211 2 x, 10.0.0.2:11211 1 y".into(), ignored), "{text}");
+    }
+    assert_eq!(read("Owner,FQDN,Version\nj.doe,a.net,v1.6\nm.roe,b.net,v1.6").0, "a.net 1, b.net 1");
+    assert_eq!(read("Label,Internal address\na,2001:db8::1\nb,2001:db8::2").0, "[2001:db8::1] 1, [2001:db8::2] 1");
+    assert_eq!(read("Internal address,Role\n10.0.0.1,server\n10.0.0.2,node").0, "10.0.0.1 1, 10.0.0.2 1");
+}
+
+#[test]
+fn a_list_that_can_be_read_by_position_is_read_so_unless_a_title_contradicts_that() {
+    assert_eq!(read("Endpoint,Share,Site\na:1,2,x\nb:1,3,y"), ("a:1 2 x, b:1 3 y".into(), vec![1]));
+    assert_eq!(read("Endpoint,Weight,Site\na:1,2,x").0, "a:1 2 x");
+    assert_eq!(read("Endpoint,Rack\na:1,2\nb:1,3").0, "a:1 1 2, b:1 1 3");
+    assert_eq!(read("Endpoint,Weight,Port\n10.0.0.1,2,80").0, "10.0.0.1:80 2");
+    assert_eq!(read("Name,Internal address\na,10.0.0.1"), ("a 1".into(), vec![1]));
+    assert_refused("Endpoint,Share\na:1,2\nb:1,1.5", 3, "the weight \"1.5\"");
+}
+
+#[test]
+fn unclear_columns_are_refused_with_the_remedy() {
+    let two = "Caches\nLabel,Internal address,Public address\na,10.0.0.1,192.0.2.1";
+    assert_refused(two, 2, r#""Internal address" and "Public address" may both have the address"#);
+    assert_refused("Label,Private IP,Admin port,Client port\na,10.0.0.1,1,2", 1, "the right one to `port`");
+    assert_refused("Machine,Memory\nalpha,64\nbeta,32", 1, "the column with the servers to `address`");
+    assert_refused("Label,Endpoint,Weight\na,10.0.0.1:1,heavy", 2, "the weight \"heavy\"");
+    for text in ["a,10.0.0.1:1,2", "Label   Internal address\na       10.0.0.1"] {
+        let list = parse(text).unwrap();
+        assert!(list.ignored.last().unwrap().reason.contains("not the first field"), "{list:?}");
+    }
+}
