@@ -43,6 +43,9 @@ pub(crate) struct Flags {
     #[arg(long, value_name = "URL", requires = "http", conflicts_with = "cluster")]
     #[allow(clippy::doc_markdown, rustdoc::bare_urls, reason = "this is the help")]
     http_url: Option<String>,
+    /// Further names by which clients may address --http without TLS, such as etcd,etcd.default.svc
+    #[arg(long, value_name = "NAME,...", requires = "http", value_parser = listener::host_names)]
+    http_hosts: Option<listener::HostNames>,
     /// Allow --http without TLS at an address that other machines can reach
     #[arg(long, requires = "http")]
     http_insecure: bool,

@@ -13,6 +13,7 @@ use super::{Flags, MESSAGE_BYTES};
 use crate::serve::descriptors::Budget;
 use crate::{Exit, Failure, usage};
 use browsers::Hosts;
+pub(super) use browsers::{HostNames, host_names};
 use http_body_util::{BodyExt, Either, Full, LengthLimitError, Limited};
 use hyper::body::{Body as _, Bytes, Frame, Incoming, SizeHint};
 use hyper::header::{CONNECTION, EXPECT, HeaderValue};
@@ -88,8 +89,10 @@ impl Listener {
         let socket = TcpListener::bind(address).map_err(failed)?;
         socket.set_nonblocking(true)?;
         let url = url(flags.http_url.as_deref(), socket.local_addr()?, own, tls.as_ref());
+        let mut names = vec![own.as_str(), authority(&url)];
+        names.extend(flags.http_hosts.iter().flatten().map(String::as_str));
         let rules = Rules {
-            hosts: if tls.is_some() { Hosts::Any } else { Hosts::named(&[own, authority(&url)]) },
+            hosts: if tls.is_some() { Hosts::Any } else { Hosts::named(&names) },
             tls,
             roles: node.roles.clone(),
             clients: Pool::new("http", "HTTP clients", budget.http_clients, GRACE),

@@ -74,15 +74,17 @@ async fn without_tls_only_a_flag_allows_an_address_that_is_not_loopback() {
 #[tokio::test]
 async fn a_request_that_a_web_page_could_send_has_no_effect() {
     let shell = Shell::new(&[]);
-    let (_node, http) = start(&shell, "--http-url http://kv.example:2379").await;
+    let (_node, http) = start(&shell, "--http-url http://kv.example:2379 --http-hosts etcd,etcd.default").await;
     for (headers, cause) in [
         (format!("Host: {http}\r\nOrigin: https://page.example\r\n"), "has the Origin https://page.example"),
         (format!("Host: {http}\r\nSec-Fetch-Site: cross-site\r\n"), "Sec-Fetch-Site"),
-        ("Host: page.example:2379\r\nOrigin: http://page.example:2379\r\n".to_owned(), "is not a name of this node"),
+        ("Host: page.example:2379\r\nOrigin: http://page.example:2379\r\n".to_owned(), "--http-hosts"),
     ] {
         assert_answer(&exchange(&http, None, &post("kv/put", &headers, &key("a"))).await, 403, cause);
     }
-    for (host, revision) in [&http, "localhost:2379", "kv.example:2379"].into_iter().zip(2..) {
+    for (host, revision) in
+        [&http, "localhost:2379", "kv.example:2379", "etcd:2379", "etcd.default"].into_iter().zip(2..)
+    {
         let answer = exchange(&http, None, &post("kv/put", &format!("Host: {host}\r\n"), &key("a"))).await;
         assert_answer(&answer, 200, &format!(r#""revision":"{revision}""#));
     }

@@ -4,9 +4,9 @@
 //! browser then names the page in `Origin`. With DNS rebinding, the page's own name leads to this node, so the origin
 //! looks right, but `Host` has a name that is not ours.
 
-use hyper::Request;
 use hyper::header::{HOST, HeaderValue, ORIGIN};
 use hyper::http::uri::Authority;
+use hyper::{Method, Request};
 use std::net::IpAddr;
 
 /// The names by which clients may address the node.
@@ -16,6 +16,9 @@ pub(super) enum Hosts {
     /// These, `localhost`, and all IP addresses, which DNS cannot rebind.
     Named(Vec<String>),
 }
+
+/// The value of `--http-hosts`.
+pub(in crate::http) type HostNames = Vec<String>;
 
 impl Hosts {
     /// Allows the hosts of these addresses, with any port, since a tunnel or a container can change that.
@@ -28,10 +31,12 @@ impl Hosts {
         let all = |name: &str| request.headers().get_all(name).into_iter().map(HeaderValue::as_bytes);
         let show = |value: &[u8]| value[..value.len().min(100)].escape_ascii().to_string();
         let in_target = request.uri().authority().map(|authority| authority.as_str().as_bytes());
-        if let Some(foreign) = all(HOST.as_str()).chain(in_target).find(|address| !self.allows(address)) {
+        // Load balancers probe with any name, and the answer tells a page only whether the node is healthy.
+        let is_probe = request.method() == Method::GET && request.uri().path() == "/health";
+        if !is_probe && let Some(foreign) = all(HOST.as_str()).chain(in_target).find(|address| !self.allows(address)) {
             return Err(format!(
-                "{} is not a name of this node, so a web page may have sent the request; use an IP address, or give \
-                 the name in `serve --http-url`",
+                "{} is not a name of this node, so a web page may have sent the request; use an IP address, or add \
+                 the name to `serve --http-hosts`",
                 show(foreign)
             ));
         }
@@ -51,6 +56,21 @@ impl Hosts {
         let Self::Named(names) = self else { return true };
         host(address).is_some_and(|host| host.parse::<IpAddr>().is_ok() || host == "localhost" || names.contains(&host))
     }
+}
+
+/// Parses a list of names. Each may be written as clients have it, with a scheme and a port.
+pub(in crate::http) fn host_names(text: &str) -> Result<HostNames, String> {
+    let parse = |word: &str| {
+        let address = super::authority(word).trim_end_matches('/');
+        let is_name = |name: &String| {
+            !name.is_empty() && name.bytes().all(|byte| byte.is_ascii_alphanumeric() || b".-_:".contains(&byte))
+        };
+        host(address.as_bytes()).filter(is_name).ok_or_else(|| {
+            let shown = word.escape_debug().to_string();
+            format!("`{shown:.80}` is not a host name; list each name in full, such as etcd,etcd.default.svc")
+        })
+    };
+    text.split(|c: char| c == ',' || c == ';' || c.is_whitespace()).filter(|word| !word.is_empty()).map(parse).collect()
 }
 
 /// Returns the host of `host` or `host:port`, in lower case and without brackets or a final dot.
@@ -84,6 +104,25 @@ mod tests {
         assert!(check(&hosts, "http://b.example/", &[("host", "localhost")]).is_err());
         // Health checks with HTTP/1.0 have no `Host`. Browsers always send it.
         assert_eq!(check(&hosts, "/health", &[]), Ok(()));
+    }
+
+    #[test]
+    fn only_a_probe_of_the_health_may_have_any_host() {
+        let get = |path, site| {
+            let request = Request::get(path).header("host", "etcd:2379").header("sec-fetch-site", site);
+            Hosts::named(&[]).check(&request.body(()).unwrap())
+        };
+        assert_eq!(get("/health?serializable=true", "none"), Ok(()));
+        assert!(get("/health", "cross-site").is_err());
+        assert!(get("/version", "none").unwrap_err().contains("--http-hosts"));
+    }
+
+    #[test]
+    fn names_are_listed_in_full() {
+        assert_eq!(host_names("Etcd, kv_1:2379;http://a.example.:1/,").unwrap(), ["etcd", "kv_1", "a.example"]);
+        for wrong in ["*", "*.example", "a@b", "a/b", ":1"] {
+            assert!(host_names(wrong).unwrap_err().contains("not a host name"), "{wrong}");
+        }
     }
 
     #[test]

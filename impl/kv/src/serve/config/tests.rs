@@ -51,6 +51,12 @@ fn variables_of_clients_and_of_kubernetes_are_not_settings() {
 }
 
 #[test]
+fn the_allowed_hosts_are_a_list() {
+    assert_eq!(file("http-hosts = ['etcd', 'etcd.default']").unwrap(), "--http-hosts=etcd,etcd.default");
+    assert_refused(collect("", "HTTP_HOSTS=*", ""), &["PROOFMARK_HTTP_HOSTS", "list each name in full"]);
+}
+
+#[test]
 fn a_flag_without_a_value_is_true_or_false() {
     assert_eq!(file("http-insecure = true").unwrap(), "--http-insecure");
     assert_eq!(collect("--config HERE/node.toml", "HTTP_INSECURE=FALSE", "http-insecure = true").unwrap(), "");
