@@ -175,7 +175,11 @@ async fn serve_client<S: Service>(
         {
             slot.touch();
             let route = Route::Remote { number, place, room: room.clone(), adapter: adapter.clone() };
-            match gate.as_ref().map_or(Ok(()), |gate| gate.admit(&mut command)) {
+            let admitted = match gate.as_ref().map_or(Ok(None), |gate| gate.admit(&mut command)) {
+                Ok(Some(check)) => check.await,
+                decided => decided.map(drop),
+            };
+            match admitted {
                 Ok(()) => handle.submit(command, route),
                 Err(refusal) if version < DENIED_VERSION => route.refuse(Refusal::Invalid(refusal.to_string())),
                 Err(refusal) => route.refuse(refusal),

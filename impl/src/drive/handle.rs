@@ -27,12 +27,15 @@ pub(crate) trait Gate<C, O>: Send + Sync {
     /// Returns whether the client may use the room that is reserved for operators.
     fn is_operator(&self) -> bool;
 
-    /// Refuses a command, or prepares it for the node.
-    fn admit(&self, command: &mut C) -> Result<(), Refusal>;
+    /// Refuses a command, or prepares it for the node. If a check is still pending, the connection waits for it.
+    fn admit(&self, command: &mut C) -> Result<Option<PendingCheck>, Refusal>;
 
     /// Prepares an output for the client.
     fn adapt(&self, output: &mut O);
 }
+
+/// A check of a command that must ask the node.
+pub(crate) type PendingCheck = std::pin::Pin<Box<dyn Future<Output = Result<(), Refusal>> + Send>>;
 
 /// Returns the gate for a client with this certificate.
 pub(crate) type Gates<C, O> = Arc<dyn Fn(Option<&Certificate>) -> Arc<dyn Gate<C, O>> + Send + Sync>;

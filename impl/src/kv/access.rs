@@ -1,5 +1,6 @@
 //! Roles: what the holder of a certificate may ask for. `docs/operating/access.md` has the rules.
 
+mod leases;
 mod sessions;
 #[cfg(test)]
 mod tests;
@@ -92,11 +93,17 @@ impl Roles {
 }
 
 impl Permissions {
-    /// Checks a request, whatever the state of the store. So both branches of a transaction must be allowed.
+    /// Checks a request, whatever the state of the store. So both branches of a transaction must be allowed, and
+    /// a revocation needs the right to write all keys. A node also allows one if the lease has only writable keys.
     ///
     /// # Errors
     /// [`Refusal::Denied`], with the first thing that is not allowed.
     pub fn check(&self, request: &Request) -> Result<(), Refusal> {
+        self.require(|holder| holder.check(request))
+    }
+
+    /// Applies a rule to the current rights, unless the certificate may do everything or nothing.
+    fn require(&self, rule: impl FnOnce(&Holder<'_>) -> Checked) -> Result<(), Refusal> {
         let Some((roles, names)) = &self.0 else { return Ok(()) };
         let roles = roles.0.read();
         let holder = Holder(names.iter().filter_map(|name| roles.get(name)).collect());
@@ -108,7 +115,7 @@ impl Permissions {
         } else if holder.0.iter().any(|rights| rights.administers) {
             Ok(())
         } else {
-            holder.check(request).map_err(|action| deny(&format!("may not {action}")))
+            rule(&holder).map_err(|action| deny(&format!("may not {action}")))
         }
     }
 }
@@ -138,7 +145,7 @@ impl Holder<'_> {
             | Request::LeaseGrant { .. }
             | Request::LeaseGrantId { .. }
             | Request::LeaseKeepAlive(_) => self.any_write(),
-            // A lease has no owner, and any key can join it between a look at its keys and its end.
+            // A lease can have any key. `check_revocation` looks at those that it has.
             Request::LeaseRevoke(_) => {
                 all_keys(Access::Write, "revoke a lease, which needs the right to write all keys")
             }

@@ -12,7 +12,9 @@ use super::{
     Role, Roles, check_address, members, shards,
 };
 use crate::drive::host::{self, Listener};
-use crate::drive::{self, ClusterId, Driver, Hello, Identity, Observer, Opened, Storage, Tcp, TcpOptions, Welcome};
+use crate::drive::{
+    self, Answer, ClusterId, Driver, Hello, Identity, Observer, Opened, Storage, Tcp, TcpOptions, Welcome,
+};
 use crate::paxos::Paxos;
 use crate::raft::Raft;
 use crate::replicated::{self, Service, Sessions};
@@ -192,16 +194,17 @@ async fn run_service<S: Service<Command = Call, Output = Outcome>>(
         tracing::warn!("{origin}");
     }
     let (client, handle) = (options.client(), driver.handle());
-    client.attach(&identity, move |call| {
+    let call_node = move |call: Call| -> Boxed<Answer<Outcome>> {
         let handle = handle.clone();
         Box::pin(async move { handle.call(call).await })
-    });
+    };
+    client.attach(&identity, call_node.clone());
     // The task ends when the set is dropped.
     let mut tasks = JoinSet::new();
     if options.shards.is_none() {
         tasks.spawn(advertise(client, options.id, options.client_url).in_current_span());
     }
-    let handle = driver.handle().with_gates(options.roles.map(Roles::gates));
+    let handle = driver.handle().with_gates(options.roles.map(|roles| roles.gates(Arc::new(call_node))));
     let network = Tcp::start_on(listener, handle, &identity, options.network);
     tracing::info!(cluster = %identity.cluster, protocol = %identity.protocol, "listening on {address}");
     Ok(driver.run(network, stop).await?)

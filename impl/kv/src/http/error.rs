@@ -110,6 +110,7 @@ impl From<ClientError> for Error {
             ClientError::Rejected(Rejection::QuotaExceeded(_)) | ClientError::Refused(Refusal::NoSpace) => {
                 NO_SPACE.because(error)
             }
+            ClientError::Refused(Refusal::Denied(_)) => PERMISSION_DENIED.because(error),
             ClientError::Refused(Refusal::Invalid(problem)) if problem.starts_with("the request has") => {
                 TOO_LARGE.because(problem)
             }

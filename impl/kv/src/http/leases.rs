@@ -1,14 +1,17 @@
 //! `/v3/lease`. etcd counts times in seconds, and its IDs are signed. An ID has the same 64 bits in the store.
 
-use super::Caller;
 use super::body::Output;
 use super::decode::{Empty, Flag, Input, Int};
 use super::encode::Json;
-use super::error::{LEASE_EXISTS, LEASE_NOT_FOUND, Result, TTL_TOO_LARGE, wrong_response};
+use super::error::{LEASE_EXISTS, LEASE_NOT_FOUND, Result, TIMEOUT, TTL_TOO_LARGE, wrong_response};
+use super::{Caller, RETRY};
 use hyper::body::Bytes;
-use proofmark_impl::kv::{Request, Response};
+use proofmark_impl::kv::{ClientError, Request, Response};
 use serde::Deserialize;
 use std::hash::{BuildHasher, RandomState};
+use std::time::Duration;
+use tokio::task::JoinHandle;
+use tokio::time::{Instant, sleep};
 
 #[derive(Default, Deserialize)]
 #[serde(default, deny_unknown_fields, rename_all = "UPPERCASE")]
@@ -49,13 +52,32 @@ impl Caller {
             let id = if wanted == 0 { (RandomState::new().hash_one(()) >> 1).max(1) } else { wanted.cast_unsigned() };
             match self.call(Request::LeaseGrantId { id, ttl_ms: ttl * 1_000 }).await {
                 Err(error) if wanted == 0 && error.is(&LEASE_EXISTS) => {}
+                Err(error) if wanted == 0 && error.is(&TIMEOUT) => {
+                    drop(self.discard_lease(id));
+                    return Err(error);
+                }
                 result => return result.map(|_| id.cast_signed()),
             }
         }
     }
 
+    /// Revokes a lease whose ID the gateway has chosen for a request that has failed. This needs no rights, and goes on
+    /// in the background while the cluster is unavailable.
+    pub(super) fn discard_lease(&self, id: u64) -> JoinHandle<()> {
+        let (client, deadline) = (self.gateway.client.clone(), Instant::now() + DISCARD_TIME);
+        tokio::spawn(async move {
+            while let Err(ClientError::Unavailable(_) | ClientError::Unknown(_)) = client.lease_revoke(id).await
+                && Instant::now() < deadline
+            {
+                sleep(RETRY).await;
+            }
+        })
+    }
+
     pub(super) async fn revoke(&self, Lease { id }: Lease) -> Result<Bytes> {
-        self.call(Request::LeaseRevoke(id.0.cast_unsigned())).await?;
+        let (id, client) = (id.0.cast_unsigned(), &self.gateway.client);
+        self.permissions.check_revocation(id, |read| client.call(read)).await?;
+        client.lease_revoke(id).await?;
         // The revision must include the deletion of the lease's keys.
         let header = self.gateway.confirmed_header().await;
         Ok(Json::message(|json| _ = json.header(header)).into())
@@ -112,3 +134,5 @@ impl Caller {
 
 /// The store's limit, in seconds.
 const LONGEST_TTL: u64 = 3_650 * 24 * 60 * 60;
+/// The time after which an unused lease is left to expire. It limits the tasks that an outage can pile up.
+const DISCARD_TIME: Duration = Duration::from_mins(1);

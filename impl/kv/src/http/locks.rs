@@ -7,7 +7,7 @@ use super::decode::{Blob, Int};
 use super::encode::Json;
 use super::error::{COMPACTED, Error, Result, SESSION_EXPIRED, TIMEOUT, TOO_MANY_REQUESTS, wrong_response};
 use super::keys::{Delete, only_keys};
-use super::{Caller, RETRY};
+use super::{CATCH_UP, Caller, RETRY};
 use hyper::body::Bytes;
 use proofmark_impl::kv::{
     CompareResult, CompareTarget, Condition, KeyRange, Op, OpResult, PutRequest, RangeOp, Request, Response,
@@ -15,7 +15,7 @@ use proofmark_impl::kv::{
 };
 use serde::Deserialize;
 use tokio::sync::oneshot;
-use tokio::time::sleep;
+use tokio::time::{sleep, timeout};
 
 #[derive(Default, Deserialize)]
 #[serde(default, deny_unknown_fields)]
@@ -66,10 +66,13 @@ impl Caller {
         if lease.0 != 0 {
             return self.contend(&name.0, lease.0, reply).await;
         }
+        // A denied request must not get a lease. Its key is not known yet, so it needs the rights for the whole queue.
+        self.check(&Request::DeleteRange(queue_of(&name.0)))?;
+        self.check(&Request::Range(queue_of(&name.0).into()))?;
         let lease = self.new_lease(0, DEFAULT_TTL).await?;
         let result = self.contend(&name.0, lease, reply).await;
         if result.is_err() || reply.is_closed() {
-            let _ = self.call(Request::LeaseRevoke(lease.cast_unsigned())).await;
+            let _ = timeout(CATCH_UP, self.discard_lease(lease.cast_unsigned())).await;
         }
         result
     }
@@ -85,8 +88,8 @@ impl Caller {
             }
         };
         if result.is_err() {
-            // If this fails too, the key ends with its lease.
-            let _ = self.transact(contender.withdrawal()).await;
+            // The client may have lost its rights while it waited. If this fails too, the key ends with its lease.
+            let _ = self.gateway.client.transact(contender.withdrawal()).await;
         }
         let header = self.gateway.header(result?).await;
         Ok(Json::message(|json| _ = json.header(header).bytes("key", &contender.key)).into())
@@ -96,7 +99,7 @@ impl Caller {
     async fn enqueue(&self, name: &[u8], lease: i64) -> Result<(Contender, Option<u64>)> {
         let suffix = format!("/{}{:x}", if lease < 0 { "-" } else { "" }, lease.unsigned_abs());
         let key = Bytes::from([name, suffix.as_bytes()].concat());
-        let queue = KeyRange::prefix([name, b"/"].concat());
+        let queue = queue_of(name);
         let put = PutRequest { key: key.clone(), value: Bytes::new(), lease: lease.cast_unsigned() };
         let reads = [Op::Range(KeyRange::key(key.clone()).into()), Op::Range(oldest(&queue))];
         let create = [&[Op::Put(put.into())], &reads[..]].concat();
@@ -156,6 +159,11 @@ impl Contender {
         let delete = Transaction::new(vec![created_at(&self.key, self.created)], vec![delete], Vec::new());
         Transaction::new(vec![is_first], Vec::new(), vec![Op::Txn(delete)])
     }
+}
+
+/// Returns the keys of a lock's contenders.
+fn queue_of(name: &[u8]) -> KeyRange {
+    KeyRange::prefix([name, b"/"].concat())
 }
 
 /// Returns a read of the key that was created first.

@@ -120,6 +120,28 @@ async fn without_a_quorum_a_write_times_out_and_a_node_is_unhealthy_but_readable
 }
 
 #[tokio::test]
+async fn a_lock_request_that_times_out_leaves_no_lease() {
+    let cluster = Cluster::start(2, "").await;
+    let status = cluster.nodes[0].ok("maintenance/status", json!({})).await;
+    let at = usize::from(status["leader"] == "2");
+    let (leader, follower) = (&cluster.nodes[at], &cluster.nodes[1 - at]);
+    leader.ok("lease/revoke", json!({"ID": leader.lease().await})).await;
+    // The grant stays in the leader's log, and commits when the follower is back.
+    crate::process::send(follower.process.id(), Signal::STOP);
+    assert_eq!(leader.request("lock/lock", json!({"name": b64("l")})).await.answer().await.0, 503);
+    crate::process::send(follower.process.id(), Signal::CONT);
+    wait_until(async || leader.send("GET /health", "", b"").await.answer().await.0 == 200).await;
+    wait_until(async || {
+        let leases = leader.ok("lease/leases", json!({})).await;
+        let Some(lease) = leases["leases"].get(0) else { return true };
+        let left = leader.ok("lease/timetolive", lease.clone()).await;
+        assert!(left["TTL"] == "-1" || number(&left["TTL"]) > 10, "the lease is left to expire");
+        false
+    })
+    .await;
+}
+
+#[tokio::test]
 async fn a_lock_passes_over_waiters_that_have_gone_or_lost_their_lease() {
     let cluster = Cluster::start(1, "").await;
     let node = &cluster.nodes[0];

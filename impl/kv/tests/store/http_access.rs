@@ -158,3 +158,40 @@ async fn certificates_and_roles_apply_and_are_reloaded() {
     assert_eq!(exchange(&http, Some(&app), &put).await, "");
     assert_answer(&exchange(&http, Some(&tls(&next.issue("app"))), &put).await, 200, "revision");
 }
+
+#[tokio::test]
+async fn a_denied_lock_leaves_nothing_and_a_role_revokes_the_leases_of_its_keys() {
+    let (authority, shell) = (Authority::new(), Shell::new(&[]));
+    let write_roles = |text| std::fs::write(shell.directory.path().join("roles"), text).unwrap();
+    write_roles("app read,write a/\napp write w/\napp read r/\nops administer\n");
+    let (node, http) =
+        start(&shell, &format!("--roles roles {}", save(&shell, "node", &authority.issue("node-1")))).await;
+    let [app, ops] = ["app", "ops"].map(|name| tls(&authority.issue(name)));
+    let ask = async |tls: &Tls, path, body| exchange(&http, Some(tls), &post(path, "", &body)).await;
+    let has_leases = async || ask(&ops, "lease/leases", json!({})).await.contains(r#""leases""#);
+    let lock = |name: &str, lease: u8| json!({ "name": BASE64_STANDARD.encode(name), "lease": lease });
+    let grant = async |id: u8| ask(&app, "lease/grant", json!({ "ID": id, "TTL": 3600 })).await;
+    wait_until(async || grant(7).await.starts_with("HTTP/1.1 200")).await;
+    assert_answer(&ask(&app, "lock/lock", lock("a/l", 7)).await, 200, "key");
+    assert_answer(&ask(&app, "lease/revoke", json!({ "ID": 7 })).await, 200, "header");
+    assert_answer(&ask(&app, "lease/revoke", json!({ "ID": 7 })).await, 404, "lease not found");
+    for name in ["b", "w/l", "r/l"] {
+        assert_answer(&ask(&app, "lock/lock", lock(name, 0)).await, 403, "the certificate of app may not");
+        assert!(!has_leases().await, "{name}");
+    }
+
+    assert_answer(&grant(8).await, 200, "TTL");
+    assert_answer(&ask(&ops, "lock/lock", lock("r/l", 8)).await, 200, "key");
+    assert_answer(&ask(&app, "lease/revoke", json!({ "ID": 8 })).await, 403, "a key that it may not write");
+
+    // A request that loses its rights while it waits leaves the queue.
+    assert_answer(&grant(9).await, 200, "TTL");
+    assert_answer(&ask(&ops, "lock/lock", lock("a/l", 8)).await, 200, "key");
+    let mut waiter = open(&http, Some(&app), &post("lock/lock", "", &lock("a/l", 9))).await.unwrap();
+    let is_queued = async || ask(&ops, "kv/range", key("a/l/9")).await.contains("kvs");
+    wait_until(async || is_queued().await).await;
+    write_roles("ops administer\n");
+    send(node.id(), Signal::HUP);
+    assert_answer(&read_until(&mut waiter, "\0").await, 403, "has no role");
+    assert!(!is_queued().await);
+}

@@ -11,6 +11,7 @@ use proofmark_impl::kv::{
 };
 use rustix::process::Signal;
 use std::sync::Arc;
+use std::time::Duration;
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
 use tokio::net::TcpStream;
 
@@ -84,6 +85,37 @@ async fn a_name_has_only_its_rights(protocol: Protocol) {
         node.options.roles.as_ref().unwrap().replace(&Roles::new([("a".to_owned(), Right::Write("a/".into()))]));
     }
     assert_denied(in_time(watcher.next()).await, "may not read");
+}
+
+with_each_protocol!(a_role_revokes_a_lease_if_it_may_write_all_its_keys);
+async fn a_role_revokes_a_lease_if_it_may_write_all_its_keys(protocol: Protocol) {
+    let authority = Authority::new();
+    let cluster = cluster(&authority, protocol, 3, true);
+    for node in cluster.nodes.values() {
+        let [a, b, stranger] = ["a", "b", "stranger"].map(|name| client(&authority, name, node.address()));
+        let lease = cluster.client.lease_grant(Duration::from_hours(1)).await.unwrap().id;
+        cluster.client.put_with_lease("a/1", "", lease).await.unwrap();
+        cluster.client.put_with_lease("b/1", "", lease).await.unwrap();
+        assert_denied(a.lease_revoke(lease).await, "a may not revoke this lease, which has a key that");
+        assert_denied(stranger.lease_revoke(lease).await, "has no role");
+        assert_eq!(b.delete_range(KeyRange::key("b/1")).await.unwrap().deleted, 1);
+        assert_denied(b.lease_revoke(lease).await, "may not revoke");
+        a.lease_revoke(lease).await.unwrap();
+        assert_eq!(a.get("a/1").await.unwrap(), None);
+        assert_eq!(a.lease_revoke(lease).await, Err(Rejection::LeaseNotFound(lease).into()));
+    }
+}
+
+#[tokio::test]
+async fn a_repeated_revocation_gets_its_first_answer() {
+    let authority = Authority::new();
+    let cluster = cluster(&authority, Protocol::Raft, 1, true);
+    let lease = cluster.client.lease_grant(Duration::from_hours(1)).await.unwrap().id;
+    let a = connect(&authority, "a", cluster.nodes[&1].address()).await;
+    let revoke = Call { session: Some((open_session(&a).await, 1)), request: Arc::new(Request::LeaseRevoke(lease)) };
+    for _ in 0..2 {
+        assert_eq!(a.call(revoke.clone()).await.unwrap(), Ok(Ok(Response::Done)));
+    }
 }
 
 #[tokio::test]
@@ -170,10 +202,13 @@ async fn commands_report_a_denial_and_sighup_reloads_the_file() {
     assert_has(&shell.run(&serve, 2).await, "roles need TLS");
     let serve = format!("{serve} {}", save(&shell, "node", &authority.issue("node-1")));
     let (node, app) = (shell.start(&serve), save(&shell, "app", &authority.issue("app")));
-    shell.kv(&format!("put a/1 1 --ttl 1m --if-missing {app}")).await;
+    shell.kv(&format!("put a/1 1 --ttl 1h --if-missing {app}")).await;
     shell.kv(&format!("status {app}")).await;
     let denied = shell.run(&format!("kv put b/1 1 {app}"), 6).await;
     assert_eq!(denied, "error: permission denied: the certificate of app may not write \"b/1\"\n");
+    shell.run(&format!("kv put b/1 1 --ttl 1h {app}"), 6).await;
+    let leases = client(&authority, "node-2", &at).call(Request::LeaseList).await.unwrap();
+    assert!(matches!(&leases, Response::LeaseList(ids) if ids.len() == 1), "only a/1 has a lease: {leases:?}");
     shell.run(&format!("lock {app} a/lock -- true"), 0).await;
     assert_has(&shell.run(&format!("lock {app} b/lock -- true"), 69).await, "permission denied");
 

@@ -81,6 +81,18 @@ fn each_request_needs_its_rights() {
     }
 }
 
+#[tokio::test]
+async fn a_revocation_is_denied_if_the_keys_cannot_be_checked_or_the_role_only_reads() {
+    use crate::kv::{ClientError, Rejection};
+    let check = async |right| {
+        let too_many = |_| std::future::ready(Err(ClientError::Rejected(Rejection::AnswerTooLarge)));
+        holding([right]).check_revocation(1, too_many).await.map_err(|error| error.to_string())
+    };
+    assert_eq!(check(write("")).await, Ok(()));
+    assert!(check(write("a/")).await.unwrap_err().contains("may not revoke a lease with this many keys"));
+    assert!(check(read("")).await.unwrap_err().ends_with("may not write any key"));
+}
+
 #[test]
 fn conditions_and_both_branches_count_at_every_depth() {
     let (range, equal, target) = (KeyRange::prefix("a/"), CompareResult::Equal, CompareTarget::Version(0));
