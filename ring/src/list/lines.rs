@@ -9,8 +9,8 @@ use super::table::{self, Header};
 use super::{fields, secrets, url};
 use std::cmp::Ordering;
 
-/// Reads a list by the titles or positions of its fields. If that finds no servers, or misreads a table whose titles are
-/// not known, the values decide on the columns.
+/// Reads a list by the titles or positions of its fields. If that finds no servers, or misreads a table whose titles
+/// are not known, the values decide on the columns.
 pub(super) fn read(text: &str, out: &mut Collector) -> Result<(), ParseError> {
     let result = read_as_written(text, out);
     let is_empty = result.is_ok() && !out.has_members();
