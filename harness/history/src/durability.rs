@@ -6,6 +6,7 @@
 mod onset;
 
 use crate::invariants::{kafka, total_queue};
+use crate::step::Step;
 use crate::{Anomaly, CheckResult, Operation, Outcome, RecordedHistory, Value};
 use foldhash::fast::FixedState;
 pub(crate) use onset::Reads;
@@ -412,12 +413,9 @@ pub(crate) fn is_add(function: &str) -> bool {
 
 /// Returns the key and the value of each step that reads, or else of each that writes.
 pub(crate) fn steps(transaction: &Value, reads: bool) -> impl Iterator<Item = (Value, Value)> {
-    let steps = transaction.as_mixed_list().unwrap_or_default().iter().filter_map(Value::as_tuple);
-    steps.filter_map(move |[function, key, value]| {
-        let is_read =
-            ["r", "read"].iter().any(|name| function.as_text().is_some_and(|it| it.eq_ignore_ascii_case(name)));
-        (is_read == reads).then_some((key, value))
-    })
+    Step::all(transaction)
+        .filter(move |step| step.is_read() == reads)
+        .map(|step| (step.key.clone(), step.value.clone()))
 }
 
 /// Returns the name of an account as text, since JSON has only text as the key of a map.

@@ -10,6 +10,7 @@ pub(crate) mod total_queue;
 
 use crate::durability::{self, Objects, Reads};
 use crate::recorded::Flag;
+use crate::result::Problem;
 use crate::{Anomaly, CheckResult, HistoryError, Limits, Operation, Outcome, RecordedHistory, Value};
 use foldhash::fast::FixedState;
 use std::collections::{BTreeMap, BTreeSet, HashMap};
@@ -246,7 +247,7 @@ impl Checker<'_> {
                 (name, _) if name == read || invariant.is_update(name) => {}
                 _ => {
                     let known = if read == update { format!("`{read}`") } else { format!("`{read}` and `{update}`") };
-                    return Err(self.refuse(indexed.index, &format!("`{}` has only {known}", invariant.name())));
+                    return Err(self.refuse_function(indexed.index, format!("`{}` has only {known}", invariant.name())));
                 }
             }
         }
@@ -469,6 +470,10 @@ impl Checker<'_> {
 
     fn refuse(&self, index: usize, problem: &str) -> HistoryError {
         HistoryError::operation(self.history, index, problem)
+    }
+
+    fn refuse_function(&self, index: usize, known: impl Into<String>) -> HistoryError {
+        HistoryError::of_problem(self.history, index, &Problem::UnknownFunction(known.into()))
     }
 }
 

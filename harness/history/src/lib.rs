@@ -16,6 +16,7 @@ pub mod objects;
 pub mod page;
 mod recorded;
 mod result;
+mod step;
 // Shared with the crates that write pages, and no part of the public API.
 #[doc(hidden)]
 pub mod timeline;

@@ -19,6 +19,7 @@ mod usage;
 pub use custom::{Specification, check_with};
 
 use crate::evidence::{self, Observations};
+use crate::result::Problem;
 use crate::{Anomaly, CheckResult, HistoryError, Limits, Operation, Outcome, RecordedHistory, Value};
 use decide::Key;
 use hints::Hints;
@@ -194,9 +195,9 @@ fn require_observations(
 }
 
 /// Returns the error for the first operation that the model does not understand.
-fn validate(history: &RecordedHistory, test: &dyn Fn(&Operation) -> Result<(), String>) -> Result<(), HistoryError> {
+fn validate(history: &RecordedHistory, test: &dyn Fn(&Operation) -> Result<(), Problem>) -> Result<(), HistoryError> {
     for (index, operation) in history.operations().iter().enumerate() {
-        test(operation).map_err(|problem| HistoryError::operation(history, index, problem))?;
+        test(operation).map_err(|problem| HistoryError::of_problem(history, index, &problem))?;
     }
     Ok(())
 }

@@ -76,7 +76,17 @@ pub struct Edge {
 
 /// Error for a history that cannot be read, or has an operation that the model does not understand.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct HistoryError(String);
+pub struct HistoryError {
+    message: String,
+    is_unknown_function: bool,
+}
+
+/// The reason why a model does not understand an operation. The text says what the model expects.
+#[derive(Debug)]
+pub(crate) enum Problem {
+    UnknownFunction(String),
+    Other(String),
+}
 
 impl CheckResult {
     /// Returns the result of a complete check without anomalies.
@@ -185,7 +195,7 @@ impl Anomaly {
 impl HistoryError {
     /// Returns an error with this message.
     pub fn new(message: impl Into<String>) -> Self {
-        Self(message.into())
+        Self { message: message.into(), is_unknown_function: false }
     }
 
     /// Returns the error for an operation that a model does not understand. `problem` says what the model expects.
@@ -193,14 +203,60 @@ impl HistoryError {
     /// # Panics
     /// If there is no such operation.
     pub fn operation(history: &RecordedHistory, index: usize, problem: impl fmt::Display) -> Self {
-        Self(format!("{}: cannot check `{}`: {problem}", history.label(index), history.operations()[index]))
+        Self::new(format!("{}: cannot check `{}`: {problem}", history.label(index), history.operations()[index]))
+    }
+
+    pub(crate) fn of_problem(history: &RecordedHistory, index: usize, problem: &Problem) -> Self {
+        let (Problem::UnknownFunction(text) | Problem::Other(text)) = problem;
+        let is_unknown_function = matches!(problem, Problem::UnknownFunction(_));
+        Self { is_unknown_function, ..Self::operation(history, index, text) }
+    }
+
+    /// Returns whether a built-in model has refused an operation because it has no function of that name.
+    #[doc(hidden)]
+    pub fn is_unknown_function(&self) -> bool {
+        self.is_unknown_function
+    }
+}
+
+impl From<String> for Problem {
+    fn from(text: String) -> Self {
+        Self::Other(text)
+    }
+}
+
+impl From<&str> for Problem {
+    fn from(text: &str) -> Self {
+        Self::Other(text.to_owned())
     }
 }
 
 impl fmt::Display for HistoryError {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.write_str(&self.0)
+        f.write_str(&self.message)
     }
 }
 
 impl std::error::Error for HistoryError {}
+
+#[cfg(test)]
+mod tests {
+    use crate::invariants::{self, Invariant};
+    use crate::objects::{self, Model};
+    use crate::{Limits, RecordedHistory};
+
+    #[test]
+    fn only_the_refusal_of_a_function_has_that_kind() {
+        let call = |operation| RecordedHistory::parse(&format!("0 :invoke {operation}\n0 :ok {operation}\n")).unwrap();
+        let limits = Limits::default();
+        let refusal = |operation| {
+            objects::check(&call(operation), Model::CasRegister, &objects::Options::default(), &limits).unwrap_err()
+        };
+        assert!(refusal(":insert 8").is_unknown_function());
+        assert!(!refusal(":cas \"` has only \"").is_unknown_function());
+        for invariant in [Invariant::SetFull, Invariant::TotalQueue, Invariant::Kafka] {
+            let checked = invariants::check(&call(":insert 8"), invariant, &invariants::Options::default(), &limits);
+            assert!(checked.unwrap_err().is_unknown_function(), "{invariant:?}");
+        }
+    }
+}

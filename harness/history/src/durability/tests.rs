@@ -29,7 +29,9 @@ fn a_final_read_may_not_be_stale_at_any_level() {
     for (workload, writes, read, is_lost) in [
         (Workload::ListAppend, vec![write(0, "ok", "append 1 1"), write(1, "ok", "append 1 2")], "r 1 [1]", true),
         (Workload::ListAppend, vec![write(0, "ok", "append 1 1"), write(1, "info", "append 1 2")], "r 1 [1]", false),
+        (Workload::ListAppend, vec![write(0, "ok", "append 1 1")], "r 1", true),
         (Workload::RwRegister, vec![write(0, "ok", "w 1 1")], "r 1 nil", true),
+        (Workload::RwRegister, vec![write(0, "ok", "w 1 1")], "r 1", true),
         (Workload::RwRegister, vec![write(0, "ok", "w 1 1"), write(1, "ok", "w 1 2")], "r 1 1", true),
         (Workload::RwRegister, vec![write(0, "ok", "w 1 1"), write(1, "ok", "w 1 2")], "r 1 2", false),
         (Workload::RwRegister, vec![write(0, "info", "w 1 1"), write(1, "ok", "w 1 2")], "r 1 1", false),

@@ -129,7 +129,7 @@ impl Checker<'_> {
                 "send" => sent(operation).ok_or_else(|| self.refuse(index, "a send is [[send KEY VALUE]]"))?,
                 "poll" | "read" | "assign" | "rewind" | "subscribe" | "crash" | "debug-topic-partitions" => continue,
                 "txn" => return Err(self.refuse(index, "`kafka` does not check transactions; record a run without")),
-                _ => return Err(self.refuse(index, FUNCTIONS)),
+                _ => return Err(self.refuse_function(index, FUNCTIONS)),
             };
             for (partition, value) in sends {
                 let record = log.entry(partition).or_default().records.entry(value).or_default();

@@ -4,6 +4,7 @@
 //! if the sets of keys that they find written form a chain.
 
 use super::{Checker, Indexed};
+use crate::step::Step;
 use crate::{HistoryError, Value};
 use foldhash::fast::FixedState;
 use std::collections::{HashMap, HashSet};
@@ -89,8 +90,8 @@ impl Checker<'_> {
 /// Returns the keys and values of one or more steps with this function and distinct keys, sorted by key.
 fn steps(value: &Value, function: &str) -> Option<Vec<(Value, Value)>> {
     let step = |step: &Value| {
-        let [name, key, value] = step.as_tuple()?;
-        name.as_text()?.eq_ignore_ascii_case(function).then_some((key, value))
+        let step = Step::parse(step)?;
+        step.function.eq_ignore_ascii_case(function).then(|| (step.key.clone(), step.value.clone()))
     };
     let steps: Vec<_> = value.as_mixed_list()?.iter().map(step).collect::<Option<_>>()?;
     let length = steps.len();

@@ -68,7 +68,7 @@ impl Checker<'_> {
                     return Err(self.refuse(index, "a drain returns a list of values"));
                 }
                 ("dequeue" | "drain", _) => {}
-                _ => return Err(self.refuse(index, "`total-queue` has only `enqueue`, `dequeue` and `drain`")),
+                _ => return Err(self.refuse_function(index, "`total-queue` has only `enqueue`, `dequeue` and `drain`")),
             }
         }
         Ok(tallies)

@@ -90,7 +90,7 @@ pub fn check_with<S: Specification>(
     specification: &S,
     limits: &Limits,
 ) -> Result<CheckResult, HistoryError> {
-    validate(history, &|operation| specification.action(operation).map(drop))?;
+    validate(history, &|operation| specification.action(operation).map(drop).map_err(Into::into))?;
     let action = |index: usize| specification.action(&history.operations()[index]).ok().flatten();
     // An action cannot be separated from its result, so one that completes after a prefix keeps it.
     let decide = |prefix: &Prefix, indices: &[usize], effort: &Effort| {

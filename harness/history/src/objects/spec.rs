@@ -3,6 +3,7 @@
 use super::decide::Finite;
 use super::{Model, Options};
 use crate::evidence::Observations;
+use crate::result::Problem;
 use crate::{Operation, Outcome, RecordedHistory, Sequential, Value};
 use std::borrow::Cow;
 
@@ -100,7 +101,7 @@ impl<'a> Rules<'a> {
 
     /// Returns the meaning of an operation, or `None` if it has no effect and shows nothing. The error says what the
     /// model expects.
-    pub(super) fn action(&self, operation: &Operation) -> Result<Option<Action>, String> {
+    pub(super) fn action(&self, operation: &Operation) -> Result<Option<Action>, Problem> {
         let Self { model, options, .. } = *self;
         let input = operation.input();
         let output = operation.output();
@@ -124,7 +125,7 @@ impl<'a> Rules<'a> {
                 let action = transaction(operation.value(), &read)?;
                 if is_ok && input != output && transaction(input, &read).is_ok_and(|it| it.writes() != action.writes())
                 {
-                    return Err(contradiction(operation));
+                    return Err(contradiction(operation).into());
                 }
                 Some(action)
             }
@@ -143,7 +144,10 @@ impl<'a> Rules<'a> {
             (Model::Queue, "enqueue") if input.is_nil() => return Err("nil stands for an empty queue".into()),
             (Model::Queue, "enqueue") => Some(Action::Enqueue(argument(operation)?.clone())),
             (Model::Queue, "dequeue") => Some(Action::Dequeue(output.clone())),
-            _ => return Err(format!("`{}` has only the functions {}", model.name(), functions(model))),
+            _ => {
+                let known = format!("`{}` has only the functions {}", model.name(), functions(model));
+                return Err(Problem::UnknownFunction(known));
+            }
         };
         Ok(action.filter(|_| !has_failed))
     }

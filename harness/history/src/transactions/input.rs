@@ -3,6 +3,7 @@
 use super::table::{Status, Steps, Table};
 use super::{Id, Workload};
 use crate::evidence::Observations;
+use crate::step::Step;
 use crate::{HistoryError, Operation, Outcome, RecordedHistory, Value};
 use std::collections::BTreeSet;
 
@@ -79,10 +80,9 @@ pub(super) fn transactions(
 pub(super) fn observations(history: &RecordedHistory) -> Observations {
     let mut observations = Observations::default();
     let committed = history.operations().iter().filter(|operation| operation.outcome() == Outcome::Ok);
-    let steps = committed.flat_map(|operation| steps_of(operation.output()).unwrap_or_default());
-    for Step { function, value, .. } in steps.filter_map(Step::parse) {
-        if is_read(function) {
-            observations.read(value.is_nil() || value.as_ints().is_some_and(<[_]>::is_empty));
+    for step in committed.flat_map(|operation| Step::all(operation.output())) {
+        if step.is_read() {
+            observations.read(step.value.is_nil() || step.value.as_ints().is_some_and(<[_]>::is_empty));
         } else {
             observations.update();
         }
@@ -95,11 +95,12 @@ pub(super) fn observations(history: &RecordedHistory) -> Observations {
 
 fn add_steps(operation: &Operation, workload: Workload, steps: &mut Steps) -> Option<()> {
     for step in steps_of(operation.value())? {
-        let Step { function, key, value } = Step::parse(step)?;
+        let step = Step::parse(step)?;
+        let Step { function, key, value } = step;
         let pair = (!operation.key().is_nil()).then(|| Value::list([operation.key().clone(), key.clone()]));
         let key = pair.as_ref().unwrap_or(key);
         let is = |name: &str| function.eq_ignore_ascii_case(name);
-        match (workload, is_read(function), value.as_ints()) {
+        match (workload, step.is_read(), value.as_ints()) {
             (_, true, _) if value.is_nil() || operation.outcome() != Outcome::Ok => steps.read(key, []),
             (Workload::ListAppend, true, Some(ints)) => steps.read(key, ints.iter().copied().map(Value::from)),
             (Workload::ListAppend, true, None) => steps.read(key, value.as_mixed_list()?.iter().cloned()),
@@ -115,8 +116,7 @@ fn add_steps(operation: &Operation, workload: Workload, steps: &mut Steps) -> Op
 /// Returns whether a commit has the writes of its invocation, as far as that lists any with their keys and values.
 fn has_invoked_writes(operation: &Operation) -> bool {
     fn writes(value: &Value) -> impl Iterator<Item = (&Value, &Value)> {
-        let steps = steps_of(value).unwrap_or_default().iter().filter_map(Step::parse);
-        steps.filter(|step| !is_read(step.function)).map(|step| (step.key, step.value))
+        Step::all(value).filter(|step| !step.is_read()).map(|step| (step.key, step.value))
     }
     let invoked = || writes(operation.input()).filter(|(key, value)| !key.is_nil() && !value.is_nil());
     let committed = || writes(operation.value());
@@ -131,27 +131,3 @@ fn has_invoked_writes(operation: &Operation) -> bool {
 fn steps_of(value: &Value) -> Option<&[Value]> {
     value.as_mixed_list().or(value.as_ints().filter(|ints| ints.is_empty()).map(|_| [].as_slice()))
 }
-
-/// A step as it was recorded, such as `[:append 1 8]`.
-struct Step<'a> {
-    function: &'a str,
-    key: &'a Value,
-    value: &'a Value,
-}
-
-impl<'a> Step<'a> {
-    fn parse(step: &'a Value) -> Option<Self> {
-        match step.as_mixed_list()? {
-            [function, key, value] => Some(Self { function: function.as_text()?, key, value }),
-            // As in Elle, a read may omit `nil`.
-            [function, key] => Some(Self { function: function.as_text().filter(|it| is_read(it))?, key, value: &NIL }),
-            _ => None,
-        }
-    }
-}
-
-fn is_read(function: &str) -> bool {
-    function.eq_ignore_ascii_case("r") || function.eq_ignore_ascii_case("read")
-}
-
-static NIL: Value = Value::NIL;

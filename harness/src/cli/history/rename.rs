@@ -50,7 +50,7 @@ pub(super) fn apply(renames: &[Rename], history: RecordedHistory) -> RecordedHis
 /// Points to the option if the error is that a model does not know a function. Each model then lists the only ones that
 /// it has.
 pub(super) fn with_hint(error: HistoryError) -> HistoryError {
-    if error.to_string().contains("` has only ") {
+    if error.is_unknown_function() {
         HistoryError::new(format!("{error}; if the history has other names for them, use --rename OLD=NEW"))
     } else {
         error
