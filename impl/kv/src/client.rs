@@ -175,9 +175,12 @@ async fn lease(client: &Client, command: Lease, format: Format) -> Result {
         Lease::TimeToLive { id } => print(client.lease_time_to_live(id).await?),
         Lease::KeepAlive { id, once: true } => print(client.lease_keep_alive(id).await?),
         Lease::KeepAlive { id, once: false } => loop {
+            // An answer can be much later than its renewal, so the pause counts from the request.
+            let sent = tokio::time::Instant::now();
             let renewed = keep_trying(client.lease_keep_alive(id).await)?;
             renewed.map_or(Ok(()), print)?;
-            tokio::time::sleep(Duration::from_millis(renewed.map_or(500, |lease| lease.ttl_ms / 3))).await;
+            let pause = Duration::from_millis(renewed.map_or(500, |lease| lease.ttl_ms / 3));
+            tokio::time::sleep_until(sent + pause).await;
         },
         Lease::Revoke { id } => {
             client.lease_revoke(id).await?;

@@ -52,7 +52,8 @@ pub struct ClientOptions {
     pub tls: Option<Tls>,
     /// The time after which a call fails. The default is 10 seconds.
     pub timeout: Duration,
-    /// The time after which the client tries another node. The default is 2 seconds.
+    /// The time after which the client tries another node. The default is 2 seconds. The first attempts to renew a
+    /// lease are shorter.
     pub attempt_timeout: Duration,
     /// Whether the client may use the few connections that a node reserves for operators. Applications leave this off.
     pub is_operator: bool,
@@ -201,7 +202,8 @@ impl Client {
         call!(self, Request::LeaseGrant { ttl_ms }, Response::Lease(lease) => lease)
     }
 
-    /// Renews a lease once. It lasts at least its time to live from the start of this call.
+    /// Renews a lease once. It lasts at least its time to live from the start of this call, so count the time until
+    /// the next renewal from there. After `Unavailable` or `Unknown`, call again: the lease may have survived.
     pub async fn lease_keep_alive(&self, id: u64) -> Result<LeaseResponse> {
         call!(self, Request::LeaseKeepAlive(id), Response::Lease(lease) => lease)
     }

@@ -103,6 +103,16 @@ async fn a_request_with_an_effect_is_unknown_if_and_only_if_a_node_may_have_take
 }
 
 #[tokio::test]
+async fn a_renewal_leaves_a_silent_node_long_before_the_attempt_timeout() {
+    let open = |request: &Request| matches!(request, Request::SessionOpen).then_some(Ok(Ok(Response::Session(1))));
+    let lease = kv::LeaseResponse { id: 1, ttl_ms: 1_000 };
+    let nodes = [mock(open).await, mock(move |request| open(request).or(Some(Ok(Ok(Response::Lease(lease)))))).await];
+    let mut options = ClientOptions::default();
+    (options.timeout, options.attempt_timeout) = (Duration::from_hours(2), Duration::from_hours(1));
+    assert_eq!(in_time(kv::Client::new(nodes, options).lease_keep_alive(1)).await, Ok(lease));
+}
+
+#[tokio::test]
 async fn the_refusal_of_a_repetition_does_not_settle_the_first_attempt() {
     let write = Lock::Write { ticket: Ticket { session: SESSION, handle: 0, attempt: 1 }, number: 1, data: "b".into() };
     let rejected = Ok(Err(Rejection::Members("upgrade all members first".to_owned())));

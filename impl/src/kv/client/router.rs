@@ -86,7 +86,9 @@ impl Router {
             _ => Duration::ZERO,
         };
         let (deadline, mut attempts, mut backoff) = (deadline + held, Attempts::default(), Backoff::default());
-        let mut patience = self.options.attempt_timeout;
+        // A node that does not answer must not use up a lease.
+        let is_renewal = matches!(*call.request, Request::LeaseKeepAlive(_));
+        let mut patience = self.options.attempt_timeout.min(if is_renewal { FIRST_RENEWAL } else { Duration::MAX });
         let error = loop {
             let route = if self.is_local { None } else { Some(self.route()?) };
             let address = route.as_ref().map_or("this node", |route| &route.address);
@@ -98,6 +100,8 @@ impl Router {
             // A repeated read over shards begins anew, so it would starve if it needs longer than one attempt.
             if Instant::now() >= limit && self.reads_shards(&call) {
                 patience = patience.saturating_mul(2);
+            } else if Instant::now() >= limit {
+                patience = patience.saturating_mul(2).min(self.options.attempt_timeout);
             }
             match attempt {
                 // These answers do not come from the session, so an earlier attempt may have had another result.
@@ -239,3 +243,5 @@ fn has_effect(call: &Call) -> bool {
 }
 
 pub(super) const NO_ANSWER: &str = "no answer in time";
+/// The longest first attempt to renew a lease. Each timeout doubles it, so that a slow cluster can answer too.
+const FIRST_RENEWAL: Duration = Duration::from_millis(500);
