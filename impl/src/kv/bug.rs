@@ -62,4 +62,10 @@ pub enum Bug {
     UpgradeJudgedEarly,
     /// A node forwards the writes of its own client without their sessions.
     ForwardsWithoutSession,
+    /// The time without a quorum counts against the leases.
+    OutageCountsAgainstLeases,
+    /// Each election or outage gives all leases their full time to live again.
+    ElectionRestartsLeases,
+    /// No lease ends in the grace period after an outage, however many of those it has had.
+    GraceRepeats,
 }

@@ -1,11 +1,15 @@
-//! The deadlines of leases, by one node's clock.
+//! The deadlines of leases. All times are by one node's clock, which stops while the cluster has no quorum.
 //!
 //! A node counts the time to live from when it learns of a renewal, which is after the client sent it. So a lease never
 //! ends early by the client's count, unless clocks run at different rates. Followers count too, so a new leader
-//! does not extend leases unless it has restarted.
+//! continues their count unless it has restarted.
+//!
+//! After an outage, clients need time to find the leader. So the leases from before it do not end in a *grace period*.
+//! But none lasts longer than one such period beyond its deadline, or repeated elections would keep it for ever.
 
 use super::leases::Leases;
-use super::{LeaseResponse, Store};
+use super::{Bug, LeaseResponse, Store};
+use crate::Planted;
 use proofmark_core::Time;
 use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Bound;
@@ -25,9 +29,28 @@ pub(super) struct Expiry {
     seen: u64,
     /// The place in the queue at which the search for outdated renewals continues.
     swept: (Time, u64),
+    /// The length of a grace period.
+    pub(super) grace: Duration,
+    /// The start of the last grace period, and the latest renewal that it protects.
+    resumed: (Time, u64),
+    planted: Planted<Bug>,
 }
 
 impl Expiry {
+    pub(super) fn new(planted: Planted<Bug>) -> Self {
+        Self { grace: GRACE, planted, ..Self::default() }
+    }
+
+    /// Starts a grace period for the current leases.
+    pub(super) fn begin_grace(&mut self, now: Time, leases: &Leases) {
+        self.resumed = (now, leases.by_renewal().1);
+    }
+
+    /// Returns the earliest time at which a lease may end.
+    pub(super) fn next(&self) -> Option<Time> {
+        self.queue.first().map(|(time, _)| *time)
+    }
+
     /// Starts the time of new renewals, and forgets outdated ones. After a restart with millions of leases, this takes
     /// many calls, and the last leases end that much later.
     pub(super) fn update(&mut self, now: Time, leases: &Leases) {
@@ -61,11 +84,18 @@ impl Expiry {
         let mut waiting = Vec::new();
         let mut removed_keys = 0;
         let mut hidden_leases = store.keys.hidden_leases();
+        let (resumed, protected) = self.resumed;
         for (_, renewal) in self.queue.extract_if(..=(now, u64::MAX), |_| true).take(EXAMINED) {
             let Some(id) = store.leases.renewed_by(renewal) else {
                 self.deadlines.remove(&renewal);
                 continue;
             };
+            let mut end_of_grace = resumed.min(self.deadlines[&renewal]) + self.grace;
+            mutate!(self, GraceRepeats => end_of_grace = resumed + self.grace);
+            if renewal <= protected && now < end_of_grace {
+                waiting.push((end_of_grace, renewal));
+                continue;
+            }
             match store.leases.most_keys(id) {
                 keys if keys <= store.step_keys.0 => removed_keys += keys,
                 _ if hidden_leases < HIDDEN_LEASES => hidden_leases += 1,
@@ -98,6 +128,15 @@ impl Expiry {
     }
 }
 
+/// Code that only planted bugs call.
+impl Expiry {
+    pub(super) fn forget(&mut self) {
+        *self = Self { grace: self.grace, ..Self::new(self.planted) };
+    }
+}
+
+/// The grace period. It is longer than a client's attempt at a node that does not answer.
+const GRACE: Duration = Duration::from_secs(3);
 const RETRY: Duration = Duration::from_millis(500);
 /// The number of leases, or of their keys, that end with one tick, so that clients are served in between.
 const BATCH: usize = 4_096;
@@ -153,6 +192,31 @@ mod tests {
             assert!(store.keys.hidden_leases() <= HIDDEN_LEASES && store.leases.get(201).is_err());
         }
         assert_eq!(store.size(), 0);
+    }
+
+    /// Returns the seconds after which a lease ends, if outages end at some seconds. It is granted at second 1.
+    fn end_of_lease(ttl: u64, outages: &[u64]) -> Option<u64> {
+        let (mut store, mut expiry) = (Store::default(), Expiry::new(Planted::none()));
+        (0..100).find(|second| {
+            let now = Time::default() + Duration::from_secs(*second);
+            if *second == 1 {
+                store.leases.grant(1_000 * ttl).unwrap();
+            }
+            if outages.contains(second) {
+                expiry.begin_grace(now, &store.leases);
+            }
+            expiry.update(now, &store.leases);
+            !expiry.expired(now, &store).is_empty()
+        })
+    }
+
+    #[test]
+    fn a_lease_lasts_for_the_grace_period_after_an_outage_but_only_once() {
+        assert_eq!(end_of_lease(9, &[]), Some(10));
+        assert_eq!(end_of_lease(9, &[5]), Some(10));
+        assert_eq!(end_of_lease(9, &[9]), Some(12));
+        assert_eq!(end_of_lease(9, &Vec::from_iter(0..100)), Some(13));
+        assert_eq!(end_of_lease(1, &[0]), Some(2));
     }
 
     #[test]

@@ -1,6 +1,8 @@
 //! A node of the store, without I/O: a replicated [`Store`], and all that needs a clock or belongs to one node.
 
 mod bug;
+mod clock;
+mod leases;
 mod locks;
 mod metrics;
 mod status;
@@ -21,6 +23,7 @@ use crate::replicated::{
     self, Operation, Prepared, Proposal, ReplicatedLog, Server, Service, SessionCommand, SessionOutput, Sessions,
     Status, Task, nested,
 };
+use clock::QuorumClock;
 use proofmark_core::{Core, Effects, Input, NodeId, Output, Time, Wait};
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
@@ -56,14 +59,16 @@ pub struct Node<L> {
     awaited: Option<u64>,
     /// The last entry that they have waited for.
     last_awaited: u64,
+    clock: QuorumClock,
+    /// The deadlines of the leases, by `clock`.
     expiry: Expiry,
     downloads: Downloads,
     /// The master of the lock service.
     ///
     /// Invariant: it exists exactly while the node leads.
     master: Option<Master>,
-    /// The time at which the master last ran, or would have.
-    master_ran: Time,
+    /// The time up to which the master has had a quorum, or has postponed its countdowns for the lack of one.
+    master_settled: Time,
     /// The latest version of the protocol that it shares with its peers.
     version: u16,
     /// The versions of the peers that are up. Without a driver that reports them, all have `version`.
@@ -247,6 +252,7 @@ impl<L: ReplicatedLog<Entry>> Node<L> {
     fn start(config: &Config<L::Config>, (server, recovered): (Inner<L>, Effects<Inner<L>>)) -> (Self, Effects<Self>) {
         let mut node = Self {
             id: config.server.id,
+            clock: QuorumClock::new(&server.status(), config.planted),
             server,
             founders: Arc::new(config.founders.clone()),
             limits: config.limits,
@@ -259,10 +265,10 @@ impl<L: ReplicatedLog<Entry>> Node<L> {
             watches: Watches::default(),
             awaited: None,
             last_awaited: 0,
-            expiry: Expiry::default(),
+            expiry: Expiry::new(config.planted),
             downloads: Downloads::default(),
             master: None,
-            master_ran: Time::default(),
+            master_settled: Time::default(),
             version: *VERSIONS.end(),
             peer_versions: None,
             planted: config.planted,
@@ -374,15 +380,9 @@ impl<L: ReplicatedLog<Entry>> Node<L> {
             effects.push_early_reply(Reply::Done { id, output });
         }
         self.downloads.expire(now);
-        self.run_master(now, effects);
         self.server.machine_mut().machine_mut().tick();
-        let store = self.server.machine().machine();
-        self.expiry.update(now, &store.leases);
-        mutate!(self, ExpiredLeaseServed if !self.leads => self.expiry.take(now, store));
+        self.run_leases(now, effects);
         if self.leads {
-            let mut commands: Vec<_> = self.expiry.expired(now, store).into_iter().map(Command::Expire).collect();
-            mutate!(self, RevokesRenewedLease => self.revoke_instead(&mut commands));
-            self.propose(now, commands, effects);
             self.change_members(now, effects);
         }
         self.end_step();
@@ -517,12 +517,12 @@ impl<L: ReplicatedLog<Entry>> Node<L> {
             SessionOutput::Done(Ok(Response::Snapshot(_))) if self.downloads.is_full() => return Reply::Busy { id },
             SessionOutput::Done(Ok(Response::Snapshot(_))) => self.downloads.start(id, now, store),
             SessionOutput::Done(Ok(Response::LeaseTimeToLive(mut lease))) => {
-                lease.ttl_ms = self.expiry.left(now, lease, &store.leases);
+                lease.ttl_ms = self.expiry.left(self.clock.estimate(now), lease, &store.leases);
                 Ok(Response::LeaseTimeToLive(lease))
             }
             SessionOutput::Done(Ok(Response::LeaseDetails(mut lease))) => {
                 let granted = LeaseResponse { id: lease.id, ttl_ms: lease.granted_ttl_ms };
-                lease.ttl_ms = self.expiry.left(now, granted, &store.leases);
+                lease.ttl_ms = self.expiry.left(self.clock.estimate(now), granted, &store.leases);
                 Ok(Response::LeaseDetails(lease))
             }
             SessionOutput::Done(Ok(Response::Status(_))) => Ok(self.describe()),
@@ -544,7 +544,7 @@ impl<L: ReplicatedLog<Entry>> Node<L> {
     }
 }
 
-const TICK: Wait = Wait::of(Duration::from_millis(100));
+const TICK: Wait = Wait::of(clock::TICK);
 /// The time in which a leader normally commits an entry.
 const COMMIT_WAIT: Wait = Wait::of(Duration::from_millis(10));
 /// The identifier of the node's own operations.

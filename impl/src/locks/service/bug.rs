@@ -56,4 +56,8 @@ pub enum Bug {
     LatestDelayWins,
     /// A session is identified by its number alone.
     NonceIgnored,
+    /// A leader counts the time in which it is paused or has no quorum.
+    CountsWithoutQuorum,
+    /// Each write of a holder after its first is taken for a repetition.
+    SecondWriteLost,
 }

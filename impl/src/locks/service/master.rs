@@ -139,7 +139,8 @@ impl Master {
         commands
     }
 
-    /// Adds time to all countdowns. A leader that was paused calls this, since it could take no renewals meanwhile.
+    /// Adds time to all countdowns. A leader that was paused or had no quorum calls this, since it could take no
+    /// renewals meanwhile.
     pub fn postpone(&mut self, pause: Duration) {
         self.deadlines.values_mut().for_each(|deadline| *deadline = *deadline + pause);
         self.agenda = self.agenda.iter().map(|&(time, number)| (time + pause, number)).collect();

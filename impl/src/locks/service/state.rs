@@ -233,7 +233,9 @@ impl Locks {
                 .is_some_and(|held| mode_of(held.mode) == Mode::Exclusive)
         };
         let Some(attempt) = self.attempt(ticket).filter(is_exclusive).cloned() else { return Response::Over };
-        if number <= attempt.written {
+        let mut is_repeated = number <= attempt.written;
+        mutate!(self, SecondWriteLost => is_repeated = attempt.written > 0);
+        if is_repeated {
             return Response::Done;
         }
         let lock = self.by_name.get_mut(&attempt.name).expect("a lock with a holder is kept");
