@@ -54,7 +54,7 @@ fn simulation(protocol: Protocol, mutant: Option<(Bug, &'static str)>) -> Simula
         let sizes = if mutant.is_some() { ALONE } else { ANY_SIZE };
         let addresses = nodes::add(cluster, protocol, Bugs::default(), sizes).addresses;
         let (sessions, holders) = Default::default();
-        let lockers = Rc::new(Lockers { addresses, planted, locks: pick(&[1, 4]), sessions, holders });
+        let lockers = Rc::new(Lockers { addresses, planted, locks: pick(&[1, 2, 4]), sessions, holders });
         let observer = Rc::clone(&lockers);
         cluster.invariant("holders and sessions", move || {
             observer.holders.borrow_mut().check();
@@ -125,6 +125,7 @@ impl Lockers {
         options.lease = pick(&[TIMEOUT / 4, TIMEOUT / 4, TIMEOUT / 2, 2 * TIMEOUT]);
         options.grace = pick(&[TIMEOUT / 4, options.grace]);
         options.network.timeout = pick(&[TIMEOUT / 4, options.network.timeout]);
+        options.network.attempt_timeout = pick(&[TIMEOUT / 5, options.network.attempt_timeout]);
         options.planted = self.planted;
         let mut addresses = self.addresses.clone();
         fastrand::shuffle(&mut addresses);
@@ -176,6 +177,13 @@ async fn apply(guard: &mut Guard, key: usize, request: &Request) -> Result<Reply
         None => request.value.clone(),
     };
     *register = new.as_int().expect("a value is a number").to_le_bytes();
+    // Earlier writes of the holder change only the padding, so the loss of the last one shows in the register.
+    for _ in 0..pick(&[0, 0, 1, 2]) {
+        let mut padded = guard.data().to_vec();
+        let used = padded.iter().rposition(|byte| *byte != 0).map_or(0, |last| last + 1);
+        padded.resize(used.max(pick(&[0, 100, 1_024])), 0);
+        guard.set_data(padded).await?;
+    }
     guard.set_data(data).await?;
     Ok(Reply::ok(request.value.clone()))
 }

@@ -131,7 +131,7 @@ fn start_client(Nodes { addresses, relays }: &Nodes, revisions: &Rc<Revisions>) 
     let mut options = ClientOptions::default();
     // With the longer timeout, the simulator drops the call first.
     options.timeout = pick(&[TIMEOUT, 10 * TIMEOUT]);
-    options.attempt_timeout = pick(&[TIMEOUT / 8, TIMEOUT / 2]);
+    options.attempt_timeout = pick(&[TIMEOUT / 8, TIMEOUT / 4, TIMEOUT / 2]);
     let client = Client::new(addresses, options);
     if fastrand::u8(..4) == 0 {
         tokio::task::spawn_local(watch(client.clone(), Rc::clone(revisions)));

@@ -22,6 +22,9 @@ pub(crate) struct Mix {
     lock_delay: RangeInclusive<u64>,
     lease: RangeInclusive<u64>,
     grace: RangeInclusive<u64>,
+    /// The limits of the times before a request and with a lock, in milliseconds.
+    think: u64,
+    hold: u64,
     is_real_time: bool,
 }
 
@@ -34,6 +37,8 @@ pub(crate) struct Turn {
     pub(crate) think: Duration,
     /// The time for which the client keeps the lock.
     pub(crate) hold: Duration,
+    /// The number of values that an exclusive holder writes, as far as it has time.
+    pub(crate) writes: u64,
     pub(crate) mishap: Option<Mishap>,
 }
 
@@ -57,17 +62,20 @@ impl Mix {
         let (locks, shared) = (pick(rng, &[&LOCKS[..], &LOCKS, &LOCKS[..1]]), pick(rng, &[150, 350, 850]));
         if is_real_time {
             let (lock_delay, lease, grace) = (1..=700, 600..=750, 1_500..=2_500);
-            return Self { locks: &LOCKS, shared, delayed: 350, mishaps: 60, lock_delay, lease, grace, is_real_time };
+            let (locks, delayed, mishaps, think, hold) = (&LOCKS, 350, 60, 20, 20);
+            return Self { locks, shared, delayed, mishaps, lock_delay, lease, grace, think, hold, is_real_time };
         }
-        let (lease, grace) = (300..=1_000, 0..=2_500);
+        let lease = pick(rng, &[300..=1_000, 300..=1_000, 200..=400, 700..=1_400]);
+        let grace = pick(rng, &[0..=2_500, 0..=2_500, 0..=300]);
+        let (think, hold) = (pick(rng, &[10, 60, 60, 200]), pick(rng, &[60, 150, 150, 400]));
         // Lock-delays overlap only if several readers of one lock fail, which independent draws make too rare.
         if seed % 8 == 7 {
-            let (locks, lock_delay) = (&LOCKS[..1], 1..=2_500);
-            return Self { locks, shared: 900, delayed: 1_000, mishaps: 500, lock_delay, lease, grace, is_real_time };
+            let (locks, shared, delayed, mishaps, lock_delay) = (&LOCKS[..1], 900, 1_000, 500, 1..=2_500);
+            return Self { locks, shared, delayed, mishaps, lock_delay, lease, grace, think, hold, is_real_time };
         }
         let (delayed, mishaps) = (pick(rng, &[0, 300, 900]), pick(rng, &[50, 150, 400]));
         let lock_delay = 1..=pick(rng, &[100, 600, 2_000]);
-        Self { locks, shared, delayed, mishaps, lock_delay, lease, grace, is_real_time }
+        Self { locks, shared, delayed, mishaps, lock_delay, lease, grace, think, hold, is_real_time }
     }
 
     /// Returns this mix without lock-delays.
@@ -96,16 +104,17 @@ impl Mix {
         let mishaps = [Mishap::Pause, Mishap::Crash, Mishap::Isolation, Mishap::Close];
         let mishap = rng.per_mille(self.mishaps).then(|| pick(rng, &mishaps[..if self.is_real_time { 3 } else { 4 }]));
         let lock = pick(rng, self.locks);
-        let longest = if self.is_real_time { [20, pick(rng, &[20, 20, 20, 200])] } else { [60, 150] };
+        let longest = [self.think, self.hold * if self.is_real_time && rng.per_mille(250) { 10 } else { 1 }];
         let [think, hold] = longest.map(|millis| below(rng, Duration::from_millis(millis)));
-        Turn { lock, options, think, hold, mishap }
+        Turn { lock, options, think, hold, writes: pick(rng, &[0, 1, 1, 2, 2, 3, 5]), mishap }
     }
 }
 
 impl Turn {
     /// Returns a turn after the faults, which must succeed. A client has finished once it has had each lock.
     pub(crate) fn last(lock: &'static str) -> Self {
-        Self { lock, options: LockOptions::default(), think: Duration::ZERO, hold: Duration::ZERO, mishap: None }
+        let (think, hold) = (Duration::ZERO, Duration::ZERO);
+        Self { lock, options: LockOptions::default(), think, hold, writes: 1, mishap: None }
     }
 }
 

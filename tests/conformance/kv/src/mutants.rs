@@ -5,10 +5,10 @@ mod shards;
 pub(crate) use shards::OF_SHARDS;
 
 use crate::history::{LEASES_LAST, LINEARIZABLE, SNAPSHOTS, WATCHES};
-use crate::locks::history::{DELAY, EXCLUSION, FENCED};
+use crate::locks::history::{DATA, DELAY, EXCLUSION, FENCED};
 use crate::simulator::{NO_EARLY_USE, NO_NEEDLESS_REFUSAL};
 use crate::trace::RECOVERY;
-use crate::workload::{LEASES_END, PROGRESS};
+use crate::workload::{ENDS_UNDER_ELECTIONS, LEASES_END, PROGRESS, SURVIVES_OUTAGE};
 use proofmark_conform::links::{CodeMutant, Link};
 use proofmark_conform::steps::REFINES;
 use proofmark_impl::locks::service;
@@ -58,8 +58,8 @@ pub(crate) fn is_in_state_machine((of_node, of_locks): (Planted<kv::Bug>, Plante
         kv::Bug::DeletedKeysStayAttached,
         kv::Bug::CountIncludesHiddenKeys,
     ];
-    of_store.into_iter().any(|bug| of_node.is(bug))
-        || [service::Bug::LatestDelayWins, service::Bug::NonceIgnored].into_iter().any(|bug| of_locks.is(bug))
+    let of_service = [service::Bug::LatestDelayWins, service::Bug::NonceIgnored, service::Bug::SecondWriteLost];
+    of_store.into_iter().any(|bug| of_node.is(bug)) || of_service.into_iter().any(|bug| of_locks.is(bug))
 }
 
 pub(crate) const OF_WAL: &[CodeMutant<wal::Bug>] = &[
@@ -114,6 +114,15 @@ pub(crate) const OF_STORE: &[CodeMutant<kv::Bug>] = &[
     CodeMutant::new("etcd-old-leader-revokes-leases", kv::Bug::RevokesRenewedLease)
         .killed_by(&[(Link::L5, LEASES_LAST)])
         .lesson("A leader that revokes a lease unconditionally can undo a renewal that it has not seen."),
+    CodeMutant::new("outage-counts-against-leases", kv::Bug::OutageCountsAgainstLeases)
+        .killed_by(&[(Link::L5, SURVIVES_OUTAGE)])
+        .lesson("No client can renew a lease while the cluster has no quorum."),
+    CodeMutant::new("etcd-election-restarts-leases", kv::Bug::ElectionRestartsLeases)
+        .killed_by(&[(Link::L5, ENDS_UNDER_ELECTIONS)])
+        .lesson("If each leader counts from the beginning, no lease that is longer than a term ends."),
+    CodeMutant::new("grace-repeats", kv::Bug::GraceRepeats)
+        .killed_by(&[(Link::L5, ENDS_UNDER_ELECTIONS)])
+        .lesson("The next election can come before the grace period of the last one is over."),
     CodeMutant::new("watch-skips-events", kv::Bug::WatchSkipsEvents)
         .killed_by(&[(Link::L5, WATCHES)])
         .lesson("One step can apply several revisions."),
@@ -237,6 +246,15 @@ pub(crate) const OF_LOCKS: &[CodeMutant<service::Bug>] = &[
     CodeMutant::new("latest-delay-wins", service::Bug::LatestDelayWins)
         .killed_by(&[(Link::L5, DELAY)])
         .lesson("Shared holders can have different lock-delays, and the longest must be kept."),
+    CodeMutant::new("counts-without-quorum", service::Bug::CountsWithoutQuorum)
+        .killed_by(&[(Link::L5, SURVIVES_OUTAGE)])
+        .lesson("An expiry that a leader proposes during an outage can be committed after it."),
+    CodeMutant::new("election-restarts-sessions", service::Bug::NoCheckpoints)
+        .killed_by(&[(Link::L5, ENDS_UNDER_ELECTIONS)])
+        .lesson("A new leader knows only the remaining time that is in the log."),
+    CodeMutant::new("second-write-lost", service::Bug::SecondWriteLost)
+        .killed_by(&[(Link::L5, DATA)])
+        .lesson("Only its number tells a holder's next write from a repetition of the last one."),
     CodeMutant::new("nonce-ignored", service::Bug::NonceIgnored)
         .killed_by(&[(Link::L5, LINEARIZABLE)])
         .lesson("A client of an earlier cluster can have the number of another client's session."),

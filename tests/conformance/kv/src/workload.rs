@@ -5,9 +5,11 @@ mod keys;
 mod leases;
 mod members;
 mod refusals;
+mod tenant;
 mod transactions;
 
 pub(crate) use members::is_settled;
+pub(crate) use tenant::Tenant;
 
 use crate::Load;
 use crate::recording::{Operation, violation};
@@ -34,6 +36,11 @@ pub(crate) trait Workload {
         false
     }
 
+    /// Returns whether the client tries the nodes one after the other. Random choices can take any time to find one.
+    fn tries_nodes_in_turn(&self) -> bool {
+        false
+    }
+
     /// Returns whether the client only waits for the end of a lease.
     fn awaits_expiry(&self) -> bool {
         false
@@ -54,12 +61,14 @@ pub(crate) struct Nodes {
     pub(crate) is_simulated: bool,
 }
 
-/// Returns the clients of a run. `pace` is the longest pause between two reads or writes of a client.
+/// Returns the clients of a run. `pace` is the usual limit of the pause between two reads or writes of a client.
 pub(crate) fn clients(seed: u64, load: Load, nodes: &Nodes, pace: Duration) -> Vec<Box<dyn Workload>> {
+    let keys = keys::draw_keys(&mut SimRng::of(seed, "keys"));
     let client = |number: usize| -> Box<dyn Workload> {
-        let rng = SimRng::of(seed, &format!("client {number}"));
+        let mut rng = SimRng::of(seed, &format!("client {number}"));
+        let pace = pace * pick(&mut rng, &[2, 3, 4, 4, 6, 12]) / 4;
         match number {
-            0..4 => Box::new(keys::Writer::new(number, rng, pace)),
+            0..4 => Box::new(keys::Writer::new(number, rng, pace, keys)),
             4..6 => Box::new(keys::Watcher::new(rng, pace, number == 5)),
             6..8 => Box::new(leases::Holder::new(rng)),
             8 => Box::new(members::Operator::new(rng, nodes)),
@@ -114,6 +123,8 @@ pub(crate) fn pick<T: Clone>(rng: &mut SimRng, items: &[T]) -> T {
 pub(crate) const PROGRESS: &str = "the cluster recovers after faults";
 const LOCKS_FREED: &str = "every client gets each lock after faults";
 pub(crate) const LEASES_END: &str = "leases end";
+pub(crate) const SURVIVES_OUTAGE: &str = "a lease whose client keeps renewing survives an outage";
+pub(crate) const ENDS_UNDER_ELECTIONS: &str = "a dead holder's lease ends under repeated elections";
 
 /// Identifiers that no lease has.
 pub(crate) const NO_LEASES: [u64; 3] = [0, 1 << 40, u64::MAX];

@@ -34,10 +34,34 @@ pub(crate) struct Holding {
     pub(crate) last_held: Option<Duration>,
     /// Whether it has begun to release the lock.
     pub(crate) has_released: bool,
-    /// The data that came with the grant: the sequencer of its writer, or 0.
-    read: u64,
-    /// Whether it has asked to write its sequencer as the data, and whether that was confirmed.
-    pub(crate) wrote: Option<bool>,
+    /// The data that came with the grant, or `None` if it is damaged.
+    read: Option<Value>,
+    /// The numbers of the last write that it has asked for, and of the last one that was confirmed.
+    pub(crate) asked: u64,
+    pub(crate) wrote: u64,
+}
+
+/// The data of a lock, which names its write. Values are ordered as they were written, and the default is no data.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
+pub(crate) struct Value {
+    pub(crate) sequencer: u64,
+    /// The number among the writes of that holder, from 1.
+    pub(crate) number: u64,
+}
+
+impl Value {
+    /// Returns the bytes. Their length varies up to the limit of the service.
+    pub(crate) fn encode(self) -> Vec<u8> {
+        let name = [self.sequencer, self.number].map(u64::to_le_bytes).concat();
+        let length = LENGTHS[(self.sequencer.wrapping_add(self.number) % LENGTHS.len() as u64) as usize];
+        name.into_iter().cycle().take(length).collect()
+    }
+
+    fn decode(data: &[u8]) -> Option<Self> {
+        let &[sequencer, number, ..] = data.as_chunks().0 else { return data.is_empty().then(Self::default) };
+        let value = Self { sequencer: u64::from_le_bytes(sequencer), number: u64::from_le_bytes(number) };
+        (value.encode() == data).then_some(value)
+    }
 }
 
 impl History {
@@ -50,8 +74,8 @@ impl History {
         sequencer: u64,
         data: &[u8],
     ) -> usize {
-        let ([requested, granted], read) = (times, data.try_into().map_or(0, u64::from_le_bytes));
-        let (queued, last_held, wrote) = (None, None, None);
+        let ([requested, granted], read) = (times, Value::decode(data));
+        let (queued, last_held) = (None, None);
         let holding = Holding {
             client,
             turn,
@@ -62,7 +86,8 @@ impl History {
             last_held,
             has_released: false,
             read,
-            wrote,
+            asked: 0,
+            wrote: 0,
         };
         self.holdings.push(holding);
         self.holdings.len() - 1
@@ -109,10 +134,11 @@ impl History {
 
     /// Returns whether an earlier holder has asked to write the data that a holding has read.
     fn has_written(&self, reader: &Holding) -> bool {
+        let Some(Value { sequencer, number }) = reader.read else { return false };
         let is_writer = |writer: &Holding| {
-            writer.turn.lock == reader.turn.lock && writer.sequencer == reader.read && writer.wrote.is_some()
+            writer.turn.lock == reader.turn.lock && writer.sequencer == sequencer && number <= writer.asked
         };
-        reader.read == 0 || reader.read < reader.sequencer && self.holdings.iter().any(is_writer)
+        sequencer == 0 || sequencer < reader.sequencer && self.holdings.iter().any(is_writer)
     }
 
     fn coverage(&self) -> Counts {
@@ -123,7 +149,8 @@ impl History {
             (GRANT_IN_FAILOVER, count(&|of| spans(of.requested, of.granted))),
             (SHARED, self.pairs().filter(|(one, other)| one.sequencer == other.sequencer).count() as u64 / 2),
             (DELAYED, count(&|of| !of.has_released && !of.turn.options.lock_delay.is_zero())),
-            (DATA_READ, count(&|of| of.read > 0)),
+            (DATA_READ, count(&|of| of.read.is_some_and(|read| read.number > 0))),
+            (LATER_WRITE_READ, count(&|of| of.read.is_some_and(|read| read.number > 1))),
         ]);
         counts
     }
@@ -158,11 +185,12 @@ fn judge(earlier: &Holding, later: &Holding) -> Option<&'static str> {
     let held_after = |margin| earlier.last_held.is_some_and(|held| held + margin > later.granted);
     // Readers with different sequencers are not compatible either: a writer may have come between them.
     let overlaps = if is_later { held_after(Duration::ZERO) } else { earlier.conflicts_with(later) };
+    let written = Value { sequencer: earlier.sequencer, number: earlier.wrote };
     if overlaps {
         Some(EXCLUSION)
     } else if is_later && !earlier.has_released && held_after(earlier.turn.options.lock_delay) {
         Some(DELAY)
-    } else if is_later && earlier.wrote == Some(true) && later.read < earlier.sequencer {
+    } else if is_later && earlier.wrote > 0 && later.read < Some(written) {
         Some(DATA)
     } else {
         None
@@ -173,7 +201,15 @@ impl fmt::Display for Holding {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let Self { client, turn: Turn { lock, options, mishap, .. }, sequencer, requested, granted, read, .. } = self;
         write!(f, "client {client} asks for lock {lock} ({:?}) at {requested:.3?}, ", options.mode)?;
-        write!(f, "gets sequencer {sequencer} and data {read} at {granted:.3?}")?;
+        write!(f, "gets sequencer {sequencer} at {granted:.3?} with ")?;
+        match read {
+            None => f.write_str("damaged data")?,
+            Some(Value { number: 0, .. }) => f.write_str("no data")?,
+            Some(Value { sequencer, number }) => write!(f, "write {number} of sequencer {sequencer}")?,
+        }
+        if self.asked > 0 {
+            write!(f, ", has {} of {} writes confirmed", self.wrote, self.asked)?;
+        }
         if let Some(mishap) = mishap {
             write!(f, ", draws the fault {mishap:?}")?;
         }
@@ -192,7 +228,7 @@ pub(crate) const EXCLUSION: &str = "conflicting holders follow each other in the
 pub(crate) const FENCED: &str = "two holders never both write through the fence";
 pub(crate) const DELAY: &str = "the lock-delay is kept";
 const FAIR: &str = "no request passes an earlier one";
-const DATA: &str = "a holder reads the data of the last writer";
+pub(crate) const DATA: &str = "a holder reads the data of the last writer";
 
 pub(crate) const PAUSED: &str = "holder paused beyond its lease";
 pub(crate) const CRASHED: &str = "crashed holder";
@@ -203,6 +239,10 @@ const GRANT_IN_FAILOVER: &str = "failover during a grant";
 const SHARED: &str = "readers that share";
 const DELAYED: &str = "lock-delay";
 const DATA_READ: &str = "data of an earlier holder";
+const LATER_WRITE_READ: &str = "data of a holder that wrote several values";
+
+/// The lengths of the data.
+const LENGTHS: [usize; 7] = [16, 17, 16, 130, 24, 16, 1_024];
 
 /// The observations without which L5 is vacuous.
 pub(crate) const KINDS: &[&str] = &[
@@ -215,6 +255,7 @@ pub(crate) const KINDS: &[&str] = &[
     SHARED,
     DELAYED,
     DATA_READ,
+    LATER_WRITE_READ,
     "unknown session",
     "invalid request",
 ];
@@ -223,15 +264,16 @@ pub(crate) const KINDS: &[&str] = &[
 mod tests {
     use super::*;
 
-    /// Two exclusive holders, one after the other. The first writes the data and releases.
+    /// Two exclusive holders, one after the other. The first writes two values and releases.
     fn violation_with(change: impl FnOnce(&mut History)) -> Option<String> {
         let (mut history, seconds) = (History::default(), Duration::from_secs);
-        for (client, (requested, data)) in [(0, 0_u64), (1, 1)].into_iter().enumerate() {
+        let written = Value { sequencer: 1, number: 2 }.encode();
+        for (client, (requested, data)) in [(0, Vec::new()), (1, written)].into_iter().enumerate() {
             let (sequencer, granted) = (client as u64 + 1, seconds(2 + 2 * requested));
-            let index =
-                history.grant(client, Turn::last("a"), [seconds(requested), granted], sequencer, &data.to_le_bytes());
+            let index = history.grant(client, Turn::last("a"), [seconds(requested), granted], sequencer, &data);
             let holding = &mut history.holdings[index];
-            (holding.last_held, holding.has_released, holding.wrote) = (Some(granted + seconds(1)), true, Some(true));
+            (holding.last_held, holding.has_released) = (Some(granted + seconds(1)), true);
+            (holding.asked, holding.wrote) = (2, 2);
             history.write(index, true);
         }
         change(&mut history);
@@ -241,7 +283,7 @@ mod tests {
     #[test]
     fn each_property_rejects_its_violation() {
         type Change = fn(&mut History);
-        let cases: [(&str, Change); 7] = [
+        let cases: [(&str, Change); 9] = [
             (EXCLUSION, |history| history.holdings[0].last_held = Some(Duration::from_secs(5))),
             (EXCLUSION, |history| history.holdings[1].sequencer = 1),
             (FENCED, |history| history.write(0, true)),
@@ -253,8 +295,10 @@ mod tests {
                 history.holdings[0].requested = Duration::from_millis(1_500);
                 history.holdings[1].queued = Some(Duration::from_millis(1_200));
             }),
-            (DATA, |history| history.holdings[1].read = 0),
-            (DATA, |history| history.holdings[0].wrote = None),
+            (DATA, |history| history.holdings[1].read = Some(Value::default())),
+            (DATA, |history| history.holdings[1].read = Some(Value { sequencer: 1, number: 1 })),
+            (DATA, |history| history.holdings[1].read = Value::decode(&[1; 17])),
+            (DATA, |history| (history.holdings[0].asked, history.holdings[0].wrote) = (1, 1)),
         ];
         assert_eq!(violation_with(|_| {}), None);
         for (property, change) in cases {

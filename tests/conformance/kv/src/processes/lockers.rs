@@ -1,6 +1,6 @@
 //! Real clients of the lock service, and real fences. Each client has a thread, so that a pause stops its renewals too.
 
-use crate::locks::history::{CRASHED, History, PAUSED, RECOVERED, REFUSED};
+use crate::locks::history::{CRASHED, History, PAUSED, RECOVERED, REFUSED, Value};
 use crate::locks::{ABSENCE, CLIENTS, LOCKS, Mishap, Mix, Turn};
 use proofmark_conform::sim::SimRng;
 use proofmark_impl::Planted;
@@ -153,10 +153,11 @@ impl Locker {
         let (shared, sequencer) = (&self.shared, guard.sequencer());
         let times = [requested, shared.started.elapsed()];
         let index = shared.history().grant(self.number, turn, times, sequencer, guard.data());
-        if turn.options.mode == Mode::Exclusive {
-            shared.history().holdings[index].wrote = Some(false);
-            let is_written = guard.set_data(sequencer.to_le_bytes().to_vec()).await.is_ok();
-            shared.history().holdings[index].wrote = Some(is_written);
+        for number in (1..=turn.writes).filter(|_| turn.options.mode == Mode::Exclusive) {
+            shared.history().holdings[index].asked = number;
+            if guard.set_data(Value { sequencer, number }.encode()).await.is_ok() {
+                shared.history().holdings[index].wrote = number;
+            }
         }
         sleep(turn.hold).await;
         let look = |guard: &Guard| {

@@ -23,6 +23,8 @@ pub(super) struct Client {
     operation: Option<usize>,
     /// The node that gets the next attempt. Without one, any node does.
     node: Option<NodeId>,
+    /// The number of attempts that have gone to the next node in turn.
+    turns: usize,
     /// The serial number of the event that starts the next attempt.
     retry: u64,
     /// The copies of the call that are on their way or may be in a log. A real client counts them by its connections.
@@ -43,8 +45,8 @@ pub(super) enum ClientEvent {
 
 impl Client {
     pub(super) fn new(workload: Box<dyn Workload>) -> Self {
-        let (has_finished, session, number, call, operation, node, retry, in_doubt, file) = Default::default();
-        Self { workload, has_finished, session, number, call, operation, node, retry, in_doubt, file }
+        let (has_finished, session, number, call, operation, node, turns, retry, in_doubt, file) = Default::default();
+        Self { workload, has_finished, session, number, call, operation, node, turns, retry, in_doubt, file }
     }
 
     /// Notes that a copy of a call can no longer take effect, if a node's reply says so.
@@ -59,7 +61,9 @@ impl Client {
     /// Replaces the call by the next one.
     fn begin(&mut self, request: Request) {
         (self.number, self.in_doubt) = (self.number + 1, 0);
-        self.call = Some(Call { session: request.writes().then_some((self.session, self.number)), ..request.into() });
+        // Requests of the lock service can be repeated without a session.
+        let needs_session = request.writes() && !matches!(request, Request::Lock(_));
+        self.call = Some(Call { session: needs_session.then_some((self.session, self.number)), ..request.into() });
     }
 
     fn awaits(&self, number: u64) -> bool {
@@ -169,13 +173,22 @@ impl<S: System> World<S> {
 
     fn attempt(&mut self, index: usize) {
         let Some(call) = self.clients[index].call.clone() else { return };
-        let node = self.clients[index].node.take().unwrap_or_else(|| self.any_node());
+        let node = self.clients[index].node.take().unwrap_or_else(|| self.next_node(index));
         // A connection to a node that is down fails at once.
         let timeout = if self.hosts[node.index()].node().is_some() { S::attempt_timeout(self) } else { BACKOFF };
         let call = HostEvent::Call(Caller::Client(index), self.clients[index].number, call);
         let copies = self.transmit(Caller::Client(index).into(), Endpoint::Node(node), &Event::Host(node, call));
         self.clients[index].in_doubt += copies;
         self.clients[index].retry = self.schedule(timeout, Event::Client(index, ClientEvent::Retry));
+    }
+
+    fn next_node(&mut self, index: usize) -> NodeId {
+        let client = &mut self.clients[index];
+        if !client.workload.tries_nodes_in_turn() {
+            return self.any_node();
+        }
+        client.turns += 1;
+        NodeId((client.turns % self.hosts.len()) as u16)
     }
 
     /// Ends the current call, and plans the next.

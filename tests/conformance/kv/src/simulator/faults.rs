@@ -127,6 +127,18 @@ impl<S: System> World<S> {
         }
     }
 
+    /// Separates two groups outside the plan, until [`Self::heal`].
+    pub(super) fn separate(&mut self, hosts: Vec<Endpoint>, peers: Vec<Endpoint>) {
+        let (kind, rng) = (FaultKind::Partition, Stream::Fault.of(self.plan.seed, 0));
+        self.active_faults.push(ActiveFault { index: usize::MAX, kind, hosts, peers, amount: Duration::ZERO, rng });
+    }
+
+    /// Ends all partitions and crashes.
+    pub(super) fn heal(&mut self) {
+        self.active_faults.clear();
+        self.restart_nodes();
+    }
+
     /// Starts the nodes that no fault of the plan keeps down.
     fn restart_nodes(&mut self) {
         for id in self.ids() {
@@ -262,7 +274,8 @@ mod tests {
     /// Runs a cluster of three founders and a spare node for 3 s, with these faults.
     fn run(faults: &str) -> Recording {
         let fits = |settings: Settings| settings.node_count() == 4 && settings.outdated.is_none();
-        let seed = (0..100).find(|&seed| fits(Settings::draw(seed, Load::Store))).unwrap();
+        // Every fourth seed has no further faults after those of its plan.
+        let seed = (0..400).step_by(4).find(|&seed| fits(Settings::draw(seed, Load::Store))).unwrap();
         let text = format!(r#"{{"version":1,"seed":{seed},"duration_ms":3000,"faults":[{faults}]}}"#);
         Unsharded::<Raft<Entry>>::world(&Plan::from_json(&text).unwrap(), Load::Store, Bugs::default(), None).run()
     }

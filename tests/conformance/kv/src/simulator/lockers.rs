@@ -4,9 +4,9 @@
 use super::faults::Endpoint;
 use super::hosts::HostEvent;
 use super::world::{Caller, Event, System, World};
-use crate::locks::history::{CRASHED, PAUSED, RECOVERED, REFUSED};
+use crate::locks::history::{CRASHED, PAUSED, RECOVERED, REFUSED, Value};
 use crate::locks::{ABSENCE, LOCKS, Mishap, Mix, Turn};
-use crate::workload::pick;
+use crate::workload::{millis, pick};
 use proofmark_conform::sim::SimRng;
 use proofmark_core::{NodeId, Time};
 use proofmark_impl::kv::{self, Outcome};
@@ -19,6 +19,9 @@ pub(super) struct Locker {
     mix: Mix,
     /// The milliseconds that its clock counts in a second.
     rate: u32,
+    /// The time between two of its steps, and that after which it repeats a request.
+    step: Duration,
+    timeout: Duration,
     session: Option<Session>,
     /// The lease of that session.
     lease: Duration,
@@ -77,6 +80,8 @@ impl Locker {
         let any_rate = 810 + rng.below(400) as u32;
         Self {
             rate: pick(&mut rng, &[1_000, 810, any_rate]),
+            step: millis(&mut rng, 8..=25),
+            timeout: millis(&mut rng, 50..=170),
             stage: Stage::Thinking { turn: mix.turn(&mut rng), until: Duration::ZERO },
             rng,
             mix,
@@ -120,7 +125,7 @@ impl<S: System> World<S> {
             }
             LockerEvent::Step => {
                 self.take_step(number);
-                self.schedule(STEP, Event::Locker(number, LockerEvent::Step));
+                self.schedule(self.lockers[number].step, Event::Locker(number, LockerEvent::Step));
             }
             LockerEvent::Reply(..) if locker.isolated_until > self.now => {}
             LockerEvent::Reply(node, call, Reply::Done { output: Ok(kv::Response::Lock(response)), .. }) => {
@@ -227,8 +232,13 @@ impl<S: System> World<S> {
                 locker.session.as_mut().and_then(|session| session.request(clock, ticket))
             }
             Stage::Holding { turn, ticket, index, .. } if turn.options.mode == Mode::Exclusive => {
-                let data = holdings[index].sequencer.to_le_bytes().to_vec().into();
-                (!*holdings[index].wrote.get_or_insert(false)).then_some(Request::Write { ticket, number: 1, data })
+                let holding = &mut holdings[index];
+                // A holder may give a write up, which can then arrive after the next one.
+                let is_done = holding.wrote == holding.asked || locker.rng.per_mille(100);
+                holding.asked += u64::from(is_done && holding.asked < turn.writes);
+                let value = Value { sequencer: holding.sequencer, number: holding.asked };
+                let write = || Request::Write { ticket, number: value.number, data: value.encode().into() };
+                (holding.wrote < holding.asked).then(write)
             }
             _ => None,
         };
@@ -247,7 +257,7 @@ impl<S: System> World<S> {
         }
         // A leader that does not answer renewals is given up.
         let node = if kind == 0 { locker.leader.take() } else { locker.leader }.unwrap_or(any);
-        locker.patience[kind] = now + PATIENCE;
+        locker.patience[kind] = now + locker.timeout;
         locker.calls.push((request.clone(), locker.clock(now)));
         let call =
             HostEvent::Call(Caller::Locker(number), locker.calls.len() as u64 - 1, kv::Request::Lock(request).into());
@@ -285,14 +295,14 @@ impl<S: System> World<S> {
                     (Stage::Holding { turn, ticket, index, until: now + turn.hold }, now);
             }
             (Stage::Holding { ticket, index, .. }, Response::Done) => {
-                if matches!(request, Request::Write { ticket: writer, .. } if writer == *ticket) {
-                    history.holdings[*index].wrote = Some(true);
+                if let Request::Write { ticket: writer, number, .. } = request
+                    && writer == *ticket
+                    && number > history.holdings[*index].wrote
+                {
+                    (history.holdings[*index].wrote, locker.patience[1]) = (number, now);
                 }
             }
             _ => {}
         }
     }
 }
-
-const STEP: Duration = Duration::from_millis(15);
-const PATIENCE: Duration = Duration::from_millis(100);

@@ -1,5 +1,7 @@
 //! The store with one replicated log, which also runs the lock service.
 
+mod leases;
+
 use super::clients::Client;
 use super::hosts::Process;
 use super::random::Draw;
@@ -8,8 +10,9 @@ use super::upgrade::{Knowledge, Upgrade};
 use super::world::{NewRecorder, System, World};
 use crate::recording::violation;
 use crate::specification::{State, needs_version_4};
+use crate::workload::pick;
 use crate::{Load, locks, mutants, workload};
-use proofmark_conform::sim::SAME_RECOVERY;
+use proofmark_conform::sim::{SAME_RECOVERY, SimRng};
 use proofmark_core::{Core, NodeId};
 use proofmark_impl::Planted;
 use proofmark_impl::kv::{Bug, Config, Consensus, Entry, LogSettings, Node, Outcome, Request, Store, Timer};
@@ -27,6 +30,10 @@ pub(super) struct Unsharded<L: Consensus> {
     /// Returns the commands of a log after its snapshot.
     pub(super) commands: fn(&L) -> Vec<Option<Entry>>,
     pub(super) upgrade: Upgrade,
+    load: Load,
+    /// The time that clients have to renew the leases of keys after an outage.
+    grace: Duration,
+    attempt_timeout: Duration,
 }
 
 /// The function [`compare_disks`] for a node of the store.
@@ -55,7 +62,11 @@ impl<L: Consensus + Inspect<Entry>> Unsharded<L> {
         let config = |id, founders| configure::<L>(id, founders, &settings, planted);
         let mut configs: Vec<_> = nodes.founders.keys().map(|&id| config(id, nodes.founders.clone())).collect();
         configs.extend(nodes.spare.iter().map(|(id, _)| config(*id, BTreeMap::new())));
+        let rng = &mut SimRng::of(plan.seed, "timeouts");
         let system = Self {
+            load,
+            grace: leases::grace(plan.seed, rng),
+            attempt_timeout: Duration::from_millis(pick(rng, &[100, 150, 150, 250])),
             compare_disks: (!mutants::is_in_state_machine(planted))
                 .then_some(compare_disks::<Node<L>, L, Sessions<Store>>),
             commands: L::commands,
@@ -67,8 +78,8 @@ impl<L: Consensus + Inspect<Entry>> Unsharded<L> {
         world.new_recorder = new_recorder;
         if load == Load::Locks {
             let mut mix = locks::Mix::draw(plan.seed, false);
-            // This bug cuts lock-delays short too, which would be reported before any overlap of holders.
-            if planted.1.is(service::Bug::FailoverGivesNoLease) {
+            // These bugs cut lock-delays short too, which would be reported before any overlap of holders.
+            if planted.1.is(service::Bug::FailoverGivesNoLease) || planted.1.is(service::Bug::NoDriftMargin) {
                 mix = mix.without_delays();
             }
             world.add_lockers(&mix, planted.1);
@@ -81,8 +92,8 @@ impl<L: Consensus> System for Unsharded<L> {
     type Node = Node<L>;
     type Knowledge = Knowledge;
 
-    fn attempt_timeout(_: &World<Self>) -> Duration {
-        Duration::from_millis(150)
+    fn attempt_timeout(world: &World<Self>) -> Duration {
+        world.system.attempt_timeout
     }
 
     fn is_tick(timer: &Timer<L::Timer>) -> bool {
@@ -98,6 +109,7 @@ impl<L: Consensus> System for Unsharded<L> {
         // With 0 keys, all deletions are put off and nothing is purged until the next draw.
         let keys = if world.settings.deletes_in_steps { world.rng.one_of(&[0, 0, 0, 0, 1, 2]) } else { 512 };
         process.node.set_step_sizes(keys, world.settings.download_bytes);
+        process.node.set_lease_grace(world.system.grace);
     }
 
     /// Returns whether all members have the same revision.
@@ -120,6 +132,10 @@ impl<L: Consensus> System for Unsharded<L> {
             let observed = format!("node {id} at {:.6}: {difference}", world.now.as_secs_f64());
             world.recording.failure.get_or_insert(violation(SAME_RECOVERY, observed));
         }
+    }
+
+    fn settled(world: &mut World<Self>) {
+        world.test_leases();
     }
 
     fn called(world: &mut World<Self>, process: &mut Process<Self>, operation: u64, request: &Request) {

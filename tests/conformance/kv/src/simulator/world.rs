@@ -79,6 +79,9 @@ pub(super) trait System: Sized {
     /// Checks the disk of a node. It is called when the node starts, and at the end of the run.
     fn check_recovery(_: &mut World<Self>, _: NodeId) {}
 
+    /// Continues a run that has settled without a failure, with clients and faults of its own.
+    fn settled(_: &mut World<Self>) {}
+
     /// Observes a node after each step.
     fn stepped(_: &mut World<Self>, _: &mut Process<Self>) {}
 
@@ -156,6 +159,9 @@ impl<S: System> World<S> {
                 self.recording.failure = self.recording.failure.take().or_else(|| Some(S::stall(&mut self)));
                 break;
             }
+        }
+        if self.recording.failure.is_none() {
+            S::settled(&mut self);
         }
         self.ids().for_each(|id| S::check_recovery(&mut self, id));
         self.recording.trace = self.trace.1.try_iter().map(|line| line + "\n").collect();

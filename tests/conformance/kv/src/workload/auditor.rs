@@ -14,12 +14,15 @@ pub(super) struct Auditor {
     nodes: Vec<NodeId>,
     sets_urls: bool,
     urls: u64,
+    /// The longest pause between two requests, in milliseconds.
+    pace: u64,
 }
 
 impl Auditor {
-    pub(super) fn new(rng: SimRng, Nodes { founders, spare, is_simulated }: &Nodes) -> Self {
+    pub(super) fn new(mut rng: SimRng, Nodes { founders, spare, is_simulated }: &Nodes) -> Self {
         let nodes = founders.keys().copied().chain(spare.iter().map(|(id, _)| *id)).collect();
-        Self { rng, nodes, sets_urls: *is_simulated, urls: 0 }
+        let pace = pick(&mut rng, &[200, 400, 800]);
+        Self { rng, pace, nodes, sets_urls: *is_simulated, urls: 0 }
     }
 }
 
@@ -35,6 +38,6 @@ impl Workload for Auditor {
             }
             _ => Request::ClientUrls { serializable: self.rng.per_mille(400) },
         };
-        Some((millis(&mut self.rng, 0..=400), request))
+        Some((millis(&mut self.rng, 0..=self.pace), request))
     }
 }

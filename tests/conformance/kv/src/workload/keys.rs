@@ -15,6 +15,12 @@ pub(super) struct Writer {
     number: usize,
     pub(super) rng: SimRng,
     pace: Duration,
+    keys: &'static [&'static [u8]],
+    /// The shares of its puts, per mille, that have a long value and that have a lease.
+    long: u16,
+    leased: u16,
+    /// The share of its requests, per mille, that follow the last answer at once.
+    hasty: u16,
     values: u64,
     /// The keys of the last read, with which transactions compare.
     pub(super) seen: Vec<Arc<KeyValue>>,
@@ -28,12 +34,17 @@ pub(super) struct Watcher {
     pace: Duration,
     request: WatchRequest,
     wants_previous: bool,
+    /// The share of its watches, per mille, that have a new range and revision.
+    jumps: u16,
 }
 
 impl Writer {
-    pub(super) fn new(number: usize, mut rng: SimRng, pace: Duration) -> Self {
-        let timeout = (number == 0).then(|| millis(&mut rng, 200..=500));
-        Self { number, rng, pace, values: 0, seen: Vec::new(), is_finishing: false, timeout }
+    pub(super) fn new(number: usize, mut rng: SimRng, pace: Duration, keys: &'static [&'static [u8]]) -> Self {
+        let is_impatient = number == 0 || number == 1 && rng.per_mille(200);
+        let timeout = is_impatient.then(|| millis(&mut rng, 150..=700));
+        let [long, leased, hasty] =
+            [[0, 100, 100, 400], [0, 150, 150, 500], [0, 0, 100, 400]].map(|shares| pick(&mut rng, &shares));
+        Self { number, rng, pace, keys, long, leased, hasty, values: 0, seen: Vec::new(), is_finishing: false, timeout }
     }
 
     fn request(&mut self) -> Request {
@@ -62,11 +73,11 @@ impl Writer {
 
     pub(super) fn put(&mut self) -> PutRequest {
         self.values += 1;
-        let width = if self.rng.per_mille(100) { self.rng.below(600) as usize } else { 0 };
+        let width = if self.rng.per_mille(self.long) { self.rng.below(600) as usize } else { 0 };
         let value = format!("{:width$}", format!("{}.{}", self.number, self.values)).into();
         // The lease is another client's, and may have ended.
-        let lease = self.seen.iter().map(|kv| kv.lease).max().filter(|_| self.rng.per_mille(150)).unwrap_or(0);
-        PutRequest { key: pick(&mut self.rng, &KEYS).into(), value, lease }
+        let lease = self.seen.iter().map(|kv| kv.lease).max().filter(|_| self.rng.per_mille(self.leased)).unwrap_or(0);
+        PutRequest { key: pick(&mut self.rng, self.keys).into(), value, lease }
     }
 
     fn part(&mut self) -> RequestOp {
@@ -78,8 +89,8 @@ impl Writer {
     }
 
     pub(super) fn compare(&mut self) -> Compare {
-        let key = pick(&mut self.rng, &KEYS);
-        let other = if self.rng.per_mille(200) { pick(&mut self.rng, &KEYS) } else { key };
+        let key = pick(&mut self.rng, self.keys);
+        let other = if self.rng.per_mille(200) { pick(&mut self.rng, self.keys) } else { key };
         let kv = self.seen.iter().find(|kv| kv.key == other).cloned().unwrap_or_default();
         let targets = [
             CompareTarget::Value(kv.value.clone()),
@@ -116,7 +127,8 @@ impl Workload for Writer {
             Some(Err(Rejection::QuotaExceeded(_))) => Request::DeleteRange(KeyRange::prefix("")),
             _ => Request::Put(PutRequest { lease: 0, ..self.put() }),
         };
-        Some((below(&mut self.rng, self.pace), request))
+        let pause = if self.rng.per_mille(self.hasty) { Duration::ZERO } else { below(&mut self.rng, self.pace) };
+        Some((pause, request))
     }
 
     fn timeout(&self) -> Option<Duration> {
@@ -125,14 +137,16 @@ impl Workload for Writer {
 }
 
 impl Watcher {
-    pub(super) fn new(rng: SimRng, pace: Duration, wants_previous: bool) -> Self {
-        Self { rng, pace, request: WatchRequest { range: KeyRange::prefix(""), start_revision: 1 }, wants_previous }
+    pub(super) fn new(mut rng: SimRng, pace: Duration, wants_previous: bool) -> Self {
+        let jumps = pick(&mut rng, &[20, 100, 100, 400]);
+        let request = WatchRequest { range: KeyRange::prefix(""), start_revision: 1 };
+        Self { rng, pace, request, wants_previous, jumps }
     }
 }
 
 impl Workload for Watcher {
     fn next(&mut self, last: Option<&Operation>, faults_are_over: bool) -> Option<(Duration, Request)> {
-        let Self { rng, pace, request, wants_previous } = self;
+        let Self { rng, pace, request, wants_previous, jumps } = self;
         match last.and_then(Operation::outcome) {
             Some(Ok(_)) if faults_are_over => return None,
             Some(Ok(Response::Watch(response) | Response::WatchWithPrevious(response, _))) => {
@@ -141,7 +155,7 @@ impl Workload for Watcher {
             Some(Err(Rejection::Compacted { oldest })) => request.start_revision = *oldest,
             _ => {}
         }
-        if rng.per_mille(100) {
+        if rng.per_mille(*jumps) {
             let start_revision = (request.start_revision + 4).saturating_sub(rng.below(50));
             *request = WatchRequest { range: range(rng), start_revision };
         }
@@ -150,14 +164,22 @@ impl Workload for Watcher {
     }
 }
 
+/// Draws the keys that the writers of a run share. Few keys give more conflicts, and many give longer ranges.
+pub(super) fn draw_keys(rng: &mut SimRng) -> &'static [&'static [u8]] {
+    &KEYS[..pick(rng, &[1, 2, 3, 4, 4, 4, 4, 6, 8])]
+}
+
 /// Draws a range. It may be empty, or end before it begins.
 pub(super) fn range(rng: &mut SimRng) -> KeyRange {
     match rng.below(4) {
-        0..2 => KeyRange::key(pick(rng, &KEYS)),
+        0..2 => {
+            let keys = draw_keys(rng);
+            KeyRange::key(pick(rng, keys))
+        }
         2 => KeyRange::prefix(pick(rng, &[&b""[..], b"a", b"b", b"b\xff"])),
         _ => KeyRange { key: pick(rng, &BOUNDS).into(), range_end: pick(rng, &BOUNDS[1..]).into() },
     }
 }
 
-const KEYS: [&[u8]; 4] = [b"a", b"a\0", b"b\xff", b"c"];
+const KEYS: [&[u8]; 8] = [b"a", b"c", b"a\0", b"b\xff", b"\0", b"b", b"b\xff\xff", b"\xff"];
 const BOUNDS: [&[u8]; 8] = [b"", b"\0", b"a", b"a\0", b"b", b"b\xff", b"c", b"\xff"];

@@ -36,7 +36,7 @@ impl Operator {
             script.extend(is_learner.then_some(Some(Request::MemberPromote(id))));
         }
         script.push(Some(Request::MoveLeader(pick(&mut rng, &members))));
-        script.extend(vec![None; 8]);
+        script.extend(vec![None; pick(&mut rng, &[3, 8, 8, 16])]);
         script.sort_by_cached_key(|_| rng.below(u64::MAX));
         // A read could come before the command that names the founders, but no answered write can.
         script.push(Some(Request::MemberRemove(STRANGER)));

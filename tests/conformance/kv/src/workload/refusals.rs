@@ -17,11 +17,13 @@ use std::time::Duration;
 pub(super) struct Prober {
     rng: SimRng,
     load: Load,
+    /// The longest pause between two requests, in milliseconds.
+    pace: u64,
 }
 
 impl Prober {
-    pub(super) fn new(rng: SimRng, load: Load) -> Self {
-        Self { rng, load }
+    pub(super) fn new(mut rng: SimRng, load: Load) -> Self {
+        Self { pace: pick(&mut rng, &[120, 200, 500]), rng, load }
     }
 }
 
@@ -32,7 +34,7 @@ impl Workload for Prober {
             Load::Store | Load::Shards => store_request(&mut self.rng),
             Load::Locks => Request::Lock(lock_request(&mut self.rng)),
         };
-        Some((millis(&mut self.rng, 0..=200), request))
+        Some((millis(&mut self.rng, 0..=self.pace), request))
     }
 }
 
