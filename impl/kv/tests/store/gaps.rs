@@ -120,9 +120,10 @@ fn an_abandoned_write_has_no_effect_after_the_next_one_of_its_session() {
 fn an_expiry_has_no_effect_after_a_later_renewal() {
     let mut leader = Leader::elect(&[]);
     leader.call(Request::LeaseGrant { ttl_ms: 1_000 });
-    for _ in 0..2 {
+    // The first tick starts the time of the lease, and the last one proposes its end.
+    for _ in 0..=10 {
         leader.settle();
-        leader.now = leader.now + Duration::from_secs(2);
+        leader.now = leader.now + Duration::from_millis(100);
         leader.step(Input::Fired(Timer::Tick));
     }
     leader.submit(None, Request::LeaseKeepAlive(1));

@@ -43,7 +43,11 @@ impl<L: ReplicatedLog<Entry>> Node<L> {
         let horizon = 2 * TICK;
         let is_deadline_near = self.expiry.next().is_some_and(|next| next <= self.clock.estimate(now) + horizon)
             || self.next_lock_deadline().is_some_and(|next| next <= now + horizon);
-        last_index == commit_index && !self.is_disk_full && (is_deadline_near || self.clock.needs_probe(now))
+        // If the log has room for few entries, a probe would take that of the master's command, at each retry.
+        let is_master_next =
+            self.clock.has_quorum(now) && self.next_lock_deadline().is_some_and(|next| next < now + TICK);
+        let may_probe = last_index == commit_index && !self.is_disk_full && !is_master_next;
+        may_probe && (is_deadline_near || self.clock.needs_probe(now))
     }
 
     fn next_lock_deadline(&self) -> Option<Time> {
