@@ -40,8 +40,8 @@ pub(super) struct Watcher {
 
 impl Writer {
     pub(super) fn new(number: usize, mut rng: SimRng, pace: Duration, keys: &'static [&'static [u8]]) -> Self {
-        let is_impatient = number == 0 || number == 1 && rng.per_mille(200);
-        let timeout = is_impatient.then(|| millis(&mut rng, 150..=700));
+        // Each write that is given up can double the search for an order, so only one writer does that.
+        let timeout = (number == 0).then(|| millis(&mut rng, 250..=700));
         let [long, leased, hasty] =
             [[0, 100, 100, 400], [0, 150, 150, 500], [0, 0, 100, 400]].map(|shares| pick(&mut rng, &shares));
         Self { number, rng, pace, keys, long, leased, hasty, values: 0, seen: Vec::new(), is_finishing: false, timeout }
