@@ -25,6 +25,8 @@ pub(super) struct Client {
     node: Option<NodeId>,
     /// The number of attempts that have gone to the next node in turn.
     turns: usize,
+    /// The number of replies to the last call that have named a leader.
+    redirects: u32,
     /// The serial number of the event that starts the next attempt.
     retry: u64,
     /// The copies of the call that are on their way or may be in a log. A real client counts them by its connections.
@@ -46,7 +48,20 @@ pub(super) enum ClientEvent {
 impl Client {
     pub(super) fn new(workload: Box<dyn Workload>) -> Self {
         let (has_finished, session, number, call, operation, node, turns, retry, in_doubt, file) = Default::default();
-        Self { workload, has_finished, session, number, call, operation, node, turns, retry, in_doubt, file }
+        Self {
+            workload,
+            has_finished,
+            session,
+            number,
+            call,
+            operation,
+            node,
+            turns,
+            redirects: 0,
+            retry,
+            in_doubt,
+            file,
+        }
     }
 
     /// Notes that a copy of a call can no longer take effect, if a node's reply says so.
@@ -60,7 +75,7 @@ impl Client {
 
     /// Replaces the call by the next one.
     fn begin(&mut self, request: Request) {
-        (self.number, self.in_doubt) = (self.number + 1, 0);
+        (self.number, self.in_doubt, self.redirects) = (self.number + 1, 0, 0);
         // Requests of the lock service can be repeated without a session.
         let needs_session = request.writes() && !matches!(request, Request::Lock(_));
         self.call = Some(Call { session: needs_session.then_some((self.session, self.number)), ..request.into() });
@@ -96,7 +111,12 @@ impl<S: System> World<S> {
                     self.recording.operations[operation].completion = Completion::Failed;
                     self.proceed(index);
                 }
-                Reply::NotLeader { leader: Some(leader), .. } => self.retry(index, Some(leader), Duration::ZERO),
+                Reply::NotLeader { leader: Some(leader), .. } => {
+                    // Two nodes can name each other. Without a pause, duplicated replies would then multiply the calls.
+                    client.redirects += 1;
+                    let pause = if client.redirects > 4 { BACKOFF } else { Duration::ZERO };
+                    self.retry(index, Some(leader), pause);
+                }
                 _ => self.retry(index, None, BACKOFF),
             },
             _ => {}
