@@ -379,7 +379,75 @@ fn followers_need_no_snapshot_after_an_idle_cluster_restarts<L: Protocol>() {
     cluster.assert_caught_up();
 }
 
-/// Returns a cluster in which server 1 has restarted and begun to apply 5,000 entries, and the number before them.
+with_each_protocol!(no_server_applies_its_long_log_in_one_step_after_all_restart);
+fn no_server_applies_its_long_log_in_one_step_after_all_restart<L: Protocol>() {
+    let mut cluster = Cluster::<L>::caught_up();
+    (0..5_000).for_each(|_| cluster.write(&"a".into()));
+    let expected = cluster.nodes[0].machine().clone();
+    cluster.nodes = [0, 1, 2].map(|id| Server::recover(&config::<L>(id), &cluster.disks[usize::from(id)]).0);
+    for node in &cluster.nodes {
+        let left = expected.0.len() - node.machine().0.len();
+        assert!(left <= 1_024, "{left} entries are left to apply");
+    }
+    cluster.take(0, Input::Fired(L::ELECTION));
+    cluster.assert_caught_up();
+    assert_eq!(*cluster.nodes[0].machine(), expected);
+}
+
+with_each_protocol!(a_follower_frees_its_long_log_before_it_hears_from_a_leader);
+fn a_follower_frees_its_long_log_before_it_hears_from_a_leader<L: Protocol>() {
+    // Few entries that are large, and so many that the rest of the log stays in its buffer.
+    for (count, bytes) in [(9, 40 << 20), (28_000, 4 << 10)] {
+        let mut cluster = Cluster::<L>::caught_up();
+        let [first, later] = [0, 1].map(|byte| Bytes::from(vec![byte; bytes]));
+        cluster.write(&first);
+        (1..count).for_each(|_| cluster.write(&later));
+        let (follower, _) = Server::<L, Sizes>::recover(&config::<L>(2), &cluster.disks[LATE]);
+        drop(cluster);
+        assert!(first.is_unique(), "a log that begins after {} still holds its first command", follower.log().start());
+    }
+}
+
+#[test]
+fn a_stored_commit_index_of_raft_changes_nothing_else_and_survives_compaction() {
+    type L = Raft<Proposal<Bytes>>;
+    let mut cluster = Cluster::<L>::new();
+    (0..2_500).for_each(|_| cluster.write(&"a".into()));
+    cluster.heartbeat();
+    let recover = |records: &[_]| L::recover(&config::<L>(0).log, records).0;
+    let mut records = cluster.disks[0].clone();
+    let recovered = recover(&records);
+    assert_eq!(recovered.commit(), 2_048);
+
+    // The format is frozen. Older programs read these as records without entries, after the end of the log.
+    let stored = [1_024, 2_048]
+        .map(|index| raft::Record::Entries { previous: (1 << 63) + index, entries: [].into_iter().collect() });
+    let mut older = records.clone();
+    older.retain(|record| !stored.contains(record));
+    assert_eq!((older.len() + 2, recover(&older).commit()), (records.len(), 0));
+    assert_eq!(recover(&older).log(), recovered.log());
+
+    L::compact(&mut records);
+    assert_eq!(recover(&records), recovered);
+    assert_eq!(recover(&stored).commit(), 0, "entries that the disk has lost count as committed");
+}
+
+#[test]
+fn a_raft_leader_stores_no_entry_as_committed_that_only_it_has() {
+    type L = Raft<Proposal<Bytes>>;
+    let mut cluster = Cluster::<L>::new();
+    (0..1_100).for_each(|_| cluster.write(&"a".into()));
+    for id in 10_000..13_000 {
+        // Its messages are lost.
+        let effects = cluster.nodes[0].step(cluster.now, Input::Request(Operation { id, command: "b".into() }));
+        cluster.disks[0].extend_from_slice(effects.records());
+    }
+    let status = Server::<L, Sizes>::recover(&config::<L>(0), &cluster.disks[0]).0.status();
+    assert_eq!((status.commit_index, status.last_index), (1_024, 4_111));
+}
+
+/// Returns a cluster in which server 1 has restarted without a stored commit index and begun to apply 5,000 entries,
+/// and the number before them.
 fn replaying_cluster() -> (Cluster<Raft<Proposal<Bytes>>>, usize) {
     type L = Raft<Proposal<Bytes>>;
     let mut cluster = Cluster::<L>::new();
@@ -414,7 +482,7 @@ fn a_raft_follower_applies_a_long_log_in_steps_after_a_restart() {
         let task = cluster.step(1, Server::maintain);
         cluster.tasks[1].extend(task);
     }
-    assert_eq!(steps, [2_048, 4_096, 5_000]);
+    assert_eq!(steps, [1_024, 2_048, 3_072, 4_096, 5_000]);
     assert!(!cluster.nodes[1].postpones_checkpoint());
 }
 

@@ -210,6 +210,10 @@ impl<C: Part> Log<C> {
         self.advance();
     }
 
+    pub(super) fn free_trimmed(&mut self) {
+        self.votes.free_trimmed();
+    }
+
     /// Replaces the bytes of the snapshot, and returns the old ones.
     pub(super) fn replace_snapshot(&mut self, bytes: Bytes) -> Bytes {
         std::mem::replace(&mut self.snapshot.bytes, bytes)

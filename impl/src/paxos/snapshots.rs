@@ -137,6 +137,10 @@ impl<C: Part> SnapshotStorage<Message<C>, Record<C>> for Paxos<C> {
         self.log.bytes(slot, self.log.accepted())
     }
 
+    fn free_compacted(&mut self) {
+        self.log.free_trimmed();
+    }
+
     fn replace(&mut self, snapshot: Bytes) -> Bytes {
         self.restart_transfers();
         self.log.replace_snapshot(snapshot)
@@ -174,7 +178,7 @@ impl<C: Part> SnapshotStorage<Message<C>, Record<C>> for Paxos<C> {
 
     /// A new ballot voids the votes that are not known to be chosen, so a leader that has trimmed their slots would
     /// have to send its snapshot.
-    fn commit_record(&self) -> Option<Record<C>> {
+    fn idle_commit_record(&self) -> Option<Record<C>> {
         Some(self.log.promise_record())
     }
 }

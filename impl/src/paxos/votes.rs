@@ -118,6 +118,10 @@ impl<C: Clone> Votes<C> {
         self.start = slot;
     }
 
+    pub(super) fn free_trimmed(&mut self) {
+        self.runs.free_removed();
+    }
+
     /// Removes the votes after a slot.
     pub(super) fn truncate(&mut self, slot: u64) {
         let count = self.split(slot);

@@ -183,6 +183,10 @@ impl<C: Clone + Serialize> Log<C> {
         true
     }
 
+    pub(super) fn free_compacted(&mut self) {
+        self.entries.free_removed();
+    }
+
     pub(super) fn check_invariants(&self) {
         assert!(self.ends.len() == self.entries.len(), "the sizes are not those of the entries");
         let (first, _) = self.memberships[0];

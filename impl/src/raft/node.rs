@@ -1,6 +1,7 @@
 //! A Raft server: its state, recovery and inputs.
 
 use super::log::EntryId;
+use super::recovery::stored_commit;
 use super::snapshots::{Incoming, SnapshotPart};
 use super::{
     Bug, Bytes, Config, FollowerReads, IndexedMembership, Log, Membership, Message, Outbox, Progress, Reads, Record,
@@ -148,6 +149,8 @@ impl<C: Part> Core for Raft<C> {
         if server.commit > 0 {
             out.reply(Reply::Restored { index: server.commit, snapshot: server.snapshot.clone() });
         }
+        // Only a disk that has lost records has fewer entries.
+        server.commit_to(stored_commit(records).min(server.log.last()), out);
         if cfg!(debug_assertions) && config.planted.is_none() {
             server.check_invariants();
         }
@@ -188,8 +191,9 @@ impl<C: Part> Core for Raft<C> {
         }
     }
 
-    /// The last vote, the snapshot with the greatest index and the log after it are enough.
+    /// The last vote, the snapshot with the greatest index, the log after it and the commit index are enough.
     fn compact(records: &mut Vec<Record<C>>) {
+        let commit = stored_commit(records);
         let mut vote = None;
         let mut log = Log::new(Membership::default());
         let mut snapshot = None;
@@ -208,6 +212,9 @@ impl<C: Part> Core for Raft<C> {
         let previous = log.start();
         if log.last() > previous {
             records.push(Record::Entries { previous, entries: log.after(previous).into() });
+        }
+        if commit > previous {
+            records.push(Record::of_commit(commit));
         }
     }
 }

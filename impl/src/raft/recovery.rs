@@ -1,6 +1,6 @@
-//! Recovery after the permanent loss of a quorum.
+//! The stored commit index, and recovery after the permanent loss of a quorum.
 
-use super::{Config, Entry, Membership, Payload, Raft, Record};
+use super::{Batch, Config, Entry, Membership, Payload, Raft, Record};
 use proofmark_core::{Core, Part};
 
 /// Returns records that make a server go on with other members, although a quorum of its cluster is lost for ever.
@@ -29,3 +29,22 @@ pub fn replace_lost_quorum<C: Part>(config: &Config, records: &[Record<C>], memb
         Record::Entries { previous: server.log().last(), entries: [entry].into() },
     ]
 }
+
+impl<C> Record<C> {
+    /// Returns a record that says that the log is committed up to an index. It must follow the records of those entries.
+    pub(super) fn of_commit(index: u64) -> Self {
+        Self::Entries { previous: COMMIT_OFFSET + index, entries: Batch::new() }
+    }
+}
+
+/// Returns the highest commit index in the records, 0 if they have none.
+pub(super) fn stored_commit<C>(records: &[Record<C>]) -> u64 {
+    let commit = |record: &Record<C>| match record {
+        Record::Entries { previous, .. } => previous.checked_sub(COMMIT_OFFSET),
+        Record::Vote { .. } | Record::Snapshot { .. } => None,
+    };
+    records.iter().filter_map(commit).max().unwrap_or(0)
+}
+
+/// The number that is added to a commit index in [`Record::Entries`].
+const COMMIT_OFFSET: u64 = 1 << 63;

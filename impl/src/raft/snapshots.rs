@@ -200,6 +200,11 @@ impl<C: Part> Raft<C> {
         Err(self.incoming.insert(incoming).parts.received())
     }
 
+    /// Returns the last entry that a follower commits in its next step, if it is far behind the leader's commit index.
+    fn step_end(&self) -> u64 {
+        self.commit.saturating_add(self.config.limits.message_entries)
+    }
+
     /// Frees the parts from the leader of an earlier term, which cannot be completed.
     pub(super) fn drop_old_parts(&mut self) {
         mutate!(self.config, SnapshotsMixed => return);
@@ -218,6 +223,10 @@ impl<C: Part> SnapshotStorage<Message<C>, Record<C>> for Raft<C> {
 
     fn bytes_after(&self, index: u64) -> u64 {
         self.log.bytes(index.max(self.log.start()), self.log.last())
+    }
+
+    fn free_compacted(&mut self) {
+        self.log.free_compacted();
     }
 
     fn replace(&mut self, snapshot: Bytes) -> Bytes {
@@ -257,10 +266,18 @@ impl<C: Part> SnapshotStorage<Message<C>, Record<C>> for Raft<C> {
         }
     }
 
-    fn limit_commit(&self, message: &mut Message<C>, entries: u64) -> Option<u64> {
+    /// The bytes are limited too, since a server cannot compact entries until it knows that they are committed.
+    fn due_commit_record(&self, stored: u64) -> Option<Record<C>> {
+        let limits = &self.config.limits;
+        let is_due = self.commit.saturating_sub(stored) >= limits.message_entries
+            || self.log.bytes(stored, self.commit) >= limits.window_bytes;
+        is_due.then(|| Record::of_commit(self.commit))
+    }
+
+    fn limit_commit(&self, message: &mut Message<C>) -> Option<u64> {
         let Message::AppendEntries { previous, previous_term, commit, .. } = message else { return None };
         let committed = (*commit).min(*previous);
-        let most = self.commit + entries;
+        let most = self.step_end();
         // By the Log Matching Property, all entries up to a matching one are those of the sender.
         if committed <= most || self.log.get(*previous)?.term != *previous_term {
             return None;
@@ -271,6 +288,7 @@ impl<C: Part> SnapshotStorage<Message<C>, Record<C>> for Raft<C> {
 
     fn heartbeat(&self, commit: u64) -> Option<(NodeId, Message<C>)> {
         let leader = self.leader.filter(|leader| *leader != self.config.id)?;
+        let commit = commit.min(self.step_end());
         let heartbeat = Message::AppendEntries {
             term: self.term,
             previous: commit,

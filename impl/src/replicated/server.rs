@@ -295,6 +295,10 @@ impl<L: ReplicatedLog<ProposalOf<S>>, S: StateMachine + Default> Server<L, S> {
         server.set_decoded(decoded);
         server.carry_out(effects, &mut all);
         server.set_decoded(None);
+        // A follower that needs a snapshot gets no new entries until it has installed that.
+        if let Some(storage) = server.log.snapshot_storage() {
+            storage.free_compacted();
+        }
         if cfg!(debug_assertions) {
             server.check_invariants();
         }
@@ -391,6 +395,7 @@ impl<L: ReplicatedLog<ProposalOf<S>>, S: StateMachine + Default> Server<L, S> {
                         self.trim_backlog(effects);
                     }
                 }
+                self.store_commit(effects);
             }
             Reply::NotLeader { commands, leader } => {
                 self.refuse(commands.iter().map(Proposal::id), |id| Response::NotLeader { id, leader }, effects);

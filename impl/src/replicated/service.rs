@@ -77,8 +77,8 @@ pub trait Service:
     }
 
     /// Looks at a message of another node before the step that takes it. If the message would complete a snapshot, it
-    /// becomes one that does not, and the task decodes the snapshot. If it would commit thousands of entries at once,
-    /// it commits only the first of them.
+    /// becomes one that does not, and the task decodes the snapshot. If it would commit more entries at once than fit
+    /// into a message, it commits only the first of them.
     fn screen(
         &mut self,
         now: Time,

@@ -7,7 +7,8 @@ use std::fmt;
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 #[non_exhaustive]
 pub struct Limits {
-    /// Entries in a message.
+    /// Entries in a message. A Raft server with snapshots in the background also stores its commit index whenever that
+    /// has grown by this many entries or by `window_bytes`, and as a follower applies a long log in steps of this size.
     pub message_entries: u64,
     /// Bytes of entries in a message. A larger entry is sent alone.
     pub message_bytes: u64,

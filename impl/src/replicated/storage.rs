@@ -19,6 +19,9 @@ pub trait SnapshotStorage<M, R> {
     /// Returns the size of the entries in memory after an index.
     fn bytes_after(&self, index: u64) -> u64;
 
+    /// Frees the compacted entries of a long log, which are otherwise freed as new ones arrive. This can take long.
+    fn free_compacted(&mut self);
+
     /// Replaces the bytes of the current snapshot, and returns the old ones. Transfers ask again where to continue.
     fn replace(&mut self, snapshot: Bytes) -> Bytes;
 
@@ -35,21 +38,28 @@ pub trait SnapshotStorage<M, R> {
     /// Returns a function that sets the bytes of the snapshot in the records of a checkpoint.
     fn fill(&self) -> fn(&mut [R], &Bytes);
 
-    /// Returns a record that stores the commit index, if followers need that to keep their entries after a restart.
-    /// It must be one that a checkpoint would have too. By default there is none.
-    fn commit_record(&self) -> Option<R> {
+    /// Returns a record that stores the commit index of an idle log, if followers need that to keep their entries after
+    /// a restart. It must be one that a checkpoint would have too. By default there is none.
+    fn idle_commit_record(&self) -> Option<R> {
         None
     }
 
-    /// Lowers the commit index in a message that would commit more than `entries` of those that the log already has.
+    /// Returns a record that stores the commit index, if that is far beyond the `stored` one and the records of entries
+    /// do not have it. Recovery then applies nearly all committed entries. By default there is none.
+    fn due_commit_record(&self, stored: u64) -> Option<R> {
+        let _ = stored;
+        None
+    }
+
+    /// Lowers the commit index in a message that would commit more of the log's entries than fit into a message.
     /// Returns the index up to which those are committed. By default it does nothing.
-    fn limit_commit(&self, message: &mut M, entries: u64) -> Option<u64> {
-        let _ = (message, entries);
+    fn limit_commit(&self, message: &mut M) -> Option<u64> {
+        let _ = message;
         None
     }
 
-    /// Returns a heartbeat of the leader, if another node leads. It commits the log up to an index, which must not be
-    /// after one from [`Self::limit_commit`].
+    /// Returns a heartbeat of the leader, if another node leads. It commits as many entries as fit into a message, and
+    /// none after `commit`, which must not be after an index from [`Self::limit_commit`].
     fn heartbeat(&self, commit: u64) -> Option<(NodeId, M)> {
         let _ = commit;
         None

@@ -30,8 +30,7 @@ impl<T> Suffix<T> {
             self.items[self.released..end].iter_mut().for_each(release);
             self.released = end;
             if end == self.removed {
-                self.items.drain(..end);
-                (self.removed, self.released) = (0, 0);
+                self.free_removed();
             }
         }
         let length = self.items.len();
@@ -39,6 +38,12 @@ impl<T> Suffix<T> {
             self.items.reserve(capacity_for(length) - length);
         }
         &mut self.items
+    }
+
+    /// Frees all removed items now, and moves the others down.
+    pub(crate) fn free_removed(&mut self) {
+        self.items.drain(..self.removed);
+        (self.removed, self.released) = (0, 0);
     }
 
     pub(crate) fn truncate(&mut self, length: usize) {

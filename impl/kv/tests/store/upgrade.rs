@@ -52,7 +52,10 @@ async fn a_rolling_upgrade_loses_nothing(protocol: Protocol) {
             load.continues().await;
         }
         if id == 1 {
-            // Until version 4 is used, a node can go back.
+            // Until version 4 is used, a node can go back. After 1,024 entries, its log has a stored commit index.
+            for _ in 0..11 {
+                load.continues().await;
+            }
             for is_released in [true, false] {
                 nodes.stop(1, Signal::TERM).await;
                 nodes.run(1, is_released);

@@ -7,7 +7,8 @@
 //!
 //! A follower withholds the last part from its log until the snapshot is decoded. So its state machine never lags
 //! behind its log. For the same reason, a follower with a long log to apply withholds most of the leader's commit
-//! index, and gives it to its log in steps.
+//! index, and gives it to its log in steps. A leader cannot do that, so all servers store their commit index from time
+//! to time, and apply their logs up to it during recovery.
 
 use super::{Config, ProposalOf, Server};
 use crate::replicated::{Bytes, ReplicatedLog, SnapshotStorage, StateMachine, Status, Task, discard, encode_snapshot};
@@ -145,6 +146,17 @@ impl<L: ReplicatedLog<ProposalOf<S>>, S: StateMachine + Default> Server<L, S> {
         }
     }
 
+    /// Stores the commit index if it has grown enough. Otherwise a restart would leave the whole log to be applied in
+    /// the step that commits it again, and to be held in memory until then.
+    pub(super) fn store_commit(&mut self, effects: &mut Effects<Self>) {
+        let applied = self.applied;
+        let Some((snapshots, storage)) = self.snapshots() else { return };
+        if let Some(record) = storage.due_commit_record(snapshots.stored_commit) {
+            snapshots.stored_commit = applied;
+            effects.push_record(record);
+        }
+    }
+
     /// Returns a task that returns the records of a checkpoint as of now, unless snapshots are taken in the foreground.
     pub(super) fn checkpoint_task(&mut self, now: Time, effects: &mut Effects<Self>) -> Option<Task<Vec<L::Record>>> {
         let (snapshots, storage) = self.snapshots()?;
@@ -181,8 +193,9 @@ impl<L: ReplicatedLog<ProposalOf<S>>, S: StateMachine + Default> Server<L, S> {
         let (saved, applied) = (self.saved, self.applied);
         let (snapshots, storage) = self.snapshots()?;
         if snapshots.has_become_idle(applied)
-            && let Some(record) = storage.commit_record()
+            && let Some(record) = storage.idle_commit_record()
         {
+            snapshots.stored_commit = applied;
             effects.push_record(record);
         }
         snapshots.update_receivers::<L>(now, &status, storage);
@@ -225,9 +238,8 @@ impl<L: ReplicatedLog<ProposalOf<S>>, S: StateMachine + Default> Server<L, S> {
 
     /// Applies the next entries whose commit was withheld, and returns a task whose end leads to the next call.
     fn replay(&mut self, now: Time, effects: &mut Effects<Self>) -> Option<Task<Prepared<L::Message>>> {
-        let most = self.applied + STEP_ENTRIES;
         let (snapshots, storage) = self.snapshots()?;
-        let (from, message) = storage.heartbeat(most.min(snapshots.withheld_commit))?;
+        let (from, message) = storage.heartbeat(snapshots.withheld_commit)?;
         self.step_log(now, Input::Receive { from, message }, effects);
         self.snapshots.as_mut()?.wake()
     }
@@ -241,7 +253,7 @@ impl<L: ReplicatedLog<ProposalOf<S>>, S: StateMachine + Default> Server<L, S> {
         message: &mut L::Message,
     ) -> Option<Task<Prepared<L::Message>>> {
         let (snapshots, storage) = self.snapshots()?;
-        if let Some(commit) = storage.limit_commit(message, STEP_ENTRIES) {
+        if let Some(commit) = storage.limit_commit(message) {
             snapshots.withheld_commit = snapshots.withheld_commit.max(commit);
             return snapshots.wake();
         }
@@ -357,11 +369,9 @@ impl<S: StateMachine> Snapshots<S> {
         self.backlog
     }
 
-    /// Returns true once for each commit index that stays the same between two calls. Under load, the records of later
-    /// entries store it.
+    /// Returns whether the commit index is the same as at the last call, and is not stored yet.
     fn has_become_idle(&mut self, commit: u64) -> bool {
-        std::mem::replace(&mut self.last_commit, commit) == commit
-            && std::mem::replace(&mut self.stored_commit, commit) < commit
+        std::mem::replace(&mut self.last_commit, commit) == commit && self.stored_commit < commit
     }
 
     /// Returns a task that does nothing, unless one is under way.
@@ -415,8 +425,6 @@ const ENTRY_MEMORY: u64 = 256;
 const TRIM_BYTES: u64 = 64 << 20;
 /// The number of new entries at which it is compacted too.
 const TRIM_ENTRIES: u64 = 50_000;
-/// The number of entries in the log that a follower applies in one step.
-const STEP_ENTRIES: u64 = 2_048;
 /// The memory by which the log may exceed the snapshot that is being sent. It covers what the log held before.
 const SLACK_BYTES: u64 = 512 << 20;
 /// The time for which a follower without progress is waited for, besides that of writing the snapshot.
