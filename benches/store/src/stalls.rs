@@ -30,6 +30,9 @@ pub struct Options {
     /// Consensus protocol
     #[arg(long, default_value = "raft", value_parser = ["raft", "paxos"])]
     protocol: String,
+    /// End each run after this phase
+    #[arg(long, value_name = "PHASE")]
+    until: Option<Until>,
     #[command(flatten)]
     runs: Runs,
 }
@@ -40,6 +43,14 @@ enum Values {
     Small,
     /// 1 MiB, from 4 clients
     Large,
+}
+
+#[derive(Clone, Copy, PartialEq, ValueEnum)]
+enum Until {
+    /// The quota is full
+    Fill,
+    /// A follower has restarted with a long log, and has installed a snapshot
+    CatchUp,
 }
 
 /// One run on a new cluster.
@@ -82,7 +93,8 @@ fn run_once(options: &Options, quota: u64, values: Values) -> Result<Vec<(String
         let round_of: fn(u64) -> u64 =
             if options.protocol == "paxos" { |term| Ballot::from_number(term).round() } else { |term| term };
         let term = round_of(client.member_list().await?.log.term);
-        Run { server, nodes: &mut nodes, client, values, keys, term, round_of, figures: Vec::new() }.measure().await
+        let mut run = Run { server, nodes: &mut nodes, client, values, keys, term, round_of, figures: Vec::new() };
+        run.measure(options.until).await.map(|()| run.figures)
     });
     result.with_context(|| format!("the run failed; {}", nodes.logs()))
 }
@@ -95,14 +107,22 @@ fn patient_client(nodes: &[Addresses]) -> Client {
 }
 
 impl Run<'_> {
-    async fn measure(mut self) -> Result<Vec<(String, f64)>> {
+    async fn measure(&mut self, until: Option<Until>) -> Result<()> {
         self.phase("fill", async |run| run.put_all().await).await?;
-        // The follower is left with a full store, and lacks more entries than the others keep.
+        if until == Some(Until::Fill) {
+            return self.add_maxima(0.0, 0.0);
+        }
+        // The follower is left with a full store and its longest log, and lacks more entries than the others keep.
         let follower = self.follower().await?;
+        self.put_until_checkpoint(follower).await.context("cannot lengthen the log")?;
         let (first_pause, first_peak) = (self.nodes.longest_pause(follower)?, self.nodes.peak_memory(follower)?);
         self.nodes.kill(follower);
         self.phase("overwrite", async |run| run.put_all().await).await?;
         self.phase("catch up", async |run| run.start_again(follower).await).await?;
+        self.add("peak memory after a restart with a long log, MiB", self.nodes.peak_memory(follower)?);
+        if until == Some(Until::CatchUp) {
+            return self.add_maxima(first_pause, first_peak);
+        }
         self.phase("save a snapshot", async |run| run.save_snapshot().await).await?;
         self.phase("count", async |run| run.count().await).await?;
 
@@ -130,7 +150,14 @@ impl Run<'_> {
         self.add("longest pause at a restart of all, milliseconds", self.nodes.highest(Nodes::longest_pause)?);
         self.add("new terms at a restart of all", (self.new_terms().await? - terms) as f64);
         self.add("peak memory of a node, MiB", self.nodes.highest(Nodes::peak_memory)?.max(peak));
-        Ok(self.figures)
+        Ok(())
+    }
+
+    /// Adds the longest pause and the peak memory of the running nodes, or those of a killed one if they are higher.
+    fn add_maxima(&mut self, pause: f64, peak: f64) -> Result<()> {
+        self.add("longest pause, milliseconds", self.nodes.highest(Nodes::longest_pause)?.max(pause));
+        self.add("peak memory of a node, MiB", self.nodes.highest(Nodes::peak_memory)?.max(peak));
+        Ok(())
     }
 
     /// Runs and times a phase. Its line on standard error shows which phase has raised a maximum.
@@ -165,6 +192,27 @@ impl Run<'_> {
             });
         }
         tasks.join_all().await.into_iter().collect()
+    }
+
+    /// Overwrites keys until a node is writing a checkpoint. Its log is then as long as it gets.
+    async fn put_until_checkpoint(&self, index: usize) -> Result<()> {
+        let unfinished = self.nodes.directory.path().join(format!("{index}/node-{}/snapshot.wal.tmp", index + 1));
+        let appears = async {
+            while !unfinished.exists() {
+                sleep(Duration::from_millis(2)).await;
+            }
+        };
+        let writes = async {
+            // Two rounds write more than any checkpoint has.
+            for _ in 0..3 {
+                self.put_all().await?;
+            }
+            bail!("{} has not appeared", unfinished.display())
+        };
+        tokio::select! {
+            () = appears => Ok(()),
+            result = writes => result,
+        }
     }
 
     /// Writes one key, and returns the new revision.
