@@ -320,8 +320,10 @@ impl<S: Service> Driver<S> {
     }
 
     fn screen_and_receive(&mut self, from: NodeId, mut message: S::Message) {
+        // A trace needs the message as it was sent.
+        self.observe(|observer| observer.receiving(from, &message));
         self.tasks.add(self.node.screen(self.time(), from, &mut message));
-        self.receive(from, message);
+        self.input(Input::Receive { from, message });
     }
 
     fn receive(&mut self, from: NodeId, message: S::Message) {
