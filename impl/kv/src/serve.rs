@@ -1,5 +1,6 @@
 //! `serve`: runs a node.
 
+mod allocator;
 pub(crate) mod config;
 pub(crate) mod descriptors;
 mod metrics;
@@ -188,6 +189,7 @@ impl Serve {
         if let Some(address) = self.metrics {
             metrics::start(address, budget.metrics).await?;
         }
+        allocator::start()?;
         reload::start(hangups, &self.certificates, self.roles.clone(), &options)?;
         http::start(&self.http, &mut options, &budget)?;
         let (signal, supervised) = (signal()?, self.supervised);

@@ -36,6 +36,7 @@ mod http_access;
 mod in_doubt;
 mod lock_command;
 mod locks;
+mod memory;
 mod operations;
 mod process;
 mod protocols;

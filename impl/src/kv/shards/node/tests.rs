@@ -34,6 +34,19 @@ fn any_node_serves_all_shards_and_leaders_are_spread() {
 }
 
 #[test]
+fn replicas_apply_their_logs_during_recovery() {
+    let mut cluster = Cluster::new(3, |config| config.control.server.log.limits.message_entries = 2);
+    (0..10).for_each(|round| cluster.write_all(NodeId(0), &round.to_string()));
+    cluster.run_for(Duration::from_secs(2));
+    cluster.ids().into_iter().for_each(|id| cluster.restart(id));
+    for (shard, group) in cluster.up().flat_map(Node::replicas) {
+        let Status { last_index, commit_index, .. } = group.status();
+        assert!(last_index > 10 && last_index - commit_index < 2, "shard {shard}: {commit_index} of {last_index}");
+    }
+    cluster.assert_values(NodeId(1), "9");
+}
+
+#[test]
 fn idle_shards_share_one_bundle_for_each_peer() {
     let mut cluster = Cluster::new(3, |config| config.shards = 32);
     cluster.run_for(Duration::from_secs(2));

@@ -160,8 +160,8 @@ impl<S: System> Process<S> {
     fn handle(&mut self, world: &mut World<S>, serial: u64, event: HostEvent<S::Node>) {
         match event {
             HostEvent::Message(from, mut message) => {
-                self.screen(world, from, &mut message);
                 self.record(|recorder| recorder.receiving(from, &message));
+                self.screen(world, from, &mut message);
                 self.step(world, Input::Receive { from, message });
             }
             // The client sees the version in the handshake, and tries another node.

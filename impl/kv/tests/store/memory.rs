@@ -1,0 +1,28 @@
+//! The memory of a node's process, as Linux reports it.
+
+#![cfg(target_os = "linux")]
+
+use crate::cluster::{address, patient, wait_until};
+use crate::process::{PROGRAM, Process, Shell};
+use proofmark_impl::kv::Client;
+use tokio::process::Command;
+
+#[tokio::test]
+async fn a_node_returns_freed_memory_before_an_allocation_would() {
+    let (at, shell, mut command) = (address(), Shell::new(&[]), Command::new(PROGRAM));
+    // By itself, the allocator now keeps freed memory for a day.
+    command.env("MIMALLOC_PURGE_DELAY", "86400000");
+    let node = shell.start_with(command, &format!("serve --id 1 --peers 1={at}"));
+    let client = Client::new([&at], patient());
+    // That is enough for a checkpoint, whose buffer is freed afterwards.
+    for key in 0..70 {
+        client.put(key.to_string(), vec![1; 1 << 20]).await.unwrap();
+    }
+    wait_until(async || mebibytes(&node, "VmRSS:") + 48 <= mebibytes(&node, "VmHWM:")).await;
+}
+
+fn mebibytes(process: &Process, field: &str) -> u64 {
+    let status = std::fs::read_to_string(format!("/proc/{}/status", process.id())).unwrap();
+    let mut words = status.split_whitespace().skip_while(|word| *word != field);
+    words.nth(1).unwrap().parse::<u64>().unwrap() >> 10
+}
