@@ -84,8 +84,8 @@ impl QuorumClock {
         self.confirmed_at == self.ticked_at && now - self.ticked_at <= 2 * TICK
     }
 
-    /// Returns whether a leader without uncommitted entries must propose a probe. Soon after an outage it probes at each
-    /// tick, since the time between its last commit and the next outage is not counted.
+    /// Returns whether a leader without uncommitted entries must propose a probe. Soon after an outage it probes at
+    /// each tick, since the time between its last commit and the next outage is not counted.
     pub(super) fn needs_probe(&self, now: Time) -> bool {
         let is_unsteady = self.resumed.is_some_and(|resumed| self.confirmed - resumed < UNSTEADY);
         !self.is_idle && (is_unsteady || now - self.confirmed_at >= PROBE_PERIOD)

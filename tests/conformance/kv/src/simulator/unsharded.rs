@@ -31,6 +31,8 @@ pub(super) struct Unsharded<L: Consensus> {
     pub(super) commands: fn(&L) -> Vec<Option<Entry>>,
     pub(super) upgrade: Upgrade,
     load: Load,
+    /// Whether a lease is tested after the run has settled.
+    tests_leases: bool,
     /// The time that clients have to renew the leases of keys after an outage.
     grace: Duration,
     attempt_timeout: Duration,
@@ -65,6 +67,8 @@ impl<L: Consensus + Inspect<Entry>> Unsharded<L> {
         let rng = &mut SimRng::of(plan.seed, "timeouts");
         let system = Self {
             load,
+            // Repeated elections would expose this bug before the faults of a plan do.
+            tests_leases: !planted.0.is(Bug::ExpiredLeaseServed),
             grace: leases::grace(plan.seed, rng),
             attempt_timeout: Duration::from_millis(pick(rng, &[100, 150, 150, 250])),
             compare_disks: (!mutants::is_in_state_machine(planted))
@@ -135,7 +139,9 @@ impl<L: Consensus> System for Unsharded<L> {
     }
 
     fn settled(world: &mut World<Self>) {
-        world.test_leases();
+        if world.system.tests_leases {
+            world.test_leases();
+        }
     }
 
     fn called(world: &mut World<Self>, process: &mut Process<Self>, operation: u64, request: &Request) {
