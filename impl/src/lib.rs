@@ -3,9 +3,12 @@
 //! This crate knows no model. What it must do is stated in the models, and that it does so is checked from
 //! outside, by links that neither side can bend.
 
-// It comes first, so that all other modules see `mutate!`.
+// These come first, so that all other modules see `mutate!` and `tuned!`.
 #[macro_use]
 mod planted;
+#[doc(hidden)]
+#[macro_use]
+pub mod tuning;
 
 #[cfg(feature = "drive")]
 pub mod drive;

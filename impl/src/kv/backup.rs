@@ -121,7 +121,7 @@ impl Backup {
 
 impl Downloads {
     pub(super) fn is_full(&self) -> bool {
-        self.by_id.len() >= DOWNLOADS
+        self.by_id.len() >= tuned!(Downloads, DOWNLOADS)
     }
 
     /// Takes a snapshot, and returns its first part.
@@ -152,7 +152,7 @@ impl Downloads {
 
     /// Drops the snapshots whose clients have gone.
     pub(super) fn expire(&mut self, now: Time) {
-        self.by_id.extract_if(.., |_, download| now - download.used >= IDLE).for_each(discard);
+        self.by_id.extract_if(.., |_, download| now - download.used >= tuned!(DownloadIdle, IDLE)).for_each(discard);
     }
 }
 

@@ -61,7 +61,7 @@ impl Expiry {
             self.seen = renewal;
         }
         if self.queue.len() > 2 * leases.len() {
-            let end = self.queue.range(self.swept..).nth(EXAMINED).copied();
+            let end = self.queue.range(self.swept..).nth(tuned!(ExaminedRenewals, EXAMINED)).copied();
             let range = (Bound::Included(self.swept), end.map_or(Bound::Unbounded, Bound::Excluded));
             for (_, renewal) in self.queue.extract_if(range, |(_, renewal)| leases.renewed_by(*renewal).is_none()) {
                 self.deadlines.remove(&renewal);
@@ -98,14 +98,14 @@ impl Expiry {
             }
             match store.leases.most_keys(id) {
                 keys if keys <= store.step_keys.0 => removed_keys += keys,
-                _ if hidden_leases < HIDDEN_LEASES => hidden_leases += 1,
+                _ if hidden_leases < tuned!(HiddenLeases, HIDDEN_LEASES) => hidden_leases += 1,
                 _ => {
                     waiting.push((now + RETRY, renewal));
                     continue;
                 }
             }
             expired.push(renewal);
-            if expired.len().max(removed_keys) >= BATCH {
+            if expired.len().max(removed_keys) >= tuned!(ExpiredLeases, BATCH) {
                 break;
             }
         }

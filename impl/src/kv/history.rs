@@ -84,7 +84,8 @@ impl History {
             let earlier = if self.deleted.revision == revision { self.deleted.bytes } else { 0 };
             self.deleted = Deleted { revision, bytes: earlier + Size::of(&change).bytes() };
         }
-        let is_huge = self.deleted.revision == revision && self.deleted.bytes > HUGE_BYTES.max(limit / 2);
+        let is_huge =
+            self.deleted.revision == revision && self.deleted.bytes > tuned!(HugeDeletion, HUGE_BYTES).max(limit / 2);
         if is_huge && self.displaced.as_ref().is_none_or(|(last, _)| *last < revision) {
             discard(self.displaced.take());
             self.displaced = Some((revision, Box::new(self.clone())));
@@ -101,7 +102,7 @@ impl History {
 
     fn compact(&mut self, revision: u64, limit: u64) {
         let all = self.changes.weight();
-        for (&(first, _), change) in self.changes.slice(self.compacted.count..BATCH) {
+        for (&(first, _), change) in self.changes.slice(self.compacted.count..tuned!(CompactedChanges, BATCH)) {
             if first >= self.oldest && (first == revision || (all - self.compacted.size).bytes() <= limit) {
                 return;
             }
@@ -171,7 +172,7 @@ impl History {
         // The current revision, the number of events before it, and the size of its events.
         let (mut current, mut before, mut total) = (0, 0, Size::default());
         for (scanned, (&(revision, _), change)) in self.changes.iter_from(&(*start_revision, 0)).enumerate() {
-            if revision > current && (page.is_full() || scanned >= SCAN) {
+            if revision > current && (page.is_full() || scanned >= tuned!(ScannedChanges, SCAN)) {
                 next_revision = revision;
                 break;
             } else if revision > current {
@@ -201,9 +202,9 @@ impl History {
 
     /// Returns whether the next answer to a watch may have many events of one deletion.
     pub(super) fn has_large_deletion(&self, WatchRequest { range, start_revision }: &WatchRequest) -> bool {
-        let is_large = |size: Size| size.keys > LARGE_DELETION;
+        let is_large = |size: Size| size.keys > tuned!(LargeDeletion, LARGE_DELETION);
         let history = self.displaced_at(*start_revision).map_or(self, |(_, displaced)| displaced);
-        history.changes.iter_from(&(*start_revision, 0)).take(SCAN).any(|(_, change)| {
+        history.changes.iter_from(&(*start_revision, 0)).take(tuned!(ScannedChanges, SCAN)).any(|(_, change)| {
                 matches!(change, Change::Delete(keys) if is_large(keys.size()) && is_large(keys.weigh(range)))
             })
     }

@@ -220,7 +220,7 @@ impl Hidden {
 impl Visible<'_> {
     /// Returns the number of keys that are checked one by one, before the rest of a hidden run is skipped by counting.
     fn patience(&self) -> usize {
-        PATIENCE * (1 + self.keyspace.hidden.0.len())
+        tuned!(SkippedKeys, PATIENCE * (1 + self.keyspace.hidden.0.len()))
     }
 
     /// Returns the number of hidden keys at one end. `position` gives the position at a distance from that end.
@@ -232,7 +232,7 @@ impl Visible<'_> {
         while is_hidden(run + step) {
             (run, step) = (run + step, 2 * step);
         }
-        while step > PATIENCE {
+        while step > tuned!(SkippedKeys, PATIENCE) {
             step /= 2;
             run += if is_hidden(run + step) { step } else { 0 };
         }

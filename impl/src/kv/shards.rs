@@ -19,7 +19,7 @@ mod salvage;
 mod transactions;
 mod validate;
 
-pub(super) use backup::split;
+pub use backup::restore;
 pub use bug::Bug;
 pub use bundle::Bundle;
 pub use config::Config;

@@ -82,14 +82,15 @@ impl Sub for Size {
 impl Page {
     /// Returns room for `limit` keys, or for as many as possible if that is 0.
     pub(super) fn new(limit: u64) -> Self {
-        Self { keys: if limit == 0 { PAGE_KEYS } else { limit.min(PAGE_KEYS) }, bytes: PAGE_BYTES }
+        let most = tuned!(PageKeys, PAGE_KEYS);
+        Self { keys: if limit == 0 { most } else { limit.min(most) }, bytes: PAGE_BYTES }
     }
 
     /// Returns the room for one shard's part of a page. Keys are spread evenly, so twice an equal part nearly always
     /// fills the page.
     pub(super) fn share(&self, shards: u16) -> Self {
         let share = |whole: u64, least| whole.min(2 * whole / u64::from(shards.max(1)) + least);
-        Self { keys: share(self.keys, 16), bytes: share(self.bytes, 16 << 10) }
+        Self { keys: share(self.keys, tuned!(ShareKeys, 16)), bytes: share(self.bytes, 16 << 10) }
     }
 
     pub(super) fn is_full(&self) -> bool {

@@ -37,7 +37,7 @@ impl Watches {
     }
 
     pub(super) fn is_full(&self) -> bool {
-        self.len() >= MOST
+        self.len() >= tuned!(Watches, MOST)
     }
 
     pub(super) fn is_empty(&self) -> bool {
@@ -53,7 +53,7 @@ impl Watches {
         now: Time,
         store: &Store,
     ) -> Option<Outcome> {
-        let mut watch = Watch { id, request, with_previous, deadline: now + WAIT };
+        let mut watch = Watch { id, request, with_previous, deadline: now + tuned!(WatchWait, WAIT) };
         if store.history.has_large_deletion(&watch.request) {
             self.large.push_back((watch, store.clone()));
             return None;

@@ -34,7 +34,7 @@ impl<T> Suffix<T> {
             }
         }
         let length = self.items.len();
-        if length + count > self.items.capacity() && length > SHORT {
+        if length + count > self.items.capacity() && length > tuned!(ShortLog, SHORT) {
             self.items.reserve(capacity_for(length) - length);
         }
         &mut self.items
@@ -60,7 +60,7 @@ impl<T> Suffix<T> {
         T: Send + 'static,
     {
         self.removed += count;
-        if self.len() <= SHORT {
+        if self.len() <= tuned!(ShortLog, SHORT) {
             // The log will grow to its old length again.
             let mut rest = Vec::with_capacity(capacity_for(self.items.len()));
             rest.extend(self.items.drain(self.removed..));
@@ -118,7 +118,7 @@ impl<T: fmt::Debug> fmt::Debug for Suffix<T> {
 
 /// Returns the capacity for a log that has reached a length.
 fn capacity_for(length: usize) -> usize {
-    if length <= SHORT { length } else { RESERVED.max(2 * length) }
+    if length <= tuned!(ShortLog, SHORT) { length } else { tuned!(ShortLog, RESERVED).max(2 * length) }
 }
 
 /// The number of items that can be copied without a noticeable pause.

@@ -246,7 +246,7 @@ impl<K: Key, V: Value, W: Weight<V>> Subtree<K, V, W> {
             return;
         }
         let width = children[at].1.width();
-        let fits = |(_, other): &(K, Self)| other.len > 0 && width + other.width() <= MERGED;
+        let fits = |(_, other): &(K, Self)| other.len > 0 && width + other.width() <= roomy_width();
         let neighbours = [at.wrapping_sub(1), at + 1];
         let Some(other) = neighbours.into_iter().find(|&other| children.get(other).is_some_and(fits)) else { return };
         let (_, right) = children.remove(at.max(other));
@@ -308,22 +308,29 @@ fn child_at<K, V, W>(children: &[(K, Subtree<K, V, W>)], mut position: usize) ->
 
 /// Inserts an item. If the node is then full, removes and returns the items of a new right neighbour.
 fn insert_and_split<T>(items: &mut Vec<T>, at: usize, item: T) -> Option<Vec<T>> {
+    let width = tuned!(TreeWidth, WIDTH);
     // Most leases have one key, and doubling would exceed the width.
     if items.len() == items.capacity() {
-        items.reserve_exact(if items.len() < WIDTH / 8 { 1 } else { WIDTH - items.len() });
+        items.reserve_exact(if items.len() < width / 8 { 1 } else { width - items.len() });
     }
     items.insert(at, item);
     // Keys often come in ascending order, and would leave all nodes half empty.
-    let kept = if at == WIDTH - 1 { WIDTH - WIDTH / 4 } else { WIDTH / 2 };
-    (items.len() == WIDTH).then(|| items.split_off(kept))
+    let kept = if at == width - 1 { roomy_width() } else { width / 2 };
+    (items.len() == width).then(|| items.split_off(kept))
+}
+
+/// Returns the greatest width after a merge or a split. It leaves room, so that the next insertion does not split the
+/// node again.
+#[inline]
+fn roomy_width() -> usize {
+    let width = tuned!(TreeWidth, WIDTH);
+    width - width.div_ceil(4)
 }
 
 /// The number of entries or children at which a node is split. Unit tests need deep trees with few entries.
 const WIDTH: usize = if cfg!(test) { 8 } else { 32 };
 /// The length of a long step in a search.
 const STRIDE: usize = WIDTH.isqrt();
-/// The greatest width after a merge. It leaves room, so that the next insertion does not split the node again.
-const MERGED: usize = WIDTH - WIDTH / 4;
 
 #[cfg(test)]
 impl<K: Key, V: Value, W: Weight<V> + PartialEq> Subtree<K, V, W> {

@@ -50,7 +50,7 @@ impl Encoder {
     /// Appends the next bytes, until there are `enough`, the file ends, or a step has done its share of the work.
     pub(super) fn fill(&mut self, bytes: &mut Vec<u8>, enough: usize) {
         let mut work = 0;
-        while bytes.len() < enough && work < STEP_ITEMS && !self.is_done() {
+        while bytes.len() < enough && work < tuned!(EncodedItems, STEP_ITEMS) && !self.is_done() {
             let start = bytes.len();
             self.next = self.write_next(bytes, enough, &mut work);
             let mut hasher = crc32fast::Hasher::new_with_initial(self.checksum);
@@ -115,7 +115,7 @@ impl Encoder {
 /// Appends at least one item, if there is any, and at most a batch. Returns their number.
 fn write_some(bytes: &mut Vec<u8>, items: &mut impl Iterator<Item: Serialize>, enough: usize) -> usize {
     let mut count = 0;
-    for item in items.take(BATCH_ITEMS) {
+    for item in items.take(tuned!(EncodedBatch, BATCH_ITEMS)) {
         write(bytes, &item);
         count += 1;
         if bytes.len() >= enough {

@@ -2,13 +2,12 @@
 
 use super::{Prepared, ServeError, ServeOptions, run_service};
 use crate::drive::Identity;
-use crate::kv::backup::warn_if_over_quota;
-use crate::kv::shards::{self, MAX_SHARDS, Shard};
-use crate::kv::{Backup, Entry, Protocol};
+use crate::kv::shards::{self, MAX_SHARDS};
+use crate::kv::{Entry, Protocol};
 use crate::raft::Raft;
 
 pub(super) async fn run(prepared: Prepared) -> Result<(), ServeError> {
-    run_service::<shards::Node>(prepared, config, restore, None).await
+    run_service::<shards::Node>(prepared, config, shards::restore, None).await
 }
 
 /// Returns the number of shards in the name of a protocol.
@@ -80,22 +79,6 @@ fn config(options: &ServeOptions, identity: &Identity) -> shards::Config {
     config.moves = options.moves.map_or(config.moves, usize::from);
     (config.remove_dead_after, config.planted) = (options.remove_dead_after, options.planted_in_shards);
     config
-}
-
-/// A running shard can exceed its quota, so a file that keeps its number of shards opens at any size. With another
-/// number, the quota guards against shards that are larger than any that the cluster has held.
-fn restore(config: &shards::Config, backup: Backup) -> Result<Vec<shards::Record>, String> {
-    let (quota, parts, is_sharded) = (config.control.limits.quota_bytes, backup.parts, backup.is_sharded);
-    let limit = if parts == usize::from(config.shards) { u64::MAX } else { quota };
-    let (control, stores) = shards::split(backup, config.shards, limit).map_err(|problem| {
-        // A file with shards has no leases, so the problem is the quota.
-        if is_sharded { format!("{problem}, or --shards {parts} as in the snapshot") } else { problem }
-    })?;
-    for (shard, store) in stores.iter().enumerate() {
-        warn_if_over_quota(format_args!("shard {shard}"), store, quota);
-    }
-    let shards: Vec<_> = stores.into_iter().map(Shard::from).collect();
-    Ok(shards::Node::first_records(config, &shards, Some(control)))
 }
 
 const PREFIX: &str = "raft-shards-";

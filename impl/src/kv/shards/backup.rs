@@ -9,9 +9,9 @@ mod pins;
 mod tests;
 
 use super::bundle::{Item, Step};
-use super::{AttemptId, ShardId, shard_of};
+use super::{AttemptId, Config, Node, Record, Shard, ShardId, shard_of};
 use crate::kv::backup::sharded::{Chunk, Writer, store_of};
-use crate::kv::backup::{DOWNLOADS, IDLE, PART_BYTES};
+use crate::kv::backup::{DOWNLOADS, IDLE, PART_BYTES, warn_if_over_quota};
 use crate::kv::{Backup, Outcome, Rejection, Response, SnapshotResponse, Store};
 use crate::locks::service::Locks;
 use crate::replicated::{self, Bytes};
@@ -82,7 +82,7 @@ struct Download {
     ///
     /// Invariant: one waits only while the buffer is empty and there is a next chunk.
     waiting: Option<u64>,
-    /// The time of the latest request.
+    /// The time of the latest request that did not repeat a waiting one.
     used: Time,
     /// The time of the latest reminder to the other nodes.
     reminded: Time,
@@ -118,7 +118,7 @@ impl Backups {
             used: now,
             reminded: now,
         };
-        if self.downloads.len() >= DOWNLOADS {
+        if self.downloads.len() >= tuned!(Downloads, DOWNLOADS) {
             download.broadcast(&Body::Release, &mut outputs);
             outputs.replies.push(replicated::Response::Busy { id });
             return outputs;
@@ -142,9 +142,10 @@ impl Backups {
         };
         download.buffer.drain(..(offset - download.offset) as usize);
         download.offset = offset;
-        download.used = now;
-        if let Some(id) = download.waiting.replace(id) {
-            outputs.replies.push(replicated::Response::Busy { id });
+        // A repetition does not count as a use, or the download would wait forever for a node that is gone.
+        match download.waiting.replace(id) {
+            Some(id) => outputs.replies.push(replicated::Response::Busy { id }),
+            None => download.used = now,
         }
         self.reply_or_fetch(snapshot, &mut outputs);
         outputs
@@ -155,7 +156,8 @@ impl Backups {
         match body {
             Body::Fetch(position) => {
                 let store = self.pins.keep(now, attempt).and_then(|stores| stores.get(&position.shard));
-                let chunk = store.map(|store| Chunk::read(store, position.key.clone(), PART_BYTES as u64));
+                let chunk =
+                    store.map(|store| Chunk::read(store, position.key.clone(), tuned!(ChunkBytes, PART_BYTES) as u64));
                 outputs.messages.push((from, Message { attempt, body: Body::Fetched(position, chunk) }));
             }
             Body::Fetched(position, chunk) => self.handle_chunk(attempt, &position, chunk, &mut outputs),
@@ -169,10 +171,14 @@ impl Backups {
     pub(super) fn tick(&mut self, now: Time) -> Outputs {
         let mut outputs = Outputs::default();
         self.pins.expire(now);
-        for (_, download) in self.downloads.extract_if(.., |_, download| now - download.used >= IDLE) {
+        for (_, download) in
+            self.downloads.extract_if(.., |_, download| now - download.used >= tuned!(DownloadIdle, IDLE))
+        {
             download.end(&mut outputs);
         }
-        for download in self.downloads.values_mut().filter(|download| now - download.reminded >= REMINDER) {
+        for download in
+            self.downloads.values_mut().filter(|download| now - download.reminded >= tuned!(DownloadReminder, REMINDER))
+        {
             download.reminded = now;
             download.broadcast(&Body::Keep, &mut outputs);
             download.fetch(&mut outputs);
@@ -219,7 +225,7 @@ impl Backups {
         if download.buffer.is_empty() && download.next.is_some() {
             return download.fetch(outputs);
         }
-        let (part, rest) = download.buffer.split_at(download.buffer.len().min(PART_BYTES));
+        let (part, rest) = download.buffer.split_at(download.buffer.len().min(tuned!(ChunkBytes, PART_BYTES)));
         let remaining_bytes = rest.len() as u64 + u64::from(download.next.is_some());
         let part = SnapshotResponse { id: snapshot, blob: Bytes::copy_from_slice(part), remaining_bytes };
         if let Some(id) = download.waiting.take() {
@@ -285,12 +291,33 @@ impl Download {
     }
 }
 
+/// Returns the first records of a founder whose cluster begins with a backup.
+///
+/// A running shard can exceed its quota, so a file that keeps its number of shards opens at any size. With another
+/// number, the quota guards against shards that are larger than any that the cluster has held.
+///
+/// # Errors
+/// If the backup does not fit into a cluster with this configuration.
+pub fn restore(config: &Config, backup: Backup) -> Result<Vec<Record>, String> {
+    let (quota, parts, is_sharded) = (config.control.limits.quota_bytes, backup.parts, backup.is_sharded);
+    let limit = if parts == usize::from(config.shards) { u64::MAX } else { quota };
+    let (control, stores) = split(backup, config.shards, limit).map_err(|problem| {
+        // A file with shards has no leases, so the problem is the quota.
+        if is_sharded { format!("{problem}, or --shards {parts} as in the snapshot") } else { problem }
+    })?;
+    for (shard, store) in stores.iter().enumerate() {
+        warn_if_over_quota(format_args!("shard {shard}"), store, quota);
+    }
+    let shards: Vec<_> = stores.into_iter().map(Shard::from).collect();
+    Ok(Node::first_records(config, &shards, Some(control)))
+}
+
 /// Returns the first stores of the control group and of each shard. All shards begin at the revision of the file, so no
 /// key has a later one.
 ///
 /// # Errors
 /// If the file has leases, or a shard would exceed the quota.
-pub(in crate::kv) fn split(backup: Backup, shards: u16, quota_bytes: u64) -> Result<(Store, Vec<Store>), String> {
+pub(super) fn split(backup: Backup, shards: u16, quota_bytes: u64) -> Result<(Store, Vec<Store>), String> {
     if let leases @ 1.. = backup.store.leases.len() {
         return Err(format!(
             "a sharded store has no leases, but the snapshot has {leases}; revoke them or let them expire, and save \

@@ -65,4 +65,6 @@ pub enum Bug {
     AsksUnavailableShards,
     /// A gateway that has read a false comparison answers at once, without recording that in the client's session.
     FailsOutsideSession,
+    /// The ring names the nodes by their ranks among the members, so a removal moves the replicas of all later ones.
+    RingOfRanks,
 }

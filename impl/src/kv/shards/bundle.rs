@@ -190,7 +190,7 @@ fn split(mut items: Vec<Item>) -> impl Iterator<Item = Vec<Item>> {
         let mut bytes = if others.is_empty() { 0 } else { size(first) };
         let fits = |item: &&Item| {
             bytes += size(item);
-            bytes <= BUNDLE_BYTES && !item.ends_snapshot()
+            bytes <= tuned!(BundleBytes, BUNDLE_BYTES) && !item.ends_snapshot()
         };
         let count = 1 + others.iter().take_while(fits).count();
         let rest = items.split_off(count);

@@ -1,7 +1,7 @@
 //! The configuration of a node, and the settings of its groups that follow from it.
 
 use super::Bug;
-use super::placement::{REPLICAS, ReplicaId};
+use super::placement::{Domains, REPLICAS, ReplicaId, targets};
 use crate::kv::{self, Limits};
 use crate::{Planted, raft, replicated};
 use proofmark_core::NodeId;
@@ -51,6 +51,13 @@ impl Config {
         Self { control, shards, domain: None, moves: 2, remove_dead_after: None, planted: Planted::none() }
     }
 
+    /// Returns the nodes to which this one would move the replicas of each shard, given the failure domain of each
+    /// member. That is empty if the member is a domain of its own.
+    #[cfg(feature = "mutants")]
+    pub fn targets(&self, members: &Domains) -> Vec<Vec<NodeId>> {
+        Settings::new(self).targets(members)
+    }
+
     /// Returns the configuration of the control group. The user's limits must not keep the placement from changing.
     pub(super) fn of_control_group(&self) -> kv::Config<raft::Config> {
         kv::Config { limits: Limits { history_bytes: 0, ..Limits::default() }, ..self.control.clone() }
@@ -97,6 +104,12 @@ impl Settings {
         replicated::Config { id, log, snapshot_every: self.snapshot_every }
     }
 
+    /// Returns the nodes that should have the replicas of each shard.
+    pub(super) fn targets(&self, members: &Domains) -> Vec<Vec<NodeId>> {
+        mutate!(self, RingOfRanks => return targets_by_rank(members, self.shards));
+        targets(members, self.shards)
+    }
+
     /// Returns the time between two ticks, which is that between two heartbeats.
     pub(super) fn tick(&self) -> Duration {
         self.log.heartbeat.least
@@ -116,6 +129,13 @@ impl Settings {
     pub(super) fn election_ticks(&self) -> u64 {
         self.ticks(self.election_timeout())
     }
+}
+
+/// Code that only planted bugs call.
+fn targets_by_rank(members: &Domains, shards: u16) -> Vec<Vec<NodeId>> {
+    let nodes: Vec<_> = members.keys().copied().collect();
+    let ranks = (0..).map(NodeId).zip(members.values().cloned()).collect();
+    targets(&ranks, shards).iter().map(|ranks| ranks.iter().map(|rank| nodes[rank.index()]).collect()).collect()
 }
 
 /// The least share of a limit on entries that a shard gets, so that one busy shard among many still works in batches.

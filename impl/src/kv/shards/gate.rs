@@ -53,12 +53,12 @@ impl Gate {
         if self.held.iter().any(|held| held.origin == origin) {
             return false;
         }
-        if self.held.len() >= MOST_HELD {
+        if self.held.len() >= tuned!(HeldRequests, MOST_HELD) {
             step.send(origin.node, Item::Answer { id: origin.id, answer: Answer::Busy });
             return false;
         }
         ask(&mut self.asked, &silent, placement, step);
-        let deadline = step.ticks + step.settings.ticks(PATIENCE);
+        let deadline = step.ticks + step.settings.ticks(tuned!(GatePatience, PATIENCE));
         self.held.push(Held { coordinator, origin, call: call.clone(), silent, deadline });
         false
     }

@@ -54,7 +54,7 @@ impl Gateway {
     }
 
     pub(super) fn start(&mut self, id: u64, target: Target, call: Call, step: &mut Step) {
-        if self.len() >= MOST_CALLS {
+        if self.len() >= tuned!(GatewayCalls, MOST_CALLS) {
             step.reply(Response::Busy { id });
         } else if matches!(*call.request, Request::Txn(_)) && !is_local(&call.request, step.settings.shards) {
             let next = self.rivals.admit(id, call, step);
@@ -79,7 +79,7 @@ impl Gateway {
 
     fn forward(&mut self, id: u64, target: Target, call: Call, spans_shards: bool, step: &mut Step) {
         let repeat_at = step.now + retransmission_delay(&call);
-        let deadline = step.now + TIMEOUT;
+        let deadline = step.now + tuned!(GatewayTimeout, TIMEOUT);
         self.send(target, Item::Forward { to: target, id, call: call.clone() }, step);
         self.calls.insert(id, Pending { target, call, spans_shards, is_repeated: false, repeat_at, deadline });
     }
@@ -211,7 +211,7 @@ impl Gateway {
 fn retransmission_delay(call: &Call) -> Duration {
     match *call.request {
         Request::Watch(_) | Request::WatchWithPrevious(_) => REPEAT + watches::WAIT,
-        _ => REPEAT,
+        _ => tuned!(GatewayRepeat, REPEAT),
     }
 }
 

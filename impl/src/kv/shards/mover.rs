@@ -5,7 +5,7 @@
 
 use super::ShardId;
 use super::config::Settings;
-use super::placement::{Domains, Placement, REPLICAS, Replicas, has_majority, targets};
+use super::placement::{Domains, Placement, REPLICAS, Replicas, has_majority};
 use crate::kv::{
     Compare, CompareResult, CompareTarget, KeyRange, Outcome, PutRequest, Rejection, Request, RequestOp, Response,
     Role, Store, TxnRequest,
@@ -73,7 +73,7 @@ impl Mover {
         let ring: Option<Domains> = staying.iter().map(|node| Some((*node, next.domains[node].clone()?))).collect();
         if let Some(ring) = ring {
             if self.ring != ring {
-                self.targets = targets(&ring, settings.shards);
+                self.targets = settings.targets(&ring);
                 self.ring = ring;
             }
             // A move that waits for a dead node copies nothing, and must not hold up the repair of other shards.

@@ -102,7 +102,7 @@ impl Rivals {
     }
 
     fn offer(&mut self, id: u64, call: Call, turns: u8, deadline: u64) -> Option<Next> {
-        let may_wait = turns < MOST_TURNS && self.waiters.len() < MOST_WAITERS;
+        let may_wait = turns < MOST_TURNS && self.waiters.len() < tuned!(RivalWaiters, MOST_WAITERS);
         let Some((key, rival)) = self.rival_of(&call.request).filter(|_| may_wait) else {
             return Some(self.forward(id, call));
         };

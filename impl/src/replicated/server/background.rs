@@ -130,7 +130,7 @@ impl<L: ReplicatedLog<ProposalOf<S>>, S: StateMachine + Default> Server<L, S> {
         let Status { last_index, commit_index, .. } = self.log.status();
         let Some((snapshots, storage)) = self.snapshots() else { return };
         snapshots.stored_commit = commit_index;
-        if memory::<L>(storage, storage.current().0, last_index) >= TRIM_BYTES {
+        if memory::<L>(storage, storage.current().0, last_index) >= tuned!(TrimBytes, TRIM_BYTES) {
             snapshots.backlog = last_index;
         }
     }
@@ -140,7 +140,7 @@ impl<L: ReplicatedLog<ProposalOf<S>>, S: StateMachine + Default> Server<L, S> {
     pub(super) fn trim_backlog(&mut self, effects: &mut Effects<Self>) {
         let (saved, applied) = (self.saved, self.applied);
         let Some((snapshots, storage)) = self.snapshots() else { return };
-        if !snapshots.keeps_log && memory::<L>(storage, saved, applied) >= TRIM_BYTES {
+        if !snapshots.keeps_log && memory::<L>(storage, saved, applied) >= tuned!(TrimBytes, TRIM_BYTES) {
             // A compaction does not read the clock.
             self.trim(Time::default(), effects);
         }
@@ -199,7 +199,8 @@ impl<L: ReplicatedLog<ProposalOf<S>>, S: StateMachine + Default> Server<L, S> {
             effects.push_record(record);
         }
         snapshots.update_receivers::<L>(now, &status, storage);
-        let has_grown = memory::<L>(storage, saved, applied) >= TRIM_BYTES || applied - saved >= TRIM_ENTRIES;
+        let has_grown = memory::<L>(storage, saved, applied) >= tuned!(TrimBytes, TRIM_BYTES)
+            || applied - saved >= tuned!(TrimEntries, TRIM_ENTRIES);
         if !snapshots.keeps_log && has_grown {
             self.trim(now, effects);
         }
@@ -400,16 +401,18 @@ impl<S: StateMachine> Snapshots<S> {
     fn update_receivers<L: Core>(&mut self, now: Time, status: &Status, storage: &Storage<L>) {
         let (start, commit) = (storage.current().0, status.commit_index);
         // A follower is silent while it writes the snapshot.
-        let patience = PATIENCE + Duration::from_secs(self.encoded_bytes / SLOW_DISK_BYTES);
+        let patience = tuned!(FollowerPatience, PATIENCE) + Duration::from_secs(self.encoded_bytes / SLOW_DISK_BYTES);
         self.receivers.retain(|id, receiver| {
             let Some(&matched) = status.match_index.get(id) else { return false };
             if matched > receiver.matched {
                 *receiver = Receiver { active: now, matched };
             }
-            now - receiver.active < patience && (matched < start || memory::<L>(storage, matched, commit) >= TRIM_BYTES)
+            now - receiver.active < patience
+                && (matched < start || memory::<L>(storage, matched, commit) >= tuned!(TrimBytes, TRIM_BYTES))
         });
         // A log that outgrows the snapshot is not worth sending after it.
-        let fits = self.is_encoding || memory::<L>(storage, start, commit) < self.encoded_bytes + SLACK_BYTES;
+        let fits = self.is_encoding
+            || memory::<L>(storage, start, commit) < self.encoded_bytes + tuned!(LogSlack, SLACK_BYTES);
         self.keeps_log = !self.receivers.is_empty() && fits;
     }
 }

@@ -18,6 +18,8 @@ pub(crate) struct Recording {
     pub(crate) trace: String,
     /// The specification at the start, with the founders and the quota.
     pub(crate) initial: State,
+    /// The limits that decide the answers of a store with shards.
+    pub(crate) shards: crate::shards::Limits,
     pub(crate) operations: Vec<Operation>,
     pub(crate) locks: History,
     /// The settings, the injected faults and the output of the nodes, for people.

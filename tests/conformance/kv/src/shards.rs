@@ -5,6 +5,8 @@
 pub(crate) mod clients;
 pub(crate) mod history;
 pub(crate) mod operator;
+pub(crate) mod outage;
+pub(crate) mod watcher;
 
 use proofmark_impl::kv::KeyRange;
 use proofmark_impl::replicated::Bytes;
@@ -19,6 +21,26 @@ pub(crate) enum Family {
     Accounts,
     /// Registers, which are also written without a read, and deleted.
     Registers,
+}
+
+/// The limits of a run that decide answers.
+#[derive(Clone, Copy, Debug)]
+pub(crate) struct Limits {
+    pub(crate) shards: u16,
+    /// The quota of each shard.
+    pub(crate) quota: u64,
+    /// The number of keys in a full answer.
+    pub(crate) page_keys: u64,
+    /// The number of keys that a shard returns beyond twice its equal part of those.
+    pub(crate) share_keys: u64,
+    /// Whether a shard has no room for the sessions of all clients.
+    pub(crate) ends_sessions: bool,
+}
+
+impl Default for Limits {
+    fn default() -> Self {
+        Self { shards: 1, quota: u64::MAX, page_keys: 1_000, share_keys: 16, ends_sessions: false }
+    }
 }
 
 impl Family {

@@ -12,11 +12,12 @@ mod random;
 mod settings;
 mod sharded;
 mod shrink;
+mod tuning;
 mod unsharded;
 mod upgrade;
 mod world;
 
-pub(crate) use sharded::{AGREEMENT, CHECKPOINTS};
+pub(crate) use sharded::{AGREEMENT, CHECKPOINTS, FEW_MOVES, ISOLATION};
 pub(crate) use upgrade::{NO_EARLY_USE, NO_NEEDLESS_REFUSAL};
 
 use crate::history::LAST_VOTER;
@@ -162,8 +163,9 @@ fn run(faults: &proofmark_scenario::Plan, Part { protocol, load, plan, .. }: &Pa
 
 const SEEDS: &str = "all seeds";
 /// The events that must occur with the clients of the store.
-const OF_STORE: [&str; 7] = [
+const OF_STORE: [&str; 8] = [
     LAST_VOTER,
+    hosts::RECOVERED_CHECKPOINT,
     clients::LONG_DOWNLOAD,
     hosts::OVERTAKEN_CHECKPOINT,
     hosts::INSTALLED_SNAPSHOT,
@@ -172,8 +174,14 @@ const OF_STORE: [&str; 7] = [
     clients::URLS,
 ];
 /// The same for the sharded store, besides those of its transactions and moves.
-const OF_SHARDS: [&str; 4] =
-    [clients::LONG_DOWNLOAD, hosts::OVERTAKEN_CHECKPOINT, hosts::DECODED_SNAPSHOT, faults::LOSS];
+const OF_SHARDS: [&str; 6] = [
+    clients::LONG_DOWNLOAD,
+    clients::ENDED_SESSION,
+    hosts::RECOVERED_CHECKPOINT,
+    hosts::OVERTAKEN_CHECKPOINT,
+    hosts::DECODED_SNAPSHOT,
+    faults::LOSS,
+];
 const FAULTS: [Fault; 7] = [
     Fault::Loss,
     Fault::Duplication,

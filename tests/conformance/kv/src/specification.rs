@@ -40,6 +40,8 @@ pub(crate) struct State {
     granted: Vec<u64>,
     members: Arc<Members>,
     quota: u64,
+    /// The number of keys in a full answer to a range, or to all ranges of a `Txn`.
+    pub(crate) page_keys: usize,
 }
 
 /// A lease. Its keys are those that name it.
@@ -53,7 +55,8 @@ pub(crate) struct Lease {
 impl State {
     pub(crate) fn new(founders: &BTreeMap<NodeId, String>, quota: u64) -> Self {
         let (events, previous, keys, leases, granted) = Default::default();
-        Self { revision: 1, events, previous, keys, leases, granted, members: Arc::new(Members::new(founders)), quota }
+        let members = Arc::new(Members::new(founders));
+        Self { revision: 1, events, previous, keys, leases, granted, members, quota, page_keys: 1_000 }
     }
 
     /// Executes a request, and returns the next state with the answer. Where the store has a choice, it takes that of
@@ -70,6 +73,7 @@ impl State {
     fn read(&self, request: &RangeRequest) -> RangeResponse {
         let (mut kvs, revision) = (self.select(&request.range), self.revision);
         let all = kvs.len();
+        kvs.truncate(self.page_keys);
         if request.limit > 0 {
             kvs.truncate(request.limit as usize);
         }
@@ -185,9 +189,16 @@ impl State {
         let puts = operations.iter().filter_map(|op| if let RequestOp::Put(put) = op { Some(put) } else { None });
         self.admit(&puts.collect::<Vec<_>>())?;
         let mut responses = Vec::new();
+        let mut room = self.page_keys;
         for operation in operations {
             responses.push(match operation {
-                RequestOp::Range(range) => ResponseOp::Range { kvs: self.select(range), more: false },
+                RequestOp::Range(range) => {
+                    let mut kvs = self.select(range);
+                    let more = kvs.len() > room;
+                    kvs.truncate(room);
+                    room -= kvs.len();
+                    ResponseOp::Range { kvs, more }
+                }
                 RequestOp::Put(put) => {
                     self.put(put);
                     ResponseOp::Put

@@ -28,7 +28,7 @@ impl Pins {
         let pinned = self.0.entry(attempt).or_default();
         pinned.stores.entry(shard).or_insert(store);
         pinned.used = now;
-        if self.0.len() > ATTEMPTS
+        if self.0.len() > tuned!(Pins, ATTEMPTS)
             && let Some((&least, _)) = self.0.iter().min_by_key(|(_, pinned)| (pinned.is_wanted, pinned.used))
         {
             self.remove(least);
@@ -52,7 +52,7 @@ impl Pins {
     }
 
     pub(super) fn expire(&mut self, now: Time) {
-        self.0.extract_if(.., |_, pinned| now - pinned.used >= IDLE).for_each(discard);
+        self.0.extract_if(.., |_, pinned| now - pinned.used >= tuned!(PinIdle, IDLE)).for_each(discard);
     }
 }
 

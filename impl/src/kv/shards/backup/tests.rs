@@ -140,6 +140,19 @@ fn a_lost_clone_or_a_wrong_offset_is_not_found() {
 }
 
 #[test]
+fn a_download_from_a_node_that_is_gone_ends_although_the_client_repeats_its_request() {
+    let (control, shards) = stores(2, 5, 2);
+    let mut cluster = Cluster::start(0, &control, &shards);
+    let Ok(Response::Snapshot(header)) = cluster.answer() else { panic!() };
+    let begin = cluster.now;
+    for (id, now) in [(2, begin), (3, begin + IDLE / 2)] {
+        cluster.step(0, |node| node.part(now, id, 1, header.blob.len() as u64));
+    }
+    cluster.step(0, |node| node.tick(begin + IDLE));
+    assert_eq!(cluster.replies, [replicated::Response::Busy { id: 2 }, not_found(3)]);
+}
+
+#[test]
 fn aborted_attempts_do_not_displace_the_clones_of_a_download() {
     let mut pins = Pins::default();
     let now = Time::default();

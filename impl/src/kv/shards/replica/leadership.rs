@@ -162,7 +162,8 @@ impl Leadership {
 
     /// Keeps an operation for which the log had no room, unless too many wait already. Returns whether it does.
     fn postpone(&mut self, id: u64) -> bool {
-        let has_room = self.postponed.len() < MOST_POSTPONED && self.postponed_bytes < MOST_POSTPONED_BYTES;
+        let has_room =
+            self.postponed.len() < tuned!(Postponed, MOST_POSTPONED) && self.postponed_bytes < MOST_POSTPONED_BYTES;
         if !has_room {
             return false;
         }
@@ -286,10 +287,14 @@ impl Replica {
                 None => self.change_members(step),
             }
         }
-        if age.is_multiple_of(REPEAT_TICKS) {
+        if age.is_multiple_of(tuned!(RepeatTicks, REPEAT_TICKS)) {
             self.with_leader(step, Leader::repeat);
         }
-        if age > 0 && age.is_multiple_of(step.settings.ticks(EXPIRE).max(3 * REPEAT_TICKS)) {
+        if age > 0
+            && age.is_multiple_of(
+                step.settings.ticks(tuned!(AttemptExpiry, EXPIRE)).max(3 * tuned!(RepeatTicks, REPEAT_TICKS)),
+            )
+        {
             self.with_leader(step, Leader::expire);
         }
         self.end_step(step);

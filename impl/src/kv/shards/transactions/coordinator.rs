@@ -77,7 +77,7 @@ impl Coordinator {
         };
         if let Some(running) = self.attempts.values_mut().find(is_same) {
             running.origin = origin;
-        } else if self.attempts.len() >= MOST_ATTEMPTS {
+        } else if self.attempts.len() >= tuned!(Attempts, MOST_ATTEMPTS) {
             actions.answers.push((origin, Answer::Busy));
         } else {
             let parts = if unavailable.is_some() { Parts::new() } else { split(&call.request, self.config.shards) };

@@ -41,7 +41,7 @@ impl Queue {
     pub(super) fn enqueue(&mut self, operation: &Operation) -> bool {
         match self.position(operation) {
             Some(position) => self.0[position].is_running = false,
-            None if self.0.len() >= MOST_WAITERS => return false,
+            None if self.0.len() >= tuned!(Waiters, MOST_WAITERS) => return false,
             None => self.0.push(Waiter { operation: operation.clone(), is_running: false, is_wanted: true }),
         }
         true

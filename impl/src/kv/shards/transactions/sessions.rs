@@ -56,7 +56,7 @@ impl Sessions {
             self.bytes -= size(&old.outcome);
             self.order.remove(&old.position);
         }
-        while (self.last.len() > MOST_SESSIONS || self.bytes > MOST_BYTES)
+        while (self.last.len() > tuned!(ShardSessions, MOST_SESSIONS) || self.bytes > MOST_BYTES)
             && let Some((_, idle)) = self.order.pop_first()
         {
             self.bytes -= self.last.remove(&idle).map_or(0, |last| size(&last.outcome));

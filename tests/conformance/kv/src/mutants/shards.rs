@@ -3,7 +3,7 @@
 //! `mutants distributed-transactions` plants the other bugs of transactions, and a test of the node `RefusesAfterSend`.
 
 use crate::shards::history::{ACCOUNTS, ANSWERS, BACKUPS, LISTS, REGISTERS};
-use crate::simulator::{AGREEMENT, CHECKPOINTS};
+use crate::simulator::{AGREEMENT, CHECKPOINTS, FEW_MOVES, ISOLATION};
 use crate::workload::PROGRESS;
 use proofmark_conform::links::{CodeMutant, Link};
 use proofmark_impl::kv::shards::Bug;
@@ -54,4 +54,10 @@ pub(crate) const OF_SHARDS: &[CodeMutant<Bug>] = &[
     CodeMutant::new("reads-at-any-replica", Bug::ReadsAtAnyReplica)
         .killed_by(&[(Link::L5, LISTS)])
         .lesson("The replica at the client's node may be behind."),
+    CodeMutant::new("asks-unavailable-shards", Bug::AsksUnavailableShards)
+        .killed_by(&[(Link::L5, ISOLATION)])
+        .lesson("A request that can only abort keeps its locks in the healthy shards until it does."),
+    CodeMutant::new("ring-of-ranks", Bug::RingOfRanks)
+        .killed_by(&[(Link::L5, FEW_MOVES)])
+        .lesson("A placement can be even and safe, and still move most replicas when one node leaves."),
 ];

@@ -5,8 +5,8 @@ use crate::recording::Operation;
 use crate::workload::{Workload, below, millis, pick};
 use proofmark_conform::sim::SimRng;
 use proofmark_impl::kv::{
-    Compare, CompareResult, CompareTarget, KeyRange, KeyValue, PutRequest, RangeRequest, Request, RequestOp, Response,
-    ResponseOp, TxnRequest,
+    Compare, CompareResult, CompareTarget, KeyRange, KeyValue, PutRequest, RangeRequest, Rejection, Request, RequestOp,
+    Response, ResponseOp, TxnRequest,
 };
 use std::cell::Cell;
 use std::rc::Rc;
@@ -81,9 +81,10 @@ struct Shared {
 impl Workload for Client {
     fn next(&mut self, last: Option<&Operation>, faults_are_over: bool) -> Option<(Duration, Request)> {
         let response = last.and_then(Operation::response);
+        let is_over_quota = matches!(last.and_then(Operation::outcome), Some(Err(Rejection::QuotaExceeded(_))));
         match self.phase {
             Phase::Faults if faults_are_over => self.phase = Phase::Waiting,
-            Phase::Waiting if response.is_some() => {
+            Phase::Waiting if response.is_some() || is_over_quota => {
                 self.phase = Phase::Recovered;
                 self.shared.waiting.update(|waiting| waiting - 1);
             }
@@ -174,6 +175,10 @@ impl Client {
                 txn.success.push(RequestOp::Put(put(family, number, &value)));
             }
         }
+        // A gateway may answer a transaction without locks if a false comparison leaves nothing to do.
+        if self.rng.per_mille(500) {
+            txn.failure.clear();
+        }
         // The range has keys that do not exist yet, which another transaction may create.
         if family == Family::Lists && self.rng.per_mille(200) {
             txn.success.push(RequestOp::Range(family.range(keys[0]..keys[0] + KEYS)));
@@ -225,7 +230,7 @@ fn put(family: Family, number: i64, value: &[i64]) -> PutRequest {
 }
 
 /// Returns all keys in the answer to a read.
-fn keys_of(response: &Response) -> Vec<Arc<KeyValue>> {
+pub(super) fn keys_of(response: &Response) -> Vec<Arc<KeyValue>> {
     let of_op = |op: &ResponseOp| if let ResponseOp::Range { kvs, .. } = op { kvs.clone() } else { Vec::new() };
     match response {
         Response::Range(range) => range.kvs.clone(),

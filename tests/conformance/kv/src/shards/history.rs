@@ -3,6 +3,9 @@
 mod steps;
 #[cfg(test)]
 mod tests;
+mod watches;
+
+pub(crate) use steps::keys_in_backup;
 
 use super::{Family, KEYS, OPENING_BALANCE};
 use crate::recording::{Operation, Recording, violation};
@@ -23,13 +26,15 @@ pub(crate) fn check(recording: &Recording, evidence: Option<&str>) -> Result<Con
     let (keys, mut violations) = (steps::keys(operations), Vec::new());
     let mut effects = Vec::new();
     for (index, operation) in operations.iter().enumerate() {
-        match steps::effect(operation, &keys) {
+        match steps::effect(operation, &keys, &recording.shards) {
             Ok(effect) => effects.push((index, effect)),
             Err(problem) => violations.push(violation(ANSWERS, format_args!("{operation}: {problem}"))),
         }
     }
     // Without the effect of an operation, the checkers would blame others.
     let families = if violations.is_empty() { &Family::ALL[..] } else { &[] };
+    let wrong_watch = violations.is_empty().then(|| watches::check(operations, &effects).err()).flatten();
+    violations.extend(wrong_watch.map(|observed| violation(WATCHES, observed)));
     let matters = |family: &&Family| evidence.is_none_or(|evidence| [BACKUPS, property(**family)].contains(&evidence));
     for family in families.iter().filter(matters) {
         let result = judge(*family, operations, effects.iter())?;
@@ -143,6 +148,7 @@ pub(crate) const LISTS: &str = "list-append is strictly serializable";
 pub(crate) const ACCOUNTS: &str = "the bank keeps its total";
 pub(crate) const REGISTERS: &str = "registers are linearizable together";
 pub(crate) const BACKUPS: &str = "a backup holds the store at one moment";
+const WATCHES: &str = "a watch has each change of its key";
 pub(crate) const ANSWERS: &str = "each answer fits its request";
 
 /// The kinds of operation that a suite must have.

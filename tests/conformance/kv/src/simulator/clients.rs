@@ -103,6 +103,9 @@ impl<S: System> World<S> {
                 Reply::Done { output: Err(Rejection::NotUpgraded(_)), .. } if client.in_doubt > 0 => {
                     self.retry(index, None, BACKOFF);
                 }
+                Reply::Done { output: Err(Rejection::SessionExpired), .. } if self.recording.shards.ends_sessions => {
+                    self.replace_session(index);
+                }
                 Reply::Done { output, .. } => self.take_answer(index, from, output),
                 _ if client.in_doubt == 0
                     && client.workload.accepts_refusal()
@@ -121,6 +124,17 @@ impl<S: System> World<S> {
             },
             _ => {}
         }
+    }
+
+    /// Gives up a write whose session has ended, and opens another. Only an earlier copy can have taken effect.
+    fn replace_session(&mut self, index: usize) {
+        let client = &mut self.clients[index];
+        if let Some(operation) = client.operation.take().filter(|_| client.in_doubt == 1) {
+            self.recording.operations[operation].completion = Completion::Failed;
+        }
+        (client.number, client.in_doubt) = (client.number + 1, 0);
+        self.recording.count(ENDED_SESSION);
+        self.open_session(index);
     }
 
     fn retry(&mut self, index: usize, node: Option<NodeId>, pause: Duration) {
@@ -229,6 +243,7 @@ impl<S: System> World<S> {
     }
 }
 
+pub(super) const ENDED_SESSION: &str = "session that a shard has ended";
 pub(super) const URLS: &str = "list of URLs";
 pub(super) const LONG_DOWNLOAD: &str = "download in several parts";
 

@@ -10,12 +10,13 @@ use super::lockers::LockerEvent;
 use super::random::Draw;
 use super::world::{Caller, Config, Event, Record, System, Timer, World};
 use background::{Background, Checkpoint};
-use proofmark_conform::sim::Fault;
+use proofmark_conform::sim::{Fault, SAME_RECOVERY, compare_recoveries};
 use proofmark_core::{Core, Effects, Input, MemoryLog, NodeId, Output, Time};
 use proofmark_impl::drive::Observer;
 use proofmark_impl::kv::{Call, Outcome};
-use proofmark_impl::replicated::{Operation, Response};
+use proofmark_impl::replicated::{Operation, Response, Service};
 use std::collections::BTreeMap;
+use std::convert::Infallible;
 use std::time::Duration;
 
 pub(super) struct Host<S: System> {
@@ -25,6 +26,8 @@ pub(super) struct Host<S: System> {
     pub(super) config: Config<S>,
     /// The last checkpoint, and the records after it.
     pub(super) disk: Vec<Record<S>>,
+    /// The number of records in that checkpoint.
+    checkpointed: usize,
     /// The disk as it would be without checkpoints.
     pub(super) full_log: Vec<Record<S>>,
     process: Option<Box<Process<S>>>,
@@ -75,6 +78,7 @@ impl<S: System> Host<S> {
             is_retired: false,
             config,
             disk: Vec::new(),
+            checkpointed: 0,
             full_log: Vec::new(),
             process: None,
         }
@@ -82,6 +86,22 @@ impl<S: System> Host<S> {
 
     pub(super) fn node(&self) -> Option<&S::Node> {
         self.process.as_ref().map(|process| &process.node)
+    }
+
+    /// Recovers as the driver does, which gives the node its checkpoint before it reads the log.
+    fn recover(&self) -> (S::Node, Effects<S::Node>) {
+        let (checkpoint, log) = self.disk.split_at(self.checkpointed);
+        let Ok(recovered) = S::Node::recover_from_checkpoint(&self.config, checkpoint.to_vec(), |records| {
+            records.extend_from_slice(log);
+            Ok::<_, Infallible>(())
+        });
+        recovered
+    }
+
+    /// Checks that [`Self::recover`] gives the same log and the same keys as a recovery from all records at once.
+    fn compare_recoveries(&self) -> Result<(), String> {
+        let contents = |(mut node, mut effects): (S::Node, _)| node.checkpoint(Time::default(), &mut effects);
+        compare_recoveries(&contents(S::Node::recover(&self.config, &self.disk)), &contents(self.recover()))
     }
 }
 
@@ -92,7 +112,15 @@ impl<S: System> World<S> {
         if host.process.is_some() || host.is_retired {
             return;
         }
-        let (node, effects) = S::Node::recover(&host.config, &host.disk);
+        // The driver's recovery leaves a placeholder in the log, from which only a task makes a snapshot to send.
+        let (node, effects) =
+            if self.settings.in_background { host.recover() } else { S::Node::recover(&host.config, &host.disk) };
+        if host.checkpointed > 0 {
+            if let Err(difference) = host.compare_recoveries() {
+                self.fail(SAME_RECOVERY, format_args!("node {id} reads its checkpoint first, and {difference}"));
+            }
+            self.recording.count(RECOVERED_CHECKPOINT);
+        }
         S::check_recovery(self, id);
         let recorder = self.new_recorder.map(|new| new(id, trace));
         let (writing, timers, callers, knowledge, background) = Default::default();
@@ -139,6 +167,9 @@ impl<S: System> World<S> {
     }
 
     pub(super) fn host_event(&mut self, id: NodeId, serial: u64, event: HostEvent<S::Node>) {
+        if self.faults_are_over() {
+            self.tuning.end_overloads();
+        }
         if let Some(mut process) = self.hosts[id.index()].process.take() {
             // Like the driver, a host may take several messages before it carries out their effects.
             let is_message = matches!(event, HostEvent::Message(..));
@@ -267,3 +298,5 @@ impl<S: System> Process<S> {
         }
     }
 }
+
+pub(super) const RECOVERED_CHECKPOINT: &str = "start from a checkpoint";

@@ -13,6 +13,10 @@ pub(super) enum Stream {
     /// Each fault has its own, so deleting one that had no effect leaves the run as it was.
     Fault,
     Shards,
+    Tuning,
+    Placement,
+    /// The times at which the disk of a node with shards is full.
+    FullDisk,
 }
 
 impl Stream {

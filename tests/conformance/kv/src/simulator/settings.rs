@@ -1,9 +1,11 @@
 //! The settings of the nodes in a simulated run.
 
 use super::random::{Draw, Stream};
+use super::tuning::Tuning;
 use crate::Load;
 use crate::workload::{self, Nodes};
 use proofmark_core::{NodeId, Wait};
+use proofmark_impl::tuning::Tunable;
 use proofmark_impl::{kv, replicated};
 use proofmark_scenario::Rng;
 use std::time::Duration;
@@ -31,6 +33,7 @@ pub(super) struct Settings {
     pub(super) outdated: Option<(NodeId, Duration)>,
     /// Whether the leader then crashes as soon as it has acknowledged the first write of version 4.
     pub(super) fails_over: bool,
+    pub(super) tuning: Tuning,
 }
 
 impl Settings {
@@ -45,7 +48,7 @@ impl Settings {
             Load::Store | Load::Locks => &[1, 2, 3, 3, 3, 3, 3, 4, 5, 5],
             Load::Shards => &[1, 2, 3, 4, 5, 5, 5, 5, 5, 5],
         });
-        Self {
+        let mut settings = Self {
             founders,
             // The model of Multi-Paxos has at most five nodes.
             most_nodes: if load == Load::Shards { u16::MAX } else { 5 },
@@ -61,7 +64,13 @@ impl Settings {
             outdated: (load == Load::Store && founders > 1 && rng.per_mille(300))
                 .then(|| (NodeId(rng.below(founders.into()) as u16), rng.time_below(LATEST_UPGRADE))),
             fails_over: rng.per_mille(500),
+            tuning: Tuning::draw(seed, load),
+        };
+        // A recovery compacts a long log with a placeholder, from which only a task makes a snapshot to send.
+        if !settings.in_background {
+            settings.tuning.remove(Tunable::TrimBytes);
         }
+        settings
     }
 
     /// Returns the number of nodes, with the spare one.

@@ -1,10 +1,16 @@
 //! The store with replicated shards: its settings in a run, its failure detector, and the checks that look into nodes.
 
 mod convergence;
+mod outage;
+mod placement;
+mod recovery;
 #[cfg(test)]
 mod scale;
 
 pub(crate) use convergence::AGREEMENT;
+pub(crate) use outage::ISOLATION;
+pub(crate) use placement::FEW_MOVES;
+pub(crate) use recovery::CHECKPOINTS;
 
 use super::clients::Client;
 use super::faults::FaultEvent;
@@ -15,14 +21,15 @@ use super::unsharded::{Bugs, configure};
 use super::world::{Event, System, World};
 use crate::Load;
 use crate::recording::violation;
-use crate::shards::{clients, operator::Operator};
+use crate::shards::{Limits, clients, operator::Operator, watcher::Watcher};
 use proofmark_conform::outcome::FoundDivergence;
-use proofmark_core::{Core, NodeId, Wait};
+use proofmark_core::{NodeId, Wait};
 use proofmark_impl::Planted;
 use proofmark_impl::kv::Entry;
-use proofmark_impl::kv::shards::{Bug, Bundle, Config, Finish, Group, Message, Node, Prepare, ShardId, Timer, Vote};
+use proofmark_impl::kv::shards::{Bug, Bundle, Config, Finish, Message, Node, Prepare, Timer, Vote};
 use proofmark_impl::raft::Raft;
 use proofmark_impl::replicated::{ReplicatedLog, Service};
+use proofmark_impl::tuning::Tunable;
 use proofmark_scenario::Plan;
 use std::collections::BTreeMap;
 use std::time::Duration;
@@ -43,6 +50,10 @@ pub(super) struct Sharded {
     lost: Option<(NodeId, Duration)>,
     /// A founder that the operator removes while it runs.
     leaving: Option<NodeId>,
+    /// The quota of each shard.
+    quota: u64,
+    /// Whether disks are full at times, and nodes are asked to hand over.
+    is_disturbed: bool,
 }
 
 /// The peers that a process does not reach, each with the time since when, and whether it holds the peer dead.
@@ -56,6 +67,7 @@ impl Sharded {
         let config = |id: u16| {
             let founders = if id < settings.founders { nodes.founders.clone() } else { BTreeMap::new() };
             let mut config = node_config(NodeId(id), founders, &settings, system.shards);
+            config.control.limits.quota_bytes = system.quota;
             config.domain = system.domains.map(|domains| format!("rack-{}", id % domains));
             (config.moves, config.remove_dead_after, config.planted) =
                 (system.moves, system.remove_dead_after, planted);
@@ -63,11 +75,19 @@ impl Sharded {
         };
         let mut world = World::with_hosts(system, plan, &settings, (0..=settings.founders).map(config).collect());
         world.recording.note(Duration::ZERO, format_args!("{system:?}"));
+        world.recording.shards = Limits {
+            shards: system.shards,
+            quota: system.quota,
+            page_keys: settings.tuning.page_keys(),
+            share_keys: settings.tuning.get(Tunable::ShareKeys).unwrap_or(Limits::default().share_keys),
+            ends_sessions: settings.tuning.get(Tunable::ShardSessions).is_some(),
+        };
 
         let lost = system.lost.map(|(id, _)| id);
         let (by_operator, by_detector) = if system.remove_dead_after.is_some() { (None, lost) } else { (lost, None) };
         let leaving: Vec<_> = system.leaving.into_iter().chain(by_operator).collect();
         let mut workloads = clients::all(plan.seed, world.end_of_faults());
+        workloads.push(Box::new(Watcher::new(plan.seed)));
         workloads.push(Box::new(Operator::new(plan.seed, &nodes, &leaving, by_detector)));
         world.clients = workloads.into_iter().map(Client::new).collect();
         if let Some((id, time)) = system.lost {
@@ -84,8 +104,9 @@ impl Sharded {
         let lost = (founders >= 3 && rng.per_mille(500)).then(|| (NodeId(first), rng.time_below(LATEST_LOSS)));
         // Beside a lost node, two others must stay, or no group has a quorum.
         let may_remove = lost.is_none() || founders >= 4 && remove_dead_after.is_none();
+        let shards = rng.one_of(&[1, 2, 2, 3, 3, 4, 4, 4, 6, 8]);
         Self {
-            shards: rng.one_of(&[1, 2, 2, 3, 3, 4, 4, 4, 6, 8]),
+            shards,
             moves: rng.one_of(&[1, 2, 8]),
             domains: rng.one_of(&[None, None, Some(2), Some(3), Some(4)]),
             detection,
@@ -93,6 +114,12 @@ impl Sharded {
             lost,
             leaving: (may_remove && rng.per_mille(700)).then_some(NodeId((first + 1) % founders)),
             attempt_timeout: rng.one_of(&[SHORT_TIMEOUT, SHORT_TIMEOUT, CLIENT_TIMEOUT]),
+            quota: if rng.per_mille(250) {
+                KEY_BYTES + rng.below(16 * KEY_BYTES) / u64::from(shards)
+            } else {
+                u64::MAX
+            },
+            is_disturbed: rng.per_mille(300),
         }
     }
 }
@@ -121,6 +148,9 @@ impl System for Sharded {
     fn inform(world: &mut World<Self>, process: &mut Process<Self>) {
         if let Some(detection) = world.system.detection {
             detect_failures(world, process, detection);
+        }
+        if world.system.is_disturbed {
+            disturb(world, process);
         }
         let view = process.node.describe();
         for shard in view.shards.iter().filter(|shard| shard.is_moving) {
@@ -151,12 +181,20 @@ impl System for Sharded {
         }
     }
 
-    /// Fails the run unless a node would recover the same replicas from its disk as from its full log.
     fn check_recovery(world: &mut World<Self>, id: NodeId) {
         let host = &world.hosts[id.index()];
-        let [kept, all] = [&host.disk, &host.full_log].map(|records| promises(&Node::recover(&host.config, records).0));
-        if kept != all {
-            world.fail(CHECKPOINTS, format_args!("node {id} recovers {kept:?}, but its full log has {all:?}"));
+        if let Err((property, observed)) = recovery::compare_disks(&host.config, &host.disk, &host.full_log) {
+            world.fail(property, format_args!("node {id} {observed}"));
+        }
+    }
+
+    fn settled(world: &mut World<Self>) {
+        let founders = world.hosts[..world.settings.founders.into()].iter().map(|host| &host.config);
+        let checked = placement::check(world.plan.seed, &world.hosts[0].config)
+            .and_then(|()| recovery::restore_backup(&world.recording.operations, founders));
+        match checked {
+            Ok(()) => outage::run(world),
+            Err((property, observed)) => world.fail(property, format_args!("{observed}")),
         }
     }
 
@@ -179,14 +217,19 @@ fn node_config(id: NodeId, founders: BTreeMap<NodeId, String>, settings: &Settin
     Config::new(configure::<Raft<Entry>>(id, founders, settings, Bugs::default()), shards)
 }
 
-/// Describes what the replicas of a node must not forget.
-fn promises(node: &Node) -> Vec<String> {
-    let of_replica = |(shard, group): (ShardId, &Group)| {
-        let (raft, last) = (group.log(), group.log().log().last());
-        let (id, term, vote, last_term) = (raft.config().id, raft.term(), raft.voted_for(), raft.log().term(last));
-        format!("shard {shard}: replica {id}, term {term}, vote {vote:?}, last entry {last} of term {last_term}")
-    };
-    node.replicas().map(of_replica).collect()
+/// Lets a node's disk be full at times, and asks the node to hand over at others, as its driver would.
+fn disturb(world: &mut World<Sharded>, process: &mut Process<Sharded>) {
+    let period = (world.now.as_millis() / FULL_DISK.as_millis()) as u64;
+    let mut of_period = Stream::FullDisk.of(world.plan.seed, period << 16 | u64::from(process.id.0));
+    let is_full = !world.faults_are_over() && of_period.per_mille(150);
+    process.node.set_disk_full(is_full);
+    if !world.faults_are_over() && world.rng.per_mille(if is_full { 100 } else { 5 }) {
+        let (now, peers) = (process.clock(world), world.ids().filter(|peer| *peer != process.id).collect::<Vec<_>>());
+        process.node.hand_over(now, &peers, &mut process.effects);
+        if process.node.is_handing_over() {
+            world.recording.count(HAND_OVER);
+        }
+    }
 }
 
 /// Tells a node what a failure detector would. This one asks no third node, so it errs more often than the real one.
@@ -203,6 +246,9 @@ fn detect_failures(world: &World<Sharded>, process: &mut Process<Sharded>, detec
         }
         let (since, is_dead) = process.knowledge.entry(peer).or_insert((world.now, false));
         if world.now >= *since + detection && !std::mem::replace(is_dead, true) {
+            if process.node.status().leader == Some(peer) {
+                process.node.leader_failed(now, wait, &mut process.effects);
+            }
             process.node.set_peer_dead(now, peer, true, wait, &mut process.effects);
         }
     }
@@ -213,8 +259,10 @@ const CLIENT_TIMEOUT: Duration = Duration::from_secs(2);
 const SHORT_TIMEOUT: Duration = Duration::from_millis(400);
 const LONGEST_PATIENCE: Duration = Duration::from_secs(2);
 const LATEST_LOSS: Duration = Duration::from_secs(5);
-
-pub(crate) const CHECKPOINTS: &str = "checkpoints keep the votes and the last entries of all replicas";
+/// The time for which a disk stays full.
+const FULL_DISK: Duration = Duration::from_millis(500);
+/// The bytes that a key with a short value counts against the quota, rounded up.
+const KEY_BYTES: u64 = 300;
 
 const CONFLICT: &str = "vote against an attempt";
 const ORDERED_PREPARE: &str = "prepare of an ordered attempt";
@@ -224,8 +272,11 @@ const INQUIRY: &str = "inquiry";
 const PREPARED_IN_MOVE: &str = "prepared transaction in a moving shard";
 const PREPARED_AT_LEAVING_LEADER: &str = "prepared transaction at a leaving leader";
 const DRAINED_BY_DETECTOR: &str = "lost node that the failure detector removes";
+const HAND_OVER: &str = "node that hands its shards over";
 /// The events that a suite must have.
-pub(super) const EVENTS: [&str; 8] = [
+pub(super) const EVENTS: [&str; 10] = [
+    outage::OUTAGE,
+    HAND_OVER,
     CONFLICT,
     ORDERED_PREPARE,
     PREPARE_AFTER_FAILOVER,

@@ -79,6 +79,7 @@ impl<L: Consensus + Inspect<Entry>> Unsharded<L> {
         let mut world = World::with_hosts(system, plan, &settings, configs);
         world.clients = workload::clients(plan.seed, load, &nodes, PACE).into_iter().map(Client::new).collect();
         world.recording.initial = State::new(&nodes.founders, settings.store.quota_bytes);
+        world.recording.initial.page_keys = settings.tuning.page_keys() as usize;
         world.new_recorder = new_recorder;
         if load == Load::Locks {
             let mut mix = locks::Mix::draw(plan.seed, false);

@@ -6,6 +6,7 @@ use super::hosts::{Host, HostEvent, Process};
 use super::lockers::{Locker, LockerEvent};
 use super::random::{Draw, Stream};
 use super::settings::Settings;
+use super::tuning::Applied;
 use crate::recording::{Recording, violation};
 use crate::{locks, workload};
 use proofmark_conform::outcome::FoundDivergence;
@@ -26,6 +27,7 @@ pub(super) struct World<S: System> {
     pub(super) now: Duration,
     pub(super) rng: Rng,
     pub(super) settings: Settings,
+    pub(super) tuning: Applied,
     pub(super) hosts: Vec<Host<S>>,
     pub(super) clients: Vec<Client>,
     pub(super) lockers: Vec<Locker>,
@@ -126,6 +128,7 @@ impl<S: System> World<S> {
             now: Duration::ZERO,
             rng: Stream::Timing.of(plan.seed, 0),
             settings: *settings,
+            tuning: settings.tuning.apply(),
             hosts: configs.into_iter().map(Host::new).collect(),
             clients: Vec::new(),
             lockers: Vec::new(),
@@ -153,19 +156,23 @@ impl<S: System> World<S> {
         (0..self.clients.len()).for_each(|client| self.open_session(client));
         (0..self.lockers.len()).for_each(|locker| self.locker_event(locker, LockerEvent::Step));
         self.schedule_faults();
-        let deadline = self.end_of_faults() + S::RECOVERY_LIMIT;
-        while !self.has_settled() {
-            if !self.take_event_before(deadline) {
-                self.recording.failure = self.recording.failure.take().or_else(|| Some(S::stall(&mut self)));
-                break;
-            }
-        }
+        self.settle(self.end_of_faults() + S::RECOVERY_LIMIT);
         if self.recording.failure.is_none() {
             S::settled(&mut self);
         }
         self.ids().for_each(|id| S::check_recovery(&mut self, id));
         self.recording.trace = self.trace.1.try_iter().map(|line| line + "\n").collect();
         self.recording
+    }
+
+    /// Takes events until the run has settled, and fails it if that takes until the deadline.
+    pub(super) fn settle(&mut self, deadline: Duration) {
+        while !self.has_settled() {
+            if !self.take_event_before(deadline) {
+                self.recording.failure = self.recording.failure.take().or_else(|| Some(S::stall(self)));
+                break;
+            }
+        }
     }
 
     /// Takes the next event, and returns whether there was one before the deadline.

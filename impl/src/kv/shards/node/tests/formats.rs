@@ -22,7 +22,7 @@ fn a_frozen_log_recovers() {
 fn a_frozen_snapshot_file_is_read() {
     let sample = include_bytes!("snapshot.bin");
     assert_eq!(Backup::verify(&sample[..]).unwrap(), (4, SHARDS.into()));
-    let (_, stores) = crate::kv::shards::split(Backup::read(sample).unwrap(), SHARDS, u64::MAX).unwrap();
+    let (_, stores) = crate::kv::shards::backup::split(Backup::read(sample).unwrap(), SHARDS, u64::MAX).unwrap();
     for (shard, store) in (0..).zip(stores) {
         assert_eq!(store.keys.get(key(shard).as_bytes()).unwrap().value, "new");
     }

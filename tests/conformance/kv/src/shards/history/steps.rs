@@ -1,7 +1,8 @@
 //! Turns a request and its answer into reads and writes of single keys.
 
 use crate::recording::{Completion, Operation};
-use crate::shards::{Family, KEYS, decode};
+use crate::shards::{Family, KEYS, Limits, decode};
+use proofmark_impl::kv::shards::shard_of;
 use proofmark_impl::kv::{
     Backup, Compare, CompareTarget, KeyRange, KeyValue, Rejection, Request, RequestOp, Response, ResponseOp, TxnRequest,
 };
@@ -42,14 +43,22 @@ pub(super) fn keys(operations: &[Operation]) -> Keys {
 }
 
 /// Returns the effect of an operation, or the reason why no store could give its answer.
-pub(super) fn effect(operation: &Operation, keys: &Keys) -> Result<Effect, &'static str> {
-    let Some(txn) = as_transaction(&operation.request) else { return Ok(Effect::default()) };
+pub(super) fn effect(operation: &Operation, keys: &Keys, limits: &Limits) -> Result<Effect, &'static str> {
+    let Some(txn) = as_transaction(&operation.request) else {
+        let has_events = matches!(operation.response(), Some(Response::Watch(watch)) if !watch.events.is_empty());
+        return Ok(Effect { kind: has_events.then_some(WATCH), ..Effect::default() });
+    };
     let writes = || txn.success.iter().flat_map(|op| writes(op, keys)).collect();
+    let failed = |kind| Ok(Effect { taken: Vec::new(), skipped: writes(), kind: Some(kind) });
+    let may_grow = limits.quota < u64::MAX && txn.success.iter().any(|op| matches!(op, RequestOp::Put(_)));
     let response = match &operation.completion {
         Completion::Pending => return Ok(Effect { taken: writes(), skipped: Vec::new(), kind: Some(UNKNOWN) }),
-        Completion::Failed | Completion::Answered(_, Err(Rejection::Aborted(_))) => {
-            let kind = if operation.answered().is_some() { ABORTED } else { REFUSED };
-            return Ok(Effect { taken: Vec::new(), skipped: writes(), kind: Some(kind) });
+        Completion::Failed => return failed(REFUSED),
+        Completion::Answered(_, Err(Rejection::Aborted(_))) => {
+            return failed(if operation.request.writes() { ABORTED_WRITE } else { ABORTED_READ });
+        }
+        Completion::Answered(_, Err(Rejection::QuotaExceeded(quota))) if *quota == limits.quota && may_grow => {
+            return failed(OVER_QUOTA);
         }
         Completion::Answered(_, Ok(response)) => response,
         _ => return Err("a valid request is refused"),
@@ -58,10 +67,6 @@ pub(super) fn effect(operation: &Operation, keys: &Keys) -> Result<Effect, &'sta
         (Request::Put(_), Response::Put { .. }) => (PUT, vec![ResponseOp::Put]),
         (Request::DeleteRange(_), Response::DeleteRange(done)) => (DELETE, vec![ResponseOp::DeleteRange(done.deleted)]),
         (Request::Range(read), Response::Range(found)) => {
-            let count = found.kvs.len() as u64;
-            if found.more && count != read.limit || read.limit > 0 && count > read.limit {
-                return Err("the number of keys does not fit the limit");
-            }
             let kind = if read.range.range_end.is_empty() { GET } else { RANGE };
             (kind, vec![ResponseOp::Range { kvs: found.kvs.clone(), more: found.more }])
         }
@@ -75,6 +80,9 @@ pub(super) fn effect(operation: &Operation, keys: &Keys) -> Result<Effect, &'sta
         }
         _ => return Err("the answer has the wrong type"),
     };
+    if kind != BACKUP && !fits_page(&operation.request, &results, limits) {
+        return Err("the number of keys does not fit the limit");
+    }
     let mut effect = Effect { kind: Some(kind), ..Effect::default() };
     let branch = if kind == FALSE_COMPARISON {
         effect.skipped = writes();
@@ -85,6 +93,9 @@ pub(super) fn effect(operation: &Operation, keys: &Keys) -> Result<Effect, &'sta
     };
     if branch.len() != results.len() || kind == FALSE_COMPARISON && txn.compare.is_empty() {
         return Err("the results are not those of the branch");
+    }
+    if kind == FALSE_COMPARISON && txn.compare.iter().all(|compare| is_seen_to_hold(compare, branch, &results)) {
+        return Err("the transaction has failed, but its own reads show that all comparisons hold");
     }
     branch.iter().zip(&results).try_for_each(|(op, result)| effect.add(op, result, keys))?;
     Ok(effect)
@@ -125,6 +136,24 @@ impl Effect {
     }
 }
 
+/// Returns whether an answer has at most a page of keys, and omits some only if that or a shard's share of it is full.
+fn fits_page(request: &Request, results: &[ResponseOp], limits: &Limits) -> bool {
+    let page = match request {
+        Request::Range(read) if read.limit > 0 => read.limit.min(limits.page_keys),
+        _ => limits.page_keys,
+    };
+    let (mut counts, mut is_cut) = (vec![0; limits.shards.into()], false);
+    for result in results {
+        let ResponseOp::Range { kvs, more } = result else { continue };
+        is_cut |= more;
+        for kv in kvs {
+            counts[shard_of(&kv.key, limits.shards).index()] += 1;
+        }
+    }
+    let (total, share) = (counts.iter().sum::<u64>(), 2 * page / u64::from(limits.shards) + limits.share_keys);
+    total == page || total < page && (!is_cut || counts.iter().any(|&count| count >= share))
+}
+
 /// Returns a transaction that reads and writes the same keys as a request, if that is about keys.
 fn as_transaction(request: &Request) -> Option<TxnRequest> {
     let op = match request {
@@ -159,8 +188,20 @@ fn implied_read(compare: &Compare, keys: &Keys) -> Option<Step> {
     Some(Step { family, number, is_write: false, value })
 }
 
+/// Returns whether one of these reads shows that a comparison holds.
+fn is_seen_to_hold(compare: &Compare, ops: &[RequestOp], results: &[ResponseOp]) -> bool {
+    let position = ops.iter().position(|op| *op == RequestOp::Range(KeyRange::key(compare.key.clone())));
+    let Some(ResponseOp::Range { kvs, more: false }) = position.map(|at| &results[at]) else { return false };
+    match (&compare.target, kvs.first()) {
+        (CompareTarget::Version(0), None) => true,
+        (CompareTarget::Mod(revision), Some(kv)) => kv.mod_revision == *revision,
+        (CompareTarget::Value(value), Some(kv)) => kv.value == value,
+        _ => false,
+    }
+}
+
 /// Returns the keys in a snapshot file of the sharded store in ascending order, by the documented format.
-fn keys_in_backup(file: &[u8]) -> Option<Vec<Arc<KeyValue>>> {
+pub(crate) fn keys_in_backup(file: &[u8]) -> Option<Vec<Arc<KeyValue>>> {
     Backup::read(file).ok()?;
     // These runs have no locks, so the byte after the version stands for none.
     let (mut shards, mut rest) = postcard::take_from_bytes::<u16>(file.strip_prefix(b"PMKVSNAP\x04\x00")?).ok()?;
@@ -186,9 +227,25 @@ const READING: &str = "transaction that only reads";
 const WRITING: &str = "transaction that writes";
 const FALSE_COMPARISON: &str = "false comparison";
 const BACKUP: &str = "backup";
+const WATCH: &str = "watch with events";
 const UNKNOWN: &str = "unknown outcome";
 const REFUSED: &str = "refusal";
-/// Only a shard that is unavailable for seconds causes this, so a suite need not have it.
-const ABORTED: &str = "aborted transaction";
-pub(super) const KINDS: &[&str] =
-    &[GET, RANGE, PUT, DELETE, READING, WRITING, FALSE_COMPARISON, BACKUP, UNKNOWN, REFUSED];
+const ABORTED_READ: &str = "read that its timeout has aborted";
+const ABORTED_WRITE: &str = "write that its timeout has aborted";
+const OVER_QUOTA: &str = "write over the quota";
+pub(super) const KINDS: &[&str] = &[
+    GET,
+    RANGE,
+    PUT,
+    DELETE,
+    READING,
+    WRITING,
+    FALSE_COMPARISON,
+    BACKUP,
+    WATCH,
+    UNKNOWN,
+    REFUSED,
+    ABORTED_READ,
+    ABORTED_WRITE,
+    OVER_QUOTA,
+];

@@ -4,8 +4,8 @@ use super::*;
 use crate::recording::Completion;
 use crate::shards::encode;
 use proofmark_impl::kv::{
-    Compare, CompareResult, CompareTarget, DeleteRangeResponse, KeyRange, KeyValue, PutRequest, RangeResponse,
-    RequestOp, Response, ResponseOp, TxnRequest, TxnResponse,
+    Compare, CompareResult, CompareTarget, DeleteRangeResponse, Event, KeyRange, KeyValue, PutRequest, RangeResponse,
+    RequestOp, Response, ResponseOp, TxnRequest, TxnResponse, WatchRequest, WatchResponse,
 };
 use std::sync::Arc;
 use std::time::Duration;
@@ -65,6 +65,34 @@ fn the_write_of_a_false_comparison_must_not_be_seen() {
     let calls = [write((0, 1), Family::Lists, (0, 1), 0, false), read_all((2, 3), Family::Lists, &[(0, 1)])];
     let (property, observed) = verdict(&calls).unwrap();
     assert!(property == LISTS && observed.starts_with("G1a"), "{observed}");
+}
+
+#[test]
+fn an_answer_that_is_not_full_must_have_all_keys() {
+    let (invoked, answered, request, _) = read_all((0, 1), Family::Lists, &[]);
+    let response = Response::Range(RangeResponse { more: true, ..RangeResponse::default() });
+    assert_eq!(verdict(&[(invoked, answered, request, response)]).unwrap().0, ANSWERS);
+}
+
+#[test]
+fn a_watch_must_have_each_change_that_a_read_has_seen_and_no_other() {
+    let family = Family::Registers;
+    let kv = |value| {
+        let (key, value) = (family.key(0), encode(&[value]));
+        Arc::new(KeyValue { key, value, create_revision: 2, mod_revision: 2, version: 1, ..KeyValue::default() })
+    };
+    let after_watching = |events: &[i64]| {
+        let found = Response::Range(RangeResponse { kvs: vec![kv(1)], ..RangeResponse::default() });
+        let read = (2, 3, Request::Range(KeyRange::key(family.key(0)).into()), found);
+        let request = Request::Watch(WatchRequest { range: KeyRange::key(family.key(0)), start_revision: 1 });
+        let events = events.iter().map(|&value| Event::Put(kv(value))).collect();
+        let watch = (4, 5, request, Response::Watch(WatchResponse { events, next_revision: 3 }));
+        verdict(&[write((0, 1), family, (0, 1), 0, true), read, watch]).map(|(property, _)| property)
+    };
+    assert_eq!(after_watching(&[1]), None);
+    for events in [&[][..], &[2], &[1, 1]] {
+        assert_eq!(after_watching(events).unwrap(), WATCHES);
+    }
 }
 
 #[test]

@@ -83,6 +83,7 @@ impl<S: System> Process<S> {
         match checkpoint {
             // A driver may also keep the records.
             Some(Checkpoint::Taken(records)) if world.rng.per_mille(750) => {
+                host.checkpointed = records.len();
                 (host.disk, self.background.checkpoint) = (records, None);
             }
             Some(Checkpoint::Begun(task)) => {
@@ -101,9 +102,10 @@ impl<S: System> Process<S> {
         if let Some(RunningCheckpoint { task, replaced, .. }) = checkpoint.take_if(|running| running.serial == serial)
             && world.rng.per_mille(900)
         {
-            let disk = &mut world.hosts[self.id.index()].disk;
-            let is_overtaken = disk.len() > replaced;
-            disk.splice(..replaced, task());
+            let (host, records) = (&mut world.hosts[self.id.index()], task());
+            let is_overtaken = host.disk.len() > replaced;
+            host.checkpointed = records.len();
+            host.disk.splice(..replaced, records);
             if is_overtaken {
                 world.recording.count(OVERTAKEN_CHECKPOINT);
             }

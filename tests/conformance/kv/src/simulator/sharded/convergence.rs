@@ -1,21 +1,16 @@
 //! The state that a sharded cluster must reach once the faults are over and its clients have finished.
 
+use super::placement::{Members, Problem, check_domains};
 use crate::simulator::world::{System, World};
 use proofmark_core::NodeId;
 use proofmark_impl::kv::ShardsResponse;
-use proofmark_impl::kv::shards::{Group, Node, ShardId};
+use proofmark_impl::kv::shards::{Config, Group, Node, ShardId};
 use proofmark_impl::replicated::{ReplicatedLog, Service};
-use proofmark_ring::{Member, Ring};
 use std::collections::{BTreeMap, BTreeSet};
-
-/// A property that does not hold yet, with the observation that shows it.
-type Problem = (&'static str, String);
 
 /// Checks the members of a cluster. The cheap checks come first, since a run repeats this after each event.
 pub(super) fn check<S: System<Node = Node>>(world: &World<S>) -> Result<(), Problem> {
-    let running = world.hosts.iter().filter_map(|host| host.node());
-    let leader = running.filter(|node| node.control().log().leads()).max_by_key(|node| node.status().term);
-    let leader = leader.ok_or_else(|| (PLACEMENT, "the control group has no leader".to_owned()))?;
+    let leader = control_leader(world).ok_or_else(|| (PLACEMENT, "the control group has no leader".to_owned()))?;
     let control = leader.status();
     let member = |&id: &NodeId| {
         let node =
@@ -39,8 +34,13 @@ pub(super) fn check<S: System<Node = Node>>(world: &World<S>) -> Result<(), Prob
         return Err((PLACEMENT, format!("a move or a change of the members is not complete: {view:?}")));
     }
     groups.iter().try_for_each(|(shard, replicas)| check_group(*shard, replicas))?;
-    let domain = |id: &NodeId| world.hosts[id.index()].config.domain.clone();
-    check_placement(&view, &groups, members.keys().map(|id| (*id, domain(id))))
+    let domain = |id: &NodeId| world.hosts[id.index()].config.domain.clone().unwrap_or_default();
+    check_placement(&view, &groups, &members.keys().map(|id| (*id, domain(id))).collect(), &world.hosts[0].config)
+}
+
+pub(super) fn control_leader<S: System<Node = Node>>(world: &World<S>) -> Option<&Node> {
+    let running = world.hosts.iter().filter_map(|host| host.node());
+    running.filter(|node| node.control().log().leads()).max_by_key(|node| node.status().term)
 }
 
 /// Adds the state of each running node to the log of the run.
@@ -82,22 +82,18 @@ fn check_group(shard: ShardId, replicas: &BTreeMap<NodeId, &Group>) -> Result<()
     }
 }
 
-/// Compares the placement, and the replicas that the members have, with a ring of the members and their domains.
+/// Compares the placement, and the replicas that the members have, with the targets for these members and domains.
 fn check_placement(
     view: &ShardsResponse,
     groups: &BTreeMap<ShardId, BTreeMap<NodeId, &Group>>,
-    members: impl Iterator<Item = (NodeId, Option<String>)>,
+    members: &Members,
+    config: &Config,
 ) -> Result<(), Problem> {
-    let member = |(id, domain): (NodeId, Option<String>)| match domain {
-        Some(domain) => Member::new(id.to_string()).with_domain(domain),
-        None => Member::new(id.to_string()),
-    };
-    let ring = Ring::new(members.map(member)).expect("the control group has a voter");
-    for (shard, status) in (0..).map(ShardId).zip(&view.shards) {
-        let wanted = ring.replicas(format!("shard-{shard}").as_bytes(), 3);
-        let wanted: BTreeSet<_> = wanted.iter().map(|member| member.name().to_owned()).collect();
-        let placed: BTreeSet<_> = status.replicas.iter().map(ToString::to_string).collect();
-        let held: BTreeSet<_> = groups.get(&shard).into_iter().flatten().map(|(node, _)| node.to_string()).collect();
+    for ((shard, status), wanted) in (0..).map(ShardId).zip(&view.shards).zip(config.targets(members)) {
+        check_domains(members, shard.index(), &status.replicas)?;
+        let wanted: BTreeSet<_> = wanted.into_iter().collect();
+        let placed: BTreeSet<_> = status.replicas.iter().copied().collect();
+        let held: BTreeSet<_> = groups.get(&shard).into_iter().flatten().map(|(node, _)| *node).collect();
         if placed != wanted || held != wanted {
             let observed = format!("shard {shard} belongs on {wanted:?}, is placed on {placed:?}, and is on {held:?}");
             return Err((PLACEMENT, observed));
@@ -108,4 +104,4 @@ fn check_placement(
 
 const NOTHING_LEFT: &str = "no lock or decision is left behind";
 pub(crate) const AGREEMENT: &str = "the replicas of a shard agree";
-const PLACEMENT: &str = "replicas end up where the ring wants them";
+const PLACEMENT: &str = "replicas end up at their targets";

@@ -7,6 +7,7 @@ use crate::shards::operator::Operator;
 use crate::simulator::clients::Client;
 use crate::simulator::hosts::{Host, Process};
 use crate::simulator::settings::Settings;
+use crate::simulator::tuning::Tuning;
 use crate::simulator::world::{System, World};
 use crate::workload::{Workload, below};
 use proofmark_conform::sim::SimRng;
@@ -119,6 +120,7 @@ fn measure(nodes: u16) -> Row {
         snapshot_every: u64::MAX,
         checkpoints: 0,
         in_background: true,
+        tuning: Tuning::NONE,
         ..Settings::draw(0, Load::Shards)
     };
     let members = settings.nodes();
