@@ -1,6 +1,7 @@
 //! The bugs of the sharded store that its simulation must find.
 //!
-//! `mutants distributed-transactions` plants the other bugs of transactions, and a test of the node `RefusesAfterSend`.
+//! `mutants distributed-transactions` plants the other bugs of transactions, and tests of the node plant
+//! `RefusesAfterSend` and `FailsOutsideSession`.
 
 use crate::shards::history::{ACCOUNTS, ANSWERS, BACKUPS, LISTS, REGISTERS};
 use crate::simulator::{AGREEMENT, CHECKPOINTS, FEW_MOVES, ISOLATION};

@@ -21,8 +21,6 @@ enum Scope {
     All,
     /// It holds for whole runs of the store, with shards or without.
     Stores,
-    /// It holds for whole runs with shards. It changes messages, so the validation of traces would reject the others.
-    Untraced,
     /// It makes the store refuse or give up work, so that a client may starve. It holds only during the faults.
     Overload,
 }
@@ -46,7 +44,6 @@ impl Tuning {
             let applies = match scope {
                 Scope::All => true,
                 Scope::Stores | Scope::Overload => load != Load::Locks,
-                Scope::Untraced => load == Load::Shards,
             };
             (rng.per_mille(share) && applies).then_some(value)
         }))
@@ -103,12 +100,11 @@ impl fmt::Debug for Tuning {
 }
 
 /// Each constant with its tiny values, in the order of [`Tunable`]. Times are in milliseconds.
-const CHOICES: [(Tunable, Scope, &[u64]); 40] = [
+const CHOICES: [(Tunable, Scope, &[u64]); 39] = [
     (Tunable::TreeWidth, Scope::All, &[3, 3, 4, 5, 8]),
     (Tunable::ShortLog, Scope::All, &[0, 2, 8]),
     (Tunable::TrimBytes, Scope::Stores, &[1, 1_000, 4_000]),
     (Tunable::TrimEntries, Scope::Stores, &[1, 4, 16]),
-    (Tunable::ReplayEntries, Scope::Untraced, &[1, 2, 8]),
     (Tunable::LogSlack, Scope::Overload, &[0, 2_000]),
     (Tunable::FollowerPatience, Scope::Overload, &[100, 1_000]),
     (Tunable::PageKeys, Scope::Stores, &[1, 2, 3, 5, 8]),

@@ -62,6 +62,16 @@ fn a_repetition_that_waits_for_its_own_first_copy_has_its_answer() {
     assert_eq!(ids.map(|id| succeeded(&cluster.reply(id))), [true, true]);
 }
 
+/// The simulation rarely has the timing for this bug.
+#[cfg(feature = "mutants")]
+#[test]
+fn a_gateway_that_fails_an_update_outside_its_session_denies_one_that_has_committed() {
+    let mut cluster = settled(|config| config.planted = Planted::some(Bug::FailsOutsideSession));
+    let call = cluster.in_session(NodeId(0), update("first", "second"));
+    let ids = [(); 2].map(|()| cluster.submit(NodeId(0), call.clone()));
+    assert_eq!(ids.map(|id| succeeded(&cluster.reply(id))), [true, false]);
+}
+
 #[test]
 fn updates_whose_comparisons_keep_holding_all_commit() {
     let mut cluster = settled(|_| {});
