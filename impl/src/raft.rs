@@ -205,8 +205,8 @@ pub enum Record<C> {
     },
     /// New entries. They replace all entries after `previous`.
     ///
-    /// If `previous` is 2⁶³ or more, there are none, and the log is committed up to `previous` minus 2⁶³. No log is that
-    /// long, so such a record changes nothing for a program that does not know this rule.
+    /// If `previous` is 2⁶³ or more, there are none, and the log is committed up to `previous` minus 2⁶³. No log is
+    /// that long, so such a record changes nothing for a program that does not know this rule.
     Entries {
         /// The index of the entry before them.
         previous: u64,

@@ -31,7 +31,7 @@ pub fn replace_lost_quorum<C: Part>(config: &Config, records: &[Record<C>], memb
 }
 
 impl<C> Record<C> {
-    /// Returns a record that says that the log is committed up to an index. It must follow the records of those entries.
+    /// Returns a record that stores a commit index. It must follow the records of the entries up to it.
     pub(super) fn of_commit(index: u64) -> Self {
         Self::Entries { previous: COMMIT_OFFSET + index, entries: Batch::new() }
     }
