@@ -26,8 +26,8 @@ impl Collector {
         !self.list.members.is_empty()
     }
 
-    pub(super) fn members(&self) -> &[Member] {
-        &self.list.members
+    pub(super) fn members_with_lines(&self) -> impl Iterator<Item = (usize, &Member)> {
+        self.list.members.iter().filter_map(|member| Some((*self.lines.get(member.name())?, member)))
     }
 
     pub(super) fn finish(mut self) -> ServerList {

@@ -8,6 +8,7 @@ use super::infer::{self, Table};
 use super::table::{self, Header};
 use super::{fields, secrets, url};
 use std::cmp::Ordering;
+use std::collections::HashMap;
 
 /// Reads a list by the titles or positions of its fields. If that finds no servers, or misreads a table whose titles
 /// are not known, the values decide on the columns.
@@ -21,15 +22,16 @@ pub(super) fn read(text: &str, out: &mut Collector) -> Result<(), ParseError> {
         }
         _ => return result,
     };
-    // A mistake in a later line of a plain list must not turn its weights into an unknown column.
-    if out.has_members() && table.header.has_only_leading_addresses() && result.is_err() {
-        return result;
-    }
     let mut inferred = Collector::default();
     let inferred_result = read_table(text, &table, &mut inferred);
-    let agrees = out.members().len() >= inferred.members().len()
-        && out.members().iter().zip(inferred.members()).all(|(one, other)| table.header.agree(one, other));
-    if result.is_ok() && out.has_members() && (agrees || inferred_result.is_err()) {
+    let by_line: HashMap<_, _> = inferred.members_with_lines().collect();
+    let agrees = out
+        .members_with_lines()
+        .all(|(line, one)| by_line.get(&line).is_none_or(|other| table.header.agree(one, other)));
+    // A plain list keeps its reading, with its drained servers, and with the error of a later line.
+    let is_plain_list = agrees && table.header.begins_with_addresses();
+    let is_as_good = inferred_result.is_err() || agrees && out.members_with_lines().count() >= by_line.len();
+    if out.has_members() && (is_plain_list || result.is_ok() && is_as_good) {
         return result;
     }
     *out = inferred;

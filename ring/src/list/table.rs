@@ -71,9 +71,8 @@ impl Header {
         Column::named(title).is_some()
     }
 
-    /// Returns whether the first column has the addresses, and no other is read.
-    pub(super) fn has_only_leading_addresses(&self) -> bool {
-        self.columns.iter().skip(1).all(Option::is_none)
+    pub(super) fn begins_with_addresses(&self) -> bool {
+        self.columns.first() == Some(&Some(Column::Address))
     }
 
     /// Returns whether two readings of a row have the same port, weight and domain, as far as those have columns.

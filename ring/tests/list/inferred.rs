@@ -34,6 +34,18 @@ fn a_list_that_can_be_read_by_position_is_read_so_unless_a_title_contradicts_tha
     assert_eq!(read("Endpoint,Weight,Port\n10.0.0.1,2,80").0, "10.0.0.1:80 2");
     assert_eq!(read("Name,Internal address\na,10.0.0.1"), ("a 1".into(), vec![1]));
     assert_refused("Endpoint,Share\na:1,2\nb:1,1.5", 3, "the weight \"1.5\"");
+    assert_refused("Endpoint,Share,Zone\na:1,2,x\nb:1,1.5,y", 3, "the weight \"1.5\"");
+}
+
+#[test]
+fn a_plain_list_with_a_title_keeps_its_weights_and_its_drained_servers() {
+    for title in ["Endpoint,Share", "Caches, production"] {
+        for line in ["b:1,0", "b:1,down", "http://grafana:3000"] {
+            assert_eq!(read(&format!("{title}\na:1,2\n{line}\nc:1,3")).0, "a:1 2, c:1 3", "{title} {line}");
+        }
+    }
+    assert_eq!(read("Endpoint,Share,Zone\na:1,2,x\nb:1,0,y\nc:1,3,z").0, "a:1 2 x, c:1 3 z");
+    assert_eq!(read("Endpoint,Weight\na:1,2\ncache-b,weight=3\nc:1,4").0, "a:1 2, cache-b 3, c:1 4");
 }
 
 #[test]
