@@ -215,7 +215,7 @@ mod tests {
         assert_eq!(end_of_lease(9, &[]), Some(10));
         assert_eq!(end_of_lease(9, &[5]), Some(10));
         assert_eq!(end_of_lease(9, &[9]), Some(12));
-        assert_eq!(end_of_lease(9, &Vec::from_iter(0..100)), Some(13));
+        assert_eq!(end_of_lease(9, &(0..100).collect::<Vec<_>>()), Some(13));
         assert_eq!(end_of_lease(1, &[0]), Some(2));
     }
 

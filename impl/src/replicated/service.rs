@@ -23,6 +23,8 @@ pub trait Service:
     /// Does the same as [`Core::recover`] with the records of a checkpoint and those that `read_log` appends. A
     /// node can decode and free the checkpoint's snapshot first, so that it is not in memory together with the log.
     ///
+    /// A driver that calls this must also call [`Self::maintain`], as after [`Self::begin_checkpoint`].
+    ///
     /// # Errors
     /// That of `read_log`.
     fn recover_from_checkpoint<E>(

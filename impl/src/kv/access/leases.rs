@@ -20,7 +20,8 @@ impl Permissions {
         if self.check(&Request::LeaseRevoke(id)).is_ok() {
             return Ok(());
         }
-        self.require(|holder| holder.any_write())?;
+        // A role that may not even renew leases must not learn whether this one exists.
+        self.check(&Request::LeaseKeepAlive(id))?;
         let keys = match read(Request::LeaseDetails { id, keys: true }).await {
             Ok(Response::LeaseDetails(lease)) => lease.keys,
             Ok(_) => return Err(wrong_response()),

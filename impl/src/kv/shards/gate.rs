@@ -58,7 +58,8 @@ impl Gate {
             return false;
         }
         ask(&mut self.asked, &silent, placement, step);
-        let deadline = step.ticks + step.settings.ticks(tuned!(GatePatience, PATIENCE));
+        let patience = LEAST_PATIENCE.max(PATIENCE * step.settings.election_timeout());
+        let deadline = step.ticks + step.settings.ticks(tuned!(GatePatience, patience));
         self.held.push(Held { coordinator, origin, call: call.clone(), silent, deadline });
         false
     }
@@ -101,5 +102,6 @@ fn ask(asked: &mut BTreeSet<ShardId>, shards: &BTreeSet<ShardId>, placement: &Pl
 const MOST_HELD: usize = 4_096;
 /// The ticks for which a leader's message shows that its shard is available.
 const RECENT_TICKS: u64 = 5;
-/// The time after which a held request is aborted. It covers an election.
-const PATIENCE: Duration = Duration::from_secs(4);
+/// The election timeouts after which a held request is aborted, unless `LEAST_PATIENCE` is longer.
+const PATIENCE: u32 = 4;
+const LEAST_PATIENCE: Duration = Duration::from_secs(4);

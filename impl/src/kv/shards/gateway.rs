@@ -87,14 +87,12 @@ impl Gateway {
     /// Answers the client of a call.
     fn end(&mut self, id: u64, mut reply: Response<kv::Outcome>, step: &mut Step) {
         if let Some(Pending { call, spans_shards: true, .. }) = self.calls.remove(&id) {
-            let mut has_succeeded = false;
+            // A substitute is answered with the revision of one shard.
             if let Response::Done { output: Ok(kv::Response::Txn(txn)), .. } = &mut reply {
-                // A substitute is answered with the revision of one shard.
                 txn.revision = 0;
-                has_succeeded = txn.succeeded;
             }
-            let woken = self.rivals.end(id, &call, has_succeeded, step);
-            self.proceed(woken, step);
+            let reads = self.rivals.end(id, &call, step.settings.shards);
+            self.proceed(reads, step);
         }
         step.reply(reply);
     }
@@ -181,7 +179,7 @@ impl Gateway {
     pub(super) fn check_invariants(&self, step: &Step) {
         let end = ShardId(step.settings.shards);
         assert!(self.len() <= MOST_CALLS, "the gateway has too many calls");
-        self.rivals.check_invariants(|id| self.calls.contains_key(id));
+        self.rivals.check_invariants(|id| self.calls.contains_key(&id));
         assert!(self.leaders.keys().next_back() < Some(&Target::Shard(end)), "an unknown shard has a leader");
         if let Some((shard, since)) = self.silent.last_key_value() {
             assert!(*shard < end, "the gateway waits for an unknown shard");

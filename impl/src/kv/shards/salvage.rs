@@ -11,7 +11,7 @@
 #[cfg(test)]
 mod tests;
 
-use super::placement::{Placement, ReplicaId};
+use super::placement::{Placement, ReplicaId, Replicas};
 use super::record::RecordsByGroup;
 use super::replica::Entry;
 use super::{AttemptId, Branch, Command, Decision, Finish, Output, Record, Shard, ShardId, Work, mover};
@@ -171,7 +171,7 @@ impl Survivors {
                 |attempt: AttemptId| is_complete && complete.get(attempt.coordinator.index()) == Some(&true);
             let doubtful_writes = outcomes.finish_prepared(&mut state, is_certain);
             write_keys(&mut writer, &mut file, state.store());
-            let holders = self.placement.get(shard).into_iter().flat_map(|replicas| replicas.all());
+            let holders = self.placement.get(shard).into_iter().flat_map(Replicas::all);
             let mut unread: Vec<_> = holders.map(|(_, node)| node).filter(|node| !self.nodes.contains(node)).collect();
             unread.sort_unstable();
             let keys = state.store().keys.len() as u64;

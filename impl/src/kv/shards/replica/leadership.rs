@@ -7,8 +7,8 @@ use crate::kv::shards::bundle::{Item, Lead, Pin, Step};
 use crate::kv::shards::config::Settings;
 use crate::kv::shards::placement::{ReplicaId, Replicas};
 use crate::kv::shards::{
-    Actions, Answer, AttemptId, Branch, Command, Leader, LeaderConfig, Message, Operation, Origin, Output, Shard,
-    ShardId,
+    Actions, Allowance, Answer, AttemptId, Branch, Command, Leader, LeaderConfig, Message, Operation, Origin, Output,
+    Shard, ShardId,
 };
 use crate::kv::watches::Watches;
 use crate::kv::{CHECKED_ITEMS, Call, Outcome, Request, Store, WatchRequest};
@@ -160,6 +160,19 @@ impl Leadership {
         self.pending.insert(self.last_id, operation);
     }
 
+    /// Removes the writes that may take space which transactions have reserved, and returns their identifiers.
+    fn hold_back(&self, operations: &mut Vec<replicated::Operation<Command>>, shard: &Shard) -> Vec<u64> {
+        let mut allowance = Allowance::new(shard, self.pending.values().map(|operation| &operation.command));
+        if allowance.is_unlimited() {
+            return Vec::new();
+        }
+        let unlogged: BTreeSet<_> = operations.iter().map(|operation| &operation.id).chain(&self.postponed).collect();
+        for (_, logged) in self.pending.iter().filter(|(id, _)| !unlogged.contains(id)) {
+            allowance.take(&logged.command);
+        }
+        operations.extract_if(.., |operation| !allowance.take(&operation.command)).map(|held| held.id).collect()
+    }
+
     /// Keeps an operation for which the log had no room, unless too many wait already. Returns whether it does.
     fn postpone(&mut self, id: u64) -> bool {
         let has_room =
@@ -236,12 +249,7 @@ impl Replica {
     pub(in crate::kv::shards) fn submit_queued(&mut self, step: &mut Step) {
         let Some(leadership) = &mut self.leadership else { return };
         let mut operations = std::mem::take(&mut leadership.queued);
-        let must_wait = |operation: &mut replicated::Operation<Command>| {
-            let others = leadership.pending.iter().filter(|(id, _)| **id != operation.id);
-            let ahead = others.filter(|(id, other)| **id < operation.id || other.origin.is_none());
-            self.server.machine().takes_reserved_space(&operation.command, ahead.map(|(_, other)| &other.command))
-        };
-        let waiting: Vec<_> = operations.extract_if(.., must_wait).map(|operation| operation.id).collect();
+        let waiting = leadership.hold_back(&mut operations, self.server.machine());
         for id in waiting {
             self.handle_log_reply(Response::Busy { id }, step);
         }

@@ -1,59 +1,74 @@
 //! The part of the quota that prepared transactions reserve. Their writes cannot be refused at the commit.
+//!
+//! The state machine counts it when it votes. It cannot count it for a write within the shard, since it would then
+//! differ from replicas of earlier releases. So the leader holds such a write back while it may take reserved space.
 
-use super::{AttemptId, Command, Shard, Work};
-use crate::kv::{PutRequest, Request, RequestOp, Store, TxnRequest};
+use super::{AttemptId, Command, Shard};
+use crate::kv::size::Size;
+use crate::kv::{PutRequest, Request, RequestOp, TxnRequest};
 
-impl Shard {
-    /// Returns whether a write within the shard would take space that transactions have reserved, or may reserve with
-    /// commands that are ahead of it in the log. The leader must then hold it back.
-    ///
-    /// The state machine cannot refuse such a write itself: it would then differ from replicas of earlier releases.
-    pub fn takes_reserved_space<'a>(&self, write: &Command, ahead: impl Iterator<Item = &'a Command> + Clone) -> bool {
-        let store = self.store();
-        let has_prepare = || ahead.clone().any(|command| matches!(command, Command::Prepare(_)));
-        if !matches!(write, Command::Execute(_)) || self.prepared.is_empty() && !has_prepare() {
-            return false;
+/// The space that a leader may still give to writes within its shard.
+pub(in crate::kv::shards) struct Allowance {
+    /// The bytes that are left if all earlier commands add as much as they can. It is `None` if no transaction has
+    /// reserved anything, so that the store's own check is enough.
+    bytes: Option<u64>,
+}
+
+impl Allowance {
+    /// Takes the commands that the leader has accepted and the shard has not applied, with those that it may hold back.
+    /// It ignores the values that puts replace, since these commands may delete them.
+    pub(in crate::kv::shards) fn new<'a>(shard: &Shard, pending: impl Iterator<Item = &'a Command> + Clone) -> Self {
+        // A new leader may lack the prepares of its predecessor until it has taken over.
+        if pending.clone().any(|command| matches!(command, Command::TakeOver(_))) {
+            return Self { bytes: Some(0) };
         }
-        let own = growth_of(write, store);
-        // The store refuses a write that does not fit even alone.
-        if own == 0 || own > store.room() {
-            return false;
-        }
-        let taken = ahead.map(|command| growth_of(command, store)).filter(|growth| *growth <= store.room());
-        own + taken.sum::<u64>() + self.reserved(None) > store.room()
+        let prepares = pending.filter(|command| matches!(command, Command::Prepare(_)));
+        let reserved = shard.reserved(None) + prepares.map(bytes_of).sum::<u64>();
+        Self { bytes: (reserved > 0).then(|| shard.store().room().saturating_sub(reserved)) }
     }
 
+    pub(in crate::kv::shards) fn is_unlimited(&self) -> bool {
+        self.bytes.is_none()
+    }
+
+    /// Takes the space of a write within the shard. Returns false if that is not left. Other commands need none.
+    pub(in crate::kv::shards) fn take(&mut self, command: &Command) -> bool {
+        let (Some(left), Command::Execute(_)) = (&mut self.bytes, command) else { return true };
+        let needed = bytes_of(command);
+        let fits = needed <= *left;
+        *left = left.saturating_sub(needed);
+        fits
+    }
+}
+
+impl Shard {
     /// Returns the bytes by which the prepared transactions may still grow the store, without one of them.
     pub(super) fn reserved(&self, except: Option<AttemptId>) -> u64 {
         let store = self.store();
+        let growth = |txn: &TxnRequest| {
+            let branches = [&txn.success, &txn.failure].map(|ops| store.growth(puts(ops)));
+            // A branch that does not fit even alone was refused.
+            branches.into_iter().filter(|growth| *growth <= store.room()).max().unwrap_or(0)
+        };
         let others = self.prepared.iter().filter(|(attempt, _)| Some(**attempt) != except);
-        others.map(|(_, work)| work.growth(store)).sum()
+        others.map(|(_, work)| growth(&work.txn)).sum()
     }
 }
 
-impl Work {
-    /// Returns the greatest growth of a branch that can commit.
-    fn growth(&self, store: &Store) -> u64 {
-        growth_of_txn(&self.txn, store)
-    }
-}
-
-fn growth_of(command: &Command, store: &Store) -> u64 {
-    match command {
-        Command::Prepare(prepare) => prepare.work.growth(store),
+/// Returns the greatest size of the keys that a command puts.
+fn bytes_of(command: &Command) -> u64 {
+    let of_put = |put: &PutRequest| Size::of_pair(&put.key, &put.value).bytes();
+    let of_ops = |ops| puts(ops).map(of_put).sum::<u64>();
+    let txn = match command {
+        Command::Prepare(prepare) => &prepare.work.txn,
         Command::Execute(call) => match &*call.request {
-            Request::Put(put) => store.growth([put].into_iter()),
-            Request::Txn(txn) => growth_of_txn(txn, store),
-            _ => 0,
+            Request::Put(put) => return of_put(put),
+            Request::Txn(txn) => txn,
+            _ => return 0,
         },
-        _ => 0,
-    }
-}
-
-/// A branch that does not fit even alone is refused, so it does not count.
-fn growth_of_txn(txn: &TxnRequest, store: &Store) -> u64 {
-    let branches = [&txn.success, &txn.failure].map(|ops| store.growth(puts(ops)));
-    branches.into_iter().filter(|growth| *growth <= store.room()).max().unwrap_or(0)
+        _ => return 0,
+    };
+    of_ops(&txn.success).max(of_ops(&txn.failure))
 }
 
 /// Returns the puts among some operations.

@@ -168,7 +168,8 @@ mod tests {
             let Ok(Response::Range(page)) = execute(Request::Range(KeyRange::prefix("").into())) else { panic!() };
             page.kvs.len() as u64
         };
-        let tuning = (0..).map(|seed| Tuning::draw(seed, Load::Store)).find(|tuning| tuning.page_keys() < 10).unwrap();
+        let tuning =
+            (0..100).map(|seed| Tuning::draw(seed, Load::Store)).find(|tuning| tuning.page_keys() < 10).unwrap();
         let mut applied = tuning.apply();
         applied.end_overloads();
         assert_eq!(keys_in_answer(), tuning.page_keys());

@@ -31,7 +31,9 @@ fn requests_that_need_a_dead_shard_abort_without_locking_the_others() {
         assert_eq!(cluster.replies[&id], Reply::Done { id, output: aborted.clone() });
     }
 
-    hosts.into_iter().for_each(|host| cluster.revive(host));
+    for host in hosts {
+        cluster.revive(host);
+    }
     cluster.assert_values(node, "first");
     assert_eq!(cluster.repeat(|_| node, &write), aborted, "a repetition has committed");
 }
@@ -106,6 +108,22 @@ fn transactions_and_puts_together_stay_within_the_quota() {
         cluster.run_for(Duration::from_secs(1));
         assert!(cluster.up().flat_map(Node::replicas).all(|(_, group)| group.machine().store().size() <= QUOTA));
     }
+}
+
+#[test]
+fn space_that_a_deletion_frees_is_used_only_once() {
+    let mut cluster = settled(|config| config.control.limits.quota_bytes = 1_500);
+    let node = cluster.leader(ShardId(0));
+    let keys = (0..).map(|number| format!("large-{number}")).filter(|key| shard_of(key.as_bytes(), SHARDS).0 == 0);
+    let large = |key: String| PutRequest { key: key.into(), value: vec![0; 900].into(), lease: 0 };
+    let [old, first, second] = keys.take(3).map(large).collect::<Vec<_>>().try_into().unwrap();
+    cluster.call(node, Request::Put(old.clone())).unwrap();
+    let success = vec![RequestOp::Put(first), RequestOp::Put(put(1, "other"))];
+    let txn = Request::Txn(TxnRequest { success, ..TxnRequest::default() });
+    let requests = [Request::DeleteRange(KeyRange::key(old.key)), txn, Request::Put(second)];
+    let calls = requests.map(|request| cluster.in_session(node, request));
+    let ids = calls.map(|call| cluster.submit(node, call));
+    assert_eq!(ids.map(|id| matches!(cluster.reply(id), Reply::Done { output: Ok(_), .. })), [true, true, false]);
 }
 
 /// Returns a cluster with the value `first` in each shard, whose leaders stay and have just heard of each other.
