@@ -127,9 +127,9 @@ verify() {
 
 # Runs a few seeds of each service in its simulator, and the store and the lock service as real processes.
 short_services() {
-    step "faults of the store" "$proofmark" conform kv --seeds 20 --duration 10s
-    step "faults of the lock service" "$proofmark" conform lock-cluster --seeds 20 --duration 10s
-    step "faults of the sharded store" "$proofmark" conform shards --seeds 50
+    step "faults of the store" "$proofmark" conform kv --seeds 100 --duration 10s
+    step "faults of the lock service" "$proofmark" conform lock-cluster --seeds 100 --duration 10s
+    step "faults of the sharded store" "$proofmark" conform shards --seeds 100
 }
 
 short_systems() {
