@@ -56,7 +56,7 @@ fn options_that_do_not_apply_are_refused() {
 fn every_bug_has_its_evidence_in_the_list() {
     let service: Value = serde_json::from_str(&run(tempdir().unwrap().path(), "list kv --format json", 0)).unwrap();
     let mutants = service["suites"].as_array().unwrap().iter().flat_map(|suite| suite["mutants"].as_array().unwrap());
-    assert_eq!(mutants.filter(|mutant| mutant["expected"][0]["evidence"].is_string()).count(), 47);
+    assert_eq!(mutants.filter(|mutant| mutant["expected"][0]["evidence"].is_string()).count(), 50);
 }
 
 #[test]
@@ -75,11 +75,11 @@ fn a_seed_determines_the_recording_of_a_violation() {
 #[test]
 fn a_simulated_failure_has_its_rule_a_shrunk_plan_and_a_command_that_repeats_it() {
     let here = tempdir().unwrap();
-    let output = run(here.path(), "conform lock-cluster --mutant no-drift-margin --link L5", 12);
-    let (_, report) = output.split_once("violated: conflicting holders").unwrap();
+    let output = run(here.path(), "conform kv --mutant session-ignored --link L5", 12);
+    let (_, report) = output.split_once("violated: operations are linearizable").unwrap();
     let (_, plan) = report.split_once("shrunk to ").unwrap();
     let counts: Vec<u32> = plan.lines().next().unwrap().split(' ').filter_map(|word| word.parse().ok()).collect();
-    // This bug needs a fault that keeps a holder from renewing its lease.
+    // This bug needs a fault that makes a client repeat a write.
     assert!((1..counts[1] / 2).contains(&counts[0]), "{output}");
     assert!(plan.contains("leader") && plan.contains("/shrunk-L5"), "{output}");
     let (_, command) = plan.trim_end().split_once("reproduce: proofmark ").unwrap();

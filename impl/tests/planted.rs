@@ -10,7 +10,8 @@ fn bugs_are_planted_only_by_the_macro() {
     let (mut sites, mut problems) = (0, Vec::new());
     for path in sources(&root) {
         // These define the macro, list the bugs, or test them.
-        if ["planted.rs", "bug.rs", "wal/testing.rs", "shards/node/tests.rs"].iter().any(|name| path.ends_with(name)) {
+        let exempt = ["planted.rs", "bug.rs", "wal/testing.rs", "shards/node/tests.rs", "node/tests/contention.rs"];
+        if exempt.iter().any(|name| path.ends_with(name)) {
             continue;
         }
         for (number, line) in (1..).zip(fs::read_to_string(&path).unwrap().lines()) {
