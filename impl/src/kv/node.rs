@@ -69,6 +69,8 @@ pub struct Node<L> {
     master: Option<Master>,
     /// The time up to which the master has had a quorum, or has postponed its countdowns for the lack of one.
     master_settled: Time,
+    /// The last index at the node's election, until that entry is applied.
+    inherited_index: Option<u64>,
     /// The latest version of the protocol that it shares with its peers.
     version: u16,
     /// The versions of the peers that are up. Without a driver that reports them, all have `version`.
@@ -269,6 +271,7 @@ impl<L: ReplicatedLog<Entry>> Node<L> {
             downloads: Downloads::default(),
             master: None,
             master_settled: Time::default(),
+            inherited_index: None,
             version: *VERSIONS.end(),
             peer_versions: None,
             planted: config.planted,

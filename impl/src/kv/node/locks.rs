@@ -4,7 +4,7 @@ use super::clock::Progress;
 use super::{Entry, Node, Reply, TICK, Timer};
 use crate::kv::{Command, LOCKS_VERSION, Response};
 use crate::locks::service::{self, Bug, Master, Request};
-use crate::replicated::ReplicatedLog;
+use crate::replicated::{ReplicatedLog, Service};
 use proofmark_core::{Effects, Output, Time, Wait};
 use std::time::Duration;
 
@@ -38,8 +38,13 @@ impl<L: ReplicatedLog<Entry>> Node<L> {
         if self.server.log().leads() {
             if self.master.is_none() {
                 self.master_settled = now;
+                self.inherited_index = Some(self.server.status().last_index);
             }
             let master = self.master.get_or_insert_with(|| Master::new(now, locks, self.planted_in_locks));
+            if self.inherited_index.take_if(|last| *last <= self.server.status().commit_index).is_some() {
+                master.inherit(now, locks);
+                self.master_settled = now;
+            }
             master.observe(now, locks).into_iter().for_each(|answer| effects.push_early_reply(reply(answer)));
         } else if let Some(master) = self.master.take() {
             master.resign().for_each(|id| effects.push_early_reply(Reply::Unknown { id }));

@@ -51,12 +51,20 @@ impl Master {
     /// Returns the memory of a node that has just become the leader.
     pub fn new(now: Time, locks: &Locks, planted: Planted<Bug>) -> Self {
         let mut master = Self { position: Position(locks.journal.end()), planted, ..Self::default() };
+        master.inherit(now, locks);
+        master
+    }
+
+    /// Starts all countdowns with the time that the log says. A node calls this again once it has applied the entries
+    /// of earlier leaders. Otherwise it would miss their checkpoints, and a lease could outlast any number of restarts.
+    pub(crate) fn inherit(&mut self, now: Time, locks: &Locks) {
+        self.deadlines.clear();
+        self.agenda.clear();
         for (number, countdown) in locks.countdowns.after(0) {
             let mut left = Duration::from_millis(countdown.left_ms);
-            mutate!(master, FailoverGivesNoLease => left = Duration::ZERO);
-            master.start(now, number, left, CHECKPOINT);
+            mutate!(self, FailoverGivesNoLease => left = Duration::ZERO);
+            self.start(now, number, left, CHECKPOINT);
         }
-        master
     }
 
     /// Takes the state machine's answer to a call, and returns the answers to send now. One without news is held back.
