@@ -229,12 +229,12 @@ impl<L: ReplicatedLog<ProposalOf<S>>, S: StateMachine + Default> Server<L, S> {
     /// Returns whether committed entries are being applied in steps. A checkpoint would copy all of them. That stops
     /// without another leader, and a server that leads may have to send a snapshot before it can commit anything.
     pub(crate) fn is_replaying(&self) -> bool {
-        self.withholds_commit() && !self.log.leads() && self.log.status().leader.is_some()
+        self.withheld_entries() > 0 && !self.log.leads() && self.log.status().leader.is_some()
     }
 
-    /// Returns whether it knows of more committed entries than it has applied.
-    pub(crate) fn withholds_commit(&self) -> bool {
-        self.snapshots.as_ref().is_some_and(|snapshots| self.applied < snapshots.withheld_commit)
+    /// Returns the number of entries that it knows to be committed, and has not applied.
+    pub(crate) fn withheld_entries(&self) -> u64 {
+        self.snapshots.as_ref().map_or(0, |snapshots| snapshots.withheld_commit.saturating_sub(self.applied))
     }
 
     /// Applies the next entries whose commit was withheld, and returns a task whose end leads to the next call.

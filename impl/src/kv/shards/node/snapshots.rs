@@ -54,7 +54,8 @@ impl Node {
             let task = replica.with_server(step, |server, inner| server.maintain(now, inner));
             tasks.add(task, move |prepared| Finished::Replica(shard, id, prepared));
         }
-        self.is_replaying = self.replicas.values().any(|replica| replica.server.is_replaying());
+        let mut servers = self.replicas.values().map(|replica| &replica.server);
+        self.is_replaying = servers.any(|server| server.is_replaying() && server.withheld_entries() > LONG_LOG);
         tasks.combine(self.settings.id)
     }
 
@@ -73,7 +74,7 @@ impl Node {
                 Item::Raft { shard, from, to, ref mut message } => {
                     let Some(replica) = self.replicas.get_mut(&shard).filter(|own| own.id == to) else { continue };
                     let task = replica.server.screen(now, from, message);
-                    self.is_replaying |= replica.server.withholds_commit();
+                    self.is_replaying |= replica.server.withheld_entries() > LONG_LOG;
                     tasks.add(task, move |prepared| Finished::Replica(shard, to, prepared));
                 }
                 _ => {}
@@ -148,3 +149,7 @@ fn free<C: Send + Sync + 'static>(records: Option<Vec<raft::Record<C>>>) -> usiz
     discard(records);
     bytes
 }
+
+/// The number of entries left to apply above which a node declines to lead. A follower under load can be a few steps
+/// behind too, and handing all shards over for that would never let the leaders settle.
+const LONG_LOG: u64 = 16_384;
