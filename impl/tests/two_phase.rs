@@ -251,6 +251,27 @@ fn any_message() -> impl Strategy<Value = Message> {
 }
 
 proptest! {
+    /// The links have one coordinator. That is enough if a participant treats each as if it were the only one, as long
+    /// as their keys differ.
+    #[test]
+    fn coordinators_with_their_own_keys_do_not_affect_each_other(
+        messages in prop::collection::vec((0..3_u16, 0..4_u64, 0..4_u64, 0..4_u8), 0..60),
+    ) {
+        let (mut shared, mut separate) = (participant(), [(); 3].map(|()| participant()));
+        for (from, number, horizon, kind) in messages {
+            let coordinator = NodeId(from);
+            let [transaction, ended_before] =
+                [number, horizon.min(number)].map(|number| TransactionId { coordinator, incarnation: 1, number });
+            let message = match kind {
+                0 => outcome(transaction, Decision::Commit),
+                1 => outcome(transaction, Decision::Abort),
+                _ => Message::Prepare { transaction, work: vec![put(&from.to_string(), "v")], ended_before },
+            };
+            let expected = separate[coordinator.index()].receive(coordinator, message.clone());
+            prop_assert_eq!(shared.receive(coordinator, message), expected);
+        }
+    }
+
     /// A core is total: no message from anybody, in any order, makes it panic; and what it recovers from its log
     /// is in doubt about the same transactions, with the same store and locks that fit.
     #[test]

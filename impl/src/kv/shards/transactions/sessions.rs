@@ -105,3 +105,31 @@ impl fmt::Debug for LastRequest {
 const MOST_SESSIONS: usize = 4_096;
 /// The limit for all answers. It has room for the largest one.
 const MOST_BYTES: u64 = 16 << 20;
+
+#[cfg(all(test, feature = "mutants"))]
+mod tests {
+    use super::*;
+    use crate::kv::Response;
+    use crate::tuning::Tunable;
+    use proptest::prelude::*;
+    use std::collections::BTreeSet;
+
+    proptest! {
+        /// A simulation seldom has a copy of a write that arrives just after its session has ended.
+        #[test]
+        fn no_request_is_executed_twice_whichever_sessions_end(
+            most in 1..4_u64,
+            requests in prop::collection::vec((0..8_u64, 1..4_u64), 0..60),
+        ) {
+            Tunable::ShardSessions.set(Some(most));
+            let (mut sessions, mut executed) = (Sessions::default(), BTreeSet::new());
+            for request in requests {
+                if sessions.answer(request).is_none() {
+                    prop_assert!(executed.insert(request), "{request:?}");
+                    sessions.record(request, Arc::new(Ok(Response::Done)));
+                }
+            }
+            Tunable::ShardSessions.set(None);
+        }
+    }
+}

@@ -168,6 +168,11 @@ impl<S: System> World<S> {
                 _ => return 0,
             }
         }
+        let is_call = matches!(from, Endpoint::Clients(_)) && !self.faults_are_over();
+        if is_call && self.stragglers.per_mille(self.settings.stragglers) {
+            let longest = Duration::from_millis(self.stragglers.one_of(&[30, 300, 1_500]));
+            latencies.push(LATENCY.least + self.stragglers.time_below(longest));
+        }
         for &latency in &latencies {
             self.schedule(latency, event.clone());
         }

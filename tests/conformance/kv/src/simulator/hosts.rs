@@ -283,8 +283,10 @@ impl<S: System> Process<S> {
                     | Response::NotLeader { id, .. }
                     | Response::Unknown { id }) = reply;
                     let (client, number) = self.callers.remove(&id).expect("a node answers each call only once");
-                    if let Response::Done { output, .. } = &reply {
-                        S::answered(world, self, id, output);
+                    match &reply {
+                        Response::Done { output, .. } => S::answered(world, self, id, output),
+                        Response::Busy { .. } | Response::NotLeader { .. } => S::refused(world, self.id, id),
+                        Response::Unknown { .. } => {}
                     }
                     world.send_reply(self.id, client, number, reply);
                 }

@@ -148,7 +148,11 @@ impl<S: System> World<S> {
             return self.write(turn, index);
         }
         let Some(session) = &mut locker.session else {
-            let (nonce, lease) = (locker.rng.below(u64::MAX), locker.mix.lease(&mut locker.rng));
+            let (nonce, mut lease) = (locker.rng.below(u64::MAX), locker.mix.lease(&mut locker.rng));
+            // With tiny windows, a short lease can end in the queue of these clients' own repetitions.
+            if faults_are_over {
+                lease = lease.max(Duration::from_millis(1_500));
+            }
             return self.repeat(number, 0, Request::Open { nonce, lease_ms: lease.as_millis() as u64 });
         };
         if session.status(clock) == Status::Lost {

@@ -17,6 +17,7 @@ pub(super) enum Stream {
     Placement,
     /// The times at which the disk of a node with shards is full.
     FullDisk,
+    Stragglers,
 }
 
 impl Stream {

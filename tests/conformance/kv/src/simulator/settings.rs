@@ -34,6 +34,8 @@ pub(super) struct Settings {
     /// Whether the leader then crashes as soon as it has acknowledged the first write of version 4.
     pub(super) fails_over: bool,
     pub(super) tuning: Tuning,
+    /// The share of calls, per mille, of which a copy arrives late, often after its client has gone on.
+    pub(super) stragglers: u64,
 }
 
 impl Settings {
@@ -65,6 +67,7 @@ impl Settings {
                 .then(|| (NodeId(rng.below(founders.into()) as u16), rng.time_below(LATEST_UPGRADE))),
             fails_over: rng.per_mille(500),
             tuning: Tuning::draw(seed, load),
+            stragglers: Stream::Stragglers.of(seed, 1).one_of(&[0, 0, 50, 300]),
         };
         // A recovery compacts a long log with a placeholder, from which only a task makes a snapshot to send.
         if !settings.in_background {

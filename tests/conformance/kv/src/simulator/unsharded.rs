@@ -20,7 +20,7 @@ use proofmark_impl::locks::service;
 use proofmark_impl::replicated::{self, Sessions};
 use proofmark_mapping_replicated_log::{Inspect, compare_disks};
 use proofmark_scenario::Plan;
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
 /// The state of the checks of a store on the log `L`.
@@ -36,6 +36,8 @@ pub(super) struct Unsharded<L: Consensus> {
     /// The time that clients have to renew the leases of keys after an outage.
     grace: Duration,
     attempt_timeout: Duration,
+    /// The operations that have entered the log of the node that took them.
+    logged: BTreeSet<u64>,
 }
 
 /// The function [`compare_disks`] for a node of the store.
@@ -45,6 +47,8 @@ type CompareDisks<L> = fn(
     &[<L as Core>::Record],
     &[<L as Core>::Record],
 ) -> Result<(), String>;
+
+const REFUSALS: &str = "a refused write is in no log";
 
 /// The bugs of the node and of the lock service.
 pub(super) type Bugs = (Planted<Bug>, Planted<service::Bug>);
@@ -75,6 +79,7 @@ impl<L: Consensus + Inspect<Entry>> Unsharded<L> {
                 .then_some(compare_disks::<Node<L>, L, Sessions<Store>>),
             commands: L::commands,
             upgrade: Upgrade::Unused,
+            logged: BTreeSet::new(),
         };
         let mut world = World::with_hosts(system, plan, &settings, configs);
         world.clients = workload::clients(plan.seed, load, &nodes, PACE).into_iter().map(Client::new).collect();
@@ -146,9 +151,23 @@ impl<L: Consensus> System for Unsharded<L> {
     }
 
     fn called(world: &mut World<Self>, process: &mut Process<Self>, operation: u64, request: &Request) {
+        if request.writes() && Self::leads(&process.node) {
+            // An encoded entry begins with the node and the operation that have proposed it.
+            let name = postcard::to_allocvec(&(process.id, operation)).expect("numbers can be encoded");
+            let is_named = |entry: &Entry| postcard::to_allocvec(entry).is_ok_and(|bytes| bytes.starts_with(&name));
+            if (world.system.commands)(process.node.log()).iter().flatten().next_back().is_some_and(is_named) {
+                world.system.logged.insert(operation);
+            }
+        }
         if needs_version_4(request) && request.writes() {
             process.knowledge.writes.insert(operation);
             world.check_first_use(process.id, &process.node, &process.knowledge);
+        }
+    }
+
+    fn refused(world: &mut World<Self>, id: NodeId, operation: u64) {
+        if world.system.logged.contains(&operation) {
+            world.fail(REFUSALS, format_args!("node {id} refuses a write that another leader may still commit"));
         }
     }
 

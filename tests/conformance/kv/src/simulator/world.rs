@@ -26,6 +26,8 @@ pub(super) struct World<S: System> {
     pub(super) system: S,
     pub(super) now: Duration,
     pub(super) rng: Rng,
+    /// The source of the late copies of calls.
+    pub(super) stragglers: Rng,
     pub(super) settings: Settings,
     pub(super) tuning: Applied,
     pub(super) hosts: Vec<Host<S>>,
@@ -95,6 +97,9 @@ pub(super) trait System: Sized {
 
     /// Observes the result of that operation.
     fn answered(_: &mut World<Self>, _: &mut Process<Self>, _: u64, _: &Outcome) {}
+
+    /// Observes a refusal of that operation, which promises that it has no effect.
+    fn refused(_: &mut World<Self>, _: NodeId, _: u64) {}
 }
 
 pub(super) type Config<S> = <<S as System>::Node as Core>::Config;
@@ -127,6 +132,7 @@ impl<S: System> World<S> {
             system,
             now: Duration::ZERO,
             rng: Stream::Timing.of(plan.seed, 0),
+            stragglers: Stream::Stragglers.of(plan.seed, 0),
             settings: *settings,
             tuning: settings.tuning.apply(),
             hosts: configs.into_iter().map(Host::new).collect(),

@@ -1,8 +1,10 @@
 //! The contents of a snapshot file, read by the documented format.
 
 use super::State;
-use proofmark_impl::kv::{Backup, KeyValue};
-use proofmark_impl::replicated::Bytes;
+use proofmark_impl::kv::{
+    Backup, Command, KeyRange, KeyValue, PutRequest, Rejection, Request, Response, Store, WatchRequest,
+};
+use proofmark_impl::replicated::{Bytes, StateMachine};
 use serde::Deserialize;
 
 /// A snapshot file without its checksum. Maps and sets are read as lists, which shows their order and any duplicates.
@@ -23,13 +25,35 @@ struct Lease {
 }
 
 impl SnapshotFile {
-    /// Reads a file, unless the store would refuse to restore it.
+    /// Reads a file, unless the store would refuse to restore it, or would not continue from it.
     pub(crate) fn read(file: &[u8]) -> Option<Self> {
-        Backup::read(file).ok().and(postcard::from_bytes(file).ok())
+        let store = Backup::read(file).ok()?.into_store();
+        postcard::from_bytes(file).ok().filter(|contents: &Self| contents.is_continued_by(store))
     }
 
     pub(crate) fn revision(&self) -> u64 {
         self.changes + 1
+    }
+
+    /// Returns whether a restored store has the file's keys and leases, claims none of its history, and goes on with
+    /// the next revision.
+    fn is_continued_by(&self, mut store: Store) -> bool {
+        let mut execute = |request: Request| store.apply(&Command::Client(request.into()));
+        let watch = |start_revision| Request::Watch(WatchRequest { range: KeyRange::prefix(""), start_revision });
+        let (revision, next) = (self.revision(), self.revision() + 1);
+        let has_keys = self.keys.iter().all(|(key, kv)| {
+            let found = execute(Request::Range(KeyRange::key(key.clone()).into()));
+            matches!(found, Ok(Response::Range(found)) if found.kvs.iter().map(|kv| &**kv).eq([kv]))
+        });
+        let has_leases = self.leases.iter().all(|(id, lease)| {
+            let renewed = execute(Request::LeaseKeepAlive(*id));
+            matches!(renewed, Ok(Response::Lease(renewed)) if renewed.ttl_ms == lease.ttl_ms)
+        });
+        // No change has the first revision.
+        let lacks_history = revision == 1 || execute(watch(revision)) == Err(Rejection::Compacted { oldest: next });
+        let put = execute(Request::Put(PutRequest { key: "restored".into(), ..PutRequest::default() }));
+        let reports_put = matches!(execute(watch(next)), Ok(Response::Watch(watched)) if watched.events.len() == 1);
+        has_keys && has_leases && lacks_history && put == Ok(Response::Put { revision: next }) && reports_put
     }
 
     /// Returns whether the file has exactly the keys and the leases of a state.

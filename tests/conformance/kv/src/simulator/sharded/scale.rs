@@ -121,6 +121,7 @@ fn measure(nodes: u16) -> Row {
         checkpoints: 0,
         in_background: true,
         tuning: Tuning::NONE,
+        stragglers: 0,
         ..Settings::draw(0, Load::Shards)
     };
     let members = settings.nodes();
