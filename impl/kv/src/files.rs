@@ -70,8 +70,15 @@ pub(crate) async fn save_snapshot(path: &Path, client: &Client) -> Result<(u64, 
 /// Creates a snapshot file from the directories of stopped nodes. Returns its revision and its number of keys, and for
 /// a store with shards what it may lack.
 pub(crate) fn salvage_snapshot(path: &Path, from: &[PathBuf]) -> Result<((u64, u64), Option<SalvageReport>)> {
+    // Reading can take minutes. A wrong path must show before that, and an interruption must leave no file behind.
+    drop(temporary_file(path).map_err(failed(path))?);
+    let (contents, report) = salvage_nodes(from).map_err(|error| match Failure::from(error) {
+        Failure(Exit::Io, problem) => {
+            Failure(Exit::Io, format!("{problem}\n  `--from` needs stopped nodes; leave out a damaged directory"))
+        }
+        failure => failure,
+    })?;
     let mut temporary = temporary_file(path).map_err(failed(path))?;
-    let (contents, report) = salvage_nodes(from)?;
     temporary.as_file_mut().write_all(&contents).map_err(failed(path))?;
     Ok((finish_snapshot(temporary, path)?, report))
 }

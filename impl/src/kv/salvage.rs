@@ -90,7 +90,7 @@ fn has_log(directory: &Path) -> std::io::Result<bool> {
 fn open(directory: &Path) -> Result<Storage, ServeError> {
     let no_data = format!("{} is not the directory of a node (node-ID)", directory.display());
     if !has_log(directory).map_err(|error| ServeError::Settings(format!("{no_data}: {error}")))? {
-        return Err(ServeError::Settings(no_data));
+        return Err(ServeError::Settings(format!("{no_data}: it has no log")));
     }
     match Storage::open(directory, wal::Options { file_system: Arc::new(ReadOnly), ..wal::Options::default() })? {
         Opened::Used(storage) => Ok(storage),

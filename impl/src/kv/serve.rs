@@ -306,6 +306,9 @@ impl ServeOptions {
     fn describe_start(&self, is_recovered: bool) -> String {
         let directory = std::path::absolute(&self.directory).unwrap_or_else(|_| self.directory.clone());
         let action = match &self.start {
+            Start::Restore(_) if is_recovered => {
+                return format!("recovered the data in {}, so the snapshot is not restored", directory.display());
+            }
             _ if is_recovered => return format!("recovered the data in {}", directory.display()),
             Start::New => "starting as a founder of a new, empty cluster".to_owned(),
             Start::Restore(backup) => format!("restoring a snapshot of revision {}", backup.revision()),

@@ -98,7 +98,7 @@ impl Router {
                 None => self.attempt_locally(&call, limit, &mut attempts.in_doubt).await,
             };
             // A repeated read over shards begins anew, so it would starve if it needs longer than one attempt.
-            if Instant::now() >= limit && self.reads_shards(&call) {
+            if Instant::now() >= limit && call.session.is_none() && self.needs_shards(&call) {
                 patience = patience.saturating_mul(2);
             } else if Instant::now() >= limit {
                 patience = patience.saturating_mul(2).min(self.options.attempt_timeout);
@@ -126,16 +126,19 @@ impl Router {
             }
             if timeout_at(deadline, backoff.wait()).await.is_err() {
                 let problems = attempts.problems.iter().map(|(address, problem)| format!("{address}: {problem}"));
-                let hint = self.reads_shards(&call).then(|| "a shard may be down, which `kv status` shows".to_owned());
+                let hint = self.needs_shards(&call).then(|| "a shard may be down, which `kv status` shows".to_owned());
                 break ClientError::Unavailable(problems.chain(hint).collect::<Vec<_>>().join("; "));
             }
         };
         Err(if attempts.in_doubt > 0 && has_effect(&call) { error.into_unknown() } else { error })
     }
 
-    fn reads_shards(&self, call: &Call) -> bool {
-        let reads = matches!(*call.request, Request::Range(_) | Request::Txn(_) | Request::Snapshot);
-        reads && call.session.is_none() && self.protocol().as_deref().and_then(shards_in).is_some()
+    fn needs_shards(&self, call: &Call) -> bool {
+        let has_keys = matches!(
+            *call.request,
+            Request::Range(_) | Request::Put(_) | Request::DeleteRange(_) | Request::Txn(_) | Request::Snapshot
+        );
+        has_keys && self.protocol().as_deref().and_then(shards_in).is_some()
     }
 
     /// Gives a call to the node in this process, and forwards it if that node names a leader.
