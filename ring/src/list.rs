@@ -26,6 +26,7 @@ mod lines;
 mod nginx;
 mod pool;
 mod secrets;
+mod sheet;
 mod table;
 mod twemproxy;
 mod url;
@@ -110,6 +111,14 @@ fn read(text: &str, pool: Option<&str>) -> Result<ServerList, ParseError> {
         return Err(ParseError::new(1, format!("the list is larger than {} MiB", MAX_LEN >> 20)));
     }
     let text = &normalize(text);
+    let result = read_format(text, pool);
+    match sheet::without_separator_line(text) {
+        Some(rest) if !result.as_ref().is_ok_and(|list| !list.members.is_empty()) => read_format(rest, pool),
+        _ => result,
+    }
+}
+
+fn read_format(text: &str, pool: Option<&str>) -> Result<ServerList, ParseError> {
     let mut out = Collector::default();
     if haproxy::matches(text) {
         haproxy::read(text, pool, &mut out)?;
@@ -120,7 +129,9 @@ fn read(text: &str, pool: Option<&str>) -> Result<ServerList, ParseError> {
     } else if variables::matches(text) {
         variables::read(text, pool, &mut out)?;
     } else {
-        lines::read(text, &mut out)?;
+        let mut result = lines::read(text, &mut out).map(|()| out.finish());
+        sheet::hide_secrets(text, &mut result);
+        return result;
     }
     Ok(out.finish())
 }

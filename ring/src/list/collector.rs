@@ -22,6 +22,14 @@ impl Collector {
         self.add(line, text, Ok(Entry::Ignored(reason)))
     }
 
+    /// Replaces the reports of a line with a warning. The limit drops it, so that it cannot make a valid list fail.
+    pub(super) fn warn(&mut self, line: usize, text: &str, reason: &'static str) {
+        self.list.ignored.retain(|ignored| ignored.line != line);
+        if self.list.ignored.len() < MAX_IGNORED {
+            self.list.ignored.push(Ignored { line, text: secrets::hide(text.trim()), reason });
+        }
+    }
+
     pub(super) fn has_members(&self) -> bool {
         !self.list.members.is_empty()
     }

@@ -57,7 +57,7 @@ pub(super) fn quote(field: &str) -> String {
     format!("{:?}{}", &field[..end], if end < field.len() { "..." } else { "" })
 }
 
-fn split(line: &str, is_separator: impl Fn(char) -> bool) -> impl Iterator<Item = &str> {
+pub(super) fn split(line: &str, is_separator: impl Fn(char) -> bool) -> impl Iterator<Item = &str> {
     let mut quoted = false;
     line.split(move |c| {
         quoted ^= c == '"';

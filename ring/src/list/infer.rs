@@ -49,7 +49,7 @@ pub(super) fn table(text: &str) -> Result<Option<Table<'_>>, ParseError> {
 
 /// Returns the position of the header, and the delimiter. Of the lines before the first address, the header is the one
 /// with the most known titles, then that with the most titles, and then the last.
-fn find_header(lines: &[(usize, &str)]) -> Option<(usize, char)> {
+pub(super) fn find_header(lines: &[(usize, &str)]) -> Option<(usize, char)> {
     let has_address = |line| fields::words(line).next().is_some_and(|word| Form::of(word) == Some(Form::Exact));
     let delimiter_of_row = |line| DELIMITERS.into_iter().find(|&it| cells(line, it).any(is_server));
     let first_row = lines.iter().position(|(_, line)| has_address(line) || delimiter_of_row(line).is_some());
@@ -142,4 +142,4 @@ fn cells(line: &str, delimiter: char) -> impl Iterator<Item = &str> {
 }
 
 /// The number of lines whose values decide on the columns.
-const SAMPLED_LINES: usize = 1000;
+pub(super) const SAMPLED_LINES: usize = 1000;

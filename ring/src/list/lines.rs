@@ -1,18 +1,44 @@
 //! Reads lists in which each line stands for itself: addresses, URLs, and the rows of tables.
 
-use super::ParseError;
 use super::address::{self, Address};
 use super::collector::Collector;
 use super::entry::{self, Entry};
 use super::infer::{self, Table};
 use super::table::{self, Header};
-use super::{fields, secrets, url};
+use super::{MAX_IGNORED, ParseError, fields, secrets, sheet, url};
+use std::borrow::Cow;
 use std::cmp::Ordering;
 use std::collections::HashMap;
 
+/// Reads a list. A `#` in a cell is text, unless the list has servers as written: their keys must not move.
+pub(super) fn read(text: &str, out: &mut Collector) -> Result<(), ParseError> {
+    let mut cut = sheet::cut_rows(text);
+    let mut text = Cow::Borrowed(text);
+    if !cut.is_empty() && !has_servers_as_written(&text) {
+        let (quoted, unclear) = sheet::quote_cells(&text, cut);
+        text = Cow::Owned(quoted);
+        cut = unclear;
+    }
+    if let Err(mut error) = read_columns(&text, out) {
+        if let Some(row) = cut.iter().find(|row| row.line == error.line).or(cut.first()) {
+            error.message = format!("{}; in line {}, {}", error.message, row.line, sheet::CUT_OFF);
+        }
+        return Err(error);
+    }
+    for row in cut.iter().take(MAX_IGNORED) {
+        out.warn(row.line, &url::without_passwords(row.text), sheet::CUT_OFF);
+    }
+    Ok(())
+}
+
+fn has_servers_as_written(text: &str) -> bool {
+    let mut out = Collector::default();
+    read_as_written(text, &mut out).is_ok() && out.has_members()
+}
+
 /// Reads a list by the titles or positions of its fields. If that finds no servers, or misreads a table whose titles
 /// are not known, the values decide on the columns.
-pub(super) fn read(text: &str, out: &mut Collector) -> Result<(), ParseError> {
+fn read_columns(text: &str, out: &mut Collector) -> Result<(), ParseError> {
     let result = read_as_written(text, out);
     let is_empty = result.is_ok() && !out.has_members();
     let table = match infer::table(text) {
@@ -42,8 +68,10 @@ fn has_known_header(text: &str) -> bool {
     fields::code_lines(text).any(|line| !matches!(Header::parse(line), Ok(None)))
 }
 
+/// Returns whether a line has an exact address, or several fields that may be hosts.
 fn has_addresses(text: &str) -> bool {
-    fields::code_lines(text).flat_map(fields::words).any(address::is_exact)
+    let has_several = |line| fields::words(line).filter(|word| address::is_address(word)).nth(1).is_some();
+    fields::code_lines(text).any(|line| fields::words(line).any(address::is_exact) || has_several(line))
 }
 
 fn read_table(text: &str, table: &Table<'_>, out: &mut Collector) -> Result<(), ParseError> {

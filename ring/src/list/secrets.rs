@@ -31,6 +31,16 @@ pub(super) fn hide_quotes(message: &str) -> String {
     }
 }
 
+/// Returns whether the title of a column names a secret.
+pub(super) fn is_title(title: &str) -> bool {
+    let parts = ["passw", "passphrase", "pwd", "secret", "token", "credential"];
+    let is_secret = |word: &str| {
+        parts.iter().any(|part| word.contains(part))
+            || ["pass", "requirepass", "pw", "auth", "key", "apikey", "accesskey", "authkey"].contains(&word)
+    };
+    title.to_ascii_lowercase().split(|c: char| !c.is_alphabetic()).any(is_secret)
+}
+
 /// Returns where the value of the first secret setting starts.
 fn secret_value(text: &str) -> Option<usize> {
     let lower = text.to_ascii_lowercase();

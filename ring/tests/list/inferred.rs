@@ -60,3 +60,57 @@ fn unclear_columns_are_refused_with_the_remedy() {
         assert!(list.ignored.last().unwrap().reason.contains("not the first field"), "{list:?}");
     }
 }
+
+#[test]
+fn a_number_sign_in_a_cell_is_text_if_the_list_has_no_servers_as_written() {
+    for text in [
+        "Where,Label,Weight\n10.0.0.1:6379,Cache #1,5\n10.0.0.2:6379,Cache #2,1\n",
+        "Label,Where,Weight\nCache #1,10.0.0.1:6379,5\nCache #2,10.0.0.2:6379,1\n",
+        "Label;Where;Weight\nCache #1;10.0.0.1:6379;5\n#c;10.0.0.3:6379;1\nb;10.0.0.2:6379;1 # small\n",
+        "#,name,address,weight\n1,a,10.0.0.1:6379,5\n2,b,10.0.0.2:6379,1\n",
+    ] {
+        assert_eq!(read(text).0, "10.0.0.1:6379 5, 10.0.0.2:6379 1", "{text}");
+    }
+    assert_eq!(read("#,name,address\n1,a,10.0.0.1:6379\n").0, "10.0.0.1:6379 1");
+}
+
+#[test]
+fn a_row_that_stays_cut_off_is_reported() {
+    for text in [
+        "address,label,weight\na:1,Cache #1,5\n",
+        "Where,Label,Weight\na:1,Cache # 1,5\n",
+        "Where,Label,Weight\na:1,c #1 # x,5\n",
+    ] {
+        assert_eq!(read(text).0, "a:1 1", "{text}");
+        let warning = parse(text).unwrap().ignored.pop().unwrap();
+        assert!(warning.line == 2 && warning.reason.contains("`#`") && warning.reason.contains("quote the cell"));
+    }
+    assert_refused("Label,Weight,Where\na,1,b\nb,2 # 1,10.0.0.1:6379\n", 1, "quote the cell");
+    assert_eq!(read("address,weight\na:1,5 # large, new\n"), ("a:1 5".into(), vec![]));
+}
+
+#[test]
+fn the_separator_line_of_excel_is_skipped() {
+    let text = "sep=;\nGerät;Netzadresse;Notiz\na;10.0.0.1:6379;x\nb;10.0.0.2:6379;y\n";
+    assert_eq!(read(text), ("10.0.0.1:6379 1, 10.0.0.2:6379 1".into(), vec![2, 2]));
+}
+
+#[test]
+fn the_cells_of_a_secret_column_are_masked() {
+    let list = parse("Label,Where,Password\na,10.0.0.1:6379,hunter2\nb,,hunter3\n").unwrap();
+    assert_eq!(list.ignored.last().unwrap().text, "b,,***");
+    for text in [
+        "address\tlabel\tAPI key\na:1\ta\thunter2\n\t\thunter3\n",
+        "address,password,weight\na:1,hunter #2,5\n,hunter,hunter,1\n",
+        "Where,Password\na:1,123\nb:1,hunter3\n",
+    ] {
+        let shown = format!("{:?}", parse(text));
+        assert!(!shown.contains("hunter"), "{shown}");
+    }
+}
+
+#[test]
+fn two_columns_of_dotted_names_are_refused_with_their_titles() {
+    let text = "Contact,Machine,Notes\nana.lee,c1.example.com,x\nbo.lee,c2.example.com,y\n";
+    assert_refused(text, 1, r#""Contact" and "Machine" may both have the address"#);
+}
