@@ -108,8 +108,10 @@ mod values {
         GatewayCalls,
         /// The time after which a gateway repeats a call.
         GatewayRepeat,
-        /// The time after which it gives a call up. This variant must stay the last.
+        /// The time after which it gives a call up.
         GatewayTimeout,
+        /// The time that clients have to renew their leases after an outage. This variant must stay the last.
+        LeaseGrace,
     }
 
     /// The type of a constant.
@@ -151,5 +153,5 @@ mod values {
         static VALUES: [Cell<Option<u64>>; COUNT] = const { [const { Cell::new(None) }; COUNT] };
     }
 
-    const COUNT: usize = Tunable::GatewayTimeout as usize + 1;
+    const COUNT: usize = Tunable::LeaseGrace as usize + 1;
 }

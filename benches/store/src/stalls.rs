@@ -64,6 +64,10 @@ struct Run<'a> {
     term: u64,
     /// Turns a reported term into a count of elections.
     round_of: fn(u64) -> u64,
+    /// The longest pause outside of restarts, in milliseconds.
+    longest_pause: f64,
+    /// The peak memory of any node, in MiB.
+    peak_memory: f64,
     /// The names and values of the metrics so far.
     figures: Vec<(String, f64)>,
 }
@@ -93,8 +97,22 @@ fn run_once(options: &Options, quota: u64, values: Values) -> Result<Vec<(String
         let round_of: fn(u64) -> u64 =
             if options.protocol == "paxos" { |term| Ballot::from_number(term).round() } else { |term| term };
         let term = round_of(client.member_list().await?.log.term);
-        let mut run = Run { server, nodes: &mut nodes, client, values, keys, term, round_of, figures: Vec::new() };
-        run.measure(options.until).await.map(|()| run.figures)
+        let mut run = Run {
+            server,
+            nodes: &mut nodes,
+            client,
+            values,
+            keys,
+            term,
+            round_of,
+            longest_pause: 0.0,
+            peak_memory: 0.0,
+            figures: Vec::new(),
+        };
+        run.measure(options.until).await?;
+        run.add("longest pause, milliseconds", run.longest_pause);
+        run.add("peak memory of a node, MiB", run.peak_memory);
+        anyhow::Ok(run.figures)
     });
     result.with_context(|| format!("the run failed; {}", nodes.logs()))
 }
@@ -110,37 +128,36 @@ impl Run<'_> {
     async fn measure(&mut self, until: Option<Until>) -> Result<()> {
         self.phase("fill", async |run| run.put_all().await).await?;
         if until == Some(Until::Fill) {
-            return self.add_maxima(0.0, 0.0);
+            return self.note_maxima();
         }
         // The follower is left with a full store and its longest log, and lacks more entries than the others keep.
         let follower = self.follower().await?;
         self.put_until_checkpoint(follower).await.context("cannot lengthen the log")?;
-        let (first_pause, first_peak) = (self.nodes.longest_pause(follower)?, self.nodes.peak_memory(follower)?);
+        self.note_maxima()?;
         self.nodes.kill(follower);
         self.phase("overwrite", async |run| run.put_all().await).await?;
         self.phase("catch up", async |run| run.start_again(follower).await).await?;
         self.add("peak memory after a restart with a long log, MiB", self.nodes.peak_memory(follower)?);
         if until == Some(Until::CatchUp) {
-            return self.add_maxima(first_pause, first_peak);
+            return self.note_maxima();
         }
         self.phase("save a snapshot", async |run| run.save_snapshot().await).await?;
         self.phase("count", async |run| run.count().await).await?;
 
         // The log has entries after the last checkpoint again, which a node that restarts must apply.
         self.phase("overwrite again", async |run| run.put_all().await).await?;
-        let (pause, peak) = (self.nodes.highest(Nodes::longest_pause)?, self.nodes.highest(Nodes::peak_memory)?);
+        self.note_maxima()?;
         let follower = self.follower().await?;
         self.nodes.kill(follower);
         self.phase("restart", async |run| run.start_again(follower).await).await?;
         self.add("longest pause at a restart, milliseconds", self.nodes.longest_pause(follower)?);
-        let peak = peak.max(self.nodes.peak_memory(follower)?);
+        self.note_peak_memory()?;
         self.nodes.kill(follower);
 
         self.phase("delete all", async |run| run.delete_all().await).await?;
         // The nodes free the keys after they have answered.
         sleep(Duration::from_secs(5)).await;
-        self.add("longest pause, milliseconds", self.nodes.highest(Nodes::longest_pause)?.max(pause).max(first_pause));
-        let peak = peak.max(self.nodes.highest(Nodes::peak_memory)?).max(first_peak);
+        self.note_maxima()?;
         let terms = self.new_terms().await?;
         self.add("new terms", terms as f64);
 
@@ -149,14 +166,17 @@ impl Run<'_> {
         self.phase("restart all", async |run| run.start_all_again().await).await?;
         self.add("longest pause at a restart of all, milliseconds", self.nodes.highest(Nodes::longest_pause)?);
         self.add("new terms at a restart of all", (self.new_terms().await? - terms) as f64);
-        self.add("peak memory of a node, MiB", self.nodes.highest(Nodes::peak_memory)?.max(peak));
-        Ok(())
+        self.note_peak_memory()
     }
 
-    /// Adds the longest pause and the peak memory of the running nodes, or those of a killed one if they are higher.
-    fn add_maxima(&mut self, pause: f64, peak: f64) -> Result<()> {
-        self.add("longest pause, milliseconds", self.nodes.highest(Nodes::longest_pause)?.max(pause));
-        self.add("peak memory of a node, MiB", self.nodes.highest(Nodes::peak_memory)?.max(peak));
+    /// Notes the pauses and the memory of the running nodes. A node's figures are lost when it is killed.
+    fn note_maxima(&mut self) -> Result<()> {
+        self.longest_pause = self.longest_pause.max(self.nodes.highest(Nodes::longest_pause)?);
+        self.note_peak_memory()
+    }
+
+    fn note_peak_memory(&mut self) -> Result<()> {
+        self.peak_memory = self.peak_memory.max(self.nodes.highest(Nodes::peak_memory)?);
         Ok(())
     }
 

@@ -29,8 +29,6 @@ pub(super) struct Expiry {
     seen: u64,
     /// The place in the queue at which the search for outdated renewals continues.
     swept: (Time, u64),
-    /// The length of a grace period.
-    pub(super) grace: Duration,
     /// The start of the last grace period, and the latest renewal that it protects.
     resumed: (Time, u64),
     planted: Planted<Bug>,
@@ -38,7 +36,7 @@ pub(super) struct Expiry {
 
 impl Expiry {
     pub(super) fn new(planted: Planted<Bug>) -> Self {
-        Self { grace: GRACE, planted, ..Self::default() }
+        Self { planted, ..Self::default() }
     }
 
     /// Starts a grace period for the current leases.
@@ -85,13 +83,14 @@ impl Expiry {
         let mut removed_keys = 0;
         let mut hidden_leases = store.keys.hidden_leases();
         let (resumed, protected) = self.resumed;
+        let grace = tuned!(LeaseGrace, GRACE);
         for (_, renewal) in self.queue.extract_if(..=(now, u64::MAX), |_| true).take(EXAMINED) {
             let Some(id) = store.leases.renewed_by(renewal) else {
                 self.deadlines.remove(&renewal);
                 continue;
             };
-            let mut end_of_grace = resumed.min(self.deadlines[&renewal]) + self.grace;
-            mutate!(self, GraceRepeats => end_of_grace = resumed + self.grace);
+            let mut end_of_grace = resumed.min(self.deadlines[&renewal]) + grace;
+            mutate!(self, GraceRepeats => end_of_grace = resumed + grace);
             if renewal <= protected && now < end_of_grace {
                 waiting.push((end_of_grace, renewal));
                 continue;
@@ -131,7 +130,7 @@ impl Expiry {
 /// Code that only planted bugs call.
 impl Expiry {
     pub(super) fn forget(&mut self) {
-        *self = Self { grace: self.grace, ..Self::new(self.planted) };
+        *self = Self::new(self.planted);
     }
 }
 

@@ -327,7 +327,7 @@ impl Store {
     fn txn(&mut self, txn: &TxnRequest, revision: u64) -> Result<TxnResponse, Rejection> {
         let (succeeded, ops) = self.choose(txn);
         let mut page = Page::new(0);
-        self.check_puts(ops.iter().filter_map(|op| if let RequestOp::Put(put) = op { Some(put) } else { None }))?;
+        self.check_puts(puts(ops))?;
         let responses = ops.iter().map(|op| match op {
             RequestOp::Range(range) => self.range_op(range, &mut page),
             RequestOp::DeleteRange(range) => ResponseOp::DeleteRange(self.delete_range(range, revision)),
@@ -407,6 +407,11 @@ impl Store {
         self.history.push(revision, change, self.limits.history_bytes);
         mutate!(self, PreviousKeysAssumed => self.history.assume_previous_keys());
     }
+}
+
+/// Returns the puts among some operations.
+pub(super) fn puts(ops: &[RequestOp]) -> impl Iterator<Item = &PutRequest> + Clone {
+    ops.iter().filter_map(|op| if let RequestOp::Put(put) = op { Some(put) } else { None })
 }
 
 /// The greatest quota of commit `23e537b`. The events of a deletion take less than a third of the bytes that they

@@ -18,13 +18,6 @@ impl<L: ReplicatedLog<Entry>> Node<L> {
         self.downloads.part_bytes = part_bytes;
     }
 
-    /// Sets the time that clients have to renew their leases after an outage.
-    #[cfg(feature = "mutants")]
-    #[doc(hidden)]
-    pub fn set_lease_grace(&mut self, grace: std::time::Duration) {
-        self.expiry.grace = grace;
-    }
-
     /// Passes the node's bug on to its state machine, which has none after a recovery or a snapshot.
     pub(super) fn plant_in_store(&mut self) {
         self.server.machine_mut().machine_mut().planted = self.planted;

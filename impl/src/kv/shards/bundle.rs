@@ -1,7 +1,7 @@
 //! The messages between nodes, and the step that collects them.
 
 use super::config::Settings;
-use super::placement::ReplicaId;
+use super::placement::{Placement, ReplicaId, Replicas};
 use super::replica::Entry;
 use super::{Answer, AttemptId, Message, Node, Record, ShardId, backup};
 use crate::kv::{self, Call, Outcome, Store};
@@ -150,6 +150,13 @@ impl<'a> Step<'a> {
             self.local.push_back(item);
         } else {
             self.outgoing.entry(Destination { to, is_early }).or_default().push(item);
+        }
+    }
+
+    /// Asks all replicas of a shard for their leader.
+    pub(super) fn find_leader(&mut self, shard: ShardId, placement: &Placement) {
+        for (_, node) in placement.get(shard).into_iter().flat_map(Replicas::all) {
+            self.send(node, Item::FindLeader(shard));
         }
     }
 

@@ -4,7 +4,7 @@
 //! until then. The gate only delays requests, as the network may, so it matters for availability and not for safety.
 
 use super::bundle::{Item, Step};
-use super::placement::{Placement, Replicas};
+use super::placement::Placement;
 use super::{Answer, Origin, ShardId, participants};
 use crate::kv::Call;
 use std::collections::{BTreeMap, BTreeSet};
@@ -33,7 +33,8 @@ pub(super) struct Held {
 }
 
 impl Gate {
-    /// Returns whether the coordinator may begin a request now. If not, the gate keeps it, or answers that it is busy.
+    /// Returns whether the coordinator may begin a request over several shards now. If not, the gate keeps it, or
+    /// answers that it is busy.
     pub(super) fn admit(
         &mut self,
         coordinator: ShardId,
@@ -45,7 +46,8 @@ impl Gate {
         let is_silent = |shard: &ShardId| {
             *shard != coordinator && self.heard.get(shard).is_none_or(|heard| step.ticks - heard > RECENT_TICKS)
         };
-        let silent: BTreeSet<_> = participants(&call.request, step.settings.shards).filter(is_silent).collect();
+        let mut silent = participants(&call.request, step.settings.shards);
+        silent.retain(is_silent);
         if silent.is_empty() {
             self.held.retain(|held| held.origin != origin);
             return true;
@@ -89,12 +91,10 @@ impl Gate {
     }
 }
 
-/// Asks all replicas of these shards for their leader, unless they were asked already.
+/// Looks for the leaders of those shards that were not asked yet.
 fn ask(asked: &mut BTreeSet<ShardId>, shards: &BTreeSet<ShardId>, placement: &Placement, step: &mut Step) {
     for &shard in shards.iter().filter(|shard| asked.insert(**shard)) {
-        for (_, node) in placement.get(shard).into_iter().flat_map(Replicas::all) {
-            step.send(node, Item::FindLeader(shard));
-        }
+        step.find_leader(shard, placement);
     }
 }
 

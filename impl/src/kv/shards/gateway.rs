@@ -3,7 +3,7 @@
 //! The gateway knows the leader of the latest term that it has heard of. If that node is silent, it asks all replicas.
 
 use super::bundle::{Item, Lead, Step, Target};
-use super::placement::{Placement, Replicas};
+use super::placement::Placement;
 use super::rivals::{Next, Rivals};
 use super::{Answer, Bug, ShardId, is_local, route};
 use crate::kv::{self, Call, Rejection, Request, watches};
@@ -170,9 +170,7 @@ impl Gateway {
         let most = step.settings.ticks(TIMEOUT);
         self.silent.retain(|_, since| ticks - *since <= most);
         for (&shard, _) in self.silent.iter().filter(|(_, since)| ticks - **since >= SILENT_TICKS) {
-            for (_, node) in placement.get(shard).into_iter().flat_map(Replicas::all) {
-                step.send(node, Item::FindLeader(shard));
-            }
+            step.find_leader(shard, placement);
         }
     }
 

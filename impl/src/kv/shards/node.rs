@@ -17,7 +17,7 @@ use super::placement::{Placement, ReplicaId};
 use super::record::RecordsByGroup;
 use super::replica::{Entry, Replica};
 use super::validate::{is_for_shards, is_possible, unsupported};
-use super::{Answer, Bug, Bundle, Config, Group, MAX_SHARDS, Message, Origin, Record, ShardId, route};
+use super::{Answer, Bug, Bundle, Config, Group, MAX_SHARDS, Message, Origin, Record, ShardId, is_local, route};
 use crate::kv::{self, Call, Outcome, RaftNode, Rejection, Request, Response};
 use crate::raft;
 use crate::replicated::{self, Operation, Prepared, ReplicatedLog, Service, Status, Task};
@@ -419,9 +419,9 @@ impl Node {
             }
             Some(replica) => {
                 mutate!(step.settings, AsksUnavailableShards => return replica.request(origin, call, step));
-                if replica.server.machine().has_answered(&call)
-                    || self.gate.admit(shard, origin, &call, &self.placement, step)
-                {
+                let needs_other_shards =
+                    !is_local(&call.request, self.settings.shards) && !replica.server.machine().has_answered(&call);
+                if !needs_other_shards || self.gate.admit(shard, origin, &call, &self.placement, step) {
                     replica.request(origin, call, step);
                 }
             }

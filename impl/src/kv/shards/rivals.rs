@@ -9,7 +9,8 @@
 //! or may commit later. A *substitute* does so: a write in the same session and shard whose comparison never holds.
 
 use super::bundle::{Item, Step, Target};
-use super::{Answer, Bug, ShardId, puts, route, shard_of};
+use super::{Answer, Bug, ShardId, route, shard_of};
+use crate::kv::store::puts;
 use crate::kv::{Call, Compare, CompareResult, CompareTarget, PutRequest, Request, RequestOp, Response, TxnRequest};
 use crate::replicated::Bytes;
 use std::collections::BTreeMap;

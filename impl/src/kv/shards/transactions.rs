@@ -19,7 +19,7 @@ mod work;
 
 pub use inspect::AttemptView;
 pub use leader::{Leader, LeaderConfig};
-pub(super) use quota::{Allowance, puts};
+pub(super) use quota::Allowance;
 pub use shard::Shard;
 pub use work::{Reads, Work, route};
 pub(super) use work::{is_local, participants};

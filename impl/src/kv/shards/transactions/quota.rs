@@ -5,7 +5,8 @@
 
 use super::{AttemptId, Command, Shard};
 use crate::kv::size::Size;
-use crate::kv::{PutRequest, Request, RequestOp, TxnRequest};
+use crate::kv::store::puts;
+use crate::kv::{PutRequest, Request, TxnRequest};
 
 /// The space that a leader may still give to writes within its shard.
 pub(in crate::kv::shards) struct Allowance {
@@ -69,9 +70,4 @@ fn bytes_of(command: &Command) -> u64 {
         _ => return 0,
     };
     of_ops(&txn.success).max(of_ops(&txn.failure))
-}
-
-/// Returns the puts among some operations.
-pub(in crate::kv::shards) fn puts(ops: &[RequestOp]) -> impl Iterator<Item = &PutRequest> + Clone {
-    ops.iter().filter_map(|op| if let RequestOp::Put(put) = op { Some(put) } else { None })
 }

@@ -1,17 +1,17 @@
 //! Splits a request among shards, computes each shard's results, and merges them.
 
-use super::quota::puts;
 use super::{Branch, Decision};
 use crate::kv::keyspace::Keyspace;
 use crate::kv::shards::{ShardId, shard_of};
 use crate::kv::size::{Page, Size};
+use crate::kv::store::puts;
 use crate::kv::{
     DeleteRangeResponse, KeyRange, KeyValue, Outcome, PutRequest, RangeResponse, Rejection, Request, RequestOp,
     Response, ResponseOp, Store, TxnRequest, TxnResponse,
 };
 use serde::{Deserialize, Serialize};
 use std::borrow::Cow;
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Range;
 use std::sync::Arc;
 
@@ -66,9 +66,7 @@ pub(in crate::kv::shards) fn is_local(request: &Request, shards: u16) -> bool {
         Request::DeleteRange(range) => shards == 1 || range.range_end.is_empty(),
         Request::Txn(txn) => {
             let own = only(route(request, shards));
-            let compared = txn.compare.iter().map(|compare| only(shard_of(&compare.key, shards)));
-            let used = txn.success.iter().chain(&txn.failure).map(|op| shards_of(op, shards));
-            let mut needed = compared.chain(used).peekable();
+            let mut needed = shards_of_txn(txn, shards).peekable();
             // A transaction without keys must not report some shard's revision.
             needed.peek().is_some() && needed.all(|shards| shards == own)
         }
@@ -77,18 +75,12 @@ pub(in crate::kv::shards) fn is_local(request: &Request, shards: u16) -> bool {
     }
 }
 
-/// Returns the shards that a request needs, unless it is local. A shard may be named more than once.
-pub(in crate::kv::shards) fn participants(request: &Request, shards: u16) -> impl Iterator<Item = ShardId> {
-    let mut ranges = Vec::new();
+/// Returns the shards of a request that is not local.
+pub(in crate::kv::shards) fn participants(request: &Request, shards: u16) -> BTreeSet<ShardId> {
     match request {
-        _ if is_local(request, shards) => {}
-        Request::Txn(txn) => {
-            ranges.extend(txn.compare.iter().map(|compare| only(shard_of(&compare.key, shards))));
-            ranges.extend(txn.success.iter().chain(&txn.failure).map(|op| shards_of(op, shards)));
-        }
-        _ => ranges.push(0..shards),
+        Request::Txn(txn) => shards_of_txn(txn, shards).flatten().map(ShardId).collect(),
+        _ => (0..shards).map(ShardId).collect(),
     }
-    ranges.into_iter().flatten().map(ShardId)
 }
 
 /// Returns the work of each shard for a request that is not local.
@@ -239,6 +231,12 @@ pub(super) fn keys_of(op: &RequestOp) -> (&bytes::Bytes, &[u8]) {
 
 pub(super) fn writes(op: &RequestOp) -> bool {
     !matches!(op, RequestOp::Range(_))
+}
+
+/// Returns the shards of each comparison and of each operation.
+fn shards_of_txn(txn: &TxnRequest, shards: u16) -> impl Iterator<Item = Range<u16>> {
+    let compared = txn.compare.iter().map(move |compare| only(shard_of(&compare.key, shards)));
+    compared.chain(txn.success.iter().chain(&txn.failure).map(move |op| shards_of(op, shards)))
 }
 
 fn shards_of(op: &RequestOp, shards: u16) -> Range<u16> {

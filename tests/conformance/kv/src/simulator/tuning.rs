@@ -4,6 +4,7 @@ use super::random::{Draw, Stream};
 use crate::Load;
 use proofmark_impl::tuning::Tunable;
 use std::fmt;
+use std::time::Duration;
 
 /// The value of each row of [`CHOICES`], unless the run keeps the store's constant.
 #[derive(Clone, Copy)]
@@ -38,6 +39,10 @@ impl Tuning {
                 Tunable::TreeWidth | Tunable::ChunkBytes => 800,
                 // These keep many requests from reading or writing all their keys.
                 Tunable::PageKeys | Tunable::ShardSessions => 200,
+                // Half of the runs with repeated elections need a grace period that is longer than a term. In all other
+                // runs it is short, so that leases end among the faults of a plan.
+                Tunable::LeaseGrace if seed % 8 == 2 => 0,
+                Tunable::LeaseGrace => 1_000,
                 _ => share,
             };
             let value = rng.one_of(values);
@@ -60,6 +65,11 @@ impl Tuning {
     /// Returns the number of keys in a full answer.
     pub(super) fn page_keys(&self) -> u64 {
         self.get(Tunable::PageKeys).unwrap_or(1_000)
+    }
+
+    /// Returns the time that clients have to renew the leases of keys after an outage.
+    pub(super) fn lease_grace(&self) -> Duration {
+        Duration::from_millis(self.get(Tunable::LeaseGrace).unwrap_or(3_000))
     }
 
     pub(super) fn apply(&self) -> Applied {
@@ -100,7 +110,7 @@ impl fmt::Debug for Tuning {
 }
 
 /// Each constant with its tiny values, in the order of [`Tunable`]. Times are in milliseconds.
-const CHOICES: [(Tunable, Scope, &[u64]); 39] = [
+const CHOICES: [(Tunable, Scope, &[u64]); 40] = [
     (Tunable::TreeWidth, Scope::All, &[3, 3, 4, 5, 8]),
     (Tunable::ShortLog, Scope::All, &[0, 2, 8]),
     (Tunable::TrimBytes, Scope::Stores, &[1, 1_000, 4_000]),
@@ -140,6 +150,7 @@ const CHOICES: [(Tunable, Scope, &[u64]); 39] = [
     (Tunable::GatewayCalls, Scope::Overload, &[1, 2, 4]),
     (Tunable::GatewayRepeat, Scope::Overload, &[1, 100]),
     (Tunable::GatewayTimeout, Scope::Overload, &[50, 300, 1_000]),
+    (Tunable::LeaseGrace, Scope::All, &[0, 0, 200, 600]),
 ];
 
 #[cfg(test)]

@@ -33,8 +33,6 @@ pub(super) struct Unsharded<L: Consensus> {
     load: Load,
     /// Whether a lease is tested after the run has settled.
     tests_leases: bool,
-    /// The time that clients have to renew the leases of keys after an outage.
-    grace: Duration,
     attempt_timeout: Duration,
     /// The operations that have entered the log of the node that took them.
     logged: BTreeSet<u64>,
@@ -73,7 +71,6 @@ impl<L: Consensus + Inspect<Entry>> Unsharded<L> {
             load,
             // Repeated elections would expose this bug before the faults of a plan do.
             tests_leases: !planted.0.is(Bug::ExpiredLeaseServed),
-            grace: leases::grace(plan.seed, rng),
             attempt_timeout: Duration::from_millis(pick(rng, &[100, 150, 150, 250])),
             compare_disks: (!mutants::is_in_state_machine(planted))
                 .then_some(compare_disks::<Node<L>, L, Sessions<Store>>),
@@ -119,7 +116,6 @@ impl<L: Consensus> System for Unsharded<L> {
         // With 0 keys, all deletions are put off and nothing is purged until the next draw.
         let keys = if world.settings.deletes_in_steps { world.rng.one_of(&[0, 0, 0, 0, 1, 2]) } else { 512 };
         process.node.set_step_sizes(keys, world.settings.download_bytes);
-        process.node.set_lease_grace(world.system.grace);
     }
 
     /// Returns whether all members have the same revision.

@@ -181,6 +181,13 @@ impl<S: System> World<S> {
         }
     }
 
+    /// Lets time pass, and takes its events.
+    pub(super) fn pass(&mut self, time: Duration) {
+        let end = self.now + time;
+        while self.take_event_before(end) {}
+        self.now = end;
+    }
+
     /// Takes the next event, and returns whether there was one before the deadline.
     pub(super) fn take_event_before(&mut self, deadline: Duration) -> bool {
         let Some(next) = self.queue.first_entry().filter(|next| next.key().0 < deadline) else { return false };

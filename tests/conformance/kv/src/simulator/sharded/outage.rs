@@ -24,15 +24,15 @@ pub(super) fn run(world: &mut World<Sharded>) {
         world.clients.push(Client::new(workload));
         world.open_session(world.clients.len() - 1);
     }
-    run_for(world, QUIET);
+    world.pass(QUIET);
     world.recording.note(world.now, format_args!("nodes {stopped:?} stop; {keys:?}"));
     world.recording.count(OUTAGE);
     for id in stopped {
         world.crash(id);
     }
-    run_for(world, SETTLING);
+    world.pass(SETTLING);
     let begin = world.now;
-    run_for(world, PERIOD);
+    world.pass(PERIOD);
     for client in first..first + PROBERS {
         let own = world.recording.operations.iter().filter(|operation| operation.client == client);
         let answers = own.filter_map(Operation::answered).filter(|time| *time > begin);
@@ -67,11 +67,6 @@ fn choose(world: &mut World<Sharded>) -> Option<([NodeId; 2], Keys)> {
     let mut choices: Vec<_> = pairs.filter_map(with_keys).collect();
     let positions: Vec<_> = (0..choices.len()).collect();
     (!choices.is_empty()).then(|| choices.swap_remove(world.rng.one_of(&positions)))
-}
-
-fn run_for(world: &mut World<Sharded>, time: Duration) {
-    let end = world.now + time;
-    while world.take_event_before(end) {}
 }
 
 /// The time in which the last copies of earlier requests are answered.

@@ -23,12 +23,6 @@ enum Outage {
     Partition,
 }
 
-/// Draws the grace period of the leases of keys. It is mostly short, so that leases end among the faults of a plan.
-pub(super) fn grace(seed: u64, rng: &mut SimRng) -> Duration {
-    // Half of the runs with repeated elections need a period that is longer than a term.
-    Duration::from_millis(if seed % 8 == 2 { 3_000 } else { pick(rng, &[0, 0, 200, 600]) })
-}
-
 impl<L: Consensus> World<Unsharded<L>> {
     pub(super) fn test_leases(&mut self) {
         for kind in [SURVIVED, ENDED] {
@@ -54,7 +48,7 @@ impl<L: Consensus> World<Unsharded<L>> {
         let ttl = millis(rng, 1_500..=2_000);
         let tenant = self.add_tenant(ttl, true)?;
         self.pass(below(rng, ttl / 2));
-        let length = ttl + self.system.grace + millis(rng, 100..=1_000);
+        let length = ttl + self.settings.tuning.lease_grace() + millis(rng, 100..=1_000);
         self.begin_outage(rng, tenant, length)?;
         self.pass(length);
         self.heal();
@@ -109,7 +103,7 @@ impl<L: Consensus> World<Unsharded<L>> {
         }
         let (ttl, terms) = if is_logged { (3_000..=3_500, 1_400..=1_700) } else { (2_000..=2_500, 500..=900) };
         let ttl = millis(rng, ttl);
-        let limit = if is_logged { 3 * ttl } else { 2 * (ttl + self.system.grace) };
+        let limit = if is_logged { 3 * ttl } else { 2 * (ttl + self.settings.tuning.lease_grace()) };
         let (tenant, mut served) = (self.add_tenant(ttl, false)?, Duration::ZERO);
         while !self.clients[tenant].has_finished {
             if served > limit {
@@ -170,12 +164,6 @@ impl<L: Consensus> World<Unsharded<L>> {
             self.take_event_before(deadline).then_some(())?;
         }
         Some(())
-    }
-
-    fn pass(&mut self, time: Duration) {
-        let end = self.now + time;
-        while self.take_event_before(end) {}
-        self.now = end;
     }
 }
 
