@@ -7,6 +7,7 @@ use super::bundle::{Item, Step};
 use super::placement::Placement;
 use super::{Answer, Origin, ShardId, participants};
 use crate::kv::Call;
+use proofmark_core::NodeId;
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
@@ -55,11 +56,12 @@ impl Gate {
         if self.held.iter().any(|held| held.origin == origin) {
             return false;
         }
+        // A request that finds the gate full passes when it is repeated, if its shards have answered by then.
+        ask(&mut self.asked, &silent, placement, step);
         if self.held.len() >= tuned!(HeldRequests, MOST_HELD) {
             step.send(origin.node, Item::Answer { id: origin.id, answer: Answer::Busy });
             return false;
         }
-        ask(&mut self.asked, &silent, placement, step);
         let patience = LEAST_PATIENCE.max(PATIENCE * step.settings.election_timeout());
         let deadline = step.ticks + step.settings.ticks(tuned!(GatePatience, patience));
         self.held.push(Held { coordinator, origin, call: call.clone(), silent, deadline });
@@ -70,6 +72,14 @@ impl Gate {
     pub(super) fn hear(&mut self, shard: ShardId, ticks: u64) -> Vec<Held> {
         self.heard.insert(shard, ticks);
         self.held.extract_if(.., |held| held.silent.remove(&shard) && held.silent.is_empty()).collect()
+    }
+
+    /// Asks the leader that a replica has named, if this node's placement is too old to list it.
+    pub(super) fn follow_hint(&self, shard: ShardId, leader: NodeId, placement: &Placement, step: &mut Step) {
+        let is_listed = placement.get(shard).is_some_and(|replicas| replicas.on(leader).is_some());
+        if self.asked.contains(&shard) && !is_listed {
+            step.send(leader, Item::FindLeader(shard));
+        }
     }
 
     /// Asks the silent shards again. Returns the requests that have waited too long.

@@ -402,6 +402,8 @@ impl Node {
                 self.gateway.learn_leader(Target::Shard(shard), leader, node, step);
                 if leader.node == node {
                     self.hear_leader(shard, step);
+                } else {
+                    self.gate.follow_hint(shard, leader.node, &self.placement, step);
                 }
             }
             Item::Announce(domain) => self.control.note_domain(node, domain),

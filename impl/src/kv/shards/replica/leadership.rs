@@ -168,7 +168,7 @@ impl Leadership {
         }
         let unlogged: BTreeSet<_> = operations.iter().map(|operation| &operation.id).chain(&self.postponed).collect();
         for (_, logged) in self.pending.iter().filter(|(id, _)| !unlogged.contains(id)) {
-            allowance.take(&logged.command);
+            allowance.count(&logged.command);
         }
         operations.extract_if(.., |operation| !allowance.take(&operation.command)).map(|held| held.id).collect()
     }

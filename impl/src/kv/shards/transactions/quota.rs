@@ -32,13 +32,19 @@ impl Allowance {
         self.bytes.is_none()
     }
 
-    /// Takes the space of a write within the shard. Returns false if that is not left. Other commands need none.
+    /// Counts a command that is in the log already, whether or not it fits.
+    pub(in crate::kv::shards) fn count(&mut self, command: &Command) {
+        if !self.take(command) {
+            self.bytes = Some(0);
+        }
+    }
+
+    /// Takes the space of a write within the shard, if that is left. Returns whether it is. Other commands need none.
     pub(in crate::kv::shards) fn take(&mut self, command: &Command) -> bool {
         let (Some(left), Command::Execute(_)) = (&mut self.bytes, command) else { return true };
-        let needed = bytes_of(command);
-        let fits = needed <= *left;
-        *left = left.saturating_sub(needed);
-        fits
+        let Some(rest) = left.checked_sub(bytes_of(command)) else { return false };
+        *left = rest;
+        true
     }
 }
 

@@ -38,6 +38,32 @@ fn requests_that_need_a_dead_shard_abort_without_locking_the_others() {
     assert_eq!(cluster.repeat(|_| node, &write), aborted, "a repetition has committed");
 }
 
+#[cfg(feature = "mutants")]
+#[test]
+fn a_full_gate_does_not_stop_requests_to_healthy_shards() {
+    let mut cluster = settled(|_| {});
+    cluster.run_for(Duration::from_secs(2));
+    crate::tuning::Tunable::HeldRequests.set(Some(0));
+    cluster.write_all(NodeId(0), "second");
+    crate::tuning::Tunable::HeldRequests.set(None);
+}
+
+#[test]
+fn a_request_reaches_a_leader_that_its_coordinator_does_not_have_in_its_placement() {
+    let mut cluster = settled(|_| {});
+    cluster.run_for(Duration::from_secs(2));
+    let node = cluster.leader(ShardId(0));
+    let moved = (1..SHARDS).find(|shard| cluster.leader(ShardId(*shard)) != node).unwrap();
+    let leader = cluster.leader(ShardId(moved));
+    let success = [0, moved].map(|shard| RequestOp::Put(put(shard, "second"))).into();
+    let call = cluster.in_session(node, Request::Txn(TxnRequest { success, ..TxnRequest::default() }));
+    let outdated = Arc::make_mut(&mut cluster.hosts.get_mut(&node).unwrap().node.placement);
+    outdated.shards[usize::from(moved)].voters.retain(|_, voter| *voter != leader);
+    let id = cluster.submit(node, call);
+    cluster.deliver();
+    assert!(succeeded(&cluster.replies[&id]));
+}
+
 #[test]
 fn updates_that_lose_to_a_rival_take_no_locks() {
     let mut cluster = settled(|_| {});
@@ -124,6 +150,21 @@ fn space_that_a_deletion_frees_is_used_only_once() {
     let calls = requests.map(|request| cluster.in_session(node, request));
     let ids = calls.map(|call| cluster.submit(node, call));
     assert_eq!(ids.map(|id| matches!(cluster.reply(id), Reply::Done { output: Ok(_), .. })), [true, true, false]);
+}
+
+#[test]
+fn a_put_that_waits_for_space_does_not_hold_up_one_that_fits() {
+    let mut cluster = settled(|config| config.control.limits.quota_bytes = 2_000);
+    let node = cluster.leader(ShardId(0));
+    let mut keys = (0..).map(|number| format!("new-{number}")).filter(|key| shard_of(key.as_bytes(), SHARDS).0 == 0);
+    let mut new = |bytes| PutRequest { key: keys.next().unwrap().into(), value: vec![0; bytes].into(), lease: 0 };
+    let success = vec![RequestOp::Put(new(1)), RequestOp::Put(put(1, "other"))];
+    let txn = Request::Txn(TxnRequest { success, ..TxnRequest::default() });
+    let calls = [txn, Request::Put(new(5_000)), Request::Put(new(1))].map(|request| cluster.in_session(node, request));
+    let before = last_index(&cluster, 0);
+    let operations = (1..).zip(calls).map(|(id, command)| Operation { id, command });
+    cluster.step(node, |node, now, effects| node.submit(now, operations, effects));
+    assert_eq!(last_index(&cluster, 0) - before, 2, "the log has the prepare and the small put");
 }
 
 /// Returns a cluster with the value `first` in each shard, whose leaders stay and have just heard of each other.
