@@ -129,6 +129,7 @@ fn read_format(text: &str, pool: Option<&str>) -> Result<ServerList, ParseError>
     } else if variables::matches(text) {
         variables::read(text, pool, &mut out)?;
     } else {
+        let text = &sheet::join_wrapped_cells(text);
         let mut result = lines::read(text, &mut out).map(|()| out.finish());
         sheet::hide_secrets(text, &mut result);
         return result;

@@ -1,4 +1,4 @@
-//! Handles what spreadsheets export without quotes or marks: `#` in a cell, a `sep=` line, and columns of passwords.
+//! Handles the exports of spreadsheets: `#` or a line break in a cell, a `sep=` line, and columns of passwords.
 
 use super::fields::{self, DELIMITERS};
 use super::table::{Header, MAX_COLUMNS};
@@ -21,6 +21,36 @@ pub(super) fn without_separator_line(text: &str) -> Option<&str> {
     let (key, value) = first.trim_matches(['"', ' ']).split_once('=')?;
     let is_separator = !value.is_empty() && value.chars().all(|c| DELIMITERS.contains(&c));
     (key.eq_ignore_ascii_case("sep") && is_separator).then_some(rest)
+}
+
+/// Replaces the line breaks in quoted cells by spaces. Blank lines follow such a row, so later rows keep their numbers.
+pub(super) fn join_wrapped_cells(text: &str) -> String {
+    let has_odd_quotes = |line: &str| line.matches('"').count() % 2 == 1;
+    let lines: Vec<_> = text.lines().collect();
+    let mut joined = String::new();
+    let mut rest = &lines[..];
+    while let Some((&first, later)) = rest.split_first() {
+        let is_open = has_odd_quotes(first) && has_odd_quotes(fields::strip_comment(first));
+        let closing = if is_open { later.iter().position(|line| has_odd_quotes(line)) } else { None };
+        let wrapped = closing.map(|at| (rest[..at + 2].join(" "), at + 2)).filter(|(row, _)| is_quoted_row(row));
+        let (row, length) = wrapped.as_ref().map_or((first, 1), |(row, length)| (row.as_str(), *length));
+        joined.push_str(row);
+        joined.push_str(&"\n".repeat(length));
+        rest = &rest[length..];
+    }
+    joined
+}
+
+/// Returns whether a line has several cells, and quotes only around whole ones. A stray quote joins no lines then.
+fn is_quoted_row(line: &str) -> bool {
+    DELIMITERS.into_iter().any(|delimiter| {
+        let cells = || fields::split(line, move |c| c == delimiter).map(str::trim);
+        let is_whole = |cell: &str| {
+            let inner = cell.strip_prefix('"').and_then(|rest| rest.strip_suffix('"'));
+            inner.map_or(!cell.contains('"'), |inner| !inner.replace("\"\"", "").contains('"'))
+        };
+        cells().nth(1).is_some() && cells().all(is_whole)
+    })
 }
 
 /// Returns the rows that fit the header with their comment, if it has further cells or starts like `#1`.

@@ -90,6 +90,19 @@ fn a_row_that_stays_cut_off_is_reported() {
 }
 
 #[test]
+fn a_quoted_cell_may_have_line_breaks() {
+    for (text, ignored) in [
+        ("address,notes,port\n10.0.0.1,\"new\nbox\",80\n10.0.0.2,ok,80\ntotal\n", vec![1, 5]),
+        ("Notes,Where\n\"replaces\n\nold,10.9.9.9:80\n# \"\"old\"\"\",10.0.0.1:80\nok,10.0.0.2:80\n", vec![1]),
+        ("\"Internal\r\naddress\";\"TCP\r\nport\"\r\n10.0.0.1;80\r\n10.0.0.2;80\r\n", vec![]),
+    ] {
+        assert_eq!(read(text), ("10.0.0.1:80 1, 10.0.0.2:80 1".into(), ignored), "{text}");
+    }
+    assert_eq!(read("address,size\na:1,19\"\nb:1,21\"\n").0, "a:1 1, b:1 1");
+    assert_eq!(read("a:1,2 # x,\"y\nb:1,3 # z\"\n").0, "a:1 2, b:1 3");
+}
+
+#[test]
 fn the_separator_line_of_excel_is_skipped() {
     let text = "sep=;\nGerät;Netzadresse;Notiz\na;10.0.0.1:6379;x\nb;10.0.0.2:6379;y\n";
     assert_eq!(read(text), ("10.0.0.1:6379 1, 10.0.0.2:6379 1".into(), vec![2, 2]));
