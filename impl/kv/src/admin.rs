@@ -58,7 +58,7 @@ pub(crate) async fn snapshot(client: &Client, command: Snapshot, format: Format)
         }
         Snapshot::Save { from, .. } => {
             let summary;
-            (summary, report) = files::salvage_snapshot(file, from)?;
+            (summary, report) = files::salvage_snapshot(file, from).await?;
             summary
         }
     };

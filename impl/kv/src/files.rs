@@ -49,7 +49,11 @@ pub(crate) fn read_snapshot(path: &Path) -> Result<Backup> {
 
 /// Creates a snapshot file from a cluster. Returns its revision and its number of keys.
 pub(crate) async fn save_snapshot(path: &Path, client: &Client) -> Result<(u64, u64)> {
-    // A download can take minutes, and an interruption must not leave its temporary file behind.
+    until_signal(download_snapshot(path, client)).await
+}
+
+/// Runs work that writes a temporary file. A signal drops the work before it ends the process, so no file stays behind.
+async fn until_signal<T>(work: impl Future<Output = Result<T>>) -> Result<T> {
     #[cfg(unix)]
     {
         use crate::signals::{Signals, die_by};
@@ -57,19 +61,19 @@ pub(crate) async fn save_snapshot(path: &Path, client: &Client) -> Result<(u64, 
 
         let mut signals = Signals::catch([SIGINT, SIGTERM, SIGHUP].map(|signal| signal as i32))?;
         let signal = tokio::select! {
-            result = download_snapshot(path, client) => return result,
+            result = work => return result,
             signal = signals.next() => signal,
         };
         die_by(signal);
-        Err(Failure(Exit::Io, "the download was interrupted".to_owned()))
+        Err(Failure(Exit::Io, "the snapshot was interrupted".to_owned()))
     }
     #[cfg(not(unix))]
-    download_snapshot(path, client).await
+    work.await
 }
 
 /// Creates a snapshot file from the directories of stopped nodes. Returns its revision and its number of keys, and for
 /// a store with shards what it may lack.
-pub(crate) fn salvage_snapshot(path: &Path, from: &[PathBuf]) -> Result<((u64, u64), Option<SalvageReport>)> {
+pub(crate) async fn salvage_snapshot(path: &Path, from: &[PathBuf]) -> Result<((u64, u64), Option<SalvageReport>)> {
     // Reading can take minutes. A wrong path must show before that, and an interruption must leave no file behind.
     drop(temporary_file(path).map_err(failed(path))?);
     let (contents, report) = salvage_nodes(from).map_err(|error| match Failure::from(error) {
@@ -78,9 +82,16 @@ pub(crate) fn salvage_snapshot(path: &Path, from: &[PathBuf]) -> Result<((u64, u
         }
         failure => failure,
     })?;
+    Ok((until_signal(write_snapshot(path, &contents)).await?, report))
+}
+
+async fn write_snapshot(path: &Path, contents: &[u8]) -> Result<(u64, u64)> {
     let mut temporary = temporary_file(path).map_err(failed(path))?;
-    temporary.as_file_mut().write_all(&contents).map_err(failed(path))?;
-    Ok((finish_snapshot(temporary, path)?, report))
+    for part in contents.chunks(1 << 20) {
+        temporary.as_file_mut().write_all(part).map_err(failed(path))?;
+        tokio::task::yield_now().await;
+    }
+    finish_snapshot(temporary, path)
 }
 
 async fn download_snapshot(path: &Path, client: &Client) -> Result<(u64, u64)> {
