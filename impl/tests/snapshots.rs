@@ -472,6 +472,29 @@ fn a_raft_follower_stops_applying_in_steps_when_it_loses_its_leader() {
 }
 
 #[test]
+fn a_raft_follower_applies_in_steps_only_what_the_leader_of_its_term_has_committed() {
+    let (mut cluster, _) = replaying_cluster();
+    let (term, last) = (cluster.nodes[1].status().term, cluster.nodes[1].status().last_index);
+    let commit = cluster.nodes[1].status().commit_index;
+    let mut replays_after_heartbeat = |leader, term_of_leader, index| {
+        let mut message = raft::Message::AppendEntries {
+            term: term_of_leader,
+            previous: index,
+            previous_term: term,
+            entries: raft::Batch::new(),
+            commit: index,
+            stamp: raft::Stamp::default(),
+        };
+        drop(cluster.nodes[1].screen(cluster.now, NodeId(leader), &mut message));
+        cluster.take(1, Input::Receive { from: NodeId(leader), message });
+        cluster.nodes[1].postpones_checkpoint()
+    };
+    assert!(!replays_after_heartbeat(2, term + 1, commit), "it continues with the commit index of the last leader");
+    assert!(!replays_after_heartbeat(0, term, last), "it follows a message that it has rejected");
+    assert!(replays_after_heartbeat(2, term + 1, last));
+}
+
+#[test]
 fn a_raft_follower_applies_a_long_log_in_steps_after_a_restart() {
     // One heartbeat is enough, since each step returns a task that leads to the next one.
     let (mut cluster, applied) = replaying_cluster();

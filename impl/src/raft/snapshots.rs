@@ -275,11 +275,11 @@ impl<C: Part> SnapshotStorage<Message<C>, Record<C>> for Raft<C> {
     }
 
     fn limit_commit(&self, message: &mut Message<C>) -> Option<u64> {
-        let Message::AppendEntries { previous, previous_term, commit, .. } = message else { return None };
+        let Message::AppendEntries { term, previous, previous_term, commit, .. } = message else { return None };
         let committed = (*commit).min(*previous);
         let most = self.step_end();
         // By the Log Matching Property, all entries up to a matching one are those of the sender.
-        if committed <= most || self.log.get(*previous)?.term != *previous_term {
+        if *term < self.term || committed <= most || self.log.get(*previous)?.term != *previous_term {
             return None;
         }
         *commit = most;

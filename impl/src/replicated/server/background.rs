@@ -70,6 +70,8 @@ pub(super) struct Snapshots<S> {
     incoming: Incoming<S>,
     /// The index up to which entries are known to be committed. The log may not have been told yet.
     withheld_commit: u64,
+    /// The term in which that was learned. A follower commits only what the leader of its term has told it.
+    withheld_term: u64,
     /// The last index of the recovered log, if that was long enough to be compacted. Otherwise it is 0.
     backlog: u64,
     /// The commit index at the last call of `maintain`.
@@ -234,7 +236,9 @@ impl<L: ReplicatedLog<ProposalOf<S>>, S: StateMachine + Default> Server<L, S> {
 
     /// Returns the number of entries that it knows to be committed, and has not applied.
     pub(crate) fn withheld_entries(&self) -> u64 {
-        self.snapshots.as_ref().map_or(0, |snapshots| snapshots.withheld_commit.saturating_sub(self.applied))
+        let Some(snapshots) = &self.snapshots else { return 0 };
+        let withheld = snapshots.withheld_commit.saturating_sub(self.applied);
+        if withheld > 0 && snapshots.withheld_term == self.log.status().term { withheld } else { 0 }
     }
 
     /// Applies the next entries whose commit was withheld, and returns a task whose end leads to the next call.
@@ -255,8 +259,7 @@ impl<L: ReplicatedLog<ProposalOf<S>>, S: StateMachine + Default> Server<L, S> {
     ) -> Option<Task<Prepared<L::Message>>> {
         let (snapshots, storage) = self.snapshots()?;
         if let Some(commit) = storage.limit_commit(message) {
-            snapshots.withheld_commit = snapshots.withheld_commit.max(commit);
-            return snapshots.wake();
+            return self.withhold_commit(commit);
         }
         if storage.is_request(message) {
             snapshots.receivers.entry(from).or_default().active = now;
@@ -272,6 +275,15 @@ impl<L: ReplicatedLog<ProposalOf<S>>, S: StateMachine + Default> Server<L, S> {
             let machine = Box::new(super::decode::<S>(&snapshot));
             Prepared { index, contents: Contents::Decoded { machine, from, last_part } }
         }))
+    }
+
+    /// Notes a commit index that the log is told in steps, and returns the task that begins them.
+    fn withhold_commit(&mut self, commit: u64) -> Option<Task<Prepared<L::Message>>> {
+        let term = self.log.status().term;
+        let snapshots = self.snapshots.as_mut()?;
+        let is_same_term = std::mem::replace(&mut snapshots.withheld_term, term) == term;
+        snapshots.withheld_commit = if is_same_term { snapshots.withheld_commit.max(commit) } else { commit };
+        snapshots.wake()
     }
 
     /// Takes the result of a task. Returns the last part of a snapshot that is now decoded.
