@@ -195,11 +195,9 @@ impl Judge {
         if server.role == Role::Follower || steps.contains(&Step::Prepare) {
             self.answers = Messages::default();
         }
-        // A checkpoint trims without a record, since the disk may keep more. So no message waits for that.
-        let stays_synced = self.server().disk.is_none() && steps.iter().all(|step| *step == Step::Trim);
-        self.state.servers[self.id.index()] = server;
-        if stays_synced {
-            self.server_mut().disk = None;
+        let before = std::mem::replace(&mut self.state.servers[self.id.index()], server);
+        if steps.contains(&Step::Trim) && !steps.iter().copied().any(needs_record) {
+            self.trim_without_record(&before);
         }
         self.allowed.0 += 1;
         for &step in steps {
@@ -208,6 +206,16 @@ impl Judge {
         if self.allowed.0 == STEPS_IN_LINE {
             let (steps, actions) = std::mem::take(&mut self.allowed);
             self.record(Event::Allowed(steps, actions.into_iter().map(|(kind, times)| (kind.into(), times)).collect()));
+        }
+    }
+
+    /// A node trims without a record, since its disk may keep more. So messages wait only for the earlier writes.
+    fn trim_without_record(&mut self, before: &Server) {
+        let trimmed = self.server().memory.clone();
+        if before.disk.is_none() {
+            self.server_mut().disk = None;
+        } else if let Some((_, record, _)) = self.writes.back_mut().filter(|(_, record, _)| *record == before.memory) {
+            *record = trimmed;
         }
     }
 
@@ -257,6 +265,12 @@ impl Judge {
     }
 }
 
+/// Returns whether a step changes a promise or a vote, or installs a snapshot.
+fn needs_record(step: Step) -> bool {
+    use Step::{Accept, BecomeLeader, Prepare, Promise, Propose, Restore};
+    matches!(step, Prepare | Promise(_) | BecomeLeader(_) | Propose(_) | Accept(..) | Restore(..))
+}
+
 /// Compares the variables that a node has in memory.
 fn is_same(one: &Server, other: &Server) -> bool {
     (one.role, one.chosen, &one.memory) == (other.role, other.chosen, &other.memory)
@@ -279,3 +293,49 @@ const MODEL: MultiPaxos = MultiPaxos {
 const LARGEST: u64 = 60_000;
 /// A crash loses the count of fewer steps than this.
 const STEPS_IN_LINE: u64 = 32;
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use proofmark_impl::paxos::{Ballot, Members, Value};
+    use std::sync::Mutex;
+
+    /// Returns whether a follower may confirm a round after a step that trims, while its vote is being written.
+    fn may_confirm_after_trim(is_synced: bool) -> bool {
+        let (leader, ballot) = (NodeId(1), Ballot::new(1, NodeId(1)));
+        let vote = model::Vote { ballot: view::ballot(ballot), value: model::Value::NoOp };
+        let follower = |promised, votes: &[model::Vote], chosen| Observed {
+            role: Role::Follower,
+            promised: view::ballot(promised),
+            trimmed: chosen,
+            base: None,
+            chosen,
+            votes: votes.to_vec(),
+            last: chosen + votes.len() as u64,
+            rounds: 0,
+        };
+        let trace = Arc::new(Mutex::new(String::new()));
+        let lines = Arc::clone(&trace);
+        let config = Config::new(NodeId(0), Members::new((0..3).map(NodeId), []));
+        let sink = Arc::new(move |line: String| lines.lock().unwrap().push_str(&line));
+        let mut judge = Judge::new(&config, &follower(Ballot::NONE, &[], 0), sink);
+
+        let accept = Message::Accept { ballot, after: 0, values: [Value::NoOp].into(), chosen: 0, round: 0 };
+        judge.stepped(Some((leader, accept)), &follower(ballot, &[vote], 0));
+        judge.writing(1);
+        let heartbeat = Message::Accept { ballot, after: 1, values: [].into(), chosen: 1, round: 1 };
+        judge.stepped(Some((leader, heartbeat)), &follower(ballot, &[], 1));
+        assert!(!judge.has_stopped, "{trace:?}");
+        if is_synced {
+            judge.synced(1);
+        }
+        judge.sending(leader, Message::Accepted { ballot, accepted: 1, gap: false, round: 1 });
+        !judge.has_stopped
+    }
+
+    #[test]
+    fn a_message_waits_for_an_earlier_write_but_not_for_a_trim() {
+        assert!(may_confirm_after_trim(true));
+        assert!(!may_confirm_after_trim(false));
+    }
+}
