@@ -32,6 +32,7 @@ pub(super) fn join_wrapped_cells(text: &str) -> String {
     while let Some((&first, later)) = rest.split_first() {
         let is_open = has_odd_quotes(first) && has_odd_quotes(fields::strip_comment(first));
         let closing = if is_open { later.iter().position(|line| has_odd_quotes(line)) } else { None };
+        let closing = closing.filter(|&at| !are_rows_of_servers(first, later[at]));
         let wrapped = closing.map(|at| (rest[..at + 2].join(" "), at + 2)).filter(|(row, _)| is_quoted_row(row));
         let (row, length) = wrapped.as_ref().map_or((first, 1), |(row, length)| (row.as_str(), *length));
         joined.push_str(row);
@@ -41,7 +42,19 @@ pub(super) fn join_wrapped_cells(text: &str) -> String {
     joined
 }
 
-/// Returns whether a line has several cells, and quotes only around whole ones. A stray quote joins no lines then.
+/// Returns whether two lines have as many cells, and addresses in the same column. Their quotes are then text, such as
+/// ditto marks.
+fn are_rows_of_servers(one: &str, other: &str) -> bool {
+    DELIMITERS.into_iter().any(|delimiter| {
+        let are_addresses = |(one, other)| [one, other].map(fields::unquote).into_iter().all(address::is_address);
+        let width = one.split(delimiter).count();
+        width > 1
+            && width == other.split(delimiter).count()
+            && one.split(delimiter).zip(other.split(delimiter)).any(are_addresses)
+    })
+}
+
+/// Returns whether a line has several cells, and quotes only around whole ones.
 fn is_quoted_row(line: &str) -> bool {
     DELIMITERS.into_iter().any(|delimiter| {
         let cells = || fields::split(line, move |c| c == delimiter).map(str::trim);

@@ -99,6 +99,7 @@ fn a_quoted_cell_may_have_line_breaks() {
         assert_eq!(read(text), ("10.0.0.1:80 1, 10.0.0.2:80 1".into(), ignored), "{text}");
     }
     assert_eq!(read("address,size\na:1,19\"\nb:1,21\"\n").0, "a:1 1, b:1 1");
+    assert_eq!(read("address,notes\na:1,\"\nb:1,\"\n").0, "a:1 1, b:1 1");
     assert_eq!(read("a:1,2 # x,\"y\nb:1,3 # z\"\n").0, "a:1 2, b:1 3");
 }
 
