@@ -24,7 +24,7 @@ pub use settings::{ConfigError, ENTRY_BYTES, Limits};
 pub(crate) use garbage::discard;
 pub(crate) use outbox::Outbox;
 pub(crate) use parts::{Assembly, Parts};
-pub(crate) use storage::{Deferred, SnapshotStorage};
+pub(crate) use storage::{Commit, Deferred, SnapshotStorage};
 pub(crate) use suffix::Suffix;
 
 use proofmark_core::{Core, Effects, NodeId, Part, Time, Wait};

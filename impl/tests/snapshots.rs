@@ -491,7 +491,7 @@ fn a_raft_follower_applies_in_steps_only_what_the_leader_of_its_term_has_committ
     };
     assert!(!replays_after_heartbeat(2, term + 1, commit), "it continues with the commit index of the last leader");
     assert!(!replays_after_heartbeat(0, term, last), "it follows a message that it has rejected");
-    assert!(replays_after_heartbeat(2, term + 1, last));
+    assert!(replays_after_heartbeat(2, term + 2, last), "it ignores the first message of a term");
 }
 
 #[test]

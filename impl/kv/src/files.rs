@@ -53,6 +53,7 @@ pub(crate) async fn save_snapshot(path: &Path, client: &Client) -> Result<(u64, 
 }
 
 /// Runs work that writes a temporary file. A signal drops the work before it ends the process, so no file stays behind.
+/// Work that is past its last `await` completes instead.
 async fn until_signal<T>(work: impl Future<Output = Result<T>>) -> Result<T> {
     #[cfg(unix)]
     {

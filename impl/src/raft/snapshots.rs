@@ -6,7 +6,7 @@
 use super::replication::SendIf;
 use super::{Batch, Bug, Bytes, IndexedMembership, Message, Outbox, Progress, ProgressState};
 use super::{Raft, Record, Reply, Role, Stamp};
-use crate::replicated::{Assembly, Deferred, Parts, SnapshotStorage, discard};
+use crate::replicated::{Assembly, Commit, Deferred, Parts, SnapshotStorage, discard};
 use proofmark_core::{NodeId, Part};
 use std::ops::Range;
 
@@ -274,16 +274,16 @@ impl<C: Part> SnapshotStorage<Message<C>, Record<C>> for Raft<C> {
         is_due.then(|| Record::of_commit(self.commit))
     }
 
-    fn limit_commit(&self, message: &mut Message<C>) -> Option<u64> {
+    fn limit_commit(&self, message: &mut Message<C>) -> Option<Commit> {
         let Message::AppendEntries { term, previous, previous_term, commit, .. } = message else { return None };
         let committed = (*commit).min(*previous);
         let most = self.step_end();
         // By the Log Matching Property, all entries up to a matching one are those of the sender.
-        if *term < self.term || committed <= most || self.log.get(*previous)?.term != *previous_term {
+        if committed <= most || self.log.get(*previous)?.term != *previous_term {
             return None;
         }
         *commit = most;
-        Some(committed)
+        Some(Commit { term: *term, index: committed })
     }
 
     fn heartbeat(&self, commit: u64) -> Option<(NodeId, Message<C>)> {

@@ -5,6 +5,13 @@ use super::Bytes;
 use proofmark_core::NodeId;
 use std::fmt;
 
+/// A commit index, with the term of the leader that has sent it. Those of later terms are greater.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Hash)]
+pub struct Commit {
+    pub(crate) term: u64,
+    pub(crate) index: u64,
+}
+
 /// The snapshots that a log with messages `M` and records `R` holds in memory.
 ///
 /// None of this is a step of the protocol. To the protocol, a part that is [withheld](Self::withhold) is a part that
@@ -53,7 +60,7 @@ pub trait SnapshotStorage<M, R> {
 
     /// Lowers the commit index in a message that would commit more of the log's entries than fit into a message.
     /// Returns the index up to which those are committed. By default it does nothing.
-    fn limit_commit(&self, message: &mut M) -> Option<u64> {
+    fn limit_commit(&self, message: &mut M) -> Option<Commit> {
         let _ = message;
         None
     }

@@ -11,7 +11,9 @@
 //! to time, and apply their logs up to it during recovery.
 
 use super::{Config, ProposalOf, Server};
-use crate::replicated::{Bytes, ReplicatedLog, SnapshotStorage, StateMachine, Status, Task, discard, encode_snapshot};
+use crate::replicated::{
+    Bytes, Commit, ReplicatedLog, SnapshotStorage, StateMachine, Status, Task, discard, encode_snapshot,
+};
 use proofmark_core::{Core, Effects, Input, NodeId, Time};
 use std::any::Any;
 use std::collections::BTreeMap;
@@ -69,9 +71,7 @@ pub(super) struct Snapshots<S> {
     encoded_bytes: u64,
     incoming: Incoming<S>,
     /// The index up to which entries are known to be committed. The log may not have been told yet.
-    withheld_commit: u64,
-    /// The term in which that was learned. A follower commits only what the leader of its term has told it.
-    withheld_term: u64,
+    withheld_commit: Commit,
     /// The last index of the recovered log, if that was long enough to be compacted. Otherwise it is 0.
     backlog: u64,
     /// The commit index at the last call of `maintain`.
@@ -237,14 +237,15 @@ impl<L: ReplicatedLog<ProposalOf<S>>, S: StateMachine + Default> Server<L, S> {
     /// Returns the number of entries that it knows to be committed, and has not applied.
     pub(crate) fn withheld_entries(&self) -> u64 {
         let Some(snapshots) = &self.snapshots else { return 0 };
-        let withheld = snapshots.withheld_commit.saturating_sub(self.applied);
-        if withheld > 0 && snapshots.withheld_term == self.log.status().term { withheld } else { 0 }
+        let Commit { term, index } = snapshots.withheld_commit;
+        // A follower commits only what the leader of its term has told it.
+        if index > self.applied && term >= self.log.status().term { index - self.applied } else { 0 }
     }
 
     /// Applies the next entries whose commit was withheld, and returns a task whose end leads to the next call.
     fn replay(&mut self, now: Time, effects: &mut Effects<Self>) -> Option<Task<Prepared<L::Message>>> {
         let (snapshots, storage) = self.snapshots()?;
-        let (from, message) = storage.heartbeat(snapshots.withheld_commit)?;
+        let (from, message) = storage.heartbeat(snapshots.withheld_commit.index)?;
         self.step_log(now, Input::Receive { from, message }, effects);
         self.snapshots.as_mut()?.wake()
     }
@@ -259,7 +260,8 @@ impl<L: ReplicatedLog<ProposalOf<S>>, S: StateMachine + Default> Server<L, S> {
     ) -> Option<Task<Prepared<L::Message>>> {
         let (snapshots, storage) = self.snapshots()?;
         if let Some(commit) = storage.limit_commit(message) {
-            return self.withhold_commit(commit);
+            snapshots.withheld_commit = snapshots.withheld_commit.max(commit);
+            return snapshots.wake();
         }
         if storage.is_request(message) {
             snapshots.receivers.entry(from).or_default().active = now;
@@ -275,15 +277,6 @@ impl<L: ReplicatedLog<ProposalOf<S>>, S: StateMachine + Default> Server<L, S> {
             let machine = Box::new(super::decode::<S>(&snapshot));
             Prepared { index, contents: Contents::Decoded { machine, from, last_part } }
         }))
-    }
-
-    /// Notes a commit index that the log is told in steps, and returns the task that begins them.
-    fn withhold_commit(&mut self, commit: u64) -> Option<Task<Prepared<L::Message>>> {
-        let term = self.log.status().term;
-        let snapshots = self.snapshots.as_mut()?;
-        let is_same_term = std::mem::replace(&mut snapshots.withheld_term, term) == term;
-        snapshots.withheld_commit = if is_same_term { snapshots.withheld_commit.max(commit) } else { commit };
-        snapshots.wake()
     }
 
     /// Takes the result of a task. Returns the last part of a snapshot that is now decoded.
