@@ -8,3 +8,8 @@ mod pool;
 
 pub use memo::Memo;
 pub use pool::Pool;
+
+#[cfg(loom)]
+use append_only_vec::AppendOnlyVec;
+#[cfg(not(loom))]
+use boxcar::Vec as AppendOnlyVec;

@@ -1,5 +1,6 @@
 //! The results of a function.
 
+use super::AppendOnlyVec;
 use foldhash::fast::FixedState;
 use std::hash::{BuildHasher, Hash};
 use std::sync::atomic::Ordering::{Acquire, Relaxed, Release};
@@ -11,7 +12,7 @@ use std::sync::{Mutex, OnceLock, PoisonError};
 /// A search looks up several results for each state, and nearly all are known. So finding one takes no lock and writes
 /// nothing.
 pub struct Memo<A, B, V> {
-    entries: boxcar::Vec<(A, B, V)>,
+    entries: AppendOnlyVec<(A, B, V)>,
     index: Index,
 }
 
@@ -71,13 +72,14 @@ impl<A: Clone + Eq + Hash, B: Clone + Eq + Hash, V> Memo<A, B, V> {
 impl<A, B, V> Memo<A, B, V> {
     /// Returns all results, in an order that depends on the timing of threads.
     pub fn values(&self) -> impl Iterator<Item = &V> {
-        self.entries.iter().map(|(_, (.., value))| value)
+        let len = *self.index.len.lock().unwrap_or_else(PoisonError::into_inner);
+        (0..len).map(|number| &self.entries[number].2)
     }
 }
 
 impl<A, B, V> Default for Memo<A, B, V> {
     fn default() -> Self {
-        Self { entries: boxcar::Vec::new(), index: Index::default() }
+        Self { entries: AppendOnlyVec::new(), index: Index::default() }
     }
 }
 

@@ -1,5 +1,6 @@
 //! A set that numbers its values.
 
+use super::AppendOnlyVec;
 use crate::collections::distinct::equal;
 use crate::collections::distinct::index::{Index, MOST_ALIKE};
 use crate::display::state_text::digest;
@@ -13,13 +14,20 @@ use std::sync::{Mutex, PoisonError};
 ///
 /// The numbers depend on the timing of threads. They must not decide an order, or leave the process.
 pub struct Pool<T> {
-    values: boxcar::Vec<(T, Identity)>,
+    values: AppendOnlyVec<Entry<T>>,
     shards: [Mutex<Shard>; SHARDS],
     is_overwhelmed: AtomicBool,
 }
 
 /// The hash of a value, and its number if an earlier value has the same hash. No two values of a pool have the same.
 pub(crate) type Identity = (u64, Option<u32>);
+
+struct Entry<T> {
+    value: T,
+    hash: u64,
+    /// Whether an earlier value has the same hash.
+    shares_hash: bool,
+}
 
 #[derive(Default)]
 struct Shard {
@@ -53,7 +61,7 @@ impl<T: PartialEq + Hash + Debug> Pool<T> {
             return (numbers[place], Some(value));
         }
         let shares_hash = index.first(hash) != Some(numbers.len());
-        let number = self.values.push_with(|number| (value, (hash, shares_hash.then_some(number as u32))));
+        let number = self.values.push(Entry { value, hash, shares_hash });
         assert!(number < u32::MAX as usize, "a pool has too many values");
         numbers.push(number as u32);
         (number as u32, None)
@@ -64,11 +72,12 @@ impl<T> Pool<T> {
     /// Returns the value with this number.
     #[inline]
     pub fn get(&self, number: u32) -> &T {
-        &self.values[number as usize].0
+        &self.values[number as usize].value
     }
 
     pub(crate) fn identity(&self, number: u32) -> Identity {
-        self.values[number as usize].1
+        let entry = &self.values[number as usize];
+        (entry.hash, entry.shares_hash.then_some(number))
     }
 
     /// Returns whether very many values have one hash and their `Debug` texts fail to tell them apart. Adding one is
@@ -80,7 +89,7 @@ impl<T> Pool<T> {
 
 impl<T> Default for Pool<T> {
     fn default() -> Self {
-        Self { values: boxcar::Vec::new(), shards: Default::default(), is_overwhelmed: false.into() }
+        Self { values: AppendOnlyVec::new(), shards: Default::default(), is_overwhelmed: false.into() }
     }
 }
 
