@@ -30,6 +30,8 @@ const RULE: &[Row] = &[
     Row { name: "proofmark-input", ours: &["proofmark-vocabulary"], stateright: false },
     Row { name: "proofmark-shrink", ours: &[], stateright: false },
     Row { name: "proofmark-check", ours: &["proofmark-vocabulary", "proofmark-shrink"], stateright: true },
+    // The tests of users depend on it alone.
+    Row { name: "proofmark-testing", ours: &["proofmark-vocabulary", "proofmark-check"], stateright: true },
     Row { name: "proofmark-network", ours: &["proofmark-check"], stateright: false },
     // Programs of users depend on it alone.
     Row { name: "proofmark-history", ours: &["proofmark-shrink"], stateright: false },
@@ -52,12 +54,25 @@ const RULE: &[Row] = &[
     },
     Row {
         name: "proofmark-registry",
-        ours: &["proofmark-vocabulary", "proofmark-input", "proofmark-check", "proofmark-conform", "proofmark-row"],
+        ours: &[
+            "proofmark-vocabulary",
+            "proofmark-input",
+            "proofmark-check",
+            "proofmark-testing",
+            "proofmark-conform",
+            "proofmark-row",
+        ],
         stateright: false,
     },
     Row {
         name: "proofmark-report",
-        ours: &["proofmark-vocabulary", "proofmark-check", "proofmark-conform", "proofmark-registry"],
+        ours: &[
+            "proofmark-vocabulary",
+            "proofmark-check",
+            "proofmark-testing",
+            "proofmark-conform",
+            "proofmark-registry",
+        ],
         stateright: false,
     },
     Row { name: "proofmark-export", ours: &["proofmark-vocabulary", "proofmark-conform"], stateright: false },
@@ -82,6 +97,7 @@ const RULE: &[Row] = &[
             "proofmark-vocabulary",
             "proofmark-input",
             "proofmark-check",
+            "proofmark-testing",
             "proofmark-network",
             "proofmark-conform",
             "proofmark-registry",

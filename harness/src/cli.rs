@@ -2,7 +2,7 @@
 
 mod added;
 mod args;
-pub(crate) mod behaviour;
+mod behaviour;
 mod bench;
 mod cases;
 mod check;

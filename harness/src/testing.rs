@@ -1,15 +1,10 @@
 //! Checks for `#[test]` functions.
 //!
+//! For a single model, use the much smaller crate `proofmark-testing`. Its [`check!`](proofmark_testing::check) does
+//! the work of all functions here that take a model as a value.
+//!
 //! | function | checks |
 //! | --- | --- |
-//! | [`check`] | any Stateright model |
-//! | [`check_depth_first`] | the same, about twice as fast if its states have maps or vectors |
-//! | [`check_with`] | the same as `check`, with limits of your own |
-//! | [`check_exactly`] | the same, and compares all states with `==` even if they are many |
-//! | [`check_actors`] | an `ActorModel`, several times as fast |
-//! | [`check_actors_depth_first`] | the same, depth first |
-//! | [`check_actors_with`] | the same as `check_actors`, with limits of your own |
-//! | [`check_described`] | a model with fairness or symmetry, or any other that implements [`Describe`] |
 //! | [`check_bounds`] | a [`Catalogued`] model, at all bounds of the profile `ci` |
 //! | [`check_bound`] | the same, at one bound |
 //! | [`conform_protocol`] | code against its model |
@@ -23,11 +18,11 @@
 //! Searches of one process take turns, since each uses all processors. They end as *incomplete* before the process takes
 //! more than 80 % of the memory that is available.
 
+use crate::cli::human;
 use crate::cli::trace::MOST_STATES;
-use crate::cli::{behaviour, human};
 use proofmark_check::actors::{Actors, CheckableActor, CheckableHistory};
-use proofmark_check::verdict::{Judgement, PropertyVerdict, Verdict};
-use proofmark_check::{Options, Settings, Step, Traversal, counterexample_file, memory, panics};
+use proofmark_check::verdict::Judgement;
+use proofmark_check::{Comparison, Options, Settings, counterexample_file};
 use proofmark_conform::external_trace::TraceOptions;
 use proofmark_conform::links::{Link, LinkResult, Linked, Plan};
 use proofmark_conform::outcome::{ConformVerdict, Conformance};
@@ -36,10 +31,14 @@ use proofmark_export::write_trace_page;
 use proofmark_registry::trace::{case_for, follow_with, open};
 use proofmark_registry::{ModelEntry, Registry, SystemEntry};
 use proofmark_report::format;
+use proofmark_testing::Config;
+use proofmark_testing::internal::config;
+use proofmark_testing::internal::failure::{behaviour, require_ok};
+use proofmark_testing::internal::kind::{ActorKind, DescribedKind, PlainKind};
+use proofmark_testing::internal::search::{self, in_turn};
 use proofmark_vocabulary::{Catalogued, Checkable, Describe, Profile};
-use std::fmt::{Display, Write as _};
+use std::fmt::Write as _;
 use std::path::Path;
-use std::sync::{Mutex, PoisonError};
 
 /// Checks a Stateright model up to its first violation.
 ///
@@ -50,7 +49,7 @@ use std::sync::{Mutex, PoisonError};
 /// Unless the verdict is *ok*.
 #[track_caller]
 pub fn check<M: Checkable>(model: M) {
-    check_with(model, &Options { fail_fast: true, ..Options::default() });
+    PlainKind.check(model, Config::new());
 }
 
 /// Checks a Stateright model as [`check`] does, but [depth first](Settings::depth_first). A violation is still shown by
@@ -60,7 +59,7 @@ pub fn check<M: Checkable>(model: M) {
 /// Unless the verdict is *ok*.
 #[track_caller]
 pub fn check_depth_first<M: Checkable>(model: M) {
-    check_plain(model, depth_first());
+    PlainKind.check(model, Config::new().depth_first());
 }
 
 /// Checks a Stateright model as [`check`] does, with other limits.
@@ -69,7 +68,7 @@ pub fn check_depth_first<M: Checkable>(model: M) {
 /// Unless the verdict is *ok*. A check that reached a limit is *incomplete*.
 #[track_caller]
 pub fn check_with<M: Checkable>(model: M, options: &Options) {
-    check_plain(model, options.clone().into());
+    PlainKind.check(model, config(options));
 }
 
 /// Checks a Stateright model as [`check_with`] does, but keeps all states in memory and compares them with `==`. By
@@ -79,9 +78,7 @@ pub fn check_with<M: Checkable>(model: M, options: &Options) {
 /// Unless the verdict is *ok*.
 #[track_caller]
 pub fn check_exactly<M: Checkable>(model: M, options: &Options) {
-    let mut settings = Settings::from(options.clone());
-    settings.exact = true;
-    check_plain(model, settings);
+    PlainKind.check(model, config(options).exact());
 }
 
 /// Checks all properties of a model that implements [`Describe`], such as an [`Adapted`](proofmark_vocabulary::Adapted)
@@ -91,25 +88,7 @@ pub fn check_exactly<M: Checkable>(model: M, options: &Options) {
 /// Unless the verdict is *ok*.
 #[track_caller]
 pub fn check_described<D: Describe>(model: D, options: &Options) {
-    check_only(&Registry::new().described(model_name::<D>(), "", once(model)), options.clone().into());
-}
-
-#[track_caller]
-fn check_plain<M: Checkable>(model: M, settings: Settings) {
-    check_only(&Registry::new().plain(model_name::<M>(), "", once(model)), settings);
-}
-
-/// Checks the only model of a registry.
-#[track_caller]
-fn check_only(registry: &Registry, settings: Settings) {
-    let entry = &registry.models()[0];
-    accept(entry.name, &judge(entry, None, settings), &in_a_program("model", "check"));
-}
-
-/// Returns a function that yields the model, for a registry that asks for it once.
-fn once<M: Send>(model: M) -> impl Fn() -> M + Send + Sync {
-    let model = Mutex::new(Some(model));
-    move || model.lock().unwrap_or_else(PoisonError::into_inner).take().expect("a model is made once")
+    DescribedKind.check(model, config(options));
 }
 
 /// Checks a Stateright `ActorModel`, or an [`Actors`] that adds options to one, up to its first violation.
@@ -120,7 +99,7 @@ fn once<M: Send>(model: M) -> impl Fn() -> M + Send + Sync {
 pub fn check_actors<A: CheckableActor, C: Send + Sync + 'static, H: CheckableHistory>(
     model: impl Into<Actors<A, C, H>>,
 ) {
-    check_actors_with(model, &Options { fail_fast: true, ..Options::default() });
+    ActorKind.check(model, Config::new());
 }
 
 /// Checks an actor model as [`check_actors`] does, but [depth first](Settings::depth_first).
@@ -131,7 +110,7 @@ pub fn check_actors<A: CheckableActor, C: Send + Sync + 'static, H: CheckableHis
 pub fn check_actors_depth_first<A: CheckableActor, C: Send + Sync + 'static, H: CheckableHistory>(
     model: impl Into<Actors<A, C, H>>,
 ) {
-    check_only(&Registry::new().actors(model_name::<A>(), "", once(model.into())), depth_first());
+    ActorKind.check(model, Config::new().depth_first());
 }
 
 /// Checks an actor model as [`check_actors`] does, with other limits.
@@ -143,15 +122,7 @@ pub fn check_actors_with<A: CheckableActor, C: Send + Sync + 'static, H: Checkab
     model: impl Into<Actors<A, C, H>>,
     options: &Options,
 ) {
-    let name = model_name::<A>();
-    check_only(&Registry::new().actors(name, "", once(model.into())), options.clone().into());
-}
-
-/// Returns the name of a model's type without its path and parameters. An `Adapted` has the name of the model in it.
-fn model_name<M>() -> &'static str {
-    let mut paths = std::any::type_name::<M>().split(['<', '>']);
-    let path = paths.find(|path| !(path.starts_with("proofmark_vocabulary::") && path.ends_with("::Adapted")));
-    path.and_then(|path| path.rsplit("::").next()).unwrap_or_default()
+    ActorKind.check(model, config(options));
 }
 
 /// Checks a model at all its bounds of the profile `ci`.
@@ -174,9 +145,9 @@ pub fn check_bounds<M: Catalogued>() {
 #[track_caller]
 pub fn check_bound<M: Catalogued>(bound: &str) {
     let registry = Registry::new().model::<M>();
-    let judgement = judge(&registry.models()[0], Some(bound), failing_fast());
+    let (judgement, comparison) = judge(&registry.models()[0], bound);
     let next = in_a_program("model", &format!("check {} --bound {bound}", M::NAME));
-    accept(&human::title(&judgement), &judgement, &next);
+    require_ok(&human::title(&judgement), &judgement, &comparison, &next);
 }
 
 /// Checks a protocol's code against its model, as `proofmark conform` does: refinement at all bounds of the profile
@@ -211,11 +182,11 @@ fn conform_system(system: &SystemEntry) {
     let bounds = system.cluster.bounds.iter().filter(|bound| bound.profile == Profile::Ci);
     let mut explored = Vec::new();
     for bound in bounds {
-        let judgement = judge(&system.cluster, Some(bound.name), failing_fast());
+        let (judgement, comparison) = judge(&system.cluster, bound.name);
         let missing =
             counterexample_file::counterexamples(&judgement).find_map(|(_, saved)| system.links.missing_step(&saved));
         let advice = missing.map_or_else(|| next.clone(), |missing| format!("{missing}\n{next}"));
-        accept(&human::title(&judgement), &judgement, &advice);
+        require_ok(&human::title(&judgement), &judgement, &comparison, &advice);
         explored.push(judgement);
     }
     let mut refinement = Conformance::of_clusters(name, &explored);
@@ -301,86 +272,14 @@ fn check_trace(registry: &Registry, model: &str, files: &[impl AsRef<Path>], opt
     accept_link(&(judged.found, None), &next);
 }
 
-/// Checks a model at a bound, the first where none is named.
+/// Checks a model at a bound, up to its first violation.
 #[track_caller]
-fn judge(row: &ModelEntry, bound: Option<&str>, mut settings: Settings) -> Judgement {
-    let (judgement, comparison) = in_turn(row.name, || {
-        let case = row.case(bound, &[], None).map_err(|refused| refused.to_string())?;
-        if let Some(advice) = case.subject.advice() {
-            eprintln!("note: {advice}");
-        }
-        settings.options.memory = settings.options.memory.or_else(memory::safe_share);
-        case.check_with(&settings, &())
-    });
-    if comparison.has_warning() {
-        eprintln!("warning: {}: {}", row.name, comparison.lines().join("\n  "));
-    }
-    if let Some(remark) = comparison.traversal.remark().filter(|_| comparison.traversal != Traversal::DepthFirst) {
-        eprintln!("note: {}: {remark}", row.name);
-    }
-    for clause in human::partly_tested(&judgement) {
-        eprintln!("note: {}: {clause}", row.name);
-    }
-    judgement
-}
-
-fn failing_fast() -> Settings {
-    Options { fail_fast: true, ..Options::default() }.into()
-}
-
-fn depth_first() -> Settings {
-    let mut settings = failing_fast();
-    settings.depth_first = true;
-    settings
-}
-
-/// Does work that takes all processors, when no other such work is under way in this process.
-#[track_caller]
-fn in_turn<T, E: Display>(name: &str, work: impl FnOnce() -> Result<T, E>) -> T {
-    let turn = TURN.lock().unwrap_or_else(PoisonError::into_inner);
-    let done = panics::catch(work);
-    drop(turn);
-    match done {
-        Ok(Ok(done)) => done,
-        Ok(Err(refused)) => panic!("{refused}"),
-        Err(said) => panic!("while checking {name}: {said}"),
-    }
-}
-
-/// Panics unless the verdict is *ok*. `next` is what to do about a violation.
-#[track_caller]
-fn accept(title: &str, judgement: &Judgement, next: &str) {
-    let next = match judgement.verdict {
-        Verdict::Ok => return,
-        Verdict::Violated => panic!("{}{next}", violation(title, judgement)),
-        Verdict::Vacuous => "Change the model or its constants so that this can happen, or remove what cannot.",
-        Verdict::Incomplete if judgement.complete && judgement.cut.is_some() => human::BOUNDARY_ADVICE,
-        Verdict::Incomplete => "Choose smaller constants, limit the model by `within_boundary`, or raise the limit.",
-    };
-    panic!("{title} is {}\n{next}", without_colour(&human::verdict(judgement)));
-}
-
-/// Returns the first violated property with the behaviour that violates it, and the names of the others. It shows no
-/// labels, since users' tests expect the names in `should_panic`.
-fn violation(title: &str, judgement: &Judgement) -> String {
-    let mut text = String::new();
-    let mut violated = judgement.properties.iter().filter(|property| property.verdict == PropertyVerdict::Violated);
-    if let Some(property) = violated.next() {
-        let _ = writeln!(text, "{title} violates `{}` ({}):", property.name, property.kind);
-        if let Some(kept) = &property.counterexample {
-            if let Some(explanation) = &kept.behaviour.explanation {
-                let _ = writeln!(text, "{}", format::explanation(explanation));
-            }
-            text += &behaviour(&kept.behaviour.steps, kept.behaviour.back_to);
-        }
-        if let Some(place) = &property.stated {
-            let _ = writeln!(text, "stated in: {place}");
-        }
-    }
-    for property in violated {
-        let _ = writeln!(text, "also violated: `{}` ({})", property.name, property.kind);
-    }
-    text
+fn judge(entry: &ModelEntry, bound: &str) -> (Judgement, Comparison) {
+    let settings = Settings::from(Options { fail_fast: true, ..Options::default() });
+    search::judge(entry.name, settings, &|settings| {
+        let case = entry.case(Some(bound), &[], None).map_err(|refused| refused.to_string())?;
+        case.check_with(settings, &())
+    })
 }
 
 /// Panics unless the code conforms by a link. `next` is what to do about a violation.
@@ -415,12 +314,6 @@ fn accept_link((found, kept): &LinkResult, next: &str) {
     panic!("{text}{next}");
 }
 
-/// Returns the lines of a behaviour.
-fn behaviour(steps: &[Step], back_to: Option<usize>) -> String {
-    let lines = behaviour::lines(steps, back_to);
-    lines.iter().flat_map(|line| ["  ", line, "\n"]).map(without_colour).collect()
-}
-
 /// Returns how to see more of a violation than a message can show.
 fn in_a_program(what: &str, command: &str) -> String {
     format!(
@@ -429,11 +322,5 @@ fn in_a_program(what: &str, command: &str) -> String {
     )
 }
 
-fn without_colour(text: &str) -> String {
-    anstream::adapter::strip_str(text).to_string()
-}
-
-/// Held while a search is under way.
-static TURN: Mutex<()> = Mutex::new(());
 /// Runs of the simulator that L2 and L5 judge: the command line's default.
 const SEEDS: u64 = 200;

@@ -154,8 +154,20 @@ Counter violates `no increment is lost` (always):
   4  Write(1)
        clients[1]  HasRead(0) -> Done
 stated in: harness/tests/testing.rs:74
-To replay this or step through it in a browser, pass the model to `proofmark_harness::cli::main` and run `check`.";
-    assert_eq!(message, expected);
+saved as: ";
+    assert!(message.starts_with(expected), "{message}");
+}
+
+#[test]
+fn a_registry_replays_the_counterexample_that_a_test_has_saved() {
+    use proofmark_harness::replay::{self, Replay};
+
+    let (message, _) = failure(|| _ = proofmark_testing::check!(Counter { has_lock: false }));
+    let path = message.lines().find_map(|line| line.strip_prefix("saved as: ")).unwrap();
+
+    let registry = Registry::new().plain("Counter", "", || Counter { has_lock: false });
+    let (saved, case) = replay::load(&registry, path.as_ref()).unwrap();
+    assert!(matches!(case.subject.replay(&saved), Replay::Reproduced(_)));
 }
 
 #[test]

@@ -27,7 +27,7 @@ pub enum Domain {
 }
 
 /// A value for every constant of a model, each within its domain.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Constants(BTreeMap<&'static str, Value>);
 
 /// Error for constants that were refused. Its text lists the constants of the model.

@@ -2,7 +2,9 @@
 
 use super::outcome::{Counterexample, Cut, Finding, Outcome};
 use super::source_location::Place;
+use super::{Comparison, counterexample_file};
 use crate::control::Engine;
+use crate::runtime::memory;
 use proofmark_vocabulary::{Constants, Value};
 use serde::Serialize;
 use std::collections::BTreeMap;
@@ -245,6 +247,22 @@ impl Judgement {
                 .collect(),
             vacuities,
         }
+    }
+
+    /// Judges the results of [`check_with`](crate::check_with), with the IDs of [`counterexample_file::id`].
+    pub fn of_search(
+        mut request: CheckRequest,
+        outcome: Outcome,
+        comparison: &Comparison,
+        stated: &dyn Fn(&str, &str) -> Option<Place>,
+    ) -> Self {
+        request.symmetry &= comparison.asymmetry.is_none();
+        let id = |property: &str, found: &Counterexample| counterexample_file::id(&request, property, found);
+        let mut judgement = Self::new(&request, outcome, memory::high_water(), id, stated);
+
+        let undecided = comparison.undecided.first().map(ToString::to_string);
+        judgement.cut = comparison.unresolved.clone().or(judgement.cut).or(undecided);
+        judgement
     }
 
     /// Returns the depth, unless a depth-first search has left it unknown.

@@ -11,12 +11,11 @@ pub mod replay;
 pub mod service;
 pub mod store;
 pub mod trace;
-mod write;
 
 pub use proofmark_input::names::InputError;
 pub use proofmark_row::{Case, Claim, ModelEntry, MutantEntry, Subject, labels};
+pub use proofmark_testing::internal::write::{WriteError, write_atomically};
 pub use registry::{Registry, SystemEntry};
-pub use write::{WriteError, write_atomically};
 
 // Former names, which released programs use.
 #[doc(hidden)]

@@ -9,6 +9,7 @@ use proofmark_conform::interleave::{self, Interleavings};
 use proofmark_conform::links::{CodeMutant, Link, Linked, Links, links_of};
 use proofmark_conform::steps::{self, Protocol};
 use proofmark_row::{BuildResult, ModelEntry, MutantEntry};
+use proofmark_testing::internal::store::is_valid_name;
 use proofmark_vocabulary::{
     Bound, Catalogued, Checkable, Constant, Constants, Describe, Plain, Profile, PropertySet, Value,
 };
@@ -362,10 +363,4 @@ fn cluster_entry<B: Copy + Send + Sync + 'static>(
     (entry.constants, entry.bounds, entry.mutants) = (constants, bounds, planted.collect());
     entry.target = (system, Link::L1);
     entry
-}
-
-/// Whether a name can be typed, and be that of a file.
-fn is_valid_name(name: &str) -> bool {
-    let proper = |c: char| c.is_ascii_alphanumeric() || "-_.".contains(c);
-    !name.is_empty() && !name.starts_with(['-', '.']) && name.chars().all(proper)
 }

@@ -6,6 +6,7 @@ pub use proofmark_check::counterexample_file::{SCHEMA, Saved, counterexamples, i
 
 use crate::{WriteError, itf, write_atomically};
 use proofmark_check::verdict::Judgement;
+use proofmark_testing::internal::store;
 use std::path::{Path, PathBuf};
 
 /// A directory of stored counterexamples.
@@ -17,7 +18,7 @@ pub struct Store {
 impl Store {
     /// Returns the store in `.proofmark/counterexamples` below `directory`.
     pub fn within(directory: &Path) -> Self {
-        Self { directory: directory.join(".proofmark").join("counterexamples") }
+        Self { directory: store::directory(directory) }
     }
 
     /// Stores every counterexample of a judgement, also in ITF.
@@ -33,14 +34,13 @@ impl Store {
     /// # Errors
     /// The first file that could not be written.
     pub fn keep_one(&self, id: &str, saved: &Saved) -> Result<(), WriteError> {
-        let text = serde_json::to_string_pretty(saved).unwrap_or_default() + "\n";
-        write_atomically(&self.path(id), text.as_bytes())?;
+        store::write(&self.directory, id, saved)?;
         write_itf(&self.directory, id, saved)
     }
 
     /// Returns the path of the counterexample with that ID, whether or not it exists.
     pub fn path(&self, id: &str) -> PathBuf {
-        self.directory.join(format!("{id}.json"))
+        store::path(&self.directory, id)
     }
 
     /// Returns the stored IDs in order.

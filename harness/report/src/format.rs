@@ -3,14 +3,17 @@
 pub use proofmark_check::text::{
     all_of, bytes, capitalised, changes, count, duration, median, plural, probability, prose, rate,
 };
+pub use proofmark_testing::internal::explanation::{explanation, reason_and_state};
+#[doc(hidden)]
+pub use proofmark_testing::internal::verdict::boundary_reservation;
 
 use proofmark_check::verdict::{Judgement, PropertyVerdict, Verdict};
-use proofmark_check::{LEFT, PENDING};
 use proofmark_conform::interleave::CaseResult;
 use proofmark_conform::links::Link;
 use proofmark_conform::outcome::{ConformVerdict, Conformance};
 use proofmark_registry::labels::label;
 use proofmark_registry::mutants::MutantVerdict;
+use proofmark_testing::internal::verdict as sentences;
 
 /// Returns the verdict on a model at a bound.
 pub const fn verdict(verdict: Verdict) -> &'static str {
@@ -27,24 +30,10 @@ pub fn reservations(judgement: &Judgement) -> Vec<String> {
     boundary_reservation(judgement).into_iter().chain(partly_tested(judgement)).collect()
 }
 
-/// Returns the reservation about the steps that leave the boundary, if any do.
-#[doc(hidden)]
-pub fn boundary_reservation(judgement: &Judgement) -> Option<String> {
-    let steps = plural(judgement.left_boundary as usize, "step leaves", "steps leave");
-    (judgement.left_boundary > 0).then(|| format!("{steps} the model's boundary; nothing beyond it was checked"))
-}
-
 /// Returns the reservations about single properties, without the one about the boundary, which a bound implies.
 #[doc(hidden)]
 pub fn partly_tested(judgement: &Judgement) -> Vec<String> {
-    let holding = judgement.properties.iter().filter(|property| property.verdict == PropertyVerdict::Holds);
-    let clauses = holding.filter_map(|property| {
-        let left = count(*property.witnessed.get(LEFT)?);
-        let pending = plural(*property.witnessed.get(PENDING)? as usize, "state", "states");
-        let name = label(&property.name);
-        Some(format!("{name}: partly tested; {left} of the {pending} in which it is pending lead out of the boundary"))
-    });
-    clauses.collect()
+    sentences::partly_tested(judgement, label)
 }
 
 /// Returns the reservations about a link that conforms, each as a clause. A single run or a short profile need not show
@@ -162,94 +151,6 @@ pub fn interleavings(case: &CaseResult) -> String {
         (_, _) => "on real threads".to_owned(),
     };
     format!("{number} of {threads}, {how}")
-}
-
-/// Splits the explanation of a divergence into its reason, which starts with the broken rule, and the state of the
-/// specification, which can be long. Stored files and JSON keep the explanation as it is.
-pub fn reason_and_state(explanation: &str) -> (String, Option<&str>) {
-    let refusal = explanation.strip_prefix("the specification does not allow \"");
-    if let Some((action, rest)) = refusal.and_then(|rest| rest.split_once("\" in ")) {
-        let refusal = format!("the specification does not allow \"{action}\"");
-        return match rest.strip_suffix(" is false").and_then(|rest| rest.rsplit_once(": ")) {
-            Some((state, guard)) => (format!("the guard {guard} is false, so {refusal}"), Some(state)),
-            None => (refusal, Some(rest)),
-        };
-    }
-    let initial = explanation.strip_prefix("the initial state stands for ");
-    if let Some(state) = initial.and_then(|rest| rest.strip_suffix(", which is no initial state of the specification"))
-    {
-        return ("the specification does not allow this initial state".to_owned(), Some(state));
-    }
-    match explanation.strip_prefix("the specification's actions lead elsewhere:") {
-        Some(changes) => {
-            (format!("the next state differs from the specification's:{}", changes.trim_end_matches(';')), None)
-        }
-        None => (explanation.to_owned(), None),
-    }
-}
-
-/// Returns the explanation of a divergence with its reason first, and the state of the specification last. A
-/// history that is not linearizable gets a line for each operation.
-pub fn explanation(explanation: &str) -> String {
-    match reason_and_state(explanation) {
-        (reason, Some(state)) => format!("{reason}; its state is {state}"),
-        (reason, None) => history(&reason).unwrap_or(reason),
-    }
-}
-
-/// Rewrites the explanation of a history that is not linearizable with one operation per line, the impossible ones
-/// first. Returns `None` for any other text. Stored files and JSON keep the explanation as it is.
-fn history(explanation: &str) -> Option<String> {
-    const LEAD: &str = "no order of the operations explains the responses";
-    let mut given = explanation.lines();
-    let (mut order, mut impossible, mut dead_ends) = (Vec::new(), Vec::new(), Vec::new());
-    for part in split_at_commas(given.next()?.strip_prefix(LEAD)?.strip_prefix(": ")?) {
-        let part = part.strip_prefix("and ").unwrap_or(part);
-        if let Some(operation) = part.strip_suffix(" is impossible") {
-            impossible.push(format!("    {operation}"));
-        } else if let Some(operation) = part.strip_suffix(" is a dead end") {
-            dead_ends.push(format!("    {operation}"));
-        } else if part != "at the start" {
-            let operation = part.strip_prefix("after ").or_else(|| part.strip_prefix("then "))?;
-            order.push(format!("    {operation}"));
-        }
-    }
-    let title = if order.is_empty() { "impossible as the first operation" } else { "impossible after the order below" };
-    let sections = [
-        (title, impossible),
-        ("the longest valid order", order),
-        ("could come next, but no valid order continues from there", dead_ends),
-    ];
-    let mut lines = vec![LEAD.to_owned()];
-    for (title, operations) in sections.into_iter().filter(|(_, operations)| !operations.is_empty()) {
-        lines.push(format!("  {title}:"));
-        lines.extend(operations);
-    }
-    lines.extend(given.map(str::to_owned));
-    Some(lines.join("\n"))
-}
-
-/// Splits `Debug` text at the commas outside brackets and strings.
-fn split_at_commas(text: &str) -> Vec<&str> {
-    let (mut parts, mut start, mut depth) = (Vec::new(), 0, 0_usize);
-    let (mut in_string, mut is_escaped) = (false, false);
-    for (at, c) in text.char_indices() {
-        match c {
-            _ if is_escaped => is_escaped = false,
-            '\\' => is_escaped = true,
-            '"' => in_string = !in_string,
-            _ if in_string => {}
-            '(' | '[' | '{' => depth += 1,
-            ')' | ']' | '}' => depth = depth.saturating_sub(1),
-            ',' if depth == 0 => {
-                parts.push(text[start..at].trim_start());
-                start = at + 1;
-            }
-            _ => {}
-        }
-    }
-    parts.push(text[start..].trim_start());
-    parts
 }
 
 /// Returns the verdict on a mutant.

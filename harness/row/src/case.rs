@@ -3,8 +3,7 @@
 use crate::{Claim, Subject, labels};
 use proofmark_check::source_location::Place;
 use proofmark_check::verdict::{CheckRequest, Judgement};
-use proofmark_check::{Comparison, Counterexample, Options, Outcome, Settings, Watch, twin, two_of_one_name};
-use proofmark_check::{counterexample_file, memory};
+use proofmark_check::{Comparison, Options, Outcome, Settings, Watch, twin, two_of_one_name};
 use proofmark_input::names::InputError;
 use proofmark_vocabulary::{Bound, Constants};
 
@@ -97,11 +96,7 @@ impl Case {
         let mut at_bound = settings.clone();
         at_bound.options = self.options(&settings.options);
         let (outcome, comparison) = self.subject.check_with(&selected, &at_bound, watch)?;
-        at_bound.options.symmetry &= comparison.asymmetry.is_none();
-        let mut judgement = self.judge(&at_bound.options, outcome);
-        let undecided = comparison.undecided.first().map(ToString::to_string);
-        judgement.cut = comparison.unresolved.clone().or(judgement.cut).or(undecided);
-        Ok((judgement, comparison))
+        Ok((self.judge_search(&at_bound.options, outcome, &comparison), comparison))
     }
 
     /// Returns the options for this bound: a failure that it expects is no reason to stop.
@@ -111,7 +106,11 @@ impl Case {
 
     /// Judges the outcome of a search with these options at this bound.
     pub fn judge(&self, options: &Options, outcome: Outcome) -> Judgement {
-        let check_request = CheckRequest {
+        self.judge_search(options, outcome, &Comparison::default())
+    }
+
+    fn judge_search(&self, options: &Options, outcome: Outcome, comparison: &Comparison) -> Judgement {
+        let request = CheckRequest {
             model: self.model.to_owned(),
             bound: self.bound.name.to_owned(),
             constants: self.constants.clone(),
@@ -121,9 +120,7 @@ impl Case {
             threads: options.threads,
             symmetry: options.symmetry,
         };
-        let id = |property: &str, found: &Counterexample| counterexample_file::id(&check_request, property, found);
-        let stated = |property: &str, kind: &str| self.stated(property, kind);
-        Judgement::new(&check_request, outcome, memory::high_water(), id, stated)
+        Judgement::of_search(request, outcome, comparison, &|property, kind| self.stated(property, kind))
     }
 
     /// Returns where the property of that name and kind is stated: in the file that the model names or, if it names

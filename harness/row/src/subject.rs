@@ -159,8 +159,7 @@ impl<D: Describe> Subject for Arc<D> {
 fn advice_for(model: &str) -> Option<&'static str> {
     let wrapped = model.split('<').nth(1).filter(|_| model.contains("::Plain<"))?;
     (wrapped.starts_with("stateright::") && wrapped.ends_with("::ActorModel")).then_some(
-        "this is an `ActorModel`; `Registry::actors` and `testing::check_actors` check it several times as fast, and show \
-         its messages",
+        "this is an `ActorModel`; `Registry::actors` checks it several times as fast, and shows its messages",
     )
 }
 

@@ -7,10 +7,11 @@ use proofmark_check::verdict::{JudgedProperty, Judgement, KeptCounterexample, Pr
 use proofmark_check::{Comparison, Undecided};
 use proofmark_registry::Case;
 use proofmark_registry::labels::{self, label};
-pub(crate) use proofmark_report::format::partly_tested;
+pub(super) use proofmark_report::format::partly_tested;
 use proofmark_report::format::{
     bytes, changes, count, duration, plural, probability, rate, reason_and_state, reservations,
 };
+use proofmark_testing::internal::verdict::{BOUNDARY_ADVICE, incomplete};
 use proofmark_vocabulary::Value;
 use std::fmt::Write as _;
 
@@ -265,12 +266,12 @@ fn undecided(out: &mut Output, Undecided { property, steps, .. }: &Undecided) {
 }
 
 /// Returns the verdict in a sentence; an unknown result is never *ok*.
-pub(crate) fn verdict(judgement: &Judgement) -> String {
+pub(super) fn verdict(judgement: &Judgement) -> String {
     let (style, word) = style_of(judgement.verdict);
     let message = match judgement.verdict {
         Verdict::Ok => holds(judgement),
         Verdict::Vacuous => plain(&labels::in_sentence(&judgement.vacuities.join("; "))),
-        Verdict::Incomplete => incomplete(judgement),
+        Verdict::Incomplete => incomplete(judgement, label),
         Verdict::Violated => {
             let violated: Vec<_> = named(judgement, PropertyVerdict::Violated).collect();
             let rest = if judgement.complete { "" } else { "; the search stopped before the end" };
@@ -291,16 +292,6 @@ fn holds(judgement: &Judgement) -> String {
             plural(failed, "fails", "fail")
         ),
     }
-}
-
-fn incomplete(judgement: &Judgement) -> String {
-    if let Some(cut) = &judgement.cut {
-        let expected = named(judgement, PropertyVerdict::Expected).next().is_some();
-        let found = if expected { "only expected failures" } else { "no violation" };
-        return format!("{}; {found} found so far", plain(cut));
-    }
-    let unknown: Vec<_> = named(judgement, PropertyVerdict::Unknown).collect();
-    format!("this engine does not check {}", plain(&unknown.join(", ")))
 }
 
 fn named(judgement: &Judgement, verdict: PropertyVerdict) -> impl Iterator<Item = &str> {
@@ -329,11 +320,6 @@ fn style_of(verdict: Verdict) -> (Style, &'static str) {
         Verdict::Violated => (BAD, "violated"),
     }
 }
-
-/// The remedies for a property that the boundary leaves undecided.
-pub(crate) const BOUNDARY_ADVICE: &str = "This is likely a bug that the boundary hides. If the property only needs \
-    more steps, widen the boundary, or accept the doubt with `trust_boundary` of `Adapted`, `Actors` or \
-    `PlainModel`, or with `Describe::trusts_boundary`.";
 
 /// The least probability of a collision that a reader hears of.
 const REPORTING_THRESHOLD: f64 = 1e-9;

@@ -3,6 +3,8 @@
 //! A closed pipe (`| head`) silently ends the output, but not the work: the exit code and the reports still have the
 //! verdict.
 
+pub(super) use proofmark_testing::internal::steps::{plain, plain_lines};
+
 use anstream::{AutoStream, ColorChoice};
 use anstyle::{AnsiColor, Style};
 use std::fmt::Display;
@@ -57,28 +59,6 @@ impl Output {
     }
 }
 
-/// Makes a model's text safe for one line: escapes control characters and GitHub's workflow commands.
-pub(super) fn plain(text: &str) -> String {
-    let mut shown = String::with_capacity(text.len());
-    if text.trim_start().starts_with("::") {
-        shown.push('\\');
-    }
-    for c in text.chars() {
-        // Marks that change the direction of what follows are no control characters, and deceive as well.
-        if c.is_control() || matches!(c, '\u{200e}' | '\u{200f}' | '\u{202a}'..='\u{202e}' | '\u{2066}'..='\u{2069}') {
-            shown.extend(c.escape_default());
-        } else {
-            shown.push(c);
-        }
-    }
-    shown.replace("##[", "#\\#[")
-}
-
-/// The same for text of several lines.
-pub(super) fn plain_lines(text: &str) -> String {
-    text.lines().map(plain).collect::<Vec<_>>().join("\n")
-}
-
 /// Writes a line to standard error, with the program's name before it. Where nobody listens it is lost.
 pub(super) fn note(text: impl Display) {
     let mut lock = anstream::stderr().lock();
@@ -108,15 +88,3 @@ pub(super) const DOUBT: Style = AnsiColor::Yellow.on_default().bold();
 pub(super) const STRONG: Style = Style::new().bold();
 /// Style of secondary text.
 pub(super) const FAINT: Style = Style::new().dimmed();
-
-#[cfg(test)]
-mod tests {
-    use super::plain;
-
-    #[test]
-    fn a_name_is_no_command() {
-        assert_eq!(plain("a\n::error::b\u{1b}[31m \u{202e}ä"), "a\\n::error::b\\u{1b}[31m \\u{202e}ä");
-        assert_eq!(plain("  ::error::pwned"), "\\  ::error::pwned");
-        assert_eq!(plain("see ##[error] so"), "see #\\#[error] so");
-    }
-}

@@ -1,0 +1,116 @@
+//! The limits and options of a check.
+
+use crate::internal::store::is_valid_name;
+use proofmark_check::Settings;
+use std::time::Duration;
+
+/// Limits and options for [`check!`](crate::check).
+///
+/// By default, the search uses all processors, stops at the first violation, and is limited only by memory. A search
+/// that reaches a limit is *incomplete*, and fails the test. To check a part of a larger state space, give the model a
+/// [boundary](stateright::Model::within_boundary).
+#[derive(Clone, Debug)]
+#[must_use = "pass it to `check!`"]
+pub struct Config {
+    pub(crate) settings: Settings,
+    pub(crate) name: Option<String>,
+    pub(crate) expected_failures: Vec<String>,
+}
+
+impl Config {
+    /// Returns the defaults.
+    pub fn new() -> Self {
+        let mut settings = Settings::default();
+        settings.options.fail_fast = true;
+        Self { settings, name: None, expected_failures: Vec::new() }
+    }
+
+    /// Names the model in messages and saved counterexamples. The default is the name of its type, or of its actor's.
+    ///
+    /// # Panics
+    /// Unless the name consists of ASCII letters, digits, `-`, `_` and `.`, and begins with neither `-` nor `.`.
+    #[track_caller]
+    pub fn name(mut self, name: &str) -> Self {
+        assert!(
+            is_valid_name(name),
+            "invalid model name {name:?}: use letters, digits, `-`, `_` and `.`, and do not begin with `-` or `.`"
+        );
+        self.name = Some(name.to_owned());
+        self
+    }
+
+    /// Sets the number of threads. The result does not depend on it.
+    ///
+    /// # Panics
+    /// If it is 0.
+    #[track_caller]
+    pub fn threads(mut self, threads: usize) -> Self {
+        assert!(threads > 0, "a search needs at least one thread");
+        self.settings.options.threads = threads;
+        self
+    }
+
+    /// Limits the number of distinct states.
+    pub fn max_states(mut self, states: u64) -> Self {
+        self.settings.options.max_states = Some(states);
+        self
+    }
+
+    /// Limits the number of states on a path, including the initial one.
+    pub fn max_depth(mut self, states: u64) -> Self {
+        self.settings.options.max_depth = Some(states);
+        self
+    }
+
+    /// Limits the memory of the whole process. The default is 80 % of the memory that is available.
+    pub fn max_memory(mut self, bytes: u64) -> Self {
+        self.settings.options.memory = Some(bytes);
+        self
+    }
+
+    /// Limits the time of the search. Waiting for the searches of other tests does not count.
+    pub fn timeout(mut self, timeout: Duration) -> Self {
+        self.settings.options.timeout = Some(timeout);
+        self
+    }
+
+    /// Searches depth first, which is faster if states have maps or vectors. A violation still gets a shortest
+    /// counterexample. A model with an `eventually` property is searched breadth first.
+    pub fn depth_first(mut self) -> Self {
+        self.settings.depth_first = true;
+        self
+    }
+
+    /// Keeps all states in memory and compares them with `==`. By default, a large search keeps fingerprints and
+    /// compares only a sample.
+    pub fn exact(mut self) -> Self {
+        self.settings.exact = true;
+        self
+    }
+
+    /// Counts symmetric states as one. The model must declare its symmetry, as with
+    /// [`Adapted::symmetric`](crate::Adapted::symmetric), and must have no `eventually` property.
+    pub fn symmetry(mut self) -> Self {
+        self.settings.options.symmetry = true;
+        self
+    }
+
+    /// Continues after a violation, and names all violated properties.
+    pub fn keep_going(mut self) -> Self {
+        self.settings.options.fail_fast = false;
+        self
+    }
+
+    /// Requires that this property fails, as it should in a model with a planted bug. Call it once for each such
+    /// property. All others must hold, so the search continues through the whole state space.
+    pub fn expect_failure(mut self, property: &str) -> Self {
+        self.expected_failures.push(property.to_owned());
+        self
+    }
+}
+
+impl Default for Config {
+    fn default() -> Self {
+        Self::new()
+    }
+}

@@ -1,0 +1,18 @@
+//! Parts for [`check!`](crate::check) and for the other crates of proofmark. They are not public API.
+
+pub mod explanation;
+pub mod failure;
+pub mod kind;
+pub mod search;
+pub mod steps;
+pub mod store;
+pub mod verdict;
+pub mod write;
+
+use crate::Config;
+use proofmark_check::Options;
+
+/// Returns the configuration for the options that the functions of `proofmark_harness::testing` take.
+pub fn config(options: &Options) -> Config {
+    Config { settings: options.clone().into(), ..Config::new() }
+}

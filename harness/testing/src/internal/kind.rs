@@ -1,0 +1,111 @@
+//! Selects the search for the type of a model.
+//!
+//! Every actor model and every described model is also a plain one, so a generic function cannot tell them apart.
+//! Method resolution in the caller can (*autoref specialisation*): for `(&&&Probe(&model)).kind_of_model()`, it removes
+//! one `&` at a time, and takes the first implementation of [`Classify`] that applies.
+
+use super::search::ModelCheck;
+use crate::slow_build::SlowBuild;
+use crate::{Config, Summary};
+use proofmark_check::Settings;
+use proofmark_check::actors::{self, Actors, CheckableActor, CheckableHistory};
+use proofmark_vocabulary::{Checkable, Describe, Plain};
+use stateright::actor::ActorModel;
+use std::any::type_name;
+use std::sync::Arc;
+
+/// A model whose kind is to be found.
+pub struct Probe<'a, M>(pub &'a M);
+
+/// Finds the kind of a model.
+pub trait Classify {
+    /// [`ActorKind`], [`DescribedKind`] or [`PlainKind`].
+    type Kind: Default;
+
+    /// Returns the kind.
+    fn kind_of_model(&self) -> Self::Kind {
+        Self::Kind::default()
+    }
+}
+
+impl<A: CheckableActor, C, H: CheckableHistory> Classify for &&Probe<'_, ActorModel<A, C, H>> {
+    type Kind = ActorKind;
+}
+
+impl<A: CheckableActor, C, H: CheckableHistory> Classify for &&Probe<'_, Actors<A, C, H>> {
+    type Kind = ActorKind;
+}
+
+impl<D: Describe> Classify for &Probe<'_, D> {
+    type Kind = DescribedKind;
+}
+
+// The bounds are on `PlainKind::check`, where the compiler's error names the trait that a model lacks.
+impl<M> Classify for Probe<'_, M> {
+    type Kind = PlainKind;
+}
+
+/// The kind of `ActorModel` and [`Actors`].
+#[derive(Default)]
+pub struct ActorKind;
+
+impl ActorKind {
+    /// Checks the model with packed states.
+    #[track_caller]
+    pub fn check<A: CheckableActor, C: Send + Sync + 'static, H: CheckableHistory>(
+        self,
+        model: impl Into<Actors<A, C, H>>,
+        config: Config,
+    ) -> Summary {
+        let model = Arc::new(model.into());
+        let watch = SlowBuild::detect();
+        let search = |settings: &Settings| actors::check_with(&model, &|_| true, settings, &watch);
+        ModelCheck { default_name: short_name(type_name::<A>()), file: None, search: &search }.run(config)
+    }
+}
+
+/// The kind of models that implement [`Describe`].
+#[derive(Default)]
+pub struct DescribedKind;
+
+impl DescribedKind {
+    /// Checks all properties of the model.
+    #[track_caller]
+    pub fn check<D: Describe>(self, model: D, config: Config) -> Summary {
+        check_described(model, type_name::<D>(), config)
+    }
+}
+
+/// The kind of all other models.
+#[derive(Default)]
+pub struct PlainKind;
+
+impl PlainKind {
+    /// Checks the properties that Stateright knows.
+    #[track_caller]
+    pub fn check<M: Checkable>(self, model: M, config: Config) -> Summary {
+        let name = type_name::<M>();
+        if name.starts_with("stateright::") && short_name(name) == "ActorModel" {
+            eprintln!(
+                "note: this `ActorModel` is checked as a plain model; outside a generic function, \
+                 `proofmark_testing::check!` checks it several times as fast, and shows its messages"
+            );
+        }
+        check_described(Plain(model), name, config)
+    }
+}
+
+#[track_caller]
+fn check_described<D: Describe>(model: D, type_name: &'static str, config: Config) -> Summary {
+    let model = Arc::new(model);
+    let watch = SlowBuild::detect();
+    let search = |settings: &Settings| proofmark_check::check_with(&model, &|_| true, settings, &watch);
+    ModelCheck { default_name: short_name(type_name), file: model.file(), search: &search }.run(config)
+}
+
+/// Returns the name of a type without its path and parameters. An `Adapted` has the name of the model in it.
+fn short_name(type_name: &str) -> &str {
+    let mut paths = type_name.split(['<', '>']);
+    let path = paths.find(|path| !(path.starts_with("proofmark_vocabulary::") && path.ends_with("::Adapted")));
+    path.and_then(|path| path.rsplit("::").next()).unwrap_or_default()
+}

@@ -1,0 +1,112 @@
+//! Runs the searches of tests.
+
+use super::{failure, verdict};
+use crate::{Config, Summary};
+use proofmark_check::source_location::Place;
+use proofmark_check::verdict::{CheckRequest, Judgement};
+use proofmark_check::{Comparison, Outcome, Settings, Traversal, memory, panics};
+use proofmark_vocabulary::Constants;
+use std::fmt::Display;
+use std::panic::Location;
+use std::sync::{Mutex, PoisonError};
+
+/// The check of one model. Its type is erased, so that an edit of the model compiles little code again.
+pub(super) struct ModelCheck<'a> {
+    pub(super) default_name: &'static str,
+    /// The source file that states the properties, if the model names it.
+    pub(super) file: Option<&'static str>,
+    pub(super) search: &'a Search<'a, Outcome>,
+}
+
+/// A search, which fails if the settings do not fit the model.
+pub type Search<'a, T> = dyn Fn(&Settings) -> Result<(T, Comparison), String> + 'a;
+
+impl ModelCheck<'_> {
+    /// Searches the model, and panics unless the verdict is *ok*.
+    #[track_caller]
+    pub(super) fn run(&self, config: Config) -> Summary {
+        let Config { mut settings, name, expected_failures } = config;
+        let name = name.as_deref().unwrap_or(self.default_name);
+        settings.options.tolerated.clone_from(&expected_failures);
+
+        let request = CheckRequest {
+            model: name.to_owned(),
+            // A registry gives this bound to a model that has none, and can so replay the counterexample.
+            bound: "ci".to_owned(),
+            constants: Constants::default(),
+            mutant: None,
+            expected: expected_failures,
+            engine: settings.options.engine,
+            threads: settings.options.threads,
+            symmetry: settings.options.symmetry,
+        };
+        let file = self.file.unwrap_or(Location::caller().file());
+        let stated = |property: &str, kind: &str| Some(Place::of(file, property, kind)).filter(|at| at.line.is_some());
+        let (judgement, comparison) = judge(name, settings, &|settings| {
+            let (outcome, comparison) = (self.search)(settings)?;
+            refuse_unknown_properties(&request.expected, &outcome)?;
+            Ok((Judgement::of_search(request.clone(), outcome, &comparison, &stated), comparison))
+        });
+
+        let next = format!(
+            "To step through it in a browser, add the explorer with a model named `{name}`: see \
+             docs/how-to/own-model.md#add-the-explorer in proofmark's repository."
+        );
+        failure::require_ok(name, &judgement, &comparison, &next);
+        Summary { distinct_states: judgement.distinct, generated_states: judgement.generated }
+    }
+}
+
+/// Runs a search [in turn](in_turn) and with a limit on memory, and prints the reservations about its result.
+///
+/// # Panics
+/// If the search fails or panics.
+#[track_caller]
+pub fn judge(name: &str, mut settings: Settings, search: &Search<'_, Judgement>) -> (Judgement, Comparison) {
+    let (judgement, comparison) = in_turn(name, || {
+        settings.options.memory = settings.options.memory.or_else(memory::safe_share);
+        search(&settings)
+    });
+
+    if comparison.has_warning() {
+        eprintln!("warning: {name}: {}", comparison.lines().join("\n  "));
+    }
+    if comparison.traversal != Traversal::DepthFirst
+        && let Some(remark) = comparison.traversal.remark()
+    {
+        eprintln!("note: {name}: {remark}");
+    }
+    let partly_tested = verdict::partly_tested(&judgement, verdict::unlabelled);
+    for clause in verdict::boundary_reservation(&judgement).into_iter().chain(partly_tested) {
+        eprintln!("note: {name}: {clause}");
+    }
+    (judgement, comparison)
+}
+
+/// Does work that takes all processors, when no other such work is under way in this process.
+///
+/// # Panics
+/// If the work fails or panics.
+#[track_caller]
+pub fn in_turn<T, E: Display>(name: &str, work: impl FnOnce() -> Result<T, E>) -> T {
+    let turn = TURN.lock().unwrap_or_else(PoisonError::into_inner);
+    let result = panics::catch(work);
+    drop(turn);
+
+    match result {
+        Ok(Ok(value)) => value,
+        Ok(Err(error)) => panic!("{error}"),
+        Err(message) => panic!("while checking {name}: {message}"),
+    }
+}
+
+fn refuse_unknown_properties(expected: &[String], outcome: &Outcome) -> Result<(), String> {
+    let names: Vec<_> = outcome.properties.iter().map(|property| property.name.as_str()).collect();
+    match expected.iter().find(|name| !names.contains(&name.as_str())) {
+        Some(name) => Err(format!("`expect_failure` names {name:?}, but the model's properties are {names:?}")),
+        None => Ok(()),
+    }
+}
+
+/// Held while a search is under way.
+static TURN: Mutex<()> = Mutex::new(());

@@ -1,0 +1,70 @@
+//! Behaviours as lines of text that are safe in a terminal and in the log of a CI job.
+
+use proofmark_check::Step;
+use proofmark_check::steps_text::Format;
+use proofmark_vocabulary::Value;
+
+/// Returns the lines of a behaviour, without indentation.
+pub fn lines(format: &Format<'_>, steps: &[Step], back_to: Option<usize>) -> Vec<String> {
+    let mut lines = format.behaviour(steps, back_to);
+    if let Some(first) = steps.first()
+        && let Some(split) = split_nodes(&first.state)
+    {
+        let indent = " ".repeat((steps.len() - 1).to_string().len() + 4);
+        let state = format.state(&split).into_iter().map(|line| format!("{indent}{line}"));
+        lines.splice(1..=format.state(&first.state).len(), state);
+    }
+    lines
+}
+
+/// Returns the state of a cluster with a field for each part of each node, such as `nodes[0].disk`. Returns `None` for
+/// other states.
+fn split_nodes(state: &Value) -> Option<Value> {
+    let Value::Record(fields) = state else { return None };
+    let mut fields = fields.clone();
+    let Value::List(nodes) = fields.remove("nodes")? else { return None };
+    nodes.first()?;
+    for (index, node) in nodes.into_iter().enumerate() {
+        match node {
+            Value::Record(parts) if parts.contains_key("unsynced") => {
+                fields.extend(parts.into_iter().map(|(name, part)| (format!("nodes[{index}].{name}"), part)));
+            }
+            _ => return None,
+        }
+    }
+    Some(Value::Record(fields))
+}
+
+/// Makes a model's text safe for one line: escapes control characters and GitHub's workflow commands.
+pub fn plain(text: &str) -> String {
+    let mut shown = String::with_capacity(text.len());
+    if text.trim_start().starts_with("::") {
+        shown.push('\\');
+    }
+    for c in text.chars() {
+        // Marks that change the direction of what follows are no control characters, and deceive as well.
+        if c.is_control() || matches!(c, '\u{200e}' | '\u{200f}' | '\u{202a}'..='\u{202e}' | '\u{2066}'..='\u{2069}') {
+            shown.extend(c.escape_default());
+        } else {
+            shown.push(c);
+        }
+    }
+    shown.replace("##[", "#\\#[")
+}
+
+/// Applies [`plain`] to each line of a text.
+pub fn plain_lines(text: &str) -> String {
+    text.lines().map(plain).collect::<Vec<_>>().join("\n")
+}
+
+#[cfg(test)]
+mod tests {
+    use super::plain;
+
+    #[test]
+    fn a_name_is_no_command() {
+        assert_eq!(plain("a\n::error::b\u{1b}[31m \u{202e}ä"), "a\\n::error::b\\u{1b}[31m \\u{202e}ä");
+        assert_eq!(plain("  ::error::pwned"), "\\  ::error::pwned");
+        assert_eq!(plain("see ##[error] so"), "see #\\#[error] so");
+    }
+}

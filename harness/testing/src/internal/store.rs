@@ -1,0 +1,38 @@
+//! The files of counterexamples, which tests and the command line share.
+
+use super::write::{WriteError, write_atomically};
+use proofmark_check::counterexample_file::Saved;
+use std::path::{Path, PathBuf};
+
+/// Returns the directory of the counterexamples of a project.
+pub fn directory(project: &Path) -> PathBuf {
+    project.join(".proofmark").join("counterexamples")
+}
+
+/// Returns the path of the counterexample with that ID, whether or not it exists.
+pub fn path(directory: &Path, id: &str) -> PathBuf {
+    directory.join(format!("{id}.json"))
+}
+
+/// Writes a counterexample.
+///
+/// # Errors
+/// If the file cannot be written.
+pub fn write(directory: &Path, id: &str, saved: &Saved) -> Result<(), WriteError> {
+    let text = serde_json::to_string_pretty(saved).unwrap_or_default() + "\n";
+    write_atomically(&path(directory, id), text)
+}
+
+/// Creates a directory that git ignores, unless it exists. A test that is meant to fail so leaves a clean checkout.
+pub(super) fn create_ignored(directory: &Path) -> Result<(), WriteError> {
+    if directory.exists() {
+        return Ok(());
+    }
+    write_atomically(&directory.join(".gitignore"), "*\n")
+}
+
+/// Returns whether a name can be typed on a command line, and be part of a file's name.
+pub fn is_valid_name(name: &str) -> bool {
+    let is_allowed = |c: char| c.is_ascii_alphanumeric() || "-_.".contains(c);
+    !name.is_empty() && !name.starts_with(['-', '.']) && name.chars().all(is_allowed)
+}

@@ -1,0 +1,7 @@
+//! The integration tests, in one executable.
+
+mod failures;
+mod kinds;
+mod models;
+mod options;
+mod weight;

@@ -1,0 +1,64 @@
+//! The messages and files of checks that fail.
+
+use crate::models::{Counter, Lamps, Lit, failure};
+use proofmark_check::counterexample_file::Saved;
+use proofmark_testing::check;
+use proofmark_testing::stateright::Property;
+use std::path::Path;
+use std::process::Command;
+use std::{env, fs};
+
+#[test]
+#[should_panic(expected = "Lamps violates `at most one` (always)")]
+fn a_violation_fails_the_test() {
+    check!(Lamps::new().with(Property::always("at most one", |_, lit: &Lit| lit.count() <= 1)));
+}
+
+/// Runs the test above in a directory, and returns the output of its panic.
+fn violation_in(directory: &Path) -> String {
+    let arguments = ["--exact", "failures::a_violation_fails_the_test", "--nocapture"];
+    let output = Command::new(env::current_exe().unwrap()).args(arguments).current_dir(directory).output().unwrap();
+    assert!(output.status.success());
+    String::from_utf8(output.stderr).unwrap()
+}
+
+#[test]
+fn a_violation_has_its_steps_its_file_and_the_guide() {
+    let directory = tempfile::tempdir().unwrap();
+    let message = violation_in(directory.path());
+    assert!(message.contains(concat!("panicked at ", file!())), "{message}");
+    assert!(message.contains("\n  2  lamp 1 is switched on\n"), "{message}");
+
+    let path = Path::new(message.lines().find_map(|line| line.strip_prefix("saved as: ")).unwrap());
+    let saved: Saved = serde_json::from_slice(&fs::read(path).unwrap()).unwrap();
+    assert_eq!(saved.property, "at most one");
+    assert_eq!(saved.steps.len(), 3);
+    assert_eq!(fs::read_to_string(path.with_file_name(".gitignore")).unwrap(), "*\n");
+
+    assert!(message.contains("docs/how-to/own-model.md#add-the-explorer"), "{message}");
+    assert!(include_str!("../../../docs/how-to/own-model.md").contains("\n## Add the explorer\n"));
+}
+
+#[test]
+fn a_violation_is_shown_even_if_it_cannot_be_saved() {
+    let directory = tempfile::tempdir().unwrap();
+    fs::write(directory.path().join(".proofmark"), "").unwrap();
+
+    let message = violation_in(directory.path());
+    assert!(message.contains("lamp 1 is switched on") && message.contains("\nnot saved: cannot write "), "{message}");
+}
+
+#[test]
+fn a_property_that_was_never_tested_fails() {
+    check!(Counter { boundary: 3 });
+
+    let message = failure(|| check!(Counter { boundary: 2 }));
+    assert!(message.starts_with("Counter is vacuous: no state satisfies `reaches 3`\n"), "{message}");
+}
+
+#[test]
+fn the_name_of_a_property_stays_text() {
+    let model = Lamps::new().with(Property::always("a\n::error::b", |_, _| false));
+    let message = failure(|| check!(model));
+    assert!(message.starts_with("Lamps violates `a\\n::error::b`"), "{message}");
+}

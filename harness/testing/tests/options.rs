@@ -1,0 +1,74 @@
+//! The methods of `Config`.
+
+use crate::models::{Counter, Lamps, Lit, failure};
+use proofmark_testing::stateright::Property;
+use proofmark_testing::{Adapted, Config, check};
+use std::time::Duration;
+
+#[test]
+fn a_search_that_reaches_a_limit_fails() {
+    let limits = [
+        (Config::new().max_states(100), "100 states"),
+        (Config::new().max_depth(7), "depth"),
+        (Config::new().max_memory(1), "memory"),
+        (Config::new().timeout(Duration::from_millis(1)), "time"),
+    ];
+    for (config, reason) in limits {
+        let message = failure(|| check!(Counter { boundary: u64::MAX }, config));
+        assert!(message.starts_with("Counter is incomplete: ") && message.contains(reason), "{message}");
+    }
+}
+
+#[test]
+fn only_symmetry_changes_the_counts() {
+    let model = || Adapted::new(Lamps::new()).symmetric();
+    for config in [Config::new(), Config::new().threads(3), Config::new().depth_first(), Config::new().exact()] {
+        assert_eq!(check!(model(), config.clone()).distinct_states, 16);
+        assert_eq!(check!(model(), config.symmetry()).distinct_states, 5);
+    }
+
+    let message = failure(|| check!(Lamps::new(), Config::new().symmetry()));
+    assert!(message.contains("the model has no symmetry"), "{message}");
+}
+
+fn with_two_violations() -> Lamps {
+    Lamps::new()
+        .with(Property::always("dark", |_, lit: &Lit| lit.count() == 0))
+        .with(Property::always("dim", |_, lit: &Lit| lit.count() < 4))
+}
+
+#[test]
+fn a_search_stops_at_the_first_violation_unless_it_keeps_going() {
+    let first = failure(|| check!(with_two_violations()));
+    assert!(first.starts_with("Lamps violates `dark`") && !first.contains("`dim`"), "{first}");
+
+    let all = failure(|| check!(with_two_violations(), Config::new().keep_going()));
+    assert!(all.contains("also violated: `dim` (always)"), "{all}");
+    assert_eq!(all.matches("saved as: ").count(), 2, "{all}");
+}
+
+#[test]
+fn exactly_the_expected_properties_must_fail() {
+    let one = Config::new().expect_failure("dark");
+    let both = one.clone().expect_failure("dim");
+    check!(with_two_violations(), both.clone());
+
+    let other = failure(|| check!(with_two_violations(), one));
+    assert!(other.starts_with("Lamps violates `dim`"), "{other}");
+    assert_eq!(other.matches("saved as: ").count(), 1, "{other}");
+
+    let holding = failure(|| check!(with_two_violations(), both.clone().expect_failure("all are on")));
+    assert!(holding.contains("`all are on` was expected to fail but holds"), "{holding}");
+
+    let unknown = failure(|| check!(with_two_violations(), both.expect_failure("bright")));
+    assert!(unknown.contains(r#"names "bright", but the model's properties are ["all are on", "#), "{unknown}");
+}
+
+#[test]
+fn a_name_is_used_in_the_message_and_the_file() {
+    let message = failure(|| check!(with_two_violations(), Config::new().name("hall-4")));
+    assert!(message.starts_with("hall-4 violates") && message.contains("counterexamples/hall-4-"), "{message}");
+
+    let refusal = failure(|| check!(Lamps::new(), Config::new().name("../hall")));
+    assert!(refusal.starts_with("invalid model name"), "{refusal}");
+}
