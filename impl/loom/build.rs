@@ -6,7 +6,7 @@ use std::{env, fs};
 use syn::{GenericParam, ImplItem, Item, ItemImpl, Type, TypeParamBound, Visibility};
 
 /// The sources of the lock table in a checkout.
-const IN_CHECKOUT: &str = "../src/locks/table";
+const IN_CHECKOUT: &str = "../protocols/src/locks/table";
 /// Their copy in a package.
 const IN_PACKAGE: &str = "src/table";
 

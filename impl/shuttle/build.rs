@@ -4,7 +4,7 @@ fn main() {
     println!("cargo::rustc-cfg=threads");
     println!("cargo::rustc-cfg=threads=\"shuttle\"");
     println!("cargo::rerun-if-changed=build.rs");
-    if !std::path::Path::new("../src/locks/table").is_dir() {
+    if !std::path::Path::new("../protocols/src/locks/table").is_dir() {
         println!("cargo::rustc-cfg=packaged");
     }
 }

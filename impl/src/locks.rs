@@ -5,4 +5,6 @@ pub mod client;
 #[cfg(feature = "fence")]
 pub mod fence;
 pub mod service;
-pub mod table;
+
+#[doc(inline)]
+pub use proofmark_protocols::locks::table;

@@ -39,6 +39,9 @@ mod spare;
 mod stale;
 #[cfg(feature = "mutants")]
 pub mod testing;
+// The feature of `proofmark-protocols` counts too. The declaration above is for rustfmt, which does not expand macros.
+#[cfg(not(feature = "mutants"))]
+if_mutants! { pub mod testing; }
 
 use std::path::Path;
 use std::sync::Arc;

@@ -6,9 +6,14 @@ use std::path::{Path, PathBuf};
 
 #[test]
 fn bugs_are_planted_only_by_the_macro() {
-    let root = Path::new(env!("CARGO_MANIFEST_DIR")).join("../src");
+    for directory in ["../src", "../protocols/src"] {
+        check_sources(&Path::new(env!("CARGO_MANIFEST_DIR")).join(directory));
+    }
+}
+
+fn check_sources(root: &Path) {
     let (mut sites, mut problems) = (0, Vec::new());
-    for path in sources(&root) {
+    for path in sources(root) {
         // These define the macro, list the bugs, or test them.
         let exempt = ["planted.rs", "bug.rs", "wal/testing.rs", "shards/node/tests.rs", "node/tests/contention.rs"];
         if exempt.iter().any(|name| path.ends_with(name)) {

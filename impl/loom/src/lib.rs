@@ -9,12 +9,12 @@ pub(crate) use loom as explorer;
 // checkout does not use the links, because git on Windows writes them as text files.
 #[cfg_attr(not(packaged), path = "../../cases/mod.rs")]
 pub mod cases;
-#[cfg_attr(not(packaged), path = "../../src/planted.rs")]
+#[cfg_attr(not(packaged), path = "../../protocols/src/planted.rs")]
 #[macro_use]
 pub mod planted;
-#[cfg_attr(not(packaged), path = "../../src/sync.rs")]
+#[cfg_attr(not(packaged), path = "../../protocols/src/sync.rs")]
 mod sync;
-#[cfg_attr(not(packaged), path = "../../src/locks/table/mod.rs")]
+#[cfg_attr(not(packaged), path = "../../protocols/src/locks/table/mod.rs")]
 pub mod table;
 
 use cases::{Bug, Case, History, Recorder};

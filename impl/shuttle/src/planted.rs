@@ -1,1 +1,1 @@
-../../src/planted.rs
+../../protocols/src/planted.rs

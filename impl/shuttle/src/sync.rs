@@ -1,1 +1,1 @@
-../../src/sync.rs
+../../protocols/src/sync.rs

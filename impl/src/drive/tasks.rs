@@ -1,7 +1,8 @@
 //! Slow work that a node leaves to other threads.
 
 use super::host;
-use crate::replicated::{Task, garbage};
+use crate::replicated::Task;
+use proofmark_protocols::internal::collect_garbage;
 use std::collections::VecDeque;
 use tokio::task::{self, JoinHandle};
 
@@ -60,7 +61,7 @@ impl<T: Send + 'static> Tasks<T> {
 
 /// Runs steps of a node, and frees the values that they discard on another thread.
 pub(super) fn free_in_background<T>(steps: impl FnOnce() -> T) -> T {
-    let (result, garbage) = garbage::collect(steps);
+    let (result, garbage) = collect_garbage(steps);
     if !garbage.is_empty() && host::simulated().is_none() {
         task::spawn_blocking(|| drop(garbage));
     }

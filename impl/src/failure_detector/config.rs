@@ -3,8 +3,8 @@
 use super::Bug;
 use crate::Planted;
 use crate::replicated::ConfigError;
-use crate::replicated::settings::{POSITIVE, check};
 use proofmark_core::{NodeId, Wait};
+use proofmark_protocols::internal::{POSITIVE, check};
 use std::collections::BTreeSet;
 use std::time::Duration;
 

@@ -80,11 +80,12 @@ impl Backup {
         Ok(Self { store, checksum, is_sharded, parts: 1 })
     }
 
-    /// Returns the store with which a restored cluster without shards begins.
-    #[cfg(feature = "mutants")]
-    #[doc(hidden)]
-    pub fn into_store(self) -> Store {
-        *self.store
+    if_mutants! {
+        /// Returns the store with which a restored cluster without shards begins.
+        #[doc(hidden)]
+        pub fn into_store(self) -> Store {
+            *self.store
+        }
     }
 
     /// Verifies the checksum of a snapshot file without keeping it in memory. Returns its revision and its number of

@@ -5,9 +5,12 @@ mod background;
 pub use background::Prepared;
 
 use super::nested::{self, Names};
-use super::{Batch, Bytes, ReplicatedLog, Reply, Request, Service, StateMachine, Status, Task, discard};
+use super::{
+    Batch, Bytes, Operation, Proposal, ReplicatedLog, Reply, Request, Service, StateMachine, Status, Task, discard,
+};
 use background::Snapshots;
 use proofmark_core::{Core, Effects, Input, MemoryLog, NodeId, Time, Wait};
+use proofmark_protocols::internal::{new_proposal, proposal_id, split_proposal};
 use serde::{Deserialize, Serialize};
 use std::collections::{BTreeMap, BTreeSet};
 use std::convert::identity;
@@ -55,15 +58,6 @@ pub struct Config<L> {
     pub snapshot_every: u64,
 }
 
-/// An operation of a client.
-#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
-pub struct Operation<C> {
-    /// The identifier. No other operation has it.
-    pub id: u64,
-    /// The command.
-    pub command: C,
-}
-
 /// The answer to an operation.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 pub enum Response<O> {
@@ -91,24 +85,6 @@ pub enum Response<O> {
         /// Its identifier.
         id: u64,
     },
-}
-
-/// An operation in the log, with the node that answers the client.
-#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
-pub struct Proposal<C> {
-    node: NodeId,
-    operation: Operation<C>,
-}
-
-impl<C> Proposal<C> {
-    /// Returns the command.
-    pub fn command(&self) -> &C {
-        &self.operation.command
-    }
-
-    fn id(&self) -> u64 {
-        self.operation.id
-    }
 }
 
 /// An operation of a state machine in the log.
@@ -167,7 +143,7 @@ impl<L: ReplicatedLog<ProposalOf<S>>, S: StateMachine + Default> Service for Ser
         for operation in operations {
             if self.writes(&operation.command) {
                 self.waiting.insert(operation.id);
-                proposals.push(Proposal { node: self.id, operation });
+                proposals.push(new_proposal(self.id, operation));
             } else {
                 reads.push(operation.id);
                 self.queries.insert(operation.id, operation.command);
@@ -398,10 +374,10 @@ impl<L: ReplicatedLog<ProposalOf<S>>, S: StateMachine + Default> Server<L, S> {
                 self.store_commit(effects);
             }
             Reply::NotLeader { commands, leader } => {
-                self.refuse(commands.iter().map(Proposal::id), |id| Response::NotLeader { id, leader }, effects);
+                self.refuse(commands.iter().map(proposal_id), |id| Response::NotLeader { id, leader }, effects);
             }
             Reply::Busy(commands) => {
-                self.refuse(commands.iter().map(Proposal::id), |id| Response::Busy { id }, effects);
+                self.refuse(commands.iter().map(proposal_id), |id| Response::Busy { id }, effects);
             }
             Reply::ReadsBusy(reads) => self.refuse(reads, |id| Response::Busy { id }, effects),
             Reply::Readable(reads) => reads.into_iter().for_each(|id| self.answer_query(id, effects)),
@@ -435,7 +411,7 @@ impl<L: ReplicatedLog<ProposalOf<S>>, S: StateMachine + Default> Server<L, S> {
 
     fn apply(&mut self, index: u64, proposal: Option<ProposalOf<S>>, effects: &mut Effects<Self>) {
         self.applied = index;
-        let Some(Proposal { node, operation: Operation { id, command } }) = proposal else { return };
+        let Some((node, Operation { id, command })) = proposal.map(split_proposal) else { return };
         let output = self.machine.apply(&command);
         if node == self.id && self.waiting.remove(&id) {
             effects.push_early_reply(Response::Done { id, output });

@@ -3,8 +3,8 @@
 use super::{Bug, View};
 use crate::Planted;
 use crate::replicated::ConfigError;
-use crate::replicated::settings::{POSITIVE, check};
 use proofmark_core::NodeId;
+use proofmark_protocols::internal::{POSITIVE, check};
 use std::num::NonZeroUsize;
 use std::time::Duration;
 

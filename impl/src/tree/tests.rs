@@ -118,13 +118,12 @@ fn removing_a_range_from_a_shared_tree_copies_two_paths() {
     assert!(Arc::strong_count(&shared) < 5_050);
 }
 
-#[cfg(feature = "drive")]
 #[test]
 fn a_large_tree_is_left_for_the_driver_to_free() {
     for (len, left) in [(LARGE - 1, 0), (LARGE, LARGE)] {
         let shared = Arc::new(());
         let tree: Tree<_, _> = (0..len).map(|key| (key, shared.clone())).collect();
-        let ((), _garbage) = crate::replicated::garbage::collect(|| drop(tree));
+        let ((), _garbage) = proofmark_protocols::internal::collect_garbage(|| drop(tree));
         assert_eq!(Arc::strong_count(&shared), 1 + left);
     }
 }

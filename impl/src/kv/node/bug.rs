@@ -9,13 +9,14 @@ use proofmark_core::{Effects, Time};
 use std::sync::Arc;
 
 impl<L: ReplicatedLog<Entry>> Node<L> {
-    /// Sets the number of keys that a deletion handles at once, until the next snapshot is installed, and the bytes in a
-    /// part of a download. With small values, a small store does its work in several steps.
-    #[cfg(feature = "mutants")]
-    #[doc(hidden)]
-    pub fn set_step_sizes(&mut self, keys: usize, part_bytes: usize) {
-        self.server.machine_mut().machine_mut().step_keys.0 = keys;
-        self.downloads.part_bytes = part_bytes;
+    if_mutants! {
+        /// Sets the number of keys that a deletion handles at once, until the next snapshot is installed, and the bytes
+        /// in a part of a download. With small values, a small store does its work in several steps.
+        #[doc(hidden)]
+        pub fn set_step_sizes(&mut self, keys: usize, part_bytes: usize) {
+            self.server.machine_mut().machine_mut().step_keys.0 = keys;
+            self.downloads.part_bytes = part_bytes;
+        }
     }
 
     /// Passes the node's bug on to its state machine, which has none after a recovery or a snapshot.

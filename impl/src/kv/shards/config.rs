@@ -51,11 +51,12 @@ impl Config {
         Self { control, shards, domain: None, moves: 2, remove_dead_after: None, planted: Planted::none() }
     }
 
-    /// Returns the nodes to which this one would move the replicas of each shard, given the failure domain of each
-    /// member. That is empty if the member is a domain of its own.
-    #[cfg(feature = "mutants")]
-    pub fn targets(&self, members: &Domains) -> Vec<Vec<NodeId>> {
-        Settings::new(self).targets(members)
+    if_mutants! {
+        /// Returns the nodes to which this one would move the replicas of each shard, given the failure domain of each
+        /// member. That is empty if the member is a domain of its own.
+        pub fn targets(&self, members: &Domains) -> Vec<Vec<NodeId>> {
+            Settings::new(self).targets(members)
+        }
     }
 
     /// Returns the configuration of the control group. The user's limits must not keep the placement from changing.

@@ -5,9 +5,9 @@
 //! those that would be refused, are not events.
 
 use proofmark_core::{Core, Effects, Input, Never, Time};
-use proofmark_impl::Planted;
-use proofmark_impl::locks::table::entry::{Answer, Entry, Holding, Ledger, Waiting};
-use proofmark_impl::locks::table::{Bug, Mode, OwnerId, Policy, cycle_through, victim_of};
+use proofmark_protocols::Planted;
+use proofmark_protocols::locks::table::entry::{Answer, Entry, Holding, Ledger, Waiting};
+use proofmark_protocols::locks::table::{Bug, Mode, OwnerId, Policy, cycle_through, victim_of};
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeSet;
 use std::fmt;

@@ -1,4 +1,4 @@
-//! The lock table: its entry machine, `proofmark_impl::locks::table::entry`, refines `proofmark_model_lock_table`.
+//! The lock table: its entry machine, `proofmark_protocols::locks::table::entry`, refines `proofmark_model_lock_table`.
 //!
 //! One node, where any owner asks anything at any time. An owner learns of its grant in the step that brings it; what
 //! happens while a grant is on its way is for the links of threads to show.
@@ -30,12 +30,12 @@ use proofmark_conform::links::{self, CodeMutant, Linked};
 use proofmark_conform::mapping::{Field, Mapping, Refines, Whole};
 use proofmark_conform::sim::SimRng;
 use proofmark_core::{Never, NodeId};
-use proofmark_impl::Planted;
-use proofmark_impl::locks::table::entry::Entry;
-use proofmark_impl::locks::table::{Bug, Mode};
 use proofmark_model_lock_table::{
     self as model, Action, FairTable, Guard, MOST_GENERATIONS, Policy, Step, of_generation, of_mode, place,
 };
+use proofmark_protocols::Planted;
+use proofmark_protocols::locks::table::entry::Entry;
+use proofmark_protocols::locks::table::{Bug, Mode};
 use proofmark_registry::SystemEntry;
 use proofmark_vocabulary::{
     Bound, BoundRow, Clause, Constant, ConstantError, Constants, Counts, Domain, Model, Refinement, Temporal, Value,

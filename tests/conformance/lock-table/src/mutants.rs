@@ -3,7 +3,7 @@
 use super::{FOUND, REFINES, UNUSED};
 use proofmark_conform::interleave::{ASSERTIONS, HISTORIES, NO_DEADLOCK};
 use proofmark_conform::links::{self, CodeMutant, Link};
-use proofmark_impl::locks::table::Bug;
+use proofmark_protocols::locks::table::Bug;
 
 pub(super) const MUTANTS: &[CodeMutant<Bug>] = &[
     CodeMutant::new("barges", Bug::Barges)

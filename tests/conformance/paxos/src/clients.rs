@@ -2,7 +2,7 @@
 
 use super::{Server, runs};
 use proofmark_core::NodeId;
-use proofmark_impl::paxos::{Request, Role};
+use proofmark_protocols::paxos::{Request, Role};
 use proofmark_vocabulary::Constants;
 
 /// The constants that select requests.

@@ -6,9 +6,9 @@
 use super::{Paxos, Server, view};
 use proofmark_conform::cluster::Envelope;
 use proofmark_conform::steps::{Event, Protocol};
-use proofmark_impl::paxos::Message;
 use proofmark_model_multi_paxos::{self as model, Action, MultiPaxos, Role, Slot, State, Step};
 use proofmark_model_parts::Few;
+use proofmark_protocols::paxos::Message;
 use proofmark_vocabulary::Model;
 
 /// Some actions of one server, and the state after them.

@@ -1,4 +1,4 @@
-//! Multi-Paxos: each step of `proofmark_impl::paxos` is one of `proofmark_model_multi_paxos`.
+//! Multi-Paxos: each step of `proofmark_protocols::paxos` is one of `proofmark_model_multi_paxos`.
 //!
 //! Server `i` of the model is node `i`.
 //!
@@ -27,11 +27,11 @@ use proofmark_conform::links::CodeMutant;
 use proofmark_conform::sim::Checkpoint;
 use proofmark_conform::steps::{Cluster, Event, Node, Protocol, Run, Scenario, State};
 use proofmark_core::{NodeId, Time};
-use proofmark_impl::Planted;
-use proofmark_impl::paxos::{self, Bug, Config, Members, Message, Request, Role};
-use proofmark_impl::replicated::ReplicatedLog;
 use proofmark_mapping_replicated_log as runs;
 use proofmark_model_multi_paxos::{self as model, Action, Budget, Guard, MultiPaxos, Step};
+use proofmark_protocols::Planted;
+use proofmark_protocols::paxos::{self, Bug, Config, Members, Message, Request, Role};
+use proofmark_protocols::replicated::ReplicatedLog;
 use proofmark_registry::SystemEntry;
 use proofmark_vocabulary::{Bound, Constant, ConstantError, Constants, Temporal, Value};
 use std::sync::Arc;

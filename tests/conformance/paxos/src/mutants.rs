@@ -4,8 +4,8 @@ use super::READS_WAIT;
 use proofmark_conform::links::{CodeMutant, Link};
 use proofmark_conform::sim::SAME_RECOVERY;
 use proofmark_conform::steps::{REFINES, TAKES_ALL};
-use proofmark_impl::paxos::Bug;
 use proofmark_mapping_replicated_log::{AGREE, READS_ALL, RECOVERS};
+use proofmark_protocols::paxos::Bug;
 
 const EXPLORED: (Link, &str) = (Link::L1, REFINES);
 const SIMULATED: (Link, &str) = (Link::L2, REFINES);

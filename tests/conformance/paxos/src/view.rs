@@ -4,8 +4,8 @@ use super::Server;
 use proofmark_conform::cluster::Envelope;
 use proofmark_conform::steps::Node;
 use proofmark_core::NodeId;
-use proofmark_impl::paxos::{Ballot, Log, Message, Role, StopSign, Value, Vote};
 use proofmark_model_multi_paxos::{self as model, Body, Configuration, Count, Messages, Slot};
+use proofmark_protocols::paxos::{Ballot, Log, Message, Role, StopSign, Value, Vote};
 
 /// Returns a node without the messages that wait for its disk. `first` is the configuration before any stop sign.
 pub(super) fn server(node: &Node<Server>, first: Configuration) -> model::Server {

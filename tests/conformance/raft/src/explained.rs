@@ -4,8 +4,8 @@ use super::reads::ReadKind;
 use super::{Raft, Server, is_in_own_term};
 use proofmark_conform::cluster::Envelope;
 use proofmark_conform::steps::Event;
-use proofmark_impl::raft::{Message, Request, Timer};
 use proofmark_model_raft::{Action, ProgressState, Role, State};
+use proofmark_protocols::raft::{Message, Request, Timer};
 
 /// The explanations of an event at a server.
 pub(super) struct Explained<'a> {

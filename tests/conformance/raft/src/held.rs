@@ -3,8 +3,8 @@
 use super::{Raft, Server};
 use proofmark_conform::steps::Node;
 use proofmark_core::NodeId;
-use proofmark_impl::raft::{self, Role};
 use proofmark_model_raft::{self as model, ProgressState, Servers, State};
+use proofmark_protocols::raft::{self, Role};
 
 impl Raft {
     /// Sets all variables that a node holds.

@@ -2,7 +2,7 @@
 //! the constant `cut-logs` and a test in `tests/links.rs` check on small logs.
 
 use super::Server;
-use proofmark_impl::raft::{Log, Message, ProgressState, Role};
+use proofmark_protocols::raft::{Log, Message, ProgressState, Role};
 
 /// The states and messages of a step.
 pub(crate) struct Step<'a> {

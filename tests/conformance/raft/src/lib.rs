@@ -1,4 +1,4 @@
-//! Raft: each step of `proofmark_impl::raft` is one of `proofmark_model_raft`.
+//! Raft: each step of `proofmark_protocols::raft` is one of `proofmark_model_raft`.
 //!
 //! Server `i` of the model is node `i`.
 //!
@@ -28,10 +28,10 @@ use proofmark_conform::links::CodeMutant;
 use proofmark_conform::sim::Checkpoint;
 use proofmark_conform::steps::{Cluster, Event, Node, Protocol, Run, Scenario, State};
 use proofmark_core::{Core, NodeId, Time};
-use proofmark_impl::Planted;
-use proofmark_impl::raft::{self, Bug, Bytes, Config, ENTRY_BYTES, Entry, Log, Message, Record, Request, Role};
 use proofmark_mapping_replicated_log as runs;
 use proofmark_model_raft::{self as model, Action, Change, Guard};
+use proofmark_protocols::Planted;
+use proofmark_protocols::raft::{self, Bug, Bytes, Config, ENTRY_BYTES, Entry, Log, Message, Record, Request, Role};
 use proofmark_registry::SystemEntry;
 use proofmark_vocabulary::{Bound, Catalogued, Constant, ConstantError, Constants, Temporal, Value};
 use reads::{LEASE, MOST_READS, ReadKind, ReadView};

@@ -1,8 +1,8 @@
 //! The mapping of the code's memberships to the model's configurations.
 
 use proofmark_core::NodeId;
-use proofmark_impl::raft::{Membership, Request};
 use proofmark_model_raft::{Action, Configuration, Servers, State};
+use proofmark_protocols::raft::{Membership, Request};
 use std::collections::BTreeSet;
 use std::sync::Arc;
 

@@ -4,7 +4,7 @@ use crate::runs::{AGREE, IN_ORDER, READS_ALL, RECOVERS, RESTORES};
 use proofmark_conform::links::{CodeMutant, Link};
 use proofmark_conform::sim::SAME_RECOVERY;
 use proofmark_conform::steps::{REFINES, TAKES_ALL};
-use proofmark_impl::raft::Bug;
+use proofmark_protocols::raft::Bug;
 
 /// The exhaustive search (L1) must catch it.
 const EXPLORED: (Link, &str) = (Link::L1, REFINES);

@@ -8,8 +8,8 @@ use super::held::{number, set};
 use proofmark_conform::cluster::Envelope;
 use proofmark_conform::steps::Event;
 use proofmark_core::{NodeId, Time};
-use proofmark_impl::raft::{Message, Request, Role, Stamp, Timer};
 use proofmark_model_raft::{self as model, Kind, READS, Servers, State};
+use proofmark_protocols::raft::{Message, Request, Role, Stamp, Timer};
 use std::collections::BTreeMap;
 use std::time::Duration;
 

@@ -9,8 +9,8 @@ use super::indexes::Step;
 use super::members::Members;
 use super::reads::ReadView;
 use proofmark_conform::cluster::Envelope;
-use proofmark_impl::raft::{Entry, IndexedMembership, Message, Payload};
 use proofmark_model_raft::{self as model, Command, Kind};
+use proofmark_protocols::raft::{Entry, IndexedMembership, Message, Payload};
 
 /// Terms and indexes as the model's.
 #[derive(Clone, Debug)]

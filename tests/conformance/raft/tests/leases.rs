@@ -2,8 +2,8 @@
 //! needs a late message, to which simulated runs rarely come, so the tests play it.
 
 use proofmark_core::{Core, Input, MemoryLog, NodeId, Output, Time};
-use proofmark_impl::Planted;
-use proofmark_impl::raft::{Bug, Config, Membership, Message, Raft, Reply, Request, Role, Timer};
+use proofmark_protocols::Planted;
+use proofmark_protocols::raft::{Bug, Config, Membership, Message, Raft, Reply, Request, Role, Timer};
 use std::time::Duration;
 
 type Server = Raft<u8>;

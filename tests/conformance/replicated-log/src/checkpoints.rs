@@ -5,9 +5,9 @@
 
 use proofmark_conform::sim::{Checkpoint, compare_recoveries};
 use proofmark_core::{Core, MemoryLog, Output, Part};
-use proofmark_impl::paxos::{self, Paxos};
-use proofmark_impl::raft::{self, Raft};
-use proofmark_impl::replicated::{Bytes, Proposal, ReplicatedLog, Reply, StateMachine};
+use proofmark_protocols::paxos::{self, Paxos};
+use proofmark_protocols::raft::{self, Raft};
+use proofmark_protocols::replicated::{Bytes, Proposal, ReplicatedLog, Reply, StateMachine};
 
 /// Access to the entries of a replicated log, committed or not.
 pub trait Inspect<C: Part>: ReplicatedLog<C> {

@@ -9,7 +9,7 @@ pub use checkpoints::{Inspect, checkpoint, compare_disks};
 
 use proofmark_conform::steps::{Event, FAULT_FREE_PERIOD, Run};
 use proofmark_core::NodeId;
-use proofmark_impl::replicated::{ReplicatedLog, Reply, Request};
+use proofmark_protocols::replicated::{ReplicatedLog, Reply, Request};
 use std::collections::{BTreeMap, BTreeSet};
 
 /// The properties that [`judge`] checks.

@@ -1,4 +1,4 @@
-//! Two-phase commit: `proofmark_impl::two_phase` refines `proofmark_model_two_phase_commit`, one transaction at a time.
+//! Two-phase commit: `proofmark_protocols::two_phase` refines `proofmark_model_two_phase_commit`, one transaction at a time.
 //!
 //! Node 0 is the coordinator; participant `p` of the model is node `p + 1`. The model is of one transaction: each that
 //! the coordinator has asked votes for is one of its instances.
@@ -21,13 +21,13 @@ use proofmark_conform::links::{self, CodeMutant, Linked};
 use proofmark_conform::mapping::{Field, Mapping, Refines};
 use proofmark_conform::sim::SimRng;
 use proofmark_core::{NodeId, Wait};
-use proofmark_impl::Planted;
-use proofmark_impl::two_phase::{
+use proofmark_model_problems::transaction_commit::Phase;
+use proofmark_model_two_phase_commit::{self as model, Action};
+use proofmark_protocols::Planted;
+use proofmark_protocols::two_phase::{
     Bug, Config, CoordinatorConfig, Decision, Message, Node, Operation, ParticipantConfig, Record, Reply, Request,
     Timer, TransactionId, Work,
 };
-use proofmark_model_problems::transaction_commit::Phase;
-use proofmark_model_two_phase_commit::{self as model, Action};
 use proofmark_registry::SystemEntry;
 use proofmark_vocabulary::{
     BitSet, Bound, BoundRow, Clause, Constant, ConstantError, Constants, Counts, Domain, Temporal, Value,

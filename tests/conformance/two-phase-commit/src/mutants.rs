@@ -2,7 +2,7 @@
 
 use super::{LOCKS, REFINES};
 use proofmark_conform::links::{self, CodeMutant, Link};
-use proofmark_impl::two_phase::Bug;
+use proofmark_protocols::two_phase::Bug;
 
 pub(super) const MUTANTS: &[CodeMutant<Bug>] = &[
     CodeMutant::new("forgets-before-acknowledged", Bug::ForgetsBeforeAcknowledged)

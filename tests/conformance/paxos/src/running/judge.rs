@@ -9,11 +9,11 @@ use crate::view;
 use proofmark_conform::cluster::Envelope;
 use proofmark_conform::steps::REFINES;
 use proofmark_core::NodeId;
-use proofmark_impl::paxos::{Config, Message};
 use proofmark_model_multi_paxos::{
     self as model, Action, Body, Budget, Configuration, Count, Messages, MultiPaxos, Record, Role, Server, Slot, State,
     Step,
 };
+use proofmark_protocols::paxos::{Config, Message};
 use proofmark_vocabulary::{Describe, Divergence, Model};
 use std::collections::{BTreeMap, VecDeque};
 use std::sync::Arc;
@@ -297,7 +297,7 @@ const STEPS_IN_LINE: u64 = 32;
 #[cfg(test)]
 mod tests {
     use super::*;
-    use proofmark_impl::paxos::{Ballot, Members, Value};
+    use proofmark_protocols::paxos::{Ballot, Members, Value};
     use std::sync::Mutex;
 
     /// Returns whether a follower may confirm a round after a step that trims, while its vote is being written.

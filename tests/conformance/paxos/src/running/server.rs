@@ -2,8 +2,8 @@
 
 use crate::view;
 use proofmark_core::Part;
-use proofmark_impl::paxos::{Message, Paxos, Role, Value, Vote};
 use proofmark_model_multi_paxos::{self as model, Configuration};
+use proofmark_protocols::paxos::{Message, Paxos, Role, Value, Vote};
 
 /// A server after a step, without the votes that were known to be chosen before it.
 pub struct Observed {

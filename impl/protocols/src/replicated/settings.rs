@@ -93,7 +93,7 @@ pub(crate) fn validate(
 }
 
 /// Returns an error for the first rule that does not hold.
-pub(crate) fn check<'a>(
+pub fn check<'a>(
     protocol: &str,
     rules: impl IntoIterator<Item = &'a (bool, &'a str, &'a str)>,
 ) -> Result<(), ConfigError> {
@@ -106,5 +106,6 @@ pub(crate) fn check<'a>(
 /// The size of an entry without its command, in bytes. The size of a command is that of its [`postcard`] encoding.
 pub const ENTRY_BYTES: u64 = 16;
 
-pub(crate) const POSITIVE: &str = "must be greater than 0";
+/// The rule for a setting that must not be zero.
+pub const POSITIVE: &str = "must be greater than 0";
 pub(crate) const SHORTER: &str = "must be shorter than `election.least`";

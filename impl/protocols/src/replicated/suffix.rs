@@ -4,6 +4,7 @@
 //! its buffer. Its compacted items are freed a few at a time while new ones arrive, and then the others move down.
 
 use super::discard;
+use std::cell::Cell;
 use std::fmt;
 use std::hash::{Hash, Hasher};
 use std::ops::{Deref, DerefMut, Range};
@@ -34,7 +35,7 @@ impl<T> Suffix<T> {
             }
         }
         let length = self.items.len();
-        if length + count > self.items.capacity() && length > tuned!(ShortLog, SHORT) {
+        if length + count > self.items.capacity() && length > tuned(SHORT) {
             self.items.reserve(capacity_for(length) - length);
         }
         &mut self.items
@@ -60,7 +61,7 @@ impl<T> Suffix<T> {
         T: Send + 'static,
     {
         self.removed += count;
-        if self.len() <= tuned!(ShortLog, SHORT) {
+        if self.len() <= tuned(SHORT) {
             // The log will grow to its old length again.
             let mut rest = Vec::with_capacity(capacity_for(self.items.len()));
             rest.extend(self.items.drain(self.removed..));
@@ -118,7 +119,23 @@ impl<T: fmt::Debug> fmt::Debug for Suffix<T> {
 
 /// Returns the capacity for a log that has reached a length.
 fn capacity_for(length: usize) -> usize {
-    if length <= tuned!(ShortLog, SHORT) { length } else { tuned!(ShortLog, RESERVED).max(2 * length) }
+    if length <= tuned(SHORT) { length } else { tuned(RESERVED).max(2 * length) }
+}
+
+/// Replaces `SHORT` and `RESERVED` on this thread, so that a simulator reaches the code for long logs with a few
+/// entries. `None` brings them back. Without the feature `mutants`, it has no effect.
+pub fn set_short_log(length: Option<usize>) {
+    SHORT_LOG.set(length);
+}
+
+/// Returns a constant, unless [`set_short_log`] has replaced it.
+#[inline]
+fn tuned(constant: usize) -> usize {
+    if cfg!(feature = "mutants") { SHORT_LOG.get().unwrap_or(constant) } else { constant }
+}
+
+thread_local! {
+    static SHORT_LOG: Cell<Option<usize>> = const { Cell::new(None) };
 }
 
 /// The number of items that can be copied without a noticeable pause.

@@ -8,8 +8,8 @@ use std::fmt;
 /// A commit index, with the term of the leader that has sent it. Those of later terms are greater.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct Commit {
-    pub(crate) term: u64,
-    pub(crate) index: u64,
+    pub term: u64,
+    pub index: u64,
 }
 
 /// The snapshots that a log with messages `M` and records `R` holds in memory.

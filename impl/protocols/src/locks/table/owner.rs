@@ -57,7 +57,7 @@ const ANONYMOUS: u64 = 1 << 63;
 /// comes later, and gets its turn.
 ///
 /// ```
-/// use proofmark_impl::locks::table::{LockTable, Mode};
+/// use proofmark_protocols::locks::table::{LockTable, Mode};
 ///
 /// let accounts = LockTable::new();
 /// let mut transfer = accounts.owner();
@@ -66,7 +66,7 @@ const ANONYMOUS: u64 = 1 << 63;
 /// assert!(accounts.try_acquire("bob", Mode::S).is_none());
 /// drop((from, to));
 /// assert!(accounts.is_empty());
-/// # Ok::<(), proofmark_impl::locks::table::Refused>(())
+/// # Ok::<(), proofmark_protocols::locks::table::Refused>(())
 /// ```
 pub struct Owner<T: Table> {
     table: T,
@@ -189,7 +189,7 @@ impl<T: Table> Owner<T> {
     /// A new owner, younger than all before it. Over an `Arc` of the table, its locks live as long as they like.
     ///
     /// ```
-    /// use proofmark_impl::locks::table::{LockTable, Mode, Owner};
+    /// use proofmark_protocols::locks::table::{LockTable, Mode, Owner};
     /// use std::sync::Arc;
     ///
     /// let table = Arc::new(LockTable::<String>::new());
@@ -197,7 +197,7 @@ impl<T: Table> Owner<T> {
     /// let guard = owner.acquire("key".to_owned(), Mode::X)?;
     /// std::thread::spawn(move || drop(guard)).join().unwrap();
     /// assert!(table.is_empty());
-    /// # Ok::<(), proofmark_impl::locks::table::Refused>(())
+    /// # Ok::<(), proofmark_protocols::locks::table::Refused>(())
     /// ```
     pub fn of(table: T) -> Self {
         let standing = table.owners.enter();
@@ -221,7 +221,7 @@ impl<T: Table> Owner<T> {
     /// If this owner holds the key already, or is refused by the deadlock policy.
     ///
     /// ```
-    /// use proofmark_impl::locks::table::{LockTable, Mode, Refused};
+    /// use proofmark_protocols::locks::table::{LockTable, Mode, Refused};
     ///
     /// let table = LockTable::new();
     /// let mut owner = table.owner();
@@ -239,7 +239,7 @@ impl<T: Table> Owner<T> {
     /// As [`Self::acquire`], and when the time is over.
     ///
     /// ```
-    /// use proofmark_impl::locks::table::{LockTable, Mode, Refused};
+    /// use proofmark_protocols::locks::table::{LockTable, Mode, Refused};
     /// use std::time::Duration;
     ///
     /// let table = LockTable::new();
@@ -266,7 +266,7 @@ impl<T: Table> Owner<T> {
     /// As [`Self::acquire`], and when it would have to wait.
     ///
     /// ```
-    /// use proofmark_impl::locks::table::{LockTable, Mode, Refused};
+    /// use proofmark_protocols::locks::table::{LockTable, Mode, Refused};
     ///
     /// let table = LockTable::new();
     /// let (mut one, mut other) = (table.owner(), table.owner());
@@ -285,7 +285,7 @@ impl<T: Table> Owner<T> {
     /// The future resolves to the guard, or to why it was refused, as [`Self::acquire`].
     ///
     /// ```
-    /// use proofmark_impl::locks::table::{LockTable, Mode, Refused};
+    /// use proofmark_protocols::locks::table::{LockTable, Mode, Refused};
     ///
     /// # pollster::block_on(async {
     /// let table = LockTable::new();
@@ -307,7 +307,7 @@ impl<T: Table> Owner<T> {
     /// As [`Self::acquire`]; then none of the keys is locked by this.
     ///
     /// ```
-    /// use proofmark_impl::locks::table::{LockTable, Mode, Refused};
+    /// use proofmark_protocols::locks::table::{LockTable, Mode, Refused};
     ///
     /// let table = LockTable::new();
     /// let guards = table.owner().acquire_all([("b", Mode::X), ("a", Mode::S), ("b", Mode::S)])?;
@@ -367,7 +367,7 @@ impl<T: Table> Owner<T> {
     /// owner. Of two owners whose upgrades wait for each other, one is refused.
     ///
     /// ```
-    /// use proofmark_impl::locks::table::{LockTable, Mode, Refused};
+    /// use proofmark_protocols::locks::table::{LockTable, Mode, Refused};
     ///
     /// let table = LockTable::new();
     /// let mut owner = table.owner();

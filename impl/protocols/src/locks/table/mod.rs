@@ -5,7 +5,7 @@
 //! is refused. Blocking threads and async tasks share the same queues.
 //!
 //! ```
-//! use proofmark_impl::locks::table::{LockTable, Mode};
+//! use proofmark_protocols::locks::table::{LockTable, Mode};
 //!
 //! let table = LockTable::new();
 //! let reader = table.acquire("key", Mode::S);
@@ -168,7 +168,7 @@ impl<K: Hash + Eq, S: BuildHasher> LockTable<K, S> {
     /// Creates an empty table with these options and strict order.
     ///
     /// ```
-    /// use proofmark_impl::locks::table::{Config, LockTable, Mode, Policy};
+    /// use proofmark_protocols::locks::table::{Config, LockTable, Mode, Policy};
     /// use std::hash::RandomState;
     ///
     /// let config = Config { policy: Policy::WaitDie, ..Config::default() };
@@ -182,7 +182,7 @@ impl<K: Hash + Eq, S: BuildHasher> LockTable<K, S> {
     /// Creates an empty table with these options and this order of grants.
     ///
     /// ```
-    /// use proofmark_impl::locks::table::{Config, Fairness, LockTable, Mode};
+    /// use proofmark_protocols::locks::table::{Config, Fairness, LockTable, Mode};
     /// use std::hash::RandomState;
     ///
     /// let table = LockTable::with_fairness(Config::default(), Fairness::EVENTUAL, RandomState::new());
@@ -220,7 +220,7 @@ impl<K: Hash + Eq, S: BuildHasher> LockTable<K, S> {
     /// Locks a key, and blocks the thread until it is granted, but not longer than that: `None` when the time is over.
     ///
     /// ```
-    /// use proofmark_impl::locks::table::{LockTable, Mode};
+    /// use proofmark_protocols::locks::table::{LockTable, Mode};
     /// use std::time::Duration;
     ///
     /// let table = LockTable::new();
@@ -239,7 +239,7 @@ impl<K: Hash + Eq, S: BuildHasher> LockTable<K, S> {
     /// Locks a key, as a future. To drop it at any moment leaves no trace.
     ///
     /// ```
-    /// use proofmark_impl::locks::table::{LockTable, Mode};
+    /// use proofmark_protocols::locks::table::{LockTable, Mode};
     ///
     /// # pollster::block_on(async {
     /// let table = LockTable::new();
@@ -384,7 +384,7 @@ impl<K: Hash + Eq + Clone, S: BuildHasher> LockTable<K, S> {
     /// locked at a time, so each shard is consistent, but they are read at different moments.
     ///
     /// ```
-    /// use proofmark_impl::locks::table::{LockTable, Mode};
+    /// use proofmark_protocols::locks::table::{LockTable, Mode};
     ///
     /// let table = LockTable::new();
     /// let _guard = table.acquire("key", Mode::U);
@@ -431,5 +431,5 @@ const MOST_YIELDS: usize = 64;
 
 /// The guide's examples are tests.
 #[cfg(all(doctest, not(threads)))]
-#[doc = include_str!("../../../../docs/reference/lock-table.md")]
+#[doc = include_str!("../../../../../docs/reference/lock-table.md")]
 struct Guide;

@@ -8,7 +8,7 @@ use std::cell::RefCell;
 type Garbage = Vec<Box<dyn Send>>;
 
 /// Drops a value now, unless a driver is collecting such values.
-pub(crate) fn discard(value: impl Send + 'static) {
+pub fn discard(value: impl Send + 'static) {
     let mut value = Some(value);
     // A thread that is ending has no collector.
     let _ = COLLECTED.try_with(|collected| {
@@ -19,8 +19,7 @@ pub(crate) fn discard(value: impl Send + 'static) {
 }
 
 /// Runs a step, and returns its result with the values that it has discarded.
-#[cfg(feature = "drive")]
-pub(crate) fn collect<T>(step: impl FnOnce() -> T) -> (T, Garbage) {
+pub fn collect<T>(step: impl FnOnce() -> T) -> (T, Garbage) {
     /// Ends the collection also if the step panics.
     struct Collecting;
 
@@ -39,7 +38,7 @@ thread_local! {
     static COLLECTED: RefCell<Option<Garbage>> = const { RefCell::new(None) };
 }
 
-#[cfg(all(test, feature = "drive"))]
+#[cfg(test)]
 mod tests {
     use super::*;
     use std::sync::Arc;

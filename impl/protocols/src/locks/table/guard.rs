@@ -12,7 +12,7 @@ use std::sync::Arc;
 /// thread yields the processor; for an [`Owner`](super::Owner), only when its last guard is dropped.
 ///
 /// ```
-/// use proofmark_impl::locks::table::{LockTable, Mode};
+/// use proofmark_protocols::locks::table::{LockTable, Mode};
 ///
 /// let table = LockTable::new();
 /// let guard = table.acquire("key", Mode::X);
@@ -59,14 +59,14 @@ impl<T: Table> Guard<T> {
     /// If the mode is not weaker than the guard's.
     ///
     /// ```
-    /// use proofmark_impl::locks::table::{LockTable, Mode};
+    /// use proofmark_protocols::locks::table::{LockTable, Mode};
     ///
     /// let table = LockTable::new();
     /// let mut guard = table.acquire("key", Mode::X);
     /// assert!(table.try_acquire("key", Mode::S).is_none());
     /// guard.downgrade(Mode::S)?;
     /// assert!(table.try_acquire("key", Mode::S).is_some());
-    /// # Ok::<(), proofmark_impl::locks::table::Refused>(())
+    /// # Ok::<(), proofmark_protocols::locks::table::Refused>(())
     /// ```
     pub fn downgrade(&mut self, mode: Mode) -> Result<(), Refused> {
         let sequencer = self.table.downgrade(self.held, mode).ok_or(Refused::NotWeaker)?;

@@ -17,10 +17,11 @@ use std::marker::PhantomData;
 /// Deleting all lines with this macro must leave the correct program. So state the rule first, and change its result on
 /// the next line. A bug that omits a step returns before it. Code that does not fit on the line goes into a function.
 ///
-/// Without the feature `mutants`, the test is the constant `false`: the statement is type-checked and optimised away.
+/// Without the feature `mutants`, [`Planted::is`] is always false: the statement is type-checked and optimised away.
+#[cfg_attr(not(threads), doc(hidden), macro_export)]
 macro_rules! mutate {
     (in $planted:expr, $($bug:ident)|+ $(if $condition:expr)? => $change:expr) => {
-        if cfg!(feature = "mutants") && ($($planted.is(Bug::$bug))||+) $(&& $condition)? {
+        if ($($planted.is(Bug::$bug))||+) $(&& $condition)? {
             $change;
         }
     };
@@ -59,8 +60,7 @@ impl<B> Planted<B> {
     /// Only then does a core check its invariants, and ignore the messages that would break them. So a mutant runs on
     /// until a link reports the evidence that it names.
     #[inline]
-    #[cfg_attr(not(feature = "mutants"), allow(clippy::unused_self, reason = "the feature adds the field"))]
-    pub(crate) const fn is_none(&self) -> bool {
+    pub const fn is_none(&self) -> bool {
         #[cfg(feature = "mutants")]
         return self.bug.is_none();
         #[cfg(not(feature = "mutants"))]

@@ -1,0 +1,41 @@
+//! Internals that `proofmark-impl` shares. They are not part of the public API, and may change in any release.
+
+pub use crate::replicated::garbage::{collect as collect_garbage, discard};
+pub use crate::replicated::outbox::Outbox;
+pub use crate::replicated::proposal::{new_proposal, proposal_id, split_proposal};
+pub use crate::replicated::settings::{POSITIVE, check};
+pub use crate::replicated::storage::{Commit, SnapshotStorage};
+pub use crate::replicated::suffix::set_short_log;
+pub use crate::{if_mutants, mutate};
+
+use serde::Serialize;
+
+/// Keeps some items only if this crate has the feature `mutants`.
+///
+/// `proofmark-impl` uses it instead of `#[cfg]`, so that enabling the feature of either crate has the same effect.
+#[cfg(feature = "mutants")]
+#[doc(hidden)]
+#[macro_export]
+macro_rules! if_mutants {
+    ($($items:tt)*) => { $($items)* };
+}
+
+/// Drops some items, because this crate lacks the feature `mutants`.
+#[cfg(not(feature = "mutants"))]
+#[doc(hidden)]
+#[macro_export]
+macro_rules! if_mutants {
+    ($($items:tt)*) => {};
+}
+
+/// Returns the size of a value in postcard's format. One that postcard cannot encode counts with its size in memory.
+pub fn size<T: Serialize>(value: &T) -> u64 {
+    postcard::serialize_with_flavor(value, postcard::ser_flavors::Size::default()).unwrap_or(size_of::<T>()) as u64
+}
+
+/// The greatest term, ballot, index or version from a peer with which a core computes. No cluster counts that far, and
+/// arithmetic on such a number cannot overflow.
+pub const MAX_COUNTER: u64 = 1 << 56;
+
+/// Whether this crate has the feature `mutants`.
+pub const HAS_MUTANTS: bool = cfg!(feature = "mutants");

@@ -1,0 +1,3 @@
+//! Locks for the threads of one process.
+
+pub mod table;
