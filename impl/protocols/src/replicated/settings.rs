@@ -92,7 +92,10 @@ pub(crate) fn validate(
     check(protocol, rules.iter().chain(own))
 }
 
-/// Returns an error for the first rule that does not hold.
+/// Checks the rules of a configuration.
+///
+/// # Errors
+/// The first rule that does not hold.
 pub fn check<'a>(
     protocol: &str,
     rules: impl IntoIterator<Item = &'a (bool, &'a str, &'a str)>,

@@ -8,7 +8,9 @@ use std::fmt;
 /// A commit index, with the term of the leader that has sent it. Those of later terms are greater.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct Commit {
+    /// The term of the leader.
     pub term: u64,
+    /// The commit index.
     pub index: u64,
 }
 

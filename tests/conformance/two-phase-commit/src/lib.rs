@@ -1,4 +1,5 @@
-//! Two-phase commit: `proofmark_protocols::two_phase` refines `proofmark_model_two_phase_commit`, one transaction at a time.
+//! Two-phase commit: `proofmark_protocols::two_phase` refines `proofmark_model_two_phase_commit`, one transaction at a
+//! time.
 //!
 //! Node 0 is the coordinator; participant `p` of the model is node `p + 1`. The model is of one transaction: each that
 //! the coordinator has asked votes for is one of its instances.
