@@ -107,7 +107,11 @@ impl Consensus for Raft<Entry> {
     const ELECTION: raft::Timer = raft::Timer::Election;
 
     fn configure(LogSettings { id, founders, election, heartbeat, limits }: LogSettings) -> raft::Config {
-        raft::Config { election, heartbeat, limits, ..raft::Config::new(id, raft::Membership::new(founders, [])) }
+        let mut config = raft::Config::new(id, raft::Membership::new(founders, []));
+        config.election = election;
+        config.heartbeat = heartbeat;
+        config.limits = limits;
+        config
     }
 
     fn restore(config: &raft::Config, snapshot: Bytes) -> Vec<Self::Record> {
@@ -130,7 +134,11 @@ impl Consensus for Paxos<Entry> {
     const ELECTION: paxos::Timer = paxos::Timer::Election;
 
     fn configure(LogSettings { id, founders, election, heartbeat, limits }: LogSettings) -> paxos::Config {
-        paxos::Config { election, heartbeat, limits, ..paxos::Config::new(id, paxos::Members::new(founders, [])) }
+        let mut config = paxos::Config::new(id, paxos::Members::new(founders, []));
+        config.election = election;
+        config.heartbeat = heartbeat;
+        config.limits = limits;
+        config
     }
 
     fn restore(_: &paxos::Config, bytes: Bytes) -> Vec<Self::Record> {

@@ -418,14 +418,13 @@ impl ServeOptions {
 
     pub(super) fn config<L: Consensus>(&self, identity: &Identity) -> Config<L::Config> {
         let Limits { quota_bytes, history_bytes } = self.limits;
-        let limits = replicated::Limits {
-            // A follower holds up to twice as much. A leader keeps more while it sends a snapshot.
-            keep_bytes: self.driver.checkpoint_bytes.max(quota_bytes).saturating_mul(2).min(128 << 20),
-            keep_entries: 250_000,
-            // Sessions and locks do not count against the quota.
-            snapshot_bytes: quota_bytes.saturating_add(history_bytes).saturating_add(256 << 20),
-            ..replicated::Limits::default()
-        };
+        let mut limits = replicated::Limits::default();
+        // A follower holds up to twice as much. A leader keeps more while it sends a snapshot.
+        limits.keep_bytes = self.driver.checkpoint_bytes.max(quota_bytes).saturating_mul(2).min(128 << 20);
+        limits.keep_entries = 250_000;
+        // Sessions and locks do not count against the quota.
+        limits.snapshot_bytes = quota_bytes.saturating_add(history_bytes).saturating_add(256 << 20);
+
         let log = L::configure(LogSettings {
             id: self.id,
             founders: identity.founders.keys().copied().collect(),

@@ -52,16 +52,19 @@ impl Membership {
     }
 
     /// Returns whether a change of the voters is under way.
+    #[inline]
     pub fn is_joint(&self) -> bool {
         !self.outgoing.is_empty()
     }
 
     /// Returns whether a server votes, in the old membership or the new one.
+    #[inline]
     pub fn is_voter(&self, server: NodeId) -> bool {
         self.voters.contains(&server) || self.outgoing.contains(&server)
     }
 
     /// Returns whether a server gets the log.
+    #[inline]
     pub fn is_member(&self, server: NodeId) -> bool {
         self.is_voter(server) || self.learners.contains(&server)
     }
