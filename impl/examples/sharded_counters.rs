@@ -11,7 +11,7 @@ use proofmark_impl::sharding::{
     self, Command, Config, NodeConfig, Outcome, Progress, Publish, Published, Settings, View,
 };
 use proofmark_impl::wal;
-use proofmark_ring::{Member, Ring};
+use proofmark_ring_core::{Member, Ring};
 use std::collections::BTreeMap;
 use std::error::Error;
 use std::path::Path;

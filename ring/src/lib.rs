@@ -26,26 +26,7 @@
 //! Placement is the same on every platform and in every version. An algorithm that places any key differently gets a
 //! new type and a new name (see [`Ring::ALGORITHM`]). `tests/vectors.tsv` has golden vectors for other languages.
 
-mod anchor;
-mod arcs;
-mod bounded;
-mod error;
 pub mod list;
-mod member;
-mod preference;
-mod replicas;
-mod ring;
 
-pub use anchor::Anchor;
-pub use bounded::BoundedLoads;
-pub use error::Error;
-pub use member::Member;
-pub use ring::{Handoff, Ring};
-
-/// Returns the position of a key: its XXH3-64 hash with seed 0.
-///
-/// The hash is not keyed. Whoever chooses the keys can send them all to one member.
-#[inline]
-pub fn hash(key: &[u8]) -> u64 {
-    twox_hash::XxHash3_64::oneshot(key)
-}
+#[doc(inline)]
+pub use proofmark_ring_core::{Anchor, BoundedLoads, Error, Handoff, Member, Ring, hash};

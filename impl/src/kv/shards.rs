@@ -52,7 +52,7 @@ impl fmt::Display for ShardId {
 
 /// Returns the shard of a key. This is part of the format of data directories.
 pub fn shard_of(key: &[u8], shards: u16) -> ShardId {
-    ShardId((proofmark_ring::hash(key) % u64::from(shards)) as u16)
+    ShardId((proofmark_ring_core::hash(key) % u64::from(shards)) as u16)
 }
 
 /// The greatest number of shards.

@@ -4,11 +4,11 @@ use super::{ArcId, Bug};
 use crate::Planted;
 use crate::replicated::StateMachine;
 use proofmark_core::NodeId;
-use proofmark_ring::{Member, Ring};
+use proofmark_ring_core::{Member, Ring};
 use serde::{Deserialize, Serialize};
 use std::sync::Arc;
 
-/// The owner of each arc. Arcs are equal ranges of [`proofmark_ring::hash`]. All views of a cluster have the same
+/// The owner of each arc. Arcs are equal ranges of [`proofmark_ring_core::hash`]. All views of a cluster have the same
 /// number of them.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 pub struct View(Arc<[NodeId]>);
@@ -61,7 +61,7 @@ impl View {
 
     /// Returns the arc of a key.
     pub fn arc_of(&self, key: &[u8]) -> ArcId {
-        ((u128::from(proofmark_ring::hash(key)) * self.0.len() as u128) >> 64) as ArcId
+        ((u128::from(proofmark_ring_core::hash(key)) * self.0.len() as u128) >> 64) as ArcId
     }
 
     pub(super) fn owner(&self, arc: ArcId) -> NodeId {

@@ -5,7 +5,7 @@ use proofmark_core::{Core, Effects, Input, MemoryLog, NodeId, Output, Time};
 use proofmark_impl::raft::{self, Membership, Raft};
 use proofmark_impl::replicated::{Operation, Proposal, Response, Service, StateMachine};
 use proofmark_impl::sharding::*;
-use proofmark_ring::{Member, Ring};
+use proofmark_ring_core::{Member, Ring};
 use std::collections::{BTreeMap, BTreeSet};
 use std::num::NonZeroUsize;
 use std::time::Duration;
@@ -382,7 +382,7 @@ fn records_keep_their_bytes() {
 /// Arcs are part of the stored data. The ring has golden vectors for the hash.
 #[test]
 fn keys_keep_their_arcs() {
-    let (view, position) = (View::new([NodeId(0); 1_024]), proofmark_ring::hash(b"user:1"));
+    let (view, position) = (View::new([NodeId(0); 1_024]), proofmark_ring_core::hash(b"user:1"));
     assert_eq!(u64::from(view.arc_of(b"user:1")), position >> 54);
 }
 

@@ -2,7 +2,7 @@
 
 use super::ShardId;
 use proofmark_core::NodeId;
-use proofmark_ring::{Member, Ring, hash};
+use proofmark_ring_core::{Member, Ring, hash};
 use serde::{Deserialize, Serialize};
 use std::collections::btree_map::Entry;
 use std::collections::{BTreeMap, VecDeque};

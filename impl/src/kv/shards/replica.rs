@@ -188,7 +188,7 @@ impl Replica {
             return least;
         }
         let seed = [step.now.as_nanos(), step.ticks, self.shard.0.into(), step.settings.id.0.into()];
-        let random = proofmark_ring::hash(seed.map(u64::to_le_bytes).as_flattened());
+        let random = proofmark_ring_core::hash(seed.map(u64::to_le_bytes).as_flattened());
         least + random % (step.settings.ticks(wait.most) - least + 1)
     }
 }

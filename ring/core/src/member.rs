@@ -3,6 +3,7 @@
 /// A server on a [`Ring`](crate::Ring).
 ///
 /// ```
+/// # use proofmark_ring_core as proofmark_ring;
 /// let member = proofmark_ring::Member::new("10.0.0.1:11211").with_weight(2).with_domain("rack-1");
 /// assert_eq!((member.weight(), member.domain()), (2, Some("rack-1")));
 /// ```

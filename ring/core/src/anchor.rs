@@ -11,6 +11,7 @@ use crate::{Error, hash};
 /// [`capacity`](Self::capacity) and the same list of [`removed`](Self::removed) buckets.
 ///
 /// ```
+/// # use proofmark_ring_core as proofmark_ring;
 /// let mut anchor = proofmark_ring::Anchor::new(5, 8)?;
 /// let bucket = anchor.bucket(b"user:1");
 /// anchor.remove(bucket)?;

@@ -9,6 +9,7 @@ use crate::{Error, Member, Ring, hash};
 /// gives a better balance and sends more keys away from their owners.
 ///
 /// ```
+/// # use proofmark_ring_core as proofmark_ring;
 /// use proofmark_ring::{BoundedLoads, Member, Ring};
 ///
 /// let ring = Ring::new(["a", "b", "c", "d"].map(Member::new))?;
