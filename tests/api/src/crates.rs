@@ -1,6 +1,6 @@
 //! Reads rustdoc's JSON, and finds the paths by which programs can name each item.
 
-use rustdoc_types::{Crate, FORMAT_VERSION, Id, Item, ItemEnum, ItemKind, ItemSummary, Visibility};
+use rustdoc_types::{Attribute, Crate, FORMAT_VERSION, Id, Item, ItemEnum, ItemKind, ItemSummary, Visibility};
 use std::collections::{BTreeMap, HashMap};
 
 /// The crates whose API is listed.
@@ -113,8 +113,25 @@ impl Crates {
         }
         imported.retain(|(name, _)| named.iter().all(|(shadowing, _)| shadowing != name));
         named.extend(imported);
+
+        if let Some(position) = named.iter().position(|&(_, key)| is_internal(self.item(key))) {
+            let (_, module) = named.remove(position);
+            // An exported macro is always at the root of its crate too.
+            for (_, shared) in self.children(module, globbed)? {
+                if matches!(self.item(shared).inner, ItemEnum::Macro(_)) {
+                    named.retain(|&(_, key)| key != shared);
+                }
+            }
+        }
         Ok(named)
     }
+}
+
+/// Returns whether an item is a hidden module `internal`, which only our own crates may use.
+fn is_internal(item: &Item) -> bool {
+    let is_hidden =
+        item.attrs.iter().any(|attribute| matches!(attribute, Attribute::Other(text) if text == "#[doc(hidden)]"));
+    is_hidden && item.name.as_deref() == Some("internal") && matches!(item.inner, ItemEnum::Module(_))
 }
 
 fn parse(file: &str) -> Result<Crate, String> {

@@ -112,6 +112,24 @@ fn a_type_may_move_to_another_crate_and_get_a_new_name() {
 }
 
 #[test]
+fn only_a_hidden_module_named_internal_is_not_listed() {
+    let directory = tempfile::tempdir().unwrap();
+    for (module, is_listed) in [
+        ("#[doc(hidden)] pub mod internal", false),
+        ("#[doc(hidden)] pub mod former", true),
+        ("pub mod internal", true),
+    ] {
+        let source = format!("{RELEASED} {module} {{ pub struct Outbox; pub use crate::{{Search, guards}}; }}");
+        document(directory.path(), "lib", &source, &[]);
+        let listing = String::from_utf8(program(directory.path(), &["list", "lib.json"]).stdout).unwrap();
+
+        assert_eq!(listing.contains("Outbox"), is_listed, "{listing}");
+        assert_eq!(listing.contains("macro lib::guards"), is_listed, "{listing}");
+        assert!(listing.contains("struct lib::Search"), "{listing}");
+    }
+}
+
+#[test]
 fn only_the_accepted_change_passes() {
     let release = Release::new();
     fs::write(release.0.path().join("accepted"), "# A reason.\nfn lib::check: removed\n").unwrap();
