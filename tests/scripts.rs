@@ -30,14 +30,18 @@ fn a_change_to_a_model_selects_it_and_its_code() {
 
 #[test]
 fn a_change_to_a_protocol_selects_its_system() {
-    for (module, system) in
-        [("raft", "raft"), ("two_phase", "two-phase-commit"), ("failure_detector", "failure-detector")]
-    {
-        let selected = selection(&[&format!("impl/src/{module}.rs")]);
+    for (path, system) in [
+        ("impl/protocols/src/raft.rs", "raft"),
+        ("impl/protocols/src/two_phase.rs", "two-phase-commit"),
+        ("impl/src/failure_detector.rs", "failure-detector"),
+    ] {
+        let selected = selection(&[path]);
         assert_eq!(listed(&selected, "at all bounds"), [system]);
         assert!(listed(&selected, "packages").contains(&"proofmark-impl-tests"), "{selected}");
     }
-    assert!(listed(&selection(&["impl/src/raft.rs", "impl/src/wal.rs"]), "packages").contains(&"proofmark-kv"));
+    assert!(
+        listed(&selection(&["impl/protocols/src/raft.rs", "impl/src/wal.rs"]), "packages").contains(&"proofmark-kv")
+    );
 }
 
 #[test]
@@ -72,7 +76,7 @@ fn unknown_paths_select_everything() {
 /// Otherwise `verify` would refuse a name, or never check a model.
 #[test]
 fn crates_are_named_after_their_models_and_systems() {
-    let selected = selection(&["impl/src/lib.rs", "models/raft-rules/src/lib.rs"]);
+    let selected = selection(&["impl/protocols/src/lib.rs", "models/raft-rules/src/lib.rs"]);
     let registry = proofmark::registry();
     let mut expected: Vec<_> = registry.systems().iter().map(|system| system.name).chain(["raft-rules"]).collect();
     expected.sort_unstable();
