@@ -11,12 +11,18 @@ const RULE: &[Row] = &[
     Row { name: "proofmark-api", ours: &[], stateright: false },
     Row { name: SUPPORT, ours: &[], stateright: false },
     Row { name: "proofmark-core", ours: &[], stateright: false },
-    Row { name: "proofmark-ring", ours: &[], stateright: false },
+    Row { name: "proofmark-ring-core", ours: &[], stateright: false },
+    Row { name: "proofmark-ring", ours: &["proofmark-ring-core"], stateright: false },
     Row { name: "proofmark-ring-cli", ours: &["proofmark-ring", "proofmark-input"], stateright: false },
-    Row { name: "proofmark-impl", ours: &["proofmark-core", "proofmark-ring"], stateright: false },
+    Row { name: "proofmark-protocols", ours: &["proofmark-core"], stateright: false },
+    Row {
+        name: "proofmark-impl",
+        ours: &["proofmark-core", "proofmark-protocols", "proofmark-ring-core"],
+        stateright: false,
+    },
     Row {
         name: "proofmark-impl-tests",
-        ours: &["proofmark-core", "proofmark-ring", "proofmark-impl"],
+        ours: &["proofmark-core", "proofmark-protocols", "proofmark-ring-core", "proofmark-impl"],
         stateright: false,
     },
     Row { name: "proofmark-kv", ours: &["proofmark-core", "proofmark-impl", "proofmark-input"], stateright: false },
@@ -127,6 +133,7 @@ const RULE: &[Row] = &[
         name: "proofmark-mapping-*",
         ours: &[
             "proofmark-core",
+            "proofmark-protocols",
             "proofmark-impl",
             "proofmark-ring",
             "proofmark-loom",
@@ -159,7 +166,7 @@ const RULE: &[Row] = &[
     },
     Row {
         name: "quickstart",
-        ours: &["proofmark-harness", "proofmark-impl", "proofmark-model-*", "proofmark-mapping-*"],
+        ours: &["proofmark-harness", "proofmark-model-*", "proofmark-mapping-*"],
         stateright: false,
     },
     // A workspace of its own: nothing else builds it, and nothing may import it.
