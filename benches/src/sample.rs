@@ -53,7 +53,7 @@ impl Measure {
         let Explored { generated, distinct } =
             self.subject.explore(self.by, self.participants.into(), self.threads.into());
         let seconds = started.elapsed().as_secs_f64();
-        let peak_memory_bytes = proofmark_harness::memory::high_water();
+        let peak_memory_bytes = proofmark_check::memory::high_water();
         print_line(&Sample { generated, distinct, seconds, peak_memory_bytes });
     }
 }

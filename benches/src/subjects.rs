@@ -1,10 +1,10 @@
 //! One model checked once, by our engine or by its peer, on some threads.
 
 use clap::ValueEnum;
-use proofmark_harness::check::{Options, check};
+use proofmark_check::{Options, check};
 use proofmark_measurement::child::Allocator;
 use proofmark_measurement::options::name;
-use proofmark_models::two_phase::TwoPhase;
+use proofmark_model_two_phase_commit::TwoPhase;
 use proofmark_vocabulary::{Catalogued, Constants, Describe, Plain};
 use stateright::{Checker, Model};
 use std::hash::Hash;

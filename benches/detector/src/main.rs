@@ -1,7 +1,9 @@
 //! Benchmarks of the failure detector, and of the failover that it triggers. `docs/reference/failure-detector.md` has
 //! the method.
 
+#[cfg(feature = "failover")]
 mod failover;
+#[cfg(feature = "simulate")]
 mod simulate;
 
 use anyhow::Result;
@@ -11,14 +13,18 @@ use clap::Parser;
 #[derive(Parser)]
 enum Suite {
     /// Simulated clusters with message loss, pauses and crashes, compared with foca
+    #[cfg(feature = "simulate")]
     Simulate(simulate::Options),
     /// The crash of the store's leader on loopback, with and without the detector
+    #[cfg(feature = "failover")]
     Failover(failover::Options),
 }
 
 fn main() -> Result<()> {
     match Suite::parse() {
+        #[cfg(feature = "simulate")]
         Suite::Simulate(options) => simulate::run(&options),
+        #[cfg(feature = "failover")]
         Suite::Failover(options) => failover::run(&options),
     }
 }

@@ -10,7 +10,7 @@ pub struct Prehashed(u64);
 
 impl Hasher for Prehashed {
     fn write(&mut self, bytes: &[u8]) {
-        self.0 = proofmark_ring::hash(&[&self.0.to_le_bytes(), bytes].concat());
+        self.0 = proofmark_ring_core::hash(&[&self.0.to_le_bytes(), bytes].concat());
     }
 
     #[inline]

@@ -5,7 +5,7 @@ use crate::{MAGLEV_TABLE, MEMBERS, addresses, hashring};
 use jumphash::{CustomJumpHasher, JumpHasher};
 use maglev::{ConsistentHasher, Maglev};
 use proofmark_measurement::{Measurement, json};
-use proofmark_ring::{Anchor, Member, Ring, hash};
+use proofmark_ring_core::{Anchor, Member, Ring, hash};
 use std::hint::black_box;
 use std::time::Instant;
 

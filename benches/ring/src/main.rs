@@ -34,6 +34,6 @@ fn hashring<S: BuildHasher>(names: &[String], hasher: S) -> HashRing<(&str, u32)
 }
 
 const MEMBERS: u32 = 100;
-const VIRTUAL_NODES: u32 = proofmark_ring::Ring::DEFAULT_VIRTUAL_NODES;
+const VIRTUAL_NODES: u32 = proofmark_ring_core::Ring::DEFAULT_VIRTUAL_NODES;
 /// A prime, as Maglev requires, with about 650 entries per member.
 const MAGLEV_TABLE: usize = 65_537;

@@ -4,7 +4,7 @@ use crate::{MAGLEV_TABLE, MEMBERS, addresses, hashring};
 use jumphash::JumpHasher;
 use maglev::{ConsistentHasher, Maglev};
 use proofmark_measurement::{Measurement, json};
-use proofmark_ring::{Anchor, BoundedLoads, Member, Ring};
+use proofmark_ring_core::{Anchor, BoundedLoads, Member, Ring};
 use std::collections::HashMap;
 
 /// Returns the name of the owner of each key.

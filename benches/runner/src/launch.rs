@@ -36,8 +36,10 @@ impl Launcher<'_> {
         if !missing.is_empty() && !wants_help {
             return Ok(receive(Line::Skipped(Skipped::new(self.suite.name, &missing.join("; "))))?);
         }
-        if let Some(helpers) = self.suite.helpers.filter(|_| !wants_help) {
-            self.build(workspace(), helpers)?;
+        if !self.suite.helpers.is_empty() && !wants_help {
+            let mut arguments = self.suite.build_arguments();
+            arguments.extend(self.suite.helpers.iter().flat_map(|helper| ["--bin", helper]));
+            self.build(workspace(), &arguments.join(" "))?;
         }
         let mut command = self.command();
         if let Some((package, flag)) = self.suite.builds.filter(|(_, flag)| !wants_help && !self.options.has_own(flag))
@@ -81,7 +83,7 @@ impl Launcher<'_> {
     fn command(&self) -> Command {
         let Self { suite, options } = *self;
         let mut command = self.cargo("run", workspace());
-        command.args(suite.command.split(' '));
+        command.args(suite.build_arguments()).arg("--").args(suite.subcommand);
         if suite.has_parts {
             command.args(suite.selection(&options.names));
         }

@@ -1,113 +1,101 @@
 //! The table of suites. A suite is a program of this workspace that prints the lines of `proofmark-measurement`, and
 //! exits with 2 if an option is wrong. It only measures: the runner builds, saves and draws.
 
+#[cfg(test)]
+mod tests;
+
 use crate::options::Options;
 use anyhow::{Result, ensure};
 
 /// All suites, in the order in which they run.
 pub const SUITES: &[Suite] = &[
-    Suite::new("check", "two-phase commit, against Stateright", "--release -p proofmark-benches --bin check --")
+    Suite::new("check", "two-phase commit, against Stateright", "proofmark-benches")
         .with_parts()
-        .with_helpers("--release -p proofmark-benches --bin with-mimalloc --bin with-system-allocator")
+        .with_helpers(&["with-mimalloc", "with-system-allocator"])
         .taking(&["--runs", "--participants", "--large"]),
-    Suite::new("plain", "models with maps and vectors, against Stateright", "--release -p proofmark-plain-benches --")
+    Suite::new("plain", "models with maps and vectors, against Stateright", "proofmark-plain-benches")
         .with_parts()
         .taking(&["--runs"]),
-    Suite::new("actors", "actor models, against Stateright", "--release -p proofmark-actor-benches --")
+    Suite::new("actors", "actor models, against Stateright", "proofmark-actor-benches")
         .with_parts()
         .taking(&["--runs"]),
-    Suite::new("large", "large searches, against Stateright and TLC", "--release -p proofmark-large-benches --")
+    Suite::new("large", "large searches, against Stateright and TLC", "proofmark-large-benches")
         .taking(&["--participants"])
         .needing(&[Need::Linux])
         .building("proofmark", "--program"),
-    Suite::new(
-        "history",
-        "linearizability, against other checkers",
-        "--release -p proofmark-history-benches -- history",
-    )
-    .with_parts()
-    .with_helpers("--release -p proofmark-history-benches --bin history-with-mimalloc")
-    .taking(&["--runs"])
-    .needing(&[Need::Unix]),
-    Suite::new(
-        "linearizability",
-        "recorded histories, against porcupine-rs",
-        "--release -p proofmark-history-benches -- linearizability",
-    )
-    .needing(&[Need::Unix]),
-    Suite::new(
-        "transactions",
-        "transaction isolation, against adya",
-        "--release -p proofmark-history-benches -- transactions",
-    )
-    .needing(&[Need::Unix]),
-    Suite::new(
-        "replication",
-        "the replicated log, against raft-rs and omnipaxos",
-        "--release -p proofmark-benches --bin replication --",
-    )
-    .taking(&["--runs"]),
-    Suite::new("log", "the write-ahead log, against other logs", "--profile store -p proofmark-store-benches -- log")
+    Suite::new("history", "linearizability, against other checkers", "proofmark-history-benches")
+        .with_subcommand("history")
+        .with_parts()
+        .with_helpers(&["history-with-mimalloc"])
         .taking(&["--runs"])
         .needing(&[Need::Unix]),
-    Suite::new(
-        "cluster",
-        "three nodes in one process, against openraft",
-        "--profile store -p proofmark-store-benches -- cluster",
-    )
-    .taking(TIMED)
-    .needing(&[Need::Unix]),
-    Suite::new("kv", "three durable nodes, against etcd", "--profile store -p proofmark-store-benches -- kv")
+    Suite::new("linearizability", "recorded histories, against porcupine-rs", "proofmark-history-benches")
+        .with_subcommand("linearizability")
+        .needing(&[Need::Unix]),
+    Suite::new("transactions", "transaction isolation, against adya", "proofmark-history-benches")
+        .with_subcommand("transactions")
+        .needing(&[Need::Unix]),
+    Suite::new("replication", "the replicated log, against raft-rs and omnipaxos", "proofmark-replication-benches")
+        .taking(&["--runs"]),
+    Suite::new("log", "the write-ahead log, against other logs", "proofmark-store-benches")
+        .with_subcommand("log")
+        .with_profile("store")
+        .taking(&["--runs"])
+        .needing(&[Need::Unix]),
+    Suite::new("cluster", "three nodes in one process, against openraft", "proofmark-store-benches")
+        .with_subcommand("cluster")
+        .with_profile("store")
+        .taking(TIMED)
+        .needing(&[Need::Unix]),
+    Suite::new("kv", "three durable nodes, against etcd", "proofmark-store-benches")
+        .with_subcommand("kv")
+        .with_profile("store")
         .taking(TIMED)
         .needing(&[Need::Unix, ETCD])
         .building("proofmark-kv", "--server"),
-    Suite::new("http", "the HTTP API, against etcd's gateway", "--profile store -p proofmark-store-benches -- http")
+    Suite::new("http", "the HTTP API, against etcd's gateway", "proofmark-store-benches")
+        .with_subcommand("http")
+        .with_profile("store")
         .taking(TIMED)
         .needing(&[Need::Unix, ETCD])
         .building("proofmark-kv", "--server"),
-    Suite::new(
-        "locks",
-        "the lock service, against etcd and Redis",
-        "--profile store -p proofmark-store-benches -- locks",
-    )
-    .taking(TIMED)
-    .needing(&[Need::Unix, ETCD, REDIS])
-    .building("proofmark-kv", "--server"),
+    Suite::new("locks", "the lock service, against etcd and Redis", "proofmark-store-benches")
+        .with_subcommand("locks")
+        .with_profile("store")
+        .taking(TIMED)
+        .needing(&[Need::Unix, ETCD, REDIS])
+        .building("proofmark-kv", "--server"),
     Suite::new(
         "shards",
         "shards and transactions, against the store without shards and PostgreSQL",
-        "--profile store -p proofmark-store-benches -- shards",
+        "proofmark-store-benches",
     )
+    .with_subcommand("shards")
+    .with_profile("store")
     .taking(TIMED)
     .needing(&[Need::Linux])
     .building("proofmark-kv", "--server"),
-    Suite::new(
-        "stalls",
-        "pauses, memory and restarts with a full quota",
-        "--profile store -p proofmark-store-benches -- stalls",
-    )
-    .taking(&["--runs"])
-    .needing(&[Need::Linux])
-    .building("proofmark-kv", "--server"),
-    Suite::new(
-        "lock-table",
-        "the lock table, against other tables",
-        "--release -p proofmark-benches --bin lock-table --",
-    )
-    .with_parts()
-    .with_helpers("--release -p proofmark-benches --bin held-locks --bin busy")
-    .taking(&["--runs", "--milliseconds", "--large"]),
-    Suite::new("ring", "consistent hashing, against other crates", "--release -p proofmark-ring-benches --"),
-    Suite::new(
-        "detector/simulate",
-        "the failure detector, against foca",
-        "--profile store -p proofmark-detector-benches -- simulate",
-    ),
+    Suite::new("stalls", "pauses, memory and restarts with a full quota", "proofmark-store-benches")
+        .with_subcommand("stalls")
+        .with_profile("store")
+        .taking(&["--runs"])
+        .needing(&[Need::Linux])
+        .building("proofmark-kv", "--server"),
+    Suite::new("lock-table", "the lock table, against other tables", "proofmark-lock-table-benches")
+        .with_parts()
+        .with_helpers(&["held-locks", "busy"])
+        .taking(&["--runs", "--milliseconds", "--large"]),
+    Suite::new("ring", "consistent hashing, against other crates", "proofmark-ring-benches"),
+    Suite::new("detector/simulate", "the failure detector, against foca", "proofmark-detector-benches")
+        .with_subcommand("simulate")
+        .with_profile("store"),
     Suite::new(
         "detector/failover",
         "the crash of a leader, with and without the detector",
-        "--profile store -p proofmark-detector-benches -- failover",
+        "proofmark-detector-benches",
     )
+    .with_subcommand("failover")
+    .with_profile("store")
     .taking(&["--runs"]),
 ];
 
@@ -119,12 +107,16 @@ const REDIS: Need = Need::Program { name: "redis-server", flag: "--redis", packa
 pub struct Suite {
     pub name: &'static str,
     pub about: &'static str,
-    /// The arguments of `cargo run`, including `--`.
-    pub command: &'static str,
+    /// The package whose default program is the suite.
+    package: &'static str,
+    /// Cargo's profile.
+    profile: &'static str,
+    /// The subcommand of a program that has several suites. The package has a feature of the same name.
+    pub subcommand: Option<&'static str>,
     /// Whether the program takes the beginnings of names, such as `check/two`, as arguments.
     pub has_parts: bool,
-    /// The arguments of `cargo build` for the other programs of this workspace that the suite starts.
-    pub helpers: Option<&'static str>,
+    /// The other programs of the package that the suite starts.
+    pub helpers: &'static [&'static str],
     /// The options from [`Options::shared`] that the program takes.
     pub takes: &'static [&'static str],
     pub needs: &'static [Need],
@@ -145,16 +137,35 @@ pub enum Need {
 }
 
 impl Suite {
-    const fn new(name: &'static str, about: &'static str, command: &'static str) -> Self {
-        Self { name, about, command, has_parts: false, helpers: None, takes: &[], needs: &[], builds: None }
+    const fn new(name: &'static str, about: &'static str, package: &'static str) -> Self {
+        Self {
+            name,
+            about,
+            package,
+            profile: "release",
+            subcommand: None,
+            has_parts: false,
+            helpers: &[],
+            takes: &[],
+            needs: &[],
+            builds: None,
+        }
+    }
+
+    const fn with_subcommand(self, subcommand: &'static str) -> Self {
+        Self { subcommand: Some(subcommand), ..self }
+    }
+
+    const fn with_profile(self, profile: &'static str) -> Self {
+        Self { profile, ..self }
     }
 
     const fn with_parts(self) -> Self {
         Self { has_parts: true, ..self }
     }
 
-    const fn with_helpers(self, helpers: &'static str) -> Self {
-        Self { helpers: Some(helpers), ..self }
+    const fn with_helpers(self, helpers: &'static [&'static str]) -> Self {
+        Self { helpers, ..self }
     }
 
     const fn taking(self, takes: &'static [&'static str]) -> Self {
@@ -167,6 +178,20 @@ impl Suite {
 
     const fn building(self, package: &'static str, flag: &'static str) -> Self {
         Self { builds: Some((package, flag)), ..self }
+    }
+
+    /// Returns the arguments for `cargo build` and `cargo run`.
+    pub fn build_arguments(&self) -> Vec<&'static str> {
+        [vec!["--profile", self.profile], self.package_arguments()].concat()
+    }
+
+    /// Returns cargo's arguments that select the package, without the features of its other suites.
+    fn package_arguments(&self) -> Vec<&'static str> {
+        let mut arguments = vec!["-p", self.package];
+        if let Some(feature) = self.subcommand {
+            arguments.extend(["--no-default-features", "--features", feature]);
+        }
+        arguments
     }
 
     /// Returns the suite's name if `names` ask for all of it, and otherwise the names that ask for its parts.

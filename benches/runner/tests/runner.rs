@@ -182,8 +182,9 @@ fn suites_are_chosen_skipped_saved_and_compared() {
     measuring(4.0);
     let (output, calls) = run("--json lock-table/uni kv --runs 2 --participants 3 --large");
     let (build, suite) = calls.split_once('\n').unwrap();
-    assert!(build.starts_with("build --release -p proofmark-benches --bin held-locks --bin busy "), "{calls}");
-    assert_eq!(suite, "run --release -p proofmark-benches --bin lock-table -- lock-table/uni --runs 2 --large\n");
+    let package = "--profile release -p proofmark-lock-table-benches";
+    assert!(build.starts_with(&format!("build {package} --bin held-locks --bin busy ")), "{calls}");
+    assert_eq!(suite, format!("run {package} -- lock-table/uni --runs 2 --large\n"));
     assert_eq!((output.code, output.out.lines().count()), (0, 2), "{}", output.err);
     assert!(output.err.contains("Not measured in kv: cannot run etcd") && output.err.contains("no saved run"));
 
@@ -193,7 +194,7 @@ fn suites_are_chosen_skipped_saved_and_compared() {
 
     let (output, calls) = run("kv -- --only proofmark");
     assert_eq!(output.code, 0);
-    assert!(calls.ends_with("-- kv --only proofmark --server /built\n"), "{calls}");
+    assert!(calls.ends_with("--no-default-features --features kv -- kv --only proofmark --server /built\n"), "{calls}");
 
     let (output, calls) = run("log ring");
     assert!(output.code == 70 && calls.contains("ring-benches") && output.err.contains("incomplete: log"));

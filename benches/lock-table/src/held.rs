@@ -1,11 +1,11 @@
 //! The memory that held locks take in each table. Guards are not included, since the caller stores them.
 
-use super::contender::{DASHMAP, KEPT, LOCKABLE, OURS, SHARDED};
-use super::tables::{KeyMutex, Sharded, dash, ours};
+use crate::contender::{DASHMAP, KEPT, LOCKABLE, OURS, SHARDED};
+use crate::tables::{KeyMutex, Sharded, dash, ours};
 use clap::Parser;
 use lockable::LockPool;
 use peak_alloc::PeakAlloc;
-use proofmark_impl::locks::table::Mode;
+use proofmark_protocols::locks::table::Mode;
 use serde::{Deserialize, Serialize};
 
 /// Hold many locks once and print what they take, as JSON.

@@ -1,13 +1,13 @@
 //! The tables that are compared. One that lets its user choose a hasher has foldhash with a fixed seed; one that lets
 //! its user choose the number of shards has 64.
 
-use super::SHARDS;
+use crate::SHARDS;
 use crossbeam_utils::{Backoff, CachePadded};
 use dashmap::DashMap;
 use foldhash::fast::FixedState;
 use lockable::LockPool;
 use parking_lot::Mutex;
-use proofmark_impl::locks::table::{Config, Fairness, LockTable, Mode};
+use proofmark_protocols::locks::table::{Config, Fairness, LockTable, Mode};
 use std::collections::HashMap;
 use std::future::Future;
 use std::hash::BuildHasher;

@@ -1,7 +1,7 @@
 //! A crowd of workers that lock and unlock keys of a table for a while: threads, or tasks on as many threads.
 
-use super::keys::Keys;
-use super::tables::{Awaiting, Blocking};
+use crate::keys::Keys;
+use crate::tables::{Awaiting, Blocking};
 use hdrhistogram::Histogram;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU8, AtomicU64, Ordering};

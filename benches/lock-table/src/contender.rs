@@ -1,9 +1,9 @@
 //! The lock tables that are compared.
 
-use super::crowd::{Crowd, Locks, Pass, Tasks, Threads};
-use super::keys::Keys;
-use super::tables::{Kept, Removed, Sharded, dash, eventual, ours};
-use super::version;
+use crate::crowd::{Crowd, Locks, Pass, Tasks, Threads};
+use crate::keys::Keys;
+use crate::tables::{Kept, Removed, Sharded, dash, eventual, ours};
+use crate::version;
 use lockable::LockPool;
 use std::sync::Arc;
 use std::time::Duration;

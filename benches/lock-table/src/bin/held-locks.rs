@@ -2,7 +2,7 @@
 
 use clap::Parser;
 use peak_alloc::PeakAlloc;
-use proofmark_benches::locks::held::Hold;
+use proofmark_lock_table_benches::held::Hold;
 
 #[global_allocator]
 static ALLOCATOR: PeakAlloc = PeakAlloc;

@@ -3,8 +3,8 @@
 //! Two threads go through turns. One holds; the other asks, and is parked. Then the one releases, and the time from
 //! there to where the other has the key is taken. Turns of all subjects alternate, with the same two threads.
 
-use super::contender::{LOCKABLE, OURS};
-use super::tables::{Blocking, ours};
+use crate::contender::{LOCKABLE, OURS};
+use crate::tables::{Blocking, ours};
 use crossbeam_utils::Backoff;
 use hdrhistogram::Histogram;
 use lockable::LockPool;

@@ -2,9 +2,9 @@
 
 use crate::{Entrant, TIMED_RUNS};
 use anyhow::Result;
-use proofmark_benches::locks::contender::{Calls, EVENTUAL, LOCKABLE, OURS, SHARDED};
-use proofmark_benches::locks::crowd::{Crowd, Pass};
-use proofmark_benches::locks::keys::Keys;
+use proofmark_lock_table_benches::contender::{Calls, EVENTUAL, LOCKABLE, OURS, SHARDED};
+use proofmark_lock_table_benches::crowd::{Crowd, Pass};
+use proofmark_lock_table_benches::keys::Keys;
 use proofmark_measurement::options::TimedRuns;
 use proofmark_measurement::{Better, Measurement, child, json};
 use std::process::{Child, Stdio};

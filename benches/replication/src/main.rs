@@ -1,9 +1,9 @@
 //! Measures how many commands three servers commit in a second: our Raft, our Multi-Paxos and their peers, in turn.
 
 use clap::Parser;
-use proofmark_benches::replication::{Load, measure, omnipaxos, proofmark, raft_rs};
 use proofmark_measurement::options::Runs;
 use proofmark_measurement::{Measurement, json};
+use proofmark_replication_benches::{Load, measure, omnipaxos, proofmark, raft_rs};
 
 #[global_allocator]
 static ALLOCATOR: mimalloc::MiMalloc = mimalloc::MiMalloc;

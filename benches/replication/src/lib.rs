@@ -43,9 +43,9 @@ pub fn measure(mut cluster: impl Replicates, load: Load) -> f64 {
 pub mod proofmark {
     use super::{Load, Replicates};
     use proofmark_core::{Effects, Input, Log, NodeId, Output, Time};
-    use proofmark_impl::paxos::{self, Members, Paxos};
-    use proofmark_impl::raft::{self, Membership, Raft};
-    use proofmark_impl::replicated::{ReplicatedLog, Reply, Request};
+    use proofmark_protocols::paxos::{self, Members, Paxos};
+    use proofmark_protocols::raft::{self, Membership, Raft};
+    use proofmark_protocols::replicated::{ReplicatedLog, Reply, Request};
     use std::io;
     use std::sync::Arc;
 

@@ -1,0 +1,107 @@
+//! Each suite builds only what it measures. These tests ask `cargo tree`, and compile nothing.
+
+use super::SUITES;
+use crate::launch::workspace;
+use std::collections::{BTreeMap, BTreeSet};
+use std::path::Path;
+use std::process::Command;
+
+/// The crates that a suite may build, as names that spaces separate.
+struct Allowed {
+    suite: &'static str,
+    /// Our crates, without the prefix `proofmark-`. The suite's package and `measurement` are implied.
+    ours: &'static str,
+    /// The peers, their clients, and other large crates. Only the suites that name such a crate may build it.
+    others: &'static str,
+}
+
+const CHECKER: &str = "check shrink vocabulary";
+const IMPL: &str = "core impl protocols ring-core";
+const SERVERS: &str = "core impl protocols ring-core test-support";
+
+const ALLOWED: &[Allowed] = &[
+    Allowed {
+        suite: "check",
+        ours: "check shrink vocabulary input row model-parts model-problems model-two-phase-commit",
+        others: "stateright",
+    },
+    Allowed { suite: "plain", ours: CHECKER, others: "stateright" },
+    Allowed { suite: "actors", ours: CHECKER, others: "stateright" },
+    Allowed { suite: "large", ours: "input vocabulary", others: "stateright" },
+    Allowed { suite: "history", ours: "check history shrink vocabulary", others: "stateright todc-utils" },
+    Allowed { suite: "linearizability", ours: "history shrink", others: "porcupine-rs" },
+    Allowed { suite: "transactions", ours: "history shrink", others: "adya" },
+    Allowed { suite: "replication", ours: "core protocols", others: "omnipaxos raft" },
+    Allowed { suite: "log", ours: IMPL, others: "okaywal raft-engine redb tokio" },
+    Allowed { suite: "cluster", ours: IMPL, others: "openraft rustls tokio" },
+    Allowed { suite: "kv", ours: SERVERS, others: "rustls tokio tonic" },
+    Allowed { suite: "http", ours: SERVERS, others: "rustls tokio tonic" },
+    Allowed { suite: "locks", ours: SERVERS, others: "redis-async rustls tokio tonic" },
+    Allowed { suite: "shards", ours: SERVERS, others: "rustls tokio tokio-postgres" },
+    Allowed { suite: "stalls", ours: SERVERS, others: "rustls tokio" },
+    Allowed { suite: "lock-table", ours: "core protocols", others: "lockable tokio" },
+    Allowed { suite: "ring", ours: "ring-core", others: "hashring jumphash maglev" },
+    Allowed { suite: "detector/simulate", ours: IMPL, others: "foca" },
+    Allowed { suite: "detector/failover", ours: SERVERS, others: "rustls tokio" },
+];
+
+#[test]
+fn each_suite_builds_only_what_it_measures() {
+    let restricted: BTreeSet<_> = ALLOWED.iter().flat_map(|allowed| allowed.others.split(' ')).collect();
+    let mut problems = Vec::new();
+    for suite in SUITES {
+        let Some(allowed) = ALLOWED.iter().find(|allowed| allowed.suite == suite.name) else {
+            panic!("add the suite {} to ALLOWED", suite.name);
+        };
+        let crates = crates(workspace(), &suite.package_arguments());
+        assert!(crates.contains_key("proofmark-measurement"), "{}: {crates:?}", suite.name);
+
+        for (name, features) in &crates {
+            let is_allowed = match name.strip_prefix("proofmark-") {
+                Some("measurement") => true,
+                Some(ours) => name == suite.package || lists(allowed.ours, ours),
+                None => !restricted.contains(name.as_str()) || lists(allowed.others, name),
+            };
+            if !is_allowed {
+                problems.push(format!("{} builds {name}", suite.name));
+            }
+            if features.contains("mutants") {
+                problems.push(format!("{} builds {name} with planted bugs", suite.name));
+            }
+        }
+    }
+    assert!(problems.is_empty(), "{problems:#?}");
+}
+
+#[test]
+fn the_measured_server_has_no_planted_bugs_and_no_checker() {
+    let crates = crates(&workspace().join(".."), &["-p", "proofmark-kv"]);
+    assert!(crates["proofmark-impl"].contains("kv"));
+    assert!(!crates.contains_key("proofmark-check"));
+    for (name, features) in crates {
+        assert!(!features.contains("mutants"), "{name} has planted bugs");
+    }
+}
+
+/// Returns the crates that cargo builds for these arguments, each with its features.
+fn crates(workspace: &Path, arguments: &[&str]) -> BTreeMap<String, BTreeSet<String>> {
+    let output = Command::new(env!("CARGO"))
+        .current_dir(workspace)
+        .args(["tree", "--locked", "--edges=normal,build", "--prefix=none", "--color=never", "--format={f} {p}"])
+        .args(arguments)
+        .output()
+        .unwrap();
+    assert!(output.status.success(), "{}", String::from_utf8_lossy(&output.stderr));
+
+    let mut crates = BTreeMap::<_, BTreeSet<_>>::new();
+    for line in String::from_utf8(output.stdout).unwrap().lines() {
+        let (features, package) = line.split_once(' ').unwrap();
+        let (name, _version) = package.split_once(' ').unwrap();
+        crates.entry(name.to_owned()).or_default().extend(features.split_terminator(',').map(str::to_owned));
+    }
+    crates
+}
+
+fn lists(names: &str, name: &str) -> bool {
+    names.split(' ').any(|listed| listed == name)
+}
