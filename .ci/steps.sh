@@ -188,9 +188,7 @@ lint_raft_registers() {
 }
 
 benches() {
-    step "format of the benches" in_workspace benches fmt --check -p proofmark-benches -p proofmark-detector-benches \
-        -p proofmark-large-benches -p proofmark-measurement -p proofmark-ring-benches -p proofmark-store-benches \
-        -p proofmark-bench-runner -p proofmark-actor-benches -p proofmark-history-benches -p proofmark-plain-benches
+    step "format of the benches" in_workspace benches fmt --all --check
     step "clippy of the benches" in_workspace benches clippy --workspace --all-targets -- -D warnings
     step "tests of the benchmark runner" in_workspace benches test -p proofmark-bench-runner
 }

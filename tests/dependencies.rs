@@ -172,16 +172,18 @@ const RULE: &[Row] = &[
     // A workspace of its own: nothing else builds it, and nothing may import it.
     Row {
         name: "proofmark-benches",
-        ours: &[
-            "proofmark",
-            "proofmark-core",
-            "proofmark-impl",
-            "proofmark-vocabulary",
-            "proofmark-models",
-            "proofmark-harness",
-            "proofmark-measurement",
-        ],
+        ours: &["proofmark-check", "proofmark-measurement", "proofmark-model-two-phase-commit", "proofmark-vocabulary"],
         stateright: true,
+    },
+    Row {
+        name: "proofmark-replication-benches",
+        ours: &["proofmark-core", "proofmark-measurement", "proofmark-protocols"],
+        stateright: false,
+    },
+    Row {
+        name: "proofmark-lock-table-benches",
+        ours: &["proofmark-measurement", "proofmark-protocols"],
+        stateright: false,
     },
     Row {
         name: "proofmark-detector-benches",
@@ -194,7 +196,7 @@ const RULE: &[Row] = &[
         stateright: false,
     },
     Row { name: "proofmark-large-benches", ours: &["proofmark-input", "proofmark-measurement"], stateright: true },
-    Row { name: "proofmark-ring-benches", ours: &["proofmark-ring", "proofmark-measurement"], stateright: false },
+    Row { name: "proofmark-ring-benches", ours: &["proofmark-ring-core", "proofmark-measurement"], stateright: false },
     Row { name: "proofmark-bench-runner", ours: &["proofmark-measurement"], stateright: false },
     Row {
         name: "proofmark-actor-benches",
@@ -254,6 +256,8 @@ const SUPPORT: &str = "proofmark-test-support";
 /// Packages that are workspaces of their own, with their directories.
 const ALONE: &[(&str, &str)] = &[
     ("proofmark-benches", "benches"),
+    ("proofmark-replication-benches", "benches"),
+    ("proofmark-lock-table-benches", "benches"),
     ("proofmark-history-benches", "benches"),
     ("proofmark-detector-benches", "benches"),
     ("proofmark-store-benches", "benches"),

@@ -34,6 +34,7 @@ jobs:
           - known_bugs mariadb mongodb
           - known_bugs nats redlock sqlite
           - known_bugs patroni rabbitmq redis zookeeper
+          - benches
           - recorders
           - openraft
           - simulator
