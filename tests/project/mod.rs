@@ -1,7 +1,8 @@
 //! Projects of users, built outside our workspace.
 //!
 //! Copies of all projects are the members of one generated workspace, which is built once per run. It shares our target
-//! directory, lock file and profile, so cargo reuses the third-party crates that it has built for our own tests.
+//! directory, lock file and profile, so cargo reuses the crates that it has built for our own tests. A project must
+//! name our crates by relative paths.
 //!
 //! Cargo unifies the features of all that it builds together. With `PROOFMARK_DEEP`, each project is therefore built
 //! alone, which shows that its manifest enables all the features that it needs.
@@ -19,10 +20,10 @@ use std::{env, fs};
 static BUILT: LazyLock<Result<Vec<Artifact>, String>> = LazyLock::new(|| {
     let members = workspace::generate();
     if is_deep() {
-        let built = members.iter().map(|member| build(member, &[]));
+        let built = members.iter().map(|member| build(member));
         built.collect::<Result<Vec<_>, _>>().map(|executables| executables.concat())
     } else {
-        build(&workspace(), &["--workspace"])
+        build(&workspace())
     }
 });
 
@@ -82,9 +83,9 @@ fn executables() -> &'static [Artifact] {
 }
 
 /// Builds programs and tests, and returns their executables.
-fn build(directory: &Path, selection: &[&str]) -> Result<Vec<Artifact>, String> {
+fn build(directory: &Path) -> Result<Vec<Artifact>, String> {
     let options = ["--bins", "--tests", "--message-format=json-render-diagnostics"];
-    let output = cargo("build", directory).args(selection).args(options).output().unwrap();
+    let output = cargo("build", directory).args(options).output().unwrap();
     if !output.status.success() {
         return Err(String::from_utf8_lossy(&output.stderr).into_owned());
     }

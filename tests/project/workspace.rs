@@ -1,43 +1,87 @@
 //! Writes the workspace whose members are the projects.
+//!
+//! Cargo reuses a compiled crate if its profile, its features and its path from the root of the workspace are the same.
+//! So this workspace has our profile, enables our features, and has symbolic links to our crates at their usual paths.
 
 use super::{copy, in_directory, of_guides, root, workspace, write};
+use crate::scope::is_deep;
 use crate::{own_crate, released};
-use cargo_metadata::{DependencyKind, Metadata, MetadataCommand};
+use cargo_metadata::{DependencyKind, Metadata, MetadataCommand, Package};
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt::Write as _;
 use std::fs;
+#[cfg(unix)]
+use std::os::unix::fs::symlink;
+#[cfg(windows)]
+use std::os::windows::fs::symlink_dir as symlink;
 use std::path::{Path, PathBuf};
 
-/// The member that enables the features of third-party crates that our workspace enables. It is never compiled.
+/// The member that enables the features that our workspace enables. It is never compiled.
 const SHARED_FEATURES: &str = "shared-features";
+
+/// Folders whose crates are reused. `impl` is compiled again, because users run it without the feature `mutants`.
+const REUSED: &[&str] = &["check", "core", "harness", "recorder", "ring", "vocabulary"];
 
 /// Writes the workspace, and returns the directories of the projects in it.
 pub(super) fn generate() -> Vec<PathBuf> {
     let directory = workspace();
     let metadata = MetadataCommand::new().manifest_path(root().join("Cargo.toml")).exec().unwrap();
+    link_our_crates(&metadata);
+
     let sources = of_guides().into_iter().chain(released::releases().into_iter().flat_map(|at| in_directory(&at)));
     let mut projects: Vec<_> = sources.map(|source| add_project(&source)).collect();
     projects.push(own_crate::generate(&metadata));
-    write(&directory.join(SHARED_FEATURES).join("Cargo.toml"), shared_features(&metadata));
+    let features = shared_features(&metadata) + &reused_dependencies(&metadata);
+    write(&directory.join(SHARED_FEATURES).join("Cargo.toml"), features);
     write(&directory.join(SHARED_FEATURES).join("src/lib.rs"), "");
 
-    let members = projects.iter().map(|project| slashed(project.strip_prefix(&directory).unwrap()));
-    let members: Vec<_> = members.chain([SHARED_FEATURES.to_owned()]).collect();
-    let ours = fs::read_to_string(root().join("Cargo.toml")).unwrap();
-    let (_, profile) = ours.split_once("\n[profile.dev]").expect("our manifest ends with this profile");
-    let manifest = format!("[workspace]\nmembers = {members:?}\nresolver = \"3\"\n\n[profile.dev]{profile}");
-    write(&directory.join("Cargo.toml"), manifest);
+    write(&directory.join("Cargo.toml"), root_manifest(&projects));
     // Cargo removes the entries that it does not need.
     fs::copy(root().join("Cargo.lock"), directory.join("Cargo.lock")).unwrap();
 
-    // Our crates and the projects are not optimised. They are named one by one, so that other crates stay as they are.
+    // Crates that must be compiled are not optimised. A project built alone has other features, and reuses none.
     let generated = MetadataCommand::new().current_dir(&directory).no_deps().exec().unwrap();
     let mut config = String::from("[profile.dev.package]\n");
-    for package in [metadata.workspace_packages(), generated.workspace_packages()].concat() {
-        writeln!(config, "{} = {{ opt-level = 0, debug = false }}", package.name).unwrap();
+    for package in generated.workspace_packages() {
+        if is_deep() || !is_reused(folder(&generated, package)) {
+            writeln!(config, "{} = {{ opt-level = 0, debug = false }}", package.name).unwrap();
+        }
     }
     write(&directory.join(".cargo/config.toml"), config);
     projects
+}
+
+/// Makes each of our crates appear in the generated workspace, by a link to its folder or to one above it.
+fn link_our_crates(metadata: &Metadata) {
+    // A folder sorts before those inside it.
+    let folders: BTreeSet<_> = metadata.workspace_packages().iter().map(|package| folder(metadata, package)).collect();
+    let mut linked = Vec::new();
+    for folder in folders {
+        if folder.as_os_str().is_empty() || linked.iter().any(|outer| folder.starts_with(outer)) {
+            continue;
+        }
+
+        let link = workspace().join(folder);
+        // The link of an earlier run may lead to another checkout.
+        if link.is_symlink() {
+            fs::remove_file(&link).or_else(|_| fs::remove_dir(&link)).unwrap();
+        }
+        fs::create_dir_all(link.parent().expect("the link is in the workspace")).unwrap();
+        symlink(root().join(folder), link).unwrap();
+        linked.push(folder);
+    }
+}
+
+/// Returns the workspace's manifest. Our crates become members as dependencies, but are not default members.
+fn root_manifest(projects: &[PathBuf]) -> String {
+    let members = projects.iter().map(|project| slashed(project.strip_prefix(workspace()).unwrap()));
+    let members: Vec<_> = members.chain([SHARED_FEATURES.to_owned()]).collect();
+
+    let ours = fs::read_to_string(root().join("Cargo.toml")).unwrap();
+    let start_of = |table: &str| ours.find(&format!("\n[{table}]")).expect("our manifest has this table");
+    let inherited = &ours[start_of("workspace.package")..start_of("package")];
+    let profile = &ours[start_of("profile.dev")..];
+    format!("[workspace]\nmembers = {members:?}\ndefault-members = {members:?}\nresolver = \"3\"\n{inherited}{profile}")
 }
 
 /// Returns the directory of a project's copy.
@@ -45,13 +89,11 @@ pub(super) fn copy_of(source: &Path) -> PathBuf {
     workspace().join(source.strip_prefix(root()).expect("the project belongs to the repository"))
 }
 
-/// Copies a project. Its manifest loses the line `[workspace]`, and its paths to our crates become absolute.
+/// Copies a project. Its manifest loses the line `[workspace]`.
 fn add_project(source: &Path) -> PathBuf {
     let member = copy_of(source);
     copy(source, &member);
-    let to_root = "../".repeat(source.components().count() - root().components().count());
     let manifest = fs::read_to_string(source.join("Cargo.toml")).unwrap();
-    let manifest = manifest.replace(&format!("\"{to_root}"), &format!("\"{}/", slashed(root())));
     write(&member.join("Cargo.toml"), manifest.replace("\n[workspace]", "\n"));
     member
 }
@@ -82,6 +124,31 @@ fn shared_features(metadata: &Metadata) -> String {
         writeln!(manifest, "default-features = false\nfeatures = {enabled:?}").unwrap();
     }
     manifest
+}
+
+/// Returns manifest tables that depend on the reused crates, with the features that they have in our workspace.
+fn reused_dependencies(metadata: &Metadata) -> String {
+    let resolved = metadata.resolve.as_ref().expect("the metadata include dependencies");
+    let mut tables = String::new();
+    for package in metadata.workspace_packages() {
+        let folder = folder(metadata, package);
+        if is_reused(folder) {
+            let features: Vec<_> = resolved[&package.id].features.iter().map(ToString::to_string).collect();
+            writeln!(tables, "\n[dependencies.{}]\npath = \"../{}\"", package.name, slashed(folder)).unwrap();
+            writeln!(tables, "features = {features:?}").unwrap();
+        }
+    }
+    tables
+}
+
+fn is_reused(folder: &Path) -> bool {
+    REUSED.iter().any(|reused| folder.starts_with(reused))
+}
+
+/// Returns the path of a member's folder from the root of its workspace.
+fn folder<'a>(metadata: &Metadata, member: &'a Package) -> &'a Path {
+    let directory = member.manifest_path.parent().expect("a manifest is in a directory");
+    directory.strip_prefix(&metadata.workspace_root).expect("members are below the root").as_std_path()
 }
 
 /// Returns a path as manifests write it.
