@@ -32,8 +32,15 @@ times="$notes/times"
 export PROOFMARK_SKIPPED="$notes/skipped"
 touch "$times" "$PROOFMARK_SKIPPED"
 
-# The seconds of the first command in a fresh clone, if this run has measured them, and the budgets that were exceeded.
-unit=
+# F, the unit of the time budgets: the seconds that the first command of 65fabde5 takes on this machine.
+readonly unit=${PROOFMARK_F:-}
+if ! [[ $unit =~ ^([1-9][0-9]*)?$ ]]; then
+    echo "error: PROOFMARK_F is '$unit', but must be a positive whole number of seconds, such as 400" >&2
+    rm -rf "$notes"
+    exit 2
+fi
+
+# The budgets that were exceeded.
 declare -a warnings=()
 
 # The name of the step that runs or has run last.
@@ -74,7 +81,7 @@ skip() {
 # argument is `failed`.
 summary() {
     local warning
-    echo "== times${unit:+, also as multiples of the first command (F)}:"
+    echo "== times${unit:+, also as multiples of F = $unit s}:"
     printf '%s\ttotal\n' "$SECONDS" | cat "$times" - |
         awk -F '\t' -v unit="$unit" '{ printf "   %5d s%s  %s\n", $1, unit ? sprintf(" %5.2f F", $1 / unit) : "", $2 }'
     for warning in "${warnings[@]}"; do
