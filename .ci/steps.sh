@@ -116,8 +116,9 @@ build() {
     cargo test --workspace --no-run --quiet
 }
 
+# `--all-targets` would also check each library with `test = false` a second time, as a benchmark.
 clippy() {
-    cargo clippy --workspace --all-targets -- -D warnings
+    cargo clippy --workspace --lib --bins --tests --examples -- -D warnings
 }
 
 # A broken link is an error. `--examples` enables the same features as clippy, so cargo reuses its check of
