@@ -1,13 +1,12 @@
 //! Tests of the search engines.
+//!
+//! These are optimised, which takes seconds for each model. Tests that search few states are in `harness/tests`.
 
 mod actors;
-mod boundary;
 mod collisions;
 mod depth_first;
-mod fairness;
 mod heap_states;
 mod imports;
 mod large;
 mod large_states;
-mod simulate;
 mod symmetry;

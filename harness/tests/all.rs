@@ -2,10 +2,13 @@
 
 mod answers;
 mod asymmetric_mutants;
+mod boundary;
 mod common;
 mod engines_agree;
+mod fairness;
 mod partial_hash;
 mod protocol;
+mod random_walks;
 mod sim;
 mod tally;
 mod testing;
