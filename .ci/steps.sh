@@ -118,13 +118,14 @@ build() {
 
 # `--all-targets` would also check each library with `test = false` a second time, as a benchmark.
 clippy() {
-    cargo clippy --workspace --lib --bins --tests --examples -- -D warnings
+    RUSTC_WORKSPACE_WRAPPER="$PWD/.ci/clippy" cargo check --workspace --lib --bins --tests --examples
 }
 
 # A broken link is an error. `--examples` enables the same features as clippy, so cargo reuses its check of
 # dependencies.
 docs() {
-    RUSTDOCFLAGS="-D warnings" cargo doc --workspace --no-deps --lib --examples
+    RUSTC_WORKSPACE_WRAPPER="$PWD/.ci/clippy" RUSTDOCFLAGS="-D warnings" \
+        cargo doc --workspace --no-deps --lib --examples
 }
 
 verify() {
