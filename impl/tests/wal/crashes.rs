@@ -14,15 +14,17 @@ use super::{open, options, with_cases};
 
 #[test]
 fn the_log_survives_faults_at_every_point() {
+    let repetition = std::thread::spawn(|| check(0, Planted::none()).unwrap());
+    let mut results = Vec::new();
     for seed in 0..if is_deep() { 3 } else { 1 } {
         let counts = check(seed, Planted::none()).unwrap_or_else(|violation| panic!("seed {seed}: {violation}"));
         println!("{counts:?}");
         assert!(counts.torn_tails > 0 && counts.interrupted_recoveries > 0 && counts.io_errors > 0);
         assert!(counts.corruptions_reported > 0 && counts.full_disks > 0);
-        if seed == 0 {
-            assert_eq!(check(seed, Planted::none()).unwrap(), counts, "the seed determines the result");
-        }
+        results.push(counts);
     }
+
+    assert_eq!(repetition.join().unwrap(), results[0], "the seed determines the result");
 }
 
 #[test]
