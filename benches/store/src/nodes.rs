@@ -1,9 +1,10 @@
 //! The server processes of a cluster, and their metrics.
 
 use anyhow::{Context, Result};
+use procfs_core::FromRead;
+use procfs_core::process::{Stat, Status};
 use proofmark_measurement::options::Scratch;
 use proofmark_test_support::{Process, reserve_address};
-use std::fs;
 use std::io::{Read, Write};
 use std::net::{SocketAddr, TcpStream};
 use std::os::unix::process::CommandExt;
@@ -110,15 +111,14 @@ impl Nodes {
 
     /// Returns the peak of a node's resident memory since its process has started, in MiB.
     pub fn peak_memory(&self, index: usize) -> Result<f64> {
-        Ok(field(&self.read_proc(index, "status")?, "VmHWM:").context("/proc has no peak of memory")? / 1_024.0)
+        let status: Status = self.read_proc(index, "status")?;
+        Ok(status.vmhwm.context("/proc has no peak of memory")? as f64 / 1_024.0)
     }
 
     /// Returns the processor time of a node so far, in seconds. Linux reports hundredths.
     pub fn processor_seconds(&self, index: usize) -> Result<f64> {
-        let stat = self.read_proc(index, "stat")?;
-        // `utime` and `stime` are the 12th and 13th fields after the program's name, which may contain spaces.
-        let (_, fields) = stat.rsplit_once(')').context("/proc has an unknown format")?;
-        fields.split_whitespace().skip(11).take(2).map(|ticks| Ok(ticks.parse::<f64>()? / 100.0)).sum()
+        let stat: Stat = self.read_proc(index, "stat")?;
+        Ok((stat.utime + stat.stime) as f64 / 100.0)
     }
 
     /// Returns the context for an error: the last lines that each node has logged.
@@ -132,9 +132,9 @@ impl Nodes {
         scrape(address).with_context(|| format!("cannot read the metrics at {address}"))
     }
 
-    fn read_proc(&self, index: usize, file: &str) -> Result<String> {
+    fn read_proc<T: FromRead>(&self, index: usize, file: &str) -> Result<T> {
         let process = self.processes[index].as_ref().context("the node is not running")?;
-        Ok(fs::read_to_string(format!("/proc/{}/{file}", process.id()))?)
+        Ok(T::from_file(format!("/proc/{}/{file}", process.id()))?)
     }
 }
 
