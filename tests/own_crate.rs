@@ -136,8 +136,7 @@ pub(crate) fn generate(metadata: &Metadata) -> PathBuf {
     let (model, _) = example.split_once("fn main()").expect("the example has a main function");
     write(&directory.join("src").join("main.rs"), format!("#![allow(unused)]\n{model}{ADDED}"));
 
-    let harness = Path::new(env!("CARGO_MANIFEST_DIR")).join("harness");
-    let harness = harness.to_str().expect("cargo takes no other path in a manifest");
+    let harness = "../harness";
     // The guide enables this feature. In a shared build, it would give all projects a global allocator.
     let features: &[&str] = if proofmark_test_support::is_deep() { &["mimalloc"] } else { &[] };
     let manifest = format!(
