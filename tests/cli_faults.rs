@@ -151,11 +151,9 @@ fn succeeds(command: &[&str]) -> bool {
 /// Returns the states of the processes that work in a directory.
 fn states(directory: &Path) -> String {
     let directory = directory.canonicalize().unwrap();
-    let state = |entry: fs::DirEntry| {
-        entry.path().join("cwd").read_link().ok().filter(|cwd| *cwd == directory)?;
-        fs::read_to_string(entry.path().join("stat")).ok()?.rsplit_once(") ")?.1.chars().next()
-    };
-    fs::read_dir("/proc").unwrap().flatten().filter_map(state).collect()
+    let all = procfs::process::all_processes().unwrap().flatten();
+    let inside = all.filter(|process| process.cwd().is_ok_and(|cwd| cwd == directory));
+    inside.filter_map(|process| process.stat().ok()).map(|stat| stat.state).collect()
 }
 
 #[track_caller]

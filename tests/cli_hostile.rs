@@ -183,13 +183,16 @@ fn ctrl_c_at_any_moment_ends_cleanly() {
 }
 
 /// Returns whether `/proc` shows that a running process ignores `SIGINT`.
-#[cfg(unix)]
+#[cfg(target_os = "linux")]
 fn ignores_ctrl_c(process: u32) -> bool {
     const SIGINT_BIT: u64 = 1 << 1;
-    let status = std::fs::read_to_string(format!("/proc/{process}/status")).unwrap_or_default();
-    let field = |name| status.lines().find_map(|line| line.strip_prefix(name)).map(str::trim);
-    let has_ended = field("State:").is_some_and(|state| state.starts_with('Z'));
-    !has_ended && field("SigIgn:").is_some_and(|mask| u64::from_str_radix(mask, 16).unwrap() & SIGINT_BIT != 0)
+    let stat = procfs::process::Process::new(process.cast_signed()).and_then(|process| process.stat());
+    stat.is_ok_and(|stat| stat.state != 'Z' && stat.sigignore & SIGINT_BIT != 0)
+}
+
+#[cfg(all(unix, not(target_os = "linux")))]
+fn ignores_ctrl_c(_: u32) -> bool {
+    false
 }
 
 /// Ctrl-C also ends the benchmarks' child processes, even if only this program receives it.

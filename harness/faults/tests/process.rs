@@ -67,17 +67,30 @@ mod trees {
     use std::os::unix::process::CommandExt;
     use std::path::Path;
     use std::process::{Command, Stdio};
-    use std::{env, fs, io};
+    use std::{env, io};
 
     #[test]
     fn a_pause_and_a_kill_reach_grandchildren_and_daemons() {
         let directory = tempfile::tempdir().unwrap();
         let process = start_family(directory.path());
         assert!(process.pause());
-        assert_eq!(states(directory.path(), "(sleep)"), "TTT");
+        assert_eq!(states(directory.path(), "sleep"), "TTT");
         assert!(process.resume());
-        wait_until(|| states(directory.path(), "(sleep)") == "SSS");
+        wait_until(|| states(directory.path(), "sleep") == "SSS");
         assert!(process.pause());
+        assert_eq!(process.kill(), None);
+        assert_eq!(states(directory.path(), ""), "");
+    }
+
+    #[test]
+    fn a_process_is_found_whatever_bytes_its_name_has() {
+        let directory = tempfile::tempdir().unwrap();
+        let script = r"printf 'odd\377) S 1 (\n)' > /proc/$$/comm; setsid sleep 600; exit";
+        let process = Launch::new(["sh", "-c", script]).directory(directory.path()).spawn().unwrap();
+        wait_until(|| states(directory.path(), "sleep") == "S" && states(directory.path(), "odd") == "S");
+
+        assert!(process.pause());
+        assert_eq!(["odd", "sleep"].map(|name| states(directory.path(), name)), ["T", "T"]);
         assert_eq!(process.kill(), None);
         assert_eq!(states(directory.path(), ""), "");
     }
@@ -106,7 +119,7 @@ mod trees {
         let directory = tempfile::tempdir().unwrap();
         let script = "for i in $(seq 300); do (setsid sleep 600 &); done; sleep 600";
         let process = Launch::new(["sh", "-c", script]).directory(directory.path()).spawn().unwrap();
-        wait_until(|| states(directory.path(), "(sleep)").len() > 5);
+        wait_until(|| states(directory.path(), "sleep").len() > 5);
         drop(process);
         assert_eq!(states(directory.path(), ""), "");
     }
@@ -129,7 +142,7 @@ mod trees {
             command.arg("--default-signal=INT").arg(env::current_exe().unwrap()).arg("nothing_outlives_an_exit");
             command.env(VARIABLE, ending).current_dir(&directory).process_group(0);
             let mut tool = command.stdin(Stdio::piped()).stdout(Stdio::null()).spawn().unwrap();
-            wait_until(|| states(directory.path(), "(sleep)") == "TTT");
+            wait_until(|| states(directory.path(), "sleep") == "TTT");
             if let Some(signal) = signal {
                 kill_process_group(Pid::from_child(&tool), signal).unwrap();
             }
@@ -142,19 +155,19 @@ mod trees {
     fn start_family(directory: &Path) -> Process {
         let script = "(env -i setsid sleep 600 &); setsid sh -c 'sleep 600; exit' & sleep 600; exit";
         let process = Launch::new(["sh", "-c", script]).directory(directory).spawn().unwrap();
-        wait_until(|| states(directory, "(sleep)").len() == 3);
+        wait_until(|| states(directory, "sleep").len() == 3);
         process
     }
 
-    /// Returns the states of the processes in a directory whose status contains `name`.
+    /// Returns the states of the processes in a directory whose name contains `name`.
     fn states(directory: &Path, name: &str) -> String {
         let directory = directory.canonicalize().unwrap();
-        let state = |entry: fs::DirEntry| {
-            entry.file_name().to_str()?.parse::<u32>().ok()?;
-            entry.path().join("cwd").read_link().ok().filter(|cwd| *cwd == directory)?;
-            let stat = fs::read_to_string(entry.path().join("stat")).ok().filter(|stat| stat.contains(name))?;
-            stat.rsplit_once(") ")?.1.chars().next()
-        };
-        fs::read_dir("/proc").unwrap().flatten().filter_map(state).collect()
+        let all = procfs::process::all_processes().unwrap().flatten();
+        let inside = all.filter(|process| process.cwd().is_ok_and(|cwd| cwd == directory));
+        inside
+            .filter_map(|process| process.stat().ok())
+            .filter(|stat| stat.comm.contains(name))
+            .map(|stat| stat.state)
+            .collect()
     }
 }

@@ -98,11 +98,9 @@ fn different_lists_are_refused() {
 #[cfg(target_os = "linux")]
 #[test]
 fn a_process_sleeps_while_it_waits() {
-    let sleeps = || {
-        let status = std::fs::read_to_string("/proc/thread-self/status").unwrap();
-        let count = status.lines().find_map(|line| line.strip_prefix("voluntary_ctxt_switches:"));
-        count.unwrap().trim().parse::<u64>().unwrap()
-    };
+    use procfs::{FromRead, process::Status};
+
+    let sleeps = || Status::from_file("/proc/thread-self/status").unwrap().voluntary_ctxt_switches.unwrap();
     let slept = on_each(&hosts(2), |mut network| {
         let before = sleeps();
         for _ in 0..20 {

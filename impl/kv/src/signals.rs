@@ -67,9 +67,18 @@ pub(crate) fn shell(script: &str) -> Command {
 }
 
 /// Returns a bit for each signal that this process ignores. Only Linux tells that without unsafe code.
+#[cfg(target_os = "linux")]
 fn ignored() -> u128 {
-    let status = std::fs::read_to_string("/proc/self/status").unwrap_or_default();
-    status.lines().find_map(|line| u128::from_str_radix(line.strip_prefix("SigIgn:")?.trim(), 16).ok()).unwrap_or(0)
+    use procfs::{FromBufRead, process::Status};
+
+    // `procfs` accepts only UTF-8, and the kernel may cut the program's name in the middle of a character.
+    let bytes = std::fs::read("/proc/self/status").unwrap_or_default();
+    Status::from_buf_read(String::from_utf8_lossy(&bytes).as_bytes()).map_or(0, |status| status.sigign.into())
+}
+
+#[cfg(not(target_os = "linux"))]
+fn ignored() -> u128 {
+    0
 }
 
 /// The exit code after a signal is this plus its number, as in a shell.

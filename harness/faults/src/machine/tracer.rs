@@ -3,6 +3,7 @@
 mod descriptors;
 mod files;
 mod filter;
+mod proc;
 mod time;
 mod vdso;
 
@@ -15,7 +16,6 @@ use files::Effect;
 use nix::libc;
 use proofmark_ptrace::{Event, Registers, Thread, next_event};
 use std::collections::{HashMap, VecDeque};
-use std::ops::Range;
 use std::sync::mpsc;
 use std::thread::{self, JoinHandle};
 use std::time::{Duration, Instant};
@@ -150,7 +150,7 @@ impl Tracer {
 
     /// Takes a new thread, which has not run yet.
     fn add(&mut self, thread: Thread) -> io::Result<()> {
-        let process = field(&read_proc(thread, "status")?, "Tgid:")?.parse().map_err(io::Error::other)?;
+        let process = proc::status(thread)?.tgid;
         self.processes.insert(thread, process);
         if self.machine.parts.clocks && process == thread.0 {
             let reader = vdso::find(process)?;
@@ -252,23 +252,6 @@ fn read_words<const COUNT: usize>(thread: Thread, address: u64) -> io::Result<[u
     let mut words = [[0; 8]; COUNT];
     thread.read(address, words.as_flattened_mut())?;
     Ok(words.map(u64::from_ne_bytes))
-}
-
-/// Reads one of a thread's files in `/proc`. The thread's name, which some of them have, may be no UTF-8.
-fn read_proc(thread: Thread, name: &str) -> io::Result<String> {
-    Ok(String::from_utf8_lossy(&fs::read(format!("/proc/{}/{name}", thread.0))?).into_owned())
-}
-
-/// Returns the addresses of a line of `/proc/PID/maps`.
-fn addresses_in(line: &[u8]) -> Option<Range<u64>> {
-    let (start, end) = str::from_utf8(line.split(|&byte| byte == b' ').next()?).ok()?.split_once('-')?;
-    Some(u64::from_str_radix(start, 16).ok()?..u64::from_str_radix(end, 16).ok()?)
-}
-
-/// Returns the value of the first line that begins with this name, in a file of `/proc`.
-fn field<'a>(text: &'a str, name: &str) -> io::Result<&'a str> {
-    let value = text.lines().find_map(|line| line.strip_prefix(name));
-    value.map(str::trim).ok_or_else(|| io::Error::other(format!("a file of /proc lacks the field `{name}`")))
 }
 
 const NOT_NATIVE: &str = "a process was killed by SIGSYS, as is each that is no program for x86-64";

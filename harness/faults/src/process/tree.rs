@@ -32,22 +32,14 @@ impl Tree {
 #[cfg(target_os = "linux")]
 mod linux {
     use super::{Pid, Signal, Tree};
+    use procfs::process::{Process, Stat, all_processes};
     use rustix::process::kill_process;
-    use std::fs;
-    use std::path::Path;
     use std::time::{Duration, Instant};
-
-    /// A process or a thread, as `/proc` shows it.
-    struct Task {
-        id: Pid,
-        parent: Option<Pid>,
-        state: char,
-    }
 
     impl Tree {
         /// Sends a signal to the processes of several trees with no pause between them.
         pub(in crate::process) fn signal_all(trees: &[Self], signal: Signal) -> bool {
-            let all = tasks(Path::new("/proc"));
+            let all = processes();
             let members = trees.iter().flat_map(|tree| tree.members(&all));
             members.filter(|&id| kill_process(id, signal).is_ok()).count() > 0
         }
@@ -56,19 +48,14 @@ mod linux {
         pub(in crate::process) fn stop(self) -> bool {
             let (mut signalled, started) = (Vec::new(), Instant::now());
             loop {
-                let mut new = self.members(&tasks(Path::new("/proc")));
+                let mut new = self.members(&processes());
                 new.retain(|id| !signalled.contains(id) && kill_process(*id, Signal::STOP).is_ok());
                 if new.is_empty() || started.elapsed() > STOP_LIMIT {
                     break;
                 }
                 signalled.extend(new);
             }
-            // A thread that waits for a disk (state D) stops before it returns to its program.
-            let runs = |id: &Pid| {
-                let threads = tasks(Path::new(&format!("/proc/{}/task", id.as_raw_nonzero())));
-                threads.iter().any(|thread| matches!(thread.state, 'R' | 'S'))
-            };
-            while signalled.iter().any(runs) && started.elapsed() < STOP_LIMIT {
+            while signalled.iter().any(|&id| has_running_thread(id)) && started.elapsed() < STOP_LIMIT {
                 std::thread::sleep(Duration::from_micros(200));
             }
             !signalled.is_empty()
@@ -76,10 +63,11 @@ mod linux {
 
         /// Returns the processes, with the first one first and parents before their children. In this order, no process
         /// can react to the signal of one that it waits for.
-        fn members(self, all: &[Task]) -> Vec<Pid> {
+        fn members(self, all: &[Stat]) -> Vec<Pid> {
             let (mut members, mut next) = (vec![self.supervisor], 0);
             while let Some(&parent) = members.get(next) {
-                members.extend(all.iter().filter(|task| task.parent == Some(parent)).map(|task| task.id));
+                let children = all.iter().filter(|process| process.ppid == parent.as_raw_nonzero().get());
+                members.extend(children.filter_map(|child| Pid::from_raw(child.pid)));
                 next += 1;
             }
             members.remove(0);
@@ -88,17 +76,18 @@ mod linux {
         }
     }
 
-    /// Lists the tasks in a directory of `/proc`, except those that end meanwhile.
-    fn tasks(directory: &Path) -> Vec<Task> {
-        let read = |entry: fs::DirEntry| {
-            let id = Pid::from_raw(entry.file_name().to_str()?.parse().ok()?)?;
-            // The format is `ID (NAME) STATE PARENT ...`, and the name can contain any bytes.
-            let stat = fs::read(entry.path().join("stat")).ok()?;
-            let mut fields = str::from_utf8(stat.rsplit(|&byte| byte == b')').next()?).ok()?.split_whitespace();
-            let state = fields.next()?.chars().next()?;
-            Some(Task { id, state, parent: Pid::from_raw(fields.next()?.parse().ok()?) })
+    /// Lists all processes, except those that end meanwhile.
+    fn processes() -> Vec<Stat> {
+        let Ok(all) = all_processes() else { return Vec::new() };
+        all.filter_map(|process| process.ok()?.stat().ok()).collect()
+    }
+
+    fn has_running_thread(id: Pid) -> bool {
+        let Ok(threads) = Process::new(id.as_raw_nonzero().get()).and_then(|process| process.tasks()) else {
+            return false;
         };
-        fs::read_dir(directory).into_iter().flatten().flatten().filter_map(read).collect()
+        // A thread that waits for a disk (state D) stops before it returns to its program.
+        threads.flatten().any(|thread| thread.stat().is_ok_and(|stat| matches!(stat.state, 'R' | 'S')))
     }
 
     /// The longest wait for a stop, which another program could undo.

@@ -1,26 +1,35 @@
 //! The limit on the address space of the process, which `ulimit -v` sets. An allocation beyond it aborts the process.
 
-/// Returns the resident memory at which a check must stop, if the address space is limited and the system shows that.
+/// Returns the resident memory at which a check must stop, if the address space is limited.
+#[cfg(target_os = "linux")]
 pub(super) fn safe_share() -> Option<u64> {
-    Some(soft_limit(&std::fs::read_to_string("/proc/self/limits").ok()?)? / 100 * SAFE_PERCENT)
+    use rustix::process::{Resource, getrlimit};
+
+    /// A growing vector reserves twice what it holds, and each thread reserves a stack and a heap.
+    const SAFE_PERCENT: u64 = 40;
+
+    Some(getrlimit(Resource::As).current? / 100 * SAFE_PERCENT)
 }
 
-fn soft_limit(limits: &str) -> Option<u64> {
-    limits.lines().find_map(|line| line.strip_prefix("Max address space"))?.split_whitespace().next()?.parse().ok()
+#[cfg(not(target_os = "linux"))]
+pub(super) fn safe_share() -> Option<u64> {
+    None
 }
 
-/// A growing vector reserves twice what it holds, and each thread reserves a stack and a heap.
-const SAFE_PERCENT: u64 = 40;
-
-#[cfg(test)]
+#[cfg(all(test, target_os = "linux"))]
 mod tests {
-    use super::*;
+    use rustix::process::{Resource, Rlimit, getrlimit, setrlimit};
 
     #[test]
-    fn only_a_soft_limit_on_the_address_space_counts() {
-        let limits =
-            |soft| format!("Max stack size  8388608  unlimited  bytes\nMax address space  {soft}  4096  bytes\n");
-        assert_eq!(soft_limit(&limits("2048")), Some(2048));
-        assert_eq!(soft_limit(&limits("unlimited")), None);
+    fn the_share_follows_the_soft_limit() {
+        let original = getrlimit(Resource::As);
+        assert_eq!(super::safe_share().is_some(), original.current.is_some());
+
+        // This limit is too high to affect the other tests of the process.
+        let limit = original.current.unwrap_or(1 << 60);
+        setrlimit(Resource::As, Rlimit { current: Some(limit), ..original }).unwrap();
+        let share = super::safe_share();
+        setrlimit(Resource::As, original).unwrap();
+        assert_eq!(share, Some(limit / 100 * 40));
     }
 }

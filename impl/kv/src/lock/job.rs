@@ -9,7 +9,7 @@ use nix::sys::signal::{SigSet, Signal, kill, killpg};
 use nix::unistd::{Pid, getpgrp, tcgetpgrp, tcsetpgrp};
 use rustix::process::{WaitOptions, WaitStatus, waitpid};
 use std::ffi::OsString;
-use std::fs::{self, File};
+use std::fs::File;
 use std::io::{self, Write};
 use std::os::unix::process::CommandExt;
 use std::process::{Child, Command, Stdio};
@@ -147,16 +147,18 @@ impl Drop for Job {
 }
 
 /// Returns the processes of a group that Linux's `/proc` shows, and whether each is alive.
+#[cfg(target_os = "linux")]
 fn members(group: Pid) -> Vec<(Pid, bool)> {
-    let member = |entry: fs::DirEntry| {
-        let id = Pid::from_raw(entry.file_name().to_str()?.parse().ok()?);
-        let stat = fs::read(entry.path().join("stat")).ok()?;
-        // The state, the parent and the group follow the program's name, which is in parentheses and can be any bytes.
-        let mut fields = str::from_utf8(stat.rsplit(|byte| *byte == b')').next()?).ok()?.split_whitespace();
-        let is_alive = !matches!(fields.next()?, "Z" | "X");
-        (fields.nth(1)?.parse() == Ok(group.as_raw())).then_some((id, is_alive))
-    };
-    fs::read_dir("/proc").into_iter().flatten().flatten().filter_map(member).collect()
+    let Ok(all) = procfs::process::all_processes() else { return Vec::new() };
+    all.filter_map(|process| process.ok()?.stat().ok())
+        .filter(|stat| stat.pgrp == group.as_raw())
+        .map(|stat| (Pid::from_raw(stat.pid), !matches!(stat.state, 'Z' | 'X')))
+        .collect()
+}
+
+#[cfg(not(target_os = "linux"))]
+fn members(_: Pid) -> Vec<(Pid, bool)> {
+    Vec::new()
 }
 
 /// Moves the terminal from one process group to another, and returns whether the first had it.

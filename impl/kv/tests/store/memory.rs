@@ -4,6 +4,8 @@
 
 use crate::cluster::{address, patient, wait_until};
 use crate::process::{PROGRAM, Process, Shell};
+use procfs::FromRead;
+use procfs::process::Status;
 use proofmark_impl::kv::Client;
 use tokio::process::Command;
 
@@ -18,11 +20,10 @@ async fn a_node_returns_freed_memory_before_an_allocation_would() {
     for key in 0..70 {
         client.put(key.to_string(), vec![1; 1 << 20]).await.unwrap();
     }
-    wait_until(async || mebibytes(&node, "VmRSS:") + 48 <= mebibytes(&node, "VmHWM:")).await;
+    wait_until(async || mebibytes_below_peak(&node) >= 48).await;
 }
 
-fn mebibytes(process: &Process, field: &str) -> u64 {
-    let status = std::fs::read_to_string(format!("/proc/{}/status", process.id())).unwrap();
-    let mut words = status.split_whitespace().skip_while(|word| *word != field);
-    words.nth(1).unwrap().parse::<u64>().unwrap() >> 10
+fn mebibytes_below_peak(process: &Process) -> u64 {
+    let status = Status::from_file(format!("/proc/{}/status", process.id())).unwrap();
+    (status.vmhwm.unwrap() >> 10) - (status.vmrss.unwrap() >> 10)
 }

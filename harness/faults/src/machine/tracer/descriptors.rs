@@ -8,7 +8,7 @@
 //! that carries its state in its arguments.
 
 use super::filter::{self, Rule};
-use super::{field, files, read_proc};
+use super::{files, proc};
 use nix::libc;
 use proofmark_ptrace::{Registers, Thread};
 use std::collections::{BTreeSet, HashMap};
@@ -52,7 +52,7 @@ impl Descriptors {
             return Ok(());
         }
         // This includes the filters that the process has inherited.
-        let count = field(&read_proc(thread, "status")?, "Seccomp_filters:").ok().and_then(|it| it.parse().ok());
+        let count = proc::field(&proc::read(thread, "status")?, "Seccomp_filters:").ok().and_then(|it| it.parse().ok());
         let descriptor = if count.unwrap_or(installed.len()) < MOST_FILTERS { descriptor } else { ALL };
         self.interrupted.entry(thread).or_default().push(*registers);
         Step { number: MAP, page: 0, filter: Filter { descriptor, is_synced } }.comes_next(registers);

@@ -1,7 +1,7 @@
 //! The system calls that change or sync files, and the faults of a running disk.
 
 use super::filter::{Condition, Rule};
-use super::{Answer, addresses_in, field, read_proc, read_words};
+use super::{Answer, proc, read_words};
 use crate::machine::State;
 use crate::machine::names::{Entry, Id};
 use nix::libc;
@@ -67,9 +67,9 @@ pub(super) fn returns_descriptor(call: i64) -> bool {
 }
 
 pub(super) fn status_of(thread: Thread, descriptor: i32) -> io::Result<Status> {
-    let text = read_proc(thread, &format!("fdinfo/{descriptor}"))?;
-    let flags = i32::from_str_radix(field(&text, "flags:")?, 8).map_err(io::Error::other)?;
-    Ok(Status { flags, position: field(&text, "pos:")?.parse().map_err(io::Error::other)? })
+    let text = proc::read(thread, &format!("fdinfo/{descriptor}"))?;
+    let flags = i32::from_str_radix(proc::field(&text, "flags:")?, 8).map_err(io::Error::other)?;
+    Ok(Status { flags, position: proc::field(&text, "pos:")?.parse().map_err(io::Error::other)? })
 }
 
 pub(super) fn rules() -> Vec<Rule> {
@@ -359,17 +359,8 @@ impl Call<'_> {
 
     /// Returns the node's files that are mapped in a range of addresses.
     fn mapped_files(&mut self, range: Range<u64>) -> io::Result<Vec<Id>> {
-        let maps = fs::read(format!("/proc/{}/maps", self.thread.0))?;
-        // A line has the form `START-END PERMISSIONS OFFSET DEVICE INODE PATH`.
-        let file_in = |line: &[u8]| {
-            let mut fields = line.splitn(6, |&byte| byte == b' ');
-            let Range { start, end } = addresses_in(line)?;
-            let inode = str::from_utf8(fields.nth(4)?).ok()?.parse().ok()?;
-            let path = PathBuf::from(OsString::from_vec(fields.next()?.trim_ascii_start().to_vec()));
-            (start < range.end && range.start < end && path.is_absolute()).then_some((inode, path))
-        };
         let mut ids = Vec::new();
-        for (inode, path) in maps.split(|&byte| byte == b'\n').filter_map(file_in) {
+        for (inode, path) in proc::Maps::read(self.thread)?.files_in(range)? {
             // The name under which it was mapped may be gone. On some file systems, the device differs from its own.
             let id = if path.is_file() { self.synced(&path)? } else { self.state.disk.with_inode(inode) };
             ids.extend(id);

@@ -1,6 +1,6 @@
 //! The helper that a traced command starts with, and the seccomp filter that it installs.
 
-use super::{field, files, time};
+use super::{files, proc, time};
 use seccompiler::{
     BpfProgram, SeccompAction, SeccompCmpArgLen, SeccompCmpOp, SeccompCondition, SeccompFilter, SeccompRule, TargetArch,
 };
@@ -8,7 +8,7 @@ use std::collections::BTreeMap;
 use std::os::unix::process::CommandExt;
 use std::process::Command;
 use std::time::Duration;
-use std::{env, fs, io, thread};
+use std::{env, io, thread};
 
 /// A system call that the tracer must see, if all its conditions hold.
 pub(super) struct Rule {
@@ -32,7 +32,7 @@ pub(crate) fn execute() -> io::Result<()> {
     let rules = parts.split(',').flat_map(|part| if part == "disk" { files::rules() } else { time::rules() });
     let filter = compile(rules)?;
     // Without a tracer, each call that the filter reports would fail.
-    while field(&fs::read_to_string("/proc/self/status")?, "TracerPid:")? == "0" {
+    while proc::status(proc::main_thread()?)?.tracerpid == 0 {
         thread::sleep(Duration::from_millis(1));
     }
     seccompiler::apply_filter(&filter).map_err(|error| io::Error::other(format!("seccomp is not allowed: {error}")))?;

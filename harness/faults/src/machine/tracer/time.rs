@@ -4,7 +4,7 @@
 //! compares it with the real one.
 
 use super::filter::{Condition, Rule};
-use super::{Answer, field, read_proc, read_words};
+use super::{Answer, proc, read_words};
 use crate::machine::clock::Offsets;
 use nix::libc;
 use nix::time::{ClockId, clock_gettime};
@@ -61,11 +61,11 @@ pub(super) fn answer(offsets: Offsets, thread: Thread, registers: &Registers) ->
         libc::SYS_mq_timedsend | libc::SYS_mq_timedreceive => deadline(4, libc::CLOCK_REALTIME, 0)?,
         libc::SYS_clock_nanosleep => deadline(2, first as i32, 0)?,
         libc::SYS_timerfd_settime => {
-            let text = read_proc(thread, &format!("fdinfo/{}", first as i32))?;
+            let text = proc::read(thread, &format!("fdinfo/{}", first as i32))?;
             clock_in(&text, "clockid:").map_or(Ok(Answer::Pass), |clock| deadline(2, clock, 2))?
         }
         libc::SYS_timer_settime => {
-            let text = read_proc(thread, "timers")?;
+            let text = proc::read(thread, "timers")?;
             let timer = format!("\n{text}").split_once(&format!("\nID: {}\n", first as i32)).map(|it| it.1.to_owned());
             let clock = timer.and_then(|timer| clock_in(&timer, "ClockID:"));
             clock.map_or(Ok(Answer::Pass), |clock| deadline(2, clock, 2))?
@@ -110,7 +110,7 @@ fn offset_of(offsets: Offsets, clock: i32) -> i64 {
 }
 
 fn clock_in(text: &str, name: &str) -> Option<i32> {
-    field(text, name).ok()?.parse().ok()
+    proc::field(text, name).ok()?.parse().ok()
 }
 
 fn nanoseconds(time: nix::sys::time::TimeSpec) -> i64 {

@@ -3,10 +3,11 @@
 //! Each process gets a private copy of the vDSO when we write to it. Our code goes to its last bytes, which lie beyond
 //! the part that programs use, and each of its clocks becomes a jump to that code.
 
+use super::proc;
 use crate::machine::clock::Reader;
 use elf::ElfBytes;
 use elf::endian::LittleEndian;
-use proofmark_ptrace::clock;
+use proofmark_ptrace::{Thread, clock};
 use std::ops::Range;
 use std::os::unix::fs::FileExt;
 use std::sync::LazyLock;
@@ -14,7 +15,7 @@ use std::{fs, io};
 
 /// Changes the vDSO of a process that is about to run a new program.
 pub(super) fn replace(process: i32) -> io::Result<Option<Reader>> {
-    let Some((memory, addresses)) = open(&process.to_string(), true)? else { return Ok(None) };
+    let Some((memory, addresses)) = open(process, true)? else { return Ok(None) };
     let code = addresses.end - clock::code().len() as u64;
     memory.write_all_at(clock::code(), code)?;
     for &(original, replacement) in FUNCTIONS.as_ref().map_err(|error| io::Error::other(error.clone()))? {
@@ -27,7 +28,7 @@ pub(super) fn replace(process: i32) -> io::Result<Option<Reader>> {
 
 /// Finds the code in a process that has inherited it.
 pub(super) fn find(process: i32) -> io::Result<Option<Reader>> {
-    Ok(open(&process.to_string(), true)?.map(|(memory, addresses)| reader(memory, &addresses)))
+    Ok(open(process, true)?.map(|(memory, addresses)| reader(memory, &addresses)))
 }
 
 fn reader(memory: fs::File, addresses: &Range<u64>) -> Reader {
@@ -36,16 +37,14 @@ fn reader(memory: fs::File, addresses: &Range<u64>) -> Reader {
 }
 
 /// Returns the memory of a process and the addresses of its vDSO. Without one, it asks the kernel, and we see that.
-fn open(process: &str, is_writable: bool) -> io::Result<Option<(fs::File, Range<u64>)>> {
-    let maps = fs::read(format!("/proc/{process}/maps"))?;
-    let line = maps.split(|&byte| byte == b'\n').find(|line| line.ends_with(b" [vdso]"));
-    let Some(addresses) = line.and_then(super::addresses_in) else { return Ok(None) };
+fn open(process: i32, is_writable: bool) -> io::Result<Option<(fs::File, Range<u64>)>> {
+    let Some(addresses) = proc::Maps::read(Thread(process))?.vdso()? else { return Ok(None) };
     Ok(Some((fs::File::options().read(true).write(is_writable).open(format!("/proc/{process}/mem"))?, addresses)))
 }
 
 /// Looks the clocks up in our own vDSO, which is that of all processes.
 fn look_up() -> Result<Vec<(u64, u64)>, Box<dyn std::error::Error>> {
-    let (memory, addresses) = open("self", false)?.ok_or("it is missing")?;
+    let (memory, addresses) = open(proc::main_thread()?.0, false)?.ok_or("it is missing")?;
     let mut image = vec![0; (addresses.end - addresses.start) as usize];
     memory.read_exact_at(&mut image, addresses.start)?;
     let file = ElfBytes::<LittleEndian>::minimal_parse(&image)?;
