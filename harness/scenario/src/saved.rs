@@ -106,7 +106,25 @@ fn test() -> Option<String> {
     thread::current().name().filter(|&name| name != "main").map(ToOwned::to_owned)
 }
 
-/// Returns a text as one word of a shell's command.
+/// Returns a text as one word of a shell's command. It has quotes even if it needs none.
+#[expect(clippy::missing_panics_doc, reason = "no text is refused")]
 pub fn quote(text: &str) -> String {
-    format!("'{}'", text.replace('\'', r"'\''"))
+    let word = shlex::Quoter::new().allow_nul(true).quote(text).expect("shlex refuses only NUL");
+    if word == text { format!("'{word}'") } else { word.into_owned() }
+}
+
+#[cfg(all(test, unix))]
+mod tests {
+    use super::quote;
+    use std::process::Command;
+
+    #[test]
+    fn a_shell_reads_a_quoted_text_as_one_word() {
+        assert_eq!(quote("/plans/a-1.json"), "'/plans/a-1.json'");
+        for text in ["", "a", "a (b)", "a\nb", "it's $HOME!", "\\\"`", "~", "*", "a^b", "é\u{a0}"] {
+            let script = format!("word={0}; printf '[%s]' \"$word\" {0}", quote(text));
+            let output = Command::new("sh").args(["-c", &script]).output().unwrap();
+            assert_eq!(String::from_utf8(output.stdout).unwrap(), format!("[{text}][{text}]"));
+        }
+    }
 }

@@ -452,11 +452,8 @@ pub(super) fn defaults() -> Options {
 /// Returns an option with its value as it is typed in a shell.
 pub(super) fn with_value(option: &str, value: &str) -> String {
     let separator = if value.starts_with('-') { '=' } else { ' ' };
-    if !value.is_empty() && value.chars().all(|c| c.is_ascii_alphanumeric() || "-_.".contains(c)) {
-        format!("{option}{separator}{value}")
-    } else {
-        format!("{option}{separator}'{}'", value.replace('\'', r"'\''"))
-    }
+    let word = shlex::Quoter::new().allow_nul(true).quote(value).expect("shlex refuses only NUL");
+    format!("{option}{separator}{word}")
 }
 
 fn setting(text: &str) -> Result<(String, String), String> {

@@ -219,6 +219,7 @@ fn repeat_command(program: &str, args: &Faults, seed: u64, directory: Option<&Pa
         words.extend(["--seed".to_owned(), seed.to_string()]);
         words.extend(args.duration.map(|duration| format!("--duration={}ms", duration.as_millis())));
     }
+    // shlex would also quote `=` and `,`. That is needless in an argument, and would change the JSON field `repeat`.
     let is_plain = |word: &str| word.chars().all(|c| c.is_ascii_alphanumeric() || "-_./=,:".contains(c));
     let word_of = |word: String| if is_plain(&word) { word } else { quote(&word) };
     words.into_iter().map(word_of).collect::<Vec<_>>().join(" ")

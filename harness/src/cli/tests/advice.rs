@@ -167,7 +167,7 @@ fn a_selection_is_resolved_or_refused() {
         select("ci", &[], &["smal"]),
         "no property of pair is named `smal`; did you mean `small`?\n  available: small, moves"
     );
-    assert_eq!(with_value("--property", "-it's"), r"--property='-it'\''s'");
+    assert_eq!(with_value("--property", "-it's"), r#"--property="-it's""#);
 }
 
 #[test]
