@@ -4,13 +4,14 @@ import http.client
 import json
 import sys
 import time
+from typing import Any
 
 address, ttl = sys.argv[1:]
 connection = http.client.HTTPConnection(address)
 session, deadline, is_held = None, 0, False
 
 
-def put(path, body=None):
+def put(path: str, body: Any = None) -> Any:
     """Returns the answer, or None if a transaction was rolled back."""
     connection.request("PUT", f"/v1/{path}", json.dumps(body))
     response = connection.getresponse()
@@ -20,7 +21,7 @@ def put(path, body=None):
     return json.loads(text) if response.status == 200 else None
 
 
-def change_lock(verb):
+def change_lock(verb: str) -> Any:
     return put("txn", [{"KV": {"Verb": verb, "Key": "lock", "Session": session}}])
 
 

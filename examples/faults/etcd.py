@@ -4,17 +4,18 @@ import base64
 import http.client
 import json
 import sys
+from typing import Any
 
 address, reads = sys.argv[1:]
 is_serializable = {"linearizable": False, "serializable": True}[reads]
 connection = http.client.HTTPConnection(address)
 
 
-def encode(number):
+def encode(number: int) -> str:
     return base64.b64encode(str(number).encode()).decode()
 
 
-def call(method, **body):
+def call(method: str, **body: Any) -> dict[str, Any]:
     connection.request("POST", f"/v3/kv/{method}", json.dumps(body))
     response = connection.getresponse()
     text = response.read().decode()
@@ -23,7 +24,7 @@ def call(method, **body):
     return json.loads(text)  # The gateway omits fields that are false or empty.
 
 
-def execute(f, key, value):
+def execute(f: str, key: str, value: Any) -> dict[str, Any]:
     if f == "read":
         found = call("range", key=key, serializable=is_serializable).get("kvs")
         return {"type": "ok", "value": int(base64.b64decode(found[0]["value"])) if found else None}

@@ -4,6 +4,7 @@ import json
 import select
 import sys
 from subprocess import PIPE, Popen
+from typing import Any
 
 endpoints, lease = sys.argv[1:]
 # The command prints its sequencer, and echoes its input, and holds the lock until that ends.
@@ -12,7 +13,7 @@ COMMAND += ["--wait", "500ms", "--timeout", "1s", "--", "sh", "-c", 'echo "$PROO
 holder, is_held = None, False
 
 
-def acquire():
+def acquire() -> dict[str, Any]:
     global holder
     release()
     holder = Popen(COMMAND, stdin=PIPE, stdout=PIPE, stderr=PIPE, bufsize=0)
@@ -20,7 +21,7 @@ def acquire():
     return {"type": "ok", "value": int(sequencer)} if sequencer else release()
 
 
-def release():
+def release() -> dict[str, Any]:
     global holder
     if holder is None:
         return {"type": "fail", "error": "the lock is not held"}
@@ -34,7 +35,7 @@ def release():
     return {"type": "info", "error": message.rpartition("\n")[2]}
 
 
-def is_running():
+def is_running() -> bool:
     """Returns whether the command answers. `proofmark lock` stops it when the lease may have ended."""
     try:
         holder.stdin.write(b"?")

@@ -2,6 +2,7 @@
 
 import json
 import sys
+from typing import Any
 
 import psycopg2
 
@@ -10,7 +11,7 @@ APPEND = "INSERT INTO lists VALUES (%s, %s) ON CONFLICT (key) DO UPDATE SET list
 connection = None
 
 
-def execute(cursor, f, key, value):
+def execute(cursor: Any, f: str, key: int, value: Any) -> list[Any]:
     if f == "append":
         cursor.execute(APPEND, (key, [value]))
         return [f, key, value]

@@ -16,7 +16,7 @@ connections = {}
 owner, deadline, is_held = "", 0, False
 
 
-def call(address, *words):
+def call(address: str, *words: str) -> str:
     """Sends a command once. Each of the replies that occur here is one line."""
     if address not in connections:
         connections[address] = socket.create_connection(address.split(":")).makefile("rw", newline="")
@@ -26,7 +26,7 @@ def call(address, *words):
     return connection.readline().strip()
 
 
-def execute(command, success, refusal, reason):
+def execute(command: list[str], success: str, refusal: str, reason: str) -> dict[str, str]:
     for address in addresses:
         reply = call(address, *command)
         if reply == success:

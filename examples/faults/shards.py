@@ -7,6 +7,8 @@ second transaction, so only their locks prevent write skew.
 import json
 import subprocess
 import sys
+from collections.abc import Sequence
+from typing import Any
 
 [endpoints] = sys.argv[1:]
 ACCOUNTS, OPENING_BALANCE = range(5), 20
@@ -16,7 +18,7 @@ class Unsuccessful(Exception):
     """Has the type of the answer, and the error."""
 
 
-def transact(operations, conditions=()):
+def transact(operations: list[str], conditions: Sequence[str] = ()) -> list[Any]:
     """Runs a transaction, and returns for each operation the key that it has read, or None."""
     command = ["proofmark", "kv", "--endpoints", endpoints, "--timeout", "1500ms", "txn", "--format", "json"]
     command += [f"--if={condition}" for condition in conditions] + [f"--then={operation}" for operation in operations]
@@ -28,7 +30,7 @@ def transact(operations, conditions=()):
     return [next(iter(response.get("kvs", [])), None) for response in json.loads(result.stdout)["responses"]]
 
 
-def read(keys, default):
+def read(keys: Sequence[int], default: Any) -> tuple[dict[int, Any], list[str]]:
     """Returns the values of some keys, and the conditions that they have not changed."""
     # A transaction can have 128 operations. Only the last request has more, when nothing changes any more.
     found = [kv for first in range(0, len(keys), 128) for kv in transact([f"get {key}" for key in keys[first:][:128]])]
@@ -36,15 +38,15 @@ def read(keys, default):
     return {key: value_of(kv, default) for key, kv in zip(keys, found)}, conditions
 
 
-def value_of(kv, default):
+def value_of(kv: Any, default: Any) -> Any:
     return json.loads(kv["value"]) if kv else default
 
 
-def put(key, value):
+def put(key: int, value: Any) -> str:
     return f"put {key} '{json.dumps(value)}'"
 
 
-def run_steps(steps):
+def run_steps(steps: list[list[Any]]) -> list[list[Any]]:
     appended = sorted({key for f, key, _ in steps if f == "append"})
     lists, conditions = read(appended or [key for _, key, _ in steps], [])
     if not appended:
@@ -58,14 +60,14 @@ def run_steps(steps):
     return [[f, key, value if f == "append" else value_of(kv, [])] for (f, key, value), kv in zip(steps, results)]
 
 
-def transfer(source, target, amount):
+def transfer(source: int, target: int, amount: int) -> None:
     balances, conditions = read([source, target], OPENING_BALANCE)
     if balances[source] < amount:
         raise Unsuccessful("fail", "the balance is too low")
     transact([put(source, balances[source] - amount), put(target, balances[target] + amount)], conditions)
 
 
-def execute(f, value):
+def execute(f: str, value: Any) -> Any:
     if f == "txn":
         return run_steps(value)
     if f == "read":

@@ -3,11 +3,12 @@
 import json
 import subprocess
 import sys
+from typing import Any
 
 [endpoints] = sys.argv[1:]
 
 
-def execute(f, key, value):
+def execute(f: str, key: int, value: Any) -> dict[str, Any]:
     if f == "read":
         arguments = ["get", key, "--raw"]
     elif f == "write":

@@ -2,6 +2,7 @@
 
 import json
 import sys
+from typing import Any
 
 from kazoo.client import KazooClient
 from kazoo.exceptions import KazooException, LockTimeout
@@ -9,7 +10,7 @@ from kazoo.exceptions import KazooException, LockTimeout
 hosts, session_timeout = sys.argv[1:]
 
 
-def connect():
+def connect() -> tuple[KazooClient, Any, list[str]]:
     """Returns a new session, its lock, and a list that is empty until its connection breaks."""
     client, changes = KazooClient(hosts, timeout=float(session_timeout)), []
     client.start(timeout=None)

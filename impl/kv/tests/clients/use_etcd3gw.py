@@ -6,22 +6,23 @@ import sys
 import traceback
 
 import etcd3gw
+from etcd3gw import Etcd3Client
 from etcd3gw.exceptions import Etcd3Exception, WatchTimedOut
 
 
-def equal(actual, expected):
+def equal(actual: object, expected: object) -> None:
     assert actual == expected, f"{actual!r} is not {expected!r}"
 
 
-def encode(text):
+def encode(text: str) -> str:
     return base64.b64encode(text.encode()).decode()
 
 
-def next_revision(client):
+def next_revision(client: Etcd3Client) -> int:
     return int(client.transaction({})["header"]["revision"]) + 1
 
 
-def keys(client, other):
+def keys(client: Etcd3Client, other: Etcd3Client) -> None:
     equal(client.get("a"), [])
     for key, value in [("dir/b", "1"), ("dir/a", "3"), ("dir/c", "2"), ("dir0", "outside"), ("empty", "")]:
         client.put(key, value)
@@ -36,7 +37,7 @@ def keys(client, other):
     equal([item["key"] for _, item in other.get_all()], [b"dir0", b"\xff\x00"])
 
 
-def transactions(client, other):
+def transactions(client: Etcd3Client, other: Etcd3Client) -> None:
     equal([client.create("a", "1"), other.create("a", "2")], [True, False])
     equal([client.replace("a", "2", "3"), other.replace("a", "1", "4")], [False, True])
     answer = client.transaction({
@@ -48,7 +49,7 @@ def transactions(client, other):
     equal(answer["responses"][0]["response_range"]["kvs"][0]["value"], encode("4"))
 
 
-def leases(client, other):
+def leases(client: Etcd3Client, other: Etcd3Client) -> None:
     lease = client.lease(ttl=600)
     client.put("a", "1", lease=lease)
     equal(other.create("b", "2", lease=lease), True)
@@ -64,14 +65,14 @@ def leases(client, other):
         assert "etcdserver: requested lease not found" in error.detail_text, error.detail_text
 
 
-def locks(client, other):
+def locks(client: Etcd3Client, other: Etcd3Client) -> None:
     rival = other.lock("job", ttl=600)
     with client.lock("job", ttl=600) as lock:
         equal([lock.is_acquired(), rival.acquire(), rival.release(), lock.refresh()], [True, False, False, 600])
     equal([lock.is_acquired(), rival.acquire(), rival.is_acquired(), rival.release()], [False, True, True, True])
 
 
-def watches(client, other):
+def watches(client: Etcd3Client, other: Etcd3Client) -> None:
     client.put("dir/a", "old")
     start = next_revision(client)
     client.put("dir/a", "new")
@@ -91,7 +92,7 @@ def watches(client, other):
         pass
 
 
-def expiry(client, other):
+def expiry(client: Etcd3Client, other: Etcd3Client) -> None:
     start = next_revision(client)
     lock = client.lock("abandoned", ttl=5)
     equal(lock.acquire(), True)
@@ -99,7 +100,7 @@ def expiry(client, other):
     equal(other.lock("abandoned").acquire(), True)
 
 
-def cluster(client, _):
+def cluster(client: Etcd3Client, _: Etcd3Client) -> None:
     members, status = client.members(), client.status()
     urls = {member["ID"]: member["clientURLs"] for member in members}
     equal(sorted(urls.values()), sorted([f"http://127.0.0.1:{port}"] for port in sys.argv[1:]))
@@ -108,7 +109,7 @@ def cluster(client, _):
     assert [int(part) for part in status["version"].split(".")] >= [3, 4], status
 
 
-def main():
+def main() -> None:
     clients = [etcd3gw.client(host="127.0.0.1", port=int(port)) for port in sys.argv[1:]]
     for client, other in zip(clients, clients[1:] + clients):
         for test in [keys, transactions, leases, locks, watches, cluster]:
