@@ -3,27 +3,22 @@
 use crate::scope;
 use proofmark::registry;
 use proofmark_harness::explore::Disabled;
-use proofmark_vocabulary::{Bound, Profile};
 use std::collections::BTreeSet;
 
 #[test]
 fn a_walk_meets_exactly_the_states_and_steps_of_the_check() {
-    let most = if scope::is_deep() { 12_000 } else { 4_000 };
-    for row in scope::rows(&registry()) {
-        let small =
-            |bound: &&Bound| bound.profile == Profile::Ci && bound.counts.is_some_and(|counts| counts.distinct <= most);
-        for bound in row.bounds.iter().filter(small) {
-            let place = format!("{} at {}", row.name, bound.name);
-            let counts = bound.counts.expect("it has some");
-            let mut walk = row.case(Some(bound.name), &[], None).expect("it exists").subject.walk();
-            let (looked_at, exhaustive) = walk.look_around(usize::MAX);
-            assert!(exhaustive && looked_at == walk.met(), "{place}: it ends");
-            assert_eq!(walk.met() as u64, counts.distinct, "{place}");
-            // A walk also shows the steps that leave the boundary, which a check does not count.
-            let within = |id| walk.edges(id).iter().filter(|edge| edge.to().is_some()).count();
-            let stutters_and_steps: usize = (0..looked_at).map(within).sum();
-            assert_eq!((walk.initial().len() + stutters_and_steps) as u64, counts.generated, "{place}");
-        }
+    let max_states = if scope::is_deep() { 12_000 } else { 4_000 };
+    for (row, bound) in scope::small_bounds(&registry(), max_states) {
+        let place = format!("{} at {}", row.name, bound.name);
+        let counts = bound.counts.expect("it has some");
+        let mut walk = row.case(Some(bound.name), &[], None).expect("it exists").subject.walk();
+        let (looked_at, exhaustive) = walk.look_around(usize::MAX);
+        assert!(exhaustive && looked_at == walk.met(), "{place}: it ends");
+        assert_eq!(walk.met() as u64, counts.distinct, "{place}");
+        // A walk also shows the steps that leave the boundary, which a check does not count.
+        let within = |id| walk.edges(id).iter().filter(|edge| edge.to().is_some()).count();
+        let stutters_and_steps: usize = (0..looked_at).map(within).sum();
+        assert_eq!((walk.initial().len() + stutters_and_steps) as u64, counts.generated, "{place}");
     }
 }
 

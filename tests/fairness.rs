@@ -99,7 +99,11 @@ fn at<M: Catalogued>((bound, set): Place) -> M {
 fn failing<M: Catalogued>(place: Place, dropped: Option<&'static str>) -> Option<(BTreeSet<String>, BTreeSet<String>)> {
     let is_large =
         |bound: &Bound| bound.name == place.0 && bound.counts.is_some_and(|counts| counts.distinct > 100_000);
-    if !scope::includes(M::NAME) || !scope::is_deep() && M::bounds().iter().any(is_large) {
+    if !scope::includes(M::NAME) {
+        return None;
+    }
+    if !scope::is_deep() && M::bounds().iter().any(is_large) {
+        proofmark_test_support::leave_to_deep(&[format!("{} at {}", M::NAME, place.0)]);
         return None;
     }
     let model = Arc::new(Unfair { model: at::<M>(place), dropped });

@@ -35,7 +35,9 @@ fn cutting_the_logs_of_raft_changes_no_verdict() {
     for bound in ["conflicts", "async-log", "window-messages", "snapshots", "members-two"] {
         assert!(matches!(refines(Some(bound), None), Finding::Holds), "{bound}");
     }
-    for mutant in cluster.mutants.iter().filter(|mutant| mutant.evidence(Link::L1) == [REFINES]) {
+    let mutants: Vec<_> = cluster.mutants.iter().filter(|mutant| mutant.evidence(Link::L1) == [REFINES]).collect();
+    assert!(!mutants.is_empty());
+    for mutant in mutants {
         assert!(matches!(refines(None, Some(mutant.name)), Finding::Violated(_)), "{}", mutant.name);
     }
 }

@@ -14,9 +14,9 @@ fn ci_bounds(row: &ModelEntry) -> impl Iterator<Item = &Bound> {
     row.bounds.iter().filter(|bound| bound.profile == Profile::Ci)
 }
 
-/// Returns whether a bound is checked in several ways.
-fn is_small(bound: &Bound) -> bool {
-    bound.counts.is_none_or(|counts| counts.distinct <= if scope::is_deep() { 60_000 } else { 5_000 })
+/// Returns the number of states up to which a bound is checked in several ways.
+fn max_small_states() -> u64 {
+    if scope::is_deep() { 60_000 } else { 5_000 }
 }
 
 fn check(row: &ModelEntry, bound: &str, set: &[(&str, &str)], options: &Options) -> Judgement {
@@ -42,14 +42,18 @@ fn every_bound_has_recorded_counts() {
 /// this test searches the first such bound of each cluster without it, and with `PROOFMARK_DEEP` all of them.
 #[test]
 fn symmetric_clusters_have_their_recorded_counts() {
+    let is_large = |bound: &&Bound| bound.counts.is_some_and(|counts| counts.distinct > max_small_states());
+    let mut left_out = Vec::new();
     for system in scope::systems(&registry()) {
         let row = &system.cluster;
         let takes_symmetry = |bound: &&Bound| row.case(Some(bound.name), &[], None).unwrap().takes_symmetry();
-        let bounds = ci_bounds(row).filter(|bound| !is_small(bound)).filter(takes_symmetry);
-        for bound in bounds.take(if scope::is_deep() { usize::MAX } else { 1 }) {
+        let mut bounds = ci_bounds(row).filter(is_large).filter(takes_symmetry);
+        for bound in bounds.by_ref().take(if scope::is_deep() { usize::MAX } else { 1 }) {
             has_recorded_counts(&check(row, bound.name, &[], &Options::default()), bound);
         }
+        left_out.extend(bounds.map(|bound| format!("{} at {}", row.name, bound.name)));
     }
+    proofmark_test_support::leave_to_deep(&left_out);
 }
 
 fn has_recorded_counts(found: &Judgement, bound: &Bound) {
@@ -98,17 +102,15 @@ fn symmetry_visits_exactly_the_orbits() {
 #[test]
 fn engines_threads_and_symmetry_agree_at_small_bounds() {
     let (registry, mut symmetric) = (registry(), BTreeSet::new());
-    for row in scope::rows(&registry) {
-        for bound in ci_bounds(row).filter(|bound| is_small(bound)) {
-            let with = |options: Options| check(row, bound.name, &[], &options);
-            let ours = with(Options { threads: 1, ..Options::default() });
-            has_recorded_counts(&ours, bound);
-            is_the_same(ours.clone(), with(Options { threads: 3, ..Options::default() }));
-            agrees_with_stateright(&ours, &with(Options { engine: Engine::Stateright, ..Options::default() }));
-            if row.case(Some(bound.name), &[], None).unwrap().takes_symmetry() {
-                agrees_with_orbits(&ours, &with(Options { symmetry: true, ..Options::default() }));
-                symmetric.insert(row.name);
-            }
+    for (row, bound) in scope::small_bounds(&registry, max_small_states()) {
+        let with = |options: Options| check(row, bound.name, &[], &options);
+        let ours = with(Options { threads: 1, ..Options::default() });
+        has_recorded_counts(&ours, bound);
+        is_the_same(ours.clone(), with(Options { threads: 3, ..Options::default() }));
+        agrees_with_stateright(&ours, &with(Options { engine: Engine::Stateright, ..Options::default() }));
+        if row.case(Some(bound.name), &[], None).unwrap().takes_symmetry() {
+            agrees_with_orbits(&ours, &with(Options { symmetry: true, ..Options::default() }));
+            symmetric.insert(row.name);
         }
     }
     for name in ["raft", "single-decree-paxos"] {

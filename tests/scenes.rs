@@ -172,7 +172,12 @@ impl Seen {
             let set = [(constant.name.to_owned(), "true".to_owned())];
             (constant.name, row.case(None, &set, None), SOME)
         });
-        let cases: Vec<_> = bounds.chain(mutants).chain(simulated).collect();
+        let mut cases: Vec<_> = bounds.collect();
+        if cases.is_empty() {
+            // No bound is small enough for all its states.
+            cases.push(("ci", row.case(None, &[], None), SOME));
+        }
+        cases.extend(mutants.chain(simulated));
         let seen = cases.into_par_iter().map(|(at, case, most)| Self::at(at, &case, most));
         seen.reduce(Self::default, Self::and)
     }

@@ -1,6 +1,8 @@
 //! Scope of the tests.
 
 use proofmark_harness::registry::{ModelEntry, Registry, SystemEntry};
+use proofmark_test_support::leave_to_deep;
+use proofmark_vocabulary::{Bound, Profile};
 use std::env;
 use std::sync::LazyLock;
 
@@ -9,6 +11,25 @@ pub(crate) use proofmark_test_support::is_deep;
 /// Returns the models and clusters that a test loops over: all, or those that `PROOFMARK_ONLY` names.
 pub(crate) fn rows(registry: &Registry) -> Vec<&ModelEntry> {
     registry.models_and_clusters().filter(|row| includes(row.target.0)).collect()
+}
+
+/// Returns the bounds of the profile `ci` with at most `max_states`, for each of [`rows`]. If a model has none, a deep
+/// run takes its smallest bound, and any other run reports the model as not tested.
+pub(crate) fn small_bounds(registry: &Registry, max_states: u64) -> Vec<(&ModelEntry, &Bound)> {
+    let states = |bound: &Bound| bound.counts.expect("each bound of the profile `ci` has counts").distinct;
+    let mut selected = Vec::new();
+    let mut left_out = Vec::new();
+    for row in rows(registry) {
+        let bounds = row.bounds.iter().filter(|bound| bound.profile == Profile::Ci);
+        let smallest = bounds.clone().map(states).min().expect("each model has a bound of the profile `ci`");
+        if smallest > max_states && !is_deep() {
+            left_out.push(row.name.to_owned());
+            continue;
+        }
+        selected.extend(bounds.filter(|bound| states(bound) <= max_states.max(smallest)).map(|bound| (row, bound)));
+    }
+    leave_to_deep(&left_out);
+    selected
 }
 
 /// Returns the systems that a test loops over: all, or those that `PROOFMARK_ONLY` names.

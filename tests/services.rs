@@ -128,8 +128,8 @@ mod disks {
 
     /// Gives all nodes a fault twice, and returns the report. Returns `None` if this machine cannot run the test.
     fn faults(kind: &str, length_ms: u64, setting: &str) -> Option<Value> {
-        if Command::new("python3").arg("--version").output().is_err() {
-            proofmark_test_support::report_missing("python3");
+        // The probe also needs Python, as the clients do.
+        if !proofmark_test_support::has_ptrace() {
             return None;
         }
         let here = tempdir().unwrap();
@@ -144,10 +144,7 @@ mod disks {
         let mut command = command(here.path(), &format!("faults --plan plan.json --format json --set {setting}"));
         let output = command.args(["--set", PROGRAM, TEST]).output().unwrap();
         let report: Value = serde_json::from_slice(&output.stdout).unwrap_or_else(|_| panic!("{output:?}"));
-        if report["left_out"] != json!([]) {
-            proofmark_test_support::skip(&report["notes"].to_string());
-            return None;
-        }
+        assert_eq!(report["left_out"], json!([]), "{report}");
         Some(report)
     }
 

@@ -20,7 +20,7 @@ use proofmark_models::sharding::Sharding;
 use proofmark_models::single_decree_paxos::SingleDecreePaxos;
 use proofmark_models::transactions::Transactions;
 use proofmark_models::two_phase::TwoPhase;
-use proofmark_vocabulary::{Catalogued, Constants, Counts, Profile};
+use proofmark_vocabulary::{Bound, Catalogued, Constants, Counts, Profile};
 use stateright::Checker;
 
 /// Stateright stops once every property has an example or a counterexample, so it is asked only where none
@@ -29,12 +29,22 @@ fn holds<M: Catalogued>() {
     holds_up_to::<M>(u64::MAX);
 }
 
-/// Of the bounds with so many states at most: this checker is slow. Without `PROOFMARK_DEEP`, the limit is lower still.
-fn holds_up_to<M: Catalogued>(most: u64) {
-    let most = if crate::is_deep() { most } else { most.min(20_000) };
-    let complete = |bound: &proofmark_vocabulary::Bound| bound.profile == Profile::Ci && bound.expected.is_empty();
-    let small = |bound: &proofmark_vocabulary::Bound| bound.counts.is_some_and(|counts| counts.distinct <= most);
-    for bound in M::bounds().into_iter().filter(complete).filter(small) {
+/// Recounts the bounds with at most `max_states`, since this checker is slow. Without `PROOFMARK_DEEP`, it recounts only
+/// the smallest one and those up to `MAX_QUICK_STATES`.
+fn holds_up_to<M: Catalogued>(max_states: u64) {
+    let states = |bound: &Bound| bound.counts.expect("each bound of the profile `ci` has counts").distinct;
+    let mut bounds = M::bounds();
+    bounds.retain(|bound| bound.profile == Profile::Ci && bound.expected.is_empty() && states(bound) <= max_states);
+    let smallest = bounds.iter().map(states).min().unwrap_or_else(|| panic!("{} has no bound to recount", M::NAME));
+
+    if !crate::is_deep() {
+        let large = bounds.extract_if(.., |bound| states(bound) > smallest.max(MAX_QUICK_STATES)).count();
+        if large > 0 {
+            proofmark_test_support::leave_to_deep(&[format!("the largest {large} of the bounds of {}", M::NAME)]);
+        }
+    }
+
+    for bound in bounds {
         let constants = Constants::choose(&M::constants(), &bound.constants, []).unwrap();
         let found = M::new(&constants, None).unwrap().checker().spawn_bfs().join();
         let [generated, distinct, depth] =
@@ -79,3 +89,5 @@ fn raft_has_the_recorded_counts() {
     holds_up_to::<Raft>(500_000);
     holds_up_to::<RaftRules>(500_000);
 }
+
+const MAX_QUICK_STATES: u64 = 20_000;

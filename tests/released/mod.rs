@@ -138,8 +138,8 @@ fn the_http_api_has_all_that_it_had() {
 /// Runs the commands of a session again, and returns the differences in exit codes and JSON.
 fn repeat(release: &Path, file: &Path) -> Vec<String> {
     let mut session: Session = read(file);
-    let has_ptrace = cfg!(all(target_os = "linux", target_arch = "x86_64"));
-    if (session.under_test.is_some() && !cfg!(unix)) || (session.needs_ptrace && !has_ptrace) {
+    if (session.under_test.is_some() && !cfg!(unix)) || (session.needs_ptrace && !proofmark_test_support::has_ptrace())
+    {
         proofmark_test_support::skip(&format!("{} has faults that this platform lacks", file.display()));
         return Vec::new();
     }

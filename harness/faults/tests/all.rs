@@ -9,10 +9,22 @@ macro_rules! needs_python {
     };
 }
 
+#[cfg(all(target_os = "linux", target_arch = "x86_64"))]
+macro_rules! needs_python_and_ptrace {
+    () => {
+        needs_python!();
+        if !proofmark_test_support::has_ptrace() {
+            return;
+        }
+    };
+}
+
 #[cfg(unix)]
 mod cluster;
 #[cfg(unix)]
 mod config;
+#[cfg(unix)]
+mod examples;
 #[cfg(all(target_os = "linux", target_arch = "x86_64"))]
 mod machine;
 #[cfg(unix)]
@@ -25,3 +37,9 @@ mod puppet;
 mod run;
 #[cfg(unix)]
 mod surroundings;
+
+#[cfg(not(all(target_os = "linux", target_arch = "x86_64")))]
+#[test]
+fn the_tests_of_disks_and_clocks_are_reported_as_skipped() {
+    assert!(!proofmark_test_support::has_ptrace());
+}

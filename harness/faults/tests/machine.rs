@@ -60,7 +60,7 @@ impl Outcome {
 
 #[test]
 fn a_crash_undoes_every_kind_of_change_and_keeps_what_any_kind_of_sync_has_covered() {
-    needs_python!();
+    needs_python_and_ptrace!();
     let expected = [
         ("writes", "f=old"),
         ("sizes", "f=old"),
@@ -70,6 +70,7 @@ fn a_crash_undoes_every_kind_of_change_and_keeps_what_any_kind_of_sync_has_cover
         ("dsync", "f=ned"),
         ("syncfs", "g=new"),
         ("mapped", "f=ned"),
+        ("hostile", "f=ned"),
         ("relinked", "g=new"),
         ("unnamed", "f=old g=new"),
     ];
@@ -85,14 +86,14 @@ fn a_crash_undoes_every_kind_of_change_and_keeps_what_any_kind_of_sync_has_cover
 
 #[test]
 fn a_write_is_seen_through_any_descriptor() {
-    needs_python!();
+    needs_python_and_ptrace!();
     let files = Outcome::of(&["copies"], &[r#""kind":"crash","start_ms":0,"end_ms":1"#]).files("copies");
     assert!(files.starts_with("f=old n0= ") && files.ends_with(" n99=") && !files.contains('x'), "{files}");
 }
 
 #[test]
 fn a_traced_node_gets_its_signals_and_the_report_names_what_evades_the_disk() {
-    needs_python!();
+    needs_python_and_ptrace!();
     let faults = [r#""kind":"pause","start_ms":0,"end_ms":1"#, r#""kind":"crash","start_ms":1,"end_ms":2"#];
     let outcome = Outcome::of(&["uring", "signals", "outside", "passes"], &faults);
     assert_eq!(outcome.lines("uring", "result"), ["ENOSYS"]);
@@ -105,7 +106,7 @@ fn a_traced_node_gets_its_signals_and_the_report_names_what_evades_the_disk() {
 
 #[test]
 fn a_crash_hits_just_before_or_after_a_sync_or_a_rename() {
-    needs_python!();
+    needs_python_and_ptrace!();
     for (step, last_line, renames) in [
         ("before a sync", "renamed", 0),
         ("after a sync", "renamed", 0),
@@ -126,7 +127,7 @@ fn a_crash_hits_just_before_or_after_a_sync_or_a_rename() {
 
 #[test]
 fn a_disk_fails_fills_up_and_is_slow() {
-    needs_python!();
+    needs_python_and_ptrace!();
     let faults = [
         r#""kind":"failing-disk","start_ms":0,"end_ms":1000"#,
         r#""kind":"full-disk","start_ms":1000,"end_ms":1500"#,
@@ -143,7 +144,7 @@ fn a_disk_fails_fills_up_and_is_slow() {
 
 #[test]
 fn clocks_jump_for_a_node_and_its_children_and_deadlines_move_with_them() {
-    needs_python!();
+    needs_python_and_ptrace!();
     let faults = [
         r#""kind":"clock-drift","start_ms":0,"end_ms":500"#,
         r#""kind":"clock-jump","start_ms":500,"end_ms":500,"amount_ms":3600000"#,

@@ -251,7 +251,7 @@ mod with_machines {
 
     #[test]
     fn only_a_crash_shows_a_missing_sync_and_the_report_names_the_lost_bytes() {
-        needs_python!();
+        needs_python_and_ptrace!();
         let report = |flaw, kind| run(&[("flaw", flaw), ("linearizable", "true")], &[kind]).unwrap().report;
         assert_eq!(report("none", FaultKind::Crash).rule(), None);
         assert_eq!(report("never-syncs", FaultKind::Kill).rule(), None);
@@ -272,7 +272,7 @@ mod with_machines {
 
     #[test]
     fn a_node_may_end_or_stop_serving_when_its_disk_fails() {
-        needs_python!();
+        needs_python_and_ptrace!();
         let mut plan = plan(&[FaultKind::FailingDisk]);
         (plan.faults[0].end_ms, plan.duration_ms) = (1_500, 1_600);
         for (flaw, note) in [("none", "after an error of its disk"), ("stays-failed", "since its disk had failed")] {
@@ -283,7 +283,7 @@ mod with_machines {
 
     #[test]
     fn only_a_minority_is_damaged_and_the_run_goes_on_without_a_node_that_refuses_its_data() {
-        needs_python!();
+        needs_python_and_ptrace!();
         let file = fs::read_to_string(FILE).unwrap().replace("count = 1", "count = 3").replace("100ms", "2s");
         // All three nodes have their own sets, so the history is wrong whatever the faults do.
         let file = file.replace("[client]", "[node.n1]\nenv = { FLAW = 'checks' }\n[client]");
@@ -304,7 +304,7 @@ mod with_machines {
 
     #[test]
     fn a_test_can_allow_fewer_damaged_nodes() {
-        needs_python!();
+        needs_python_and_ptrace!();
         let file = fs::read_to_string(FILE).unwrap().replace("count = 1", "count = 5").replace("100ms", "2s");
         let file = file.replace("[faults]", "[faults]\nmost_damaged = 1");
         let mut plan = plan(&[FaultKind::Corruption]);

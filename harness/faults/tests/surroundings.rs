@@ -1,8 +1,7 @@
 //! The things that tests need from the machine, and ways to run a test without them.
 
 use proofmark_faults::network::{Host, Network};
-use proofmark_test_support::{report_missing, skip};
-use std::io;
+use proofmark_test_support::{allows_namespaces, report_missing, skip};
 use std::process::Command;
 use std::sync::LazyLock;
 use std::{env, thread};
@@ -18,19 +17,25 @@ pub(crate) fn has_python() -> bool {
 
 /// Returns `None` only if another program cannot create namespaces either, or there are no TUN devices.
 pub(crate) fn namespaces(hosts: &[Host]) -> Option<Network> {
-    let explain = |error: &io::Error| {
-        assert!(!succeeds(&["unshare", "-Urn", "sh", "-c", "exec 3<>/dev/net/tun"]), "{error}");
-        skip(&error.to_string());
-    };
-    Network::namespaces(hosts).inspect_err(explain).ok()
+    match Network::namespaces(hosts) {
+        Ok(network) => Some(network),
+        Err(error) => {
+            assert!(!allows_namespaces(), "`unshare` can create namespaces, but we cannot: {error}");
+            skip(&format!("{error}; `unshare` fails too"));
+            None
+        }
+    }
 }
 
 /// Returns whether this process cannot create namespaces. If it can, this runs the test again in one that cannot.
 #[cfg(target_os = "linux")]
 pub(crate) fn lacks_namespaces() -> bool {
+    if let Err(error) = Network::namespaces(&[Host::new("a", 0)]) {
+        assert!(!allows_namespaces(), "`unshare` can create namespaces, but we cannot: {error}");
+        return true;
+    }
     // This limit belongs to the new user namespace.
-    Network::namespaces(&[Host::new("a", 0)]).is_err()
-        || is_after(&["unshare", "-Ur"], "echo 0 > /proc/sys/user/max_user_namespaces")
+    is_after(&["unshare", "-Ur"], "echo 0 > /proc/sys/user/max_user_namespaces")
 }
 
 /// Returns whether a shell has run a script before this test. If not, this runs the test again in that way.

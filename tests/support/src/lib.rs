@@ -4,9 +4,11 @@
 //! starts with `not tested:`. The scripts in `.ci` collect these lines in the file that `PROOFMARK_SKIPPED` names, and
 //! list them at their end.
 
+mod capabilities;
 mod ports;
 mod process;
 
+pub use capabilities::{allows_namespaces, has_ptrace};
 pub use ports::{reserve_address, reserve_ports};
 pub use process::{PATIENCE, Process, wait_for, wait_until};
 
@@ -32,6 +34,13 @@ pub fn skip(reason: &str) {
     if let Some(list) = env::var_os("PROOFMARK_SKIPPED") {
         let written = File::options().append(true).open(list).and_then(|mut file| file.write_all(line.as_bytes()));
         written.expect("PROOFMARK_SKIPPED names a file that can be written");
+    }
+}
+
+/// Reports the cases that the current test runs only with `PROOFMARK_DEEP`, if there are any.
+pub fn leave_to_deep(cases: &[String]) {
+    if !cases.is_empty() {
+        skip(&format!("{}; left to `.ci/deep tests`", cases.join(", ")));
     }
 }
 

@@ -3,7 +3,17 @@
 Each case is a function. It starts with a durable file `f` that contains `old`, and may return a text for the test.
 """
 
-import ctypes, errno, mmap, os, select, signal, socket, subprocess, sys, threading, time
+import ctypes
+import errno
+import mmap
+import os
+import select
+import signal
+import socket
+import subprocess
+import sys
+import threading
+import time
 
 case, directory, shared = sys.argv[1:]
 libc = ctypes.CDLL(None, use_errno=True)
@@ -97,6 +107,19 @@ def mapped() -> None:
     memory[2:] = b"w"
 
 
+def hostile() -> None:
+    """Syncs a mapping, while its file and the thread have a name that is hard to parse in /proc."""
+    name = b"\xff) (\nTgid: 1 "
+    assert libc.prctl(15, name) == 0  # PR_SET_NAME, which new threads inherit
+    os.link("f", name)
+    memory = mmap.mmap(os.open(name, os.O_RDWR), 3)
+    memory[:2] = b"ne"
+    thread = threading.Thread(target=memory.flush)
+    thread.start()
+    thread.join()
+    memory[2:] = b"w"
+
+
 def relinked() -> None:
     memory = mmap.mmap(opened(), 3)
     os.link("f", "g")
@@ -165,7 +188,6 @@ def errors() -> None:
 
 def clocks() -> None:
     """Logs how far the clocks have moved since the start, in hours. It waits until deadlines on both."""
-    hours = lambda now, start: round((now - start) / 3600)
     wall, monotonic, lock, last = time.time(), time.monotonic(), threading.Lock(), None
     lock.acquire()
     timer = libc.timerfd_create(time.CLOCK_MONOTONIC, 0)
@@ -185,6 +207,10 @@ def clocks() -> None:
         if now != last:
             print("hours", *now, flush=True)
         last = now
+
+
+def hours(now: float, start: float) -> int:
+    return round((now - start) / 3600)
 
 
 def announce(result: str) -> None:

@@ -1,6 +1,12 @@
 """A server of one set, and its client. The variable FLAW plants a flaw in one of them."""
 
-import json, os, signal, socket, socketserver, sys, time
+import json
+import os
+import signal
+import socket
+import socketserver
+import sys
+import time
 
 role, address, directory = sys.argv[1:]
 host, port = address.split(":")
@@ -10,7 +16,7 @@ failed: list[int] = []
 
 
 class Handler(socketserver.StreamRequestHandler):
-    def handle(self):
+    def handle(self) -> None:
         for line in self.rfile:
             request = json.loads(line)
             if os.path.exists(os.path.join(directory, "poison")):

@@ -256,6 +256,7 @@ mod another_user {
         let mut sudo = Command::new("sudo");
         let output = sudo.arg("-n").arg(std::env::current_exe().unwrap()).arg("another_user").output().await.unwrap();
         assert!(output.status.success(), "{output:?}");
+        assert!(!String::from_utf8_lossy(&output.stdout).contains("ok. 0 passed"), "{output:?}");
     }
 
     const OTHER: &str = "setpriv --reuid=65534 sh -c 'echo $$ started; exec sleep 100'";
