@@ -4,11 +4,10 @@ set -euo pipefail
 cd "$(dirname "${BASH_SOURCE[0]}")/.."
 export CARGO_TARGET_DIR="$PWD/target"
 
-# The tools that the scripts install for themselves stay in target/.
-readonly tools="$PWD/target/tools"
+# shellcheck source=.ci/tools.sh
+source .ci/tools.sh
+
 readonly page=harness/explore/page raft_registers=examples/faults/known/async-raft
-readonly deny_version=0.20.2 mdbook_version=0.5.2 lychee_version=0.23.0
-PATH="$tools/bin:$PATH"
 
 # The program as the tests build it. `cargo build` would enable other features of dependencies, and compile it all
 # again.
@@ -75,6 +74,18 @@ step() {
 # Reports a check that cannot run here, in the same way as the tests do.
 skip() {
     echo "not tested: $1" | tee -a "$PROOFMARK_SKIPPED"
+}
+
+# Lists the checks that only .ci/deep runs, except those that a test reports itself.
+skip_deep_checks() {
+    skip "openraft 0.10, and 0.9 with other features, are only compiled; \`.ci/deep openraft\` and \`recorders\` test them"
+    skip "the simulator with tokio_unstable; \`.ci/deep simulator\` tests it"
+    skip "each user's project built alone, and its doc tests; \`.ci/deep projects\` runs them"
+    skip "that links miss the mutants that do not name them; \`.ci/deep verify\` checks it"
+    skip "most mutants of the services; \`.ci/deep store\`, \`locks\` and \`shards\` run them"
+    skip "most examples of fault tests are only parsed; \`.ci/deep systems\` and \`known_bugs\` run more of them"
+    skip "the code for macOS; \`.ci/deep macos\` type-checks it"
+    skip "larger bounds, more seeds, unreached code and the installation; the other jobs of .ci/deep check them"
 }
 
 # Prints the time of each step that has passed, the exceeded budgets, and the skipped tests. After a failure, the
@@ -188,6 +199,10 @@ lint_recorders() {
         --features proofmark-sim/trace --all-targets -- -D warnings
     step "clippy of the recorders, with all features" \
         in_workspace recorders clippy --workspace --all-features --all-targets -- -D warnings
+    step "clippy of the simulator without hooks" \
+        in_workspace recorders clippy -p proofmark-sim --no-default-features --features axum,tonic -- -D warnings
+    RUSTDOCFLAGS="-D warnings" step "documentation of the recorders" \
+        in_workspace recorders doc --workspace --all-features --no-deps --lib --examples
 }
 
 # The server for the fault tests of async-raft. Only .ci/deep builds and runs it.
@@ -202,26 +217,19 @@ benches() {
     step "tests of the benchmark runner" in_workspace benches test -p proofmark-bench-runner
 }
 
-# Uses a tool if it is installed, else conda-forge's if micromamba is there, or else builds that version of its crate.
-# Unoptimised it builds in a third of the time and runs in seconds.
-install_tool() {
-    local name=$1 version=$2
-    if command -v "$name" >/dev/null; then
-        return
-    fi
-    # `create` would remove the other tools.
-    local verb=create
-    [ ! -d "$tools/conda-meta" ] || verb=install
-    if command -v micromamba >/dev/null && micromamba "$verb" -y -q -p "$tools" -c conda-forge "$name"; then
-        return
-    fi
-    CARGO_TARGET_DIR="$PWD/target/tools-build" \
-        cargo install "$name" --locked --version "$version" --debug --root "$tools"
-    rm -rf target/tools-build
+# Frozen files cannot be mended, so they are left out.
+ruff_check() {
+    git ls-files -z --cached --others --exclude-standard -- '*.py' ':!tests/released/*/*' |
+        xargs -0 ruff check --no-cache --config .ci/ruff.toml
+}
+
+lint_python() {
+    step "install ruff" install_tool ruff
+    step "Python" ruff_check
 }
 
 install_deny() {
-    cargo deny --version >/dev/null 2>&1 || install_tool cargo-deny "$deny_version"
+    install_tool cargo-deny
 }
 
 # Checks links and their anchors twice, because mdBook and GitHub resolve them differently: in the book, and in all
@@ -250,26 +258,29 @@ manual_paths() {
 }
 
 manual() {
-    step "install mdBook" install_tool mdbook "$mdbook_version"
-    step "install lychee" install_tool lychee "$lychee_version"
+    step "install mdBook" install_tool mdbook
+    step "install lychee" install_tool lychee
     step "the manual" mdbook build docs
     step "links" links
     step "paths in the manual" manual_paths
 }
 
 # Checks dependencies by `deny.toml`. Licences, bans and sources need nothing but the registry. Advisories need a
-# database that is fetched by git: where it cannot be reached, that is said and the rest stands.
+# database, and are skipped only if git cannot reach it either.
 deny() {
-    local manifest
+    local manifest failure url=https://github.com/RustSec/advisory-db
     local -a databases=(licenses bans sources)
-    if timeout --foreground 120 cargo deny fetch db >/dev/null 2>&1; then
+    if failure=$(timeout --foreground 120 cargo-deny fetch db 2>&1); then
         databases+=(advisories)
+    elif GIT_TERMINAL_PROMPT=0 timeout --foreground 30 git ls-remote "$url" HEAD >/dev/null; then
+        printf '%s\n' "$failure" "error: git reaches $url, but cargo-deny has failed or timed out" >&2
+        return 1
     else
-        skip "advisories of dependencies: their database cannot be fetched from here"
+        skip "advisories of dependencies: git cannot reach $url"
     fi
     for manifest in Cargo.toml benches/Cargo.toml recorders/Cargo.toml; do
-        cargo deny --manifest-path "$manifest" --workspace --log-level error check "${databases[@]}"
+        cargo-deny --manifest-path "$manifest" --workspace --log-level error check "${databases[@]}"
     done
     # This one uses old libraries on purpose, and nothing that we ship links it. So advisories do not count.
-    cargo deny --manifest-path "$raft_registers/Cargo.toml" --log-level error check licenses bans sources
+    cargo-deny --manifest-path "$raft_registers/Cargo.toml" --log-level error check licenses bans sources
 }

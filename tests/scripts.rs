@@ -127,3 +127,63 @@ fn the_action_fails_if_the_program_writes_no_results() {
         assert_eq!(output.unwrap().status.code(), Some(code), "{cargo}");
     }
 }
+
+/// Steps of the scripts, with mocks in place of the programs that would use the network.
+#[cfg(target_os = "linux")]
+mod steps {
+    use super::{Command, Path, fs};
+
+    #[test]
+    fn advisories_are_skipped_only_if_git_cannot_reach_them_either() {
+        let deny = |fetch: &str, git: &str| {
+            run(&format!(r#"mock cargo-deny 'echo "$*"; [ "$1" != fetch ] || {fetch}'; mock git {git}; deny"#))
+        };
+        let online = deny("true", "false").unwrap();
+        assert!(online.contains("sources advisories") && !online.contains("not tested"), "{online}");
+        let offline = deny("false", "false").unwrap();
+        assert!(offline.contains("not tested: advisories") && offline.contains("check licenses"), "{offline}");
+        assert!(deny("false", "true").unwrap_err().contains("cargo-deny has failed"));
+    }
+
+    #[test]
+    fn only_the_pinned_version_of_a_tool_is_used() {
+        let install = |present: &str, delivered: &str| {
+            run(&format!(
+                r#"pinned=${{tool_versions[mdbook]}}
+                mock mdbook "echo mdbook v{present}"
+                from_conda() {{ echo installed; mock mdbook "echo mdbook v{delivered}"; }}
+                install_tool mdbook"#
+            ))
+        };
+        assert_eq!(install("$pinned", "$2").unwrap(), "");
+        assert_eq!(install("${pinned}1", "$2").unwrap(), "installed\n");
+        assert!(install("0.0.1", "0.0.2").unwrap_err().contains("could not be installed"));
+    }
+
+    /// Runs commands after a copy of `steps.sh`. Returns their standard output, or their standard error if they fail.
+    fn run(commands: &str) -> Result<String, String> {
+        let root = tempfile::tempdir().unwrap();
+        fs::create_dir(root.path().join(".ci")).unwrap();
+        for file in [".ci/steps.sh", ".ci/tools.sh"] {
+            fs::copy(Path::new(env!("CARGO_MANIFEST_DIR")).join(file), root.path().join(file)).unwrap();
+        }
+
+        let script = format!(
+            r#"source .ci/steps.sh
+            mkdir -p "$tools/bin"
+            mock() {{ printf '#!/bin/sh\n%s\n' "$2" >"$tools/bin/$1"; chmod +x "$tools/bin/$1"; }}
+            {commands}"#
+        );
+        let output = Command::new("bash")
+            .args(["-c", &script])
+            .env("PROOFMARK_PUBLIC_DATA", "")
+            .current_dir(&root)
+            .output()
+            .unwrap();
+        if output.status.success() {
+            Ok(String::from_utf8(output.stdout).unwrap())
+        } else {
+            Err(String::from_utf8(output.stderr).unwrap())
+        }
+    }
+}

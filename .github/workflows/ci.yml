@@ -37,9 +37,8 @@ jobs:
             target/**/debug/deps/lib*
             target/**/debug/deps/*.d
             !target/**/debug/deps/libproofmark*
-          # The scripts use any version of a tool that they find, so a change to them starts with an empty cache.
-          key: ci-${{ matrix.job }}-${{ runner.os }}-${{ hashFiles('rust-toolchain.toml', '.ci/steps.sh', '.ci/lint-workflows') }}-${{ hashFiles('**/Cargo.lock', 'Cargo.toml') }}
-          restore-keys: ci-${{ matrix.job }}-${{ runner.os }}-${{ hashFiles('rust-toolchain.toml', '.ci/steps.sh', '.ci/lint-workflows') }}-
+          key: ci-${{ matrix.job }}-${{ runner.os }}-${{ hashFiles('rust-toolchain.toml', '.ci/tools.sh') }}-${{ hashFiles('**/Cargo.lock', 'Cargo.toml') }}
+          restore-keys: ci-${{ matrix.job }}-${{ runner.os }}-${{ hashFiles('rust-toolchain.toml', '.ci/tools.sh') }}-
       # Ubuntu denies user namespaces to most programs, and the fault tests need them for partitions.
       - run: sudo sysctl -w kernel.apparmor_restrict_unprivileged_userns=0
       - run: .ci/run "$JOB"

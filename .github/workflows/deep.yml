@@ -41,6 +41,7 @@ jobs:
           - simulated_services
           - unreached
           - install
+          - macos
           - bounds consensus voting single-decree-paxos replicated-log register
           - bounds paxos
           - bounds multi-paxos
