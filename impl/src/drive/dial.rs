@@ -84,7 +84,7 @@ const MAX_ATTEMPTS: usize = 3;
 mod tests {
     use super::*;
     use std::sync::Arc;
-    use tokio::net::{TcpListener, TcpSocket};
+    use tokio::net::TcpSocket;
 
     async fn race_on_loopback(addresses: Vec<SocketAddr>) -> io::Result<TcpStream> {
         let race = race(addresses, |address| Box::pin(TcpStream::connect(address)));
@@ -120,7 +120,7 @@ mod tests {
             queued.push(stream.unwrap());
             assert!(queued.len() < 100, "the backlog does not fill");
         }
-        let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
+        let listener = tokio::net::TcpListener::bind("127.0.0.1:0").await.unwrap();
         let open = listener.local_addr().unwrap();
         assert_eq!(race_on_loopback(vec![silent, refusing, open]).await.unwrap().peer_addr().unwrap(), open);
     }
