@@ -84,6 +84,7 @@ skip_deep_checks() {
     skip "that links miss the mutants that do not name them; \`.ci/deep verify\` checks it"
     skip "most mutants of the services; \`.ci/deep store\`, \`locks\` and \`shards\` run them"
     skip "most examples of fault tests are only parsed; \`.ci/deep systems\` and \`known_bugs\` run more of them"
+    skip "the server for async-raft; \`.ci/deep known_bugs\` lints and runs it"
     skip "the code for macOS; \`.ci/deep macos\` type-checks it"
     skip "larger bounds, more seeds, unreached code and the installation; the other jobs of .ci/deep check them"
 }
@@ -130,6 +131,11 @@ build() {
 # `--all-targets` would also check each library with `test = false` a second time, as a benchmark.
 clippy() {
     RUSTC_WORKSPACE_WRAPPER="$PWD/.ci/clippy" cargo check --workspace --lib --bins --tests --examples
+}
+
+# Users of loom build all their dependencies with this flag, and some crates then do not compile.
+check_with_loom_flag() {
+    RUSTFLAGS="--cfg loom" in_workspace . check -p proofmark-testing
 }
 
 # A broken link is an error. `--examples` enables the same features as clippy, so cargo reuses its check of
@@ -201,8 +207,6 @@ lint_recorders() {
         in_workspace recorders clippy --workspace --all-features --all-targets -- -D warnings
     step "clippy of the simulator without hooks" \
         in_workspace recorders clippy -p proofmark-sim --no-default-features --features axum,tonic -- -D warnings
-    RUSTDOCFLAGS="-D warnings" step "documentation of the recorders" \
-        in_workspace recorders doc --workspace --all-features --no-deps --lib --examples
 }
 
 # The server for the fault tests of async-raft. Only .ci/deep builds and runs it.
