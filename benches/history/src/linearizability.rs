@@ -5,6 +5,8 @@
 use crate::timed;
 use fastrand::Rng;
 use porcupine_rs::CheckResult as PeerResult;
+use procfs_core::FromRead as _;
+use procfs_core::process::Status;
 use proofmark_history::objects::{Model, Options, check};
 use proofmark_history::{HistoryBuilder, Limits, Operation, Outcome, Place, RecordedHistory, Validity, Value};
 use proofmark_measurement::{Measurement, Skipped, json};
@@ -75,13 +77,11 @@ fn memory() {
         let history = Workload { fault, ..Workload::of(Model::Register) }.record(1);
         let is_valid = decide(&history, Model::Register, &Options::default()) == Validity::Valid;
         assert_eq!(is_valid, fault == Fault::None);
-        let status = std::fs::read_to_string("/proc/self/status").unwrap_or_default();
-        let peak = status.lines().find_map(|line| line.strip_prefix("VmHWM:")?.strip_suffix("kB"));
-        let Some(kibibytes) = peak.and_then(|peak| peak.trim().parse::<u32>().ok()) else {
+        let Ok(Status { vmhwm: Some(kibibytes), .. }) = Status::from_file("/proc/self/status") else {
             return Skipped::new(BENCH, "the peak of memory is measured only on Linux").print();
         };
         let operations = u32::try_from(history.operations().len()).expect("there are a million");
-        let bytes = f64::from(kibibytes) * 1024.0 / f64::from(operations);
+        let bytes = kibibytes as f64 * 1024.0 / f64::from(operations);
         let params = json!({"case": case, "operations": operations});
         Measurement::of(BENCH, "proofmark", params, "bytes/operation", vec![bytes]).print();
     }

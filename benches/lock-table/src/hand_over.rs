@@ -8,6 +8,8 @@ use crate::tables::{Blocking, ours};
 use crossbeam_utils::Backoff;
 use hdrhistogram::Histogram;
 use lockable::LockPool;
+use procfs_core::FromRead as _;
+use procfs_core::process::Stat;
 use std::fs;
 use std::path::{Path, PathBuf};
 use std::sync::OnceLock;
@@ -161,9 +163,9 @@ fn state_of_this_thread() -> Option<PathBuf> {
     Some(Path::new("/proc").join(thread).join("stat"))
 }
 
-/// Whether a thread runs or could run: the letter after its name, which is in brackets, is not S.
+/// Returns whether a thread runs or could run.
 fn is_awake(state: &Path) -> bool {
-    fs::read_to_string(state).is_ok_and(|text| text.rsplit(')').next().is_some_and(|rest| !rest.starts_with(" S")))
+    Stat::from_file(state).is_ok_and(|stat| stat.state != 'S')
 }
 
 /// In nanoseconds.
