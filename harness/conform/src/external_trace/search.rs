@@ -24,6 +24,7 @@ use proofmark_check::AnyModel;
 use proofmark_check::distinct::Distinct;
 use proofmark_vocabulary::{Model, Value};
 use std::collections::BTreeSet;
+use tally::Tally;
 use window::{Stop, Thoroughness};
 
 /// An event at its turn.
@@ -44,6 +45,8 @@ pub(super) struct Attempt<'a> {
     search: Search<'a>,
     /// Number of events that are explained.
     explained: usize,
+    /// The steps of the behaviour that explains them.
+    tally: Tally,
     failure: Option<Failure>,
 }
 
@@ -75,7 +78,7 @@ impl<'a> Attempt<'a> {
         }
 
         // The search assumes a step before it tries another explanation of an earlier event, which may need none.
-        if best.has_succeeded() && !best.search.tally().assumed.is_empty() {
+        if best.has_succeeded() && !best.tally.assumed.is_empty() {
             let strict = Self::pass(Search::new(model, &Hidden::None, limit, Thoroughness::Nothing), limit, steps())?;
             if strict.has_succeeded() {
                 return Ok(strict);
@@ -86,6 +89,7 @@ impl<'a> Attempt<'a> {
 
     fn pass(mut search: Search<'a>, limit: usize, steps: Steps<'_>) -> Result<Self, FileError> {
         let mut explained = 0;
+        let mut failure = None;
         for step in steps {
             let Step { place, event, doubt, is_last } = step?;
             let stop = if is_last { Err(search.give_up_at(event)) } else { search.advance(event) };
@@ -104,10 +108,11 @@ impl<'a> Attempt<'a> {
             };
             let verdict = if undecided.is_some() { ConformVerdict::Incomplete } else { ConformVerdict::Diverged };
             let why = undecided.unwrap_or_else(|| nearest.explanation());
-            let failure = Failure { place, verdict, why, is_truncated: stop != Stop::NoBehaviour };
-            return Ok(Self { search, explained, failure: Some(failure) });
+            failure = Some(Failure { place, verdict, why, is_truncated: stop != Stop::NoBehaviour });
+            break;
         }
-        Ok(Self { search, explained, failure: None })
+        let tally = search.tally();
+        Ok(Self { search, explained, tally, failure })
     }
 
     /// Returns whether all events are explained.
@@ -140,7 +145,7 @@ impl<'a> Attempt<'a> {
         nodes: &[Value],
         recorded: &BTreeSet<String>,
     ) -> TraceResult {
-        let Self { search, explained, failure } = self;
+        let Self { search, explained, tally, failure } = self;
         let mut found = Conformance::new(name, Link::L2, 1, events as u64);
         if let (Some(failure), Some(event)) = (&failure, search.latest_event()) {
             found.verdict = failure.verdict;
@@ -154,7 +159,6 @@ impl<'a> Attempt<'a> {
                 ..FoundDivergence::default()
             });
         }
-        let tally = search.tally();
         found.witnessed = tally.witnessed;
         if found.verdict == ConformVerdict::Ok && found.witnessed.is_empty() && tally.assumed.is_empty() {
             found.verdict = ConformVerdict::Vacuous;
