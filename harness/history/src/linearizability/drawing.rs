@@ -1,6 +1,6 @@
 //! Describes a history and its verdict as a timeline, with a lane for each client and a bar for each operation.
 
-use super::{History, Linearizability, Obstacle};
+use super::{Answer, History, Linearizability, Obstacle, Operation};
 use crate::Outcome;
 use crate::timeline::{Axis, Moment, Span, Style, Timeline, shortened};
 use std::collections::BTreeMap;
@@ -33,6 +33,11 @@ impl Drawing {
     /// Draws a history, with the `Debug` text of operations and responses. A picture of thousands of operations is
     /// unreadable, so [minimise](super::minimise) a violation first.
     pub fn of<O: Debug, R: Debug>(history: &History<O, R>, judged: &Linearizability) -> Self {
+        let operations = history.operations.iter().map(as_text).collect();
+        Self::of_texts(&History { operations, events: history.events }, judged)
+    }
+
+    fn of_texts(history: &History<String, String>, judged: &Linearizability) -> Self {
         let title = match judged {
             Linearizability::Linearizable(_) => "Linearizable: this order explains every response",
             Linearizability::NotLinearizable { .. } => "Not linearizable: no order explains every response",
@@ -60,10 +65,10 @@ impl Drawing {
             let role = roles[index];
             let client = operation.client.map_or_else(String::new, |client| format!("client {client}"));
             let number = if let Role::Ordered(place) = role { format!("{place}. ") } else { String::new() };
-            let input = format!("{:?}", operation.input);
-            let response = operation.response().map_or_else(|| "no response".to_owned(), |it| format!("{it:?}"));
+            let input = &operation.input;
+            let response = operation.response().map_or("no response", String::as_str);
             let in_full = format!("{input} → {response}");
-            let in_short = format!("{} → {}", shortened(&input, LONGEST), shortened(&response, LONGEST));
+            let in_short = format!("{} → {}", shortened(input, LONGEST), shortened(response, LONGEST));
             let tooltip = format!("{client}{}{in_full}; {}", if client.is_empty() { "" } else { ": " }, role.meaning());
             if in_short != in_full {
                 timeline.key.push((role.style(), tooltip.clone()));
@@ -107,6 +112,12 @@ impl Role {
             Self::Unordered => "not in the order".to_owned(),
         }
     }
+}
+
+fn as_text<O: Debug, R: Debug>(operation: &Operation<O, R>) -> Operation<String, String> {
+    let Operation { client, input, invoked, answer } = operation;
+    let answer = answer.as_ref().map(|Answer { response, at }| Answer { response: format!("{response:?}"), at: *at });
+    Operation { client: *client, input: format!("{input:?}"), invoked: *invoked, answer }
 }
 
 fn roles(operations: usize, judged: &Linearizability) -> Vec<Role> {
