@@ -40,15 +40,8 @@ pub fn judge<L: ReplicatedLog<u8>>(
     for step in run.steps() {
         let node = step.event.node();
         match &step.event {
-            Event::Request(_, Request::Propose(commands)) => seen.requested.extend(commands),
-            Event::Request(_, Request::Read(reads)) => {
-                let committed = seen.last();
-                for &read in reads {
-                    if seen.asked.insert((node, read)) {
-                        seen.servers[node.index()].reads.push((read, committed));
-                    }
-                }
-            }
+            Event::Request(_, Request::Propose(commands)) => seen.propose(commands),
+            Event::Request(_, Request::Read(reads)) => seen.ask(node, reads),
             Event::Restart(_) => seen.servers[node.index()] = Application::default(),
             _ => {}
         }
@@ -72,16 +65,7 @@ pub fn judge<L: ReplicatedLog<u8>>(
             format!("after {} s without faults: {}", FAULT_FREE_PERIOD.as_secs(), states.join("; ")),
         ));
     }
-    if let Some((node, (read, _))) =
-        (0..).zip(&seen.servers).find_map(|(node, server)| Some((node, server.reads.first()?)))
-    {
-        return Err((READS_END, format!("server {node} has no answer to read {read}")));
-    }
-    let last = seen.last();
-    if seen.restored > last {
-        return Err((RESTORES, format!("a snapshot replaces entry {}, and only {last} are committed", seen.restored)));
-    }
-    Ok(())
+    seen.finish()
 }
 
 /// The reports to all applications so far.
@@ -130,6 +114,36 @@ impl Seen {
     /// Returns the index of the last entry that any server has reported.
     fn last(&self) -> u64 {
         self.committed.last_key_value().map_or(0, |(&index, _)| index)
+    }
+
+    fn propose(&mut self, commands: &[u8]) {
+        self.requested.extend(commands);
+    }
+
+    fn ask(&mut self, node: NodeId, reads: &[u64]) {
+        let committed = self.last();
+        for &read in reads {
+            if self.asked.insert((node, read)) {
+                self.servers[node.index()].reads.push((read, committed));
+            }
+        }
+    }
+
+    /// Checks the properties of the end of a run.
+    fn finish(self) -> Result<(), (&'static str, String)> {
+        if let Some((node, (read, _))) =
+            (0..).zip(&self.servers).find_map(|(node, server)| Some((node, server.reads.first()?)))
+        {
+            return Err((READS_END, format!("server {node} has no answer to read {read}")));
+        }
+        let last = self.last();
+        if self.restored > last {
+            return Err((
+                RESTORES,
+                format!("a snapshot replaces entry {}, and only {last} are committed", self.restored),
+            ));
+        }
+        Ok(())
     }
 
     fn restore(&mut self, node: NodeId, index: u64, found: &[u8]) -> Result<(), (&'static str, String)> {
