@@ -2,6 +2,7 @@
 
 use crate::explain::{Call, Step, TakenStep, explain, moments};
 use crate::trace::{AllowedState, Difference};
+use proofmark_check::internal::compact;
 use proofmark_vocabulary::{Describe, Scene, Value};
 use std::collections::BTreeMap;
 use std::hash::Hash;
@@ -188,7 +189,7 @@ fn aligned_instance(
     let field = if recorded.responds { ANSWER } else { CALL };
     AlignedInstance {
         instance: 0,
-        code: BTreeMap::from([(field.to_owned(), recorded.says.clone())]),
+        code: compact::collect([(field.to_owned(), recorded.says.clone())]),
         actions,
         model,
         allowed,

@@ -1,5 +1,6 @@
 //! Counts by name, such as the steps of each kind of action.
 
+use proofmark_check::internal::compact;
 use std::collections::BTreeMap;
 
 /// Number of occurrences of each name.
@@ -9,7 +10,7 @@ pub(crate) struct Counts(pub(crate) BTreeMap<&'static str, u64>);
 impl Counts {
     /// Returns a count of zero for each kind, so that those that never occur are listed too.
     pub(crate) fn of_kinds(kinds: &[&'static str]) -> Self {
-        Self(kinds.iter().map(|&kind| (kind, 0)).collect())
+        Self(compact::collect(kinds.iter().map(|&kind| (kind, 0))))
     }
 
     /// Counts each of the names once more.

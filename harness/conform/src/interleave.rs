@@ -23,6 +23,7 @@ pub use runner::{CaseResult, CaseResults, HistoryError, RecordedHistory, Runner}
 
 use crate::alignment::AlignedRun;
 use foldhash::quality::FixedState;
+use proofmark_check::internal::compact;
 use proofmark_vocabulary::Profile;
 use std::collections::{BTreeSet, HashSet};
 use std::hash::{BuildHasher, Hash};
@@ -154,7 +155,7 @@ impl Explorer {
 pub fn cases(interleavings: &dyn Interleavings, profile: Profile, mutant: Option<&str>) -> Vec<Case> {
     let mut cases: Vec<_> = interleavings.cases().into_iter().filter(|case| case.profile <= profile).collect();
     let first = mutant.map_or(&[][..], |mutant| interleavings.first(mutant));
-    cases.sort_by_key(|case| first.iter().position(|name| *name == case.name).unwrap_or(first.len()));
+    compact::sort_by_key(&mut cases, |case| first.iter().position(|name| *name == case.name).unwrap_or(first.len()));
     cases
 }
 

@@ -19,6 +19,7 @@ pub use proofmark_vocabulary::Link;
 pub use runs::links_of;
 pub(crate) use runs::options;
 pub use runs::{LinkResult, Links, Plan};
+pub(crate) use seeds::in_order;
 pub use seeds::judge_seeds;
 pub(crate) use shrink::shrink_events;
 pub(crate) use tally::{Seeds, Shrunk, Tally};

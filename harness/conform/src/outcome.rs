@@ -5,6 +5,7 @@ use crate::history::Drawing;
 use crate::interleave::{self, CaseResult};
 use crate::links::Link;
 use crate::sim::{Fault, FaultCounts};
+use proofmark_check::internal::compact;
 use proofmark_check::text::count;
 use proofmark_check::verdict::{JudgedProperty, Judgement, PropertyVerdict, Verdict};
 use serde::{Serialize, Serializer};
@@ -111,7 +112,7 @@ impl Conformance {
 
     /// Records how often each of the faults that the system can have has fired.
     pub(crate) fn count_faults(&mut self, faults: &[Fault], fired: &FaultCounts) {
-        self.fired = faults.iter().map(|&fault| (fault, fired.of(fault))).collect();
+        self.fired = compact::collect(faults.iter().map(|&fault| (fault, fired.of(fault))));
     }
 
     /// Records how often each kind of action has explained a step and, if `expects_all`, which has not.

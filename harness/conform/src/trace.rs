@@ -25,6 +25,7 @@ pub use validate::{AllowedState, Difference, ExplainedEvent, TraceCoverage, Trac
 use crate::cluster::{Envelope, Event, Member};
 use crate::mapping::{Field, Mapping, MessageOf, SpecState, initial};
 use proofmark_check::counterexample_file::hex;
+use proofmark_check::internal::compact;
 use proofmark_core::{Core, NodeId};
 use proofmark_vocabulary::{Constants, Describe, Value};
 use serde::{Deserialize, Serialize};
@@ -50,7 +51,7 @@ pub struct Header {
 
 impl Header {
     pub(crate) fn new(version: u32, system: &str, constants: &Constants) -> Self {
-        let constants = constants.iter().map(|(name, value)| (name.to_owned(), value.clone())).collect();
+        let constants = compact::collect(constants.iter().map(|(name, value)| (name.to_owned(), value.clone())));
         Self { trace: version, system: system.to_owned(), constants }
     }
 }
@@ -158,7 +159,7 @@ impl<'a, M: Mapping> Recorder<'a, M> {
 
 /// Returns the values of some fields of a state, by name.
 fn values_of(fields: &[Field], state: &Value) -> BTreeMap<String, Value> {
-    fields.iter().filter_map(|field| Some((field.name(), field.of(state)?))).collect()
+    compact::collect(fields.iter().filter_map(|field| Some((field.name(), field.of(state)?))))
 }
 
 /// Returns the instances that an event and its outgoing messages refer to.
@@ -177,20 +178,27 @@ fn named<M: Mapping>(
 
 /// The whole text of a trace.
 pub fn write<C: Core, I: Serialize>(header: &Header, lines: &[Line<C, I>]) -> String {
-    // `collect` would compile a sort for each system.
-    let mut nodes = BTreeMap::new();
-    nodes.extend(lines.iter().map(|line| (line.node, line.seq + 1)));
+    let nodes = compact::collect(lines.iter().map(|line| (line.node, line.seq + 1)));
     write_lines(header, lines, nodes)
 }
 
 /// The whole text of a trace. `nodes` says how many events each node has recorded.
 pub(crate) fn write_lines(header: &Header, lines: &[impl Serialize], nodes: BTreeMap<NodeId, u64>) -> String {
+    join_lines(header, &mut lines.iter().map(serde_json::to_string), nodes)
+}
+
+/// Puts the serialised lines between the header and the footer.
+fn join_lines(
+    header: &Header,
+    lines: &mut dyn Iterator<Item = serde_json::Result<String>>,
+    nodes: BTreeMap<NodeId, u64>,
+) -> String {
     // The reader refuses such a line and shows it.
     let unwritable = |error| serde_json::json!({ "error": format!("not writable as JSON: {error}") }).to_string();
     let json = |line: serde_json::Result<String>| line.unwrap_or_else(unwritable) + "\n";
     let mut text = json(serde_json::to_string(header));
     for line in lines {
-        text += &json(serde_json::to_string(line));
+        text += &json(line);
     }
     let footer = footer(&text, nodes);
     text + &footer + "\n"

@@ -1,6 +1,7 @@
 //! The trace format that any program can write.
 
 use super::{FileError, Format, GeneralFormat, Input, Line, Place, Source, Stream, in_causal_order};
+use proofmark_check::internal::compact;
 use proofmark_vocabulary::Value;
 use serde::{Deserialize, Serialize};
 use std::collections::{BTreeMap, BTreeSet};
@@ -91,8 +92,8 @@ const LAST_HEADER_LINE: usize = 10_000;
 
 /// Puts events in an order in which messages are sent before they are received.
 pub fn ordered(events: Vec<Placed>) -> Vec<Placed> {
-    let nodes: BTreeSet<_> = events.iter().map(|(_, event)| event.node.clone()).collect();
-    let numbers: BTreeMap<_, _> = nodes.into_iter().zip(0..).collect();
+    let nodes: BTreeSet<_> = compact::collect(events.iter().map(|(_, event)| event.node.clone()));
+    let numbers: BTreeMap<_, _> = compact::collect(nodes.into_iter().zip(0..));
     in_causal_order(
         events,
         |(_, event)| numbers[&event.node],

@@ -8,6 +8,7 @@ use super::follow::variable;
 use super::line::{Format, Line, json_object, parse_line, wrong_field};
 use super::recorded::{Recorded, parse, value_of, variant_name};
 use crate::action_name::variant_of;
+use proofmark_check::internal::compact;
 use proofmark_input::excerpt::Wrong;
 use proofmark_input::names::is_misspelling;
 use proofmark_vocabulary::Value;
@@ -105,7 +106,7 @@ impl GeneralFormat {
         Ok(Line::Event(Event {
             node,
             action: action.map(|action| self.action_text(line, action)).transpose()?,
-            state: state.into_iter().flatten().map(|(path, Recorded(value))| (path, value)).collect(),
+            state: compact::collect(state.into_iter().flatten().map(|(path, Recorded(value))| (path, value))),
             received: received.map(|Recorded(message)| message),
             sent: sent.into_iter().flatten().map(|Recorded(message)| message).collect(),
         }))

@@ -4,6 +4,7 @@ use super::event::{Event, in_words};
 use super::search::{Failure, Observation, Search, initial_value, value};
 use crate::alignment::{AlignedEvent, AlignedInstance, AlignedRun, AlignmentVerdict};
 use crate::outcome::ConformVerdict;
+use proofmark_check::internal::compact;
 use proofmark_vocabulary::{Describe, Scene, Value};
 use std::collections::BTreeMap;
 
@@ -13,7 +14,7 @@ const MOST_SHOWN: usize = 400;
 /// Returns the latest events, each beside a step of the model.
 pub(super) fn beside(search: &Search<'_>, nodes: &[Value], failure: Option<&Failure>) -> AlignedRun {
     let model = search.model();
-    let mut scenes = Scenes { numbers: nodes.iter().cloned().zip(0..).collect(), sent: Vec::new() };
+    let mut scenes = Scenes { numbers: compact::collect(nodes.iter().cloned().zip(0..)), sent: Vec::new() };
     let mut show = |event: &dyn Observation, actions, model, allowed| {
         let of_model = AlignedInstance { instance: 0, code: event.event().state.clone(), actions, model, allowed };
         AlignedEvent { event: event.to_string(), scene: scenes.of(event.event()), instances: vec![of_model] }

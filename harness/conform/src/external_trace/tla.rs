@@ -18,6 +18,7 @@ use crate::action_name::kind_of;
 use crate::trace::Difference;
 use format::{STUTTERING, TlaFormat, TlaLine};
 use matching::{Matcher, Numbering, numbered_name};
+use proofmark_check::internal::compact;
 use proofmark_check::state_text::structured;
 use proofmark_check::{AnyAction, AnyModel};
 use proofmark_vocabulary::{Describe, Value};
@@ -243,7 +244,7 @@ impl Observation for TlaStep {
     fn select(&self, actions: &mut Vec<AnyAction>) {
         actions.retain(|action| self.has_arguments_of(action));
         let updates = self.line.updates.iter().flat_map(|(_, updates)| updates);
-        let recorded: BTreeSet<_> = updates.flat_map(|update| update.path.iter().chain(&update.args)).collect();
+        let recorded: BTreeSet<_> = compact::collect(updates.flat_map(|update| update.path.iter().chain(&update.args)));
         if !recorded.is_empty() {
             actions.sort_by_cached_key(|action| {
                 let text = format!("{action:?}");

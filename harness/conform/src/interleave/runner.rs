@@ -2,11 +2,11 @@
 
 use super::child::{ChildReport, End};
 use super::{ASSERTIONS, Case, Explorer, HISTORIES, HistorySelector, NO_ABORT, NO_DEADLOCK};
+use crate::links::in_order;
 use crate::outcome::ConformVerdict;
 use proofmark_check::memory;
 use proofmark_check::text::plural;
 use proofmark_check::{Progress, Watch};
-use rayon::prelude::*;
 use serde::Serialize;
 use std::collections::BTreeSet;
 use std::io::{self, Read};
@@ -158,7 +158,7 @@ impl Runner {
         };
         // A case before the first that finds something is always run, so that it is the first on every machine.
         let first = AtomicUsize::new(usize::MAX);
-        let run = |(at, case): (usize, &Case)| {
+        let run = &|at: usize, case: &Case| {
             if at > first.load(Ordering::Relaxed) || watch.interrupted() {
                 return None;
             }
@@ -170,20 +170,33 @@ impl Runner {
             {
                 first.fetch_min(at, Ordering::Relaxed);
             }
-            result.transpose().map(|result| (at, result))
+            result.transpose()
         };
-        let is_stress = |(_, case): &(usize, &Case)| matches!(case.explorer, Explorer::Stress { .. });
-        // Taken in order, by whoever is free.
-        let mut results: Vec<_> =
-            cases.iter().enumerate().filter(|case| !is_stress(case)).par_bridge().filter_map(run).collect();
-        results.extend(cases.iter().enumerate().filter(is_stress).filter_map(run));
-        results.sort_by_key(|(at, _)| *at);
-        let last = first.into_inner();
+
+        // Cases with real threads run last, one at a time.
+        let mut results: Vec<_> = cases.iter().map(|_| None).collect();
+        let mut parallel = Vec::new();
+        let mut serial = Vec::new();
+        for (at, (case, result)) in cases.iter().zip(&mut results).enumerate() {
+            let job: Box<dyn FnOnce() + Send> = Box::new(move || *result = run(at, case));
+            if matches!(case.explorer, Explorer::Stress { .. }) {
+                serial.push(job);
+            } else {
+                parallel.push(job);
+            }
+        }
+        in_order(parallel);
+        for job in serial {
+            job();
+        }
+
+        results.truncate(first.into_inner().saturating_add(1));
         let mut found = CaseResults::default();
-        for (at, result) in results.into_iter().filter(|(at, _)| *at <= last) {
+        for (case, result) in cases.iter().zip(results) {
+            let Some(result) = result else { continue };
             let (result, called) = result?;
             // Real threads are no evidence that the code is sound.
-            if !matches!(cases[at].explorer, Explorer::Stress { .. }) {
+            if !matches!(case.explorer, Explorer::Stress { .. }) {
                 found.called.extend(called);
             }
             found.results.push(result);

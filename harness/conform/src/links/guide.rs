@@ -7,6 +7,7 @@ use super::{Link, Links, Plan};
 use crate::sim::{Course, Fork, SimRng};
 use foldhash::fast::{FixedState, FoldHasher};
 use proofmark_check::Watch;
+use proofmark_check::internal::compact;
 use proofmark_input::names::InputError;
 use std::collections::BTreeMap;
 use std::hash::{BuildHasher, Hash, Hasher};
@@ -71,7 +72,7 @@ impl Guide {
     pub(super) fn learn(&mut self, course: &Course, features: &Features) {
         let replayed = course.forks.last().map_or(0, |fork| fork.events);
         // An event has one feature, so this order is total.
-        let in_order: BTreeMap<_, _> = features.iter().map(|(&feature, &events)| (events, feature)).collect();
+        let in_order: BTreeMap<_, _> = compact::collect(features.iter().map(|(&feature, &events)| (events, feature)));
         for (&events, &feature) in in_order.range(replayed + 1..) {
             let place = *self.places.entry(feature).or_insert(self.kept.len());
             match self.kept.get_mut(place) {

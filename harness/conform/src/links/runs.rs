@@ -468,7 +468,7 @@ fn add_failures(judged: &mut Tally, faults: Vec<Failure>) {
                 FoundDivergence { property, evidence, event, explanation: Some(why), ..FoundDivergence::default() };
             judged.divergences.insert(link, found);
         } else {
-            judged.incomplete.insert(link);
+            judged.mark_incomplete(link);
         }
     }
 }

@@ -8,6 +8,7 @@ use super::{
 use crate::cluster::{Event, State, System};
 use crate::outcome::FoundDivergence;
 use proofmark_check::counterexample_file;
+use proofmark_check::internal::compact;
 use proofmark_check::shrink::{self, Schedule};
 use proofmark_check::verdict::CheckRequest;
 use proofmark_check::{Counterexample, Engine, Step};
@@ -61,7 +62,7 @@ fn sizes(constants: &[Constant], names: &[&str]) -> Vec<Vec<(&'static str, Value
         let grown = all.iter().flat_map(|sizes| values.clone().map(|n| [&sizes[..], &[(constant.name, n)]].concat()));
         all = grown.collect();
     }
-    all.sort_by_key(|sizes| sizes.iter().map(|(_, n)| n).sum::<i64>());
+    compact::sort_by_key(&mut all, |sizes| sizes.iter().map(|(_, n)| n).sum::<i64>());
     all.into_iter().map(|sizes| sizes.into_iter().map(|(name, n)| (name, Value::from(n))).collect()).collect()
 }
 

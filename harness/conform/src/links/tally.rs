@@ -7,6 +7,7 @@ use crate::outcome::{ConformVerdict, Conformance, FoundDivergence};
 use crate::sim::{Course, Fault, FaultCounts, RecoveryCheck, SAME_RECOVERY};
 use crate::trace::TraceCoverage;
 use proofmark_check::counterexample_file::Saved;
+use proofmark_check::internal::compact;
 use proofmark_check::{Progress, Watch, memory};
 use proofmark_core::Core;
 use proofmark_input::names::InputError;
@@ -69,7 +70,7 @@ impl Seeds<'_> {
         watch: &dyn Watch,
     ) -> Result<Vec<LinkResult>, InputError> {
         let started = Instant::now();
-        let mut tallies: BTreeMap<_, _> = links.iter().map(|&link| (link, Tally::default())).collect();
+        let mut tallies: BTreeMap<_, _> = compact::collect(links.iter().map(|&link| (link, Tally::default())));
         let last_seeds: Vec<_> = links.iter().map(|&link| (link, AtomicU64::new(u64::MAX))).collect();
         let judge = |seed| {
             let open = last_seeds.iter().filter(|(_, last)| seed <= last.load(Relaxed));
@@ -104,7 +105,7 @@ impl Seeds<'_> {
         watch: &dyn Watch,
     ) -> Result<Vec<LinkResult>, InputError> {
         let (started, mut guide, judge) = (Instant::now(), Guide::new(plan.seeds.start), self.judge);
-        let mut tallies: BTreeMap<_, _> = links.iter().map(|&link| (link, Tally::default())).collect();
+        let mut tallies: BTreeMap<_, _> = compact::collect(links.iter().map(|&link| (link, Tally::default())));
         let (mut open, mut stopped) = (links.to_vec(), false);
         let (mut done, all) = (0, plan.seeds.end.saturating_sub(plan.seeds.start));
         while done < all && !open.is_empty() && !stopped {
@@ -209,8 +210,18 @@ impl Tally {
     /// Adds the result of a run's check of recovery to L2. A step that the model does not have takes precedence.
     pub(crate) fn add_recovery<C: Core>(&mut self, check: Option<RecoveryCheck<'_, C>>) {
         if let Some(divergence) = check.and_then(RecoveryCheck::finish) {
-            self.divergences.entry(Link::L2).or_insert(divergence);
+            self.offer(Link::L2, &|| divergence.clone());
         }
+    }
+
+    /// Keeps a divergence, unless the link has one.
+    pub(crate) fn offer(&mut self, link: Link, divergence: &dyn Fn() -> FoundDivergence) {
+        self.divergences.entry(link).or_insert_with(divergence);
+    }
+
+    /// Notes that a link could not decide a run.
+    pub(crate) fn mark_incomplete(&mut self, link: Link) {
+        self.incomplete.insert(link);
     }
 
     fn has_diverged(&self, link: Link) -> bool {

@@ -85,11 +85,6 @@ impl Tally {
     fn witness(&mut self, kind: &'static str) {
         *self.validated.witnessed.entry(kind).or_default() += 1;
     }
-
-    /// Keeps a divergence, unless the link has one.
-    fn offer(&mut self, link: Link, divergence: &dyn Fn() -> FoundDivergence) {
-        self.divergences.entry(link).or_insert_with(divergence);
-    }
 }
 
 /// Returns a divergence without its place.
@@ -140,7 +135,7 @@ pub(super) fn run<P: Protocol>(
         let Some((before, step)) = nodes.take(clock, &event) else { return ControlFlow::Continue(()) };
         if let Some(events) = fork_at {
             let outputs = step.outputs.iter().map(variants).collect();
-            features.entry(feature(variants(&event), outputs, !step.synced.is_empty())).or_insert(events);
+            note_feature(&mut features, feature(variants(&event), outputs, !step.synced.is_empty()), events);
         }
         see((clock, &before, event, &step))
     };
@@ -165,6 +160,11 @@ pub(super) fn run<P: Protocol>(
         events(sim_event.event).into_iter().try_for_each(|event| take(sim_event.clock, event, fork_at.take()))
     });
     (nodes.into_all(), summary, features)
+}
+
+/// Records after how many events a feature first occurred.
+fn note_feature(features: &mut Features, feature: u64, events: u64) {
+    features.entry(feature).or_insert(events);
 }
 
 /// Judges a run by some links. If `checks_recovery`, that includes a [`RecoveryCheck`].
@@ -208,7 +208,9 @@ pub(super) fn judge<P: Protocol>(
     } else {
         let run = Run::new(steps, nodes);
         let verdict = cluster.protocol().judge_run(&run);
-        found.incomplete.extend(run.is_incomplete().then_some(Link::L5));
+        if run.is_incomplete() {
+            found.mark_incomplete(Link::L5);
+        }
         verdict
     };
     if let Err((evidence, why)) = of_clients {

@@ -12,11 +12,12 @@ use crate::cluster::Envelope;
 use crate::links::{Link, Plan, Tally};
 use crate::outcome::{ConformVerdict, Conformance, FoundDivergence};
 use crate::trace::{Header, in_header, read_lines, settings, write_lines};
+use proofmark_check::internal::compact;
 use proofmark_core::{Core, NodeId, Time};
 use proofmark_input::excerpt::{FileError, Wrong};
 use proofmark_vocabulary::Constants;
 use serde::{Deserialize, Serialize};
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 use std::fmt::{self, Debug};
 use std::time::Instant;
 
@@ -99,15 +100,16 @@ pub(super) fn read<P: Protocol>(shown: &str, text: &str) -> Result<Trace<P>, Fil
 
 /// Returns the indices of the lines by node and number. Refuses a trace that lacks a recorded event.
 fn order(shown: &str, places: &[(NodeId, u64)], recorded: &BTreeMap<NodeId, u64>) -> Result<Vec<usize>, FileError> {
-    let found: BTreeSet<_> = places.iter().collect();
+    let mut order: Vec<_> = (0..places.len()).collect();
+    compact::sort_by_key(&mut order, |&index| places[index]);
+
+    let is_missing = |place: &(NodeId, u64)| order.binary_search_by_key(place, |&index| places[index]).is_err();
     let mut expected = recorded.iter().flat_map(|(&node, &count)| (0..count).map(move |seq| (node, seq)));
-    if let Some((node, seq)) = expected.find(|place| !found.contains(place)) {
+    if let Some((node, seq)) = expected.find(is_missing) {
         return Err(FileError::new(format!(
             "{shown}: event {seq} of node {node} is missing, so the events after it cannot be judged"
         )));
     }
-    let mut order: Vec<_> = (0..places.len()).collect();
-    order.sort_by_key(|&index| places[index]);
     Ok(order)
 }
 

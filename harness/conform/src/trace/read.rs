@@ -167,14 +167,15 @@ fn check_lines(text: &str, read: &mut ReadEvent<'_>) -> Result<BTreeMap<NodeId, 
 /// Parses a line. An error names the invalid field.
 fn part<'a, T: Deserialize<'a>>(text: &str, line: &'a str, what: &str) -> Result<T, Wrong> {
     let mut parser = serde_json::Deserializer::from_str(line);
-    let parsed = serde_path_to_error::deserialize(&mut parser);
-    parsed.map_err(|error| {
-        let within = error.path().to_string();
-        let field = if within == "." { String::new() } else { format!("field `{within}`: ") };
-        let at = place_of(error.inner(), line);
-        let start = offset(text, line).start;
-        Wrong::new(what, format!("{field}{}", describe(error.inner())), start + at.start..start + at.end)
-    })
+    serde_path_to_error::deserialize(&mut parser).map_err(|error| invalid_field(text, line, what, &error))
+}
+
+fn invalid_field(text: &str, line: &str, what: &str, error: &serde_path_to_error::Error<serde_json::Error>) -> Wrong {
+    let within = error.path().to_string();
+    let field = if within == "." { String::new() } else { format!("field `{within}`: ") };
+    let at = place_of(error.inner(), line);
+    let start = offset(text, line).start;
+    Wrong::new(what, format!("{field}{}", describe(error.inner())), start + at.start..start + at.end)
 }
 
 fn damaged_footer(text: &str, last: &str) -> Wrong {

@@ -9,6 +9,7 @@ use super::{LineOf, named};
 use crate::cluster::{Envelope, Event};
 use crate::mapping::{Field, Mapping, MessageOf, SpecAction, SpecState, crash_of, explanations, initial, take};
 use proofmark_check::distinct::Distinct;
+use proofmark_check::internal::compact;
 use proofmark_core::NodeId;
 use proofmark_vocabulary::{Describe, Model, Value};
 use std::collections::{BTreeMap, BTreeSet};
@@ -444,7 +445,7 @@ fn mismatch(
     mut near: Vec<AllowedState>,
     certain: bool,
 ) -> Box<TraceMismatch> {
-    near.sort_by_key(|near| near.differences.len());
+    compact::sort_by_key(&mut near, |near| near.differences.len());
     let evidence = near.first().and_then(|near| near.differences.first()).map(|difference| difference.variable.clone());
     let text = |near: &AllowedState| {
         let by = match near.actions.as_slice() {
