@@ -168,6 +168,7 @@ impl Catalogued for Consensus {
 }
 
 /// Returns the model as a row of a registry.
+#[inline]
 pub fn row() -> ModelEntry {
     ModelEntry::of::<Consensus>()
 }

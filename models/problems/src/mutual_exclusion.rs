@@ -348,6 +348,7 @@ impl Catalogued for MutualExclusion {
 }
 
 /// Returns the model as a row of a registry.
+#[inline]
 pub fn row() -> ModelEntry {
     ModelEntry::of::<MutualExclusion>()
 }

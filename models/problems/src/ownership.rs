@@ -303,6 +303,7 @@ impl Catalogued for Ownership {
 }
 
 /// Returns the model as a row of a registry.
+#[inline]
 pub fn row() -> ModelEntry {
     ModelEntry::of::<Ownership>()
 }

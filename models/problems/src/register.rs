@@ -314,6 +314,7 @@ impl Catalogued for Register {
 }
 
 /// Returns the model as a row of a registry.
+#[inline]
 pub fn row() -> ModelEntry {
     ModelEntry::of::<Register>()
 }

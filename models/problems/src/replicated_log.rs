@@ -298,6 +298,7 @@ impl Catalogued for ReplicatedLog {
 }
 
 /// Returns the model as a row of a registry.
+#[inline]
 pub fn row() -> ModelEntry {
     ModelEntry::of::<ReplicatedLog>()
 }

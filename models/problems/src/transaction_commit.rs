@@ -302,6 +302,7 @@ impl Catalogued for TransactionCommit {
 }
 
 /// Returns the model as a row of a registry.
+#[inline]
 pub fn row() -> ModelEntry {
     ModelEntry::of::<TransactionCommit>()
 }

@@ -375,6 +375,7 @@ impl Refinement for VotesChoose {
 }
 
 /// Returns the model as a row of a registry.
+#[inline]
 pub fn row() -> ModelEntry {
     ModelEntry::of::<Voting>()
 }
