@@ -41,12 +41,14 @@ pub struct Change {
 impl Value {
     /// Returns a set of values.
     pub fn set<V: Into<Value>>(members: impl IntoIterator<Item = V>) -> Self {
-        Self::set_of(&mut members.into_iter().map(Into::into))
+        let mut members = members.into_iter();
+        Self::set_of(&mut || Some(members.next()?.into()))
     }
 
     /// Returns a list of values.
     pub fn list<V: Into<Value>>(members: impl IntoIterator<Item = V>) -> Self {
-        Value::List(members.into_iter().map(Into::into).collect())
+        let mut members = members.into_iter();
+        Self::list_of(members.size_hint().0, &mut || Some(members.next()?.into()))
     }
 
     /// A record of named fields.
@@ -56,16 +58,24 @@ impl Value {
 
     /// A record of any number of named fields.
     pub fn fields(fields: impl IntoIterator<Item = (impl Into<String>, Value)>) -> Self {
-        Self::record_of(&mut fields.into_iter().map(|(name, value)| (name.into(), value)))
+        let mut fields = fields.into_iter();
+        Self::record_of(&mut || fields.next().map(|(name, value)| (name.into(), value)))
     }
 
-    // These two are not generic, because collecting a tree compiles a sort for each type of iterator.
-    fn set_of(members: &mut dyn Iterator<Item = Value>) -> Self {
-        Value::Set(members.collect())
+    // These three are not generic, because `collect` is compiled for each type of iterator, for a tree with a sort. A
+    // `dyn Iterator` would still compile several methods besides `next`.
+    fn set_of(next: &mut dyn FnMut() -> Option<Value>) -> Self {
+        Value::Set(std::iter::from_fn(next).collect())
     }
 
-    fn record_of(fields: &mut dyn Iterator<Item = (String, Value)>) -> Self {
-        Value::Record(fields.collect())
+    fn list_of(capacity: usize, next: &mut dyn FnMut() -> Option<Value>) -> Self {
+        let mut members = Vec::with_capacity(capacity);
+        members.extend(std::iter::from_fn(next));
+        Value::List(members)
+    }
+
+    fn record_of(next: &mut dyn FnMut() -> Option<(String, Value)>) -> Self {
+        Value::Record(std::iter::from_fn(next).collect())
     }
 
     /// Differences between this value and `after`, outermost first. Sets are compared as a whole, since their members

@@ -22,7 +22,7 @@ macro_rules! guards {
             /// Returns the condition of the guard of that name, in the paper's words.
             pub fn says(name: &str) -> Option<&'static str> {
                 let at = Self::NAMES.iter().position(|other| *other == name)?;
-                Self::SAYS.get(at).map(|says| says.trim())
+                Self::SAYS.get(at).map(|says| says.trim_ascii())
             }
 
             /// The name of this one.
@@ -56,7 +56,7 @@ macro_rules! conditions {
         /// Returns the text of the condition of that name.
         pub(super) fn says(name: &str) -> Option<&'static str> {
             match name {
-                $($condition => Some(concat!($($says),+).trim()),)+
+                $($condition => Some(concat!($($says),+).trim_ascii()),)+
                 _ => None,
             }
         }
