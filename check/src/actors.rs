@@ -15,6 +15,7 @@ mod state;
 mod view;
 
 use crate::check::check_as;
+use crate::collections::compact;
 use crate::control::{Options, Settings, Watch};
 use crate::large::{self, Part, Plan};
 use crate::model::AnyModel;
@@ -189,7 +190,7 @@ impl<A: CheckableActor, C, H: CheckableHistory> Model for Actors<A, C, H> {
     fn actions(&self, state: &Self::State, actions: &mut Vec<Self::Action>) {
         self.model.actions(state, actions);
         for tied in actions.chunk_by_mut(|one, other| one.cmp(other).is_eq()) {
-            tied.sort_by(order::<A>);
+            compact::sort_by(tied, order::<A>);
         }
     }
 
@@ -239,7 +240,7 @@ impl<A: CheckableActor, C: Send + Sync + 'static, H: CheckableHistory> Describe 
         let claim = |(at, property): (usize, &ActorProperty<A, C, H>)| {
             property.claim(Box::new(move |actors: &Self, state| actors.properties[at].holds(&actors.model, state)))
         };
-        self.properties.iter().enumerate().map(claim).collect()
+        compact::to_vec(self.properties.iter().enumerate().map(claim))
     }
 
     fn canonical(&self, state: &Self::State) -> Option<Self::State> {

@@ -40,8 +40,15 @@ pub fn check<D: Describe>(
     options: &Options,
     watch: &dyn Watch,
 ) -> Result<Outcome, String> {
-    check_with(model, &selected, &options.clone().into(), watch).map(|(outcome, _)| outcome)
+    with_default_settings(options, &|settings| check_with(model, &selected, settings, watch))
 }
+
+/// The part of [`check`] that is compiled once for all models.
+fn with_default_settings(options: &Options, check: &dyn Fn(&Settings) -> Checked) -> Result<Outcome, String> {
+    check(&options.clone().into()).map(|(outcome, _)| outcome)
+}
+
+type Checked = Result<(Outcome, Comparison), String>;
 
 /// Checks like [`check`] with all settings, and also returns how states were told apart.
 ///

@@ -3,6 +3,7 @@
 //! The rules are those of Stateright's `ActorModel::next_state`. Tests compare the two on random models.
 
 use super::{Action, CheckableActor};
+use crate::collections::compact;
 use stateright::actor::{
     ActorModelAction, ActorModelState, Command, Id, Out, RandomChoices, Timers, is_no_op, is_no_op_with_timer,
 };
@@ -66,18 +67,22 @@ impl<A: CheckableActor> Local<A> {
 
     /// Returns an action for each timer that is set.
     pub(super) fn timeouts(&self) -> Vec<Action<A>> {
-        self.timers.iter().map(|timer| ActorModelAction::Timeout(self.id, timer.clone())).collect()
+        compact::to_vec(self.timers.iter().map(|timer| ActorModelAction::Timeout(self.id, timer.clone())))
     }
 
     /// Returns an action for each random value that can be selected.
     pub(super) fn selections(&self) -> Vec<Action<A>> {
-        let all = self.choices.map.iter().flat_map(|(key, values)| values.iter().map(move |value| (key, value)));
-        all.map(|(key, value)| ActorModelAction::SelectRandom {
-            actor: self.id,
-            key: key.clone(),
-            random: value.clone(),
-        })
-        .collect()
+        let mut actions = Vec::new();
+        for (key, values) in &self.choices.map {
+            for value in values {
+                actions.push(ActorModelAction::SelectRandom {
+                    actor: self.id,
+                    key: key.clone(),
+                    random: value.clone(),
+                });
+            }
+        }
+        actions
     }
 
     /// Returns the result of an action, or `None` if the action is no step. An ordered network delivers a message even
@@ -122,7 +127,7 @@ impl<A: CheckableActor> Local<A> {
         let is_set_again =
             |timer: &&A::Timer| out.iter().any(|command| matches!(command, Command::SetTimer(set, _) if set == *timer));
         let postponed = next.timers.iter().filter(is_set_again);
-        let postponed = postponed.map(|timer| ActorModelAction::Timeout(self.id, timer.clone())).collect();
+        let postponed = compact::to_vec(postponed.map(|timer| ActorModelAction::Timeout(self.id, timer.clone())));
         let sent = next.obey(out);
         Some(Handled { next, sent, postponed })
     }

@@ -9,6 +9,7 @@ use super::properties::Condition;
 use super::state::{Messages, NetworkKind, PackedState};
 use super::view::View;
 use super::{Action, Actors, CheckableActor, CheckableHistory};
+use crate::collections::compact;
 use crate::collections::intern::Memo;
 use proofmark_vocabulary::{ActionFairness, Describe, Model, StatePredicate, Temporal, Value};
 use stateright::actor::{ActorModelAction, ActorModelState, LossyNetwork};
@@ -54,7 +55,7 @@ impl<A: CheckableActor, C: Send + Sync + 'static, H: CheckableHistory> Packed<A,
             actors: Arc::clone(actors),
             kind: NetworkKind::of(&model.init_network),
             initial: OnceLock::new(),
-            faults: (0..model.actors.len()).map(|actor| faults(actor.into())).collect(),
+            faults: compact::to_vec((0..model.actors.len()).map(|actor| faults(actor.into()))),
             parts,
             truths: Memo::default(),
             threads: ThreadLocal::new(),
@@ -150,8 +151,10 @@ impl<A: CheckableActor, C: Send + Sync + 'static, H: CheckableHistory> Packed<A,
             actions.extend(faults(true));
         }
         if has_selections {
-            actions
-                .extend(locals().flat_map(|local| &self.parts.own_events(local)[1]).copied().map(PackedAction::Event));
+            for local in locals() {
+                let [_, selections] = self.parts.own_events(local);
+                actions.extend(selections.iter().copied().map(PackedAction::Event));
+            }
         }
     }
 
@@ -250,7 +253,7 @@ impl<A: CheckableActor, C: Send + Sync + 'static, H: CheckableHistory> Describe 
 
     fn claims(&self) -> Vec<Temporal<Self>> {
         let holds = |at| -> StatePredicate<Self> { Box::new(move |packed, state| packed.holds(at, state)) };
-        self.actors.properties.iter().enumerate().map(|(at, property)| property.claim(holds(at))).collect()
+        compact::to_vec(self.actors.properties.iter().enumerate().map(|(at, property)| property.claim(holds(at))))
     }
 
     fn fairness(&self, action: &PackedAction) -> ActionFairness {

@@ -3,6 +3,7 @@
 use super::digest::{Digest, Digested, Scope};
 use super::local::{Handled, Local};
 use super::{Action, CheckableActor, CheckableHistory, order};
+use crate::collections::compact;
 use crate::collections::intern::Memo;
 use proofmark_vocabulary::ActionFairness;
 use stateright::actor::{ActorModel, ActorModelAction, Envelope, Id, Network};
@@ -119,6 +120,10 @@ impl<A: CheckableActor, H: CheckableHistory> Parts<A, H> {
         })
     }
 
+    fn event_numbers(&self, actions: Vec<Action<A>>) -> Box<[u32]> {
+        actions.into_iter().map(|action| self.event(action)).collect()
+    }
+
     /// Returns the number of a message.
     pub(super) fn message(&self, Envelope { src, dst, msg }: Envelope<A::Msg>) -> u32 {
         if usize::from(dst) >= self.events_per_actor.len() {
@@ -141,8 +146,8 @@ impl<A: CheckableActor, H: CheckableHistory> Parts<A, H> {
     pub(super) fn own_events<'a>(&self, local: &'a Local<A>) -> &'a [Box<[u32]>; 2] {
         local.events.get_or_init(|| {
             [local.timeouts(), local.selections()].map(|mut actions| {
-                actions.sort_by(order::<A>);
-                actions.into_iter().map(|action| self.event(action)).collect()
+                compact::sort_by(&mut actions, order::<A>);
+                self.event_numbers(actions)
             })
         })
     }
@@ -177,7 +182,9 @@ impl<A: CheckableActor, H: CheckableHistory> Parts<A, H> {
             let is_ordered = matches!(model.init_network, Network::Ordered(_));
             let effect = |step: &Step| {
                 let mut sent = step.sent.to_vec();
-                sent.sort_by_key(|&message| (self.events.get(message).channel, (!is_ordered).then_some(message)));
+                compact::sort_by_key(&mut sent, |&message| {
+                    (self.events.get(message).channel, (!is_ordered).then_some(message))
+                });
                 (step.local, sent)
             };
             assert!(
@@ -195,7 +202,7 @@ impl<A: CheckableActor, H: CheckableHistory> Parts<A, H> {
             self.locals.get(before).step(&model.actors[usize::from(*id)], action, is_ordered)?;
         let local = self.local(next);
         let sent = sent.into_iter().map(|(dst, msg)| self.message(Envelope { src: *id, dst, msg })).collect();
-        let postponed = postponed.into_iter().map(|timeout| self.event(timeout)).collect();
+        let postponed = self.event_numbers(postponed);
         Some(Step { local, change: self.locals.digest(local) - self.locals.digest(before), sent, postponed })
     }
 

@@ -3,6 +3,7 @@
 //! Words and values enter the IDs of counterexamples, so they must be the same on every run.
 
 use super::{Action, CheckableActor, CheckableHistory};
+use crate::collections::compact;
 use crate::display::state_text::{on_one_line, with_names};
 use proofmark_vocabulary::{Fault, Message, Model, Scene, Value};
 use stateright::actor::{Actor, ActorModel, ActorModelState, Command, Envelope, Id, Network, Out};
@@ -42,7 +43,7 @@ pub(super) fn value<A: CheckableActor, C, H: CheckableHistory>(
     state: &ActorModelState<A, H>,
 ) -> Value {
     let actors = state.actor_states.iter().enumerate();
-    let mut fields: Vec<_> = actors.map(|(index, actor)| (format!("actor{index}"), value_of(actor))).collect();
+    let mut fields = compact::to_vec(actors.map(|(index, actor)| (format!("actor{index}"), value_of(actor))));
     let mut add = |name: &str, value| fields.push((name.to_owned(), value));
 
     let messages = in_flight(&state.network).into_iter().map(envelope);
@@ -74,7 +75,7 @@ pub(super) fn value<A: CheckableActor, C, H: CheckableHistory>(
 }
 
 pub(super) fn processes<A: CheckableActor, C, H: CheckableHistory>(model: &ActorModel<A, C, H>) -> Vec<String> {
-    model.actors.iter().enumerate().map(|(index, actor)| process_name(&actor.name(), index)).collect()
+    compact::to_vec(model.actors.iter().enumerate().map(|(index, actor)| process_name(&actor.name(), index)))
 }
 
 pub(super) fn scene<A: CheckableActor, C, H: CheckableHistory>(
@@ -103,7 +104,7 @@ pub(super) fn scene<A: CheckableActor, C, H: CheckableHistory>(
 }
 
 pub(super) fn messages<M: Debug + Ord + Hash>(network: &Network<M>) -> Vec<Message> {
-    in_flight(network).into_iter().map(message).collect()
+    compact::to_vec(in_flight(network).into_iter().map(message))
 }
 
 /// Runs an action's handler again. The states do not show a message that a duplicating network already holds.
@@ -133,19 +134,30 @@ fn is_enabled<A: CheckableActor, C, H: CheckableHistory>(
 ///
 /// Stateright's `Network::iter_all` has a copy too many for a multiset, and never ends for an ordered network.
 fn in_flight<M: Ord + Hash>(network: &Network<M>) -> Vec<Envelope<&M>> {
-    let mut all: Vec<_> = match network {
-        Network::UnorderedDuplicating(set, _) => set.iter().map(borrowed).collect(),
+    let mut all = Vec::new();
+    match network {
+        Network::UnorderedDuplicating(set, _) => {
+            for envelope in set {
+                all.push(borrowed(envelope));
+            }
+        }
         Network::UnorderedNonDuplicating(counts) => {
-            counts.iter().flat_map(|(envelope, &count)| std::iter::repeat_n(borrowed(envelope), count)).collect()
+            for (envelope, &count) in counts {
+                for _ in 0..count {
+                    all.push(borrowed(envelope));
+                }
+            }
         }
         Network::Ordered(channels) => {
-            let channels = channels.iter();
-            return channels
-                .flat_map(|(&(src, dst), queue)| queue.iter().map(move |msg| Envelope { src, dst, msg }))
-                .collect();
+            for (&(src, dst), queue) in channels {
+                for msg in queue {
+                    all.push(Envelope { src, dst, msg });
+                }
+            }
+            return all;
         }
-    };
-    all.sort_unstable();
+    }
+    compact::sort_by(&mut all, Ord::cmp);
     all
 }
 

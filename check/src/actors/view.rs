@@ -94,7 +94,9 @@ impl<A: CheckableActor, H: CheckableHistory> View<A, H> {
                     if old.next_if(|old| channel(&old[0]) == key) != Some(queue) {
                         let messages = channels.entry(key).or_default();
                         messages.clear();
-                        messages.extend(queue.iter().map(|&message| parts.envelope(message).msg.clone()));
+                        for &message in queue {
+                            messages.push_back(parts.envelope(message).msg.clone());
+                        }
                     }
                 }
                 old.for_each(|emptied| drop(channels.remove(&channel(&emptied[0]))));

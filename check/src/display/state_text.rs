@@ -14,7 +14,7 @@ pub use named::with_names;
 pub use short::short_fields;
 
 use proofmark_vocabulary::{Change, Value};
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 use std::str::Lines;
 use tree::{Group, Part, Tree};
 
@@ -143,9 +143,9 @@ fn value(tree: &Tree<'_>) -> Value {
     if let Tree::Group(Group { open: "{", parts }) = tree
         && parts.iter().all(|part| part.key.is_none())
     {
-        let members: BTreeSet<_> = parts.iter().map(|part| member(part.value.to_string())).collect();
-        if members.len() == parts.len() {
-            return Value::Set(members);
+        let set = Value::set(parts.iter().map(|part| member(part.value.to_string())));
+        if matches!(&set, Value::Set(members) if members.len() == parts.len()) {
+            return set;
         }
     }
     Value::Text(tree.to_string())

@@ -1,6 +1,7 @@
 //! A table of all states of a search, which gives each state a fingerprint of its own.
 
 use super::fingerprint::Print;
+use crate::collections::compact;
 use crate::collections::distinct::index::{Index, MOST_ALIKE};
 use crate::control::{Details, Progress, Watch};
 use crate::display::state_text::digest;
@@ -79,7 +80,7 @@ impl Table {
         self.shards.iter().find_map(|shard| {
             let Shard { index, states } = &*lock(shard);
             let mut alike: Vec<_> = index.least_collision()?.map(|place| &states[place]).collect();
-            alike.sort_by_cached_key(|state| (format!("{state:?}").len(), digest(state)));
+            compact::sort_by_key(&mut alike, |state| (format!("{state:?}").len(), digest(state)));
             Some(Collision::of(alike[0], alike[1]))
         })
     }

@@ -130,7 +130,11 @@ pub(super) fn identity(
         ("fingerprint", if options.fingerprint == Fingerprint::Bits128 { "128" } else { "64" }.to_owned()),
         ("disk", disk.to_owned()),
     ];
-    Ok(plan.identity.clone().into_iter().chain(own.map(|(name, value)| (name.to_owned(), value))).collect())
+    let mut identity = plan.identity.clone();
+    for (name, value) in own {
+        identity.insert(name.to_owned(), value);
+    }
+    Ok(identity)
 }
 
 /// Describes the most telling difference between two identities, if there is one.

@@ -10,6 +10,7 @@ use super::paths::{Family, PathPiece};
 use super::rebuild::add_witnessed;
 use super::worker::Worker;
 use super::{Disk, Failure, Plan, Resources, Searched};
+use crate::collections::compact;
 use crate::identity::collision_probability;
 use crate::model::{Order, Unsteady};
 use crate::paths::IndexPath;
@@ -236,7 +237,7 @@ impl<'a> Coordinator<'a> {
         }
         let started = Instant::now();
         let checkpoint = Checkpoint {
-            runs: self.tell(&Command::Save { is_finished })?.into_iter().flat_map(|reply| reply.runs).collect(),
+            runs: compact::collect(self.tell(&Command::Save { is_finished })?.into_iter().flat_map(|reply| reply.runs)),
             frontier: self.frontier.save()?,
             witnessed: self.count()?,
             distinct: search.distinct,

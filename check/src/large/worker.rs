@@ -134,8 +134,10 @@ impl<'a> Worker<'a> {
                 reply.found = threads::map(pool, pending, |(piece, children)| piece.successors(&children, rank));
             }
             Command::Save { is_finished } => {
-                let saved = self.each_partition(true, |index, partition| Ok((index, partition.save(is_finished)?)));
-                reply.runs = saved.into_iter().collect::<Result<_, String>>()?;
+                for (index, files) in self.each_partition(true, |index, partition| (index, partition.save(is_finished)))
+                {
+                    reply.runs.insert(index, files?);
+                }
             }
             Command::Prune => self.partitions.iter_mut().try_for_each(|(_, partition)| partition.prune())?,
             Command::Count => {

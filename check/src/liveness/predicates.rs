@@ -1,5 +1,6 @@
 //! The predicates of states and actions in liveness properties, each as a bit that the graph records.
 
+use crate::collections::compact;
 use crate::model::Claims;
 use proofmark_vocabulary::{ActionPredicate, Describe, Fairness, Formula, StatePredicate, Strength};
 
@@ -62,23 +63,8 @@ impl<'a, D: Describe> Classes<'a, D> {
                 classes.claims.push(GraphClaim { claim, form });
             }
         }
-        let exceeded: Vec<_> = [
-            (classes.of_actions.len(), 128, "classes of actions"),
-            (classes.of_states.len(), 64, "state predicates"),
-            (classes.excluded.len(), 63, "always-can claims"),
-        ]
-        .into_iter()
-        .filter(|(named, most, _)| named > most)
-        .map(|(named, most, what)| format!("{named} {what} (at most {most})"))
-        .collect();
-        if exceeded.is_empty() {
-            return Ok(classes);
-        }
-        Err(format!(
-            "the liveness properties have {}: reduce the constants, such as the number of processes, or choose a bound \
-             whose `PropertySet` has fewer liveness properties",
-            exceeded.join(" and ")
-        ))
+        refuse_too_many(classes.of_actions.len(), classes.of_states.len(), classes.excluded.len())?;
+        Ok(classes)
     }
 
     fn form(&mut self, claim: usize, formula: &'a Formula<D>) -> Option<Form> {
@@ -116,8 +102,9 @@ impl<'a, D: Describe> Classes<'a, D> {
     }
 
     fn fairness(&mut self, fairness: &'a [Fairness<D>]) -> Vec<FairClass> {
-        let classes = fairness.iter().map(|fair| (fair.strength, self.class(&fair.includes)));
-        classes.map(|(strength, class)| FairClass { strength, class }).collect()
+        compact::to_vec(
+            fairness.iter().map(|fair| FairClass { strength: fair.strength, class: self.class(&fair.includes) }),
+        )
     }
 
     /// The classes of an action.
@@ -144,6 +131,27 @@ impl<'a, D: Describe> Classes<'a, D> {
         let claims = self.excluded.iter().enumerate();
         claims.filter(|(_, excluded)| *excluded & label == 0).fold(LEAVES, |escape, (at, _)| escape | bit(at) as u64)
     }
+}
+
+/// Refuses more classes, predicates or `always-can` claims than there are bits.
+fn refuse_too_many(classes: usize, predicates: usize, always_can: usize) -> Result<(), String> {
+    let exceeded: Vec<_> = [
+        (classes, 128, "classes of actions"),
+        (predicates, 64, "state predicates"),
+        (always_can, 63, "always-can claims"),
+    ]
+    .into_iter()
+    .filter(|(named, most, _)| named > most)
+    .map(|(named, most, what)| format!("{named} {what} (at most {most})"))
+    .collect();
+    if exceeded.is_empty() {
+        return Ok(());
+    }
+    Err(format!(
+        "the liveness properties have {}: reduce the constants, such as the number of processes, or choose a bound \
+             whose `PropertySet` has fewer liveness properties",
+        exceeded.join(" and ")
+    ))
 }
 
 /// The bit of that index; none beyond the last, which `Classes::new` then refuses.

@@ -76,7 +76,8 @@ impl Shortener<'_> {
     fn without(&mut self, dropped: usize) -> Option<Vec<Taken>> {
         let Subgraph { graph, component } = self.subgraph;
         let start = self.cycle[self.cycle.len() - 1].to;
-        let mut walks_by_end = BTreeMap::from([(start, Vec::new())]);
+        let mut walks_by_end = BTreeMap::new();
+        walks_by_end.insert(start, Vec::new());
 
         for (index, original) in self.cycle.iter().enumerate().skip(dropped) {
             if !(1..=MAX_WALKS).contains(&walks_by_end.len()) || self.work >= MAX_WORK {

@@ -1,6 +1,7 @@
 //! The actions of a state: the order in which the search takes them, and the successors that they lead to.
 
 use super::erased::{AnyAction, AnyModel, AnyState};
+use crate::collections::compact;
 use crate::display::state_text;
 use foldhash::quality::FixedState;
 use proofmark_vocabulary::{Describe, Model, Value};
@@ -51,9 +52,9 @@ impl Order {
     pub(crate) fn initial(self, model: &AnyModel) -> Vec<AnyState> {
         let mut states = model.init_states();
         if self == Order::Sorted {
-            states.sort_by_cached_key(hash);
+            compact::sort_by_key(&mut states, hash);
             for alike in states.chunk_by_mut(|one, other| hash(one) == hash(other)) {
-                alike.sort_by_cached_key(state_text::digest);
+                compact::sort_by_key(alike, state_text::digest);
             }
         }
         states

@@ -1,6 +1,7 @@
 //! A model with its type erased. What need not be as fast as the search (replay, the explorer, Stateright's checker) is
 //! compiled once for this type, instead of once for each model.
 
+use crate::collections::compact;
 use crate::display::state_text::digest;
 use crate::results::Compared;
 use proofmark_vocabulary::{
@@ -108,6 +109,10 @@ impl AnyState {
 }
 
 impl AnyAction {
+    fn new(action: impl ErasedAction) -> Self {
+        Self(Arc::new(action))
+    }
+
     fn get<A: 'static>(&self) -> &A {
         let action: &dyn Any = &*self.0;
         action.downcast_ref().expect("a model is asked about its own actions")
@@ -273,13 +278,13 @@ impl<D: Describe> ErasedModel for D {
     }
 
     fn init_states(&self) -> Vec<AnyState> {
-        Model::init_states(self).into_iter().map(AnyState::new).collect()
+        compact::to_vec(Model::init_states(self).into_iter().map(AnyState::new))
     }
 
     fn actions(&self, state: &AnyState, actions: &mut Vec<AnyAction>) {
         let mut listed = Vec::new();
         Model::actions(self, state.get(), &mut listed);
-        actions.extend(listed.into_iter().map(|action| AnyAction(Arc::new(action))));
+        actions.extend(listed.into_iter().map(AnyAction::new));
     }
 
     fn next_state(&self, before: &AnyState, action: &AnyAction) -> Option<AnyState> {
@@ -348,7 +353,7 @@ impl<D: Describe> ErasedModel for D {
 
     fn claims(&self) -> Vec<Temporal<AnyModel>> {
         let claims = Describe::claims(self).into_iter();
-        claims.map(|claim| Temporal { name: claim.name, formula: formula(claim.formula) }).collect()
+        compact::to_vec(claims.map(|claim| Temporal { name: claim.name, formula: formula(claim.formula) }))
     }
 
     fn fairness(&self, action: &AnyAction) -> ActionFairness {
@@ -358,7 +363,7 @@ impl<D: Describe> ErasedModel for D {
     fn excuses(&self, before: &AnyState, action: &AnyAction, after: Option<&AnyState>, excused: &mut Vec<AnyAction>) {
         let mut listed = Vec::new();
         Describe::excuses(self, before.get(), action.get(), after.map(AnyState::get), &mut listed);
-        excused.extend(listed.into_iter().map(|action| AnyAction(Arc::new(action))));
+        excused.extend(listed.into_iter().map(AnyAction::new));
     }
 
     fn trusts_boundary(&self, property: &str) -> bool {
@@ -401,6 +406,7 @@ fn formula<D: Describe>(of: Formula<D>) -> Formula<AnyModel> {
     }
 }
 
+#[inline(never)]
 fn of_state<D: Describe>(holds: StatePredicate<D>) -> StatePredicate<AnyModel> {
     Box::new(move |model, state| holds(model.get(), state.get()))
 }
@@ -411,8 +417,8 @@ fn of_step<D: Describe>(holds: StepPredicate<D>) -> StepPredicate<AnyModel> {
 
 fn of_run<D: Describe>(holds: RunPredicate<D>) -> RunPredicate<AnyModel> {
     Box::new(move |model, states, actions| {
-        let states: Vec<_> = states.iter().map(|state| state.get::<D::State>().clone()).collect();
-        let actions: Vec<_> = actions.iter().map(|action| action.get::<D::Action>().clone()).collect();
+        let states = compact::to_vec(states.iter().map(|state| state.get::<D::State>().clone()));
+        let actions = compact::to_vec(actions.iter().map(|action| action.get::<D::Action>().clone()));
         holds(model.get(), &states, &actions)
     })
 }
@@ -421,9 +427,10 @@ fn of_action<D: Describe>(includes: ActionPredicate<D>) -> ActionPredicate<AnyMo
     Box::new(move |action| includes(action.get()))
 }
 
+#[inline(never)]
 fn fairness<D: Describe>(classes: Vec<Fairness<D>>) -> Vec<Fairness<AnyModel>> {
     let erase = |Fairness { name, strength, includes }| Fairness { name, strength, includes: of_action::<D>(includes) };
-    classes.into_iter().map(erase).collect()
+    compact::to_vec(classes.into_iter().map(erase))
 }
 
 struct OfRefinement<D: Describe>(Box<dyn AnyRefinement<D>>);

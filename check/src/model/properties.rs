@@ -1,5 +1,6 @@
 //! The selected properties of a model, which [`Describe::claims`] lists, and the first evidence for or against each.
 
+use crate::collections::compact;
 use crate::control::Options;
 use proofmark_vocabulary::{AnyRefinement, Describe, Formula, StatePredicate, StepPredicate, Temporal};
 use serde::{Deserialize, Serialize};
@@ -39,7 +40,7 @@ pub(crate) struct Findings(Vec<Option<Evidence>>);
 
 impl<D: Describe> Claims<D> {
     pub(crate) fn new(model: &D, selected: &dyn Fn(&str) -> bool) -> Self {
-        let list = model.claims().into_iter().filter(|claim| selected(claim.name)).collect();
+        let list = compact::to_vec(model.claims().into_iter().filter(|claim| selected(claim.name)));
         Self { list, deadlock: model.forbids_deadlock() && selected(DEADLOCK) }
     }
 
@@ -55,7 +56,7 @@ impl<D: Describe> Claims<D> {
             Formula::Refinement(refinement) => refinement.witnessed(),
             _ => Vec::new(),
         });
-        witnessed.collect()
+        compact::to_vec(witnessed)
     }
 
     /// Returns the number of claims, including freedom from deadlock.
@@ -100,7 +101,7 @@ impl<D: Describe> Claims<D> {
             Formula::Can(predicate) => Some(StateClaim { claim, predicate, deciding: true }),
             _ => None,
         });
-        judged.filter(|of_state| findings.get(of_state.claim).is_none()).collect()
+        compact::to_vec(judged.filter(|of_state| findings.get(of_state.claim).is_none()))
     }
 
     /// The claims of steps, each with its index.

@@ -43,12 +43,11 @@ pub const SCHEMA: u32 = 1;
 /// Returns the ID of a counterexample: the model's name and a hash of its identifying content. It is the same on every
 /// run and machine.
 pub fn id(request: &CheckRequest, property: &str, found: &Counterexample) -> String {
-    let constants: BTreeMap<_, _> = request.constants.iter().collect();
     let content = serde_json::json!([
         SCHEMA,
         request.model,
         request.bound,
-        constants,
+        request.constants_by_name(),
         request.mutant,
         property,
         request.symmetry,
@@ -75,7 +74,7 @@ pub fn keep(request: &CheckRequest, property: &str, kind: &str, found: Counterex
         schema: SCHEMA,
         model: request.model.clone(),
         bound: request.bound.clone(),
-        constants: request.constants.iter().map(|(name, value)| (name.to_owned(), value.clone())).collect(),
+        constants: request.constants_by_name(),
         mutant: request.mutant.clone(),
         property: property.to_owned(),
         kind: kind.to_owned(),

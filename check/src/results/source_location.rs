@@ -1,5 +1,6 @@
 //! The file and line where a property is stated.
 
+use crate::collections::compact;
 use serde::Serialize;
 use std::fmt;
 use std::path::{Path, PathBuf};
@@ -34,7 +35,7 @@ fn sibling_files(file: &str) -> Vec<String> {
     let names = std::fs::read_dir(directory).into_iter().flatten().flatten().map(|entry| entry.path());
     let mut sources: Vec<_> =
         names.filter(|path| path.extension().is_some_and(|extension| extension == "rs")).collect();
-    sources.sort();
+    compact::sort_by(&mut sources, Ord::cmp);
     let is_module = directory.with_extension("rs").is_file();
     let is_crate = directory.join("lib.rs").is_file() && sources.iter().map(|path| models_in(path)).sum::<usize>() == 1;
     if !is_module && !is_crate {

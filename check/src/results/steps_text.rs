@@ -5,7 +5,6 @@ use crate::display::state_text;
 use proofmark_vocabulary::{Change, Value};
 use similar::DiffTag;
 use similar::algorithms::{Capture, Replace, myers};
-use std::collections::BTreeSet;
 use std::fmt::Display;
 
 /// Format of a behaviour's text. A style is displayed before the text that it applies to, and with `{:#}` after it.
@@ -126,8 +125,8 @@ fn becomes(change: &Change) -> String {
         (Some(Value::Set(before)), Some(Value::Set(after))) if whole.chars().count() > WIDE => {
             let parts = [("gains", after, before), ("loses", before, after)];
             let told = parts.into_iter().filter_map(|(word, of, without)| {
-                let members: BTreeSet<_> = of.difference(without).cloned().collect();
-                (!members.is_empty()).then(|| format!("{word} {}", Value::Set(members)))
+                let members: Vec<_> = of.iter().filter(|member| !without.contains(member)).cloned().collect();
+                (!members.is_empty()).then(|| format!("{word} {}", Value::set(members)))
             });
             told.collect::<Vec<_>>().join(", ")
         }

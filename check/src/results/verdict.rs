@@ -3,6 +3,7 @@
 use super::outcome::{Counterexample, Cut, Finding, Outcome};
 use super::source_location::Place;
 use super::{Comparison, counterexample_file};
+use crate::collections::compact;
 use crate::control::Engine;
 use crate::runtime::memory;
 use proofmark_vocabulary::{Constants, Value};
@@ -153,6 +154,12 @@ pub struct JudgedAction {
     pub distinct: Option<u64>,
 }
 
+impl CheckRequest {
+    pub(super) fn constants_by_name(&self) -> BTreeMap<String, Value> {
+        compact::collect(self.constants.iter().map(|(name, value)| (name.to_owned(), value.clone())))
+    }
+}
+
 impl Judgement {
     /// Judges an outcome. `id` returns the ID of a property's counterexample, and `stated` the source location of a
     /// property with a given name and kind.
@@ -189,7 +196,7 @@ impl Judgement {
                     Finding::Unknown => (PropertyVerdict::Unknown, None),
                 };
                 let stated = stated(&property.name, property.kind);
-                let witnessed = property.witnessed.into_iter().collect();
+                let witnessed = compact::collect(property.witnessed);
                 JudgedProperty { name: property.name, kind: property.kind, verdict, stated, counterexample, witnessed }
             })
             .collect();
@@ -215,7 +222,7 @@ impl Judgement {
         Self {
             model: request.model.clone(),
             bound: request.bound.clone(),
-            constants: request.constants.iter().map(|(name, value)| (name.to_owned(), value.clone())).collect(),
+            constants: request.constants_by_name(),
             engine: match request.engine {
                 Engine::Native => "native",
                 Engine::Stateright => "stateright",

@@ -1,4 +1,6 @@
 //! The threads of a search.
+//!
+//! The types of closures are erased, so that rayon's code is compiled once.
 
 use rayon::prelude::*;
 use rayon::{ThreadPool, ThreadPoolBuilder};
@@ -15,11 +17,20 @@ pub(crate) fn pool(threads: usize) -> Result<ThreadPool, String> {
     pool.map_err(|error| format!("cannot start {threads} threads: {error}"))
 }
 
+/// Runs `work` with `pool` as the current pool, or on this thread if there is none.
+pub(crate) fn within<R: Send>(pool: Option<&ThreadPool>, work: &mut (dyn FnMut() -> R + Send)) -> R {
+    let Some(pool) = pool else { return work() };
+    let mut result = None;
+    let job: &mut (dyn FnMut() + Send) = &mut || result = Some(work());
+    pool.install(job);
+    result.expect("the pool has run the job")
+}
+
 /// Calls `work` with each item and its index, spread over the threads of the current pool or on this thread alone.
 pub(crate) fn each<T: Send>(spread: bool, items: &mut [T], work: &(dyn Fn(usize, &mut T) + Sync)) {
     if spread {
-        // Otherwise a thread takes several items at once, and the others may wait for it.
-        items.par_iter_mut().with_max_len(1).enumerate().for_each(|(at, item)| work(at, item));
+        let items: Vec<_> = items.iter_mut().map(Mutex::new).collect();
+        each_index(items.len(), &|at| work(at, &mut items[at].lock().unwrap_or_else(PoisonError::into_inner)));
     } else {
         items.iter_mut().enumerate().for_each(|(at, item)| work(at, item));
     }
@@ -43,10 +54,11 @@ pub(crate) fn map<T: Send, R: Send>(pool: Option<&ThreadPool>, items: Vec<T>, wo
     slots.into_iter().filter_map(|(_, result)| result).collect()
 }
 
-/// Runs jobs whose types are erased, so that rayon's iterators are compiled once.
-fn run(pool: Option<&ThreadPool>, jobs: Vec<Box<dyn FnOnce() + Send + '_>>) {
-    match pool {
-        Some(pool) => pool.install(|| jobs.into_par_iter().for_each(|job| job())),
-        None => jobs.into_iter().for_each(|job| job()),
-    }
+fn run(pool: Option<&ThreadPool>, mut jobs: Vec<Box<dyn FnMut() + Send + '_>>) {
+    within(pool, &mut || each(pool.is_some(), &mut jobs, &|_, job| job()));
+}
+
+fn each_index(count: usize, work: &(dyn Fn(usize) + Sync)) {
+    // Otherwise a thread takes several items at once, and the others may wait for it.
+    (0..count).into_par_iter().with_max_len(1).for_each(work);
 }

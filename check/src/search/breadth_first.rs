@@ -70,10 +70,8 @@ impl<'a> BreadthFirst<'a> {
     /// the result, because judging needs the memory.
     pub(crate) fn run(mut self) -> (SearchState<'a>, Result<Option<Cut>, Failed>) {
         // Within the pool once and for all: entering it anew for each step of a round would wake its threads.
-        let explored = match self.pool.take() {
-            Some(pool) => pool.install(|| self.explore()),
-            None => self.explore(),
-        };
+        let pool = self.pool.take();
+        let explored = threads::within(pool.as_ref(), &mut || self.explore());
         let ended = explored.and_then(|cut| {
             if let Some(Cut::Depth(_) | Cut::States(_)) = cut {
                 self.judge_waiting()?;

@@ -63,10 +63,8 @@ impl<'a> DepthFirst<'a> {
 
     /// Searches until all states are explored, a limit is reached, or there is a lead.
     pub(crate) fn run(mut self) -> Result<(SearchState<'a>, Descent), Failed> {
-        let descent = match threads::start(self.workers.len())? {
-            Some(pool) => pool.install(|| self.explore()),
-            None => self.explore(),
-        };
+        let pool = threads::start(self.workers.len())?;
+        let descent = threads::within(pool.as_ref(), &mut || self.explore());
         Ok((self.search, descent?))
     }
 

@@ -73,6 +73,11 @@ impl Piece {
         self.children.len()
     }
 
+    /// Returns the numbers of the parents that were not kept.
+    pub(crate) fn dropped_numbers(&self) -> Vec<u64> {
+        self.dropped.iter().map(|dropped| dropped.number).collect()
+    }
+
     /// Returns the number and the fingerprint of the last state.
     pub(crate) fn last(&self) -> Option<(u64, u32)> {
         Some((self.first + self.children.len() as u64 - 1, self.children.last()?.print))

@@ -277,12 +277,13 @@ impl Model for Oracle {
     }
 }
 
-/// Whether the claim of that number holds in a state, or of the steps from it, as a function pointer. It fails but
-/// once, at the first state: Stateright would keep the last.
-fn holds<const CLAIM: usize>(oracle: &Oracle, Numbered { state, .. }: &Numbered) -> bool {
+/// Whether the claim of that number holds in a state, or of the steps from it. It fails only once, at the first
+/// state: Stateright would keep the last.
+#[inline(never)]
+fn holds(oracle: &Oracle, claim: usize, Numbered { state, .. }: &Numbered) -> bool {
     let Seen { violations, stopped, .. } = oracle.findings.as_ref();
-    let violated = &violations[CLAIM].is_found;
-    let formula = oracle.claims.list.get(CLAIM).map(|claim| &claim.formula);
+    let violated = &violations[claim].is_found;
+    let formula = oracle.claims.list.get(claim).map(|claim| &claim.formula);
     if let Some(Formula::Can(holds)) = formula {
         return holds(&oracle.model, state);
     }
@@ -294,7 +295,7 @@ fn holds<const CLAIM: usize>(oracle: &Oracle, Numbered { state, .. }: &Numbered)
         // A stopped search only has to empty its queue.
         _ if stopped.load(Relaxed) => true,
         None => !oracle.is_deadlock(state),
-        Some(_) => oracle.claims.of_step(CLAIM).is_none_or(|claim| oracle.violating_step(&claim, state).is_none()),
+        Some(_) => oracle.claims.of_step(claim).is_none_or(|claim| oracle.violating_step(&claim, state).is_none()),
     };
     holds || violated.swap(true, Relaxed)
 }
@@ -303,7 +304,7 @@ fn holds<const CLAIM: usize>(oracle: &Oracle, Numbered { state, .. }: &Numbered)
 macro_rules! conditions {
     ($($claim:literal)*) => {
         fn condition(claim: usize) -> fn(&Oracle, &Numbered) -> bool {
-            [$(holds::<$claim>),*][claim]
+            [$(|oracle: &Oracle, state: &Numbered| holds(oracle, $claim, state)),*][claim]
         }
     };
 }

@@ -7,6 +7,7 @@ use super::held::{Known, Successor};
 use super::round::{Round, Work, print, print_and_offer};
 use super::stack::Stack;
 use super::visited::Origin;
+use crate::collections::compact;
 use crate::liveness::Classes;
 use crate::model::{Claims, Evidence, StateClaim, StepClaim, Unsteady};
 use crate::paths::Question;
@@ -165,7 +166,7 @@ impl<D: Describe> AnyStepper for Stepper<'_, D> {
 impl<D: Describe> Stepper<'_, D> {
     fn expansion<'a>(&'a self, kept: &'a mut Vec<D::State>, round: &Round<'_>) -> Expansion<'a, D> {
         Expansion {
-            of_steps: self.claims.of_steps().filter(|&(claim, _)| round.findings.get(claim).is_none()).collect(),
+            of_steps: compact::to_vec(self.claims.of_steps().filter(|&(claim, _)| round.findings.get(claim).is_none())),
             of_deadlock: self.claims.of_deadlock(round.findings),
             needs_actions: !self.model.action_kinds().is_empty() || self.claims.judges_actions(),
             actions: Vec::new(),
@@ -186,7 +187,7 @@ impl<D: Describe> Stepper<'_, D> {
     /// Computes the parents that a piece has dropped, and puts them in their places.
     fn restore(&self, piece: &mut Piece, round: &Round<'_>) -> Result<(), Unsteady> {
         let Some(origins) = round.origins.filter(|_| !piece.dropped.is_empty()) else { return Ok(()) };
-        let numbers: Vec<_> = piece.dropped.iter().map(|dropped| dropped.number).collect();
+        let numbers = piece.dropped_numbers();
         for (state, dropped) in origins.states(self.model, &numbers)?.into_iter().zip(&piece.dropped) {
             piece.parents.typed_mut().insert(dropped.place as usize, state);
         }

@@ -3,6 +3,7 @@
 //! It compares only states that the reduction would merge. Swapping two actors instead would raise false alarms where
 //! actors have different roles, and the representative itself need not be a state that makes sense.
 
+use crate::collections::compact;
 use crate::collections::distinct::{Distinct, equal};
 use crate::control::Watch;
 use crate::display::state_text::value_on_one_line;
@@ -12,8 +13,9 @@ use crate::model::{AnyModel, AnyState, Claims, Order, successors};
 use crate::results::Asymmetry;
 use crate::runtime::panics::isolate;
 use fastrand::Rng;
+use foldhash::fast::FixedState;
 use proofmark_vocabulary::{Describe, Formula, Model};
-use std::collections::BTreeSet;
+use std::collections::{BTreeSet, HashSet};
 use std::mem::swap;
 
 /// Refuses symmetry reduction for a model without a symmetry, and for liveness properties.
@@ -44,7 +46,7 @@ pub(crate) fn find_asymmetry(model: &AnyModel, claims: &Claims<AnyModel>, watch:
         representatives: Distinct::of([]),
         nodes: Vec::new(),
         first_members: Vec::new(),
-        compared: BTreeSet::new(),
+        compared: HashSet::default(),
         futures_compared: 0,
         steps_left: 0,
         future_steps_left: 0,
@@ -65,7 +67,7 @@ struct Tester<'a> {
     nodes: Vec<Node>,
     /// The first state of each class. A class has the states with one representative.
     first_members: Vec<u32>,
-    compared: BTreeSet<[u32; 2]>,
+    compared: HashSet<[u32; 2], FixedState>,
     futures_compared: usize,
     /// Number of steps that the current phase may still compute.
     steps_left: usize,
@@ -156,7 +158,7 @@ impl Tester<'_> {
             return Err(self.asymmetry(pair, difference));
         }
         let classes = |steps: &Steps| steps.targets.iter().map(|&to| self.nodes[to as usize].class).collect();
-        let [of_one, of_other]: [BTreeSet<u32>; 2] = steps.each_ref().map(classes);
+        let [of_one, of_other]: [HashSet<u32, FixedState>; 2] = steps.each_ref().map(classes);
         if of_one == of_other {
             return Ok(());
         }
@@ -184,7 +186,7 @@ impl Tester<'_> {
     fn compare_futures(&mut self, pair: [u32; 2]) -> Result<(), Asymmetry> {
         self.futures_compared += 1;
         let most_states = FUTURE_STATES / self.futures_compared;
-        let mut seen = pair.map(|state| BTreeSet::from([state]));
+        let mut seen = pair.map(|state| HashSet::<_, FixedState>::from_iter([state]));
         let mut levels = pair.map(|state| vec![state]);
         for distance in 1.. {
             for (level, seen) in levels.iter_mut().zip(&mut seen) {
@@ -216,7 +218,7 @@ impl Tester<'_> {
         let of_state =
             |&state: &u32| (self.nodes[state as usize].truths.clone(), has_traits.then(|| self.steps(state).traits));
         let mut profile: Vec<_> = states.iter().map(of_state).collect();
-        profile.sort_unstable();
+        compact::sort_by(&mut profile, Ord::cmp);
         profile
     }
 
@@ -268,7 +270,7 @@ impl Tester<'_> {
         }
         traits.is_deadlock =
             self.claims.deadlock && targets.is_empty() && !traits.leaves_boundary && !model.may_end(state);
-        targets.sort_by_cached_key(fingerprint);
+        compact::sort_by_key(&mut targets, fingerprint);
         targets.dedup_by(|one, other| equal(one, other));
         (targets, traits)
     }

@@ -2,6 +2,7 @@
 
 use super::ActionKind;
 use super::multipliers::Event;
+use crate::collections::compact;
 use crate::display::state_text::with_names;
 use crate::model::{AnyAction, AnyModel};
 use proofmark_vocabulary::{Describe, Value};
@@ -58,7 +59,7 @@ impl Kinds {
     /// Returns the kinds that have steps from complete levels.
     pub(super) fn counted(mut self) -> Vec<ActionKind> {
         self.complete.retain(|kind| kind.steps > 0);
-        self.complete.sort_by_key(|kind| Reverse((kind.new_states, kind.steps)));
+        compact::sort_by_key(&mut self.complete, |kind| Reverse((kind.new_states, kind.steps)));
         self.complete
     }
 

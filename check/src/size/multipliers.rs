@@ -5,6 +5,7 @@
 
 use super::Multiplier;
 use super::variables::{Projections, distinct, hash};
+use crate::collections::compact;
 use proofmark_vocabulary::Value;
 use std::collections::HashSet;
 
@@ -95,7 +96,7 @@ impl ActorGraph {
             Some(Multiplier { name, states_without, remedy })
         });
         let mut multipliers: Vec<_> = significant.collect();
-        multipliers.sort_by_key(|multiplier| multiplier.states_without);
+        compact::sort_by_key(&mut multipliers, |multiplier| multiplier.states_without);
         multipliers
     }
 }

@@ -4,10 +4,11 @@
 //! state without that variable.
 
 use super::Variable;
+use crate::collections::compact;
 use foldhash::quality::FixedState;
 use proofmark_vocabulary::Value;
 use std::cmp::Reverse;
-use std::collections::{BTreeMap, HashMap};
+use std::collections::HashMap;
 use std::hash::{BuildHasher, Hash};
 
 /// The variables of all states so far.
@@ -22,7 +23,7 @@ pub(super) struct Variables {
 struct Column {
     name: String,
     parent: usize,
-    parts: BTreeMap<String, usize>,
+    parts: HashMap<String, usize, FixedState>,
     /// Sum of its terms in each state. Missing entries at the end are 0.
     sums: Vec<u64>,
     /// Hashes of its values, each with the first state that has it.
@@ -146,7 +147,7 @@ impl Projections<'_> {
             (values > 1).then(|| Variable { name, values, states_without: distinct(self.remainders(column)) })
         });
         let mut variables: Vec<_> = counted.collect();
-        variables.sort_by_key(|variable| (variable.states_without, Reverse(variable.values)));
+        compact::sort_by_key(&mut variables, |variable| (variable.states_without, Reverse(variable.values)));
         variables
     }
 

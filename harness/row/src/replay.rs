@@ -17,7 +17,7 @@ use proofmark_check::counterexample_file::Saved;
 use proofmark_check::distinct::same;
 use proofmark_check::state_text::{alike, differences};
 use proofmark_vocabulary::{Change, Describe};
-use std::collections::BTreeSet;
+use std::collections::HashSet;
 
 /// Maximum number of states that a replay searches.
 const MAX_SEARCHED: usize = 1_000_000;
@@ -274,7 +274,7 @@ fn enabled_there(enabled: &[String]) -> Vec<String> {
     if enabled.is_empty() {
         return vec!["no action is enabled".to_owned()];
     }
-    let (first, mut listed) = (std::iter::once("enabled actions:".to_owned()), BTreeSet::new());
+    let (first, mut listed) = (std::iter::once("enabled actions:".to_owned()), HashSet::new());
     let once = enabled.iter().filter(|action| listed.insert(*action));
     first.chain(once.map(|action| format!("  {action}"))).collect()
 }

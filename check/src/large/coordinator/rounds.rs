@@ -122,7 +122,7 @@ impl<'r, 'a, 'f> Rounds<'r, 'a, 'f> {
         let (mut load, mut reports) = (Load::default(), Vec::new());
         for mut reply in replies {
             self.is_interrupted |= reply.is_interrupted;
-            self.search.log.paths.append(&mut reply.paths);
+            self.search.log.paths.extend(std::mem::take(&mut reply.paths));
             reports.push(reply.reports.into_iter());
             load.tentative += reply.load.tentative;
             load.has_garbage |= reply.load.has_garbage;

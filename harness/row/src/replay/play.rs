@@ -145,11 +145,11 @@ impl<D: Describe> Play<'_, D> {
             Statement::Violated(property) => Some(property.as_str()),
             _ => None,
         });
-        let mut violated: BTreeSet<_> = violated.collect();
+        let mut violated: Vec<_> = violated.collect();
         if violated.is_empty() {
             violated.extend(&self.script.evidence);
         }
-        let is_declared = |name: &str| violated.contains(name);
+        let is_declared = |name: &str| violated.contains(&name);
         let claims = self.claims().into_iter().filter(|(_, kind)| SAFETY_KINDS.contains(kind));
         claims.filter(|(name, _)| if planted { is_declared(name) } else { selected(name) }).collect()
     }
