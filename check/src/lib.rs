@@ -60,6 +60,14 @@ pub use results::{
 };
 pub use runtime::{memory, panics};
 
+/// Parts for the other crates of proofmark. They are not public API.
+#[doc(hidden)]
+pub mod internal {
+    pub mod compact {
+        pub use crate::collections::compact::{collect, sort_by_key};
+    }
+}
+
 // Each allocation passes through code of the crate that sets the allocator, and users optimise this crate.
 #[cfg(feature = "mimalloc")]
 #[global_allocator]

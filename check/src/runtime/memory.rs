@@ -14,14 +14,15 @@ pub fn resident() -> u64 {
     resident_by_sysinfo()
 }
 
-/// Reads the second number of `statm`. A search asks in each round, so the file stays open.
+/// Reads `statm`. A search asks in each round, so the file stays open.
 #[cfg(target_os = "linux")]
 fn resident_pages() -> Option<u64> {
+    use procfs::{FromRead as _, process::StatM};
     use std::{fs::File, os::unix::fs::FileExt, sync::OnceLock};
     static STATM: OnceLock<Option<File>> = OnceLock::new();
     let mut line = [0; 256];
     let length = STATM.get_or_init(|| File::open("/proc/self/statm").ok()).as_ref()?.read_at(&mut line, 0).ok()?;
-    str::from_utf8(&line[..length]).ok()?.split(' ').nth(1)?.parse().ok()
+    Some(StatM::from_read(&line[..length]).ok()?.resident)
 }
 
 /// Returns the peak resident memory of the process in bytes, or the current value if the platform reports no peak.
