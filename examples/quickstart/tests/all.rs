@@ -1,4 +1,4 @@
-//! The first command prints what the README shows, and builds nothing that the tests must build again.
+//! The first command prints what the README shows, and builds nothing expensive that the tests must build again.
 
 use std::collections::BTreeSet;
 use std::fs;
@@ -32,20 +32,28 @@ fn without_duration(line: &str) -> &str {
 
 /// Cargo compiles a crate again, with all that depends on it, if it has other features.
 #[test]
-fn its_dependencies_have_the_features_that_the_tests_enable() {
+fn its_optimised_crates_have_the_features_that_the_tests_enable() {
     let of_tests = features(&["--workspace", "--edges", "normal,build,dev"]);
-    let ours = features(&["--package", "quickstart", "--edges", "normal,build"]);
-    let name = |line: &String| line.split(' ').next().unwrap_or_default().to_owned();
-    // These come last in the build, and are small without the explorer's server and timely.
-    let may_differ = ["proofmark-explore", "proofmark-export", "proofmark-harness"];
-    let differing: Vec<_> =
-        ours.difference(&of_tests).filter(|line| !may_differ.contains(&name(line).as_str())).collect();
-    let wanted: Vec<_> = of_tests.iter().filter(|line| differing.iter().any(|ours| name(ours) == name(line))).collect();
-    assert!(ours.len() > 100 && differing.is_empty(), "enable the features of {wanted:#?} instead of {differing:#?}");
+    // The command line and its dependencies are not optimised, and compile quickly.
+    let ours = features(&["--package", "quickstart", "--edges", "normal,build", "--prune", "proofmark-harness"]);
+    assert!(ours.iter().any(|line| name(line) == "proofmark-check"));
 
-    for slow in ["axum", "cel", "timely", "utoipa"] {
-        assert!(ours.iter().all(|line| name(line) != slow), "the first command builds {slow}");
+    let differing: Vec<_> = ours.difference(&of_tests).collect();
+    let wanted: Vec<_> = of_tests.iter().filter(|line| differing.iter().any(|ours| name(ours) == name(line))).collect();
+    assert!(differing.is_empty(), "enable the features of {wanted:#?} instead of {differing:#?}");
+}
+
+#[test]
+fn it_builds_neither_the_store_nor_a_server() {
+    let ours = features(&["--package", "quickstart", "--edges", "normal,build"]);
+    assert!(ours.iter().any(|line| name(line) == "proofmark-protocols"));
+    for unused in ["axum", "cel", "proofmark-impl", "proofmark-ring", "rustls", "timely", "tokio", "utoipa"] {
+        assert!(ours.iter().all(|line| name(line) != unused), "the first command builds {unused}");
     }
+}
+
+fn name(line: &str) -> &str {
+    line.split(' ').next().unwrap_or_default()
 }
 
 /// Returns a line with the name, the version and the features of each crate that a selection of packages needs.
