@@ -107,7 +107,6 @@ fn test() -> Option<String> {
 }
 
 /// Returns a text as one word of a shell's command. It has quotes even if it needs none.
-#[expect(clippy::missing_panics_doc, reason = "no text is refused")]
 pub fn quote(text: &str) -> String {
     let word = shlex::Quoter::new().allow_nul(true).quote(text).expect("shlex refuses only NUL");
     if word == text { format!("'{word}'") } else { word.into_owned() }
