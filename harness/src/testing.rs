@@ -5,6 +5,7 @@
 //!
 //! | function | checks |
 //! | --- | --- |
+//! | [`check`] and its variants | one model, in a crate that depends on the harness anyway |
 //! | [`check_bounds`] | a [`Catalogued`] model, at all bounds of the profile `ci` |
 //! | [`check_bound`] | the same, at one bound |
 //! | [`conform_protocol`] | code against its model |

@@ -5,7 +5,7 @@ use stateright::{Model, Representative};
 use std::hash::Hash;
 
 /// An unchanged Stateright model with fairness, symmetry or a partial `Hash`. It is otherwise checked like a [`Plain`]
-/// one.
+/// one. So do not wrap a model that implements [`Describe`]: it would lose the properties that it states there.
 ///
 /// Fairness applies to the model's `eventually` properties. An action may belong to one weak and one strong class. The
 /// check panics if it meets an action in two classes of the same strength, and gives their names.

@@ -55,9 +55,12 @@ fn line_of(file: &str, sought: &str) -> Option<usize> {
     let text = find_file(file).and_then(|path| std::fs::read_to_string(path).ok()).unwrap_or_default();
     let lines: Vec<_> = text.lines().map(str::trim).collect();
     let first = |is: &dyn Fn(usize) -> bool| {
-        // A mutant names the property that kills it, and teaches something; neither states a property.
-        let others = ["//", "property:", "lesson:"];
-        let is_other = |line: &str| others.iter().any(|other| line.starts_with(other)) || line.contains(".killed_by(");
+        // Comments, mutants and tests name properties that are stated elsewhere.
+        let starts = ["//", "property:", "lesson:"];
+        let calls = [".killed_by(", ".expect_failure(", ".trust_boundary(", "discovery("];
+        let is_other = |line: &str| {
+            starts.iter().any(|start| line.starts_with(start)) || calls.iter().any(|call| line.contains(call))
+        };
         (0..lines.len()).find(|&at| is(at) && !is_other(lines[at]))
     };
     // The first argument of a call, which may stand on a line of its own.
@@ -115,7 +118,8 @@ mod tests {
         let text = "//! No \"lost\" lock.\nalways(\"lost\\tlock\", f)\n[\"lost\", \"late\"]\nalways(\"lost\", g)\n\
                     property: \"lost\"\nstep(\n    \"late\", f)\nlet name = \"told\";\n\
                     fn forbids_deadlock() {}\nstep(FIRST, f)\nconst FIRST: &str = \"first\";\n\
-                    pub const SECOND: &str = \"second\";\nmutant.killed_by(\"found\")\n";
+                    pub const SECOND: &str = \"second\";\nmutant.killed_by(\"found\")\n\
+                    config.expect_failure(\"found\")\nchecker.assert_no_discovery(\"found\")\n";
         std::fs::write(&path, text).unwrap();
         let file = path.to_str().unwrap();
         let line = |name: &str, kind: &str| Place::of(file, name, kind).line;

@@ -50,13 +50,13 @@ impl Config {
         self
     }
 
-    /// Limits the number of distinct states.
+    /// Ends the search once it has this many distinct states. A complete search needs a higher limit than its count.
     pub fn max_states(mut self, states: u64) -> Self {
         self.settings.options.max_states = Some(states);
         self
     }
 
-    /// Limits the number of states on a path, including the initial one.
+    /// Ends the search once its paths have this many states. A complete search needs a higher limit than its depth.
     pub fn max_depth(mut self, states: u64) -> Self {
         self.settings.options.max_depth = Some(states);
         self

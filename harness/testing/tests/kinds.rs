@@ -81,6 +81,12 @@ fn a_described_model_has_its_further_properties() {
     }
 }
 
+#[test]
+#[should_panic(expected = "Stuck implements `Describe`, and `Adapted` would hide")]
+fn a_wrapper_that_would_hide_properties_is_refused() {
+    check!(Adapted::new(Stuck));
+}
+
 /// Sends a message to actor 0. The state says whether one has arrived.
 struct Greeter;
 

@@ -28,7 +28,7 @@ fn only_symmetry_changes_the_counts() {
     }
 
     let message = failure(|| check!(Lamps::new(), Config::new().symmetry()));
-    assert!(message.contains("the model has no symmetry"), "{message}");
+    assert!(message.contains("the model has no symmetry") && message.contains("`Config::symmetry`"), "{message}");
 }
 
 fn with_two_violations() -> Lamps {

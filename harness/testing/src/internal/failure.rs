@@ -5,6 +5,7 @@ use super::steps::{self, plain, plain_lines};
 use super::{store, verdict};
 use proofmark_check::counterexample_file::counterexamples;
 use proofmark_check::steps_text::{Format, UNSTYLED};
+use proofmark_check::text::count;
 use proofmark_check::verdict::{Judgement, PropertyVerdict, Verdict};
 use proofmark_check::{Comparison, Step};
 use std::fmt::Write as _;
@@ -19,10 +20,7 @@ pub fn require_ok(title: &str, judgement: &Judgement, comparison: &Comparison, n
         Verdict::Ok => {}
         Verdict::Violated => panic!("{}{}{next}", violation(title, judgement), save(judgement)),
         Verdict::Incomplete => panic!("{}", incomplete(title, judgement, comparison)),
-        Verdict::Vacuous => panic!(
-            "{title} is vacuous: {}\nChange the model or its constants so that this can happen, or remove what cannot.",
-            plain(&judgement.vacuities.join("; "))
-        ),
+        Verdict::Vacuous => panic!("{}", vacuous(title, judgement)),
     }
 }
 
@@ -77,6 +75,7 @@ fn save(judgement: &Judgement) -> String {
 fn incomplete(title: &str, judgement: &Judgement, comparison: &Comparison) -> String {
     let mut text = format!("{title} is incomplete: {}\n", verdict::incomplete(judgement, verdict::unlabelled));
     if comparison.undecided.is_empty() {
+        let _ = writeln!(text, "distinct states so far: {}", count(judgement.distinct));
         return text + "Choose smaller constants, limit the model by `within_boundary`, or raise the limit.";
     }
 
@@ -85,4 +84,15 @@ fn incomplete(title: &str, judgement: &Judgement, comparison: &Comparison) -> St
         text += &behaviour(&undecided.steps, None);
     }
     text + verdict::BOUNDARY_ADVICE
+}
+
+fn vacuous(title: &str, judgement: &Judgement) -> String {
+    let advice = if judgement.properties.is_empty() {
+        "State what must hold in `Model::properties`."
+    } else if judgement.distinct == 0 {
+        "Check `Model::init_states` and `Model::within_boundary`."
+    } else {
+        "Change the model or its constants so that this can happen, or remove what cannot."
+    };
+    format!("{title} is vacuous: {}\n{advice}", plain(&judgement.vacuities.join("; ")))
 }

@@ -9,7 +9,7 @@ use crate::slow_build::SlowBuild;
 use crate::{Config, Summary};
 use proofmark_check::Settings;
 use proofmark_check::actors::{self, Actors, CheckableActor, CheckableHistory};
-use proofmark_vocabulary::{Checkable, Describe, Plain};
+use proofmark_vocabulary::{Adapted, Checkable, Describe, Plain};
 use stateright::actor::ActorModel;
 use std::any::type_name;
 use std::sync::Arc;
@@ -19,7 +19,7 @@ pub struct Probe<'a, M>(pub &'a M);
 
 /// Finds the kind of a model.
 pub trait Classify {
-    /// [`ActorKind`], [`DescribedKind`] or [`PlainKind`].
+    /// One of the types below, which each have a method `check`.
     type Kind: Default;
 
     /// Returns the kind.
@@ -34,6 +34,10 @@ impl<A: CheckableActor, C, H: CheckableHistory> Classify for &&Probe<'_, ActorMo
 
 impl<A: CheckableActor, C, H: CheckableHistory> Classify for &&Probe<'_, Actors<A, C, H>> {
     type Kind = ActorKind;
+}
+
+impl<D: Describe> Classify for &&Probe<'_, Adapted<D>> {
+    type Kind = AdaptedDescribedKind;
 }
 
 impl<D: Describe> Classify for &Probe<'_, D> {
@@ -73,6 +77,25 @@ impl DescribedKind {
     #[track_caller]
     pub fn check<D: Describe>(self, model: D, config: Config) -> Summary {
         check_described(model, type_name::<D>(), config)
+    }
+}
+
+/// The kind of an [`Adapted`] around a described model, which hides the properties that [`Describe`] adds.
+#[derive(Default)]
+pub struct AdaptedDescribedKind;
+
+impl AdaptedDescribedKind {
+    /// Refuses the model.
+    ///
+    /// # Panics
+    /// Always.
+    #[track_caller]
+    pub fn check<D: Describe>(self, _: Adapted<D>, _: Config) -> Summary {
+        panic!(
+            "{} implements `Describe`, and `Adapted` would hide the properties that it states there. Check it without \
+             `Adapted`; `Describe::fairness` and `Describe::canonical` give it fairness and symmetry.",
+            short_name(type_name::<D>())
+        )
     }
 }
 

@@ -1,12 +1,13 @@
 //! Runs the searches of tests.
 
+use super::store::is_valid_name;
 use super::{failure, verdict};
 use crate::{Config, Summary};
 use proofmark_check::source_location::Place;
 use proofmark_check::verdict::{CheckRequest, Judgement};
 use proofmark_check::{Comparison, Outcome, Settings, Traversal, memory, panics};
 use proofmark_vocabulary::Constants;
-use std::fmt::Display;
+use std::fmt::{Display, Write as _};
 use std::panic::Location;
 use std::sync::{Mutex, PoisonError};
 
@@ -30,7 +31,8 @@ impl ModelCheck<'_> {
         settings.options.tolerated.clone_from(&expected_failures);
 
         let request = CheckRequest {
-            model: name.to_owned(),
+            // Rust allows more names of types than a registry does.
+            model: if is_valid_name(name) { name } else { "model" }.to_owned(),
             // A registry gives this bound to a model that has none, and can so replay the counterexample.
             bound: "ci".to_owned(),
             constants: Constants::default(),
@@ -43,14 +45,15 @@ impl ModelCheck<'_> {
         let file = self.file.unwrap_or(Location::caller().file());
         let stated = |property: &str, kind: &str| Some(Place::of(file, property, kind)).filter(|at| at.line.is_some());
         let (judgement, comparison) = judge(name, settings, &|settings| {
-            let (outcome, comparison) = (self.search)(settings)?;
+            let (outcome, comparison) = (self.search)(settings).map_err(with_method_names)?;
             refuse_unknown_properties(&request.expected, &outcome)?;
             Ok((Judgement::of_search(request.clone(), outcome, &comparison, &stated), comparison))
         });
 
         let next = format!(
-            "To step through it in a browser, add the explorer with a model named `{name}`: see \
-             docs/how-to/own-model.md#add-the-explorer in proofmark's repository."
+            "To step through it in a browser, add the explorer with a model named `{}`:\n\
+             see docs/how-to/own-model.md#add-the-explorer in proofmark's repository.",
+            request.model
         );
         failure::require_ok(name, &judgement, &comparison, &next);
         Summary { distinct_states: judgement.distinct, generated_states: judgement.generated }
@@ -69,7 +72,7 @@ pub fn judge(name: &str, mut settings: Settings, search: &Search<'_, Judgement>)
     });
 
     if comparison.has_warning() {
-        eprintln!("warning: {name}: {}", comparison.lines().join("\n  "));
+        eprintln!("warning: {name}: {}", with_method_names(comparison.lines().join("\n  ")));
     }
     if comparison.traversal != Traversal::DepthFirst
         && let Some(remark) = comparison.traversal.remark()
@@ -98,6 +101,16 @@ pub fn in_turn<T, E: Display>(name: &str, work: impl FnOnce() -> Result<T, E>) -
         Ok(Err(error)) => panic!("{error}"),
         Err(message) => panic!("while checking {name}: {message}"),
     }
+}
+
+/// Adds the method of `Config` for each option of the command line that a message of the checker names.
+fn with_method_names(mut message: String) -> String {
+    for option in ["symmetry", "exact"] {
+        if message.contains(&format!("--{option}")) {
+            let _ = write!(message, "\nIn a test, --{option} is `Config::{option}`.");
+        }
+    }
+    message
 }
 
 fn refuse_unknown_properties(expected: &[String], outcome: &Outcome) -> Result<(), String> {
