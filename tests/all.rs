@@ -28,5 +28,6 @@ mod released;
 mod scenes;
 mod scope;
 mod scripts;
+mod testing;
 mod traces;
 mod two_phase_traces;

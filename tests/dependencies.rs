@@ -159,6 +159,7 @@ const RULE: &[Row] = &[
             "proofmark-models",
             "proofmark-mapping-*",
             "proofmark-harness",
+            "proofmark-testing",
             "proofmark-kv",
             "proofmark-ring-cli",
         ],

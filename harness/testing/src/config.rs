@@ -15,6 +15,8 @@ pub struct Config {
     pub(crate) settings: Settings,
     pub(crate) name: Option<String>,
     pub(crate) expected_failures: Vec<String>,
+    /// Whether the crate of the test is optimised. Only `check!` can find out that it is not.
+    pub(crate) is_optimised: bool,
 }
 
 impl Config {
@@ -22,7 +24,7 @@ impl Config {
     pub fn new() -> Self {
         let mut settings = Settings::default();
         settings.options.fail_fast = true;
-        Self { settings, name: None, expected_failures: Vec::new() }
+        Self { settings, name: None, expected_failures: Vec::new(), is_optimised: true }
     }
 
     /// Names the model in messages and saved counterexamples. The default is the name of its type, or of its actor's.

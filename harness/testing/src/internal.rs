@@ -9,10 +9,17 @@ pub mod store;
 pub mod verdict;
 pub mod write;
 
+pub use crate::is_optimised;
+
 use crate::Config;
 use proofmark_check::Options;
 
 /// Returns the configuration for the options that the functions of `proofmark_harness::testing` take.
 pub fn config(options: &Options) -> Config {
     Config { settings: options.clone().into(), ..Config::new() }
+}
+
+/// Adds whether the test is optimised.
+pub fn with_build(config: Config, is_optimised: bool) -> Config {
+    Config { is_optimised, ..config }
 }

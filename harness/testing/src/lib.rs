@@ -86,6 +86,6 @@ macro_rules! check {
         use $crate::internal::kind::Classify as _;
         let model = $model;
         let kind = (&&&$crate::internal::kind::Probe(&model)).kind_of_model();
-        kind.check(model, $config)
+        kind.check(model, $crate::internal::with_build($config, $crate::is_optimised!()))
     }};
 }

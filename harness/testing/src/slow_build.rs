@@ -1,35 +1,36 @@
 //! Advice for a search that is slow because it was compiled without optimisation.
 
 use proofmark_check::{Progress, Watch};
-use std::hint::black_box;
 use std::io::{self, Write as _};
 use std::sync::Once;
 use std::time::Duration;
 
+/// Returns whether the calling crate is optimised. The inner loops of a search are compiled there.
+///
+/// No `cfg` has the level of optimisation, and a build script would see only that of this crate. So this tests whether
+/// two variables with disjoint lifetimes share a place on the stack, which takes an optimiser. It cannot be an inlined
+/// function, since an unoptimised crate does not record the lifetimes of its variables.
+#[doc(hidden)]
+#[macro_export]
+macro_rules! is_optimised {
+    () => {{
+        #[inline(never)]
+        fn reuses_stack() -> bool {
+            use ::std::hint::black_box;
+            let first = black_box(black_box(&mut [0_u8; 256]).as_ptr().addr());
+            let second = black_box(black_box(&mut [0_u8; 256]).as_ptr().addr());
+            first == second
+        }
+        reuses_stack()
+    }};
+}
+
 /// An observer that prints the advice once for each process.
 pub(crate) struct SlowBuild {
-    is_optimised: bool,
+    pub(crate) is_optimised: bool,
 }
 
 impl SlowBuild {
-    /// Returns the observer for a search that is compiled into the same crate as this call.
-    ///
-    /// No `cfg` has the level of optimisation, and a build script would see only that of this crate. So this tests
-    /// whether two variables with disjoint lifetimes share a place on the stack, which takes an optimiser.
-    #[expect(clippy::inline_always, reason = "it must be compiled with the profile of its caller")]
-    #[inline(always)]
-    pub(crate) fn detect() -> Self {
-        let first = {
-            let mut bytes = [0_u8; 4096];
-            black_box(black_box(&mut bytes).as_ptr().addr())
-        };
-        let second = {
-            let mut bytes = [0_u8; 4096];
-            black_box(black_box(&mut bytes).as_ptr().addr())
-        };
-        Self { is_optimised: first == second }
-    }
-
     fn is_due(&self, elapsed: Duration) -> bool {
         !self.is_optimised && elapsed >= DELAY
     }
@@ -81,7 +82,7 @@ mod tests {
     /// The profile `dev` does not optimise this crate, and `release` does.
     #[test]
     fn the_profile_is_detected() {
-        assert_eq!(SlowBuild::detect().is_optimised, !cfg!(debug_assertions));
+        assert_eq!(is_optimised!(), !cfg!(debug_assertions));
     }
 
     #[test]

@@ -62,7 +62,7 @@ impl ActorKind {
         config: Config,
     ) -> Summary {
         let model = Arc::new(model.into());
-        let watch = SlowBuild::detect();
+        let watch = SlowBuild { is_optimised: config.is_optimised };
         let search = |settings: &Settings| actors::check_with(&model, &|_| true, settings, &watch);
         ModelCheck { default_name: short_name(type_name::<A>()), file: None, search: &search }.run(config)
     }
@@ -121,7 +121,7 @@ impl PlainKind {
 #[track_caller]
 fn check_described<D: Describe>(model: D, type_name: &'static str, config: Config) -> Summary {
     let model = Arc::new(model);
-    let watch = SlowBuild::detect();
+    let watch = SlowBuild { is_optimised: config.is_optimised };
     let search = |settings: &Settings| proofmark_check::check_with(&model, &|_| true, settings, &watch);
     ModelCheck { default_name: short_name(type_name), file: model.file(), search: &search }.run(config)
 }

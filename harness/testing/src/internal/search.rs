@@ -8,7 +8,7 @@ use proofmark_check::verdict::{CheckRequest, Judgement};
 use proofmark_check::{Comparison, Outcome, Settings, Traversal, memory, panics};
 use proofmark_vocabulary::Constants;
 use std::fmt::{Display, Write as _};
-use std::panic::Location;
+use std::panic::{Location, resume_unwind};
 use std::sync::{Mutex, PoisonError};
 
 /// The check of one model. Its type is erased, so that an edit of the model compiles little code again.
@@ -26,7 +26,7 @@ impl ModelCheck<'_> {
     /// Searches the model, and panics unless the verdict is *ok*.
     #[track_caller]
     pub(super) fn run(&self, config: Config) -> Summary {
-        let Config { mut settings, name, expected_failures } = config;
+        let Config { mut settings, name, expected_failures, .. } = config;
         let name = name.as_deref().unwrap_or(self.default_name);
         settings.options.tolerated.clone_from(&expected_failures);
 
@@ -99,7 +99,8 @@ pub fn in_turn<T, E: Display>(name: &str, work: impl FnOnce() -> Result<T, E>) -
     match result {
         Ok(Ok(value)) => value,
         Ok(Err(error)) => panic!("{error}"),
-        Err(message) => panic!("while checking {name}: {message}"),
+        // The panic hook has printed the message already.
+        Err(message) => resume_unwind(Box::new(format!("while checking {name}: {message}"))),
     }
 }
 
