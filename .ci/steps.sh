@@ -223,7 +223,7 @@ benches() {
 
 # Frozen files cannot be mended, so they are left out.
 ruff_check() {
-    git ls-files -z --cached --others --exclude-standard -- '*.py' ':!tests/released/*/*' |
+    git grep -z --untracked --files-with-matches '' -- '*.py' ':!tests/released/*/*' |
         xargs -0 ruff check --no-cache --config .ci/ruff.toml
 }
 
