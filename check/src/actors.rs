@@ -189,6 +189,7 @@ impl<A: CheckableActor, C, H: CheckableHistory> Model for Actors<A, C, H> {
 
     fn actions(&self, state: &Self::State, actions: &mut Vec<Self::Action>) {
         self.model.actions(state, actions);
+        // Ties are rare, and a single action is not sorted.
         for tied in actions.chunk_by_mut(|one, other| one.cmp(other).is_eq()) {
             compact::sort_by(tied, order::<A>);
         }

@@ -149,7 +149,7 @@ fn refuse_too_many(classes: usize, predicates: usize, always_can: usize) -> Resu
     }
     Err(format!(
         "the liveness properties have {}: reduce the constants, such as the number of processes, or choose a bound \
-             whose `PropertySet` has fewer liveness properties",
+         whose `PropertySet` has fewer liveness properties",
         exceeded.join(" and ")
     ))
 }
