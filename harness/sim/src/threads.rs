@@ -8,7 +8,7 @@ mod seat;
 
 use crate::process;
 use crate::world::{self, World};
-use proofmark_hooks::Prologue;
+use proofmark_hooks::{Prologue, outside};
 use seat::Seat;
 use std::cell::Cell;
 use std::io;
@@ -100,6 +100,7 @@ pub(crate) fn block(
         timeout_ms.filter(|&it| it <= LONGEST_WAIT_MS).map(|it| world::with(|world| world.clock_ms(host)) + it);
     let wait = Wait { cause, is_ready: Arc::new(is_ready), deadline_ms, start_ms: None };
     YIELDS.set(0);
+    let mut real_wait_ms = 0;
     loop {
         // A thread that has been released has no world.
         match world::try_with(|world| wait.outcome(world, host)) {
@@ -107,9 +108,21 @@ pub(crate) fn block(
             Some(None) if is_secondary() => seat::pass(wait.clone()),
             Some(None) if cause == Cause::Network => return Waited::Stuck,
             Some(None) if run_next(host, false) || run_ahead(host, deadline_ms) => {}
+            Some(None) if real_wait_ms < MAX_REAL_WAIT_MS && may_await_outside_lock(host) => {
+                outside(|| std::thread::sleep(Duration::from_millis(1)));
+                real_wait_ms += 1;
+            }
             Some(None) | None => return Waited::Stuck,
         }
     }
+}
+
+/// Returns whether a thread of a running process waits for a mutex, which a thread outside of the run may soon release.
+/// The main thread must then give it a turn, so it must not block in the C library.
+fn may_await_outside_lock(host: usize) -> bool {
+    world::with(|world| {
+        !world.is_dropping && world.hosts[host].threads.iter().any(|thread| thread.waits_for(Cause::Mutex))
+    })
 }
 
 /// Lets the seed choose again among the threads that can go on, of which the current one is a further thread.
@@ -267,5 +280,7 @@ const MOST_YIELDS: u32 = 10_000;
 const MOST_FAILURES: u32 = 10_000;
 /// The number of turns for each thread of an ended process.
 const LAST_TURNS: usize = 32;
+/// Real time after which the wait for a mutex counts as a deadlock.
+const MAX_REAL_WAIT_MS: u32 = 10_000;
 /// A longer wait has no end.
 const LONGEST_WAIT_MS: u64 = 1 << 40;

@@ -174,6 +174,35 @@ fn a_lock_that_all_runs_share_does_not_change_them() {
 }
 
 #[test]
+fn a_task_can_join_a_thread_that_waits_for_a_lock_outside_the_run() {
+    static SHARED: Mutex<()> = Mutex::new(());
+    static ATTEMPTS: AtomicUsize = AtomicUsize::new(0);
+    let simulation = Simulation::new(|cluster| {
+        cluster.server("a", async || -> io::Result<()> {
+            let worker = thread::spawn(|| {
+                ATTEMPTS.fetch_add(1, Ordering::SeqCst);
+                drop(SHARED.lock());
+            });
+            worker.join().unwrap();
+            forever().await
+        });
+        add_idle_client(cluster);
+    });
+
+    let held = SHARED.lock().unwrap();
+    let run = thread::spawn(move || simulation.timeout(TIMEOUT).replay(&plan(0, &[])).unwrap());
+    while ATTEMPTS.load(Ordering::SeqCst) == 0 && !run.is_finished() {
+        thread::sleep(ms(1));
+    }
+    // The worker spins before it blocks.
+    thread::sleep(ms(100));
+    drop(held);
+
+    let report = run.join().unwrap();
+    assert_eq!(report.verdict(), Verdict::Ok, "{report}");
+}
+
+#[test]
 fn a_runtime_with_several_threads_runs_on_a_thread_and_can_be_killed() {
     let (log, _) = observe(&plan(0, &[("kill", 50, 60, A)]), async |is_a, log| {
         let serve = |log: &crate::faults::Log| {
