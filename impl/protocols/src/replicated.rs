@@ -160,7 +160,7 @@ pub enum Reply<C> {
 
 /// A deterministic state machine. Its value, in the format of [`postcard`], is its snapshot.
 ///
-/// That format has no field names. It cannot read serde's `flatten`, `skip_serializing_if`, `tag` and `untagged`, nor a
+/// postcard has no field names. It cannot read serde's `flatten`, `skip_serializing_if`, `tag` and `untagged`, nor a
 /// snapshot of a type with other fields. A server reads its first snapshot back, and panics if that fails.
 pub trait StateMachine: Part {
     /// A command, which may change the state or only read it.
