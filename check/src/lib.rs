@@ -18,7 +18,7 @@
 //! | `results` | outcomes and verdicts | [`verdict`], [`counterexample_file`], [`source_location`], [`steps_text`] |
 //! | `model` | a model without its type, its properties and its fairness | [`behaviour`] |
 //! | `identity` | fingerprints, and the comparison of states whose fingerprints match | |
-//! | `paths` | the trace log, and the paths that are computed from it | |
+//! | `paths` | the trace log, the paths that are computed from it, and paths that cover a graph | |
 //! | `liveness` | the graph of steps, and its fair cycles | |
 //! | `search` | breadth first and depth first, the test of symmetry, and Stateright's checker as an oracle | |
 //! | `simulate` | random walks, for models that are too large to search | [`simulate`] |
@@ -65,6 +65,14 @@ pub use runtime::{memory, panics};
 pub mod internal {
     pub mod compact {
         pub use crate::collections::compact::{collect, sort_by_key};
+    }
+
+    pub use crate::model::{action_of, erase_action, state_of};
+    pub use crate::paths::cover::{Path, cover};
+
+    /// Returns the `Debug` text of a value on one line, with the members of sets and maps sorted.
+    pub fn debug_line(value: &dyn std::fmt::Debug) -> String {
+        crate::state_text::on_one_line(&format!("{value:#?}"))
     }
 }
 

@@ -1,5 +1,6 @@
 //! The paths to states, which are recorded as indices of actions and computed again when they are needed.
 
+pub(crate) mod cover;
 mod model_panic;
 mod path;
 mod recompute;

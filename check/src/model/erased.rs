@@ -5,8 +5,8 @@ use crate::collections::compact;
 use crate::display::state_text::digest;
 use crate::results::Compared;
 use proofmark_vocabulary::{
-    ActionFairness, ActionPredicate, AnyRefinement, Clause, Describe, Divergence, Fairness, Formula, Message, Model,
-    RunPredicate, Scene, StatePredicate, StepPredicate, Temporal, Value,
+    ActionFairness, ActionPredicate, AnyRefinement, Checkable, Clause, Describe, Divergence, Fairness, Formula,
+    Message, Model, RunPredicate, Scene, StatePredicate, StepPredicate, Temporal, Value,
 };
 use std::any::Any;
 use std::cell::LazyCell;
@@ -117,6 +117,21 @@ impl AnyAction {
         let action: &dyn Any = &*self.0;
         action.downcast_ref().expect("a model is asked about its own actions")
     }
+}
+
+/// Returns a state of the erased model `M` with its type.
+pub fn state_of<M: Checkable>(state: &AnyState) -> &M::State {
+    state.get()
+}
+
+/// Returns an action of the erased model `M` with its type.
+pub fn action_of<M: Checkable>(action: &AnyAction) -> &M::Action {
+    action.get()
+}
+
+/// Erases the type of an action of `M`.
+pub fn erase_action<M: Checkable>(action: M::Action) -> AnyAction {
+    AnyAction::new(action)
 }
 
 impl Model for AnyModel {
