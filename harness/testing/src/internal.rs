@@ -1,8 +1,9 @@
-//! Parts for [`check!`](crate::check) and for the other crates of proofmark. They are not public API.
+//! Parts for the macros and for the other crates of proofmark. They are not public API.
 
 pub mod explanation;
 pub mod failure;
 pub mod kind;
+pub mod link;
 pub mod search;
 pub mod steps;
 pub mod store;

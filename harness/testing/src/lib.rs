@@ -1,4 +1,4 @@
-//! Checks [Stateright](stateright) models in `#[test]` functions.
+//! Checks [Stateright](stateright) models, and code against them, in `#[test]` functions.
 //!
 //! ```
 //! use proofmark_testing::stateright::{Model, Property};
@@ -37,6 +37,8 @@
 //! [`check!`] takes any model, and [`Config`] has the limits and options. [`Adapted`] and [`Actors`] add fairness and
 //! symmetry to an unchanged model. The guide is `docs/how-to/own-model.md`.
 //!
+//! [`drive!`] tests ordinary code with the actions of a model. Its guide is `docs/how-to/drive.md`.
+//!
 //! # Features
 //!
 //! `mimalloc` makes that allocator the global one, and needs a C compiler. It speeds up models whose states have maps
@@ -45,6 +47,7 @@
 #![forbid(unsafe_code)]
 
 mod config;
+pub mod driver;
 #[doc(hidden)]
 pub mod internal;
 mod slow_build;
@@ -87,5 +90,56 @@ macro_rules! check {
         let model = $model;
         let kind = (&&&$crate::internal::kind::Probe(&model)).kind_of_model();
         kind.check(model, $crate::internal::with_build($config, $crate::is_optimised!()))
+    }};
+}
+
+/// Returns a [`Driver`](driver::Driver), which tests code with the actions of a model.
+///
+/// ```
+/// # use proofmark_testing::stateright::Model;
+/// # struct Queue;
+/// # #[derive(Clone, Debug, PartialEq)]
+/// # enum Action { Push(u8), Pop }
+/// # impl Model for Queue {
+/// #     type State = Vec<u8>;
+/// #     type Action = Action;
+/// #     fn init_states(&self) -> Vec<Vec<u8>> { vec![Vec::new()] }
+/// #     fn actions(&self, items: &Vec<u8>, actions: &mut Vec<Action>) {
+/// #         if items.len() < 3 { actions.extend([Action::Push(0), Action::Push(1)]); }
+/// #         actions.push(Action::Pop);
+/// #     }
+/// #     fn next_state(&self, items: &Vec<u8>, action: Action) -> Option<Vec<u8>> {
+/// #         Some(match action {
+/// #             Action::Push(item) => [items, &[item][..]].concat(),
+/// #             Action::Pop => items.iter().skip(1).copied().collect(),
+/// #         })
+/// #     }
+/// # }
+/// use std::collections::VecDeque;
+///
+/// // The state of the model `Queue` is a vector of up to three items.
+/// let coverage = proofmark_testing::drive!(Queue)
+///     .create(|_| Ok(VecDeque::new()))
+///     .perform(|queue, action, step| match *action {
+///         Action::Push(item) => Ok(queue.push_back(item)),
+///         Action::Pop => step.returns(queue.pop_front(), |model| model.before.first().copied()),
+///     })
+///     .agree(|queue, model| model.equals("length", queue.len(), |items| items.len()))
+///     .run();
+/// assert_eq!(coverage.taken, 29);
+/// ```
+///
+/// It takes the same models as [`check!`], from any crate, and checks their properties too. The optional second argument
+/// is the [`Config`] of that check.
+#[macro_export]
+macro_rules! drive {
+    ($model:expr $(,)?) => {
+        $crate::drive!($model, $crate::Config::new())
+    };
+    ($model:expr, $config:expr $(,)?) => {{
+        use $crate::internal::kind::Classify as _;
+        let model = $model;
+        let kind = (&&&$crate::internal::kind::Probe(&model)).kind_of_model();
+        kind.drive(model, $crate::internal::with_build($config, $crate::is_optimised!()))
     }};
 }

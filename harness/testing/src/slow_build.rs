@@ -60,6 +60,7 @@ fn advice(package: &str) -> String {
          [profile.test.package]\n\
          {package}.opt-level = 3\n\
          proofmark-check.opt-level = 3\n\
+         proofmark-testing.opt-level = 3\n\
          foldhash.opt-level = 3\n\
          {allocator}\n"
     )

@@ -58,14 +58,11 @@ fn violation(title: &str, judgement: &Judgement) -> String {
 fn save(judgement: &Judgement) -> String {
     let violated = judgement.properties.iter().filter(|property| property.verdict == PropertyVerdict::Violated);
     let names: Vec<_> = violated.map(|property| &property.name).collect();
-    // Cargo runs a test in its package's directory, which need not be the user's. So the paths are absolute.
-    let directory = store::directory(&std::env::current_dir().unwrap_or_default());
 
     let mut text = String::new();
     for (id, saved) in counterexamples(judgement).filter(|(_, saved)| names.contains(&&saved.property)) {
-        let written = store::create_ignored(&directory).and_then(|()| store::write(&directory, &id, &saved));
-        let _ = match written {
-            Ok(()) => writeln!(text, "saved as: {}", store::path(&directory, &id).display()),
+        let _ = match store::save_for_test(&id, &saved) {
+            Ok(file) => writeln!(text, "saved as: {}", file.display()),
             Err(error) => writeln!(text, "not saved: {error}"),
         };
     }

@@ -4,14 +4,17 @@
 //! Method resolution in the caller can (*autoref specialisation*): for `(&&&Probe(&model)).kind_of_model()`, it removes
 //! one `&` at a time, and takes the first implementation of [`Classify`] that applies.
 
-use super::search::ModelCheck;
+use super::link::Link;
+use super::search::{ModelCheck, Search};
+use crate::driver::Driver;
 use crate::slow_build::SlowBuild;
 use crate::{Config, Summary};
-use proofmark_check::Settings;
 use proofmark_check::actors::{self, Actors, CheckableActor, CheckableHistory};
+use proofmark_check::{AnyModel, Outcome, Settings};
 use proofmark_vocabulary::{Adapted, Checkable, Describe, Plain};
 use stateright::actor::ActorModel;
 use std::any::type_name;
+use std::panic::Location;
 use std::sync::Arc;
 
 /// A model whose kind is to be found.
@@ -19,7 +22,7 @@ pub struct Probe<'a, M>(pub &'a M);
 
 /// Finds the kind of a model.
 pub trait Classify {
-    /// One of the types below, which each have a method `check`.
+    /// One of the types below, which each have the methods `check` and `drive`.
     type Kind: Default;
 
     /// Returns the kind.
@@ -64,7 +67,17 @@ impl ActorKind {
         let model = Arc::new(model.into());
         let watch = SlowBuild { is_optimised: config.is_optimised };
         let search = |settings: &Settings| actors::check_with(&model, &|_| true, settings, &watch);
-        ModelCheck { default_name: short_name(type_name::<A>()), file: None, search: &search }.run(config)
+        check(type_name::<A>(), None, &search, config)
+    }
+
+    /// Returns a driver that shows the model's messages.
+    #[track_caller]
+    pub fn drive<A: CheckableActor, C: Send + Sync + 'static, H: CheckableHistory, M: Into<Actors<A, C, H>>, Code>(
+        self,
+        model: M,
+        config: Config,
+    ) -> Driver<M, Code> {
+        drive(model.into(), type_name::<A>(), config)
     }
 }
 
@@ -77,6 +90,12 @@ impl DescribedKind {
     #[track_caller]
     pub fn check<D: Describe>(self, model: D, config: Config) -> Summary {
         check_described(model, type_name::<D>(), config)
+    }
+
+    /// Returns a driver that checks all properties of the model.
+    #[track_caller]
+    pub fn drive<D: Describe, Code>(self, model: D, config: Config) -> Driver<D, Code> {
+        drive(model, type_name::<D>(), config)
     }
 }
 
@@ -91,12 +110,26 @@ impl AdaptedDescribedKind {
     /// Always.
     #[track_caller]
     pub fn check<D: Describe>(self, _: Adapted<D>, _: Config) -> Summary {
-        panic!(
-            "{} implements `Describe`, and `Adapted` would hide the properties that it states there. Check it without \
-             `Adapted`; `Describe::fairness` and `Describe::canonical` give it fairness and symmetry.",
-            short_name(type_name::<D>())
-        )
+        refuse_adapted(type_name::<D>())
     }
+
+    /// Refuses the model.
+    ///
+    /// # Panics
+    /// Always.
+    #[track_caller]
+    pub fn drive<D: Describe, Code>(self, _: Adapted<D>, _: Config) -> Driver<Adapted<D>, Code> {
+        refuse_adapted(type_name::<D>())
+    }
+}
+
+#[track_caller]
+fn refuse_adapted(type_name: &str) -> ! {
+    panic!(
+        "{} implements `Describe`, and `Adapted` would hide the properties that it states there. Check it without \
+         `Adapted`; `Describe::fairness` and `Describe::canonical` give it fairness and symmetry.",
+        short_name(type_name)
+    )
 }
 
 /// The kind of all other models.
@@ -116,6 +149,12 @@ impl PlainKind {
         }
         check_described(Plain(model), name, config)
     }
+
+    /// Returns a driver that checks the properties that Stateright knows.
+    #[track_caller]
+    pub fn drive<M: Checkable, Code>(self, model: M, config: Config) -> Driver<M, Code> {
+        drive(Plain(model), type_name::<M>(), config)
+    }
 }
 
 #[track_caller]
@@ -123,7 +162,20 @@ fn check_described<D: Describe>(model: D, type_name: &'static str, config: Confi
     let model = Arc::new(model);
     let watch = SlowBuild { is_optimised: config.is_optimised };
     let search = |settings: &Settings| proofmark_check::check_with(&model, &|_| true, settings, &watch);
-    ModelCheck { default_name: short_name(type_name), file: model.file(), search: &search }.run(config)
+    check(type_name, model.file(), &search, config)
+}
+
+#[track_caller]
+fn check(type_name: &str, file: Option<&'static str>, search: &Search<'_, Outcome>, config: Config) -> Summary {
+    let name = config.name.as_deref().unwrap_or(short_name(type_name));
+    let file = file.unwrap_or(Location::caller().file());
+    ModelCheck { name, file, search }.run(config.settings, &config.expected_failures)
+}
+
+/// Returns a driver for the user's model `M`. The described model has the same states and actions.
+#[track_caller]
+fn drive<M, Code>(described: impl Describe, type_name: &str, config: Config) -> Driver<M, Code> {
+    Driver::new(Link::new(AnyModel::new(Arc::new(described)), short_name(type_name), config))
 }
 
 /// Returns the name of a type without its path and parameters. An `Adapted` has the name of the model in it.

@@ -2,20 +2,20 @@
 
 use super::store::is_valid_name;
 use super::{failure, verdict};
-use crate::{Config, Summary};
+use crate::Summary;
 use proofmark_check::source_location::Place;
 use proofmark_check::verdict::{CheckRequest, Judgement};
-use proofmark_check::{Comparison, Outcome, Settings, Traversal, memory, panics};
+use proofmark_check::{Comparison, Options, Outcome, Settings, Traversal, memory, panics};
 use proofmark_vocabulary::Constants;
 use std::fmt::{Display, Write as _};
-use std::panic::{Location, resume_unwind};
+use std::panic::resume_unwind;
 use std::sync::{Mutex, PoisonError};
 
 /// The check of one model. Its type is erased, so that an edit of the model compiles little code again.
 pub(super) struct ModelCheck<'a> {
-    pub(super) default_name: &'static str,
-    /// The source file that states the properties, if the model names it.
-    pub(super) file: Option<&'static str>,
+    pub(super) name: &'a str,
+    /// The source file that states the properties.
+    pub(super) file: &'static str,
     pub(super) search: &'a Search<'a, Outcome>,
 }
 
@@ -25,39 +25,51 @@ pub type Search<'a, T> = dyn Fn(&Settings) -> Result<(T, Comparison), String> + 
 impl ModelCheck<'_> {
     /// Searches the model, and panics unless the verdict is *ok*.
     #[track_caller]
-    pub(super) fn run(&self, config: Config) -> Summary {
-        let Config { mut settings, name, expected_failures, .. } = config;
-        let name = name.as_deref().unwrap_or(self.default_name);
-        settings.options.tolerated.clone_from(&expected_failures);
-
-        let request = CheckRequest {
-            // Rust allows more names of types than a registry does.
-            model: if is_valid_name(name) { name } else { "model" }.to_owned(),
-            // A registry gives this bound to a model that has none, and can so replay the counterexample.
-            bound: "ci".to_owned(),
-            constants: Constants::default(),
-            mutant: None,
-            expected: expected_failures,
-            engine: settings.options.engine,
-            threads: settings.options.threads,
-            symmetry: settings.options.symmetry,
-        };
-        let file = self.file.unwrap_or(Location::caller().file());
-        let stated = |property: &str, kind: &str| Some(Place::of(file, property, kind)).filter(|at| at.line.is_some());
-        let (judgement, comparison) = judge(name, settings, &|settings| {
-            let (outcome, comparison) = (self.search)(settings).map_err(with_method_names)?;
-            refuse_unknown_properties(&request.expected, &outcome)?;
-            Ok((Judgement::of_search(request.clone(), outcome, &comparison, &stated), comparison))
-        });
-
-        let next = format!(
-            "To step through it in a browser, add the explorer with a model named `{}`:\n\
-             see docs/how-to/own-model.md#add-the-explorer in proofmark's repository.",
-            request.model
-        );
-        failure::require_ok(name, &judgement, &comparison, &next);
+    pub(super) fn run(&self, settings: Settings, expected_failures: &[String]) -> Summary {
+        let (judgement, comparison) = judge(self.name, settings, &|settings| self.judge(settings, expected_failures));
+        failure::require_ok(self.name, &judgement, &comparison, &explorer_advice(self.name));
         Summary { distinct_states: judgement.distinct, generated_states: judgement.generated }
     }
+
+    /// Searches the model, and returns the verdict.
+    pub(super) fn judge(&self, settings: &Settings, expected: &[String]) -> Result<(Judgement, Comparison), String> {
+        let mut settings = settings.clone();
+        settings.options.tolerated = expected.to_vec();
+        let (outcome, comparison) = (self.search)(&settings).map_err(with_method_names)?;
+        refuse_unknown_properties(expected, &outcome)?;
+
+        let stated = |name: &str, kind: &str| Some(Place::of(self.file, name, kind)).filter(|at| at.line.is_some());
+        Ok((Judgement::of_search(request(self.name, &settings.options), outcome, &comparison, &stated), comparison))
+    }
+}
+
+/// Returns the request under which a test saves its counterexamples.
+pub(super) fn request(name: &str, options: &Options) -> CheckRequest {
+    CheckRequest {
+        model: name_in_files(name).to_owned(),
+        // A registry gives this bound to a model that has none, and can so replay the counterexample.
+        bound: "ci".to_owned(),
+        constants: Constants::default(),
+        mutant: None,
+        expected: options.tolerated.clone(),
+        engine: options.engine,
+        threads: options.threads,
+        symmetry: options.symmetry,
+    }
+}
+
+/// Returns the name of a model in its files. Rust allows more names of types than a registry does.
+fn name_in_files(name: &str) -> &str {
+    if is_valid_name(name) { name } else { "model" }
+}
+
+/// Returns the sentence that follows a counterexample.
+pub(crate) fn explorer_advice(name: &str) -> String {
+    format!(
+        "To step through it in a browser, add the explorer with a model named `{}`:\n\
+         see docs/how-to/own-model.md#add-the-explorer in proofmark's repository.",
+        name_in_files(name)
+    )
 }
 
 /// Runs a search [in turn](in_turn) and with a limit on memory, and prints the reservations about its result.
@@ -70,7 +82,11 @@ pub fn judge(name: &str, mut settings: Settings, search: &Search<'_, Judgement>)
         settings.options.memory = settings.options.memory.or_else(memory::safe_share);
         search(&settings)
     });
+    print_reservations(name, &judgement, &comparison);
+    (judgement, comparison)
+}
 
+pub(crate) fn print_reservations(name: &str, judgement: &Judgement, comparison: &Comparison) {
     if comparison.has_warning() {
         eprintln!("warning: {name}: {}", with_method_names(comparison.lines().join("\n  ")));
     }
@@ -79,11 +95,10 @@ pub fn judge(name: &str, mut settings: Settings, search: &Search<'_, Judgement>)
     {
         eprintln!("note: {name}: {remark}");
     }
-    let partly_tested = verdict::partly_tested(&judgement, verdict::unlabelled);
-    for clause in verdict::boundary_reservation(&judgement).into_iter().chain(partly_tested) {
+    let partly_tested = verdict::partly_tested(judgement, verdict::unlabelled);
+    for clause in verdict::boundary_reservation(judgement).into_iter().chain(partly_tested) {
         eprintln!("note: {name}: {clause}");
     }
-    (judgement, comparison)
 }
 
 /// Does work that takes all processors, when no other such work is under way in this process.

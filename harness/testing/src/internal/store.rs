@@ -23,12 +23,16 @@ pub fn write(directory: &Path, id: &str, saved: &Saved) -> Result<(), WriteError
     write_atomically(&path(directory, id), text)
 }
 
-/// Creates a directory that git ignores, unless it exists. A test that is meant to fail so leaves a clean checkout.
-pub(super) fn create_ignored(directory: &Path) -> Result<(), WriteError> {
-    if directory.exists() {
-        return Ok(());
+/// Saves the counterexample of a test, and returns its path.
+pub(crate) fn save_for_test(id: &str, saved: &Saved) -> Result<PathBuf, WriteError> {
+    // Cargo runs a test in its package's directory, which need not be the user's. So the path is absolute.
+    let directory = directory(&std::env::current_dir().unwrap_or_default());
+    // A test that is meant to fail must leave a clean checkout.
+    if !directory.exists() {
+        write_atomically(&directory.join(".gitignore"), "*\n")?;
     }
-    write_atomically(&directory.join(".gitignore"), "*\n")
+    write(&directory, id, saved)?;
+    Ok(path(&directory, id))
 }
 
 /// Returns whether a name can be typed on a command line, and be part of a file's name.

@@ -1,0 +1,240 @@
+//! A [`Driver`] without its types, and the search that tests it.
+//!
+//! Nothing here is generic, so a user's test compiles only its own closures. Each module imports only those above it,
+//! and the [`Link`] itself.
+//!
+//! | Module | Job |
+//! | --- | --- |
+//! | `roles` | what the user has said about the actions |
+//! | `graph` | the model's states and transitions, by number |
+//! | `record` | what happened in a run |
+//! | `candidates` | the states that explain a run, and the actions that can be requested in all of them |
+//! | `filter` | the comparisons, which remove candidates |
+//! | `code`, `panics` | the user's closures, and their panics |
+//! | `map`, `plan` | where the code has been, and what a run requests next |
+//! | `run`, `workers` | one run; many runs on several threads, and hangs |
+//! | `tally`, `search` | the tour and the walks, and what they have covered |
+//! | `transcript`, `divergence`, `shrink`, `pin` | a failure, for people and for files |
+
+mod candidates;
+mod code;
+mod divergence;
+pub(crate) mod filter;
+mod graph;
+mod map;
+mod panics;
+mod pin;
+mod plan;
+mod record;
+pub(crate) mod roles;
+mod run;
+mod search;
+mod shrink;
+mod tally;
+mod transcript;
+mod workers;
+
+pub use divergence::{Divergence, KIND};
+pub use pin::Replay;
+pub use transcript::{Allowed, Failure, Rule, Transcript, TranscriptStep};
+
+use super::search::ModelCheck;
+use crate::Config;
+use crate::driver::{Coverage, Driver};
+use graph::Graph;
+use proofmark_check::counterexample_file::Saved;
+use proofmark_check::verdict::{self, Judgement};
+use proofmark_check::{AnyModel, Comparison, Settings, Watch, memory};
+use proofmark_vocabulary::Describe;
+use run::Context;
+use std::panic::Location;
+use std::path::PathBuf;
+use std::sync::Arc;
+use std::time::Duration;
+
+/// A model, and the code that it drives.
+#[derive(Clone)]
+pub struct Link {
+    /// The name in messages and saved files.
+    pub name: String,
+    /// The model.
+    pub model: AnyModel,
+    /// The place of `drive!`.
+    pub place: &'static Location<'static>,
+    /// The options of the runs.
+    pub options: Options,
+    /// The options of the model's own check.
+    pub(crate) config: Config,
+    pub(crate) code: code::Code,
+    pub(crate) roles: roles::Roles,
+}
+
+/// The options of the runs.
+#[derive(Clone, Debug)]
+pub struct Options {
+    /// See [`Driver::threads`].
+    pub threads: usize,
+    /// See [`Driver::seed`].
+    pub seed: u64,
+    /// See [`Driver::walk_steps`].
+    pub walk_steps: Option<u64>,
+    /// See [`Driver::max_transitions`].
+    pub max_transitions: u64,
+    /// See [`Driver::sample`].
+    pub sample: Option<u64>,
+    /// See [`Driver::timeout`].
+    pub timeout: Option<Duration>,
+    /// See [`Driver::step_timeout`].
+    pub step_timeout: Duration,
+    /// See [`Driver::pin`].
+    pub pins: Vec<PathBuf>,
+}
+
+/// The result of a link.
+pub struct Outcome {
+    /// The verdict.
+    pub verdict: Verdict,
+    /// The coverage, up to a failure.
+    pub coverage: Coverage,
+    /// The check of the model's own properties; `None` if it has none, or if a pin has failed before.
+    pub model: Option<(Judgement, Comparison)>,
+}
+
+/// The verdict of a link.
+pub enum Verdict {
+    /// The code follows the model.
+    Conforms,
+    /// A run has failed.
+    Diverges(Box<Divergence>),
+    /// The model's own check has failed, so the code was not run. [`Outcome::model`] has the result.
+    WrongModel,
+    /// The search was cut short. The text has the reason on its first line, and then advice.
+    Incomplete(String),
+    /// Something was never tested. The text has the reason on its first line, and then advice.
+    Vacuous(String),
+}
+
+impl Link {
+    #[track_caller]
+    pub(super) fn new(model: AnyModel, default_name: &str, config: Config) -> Self {
+        Self {
+            name: config.name.clone().unwrap_or_else(|| default_name.to_owned()),
+            model,
+            place: Location::caller(),
+            options: Options {
+                threads: config.settings.options.threads,
+                seed: 0,
+                walk_steps: None,
+                max_transitions: 1_000_000,
+                sample: None,
+                timeout: None,
+                step_timeout: Duration::from_secs(20),
+                pins: Vec::new(),
+            },
+            config,
+            code: code::Code::default(),
+            roles: roles::Roles::default(),
+        }
+    }
+
+    /// Erases the types of a driver.
+    pub fn of<M, C>(driver: Driver<M, C>) -> Self {
+        driver.into_link()
+    }
+
+    /// Repeats the pins, checks the model, and tests the code.
+    ///
+    /// In the phase `runs`, the progress has the steps so far as `generated`, the runs as `distinct`, and the steps that
+    /// are known to remain as `queue`.
+    ///
+    /// # Errors
+    /// If the driver lacks a closure, a pin cannot be read, or the options do not fit the model.
+    ///
+    /// # Panics
+    /// If the model, the runtime, or a closure that selects actions panics.
+    pub fn run(&self, watch: &dyn Watch) -> Result<Outcome, String> {
+        self.code.validate()?;
+        for file in &self.options.pins {
+            if let Some(verdict) = pin::judge(self, file, watch)? {
+                return Ok(Outcome { verdict, coverage: Coverage::default(), model: None });
+            }
+        }
+
+        let mut settings = self.config.settings.clone();
+        settings.options.memory = settings.options.memory.or_else(memory::safe_share);
+        let mut graph = Graph::new(&self.model, &self.roles);
+        graph.explore(self.graph_limit(), settings.options.memory, watch);
+
+        let model = self.check_model(&graph, settings, watch)?;
+        let mut model_cut = None;
+        if let Some((judgement, comparison)) = &model {
+            match judgement.verdict {
+                verdict::Verdict::Ok => {}
+                verdict::Verdict::Incomplete if comparison.undecided.is_empty() => {
+                    model_cut = Some(super::verdict::incomplete(judgement, super::verdict::unlabelled));
+                }
+                _ => return Ok(Outcome { verdict: Verdict::WrongModel, coverage: Coverage::default(), model }),
+            }
+        }
+
+        let context = Context::new(self, graph, model_cut.is_some());
+        let (mut verdict, mut coverage) = search::search(&context, watch);
+        if model.is_none() {
+            coverage.reservations.push("the model has no properties of its own".to_owned());
+        }
+        if let Some(cut) = model_cut {
+            let reason = format!("the check of the model's own properties was cut short: {cut}");
+            if matches!(verdict, Verdict::Conforms) && self.options.sample.is_none() {
+                verdict = Verdict::Incomplete(format!("{reason}\n{MODEL_ADVICE}"));
+            } else {
+                coverage.reservations.push(reason);
+            }
+        }
+        Ok(Outcome { verdict, coverage, model })
+    }
+
+    /// Repeats a saved failure.
+    ///
+    /// # Errors
+    /// If the driver lacks a closure, or the file is no failure of a driver.
+    ///
+    /// # Panics
+    /// As [`Self::run`] does.
+    pub fn replay(&self, saved: &Saved, watch: &dyn Watch) -> Result<Replay, String> {
+        self.code.validate()?;
+        pin::replay(self, saved, watch)
+    }
+
+    /// Returns the number of transitions up to which the model is searched before the runs.
+    fn graph_limit(&self) -> u64 {
+        // A step of a walk computes about ten transitions, so a small sample does not wait long for a large model.
+        let of_sample = self.options.sample.map_or(u64::MAX, |steps| steps.saturating_mul(10).max(10_000));
+        self.options.max_transitions.min(of_sample)
+    }
+
+    fn check_model(
+        &self,
+        graph: &Graph,
+        mut settings: Settings,
+        watch: &dyn Watch,
+    ) -> Result<Option<(Judgement, Comparison)>, String> {
+        let expected = &self.config.expected_failures;
+        if self.model.claims().is_empty() && !self.model.forbids_deadlock() && expected.is_empty() {
+            return Ok(None);
+        }
+        // The model may be infinite.
+        if !graph.is_whole() {
+            settings.options.max_states.get_or_insert(graph.states().len() as u64);
+        }
+
+        let model = Arc::new(self.model.clone());
+        let check = ModelCheck {
+            name: &self.name,
+            file: self.model.file().unwrap_or(self.place.file()),
+            search: &|settings| proofmark_check::check_with(&model, &|_| true, settings, watch),
+        };
+        check.judge(&settings, expected).map(Some)
+    }
+}
+
+const MODEL_ADVICE: &str = "Choose smaller constants, raise the limit as in `drive!(model, Config::new().max_states(N))`, or ask for a `sample`.";

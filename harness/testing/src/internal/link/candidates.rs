@@ -1,0 +1,205 @@
+//! The states of the model that explain a run.
+//!
+//! A step of the code is explained by any number of internal steps, then the requested action or one that the code may
+//! choose instead, and then internal steps again.
+
+use super::graph::{ActionId, Edge, Graph, RunGraph, StateId, Status};
+use super::record::{Cause, Manner, Move, MoveId, Record};
+use super::roles::Role;
+use foldhash::fast::FixedState;
+use std::collections::HashSet;
+
+/// The behaviours of the model that explain a run so far.
+pub(super) struct Candidates {
+    /// The behaviours, simplest first. It is never empty. Between steps, no two end in the same state.
+    pub(super) all: Vec<Candidate>,
+    /// Whether internal steps beyond the boundary might explain the current step too.
+    pub(super) is_truncated: bool,
+    /// Scratch space for the states that a search has seen.
+    seen: HashSet<StateId, FixedState>,
+}
+
+/// A behaviour of the model.
+#[derive(Clone, Copy)]
+pub(super) struct Candidate {
+    /// The last state.
+    pub(super) state: StateId,
+    /// The last move; `None` at the initial state.
+    pub(super) tip: Option<MoveId>,
+    /// Number of choices and internal steps.
+    cost: u32,
+    /// The start, action and manner of the last move, if there is one.
+    pub(super) before: StateId,
+    pub(super) action: ActionId,
+    pub(super) manner: Manner,
+}
+
+impl Candidates {
+    pub(super) fn new(initial: StateId) -> Self {
+        let only =
+            Candidate { state: initial, tip: None, cost: 0, before: initial, action: 0, manner: Manner::Ignored };
+        Self { all: vec![only], is_truncated: false, seen: HashSet::default() }
+    }
+
+    /// Returns a fingerprint of the set of states.
+    pub(super) fn key(&self, graph: &RunGraph<'_>) -> u64 {
+        self.all.iter().fold(0, |sum, candidate| sum.wrapping_add(graph.state_key(candidate.state)))
+    }
+
+    /// Lists the actions that can be requested whichever state the code is in, and returns the number of those that only
+    /// some states allow. Correct code could do anything for these. The order depends only on the set of states.
+    pub(super) fn requests(&mut self, graph: &RunGraph<'_>, requests: &mut Vec<ActionId>) -> u32 {
+        requests.clear();
+        if let [only] = self.all[..]
+            && !graph.roles.has(Role::InternalOnDemand)
+        {
+            for edge in graph.edges_of(only.state) {
+                if edge.is_request {
+                    requests.push(edge.action);
+                }
+            }
+            return 0;
+        }
+
+        let offers: Vec<_> = self.all.iter().map(|candidate| offer(graph, candidate.state, &mut self.seen)).collect();
+        requests.extend(offers.iter().flatten().filter(|edge| edge.is_request).map(|edge| edge.action));
+        requests.sort_unstable();
+        requests.dedup();
+
+        let in_any = requests.len();
+        for (candidate, edges) in self.all.iter().zip(&offers) {
+            requests.retain(|&request| {
+                edges.binary_search_by_key(&request, |edge| edge.action).is_ok()
+                    || edges.iter().any(|edge| manner(graph, request, edge).is_some())
+                    || may_be_done(graph, request, candidate.state)
+            });
+        }
+        (in_any - requests.len()) as u32
+    }
+
+    /// Extends the behaviours up to the action that answers a request, which [`Self::requests`] has listed.
+    pub(super) fn request(
+        &mut self,
+        graph: &mut RunGraph<'_>,
+        request: ActionId,
+        record: &mut Record,
+    ) -> Result<(), Cause> {
+        self.is_truncated = false;
+        self.add_internal_steps(graph, record)?;
+
+        let has_choices = !graph.roles.choices.is_empty();
+        for candidate in std::mem::take(&mut self.all) {
+            let mut has_edge = false;
+            for edge in graph.edges_of(candidate.state) {
+                has_edge |= edge.action == request;
+                if (has_choices || edge.action == request)
+                    && let Some(manner) = manner(graph, request, edge)
+                {
+                    self.all.push(candidate.then(graph, edge.action, Some(edge), manner, record));
+                }
+            }
+            if !has_edge && may_be_done(graph, request, candidate.state) {
+                self.all.push(candidate.then(graph, request, None, Manner::Ignored, record));
+            }
+        }
+        self.all.sort_by_key(|candidate| candidate.cost);
+        Ok(())
+    }
+
+    /// Adds the behaviours that continue with internal steps, keeps one for each state, and computes the edges of those
+    /// states.
+    pub(super) fn add_internal_steps(&mut self, graph: &mut RunGraph<'_>, record: &mut Record) -> Result<(), Cause> {
+        let has_internal_steps = graph.roles.has_internal_steps();
+        if self.all.len() == 1 && !has_internal_steps {
+            graph.expand(self.all[0].state);
+            return Ok(());
+        }
+
+        self.seen.clear();
+        self.all.retain(|candidate| self.seen.insert(candidate.state));
+        let mut next = 0;
+        while let Some(&candidate) = self.all.get(next) {
+            if next == MAX_CANDIDATES {
+                return Err(Cause::TooManyStates);
+            }
+            graph.expand(candidate.state);
+            self.is_truncated |= has_internal_steps && !graph.is_inside(candidate.state);
+            for edge in graph.edges_of(candidate.state) {
+                if graph.usage(edge.action).is_internal && self.seen.insert(edge.to) {
+                    self.all.push(candidate.then(graph, edge.action, Some(edge), Manner::Internal, record));
+                }
+            }
+            next += 1;
+        }
+        self.all.sort_by_key(|candidate| candidate.cost);
+        Ok(())
+    }
+
+    /// Keeps the behaviours that pass a test, and returns true. If none does, keeps all and returns false.
+    pub(super) fn narrow(&mut self, passes: &dyn Fn(&Candidate) -> bool) -> bool {
+        let mut kept = 0;
+        for index in 0..self.all.len() {
+            if passes(&self.all[index]) {
+                self.all[kept] = self.all[index];
+                kept += 1;
+            }
+        }
+        if kept > 0 {
+            self.all.truncate(kept);
+        }
+        kept > 0
+    }
+}
+
+impl Candidate {
+    /// Returns this behaviour with one more move.
+    fn then(self, graph: &Graph, action: ActionId, edge: Option<&Edge>, manner: Manner, record: &mut Record) -> Self {
+        let tip = Some(record.moves.len() as MoveId);
+        record.moves.push(Move {
+            parent: self.tip,
+            action: graph.action(action).clone(),
+            edge: edge.map(|edge| edge.id),
+            manner,
+            step: record.requests.len(),
+        });
+        let cost = self.cost + u32::from(matches!(manner, Manner::Chosen | Manner::Internal));
+        Self { state: edge.map_or(self.state, |edge| edge.to), tip, cost, before: self.state, action, manner }
+    }
+}
+
+/// Returns the edges within the boundary from a state, and from those that steps on demand lead to, sorted by action.
+fn offer<'a>(graph: &'a Graph, state: StateId, seen: &mut HashSet<StateId, FixedState>) -> Vec<&'a Edge> {
+    seen.clear();
+    let mut edges: Vec<_> = graph.edges_of(state).iter().collect();
+    let mut next = 0;
+    while let Some(edge) = edges.get(next) {
+        if graph.usage(edge.action).is_on_demand && edge.to != state && seen.insert(edge.to) {
+            edges.extend(graph.edges_of(edge.to));
+        }
+        next += 1;
+    }
+    edges.retain(|edge| graph.is_inside(edge.to));
+    edges.sort_unstable_by_key(|edge| edge.action);
+    edges
+}
+
+/// Returns how an edge answers a request, if it does.
+fn manner(graph: &Graph, request: ActionId, edge: &Edge) -> Option<Manner> {
+    match edge.status {
+        Status::Enabled if edge.action == request => Some(Manner::Requested),
+        Status::Forbidden if edge.action == request => Some(Manner::Refused),
+        Status::Ignored if edge.action == request => Some(Manner::Ignored),
+        Status::Enabled if graph.roles.may_choose(graph.action(request), graph.action(edge.action)) => {
+            Some(Manner::Chosen)
+        }
+        _ => None,
+    }
+}
+
+/// Returns whether a request that is not enabled in a state may change nothing, since the code can take it by itself.
+fn may_be_done(graph: &Graph, request: ActionId, state: StateId) -> bool {
+    graph.usage(request).is_internal && graph.is_inside(state)
+}
+
+/// Number of states that may explain a run. Internal steps can lead to infinitely many.
+pub(super) const MAX_CANDIDATES: usize = 10_000;

@@ -1,0 +1,44 @@
+//! The user's closures, with the types of the model and the code erased.
+
+use super::filter::Filter;
+use crate::driver::Result;
+use proofmark_check::{AnyAction, AnyState};
+use std::any::Any;
+use std::pin::Pin;
+use std::sync::Arc;
+
+/// The closures of a driver. All are async, so that one loop serves both kinds of code.
+#[derive(Clone, Default)]
+pub(crate) struct Code {
+    pub(crate) create: Option<Arc<Create>>,
+    pub(crate) perform: Option<Arc<Perform>>,
+    pub(crate) agree: Option<Arc<Agree>>,
+    pub(crate) runtime: Option<Arc<BlockOn>>,
+}
+
+pub(super) type Pending<'a, T> = Pin<Box<dyn Future<Output = Result<T>> + 'a>>;
+
+type Create = dyn for<'a> Fn(&'a AnyState) -> Pending<'a, Box<dyn Any>> + Send + Sync;
+type Perform = dyn for<'a> Fn(&'a mut dyn Any, &'a AnyAction, Filter<'a>) -> Pending<'a, ()> + Send + Sync;
+type Agree = dyn for<'a> Fn(&'a mut dyn Any, Filter<'a>) -> Pending<'a, ()> + Send + Sync;
+type BlockOn = dyn Fn(Pin<&mut (dyn Future<Output = ()> + '_)>) + Send + Sync;
+
+impl Code {
+    /// Refuses a driver that lacks a required closure.
+    pub(super) fn validate(&self) -> std::result::Result<(), String> {
+        if self.create.is_none() {
+            return Err("the driver cannot create the code: add `.create(|initial| …)`".to_owned());
+        }
+        if self.perform.is_none() {
+            return Err("the driver cannot perform an action: add `.perform(|code, action, step| …)`".to_owned());
+        }
+        Ok(())
+    }
+
+    pub(super) fn block_on(&self, run: Pin<&mut (dyn Future<Output = ()> + '_)>) {
+        match &self.runtime {
+            Some(block_on) => block_on(run),
+            None => pollster::block_on(run),
+        }
+    }
+}

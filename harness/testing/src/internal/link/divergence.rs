@@ -1,0 +1,115 @@
+//! A failed run, as text and as a file.
+
+use super::Verdict;
+use super::record::Record;
+use super::run::Context;
+use super::transcript::{self, Failure, Rule, Transcript};
+use crate::internal::failure::behaviour;
+use crate::internal::search::request;
+use crate::internal::steps::{plain, plain_lines};
+use proofmark_check::counterexample_file::{self, Saved};
+use proofmark_check::text::{abridge, count, plural};
+use proofmark_check::{Counterexample, Options, Step};
+use proofmark_vocabulary::Value;
+use std::fmt::Write as _;
+use std::path::PathBuf;
+
+/// The `kind` of a saved failure of a driver. Its steps are the requests, each with its `Debug` text as the action.
+pub const KIND: &str = "driver";
+
+/// A failed run.
+#[derive(Clone, Debug)]
+pub struct Divergence {
+    /// The steps.
+    pub transcript: Transcript,
+    /// The failure at the last step.
+    pub failure: Failure,
+    /// Sentences about its shrinking and its repetitions.
+    pub remarks: Vec<String>,
+    /// The file, if the run is one of the driver's pins.
+    pub pinned_in: Option<PathBuf>,
+}
+
+impl Divergence {
+    /// Describes a run that has a cause.
+    pub(super) fn new(context: &Context, record: &Record) -> Self {
+        let cause = record.cause.as_ref().expect("the run has not passed");
+        let (transcript, failure) = transcript::describe(context, record, cause);
+        Self { transcript, failure, remarks: Vec::new(), pinned_in: None }
+    }
+
+    pub(super) fn verdict(self) -> Verdict {
+        if self.failure.rule == Rule::Undecided {
+            let steps = behaviour(&self.transcript.behaviour(), None);
+            return Verdict::Incomplete(format!("{}\nThe model's steps:\n{steps}", self.explanation()));
+        }
+        Verdict::Diverges(Box::new(self))
+    }
+
+    /// Returns the headline of the failure, and then indented lines with its differences or its message. The user's
+    /// text in it is not escaped.
+    pub fn explanation(&self) -> String {
+        let Failure { headline, message, allowed, more_allowed, .. } = &self.failure;
+        let shown = |value: &Option<Value>| {
+            value.as_ref().map_or_else(|| "absent".to_owned(), |value| abridge(&value.to_string(), MAX_CHARACTERS))
+        };
+
+        let mut text = headline.clone();
+        for line in message.iter().flat_map(|message| message.lines()) {
+            let _ = write!(text, "\n  {}", abridge(line, MAX_CHARACTERS));
+        }
+        for (index, state) in allowed.iter().enumerate() {
+            let mut indent = "  ";
+            if allowed.len() > 1 {
+                let actions = if state.actions.is_empty() { "no step".to_owned() } else { state.actions.join(", ") };
+                let _ = write!(text, "\n  candidate {}, after {actions}", index + 1);
+                indent = "    ";
+            }
+            for change in state.differences.iter().take(MAX_DIFFERENCES) {
+                let _ = write!(text, "\n{indent}{}", change.path);
+                let _ = write!(text, "\n{indent}  code:  {}", shown(&change.before));
+                let _ = write!(text, "\n{indent}  model: {}", shown(&change.after));
+            }
+            if state.differences.len() > MAX_DIFFERENCES {
+                let _ =
+                    write!(text, "\n{indent}and {} more", count((state.differences.len() - MAX_DIFFERENCES) as u64));
+            }
+        }
+        if *more_allowed > 0 {
+            let _ = write!(text, "\n  and {}", plural(*more_allowed, "more candidate", "more candidates"));
+        }
+        text
+    }
+
+    /// Returns the whole report, which follows the model's name. It is safe for a terminal.
+    pub fn text(&self) -> String {
+        let mut text = match self.failure.rule {
+            Rule::Invariant => format!("violates `{}` (always): ", plain(&self.failure.evidence)),
+            _ => "diverges: ".to_owned(),
+        };
+        text += &plain_lines(&self.explanation());
+        text += "\nThe model's steps:\n";
+        text += &behaviour(&self.transcript.behaviour(), None);
+        if let Some(backtrace) = &self.failure.backtrace {
+            let _ = writeln!(text, "The backtrace of the code:\n{}", plain_lines(backtrace));
+        }
+        for remark in &self.remarks {
+            let _ = writeln!(text, "{remark}");
+        }
+        text
+    }
+
+    /// Returns the ID and the content of its file.
+    pub fn saved(&self, name: &str) -> (String, Saved) {
+        let mut steps = vec![Step { action: None, kind: None, state: self.transcript.initial.clone() }];
+        for step in &self.transcript.steps[1..] {
+            steps.push(Step { action: step.request.clone(), kind: step.kind.clone(), state: step.state.clone() });
+        }
+        let found = Counterexample { steps, back_to: None, explanation: Some(self.explanation()) };
+        counterexample_file::keep(&request(name, &Options::default()), self.failure.rule.name(), KIND, found)
+    }
+}
+
+/// Limits on the text of one state's differences.
+const MAX_DIFFERENCES: usize = 8;
+const MAX_CHARACTERS: usize = 1_000;

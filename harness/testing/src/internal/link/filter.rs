@@ -1,0 +1,107 @@
+//! The comparisons of one call of `perform` or `agree`, which remove candidates.
+
+use super::candidates::{Candidate, Candidates};
+use super::graph::Graph;
+use super::record::{Manner, Mismatch};
+use crate::driver::Result;
+use proofmark_check::internal::debug_line;
+use proofmark_check::{AnyAction, AnyState};
+use std::fmt::Debug;
+use std::panic::{AssertUnwindSafe, catch_unwind};
+
+/// The candidates of a run, for the duration of one call.
+pub(crate) struct Filter<'a> {
+    pub(super) graph: &'a Graph,
+    pub(super) candidates: &'a mut Candidates,
+    pub(super) findings: &'a mut Findings,
+    /// Unrelated states, which show whether a comparison can reject anything.
+    pub(super) decoys: &'a [&'a AnyState],
+}
+
+/// The outcome of comparisons.
+#[derive(Default)]
+pub(super) struct Findings {
+    /// The first comparison that has failed.
+    pub(super) mismatch: Option<Mismatch>,
+    /// Whether a result was checked or a state rejected.
+    pub(super) is_selective: bool,
+    /// The names and values of the comparisons, if they are recorded.
+    pub(super) observed: Option<Vec<(Option<String>, String)>>,
+}
+
+#[derive(Clone, Copy)]
+pub(crate) struct ErasedTransition<'a> {
+    pub(crate) before: &'a AnyState,
+    pub(crate) action: &'a AnyAction,
+    pub(crate) after: &'a AnyState,
+}
+
+impl<'a> Filter<'a> {
+    /// Returns the state before the requested action in the simplest behaviour.
+    pub(crate) fn before(&self) -> &'a AnyState {
+        self.graph.state(self.candidates.all[0].before)
+    }
+
+    /// Keeps the candidates whose last state fits a value of the code.
+    pub(crate) fn states(
+        &mut self,
+        name: &str,
+        code: &dyn Debug,
+        fits: &dyn Fn(&'a AnyState) -> bool,
+        expected: &dyn Fn(&'a AnyState) -> Option<String>,
+    ) -> Result {
+        // A closure that panics for an unrelated state depends on the state too.
+        let is_rejected = |decoy: &&'a AnyState| !catch_unwind(AssertUnwindSafe(|| fits(decoy))).unwrap_or(false);
+        self.findings.is_selective |= self.decoys.iter().any(is_rejected);
+
+        let graph = self.graph;
+        let state = |candidate: &Candidate| graph.state(candidate.state);
+        self.narrow(Some(name), code, &|candidate| fits(state(candidate)), &|candidate| expected(state(candidate)))
+    }
+
+    /// Keeps the candidates whose last transition fits a result of the code.
+    pub(crate) fn results(
+        &mut self,
+        code: &dyn Debug,
+        fits: &dyn Fn(ErasedTransition<'a>) -> bool,
+        expected: &dyn Fn(ErasedTransition<'a>) -> Option<String>,
+    ) -> Result {
+        self.findings.is_selective = true;
+
+        let graph = self.graph;
+        let transition = |candidate: &Candidate| ErasedTransition {
+            before: graph.state(candidate.before),
+            action: graph.action(candidate.action),
+            after: graph.state(candidate.state),
+        };
+        // The model has no result for an action that it forbids.
+        let passes = |candidate: &Candidate| candidate.manner == Manner::Refused || fits(transition(candidate));
+        self.narrow(None, code, &passes, &|candidate| expected(transition(candidate)))
+    }
+
+    fn narrow(
+        &mut self,
+        name: Option<&str>,
+        code: &dyn Debug,
+        passes: &dyn Fn(&Candidate) -> bool,
+        expected: &dyn Fn(&Candidate) -> Option<String>,
+    ) -> Result {
+        if let Some(observed) = &mut self.findings.observed {
+            observed.push((name.map(str::to_owned), debug_line(code)));
+        }
+
+        if self.findings.mismatch.is_none() {
+            let before = self.candidates.all.len();
+            if self.candidates.narrow(passes) {
+                self.findings.is_selective |= self.candidates.all.len() < before;
+                return Ok(());
+            }
+            self.findings.mismatch = Some(Mismatch {
+                name: name.map(str::to_owned),
+                code: format!("{code:#?}"),
+                candidates: self.candidates.all.iter().map(|candidate| (candidate.tip, expected(candidate))).collect(),
+            });
+        }
+        Err("the code differs from the model".into())
+    }
+}

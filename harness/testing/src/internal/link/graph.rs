@@ -1,0 +1,411 @@
+//! The states, actions and transitions of a model, by number.
+//!
+//! All runs share the graph of a model that is small enough for a tour. Otherwise each run has a graph of its own, which
+//! grows along its path.
+
+use super::roles::{Roles, Usage};
+use foldhash::quality::FixedState;
+use proofmark_check::distinct::Distinct;
+use proofmark_check::{AnyAction, AnyModel, AnyState, Progress, Watch, memory};
+use proofmark_vocabulary::{Describe, Model};
+use std::collections::VecDeque;
+use std::fmt::{self, Debug};
+use std::hash::{BuildHasher, Hash, Hasher};
+use std::ops::{Deref, Range};
+use std::sync::Arc;
+use std::time::Instant;
+
+pub(super) type StateId = u32;
+pub(super) type ActionId = u32;
+pub(super) type EdgeId = u32;
+
+/// The part of a model that has been computed.
+pub(super) struct Graph {
+    model: AnyModel,
+    pub(super) roles: Roles,
+    states: Distinct<AnyState>,
+    nodes: Vec<Node>,
+    actions: Distinct<Unhashed>,
+    facts: Vec<ActionFacts>,
+    pub(super) kinds: Vec<Kind>,
+    pub(super) edges: Vec<Edge>,
+    /// Number of edges that leave the boundary.
+    pub(super) leaving: u64,
+    /// Number of initial states within the boundary. They have the first IDs.
+    pub(super) initial: StateId,
+    /// Number of steps to the farthest state that the code can reach.
+    pub(super) depth: u32,
+    extent: Extent,
+}
+
+struct Node {
+    /// The edges that start here, once they are computed. A state outside the boundary has none.
+    edges: Option<Range<EdgeId>>,
+    is_inside: bool,
+    /// The last edge of a shortest path to here.
+    parent: Option<EdgeId>,
+}
+
+/// An action in a state. The state has no other edge with that action.
+#[derive(Clone, Copy)]
+pub(super) struct Edge {
+    pub(super) id: EdgeId,
+    pub(super) from: StateId,
+    pub(super) action: ActionId,
+    /// The next state. It is `from` unless the action is enabled.
+    pub(super) to: StateId,
+    pub(super) status: Status,
+    /// Whether the action may be requested, and stays within the boundary.
+    pub(super) is_request: bool,
+}
+
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(super) enum Status {
+    Enabled,
+    Forbidden,
+    Ignored,
+}
+
+struct ActionFacts {
+    usage: Usage,
+    kind: usize,
+    /// The action that was listed after this one last time. Trying it first saves most lookups by text.
+    follower: ActionId,
+    /// The last state that got an edge with this action.
+    last_state: Option<StateId>,
+}
+
+/// A kind of action.
+#[derive(Clone)]
+pub(super) struct Kind {
+    pub(super) name: Arc<str>,
+    /// Whether the model lists such an action that is neither excluded nor internal.
+    pub(super) is_required: bool,
+    /// Whether the model has a transition of this kind.
+    pub(super) is_enabled: bool,
+    pub(super) has_excluded: bool,
+}
+
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Extent {
+    Partial,
+    /// All states that can be reached without excluded actions have their edges.
+    Usable,
+    Whole,
+}
+
+impl Graph {
+    /// Returns a graph with only the initial states.
+    pub(super) fn new(model: &AnyModel, roles: &Roles) -> Self {
+        let mut initial = model.init_states();
+        initial.retain(|state| model.within_boundary(state));
+        Self::starting_at(model, roles, initial)
+    }
+
+    fn starting_at(model: &AnyModel, roles: &Roles, initial: Vec<AnyState>) -> Self {
+        let mut graph = Self {
+            model: model.clone(),
+            roles: roles.clone(),
+            states: Distinct::of([]),
+            nodes: Vec::new(),
+            actions: Distinct::of([]),
+            facts: Vec::new(),
+            kinds: Vec::new(),
+            edges: Vec::new(),
+            leaving: 0,
+            initial: 0,
+            depth: 0,
+            extent: Extent::Partial,
+        };
+        for state in initial {
+            graph.add_state(state);
+        }
+        graph.initial = graph.nodes.len() as StateId;
+        graph
+    }
+
+    /// Computes the graph breadth first, up to a number of edges and of bytes for the process.
+    pub(super) fn explore(&mut self, max_edges: u64, max_memory: Option<u64>, watch: &dyn Watch) {
+        let start = Instant::now();
+        let mut next_report = REPORT_EDGES;
+        let mut may_continue = |graph: &Self| {
+            let generated = graph.edges.len() as u64;
+            if generated >= next_report {
+                next_report = generated + REPORT_EDGES;
+                let progress = Progress {
+                    phase: "states",
+                    generated,
+                    distinct: graph.nodes.len() as u64,
+                    queue: None,
+                    depth: u64::from(graph.depth) + 1,
+                    memory: memory::resident(),
+                    elapsed: start.elapsed(),
+                };
+                watch.progress(&progress);
+                // The check of the model and the runs need the other half.
+                if watch.interrupted() || max_memory.is_some_and(|bytes| progress.memory > bytes / 2) {
+                    return false;
+                }
+            }
+            generated - graph.leaving <= max_edges
+        };
+
+        let mut queue: VecDeque<_> = (0..self.initial).map(|state| (state, 0)).collect();
+        while let Some((state, depth)) = queue.pop_front() {
+            self.depth = depth;
+            for id in self.expand(state) {
+                let edge = self.edges[id as usize];
+                let is_usable = !self.usage(edge.action).is_excluded() || !self.roles.choices.is_empty();
+                let target = &mut self.nodes[edge.to as usize];
+                if is_usable && edge.to >= self.initial && target.parent.is_none() {
+                    target.parent = Some(id);
+                    queue.push_back((edge.to, depth + 1));
+                }
+            }
+            if !may_continue(self) {
+                return;
+            }
+        }
+        self.extent = Extent::Usable;
+
+        // The states behind excluded actions are only counted.
+        let mut state = 0;
+        while state < self.nodes.len() {
+            self.expand(state as StateId);
+            if !may_continue(self) {
+                return;
+            }
+            state += 1;
+        }
+        self.extent = Extent::Whole;
+    }
+
+    /// Returns whether every state that the code can reach has its edges.
+    pub(super) fn allows_tour(&self) -> bool {
+        self.extent != Extent::Partial
+    }
+
+    pub(super) fn is_whole(&self) -> bool {
+        self.extent == Extent::Whole
+    }
+
+    pub(super) fn states(&self) -> &[AnyState] {
+        self.states.all()
+    }
+
+    pub(super) fn state(&self, state: StateId) -> &AnyState {
+        &self.states.all()[state as usize]
+    }
+
+    pub(super) fn is_inside(&self, state: StateId) -> bool {
+        self.nodes[state as usize].is_inside
+    }
+
+    /// Returns the edges of a state, or none if they are not computed.
+    pub(super) fn edges_of(&self, state: StateId) -> &[Edge] {
+        match &self.nodes[state as usize].edges {
+            Some(range) => &self.edges[range.start as usize..range.end as usize],
+            None => &[],
+        }
+    }
+
+    pub(super) fn is_transition(&self, edge: &Edge) -> bool {
+        edge.status == Status::Enabled && self.is_inside(edge.to)
+    }
+
+    pub(super) fn action(&self, action: ActionId) -> &AnyAction {
+        &self.actions.all()[action as usize].0
+    }
+
+    pub(super) fn usage(&self, action: ActionId) -> Usage {
+        self.facts[action as usize].usage
+    }
+
+    /// Returns the index of an action's kind.
+    pub(super) fn kind(&self, action: ActionId) -> usize {
+        self.facts[action as usize].kind
+    }
+
+    /// Returns the initial state and the actions of a shortest path to a state that the code can reach.
+    pub(super) fn path_to(&self, mut state: StateId) -> (StateId, Vec<AnyAction>) {
+        let mut actions = Vec::new();
+        while let Some(parent) = self.nodes[state as usize].parent {
+            let edge = self.edges[parent as usize];
+            actions.push(self.action(edge.action).clone());
+            state = edge.from;
+        }
+        actions.reverse();
+        (state, actions)
+    }
+
+    /// Computes the edges of a state, unless it has them.
+    fn expand(&mut self, from: StateId) -> Range<EdgeId> {
+        if let Some(edges) = &self.nodes[from as usize].edges {
+            return edges.clone();
+        }
+        let first = self.edges.len() as EdgeId;
+        let state = self.state(from).clone();
+
+        let mut listed = Vec::new();
+        self.model.actions(&state, &mut listed);
+        let mut previous = None;
+        let mut ignored = Vec::new();
+        for action in listed {
+            let id = self.add_action(&action, &mut previous);
+            let ActionFacts { usage, kind, .. } = self.facts[id as usize];
+            self.kinds[kind].is_required |= usage.is_requested && !usage.is_internal;
+            self.kinds[kind].has_excluded |= usage.is_excluded();
+
+            if let Some(next) = self.model.next_state(&state, action) {
+                let to = self.add_state(next);
+                self.kinds[kind].is_enabled |= self.is_inside(to);
+                self.add_edge(from, id, to, Status::Enabled);
+            } else if usage.is_tried_if_ignored {
+                ignored.push(id);
+            }
+        }
+
+        let forbidden: Vec<_> = self.roles.forbidden.iter().flat_map(|list| list(&state)).collect();
+        for action in forbidden {
+            let id = self.add_action(&action, &mut previous);
+            self.add_edge(from, id, from, Status::Forbidden);
+        }
+        for id in ignored {
+            self.add_edge(from, id, from, Status::Ignored);
+        }
+
+        let edges = first..self.edges.len() as EdgeId;
+        self.nodes[from as usize].edges = Some(edges.clone());
+        edges
+    }
+
+    /// Adds an edge, unless the state has one for that action.
+    fn add_edge(&mut self, from: StateId, action: ActionId, to: StateId, status: Status) {
+        if self.facts[action as usize].last_state.replace(from) == Some(from) {
+            return;
+        }
+        let is_inside = self.is_inside(to);
+        self.leaving += u64::from(!is_inside);
+        let is_request = is_inside && self.usage(action).is_requested;
+        self.edges.push(Edge { id: self.edges.len() as EdgeId, from, action, to, status, is_request });
+    }
+
+    fn add_state(&mut self, state: AnyState) -> StateId {
+        let id = self.states.insert(state);
+        if id as usize == self.nodes.len() {
+            let is_inside = self.model.within_boundary(self.state(id));
+            self.nodes.push(Node { edges: if is_inside { None } else { Some(0..0) }, is_inside, parent: None });
+        }
+        id
+    }
+
+    /// Returns the ID of an action that is listed after `previous`, and stores it there.
+    fn add_action(&mut self, action: &AnyAction, previous: &mut Option<ActionId>) -> ActionId {
+        let guess = previous.map_or(0, |previous| self.facts[previous as usize].follower);
+        let is_right = !self.facts.is_empty() && self.action(guess) == action;
+        let id = if is_right { guess } else { self.actions.insert(Unhashed(action.clone())) };
+
+        if id as usize == self.facts.len() {
+            let name = kind_name(&self.model, action);
+            let kind = self.kinds.iter().position(|kind| *kind.name == name).unwrap_or(self.kinds.len());
+            if kind == self.kinds.len() {
+                self.kinds.push(Kind { name: name.into(), is_required: false, is_enabled: false, has_excluded: false });
+            }
+            self.facts.push(ActionFacts { usage: self.roles.usage(action), kind, follower: id, last_state: None });
+        }
+        if let Some(previous) = previous.replace(id) {
+            self.facts[previous as usize].follower = id;
+        }
+        id
+    }
+}
+
+/// The graph of one run.
+pub(super) enum RunGraph<'a> {
+    Shared(&'a Graph),
+    Own(Box<Graph>),
+}
+
+impl<'a> RunGraph<'a> {
+    /// Returns the graph for a run from an initial state, and the ID of the state in that graph.
+    pub(super) fn new(shared: &'a Graph, initial: StateId) -> (Self, StateId) {
+        if shared.allows_tour() {
+            return (Self::Shared(shared), initial);
+        }
+        let own = Graph::starting_at(&shared.model, &shared.roles, vec![shared.state(initial).clone()]);
+        (Self::Own(Box::new(own)), 0)
+    }
+
+    /// Makes sure that a state has its edges.
+    pub(super) fn expand(&mut self, state: StateId) {
+        if let Self::Own(graph) = self {
+            graph.expand(state);
+        }
+    }
+
+    /// Returns a fingerprint of a state that is the same in all runs.
+    pub(super) fn state_key(&self, state: StateId) -> u64 {
+        match self {
+            Self::Shared(_) => FixedState::default().hash_one(state),
+            Self::Own(graph) => FixedState::default().hash_one(graph.state(state)),
+        }
+    }
+
+    /// Returns a number for an edge that is the same in all runs. In the shared graph, it is the ID.
+    pub(super) fn edge_key(&self, edge: &Edge) -> u64 {
+        match self {
+            Self::Shared(_) => edge.id.into(),
+            Self::Own(graph) => {
+                let position = edge.id - graph.edges_of(edge.from)[0].id;
+                self.state_key(edge.from).wrapping_add(position.into())
+            }
+        }
+    }
+}
+
+impl Deref for RunGraph<'_> {
+    type Target = Graph;
+
+    fn deref(&self) -> &Graph {
+        match self {
+            Self::Shared(graph) => graph,
+            Self::Own(graph) => graph,
+        }
+    }
+}
+
+/// An action in a [`Distinct`]. Actions need not implement `Hash`, so they are found by their `Debug` text.
+#[derive(PartialEq)]
+struct Unhashed(AnyAction);
+
+impl Hash for Unhashed {
+    fn hash<H: Hasher>(&self, _: &mut H) {}
+}
+
+impl Debug for Unhashed {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        self.0.fmt(f)
+    }
+}
+
+/// Returns the kind that the model gives an action, or else the first name in its `Debug` text. The delivery of a
+/// message to an actor has the message's name too.
+pub(super) fn kind_name(model: &AnyModel, action: &AnyAction) -> String {
+    fn first_name(text: &str) -> Option<&str> {
+        let mut words = text.split(|c: char| !c.is_alphanumeric() && c != '_');
+        words.find(|word| word.starts_with(char::is_alphabetic))
+    }
+
+    if let Some(&kind) = model.action_kinds().get(model.action_kind(action)) {
+        return kind.to_owned();
+    }
+    let text = format!("{action:?}");
+    let message = text.strip_prefix("Deliver { src: ").and_then(|rest| first_name(rest.split_once("msg: ")?.1));
+    match message {
+        Some(message) => format!("Deliver {message}"),
+        None => first_name(&text).unwrap_or("action").to_owned(),
+    }
+}
+
+/// Number of edges between two reports of progress.
+const REPORT_EDGES: u64 = 1 << 14;

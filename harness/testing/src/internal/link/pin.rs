@@ -1,0 +1,97 @@
+//! Repeats a saved failure.
+
+use super::divergence::{Divergence, KIND};
+use super::graph::Graph;
+use super::plan::Plan;
+use super::run::{Context, Job, Mode};
+use super::shrink::run_alone;
+use super::transcript::Transcript;
+use super::{Link, Verdict};
+use proofmark_check::counterexample_file::{SCHEMA, Saved};
+use proofmark_check::{Watch, state_text};
+use proofmark_vocabulary::Describe;
+use std::fs::File;
+use std::io::Read as _;
+use std::path::Path;
+
+/// The result of repeating a saved failure.
+#[derive(Clone, Debug)]
+pub enum Replay {
+    /// All steps pass.
+    Passes(Transcript),
+    /// A step fails, not necessarily as it did before. With [`Rule::Undecided`](super::Rule), it cannot be judged.
+    Fails(Box<Divergence>),
+    /// The steps cannot be requested any more, for this reason.
+    Stale(String),
+    /// The user has stopped it.
+    Interrupted,
+}
+
+/// Repeats a pinned failure, and returns a verdict unless it passes.
+pub(super) fn judge(link: &Link, file: &Path, watch: &dyn Watch) -> Result<Option<Verdict>, String> {
+    let replayed = read(file).and_then(|saved| replay(link, &saved, watch));
+    Ok(match replayed.map_err(|error| format!("cannot use the pin {}: {error}", file.display()))? {
+        Replay::Passes(_) => None,
+        Replay::Fails(divergence) => Some(Divergence { pinned_in: Some(file.to_owned()), ..*divergence }.verdict()),
+        Replay::Stale(reason) => Some(Verdict::Vacuous(format!(
+            "the pin {} tests nothing: {reason}\nRemove it, or pin a new failure.",
+            file.display()
+        ))),
+        Replay::Interrupted => Some(Verdict::Incomplete("it was interrupted".to_owned())),
+    })
+}
+
+pub(super) fn replay(link: &Link, saved: &Saved, watch: &dyn Watch) -> Result<Replay, String> {
+    if saved.schema != SCHEMA {
+        return Err(format!("it has version {} of the format, but this program reads version {SCHEMA}", saved.schema));
+    }
+    if saved.kind != KIND {
+        return Err("it is a counterexample of a model, not a failure of the code".to_owned());
+    }
+    let (first, rest) = saved.steps.split_first().ok_or("it has no steps")?;
+    let script: Option<Vec<_>> = rest.iter().map(|step| step.action.clone()).collect();
+    let script = script.ok_or("one of its steps has no action")?;
+
+    // With a single initial state, a pin survives a change of the model's variables.
+    let graph = Graph::new(&link.model, &link.roles);
+    let is_saved = |state: &u32| state_text::alike(&link.model.value(graph.state(*state)), &first.state);
+    let Some(initial) = (0..graph.initial).find(|state| graph.initial == 1 || is_saved(state)) else {
+        return Ok(Replay::Stale("the model no longer has its initial state".to_owned()));
+    };
+
+    let context = Context::new(link, graph, true);
+    let job = Job { initial, plan: Plan::Script(script.clone()), seed: 0, mode: Mode::Detailed };
+    let mut farthest = 0;
+    for _ in 0..if link.roles.is_deterministic() { 1 } else { TRIES } {
+        let Some(record) = run_alone(&context, job.clone(), link.options.step_timeout, watch) else {
+            return Ok(Replay::Interrupted);
+        };
+        if record.cause.is_some() {
+            return Ok(Replay::Fails(Box::new(Divergence::new(&context, &record))));
+        }
+        if record.requests.len() == script.len() {
+            return Ok(Replay::Passes(Transcript::new(&context, &record, record.tip)));
+        }
+        farthest = farthest.max(record.requests.len());
+    }
+    Ok(Replay::Stale(format!("its step {}, {}, can no longer be requested", farthest + 1, script[farthest])))
+}
+
+fn read(file: &Path) -> Result<Saved, String> {
+    let mut bytes = Vec::new();
+    File::open(file)
+        .and_then(|file| file.take(MAX_BYTES + 1).read_to_end(&mut bytes))
+        .map_err(|error| error.to_string())?;
+    if bytes.len() as u64 > MAX_BYTES {
+        return Err(format!("it is larger than {} MiB", MAX_BYTES >> 20));
+    }
+
+    // UTF-16 without a byte order mark can be valid UTF-8, with zeros between the letters.
+    let text = str::from_utf8(&bytes).ok().filter(|text| !text.contains('\0')).ok_or("it is not encoded in UTF-8")?;
+    serde_json::from_str(text.trim_start_matches('\u{feff}'))
+        .map_err(|error| format!("it is no saved failure: {error}"))
+}
+
+/// Number of runs in which code that chooses at random may follow a pin.
+const TRIES: usize = 100;
+const MAX_BYTES: u64 = 64 << 20;

@@ -1,0 +1,210 @@
+//! Chooses the requests of a run.
+
+use super::graph::{ActionId, Graph};
+use super::map::{Hop, Map};
+use fastrand::Rng;
+use foldhash::quality::FixedState;
+use proofmark_check::AnyAction;
+use proofmark_check::internal::debug_line;
+use std::collections::HashSet;
+use std::hash::BuildHasher;
+use std::sync::Arc;
+
+/// The way in which a run chooses its requests.
+#[derive(Clone)]
+pub(super) enum Plan {
+    /// Requests these actions of the shared graph.
+    Path(Vec<ActionId>),
+    /// Requests these actions, and skips those that cannot be requested.
+    Actions(Vec<AnyAction>),
+    /// Requests the actions with these `Debug` texts, and ends at one that cannot be requested.
+    Script(Vec<String>),
+    /// Follows a route as long as the code does, and then goes from one untried request to the next.
+    Explore { route: Vec<Hop>, map: Arc<Map> },
+    /// Requests random actions. With a map, it prefers untried ones.
+    Walk { length: usize, map: Option<Arc<Map>> },
+}
+
+/// The progress of a run in its plan.
+pub(super) struct Planner<'a> {
+    plan: &'a Plan,
+    rng: Rng,
+    /// Number of the plan's items that are used up.
+    used: usize,
+    /// The actions so far.
+    history: Vec<ActionId>,
+    /// The requests that this run has tried, and that the map does not know yet.
+    tried: HashSet<Hop, FixedState>,
+    /// Number of steps since the last untried request.
+    detour: usize,
+    bias: Bias,
+}
+
+/// The preferences of one walk.
+///
+/// Uniform walks rarely fill a buffer or go long without a restart. So each walk favours some actions and nearly omits
+/// others (Groce et al., *Swarm Testing*, 2012).
+struct Bias {
+    is_skewed: bool,
+    /// The weight of each kind that the walk has met.
+    weights: Vec<u32>,
+    /// Scratch space for the number of requests of each kind.
+    counts: Vec<u32>,
+    /// Selects the half of the actions that the walk avoids, if it does.
+    avoided: Option<FixedState>,
+    /// The length of the sequences that the walk tends to repeat, if it does.
+    period: Option<usize>,
+}
+
+impl<'a> Planner<'a> {
+    pub(super) fn new(plan: &'a Plan, seed: u64) -> Self {
+        let mut rng = Rng::with_seed(seed);
+        let bias = Bias {
+            is_skewed: rng.f32() < SKEWED_WALKS,
+            weights: Vec::new(),
+            counts: Vec::new(),
+            avoided: if rng.f32() < AVOIDING_WALKS { Some(FixedState::with_seed(rng.u64(..))) } else { None },
+            period: if rng.f32() < REPEATING_WALKS { Some(rng.usize(1..=MAX_PERIOD)) } else { None },
+        };
+        Self { plan, rng, used: 0, history: Vec::new(), tried: HashSet::default(), detour: 0, bias }
+    }
+
+    /// Returns the index of the next request at the position with this key, or `None` if the run ends.
+    pub(super) fn next(&mut self, graph: &Graph, key: u64, requests: &[ActionId]) -> Option<u32> {
+        if requests.is_empty() {
+            return None;
+        }
+
+        let step = self.history.len();
+        let index = match self.plan {
+            Plan::Path(actions) => {
+                let action = actions.get(step)?;
+                requests.iter().position(|request| request == action).expect("a tour follows the graph")
+            }
+            Plan::Actions(actions) => loop {
+                let action = actions.get(self.used)?;
+                self.used += 1;
+                if let Some(index) = requests.iter().position(|&request| is_same(graph.action(request), action)) {
+                    break index;
+                }
+            },
+            Plan::Script(texts) => {
+                let text = texts.get(step)?;
+                requests.iter().position(|&request| debug_line(graph.action(request)) == *text)?
+            }
+            Plan::Explore { route, map } => self.explore(route, map, key, requests.len())?,
+            Plan::Walk { length, .. } if step == *length => return None,
+            Plan::Walk { map: None, .. } => self.draw(graph, requests),
+            Plan::Walk { map: Some(map), .. } => self.draw_untried(graph, map, key, requests),
+        };
+        self.history.push(requests[index]);
+        Some(index as u32)
+    }
+
+    fn explore(&mut self, route: &[Hop], map: &Map, key: u64, requests: usize) -> Option<usize> {
+        let step = self.history.len();
+        if self.used == step
+            && let Some(&hop) = route.get(step).filter(|hop| hop.key == key)
+        {
+            self.used += 1;
+            self.tried.insert(hop);
+            return Some(hop.request as usize);
+        }
+        // After a longer detour, a new run would have been cheaper.
+        if step >= tour_length(route.len()) || self.detour > route.len() {
+            return None;
+        }
+
+        let untried = self.untried(map, key, requests);
+        if let Some(index) = self.rng.choice(untried) {
+            self.detour = 0;
+            self.tried.insert(Hop { key, request: index as u32 });
+            return Some(index);
+        }
+        self.detour += 1;
+        match map.get(key).and_then(|position| position.towards_untried) {
+            Some(request) => Some(request as usize),
+            None => Some(self.rng.usize(..requests)),
+        }
+    }
+
+    /// Returns the indices of the requests that no run has tried at a position.
+    fn untried(&self, map: &Map, key: u64, requests: usize) -> Vec<usize> {
+        let known = map.get(key).map_or(&[][..], |position| &position.is_tried);
+        let is_tried =
+            |index| known.get(index) == Some(&true) || self.tried.contains(&Hop { key, request: index as u32 });
+        (0..requests).filter(|&index| !is_tried(index)).collect()
+    }
+
+    fn draw_untried(&mut self, graph: &Graph, map: &Map, key: u64, requests: &[ActionId]) -> usize {
+        let untried = self.untried(map, key, requests.len());
+        if untried.is_empty() {
+            return self.draw(graph, requests);
+        }
+        let actions: Vec<_> = untried.iter().map(|&index| requests[index]).collect();
+        let index = untried[self.draw(graph, &actions)];
+        self.tried.insert(Hop { key, request: index as u32 });
+        index
+    }
+
+    /// Returns the index of a random action. It draws the kind first, so a kind with many arguments is not favoured.
+    fn draw(&mut self, graph: &Graph, actions: &[ActionId]) -> usize {
+        let Self { rng, bias, history, .. } = self;
+        if let Some(earlier) = bias.period.and_then(|period| history.len().checked_sub(period))
+            && rng.f32() < REPEATED_STEPS
+            && let Some(index) = actions.iter().position(|&action| action == history[earlier])
+        {
+            return index;
+        }
+
+        bias.weights
+            .resize_with(graph.kinds.len(), || if bias.is_skewed { WEIGHTS[rng.usize(..WEIGHTS.len())] } else { 1 });
+        bias.counts.clear();
+        bias.counts.resize(graph.kinds.len(), 0);
+        // Reservoir sampling: each kind replaces the one so far with its share of the weight so far.
+        let mut total = 0;
+        let mut drawn = 0;
+        for &action in actions {
+            let kind = graph.kind(action);
+            bias.counts[kind] += 1;
+            if bias.counts[kind] == 1 {
+                total += bias.weights[kind];
+                if rng.u32(..total) < bias.weights[kind] {
+                    drawn = kind;
+                }
+            }
+        }
+
+        let mut index = 0;
+        for _ in 0..DRAWS {
+            let mut of_kind = (0..actions.len()).filter(|&index| graph.kind(actions[index]) == drawn);
+            index = of_kind.nth(rng.u32(..bias.counts[drawn]) as usize).expect("the kind has that many actions");
+            if bias.avoided.as_ref().is_none_or(|avoided| avoided.hash_one(actions[index]).is_multiple_of(2)) {
+                break;
+            }
+        }
+        index
+    }
+}
+
+/// Returns the length of a tour's runs, if they need this many steps to reach their first new transition.
+pub(super) fn tour_length(depth: usize) -> usize {
+    2 * depth + 200
+}
+
+/// Compares actions. Those with a NaN are not equal to themselves, and are compared by their text.
+#[expect(clippy::eq_op, reason = "a NaN is not equal to itself")]
+fn is_same(one: &AnyAction, other: &AnyAction) -> bool {
+    one == other || (other != other && debug_line(one) == debug_line(other))
+}
+
+/// Share of the walks whose kinds have different weights, and the weights that they draw from.
+const SKEWED_WALKS: f32 = 0.75;
+const WEIGHTS: [u32; 4] = [1, 256, 1_024, 4_096];
+/// Share of the walks that avoid half of the actions, and how often they draw before they accept such an action.
+const AVOIDING_WALKS: f32 = 0.3;
+const DRAWS: usize = 4;
+/// Share of the walks that repeat short sequences, and of their steps that do.
+const REPEATING_WALKS: f32 = 0.2;
+const REPEATED_STEPS: f32 = 0.9;
+const MAX_PERIOD: usize = 4;

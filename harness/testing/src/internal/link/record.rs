@@ -1,0 +1,127 @@
+//! The record of a run. It has all that a report needs, so another thread can report a run that hangs.
+
+use super::graph::{EdgeId, StateId};
+use proofmark_check::AnyAction;
+use std::time::Duration;
+
+/// The events of a run so far.
+#[derive(Clone, Default)]
+pub(super) struct Record {
+    /// The initial state, in the shared graph.
+    pub(super) initial: StateId,
+    /// The requested actions, including the current one.
+    pub(super) requests: Vec<AnyAction>,
+    /// The position before each request, and after the last one if that has passed.
+    pub(super) visits: Vec<Visit>,
+    /// The tree of all behaviours of the model that were candidates to explain the run.
+    pub(super) moves: Vec<Move>,
+    /// The end of the simplest behaviour that is still a candidate, or was one before the failure.
+    pub(super) tip: Option<MoveId>,
+    /// The values of the code that were compared. Only a detailed run has them.
+    pub(super) observations: Vec<Observation>,
+    /// The current call of the code, or the one that has failed.
+    pub(super) call: Call,
+    pub(super) cause: Option<Cause>,
+}
+
+/// A *position* of a run: the set of states that explain it.
+#[derive(Clone, Copy)]
+pub(super) struct Visit {
+    /// A fingerprint of the set.
+    pub(super) key: u64,
+    /// The state with the simplest explanation, in the graph of the run.
+    pub(super) state: StateId,
+    /// Number of actions that can be requested here.
+    pub(super) requests: u32,
+    /// Number of actions that cannot, since only some of the states allow them.
+    pub(super) withheld: u32,
+    /// The index of the request that came next.
+    pub(super) chosen: Option<u32>,
+}
+
+pub(super) type MoveId = u32;
+
+/// A step of the model that may explain a part of the run.
+#[derive(Clone)]
+pub(super) struct Move {
+    /// The move before it; `None` at the initial state.
+    pub(super) parent: Option<MoveId>,
+    pub(super) action: AnyAction,
+    /// The edge in the graph of the run; `None` for a request that an internal step has done already.
+    pub(super) edge: Option<EdgeId>,
+    pub(super) manner: Manner,
+    /// Number of requests up to the one that it explains.
+    pub(super) step: usize,
+}
+
+/// The relation of a move to the request.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(super) enum Manner {
+    Requested,
+    Chosen,
+    Internal,
+    Refused,
+    Ignored,
+}
+
+/// A value of the code.
+#[derive(Clone)]
+pub(super) struct Observation {
+    /// Number of requests before it.
+    pub(super) step: usize,
+    /// The name of the comparison; `None` for a result.
+    pub(super) name: Option<String>,
+    /// The `Debug` text, on one line.
+    pub(super) value: String,
+}
+
+/// A call of the code.
+#[derive(Clone, Copy, Default, PartialEq, Eq)]
+pub(super) enum Call {
+    #[default]
+    Create,
+    Perform,
+    Agree,
+    Drop,
+}
+
+/// The reason why a run has failed.
+#[derive(Clone)]
+pub(super) enum Cause {
+    Differs(Mismatch),
+    Error(String),
+    Panic(String),
+    Hang(Duration),
+    /// The code has not refused a forbidden action.
+    Accepted,
+    /// The model violates this invariant, in a state that its own check did not reach.
+    Violates(&'static str),
+    /// The code differs from all candidates, but internal steps beyond the boundary might explain it.
+    BeyondBoundary(Mismatch),
+    /// Internal steps lead to more states than a run can follow.
+    TooManyStates,
+}
+
+/// A comparison that no candidate has passed.
+#[derive(Clone)]
+pub(super) struct Mismatch {
+    /// The name of the comparison; `None` for a result.
+    pub(super) name: Option<String>,
+    /// The code's value, as `{:#?}` writes it.
+    pub(super) code: String,
+    /// The candidates, each with the value that it expects if the comparison is an equality.
+    pub(super) candidates: Vec<(Option<MoveId>, Option<String>)>,
+}
+
+impl Record {
+    /// Returns the moves of a behaviour, from the last to the first.
+    pub(super) fn moves_back_from(&self, tip: Option<MoveId>) -> impl Iterator<Item = &Move> {
+        let get = |id: Option<MoveId>| id.map(|id| &self.moves[id as usize]);
+        std::iter::successors(get(tip), move |later| get(later.parent))
+    }
+
+    /// Returns whether the run shows a fault. A run that ends for lack of information does not.
+    pub(super) fn has_failed(&self) -> bool {
+        !matches!(self.cause, None | Some(Cause::BeyondBoundary(_) | Cause::TooManyStates))
+    }
+}

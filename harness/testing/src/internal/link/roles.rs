@@ -1,0 +1,74 @@
+//! The user's statements about the actions of the model.
+
+use proofmark_check::{AnyAction, AnyState};
+use std::sync::Arc;
+
+/// The user's statements about the actions. By default, an action is requested where it is enabled.
+#[derive(Clone, Default)]
+pub(crate) struct Roles {
+    pub(crate) assigned: Vec<(Role, Predicate)>,
+    pub(crate) choices: Vec<Choice>,
+    pub(crate) forbidden: Vec<Listing>,
+}
+
+pub(crate) type Predicate = Arc<dyn Fn(&AnyAction) -> bool + Send + Sync>;
+type Choice = Arc<dyn Fn(&AnyAction, &AnyAction) -> bool + Send + Sync>;
+type Listing = Arc<dyn Fn(&AnyState) -> Vec<AnyAction> + Send + Sync>;
+
+/// A role of an action. Each has a method of `Driver`, which describes it.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(crate) enum Role {
+    Excluded,
+    Internal,
+    InternalOrRequested,
+    InternalOnDemand,
+    TriedIfIgnored,
+}
+
+/// The combined effect of the roles of one action.
+#[derive(Clone, Copy)]
+#[expect(clippy::struct_excessive_bools, reason = "the roles are independent")]
+pub(super) struct Usage {
+    pub(super) is_requested: bool,
+    pub(super) is_internal: bool,
+    pub(super) is_on_demand: bool,
+    pub(super) is_tried_if_ignored: bool,
+}
+
+impl Usage {
+    pub(super) fn is_excluded(self) -> bool {
+        !self.is_requested && !self.is_internal
+    }
+}
+
+impl Roles {
+    pub(super) fn usage(&self, action: &AnyAction) -> Usage {
+        let has = |role| self.assigned.iter().any(|(assigned, selects)| *assigned == role && selects(action));
+        let is_internal = INTERNAL.into_iter().any(has);
+        Usage {
+            is_requested: !has(Role::Excluded) && (!is_internal || has(Role::InternalOrRequested)),
+            is_internal,
+            is_on_demand: has(Role::InternalOnDemand),
+            is_tried_if_ignored: has(Role::TriedIfIgnored),
+        }
+    }
+
+    pub(super) fn may_choose(&self, requested: &AnyAction, other: &AnyAction) -> bool {
+        self.choices.iter().any(|allows| allows(requested, other))
+    }
+
+    pub(super) fn has(&self, role: Role) -> bool {
+        self.assigned.iter().any(|(assigned, _)| *assigned == role)
+    }
+
+    pub(super) fn has_internal_steps(&self) -> bool {
+        self.assigned.iter().any(|(role, _)| INTERNAL.contains(role))
+    }
+
+    /// Returns whether the requests alone decide the model's state.
+    pub(super) fn is_deterministic(&self) -> bool {
+        self.choices.is_empty() && !self.has_internal_steps()
+    }
+}
+
+const INTERNAL: [Role; 3] = [Role::Internal, Role::InternalOrRequested, Role::InternalOnDemand];

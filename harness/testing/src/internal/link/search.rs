@@ -1,0 +1,377 @@
+//! The tour and the walks.
+//!
+//! The runs come in rounds. Each round is planned from the seed and the results of earlier rounds alone, so the number
+//! of threads changes nothing.
+
+use super::graph::{Edge, StateId};
+use super::map::Map;
+use super::plan::{Plan, tour_length};
+use super::record::{Cause, Record};
+use super::run::{Context, Job, Mode};
+use super::tally::Tally;
+use super::workers::{self, Control};
+use super::{Options, Verdict, shrink};
+use crate::driver::Coverage;
+use fastrand::Rng;
+use proofmark_check::internal::{Path, cover};
+use proofmark_check::text::{count, duration, plural};
+use proofmark_check::{Progress, Watch, memory};
+use std::sync::Arc;
+use std::time::Instant;
+
+/// Tests the code, up to its first failure.
+pub(super) fn search(context: &Arc<Context>, watch: &dyn Watch) -> (Verdict, Coverage) {
+    let options = &context.link.options;
+    let mut search = Search {
+        context,
+        options,
+        watch,
+        start: Instant::now(),
+        rng: Rng::with_seed(options.seed),
+        tally: Tally::new(context),
+        map: Arc::default(),
+        learns: false,
+        walks: 0,
+        planned_steps: 0,
+        tour_cut: Some(Cut::Unfinished),
+        undecided: None,
+    };
+    let ended = search.run();
+
+    let is_complete = search.tour_cut.is_none() && search.map.untried == 0;
+    let mut coverage = search.tally.coverage(is_complete, search.map.withheld);
+    let verdict = search.verdict(ended);
+    if matches!(verdict, Verdict::Conforms) && !is_complete {
+        coverage.reservations.insert(0, "this is a sample, not a complete tour".to_owned());
+    }
+    (verdict, coverage)
+}
+
+struct Search<'a> {
+    context: &'a Arc<Context>,
+    options: &'a Options,
+    watch: &'a dyn Watch,
+    start: Instant,
+    rng: Rng,
+    tally: Tally<'a>,
+    map: Arc<Map>,
+    /// Whether runs are added to the map. A tour that is planned in advance needs none.
+    learns: bool,
+    /// Number of walks so far.
+    walks: u64,
+    /// Number of steps at which the current phase will have ended, at the earliest.
+    planned_steps: u64,
+    /// The reason why the tour is not complete.
+    tour_cut: Option<Cut>,
+    /// The first run that could not be judged.
+    undecided: Option<Record>,
+}
+
+/// A reason why the search ends early.
+enum Stop {
+    Failed(Box<Record>),
+    Timeout,
+    Interrupted,
+}
+
+/// A reason why a tour is not complete.
+#[derive(Clone, Copy)]
+enum Cut {
+    Unfinished,
+    LargeModel,
+    ManyPositions,
+    Unrepeatable,
+}
+
+impl Search<'_> {
+    fn run(&mut self) -> Result<(), Stop> {
+        let graph = &self.context.graph;
+        if graph.initial == 0 {
+            self.tour_cut = None;
+            return Ok(());
+        }
+
+        let requests = graph.edges.iter().filter(|edge| edge.is_request).count() as u64;
+        let tour_budget = self.options.sample.map_or(u64::MAX, |steps| steps / 2);
+        let has_tour = graph.allows_tour() && requests <= tour_budget;
+        let fits_memory = requests * u64::from(graph.depth) <= MAX_PLANNED_STEPS;
+        self.learns = !(has_tour && graph.roles.is_deterministic() && fits_memory);
+
+        // This also tests the initial states that have no action.
+        if has_tour {
+            self.round((0..graph.initial).map(|initial| (initial, Plan::Path(Vec::new()))).collect(), Mode::Search)?;
+        }
+        self.tour_cut = match (has_tour, self.learns) {
+            (false, _) => Some(Cut::LargeModel),
+            (true, false) => self.planned_tour(tour_budget)?,
+            (true, true) => self.adaptive_tour(tour_budget)?,
+        };
+
+        let usual_steps = self.tally.steps.clamp(MIN_WALK_STEPS, MAX_WALK_STEPS);
+        let rest_of_sample = self.options.sample.map(|steps| steps.saturating_sub(self.tally.steps));
+        self.walk(self.options.walk_steps.or(rest_of_sample).unwrap_or(usual_steps), Mode::Search)?;
+        self.try_decoys()?;
+
+        // State that the model lacks may have led the walks to new positions.
+        if self.tour_cut.is_none() && self.learns {
+            self.tour_cut = self.adaptive_tour(self.options.sample.unwrap_or(u64::MAX))?;
+        }
+        Ok(())
+    }
+
+    /// Takes every transition, along paths that are computed in advance.
+    fn planned_tour(&mut self, budget: u64) -> Result<Option<Cut>, Stop> {
+        let graph = &self.context.graph;
+        // In the model's order, the same actions would follow each other in every state.
+        let shuffled = |state| {
+            let mut edges: Vec<_> = graph.edges_of(state).iter().filter(|edge| edge.is_request).collect();
+            self.rng.shuffle(&mut edges);
+            edges
+        };
+        let edges: Vec<Vec<&Edge>> = (0..graph.states().len() as StateId).map(shuffled).collect();
+        let successors: Vec<Vec<_>> = edges.iter().map(|edges| edges.iter().map(|edge| edge.to).collect()).collect();
+        let initial: Vec<_> = (0..graph.initial).collect();
+        let paths = cover(&successors, &initial, tour_length(graph.depth as usize));
+
+        self.planned_steps = paths.iter().map(|path| path.edges.len() as u64).sum();
+        if self.planned_steps > budget {
+            self.learns = true;
+            return Ok(Some(Cut::LargeModel));
+        }
+
+        let plan = |path: &Path| {
+            let mut state = path.start;
+            let actions = path.edges.iter().map(|&index| {
+                let edge = edges[state as usize][index as usize];
+                state = edge.to;
+                edge.action
+            });
+            (path.start, Plan::Path(actions.collect()))
+        };
+        for round in paths.chunks(MAX_ROUND as usize) {
+            self.round(round.iter().map(plan).collect(), Mode::Search)?;
+        }
+        Ok(None)
+    }
+
+    /// Tries every request at every position that the code reaches.
+    fn adaptive_tour(&mut self, budget: u64) -> Result<Option<Cut>, Stop> {
+        let run_length = tour_length(self.context.graph.depth as usize) as u64;
+        let mut gain_of_run = run_length;
+        let mut runs_without_gain = 0;
+        let mut rounds_without_gain = 0;
+        while self.map.untried > 0 {
+            if self.tally.steps >= budget {
+                return Ok(Some(Cut::Unfinished));
+            }
+            if self.is_map_full() {
+                return Ok(Some(Cut::ManyPositions));
+            }
+            // The second round repeats whole runs, which always works for deterministic code.
+            if rounds_without_gain >= 2 && runs_without_gain >= MAX_RUNS_WITHOUT_GAIN {
+                return Ok(Some(Cut::Unrepeatable));
+            }
+
+            // The runs of a round do not see each other. Aiming at a quarter of the requests keeps their overlap small.
+            let runs = (self.map.untried / (4 * gain_of_run)).min((budget - self.tally.steps) / run_length);
+            let routes = Arc::make_mut(&mut self.map).routes(runs.clamp(MIN_ROUND, MAX_ROUND));
+            let targets: Vec<_> = routes.iter().filter_map(|route| route.hops.last().copied()).collect();
+            let explore = |route| Plan::Explore { route, map: Arc::clone(&self.map) };
+            let plans = routes.into_iter().map(|route| (route.initial, explore(route.hops))).collect();
+
+            let tried_before = self.map.tried;
+            self.planned_steps = self.tally.steps + self.map.untried;
+            self.round(plans, Mode::Search)?;
+            Arc::make_mut(&mut self.map).note_misses(&targets);
+
+            let gain = self.map.tried - tried_before;
+            if gain == 0 {
+                runs_without_gain += targets.len();
+                rounds_without_gain += 1;
+            } else {
+                gain_of_run = gain.div_ceil(targets.len() as u64);
+                runs_without_gain = 0;
+                rounds_without_gain = 0;
+            }
+        }
+        Ok(None)
+    }
+
+    /// Takes random walks with this many steps in all.
+    fn walk(&mut self, steps: u64, mode: Mode) -> Result<(), Stop> {
+        let prefers_untried = self.tour_cut.is_some();
+        let round_size = if prefers_untried { LEARNING_ROUND } else { MAX_ROUND };
+        let end = self.tally.steps.saturating_add(steps);
+        self.planned_steps = end;
+
+        let mut runs_without_gain = 0;
+        while self.tally.steps < end && runs_without_gain < MAX_RUNS_WITHOUT_GAIN {
+            let before = self.tally.steps;
+            let mut unplanned = end - before;
+            let mut plans = Vec::new();
+            while unplanned > 0 && (plans.len() as u64) < round_size {
+                // Walks of twice the length are half as frequent, so each length gets the same share of the steps.
+                self.walks += 1;
+                let length = (MIN_WALK << self.walks.trailing_zeros().min(MAX_DOUBLINGS)).min(unplanned);
+                unplanned -= length;
+                let map = if prefers_untried { Some(Arc::clone(&self.map)) } else { None };
+                plans.push((self.rng.u32(..self.context.graph.initial), Plan::Walk { length: length as usize, map }));
+            }
+
+            let runs = plans.len();
+            self.round(plans, mode)?;
+            runs_without_gain = if self.tally.steps == before { runs_without_gain + runs } else { 0 };
+        }
+        Ok(())
+    }
+
+    /// Walks until a comparison has rejected an unrelated state, unless one is known to be selective.
+    fn try_decoys(&mut self) -> Result<(), Stop> {
+        let mut steps = MIN_WALK;
+        while !self.tally.is_selective && self.tally.steps > 0 && self.context.link.code.agree.is_some() {
+            if steps > MIN_WALK_STEPS {
+                break;
+            }
+            self.walk(steps, Mode::Decoys)?;
+            steps *= 4;
+        }
+        Ok(())
+    }
+
+    fn round(&mut self, plans: Vec<(StateId, Plan)>, mode: Mode) -> Result<(), Stop> {
+        if let Some(stop) = self.poll(0, mode) {
+            return Err(stop);
+        }
+
+        let jobs =
+            plans.into_iter().map(|(initial, plan)| Job { initial, plan, seed: self.rng.u64(..), mode }).collect();
+        let mut stop = None;
+        let runs = workers::perform(self.context, jobs, self.options.step_timeout, &mut |steps| {
+            stop = self.poll(steps, mode);
+            match stop {
+                None => Control::Continue,
+                Some(Stop::Interrupted) => Control::Interrupt,
+                Some(_) => Control::Stop,
+            }
+        });
+
+        for run in runs {
+            self.tally.add(&run);
+            if self.learns && !self.is_map_full() {
+                Arc::make_mut(&mut self.map).learn(run.record.initial, &run.record.visits);
+            }
+            // Each further run could spend as long on its internal steps.
+            if run.record.has_failed() || matches!(run.record.cause, Some(Cause::TooManyStates)) {
+                return Err(Stop::Failed(Box::new(run.record)));
+            }
+            if run.record.cause.is_some() {
+                self.undecided.get_or_insert(run.record);
+            }
+        }
+        stop.map_or(Ok(()), Err)
+    }
+
+    /// Returns whether the map takes no more runs. It then keeps an untried request, so the tour stays incomplete.
+    fn is_map_full(&self) -> bool {
+        self.map.untried > 0 && self.map.tried > self.options.max_transitions
+    }
+
+    /// Reports the progress with the steps of the current round, and returns a reason to stop.
+    fn poll(&self, steps_of_round: u64, mode: Mode) -> Option<Stop> {
+        let elapsed = self.start.elapsed();
+        let generated = self.tally.steps + steps_of_round;
+        self.watch.progress(&Progress {
+            phase: "runs",
+            generated,
+            distinct: self.tally.runs,
+            queue: Some(self.planned_steps.saturating_sub(generated)),
+            depth: 0,
+            memory: memory::resident(),
+            elapsed,
+        });
+
+        if self.watch.interrupted() {
+            return Some(Stop::Interrupted);
+        }
+        // A sample that has used up its time still needs the decoys for its verdict.
+        if mode != Mode::Decoys && self.options.timeout.is_some_and(|timeout| elapsed >= timeout) {
+            return Some(Stop::Timeout);
+        }
+        None
+    }
+
+    fn verdict(&mut self, ended: Result<(), Stop>) -> Verdict {
+        let is_sample = self.options.sample.is_some();
+        match ended {
+            Err(Stop::Failed(record)) => return shrink::explain(self.context, *record, self.watch).verdict(),
+            Err(Stop::Interrupted) => return Verdict::Incomplete("it was interrupted".to_owned()),
+            Err(Stop::Timeout) if is_sample => {
+                let ended = self.try_decoys();
+                return self.verdict(ended);
+            }
+            Err(Stop::Timeout) => {
+                let limit = duration(self.options.timeout.unwrap_or_default().as_secs_f64());
+                return Verdict::Incomplete(format!("the runs reached their `timeout` of {limit}\n{ADVICE}"));
+            }
+            Ok(()) => {}
+        }
+
+        if let Some(record) = self.undecided.take() {
+            return shrink::explain(self.context, record, self.watch).verdict();
+        }
+        if !is_sample && let Some(cut) = self.tour_cut {
+            return Verdict::Incomplete(self.describe(cut));
+        }
+        if let Some(reason) = self.tally.untested_actions() {
+            return Verdict::Vacuous(reason);
+        }
+        if !self.tally.is_selective {
+            return Verdict::Vacuous(ACCEPTS_ALL.to_owned());
+        }
+        Verdict::Conforms
+    }
+
+    fn describe(&self, cut: Cut) -> String {
+        let graph = &self.context.graph;
+        let limit = count(self.options.max_transitions);
+        match cut {
+            Cut::Unfinished => format!("the tour was cut short\n{ADVICE}"),
+            Cut::LargeModel if graph.edges.len() as u64 - graph.leaving <= self.options.max_transitions => {
+                format!("the model's states do not fit into half of `max_memory`, so it got no tour\n{ADVICE}")
+            }
+            Cut::LargeModel => {
+                format!("the model exceeds `max_transitions` ({limit}), so it got only random walks\n{ADVICE}")
+            }
+            Cut::ManyPositions => format!(
+                "so many sets of states explain the runs that the tour exceeds `max_transitions` ({limit})\n\
+                 Compare more in `agree`. {ADVICE}"
+            ),
+            Cut::Unrepeatable => format!(
+                "{} never requested, in states that the code reached once but not again\n\
+                 Make its choices deterministic, or ask for a `sample`.",
+                plural(self.map.untried as usize, "action was", "actions were")
+            ),
+        }
+    }
+}
+
+const ADVICE: &str = "Choose smaller constants, raise the limit, or ask for a `sample`.";
+const ACCEPTS_ALL: &str = "it checks no result, and accepts every state of the model\n\
+    Check a result with `step.returns` in `perform`, or a value with `model.equals` in `agree`. Assertions do not count.";
+
+/// Bounds on the default number of steps of all walks.
+const MIN_WALK_STEPS: u64 = 20_000;
+const MAX_WALK_STEPS: u64 = 1_000_000;
+/// Walks have from 16 to 4,096 steps.
+const MIN_WALK: u64 = 16;
+const MAX_DOUBLINGS: u32 = 8;
+
+/// Bounds on the number of runs in a round, and the number for walks that prefer what earlier rounds have not tried.
+const MIN_ROUND: u64 = 8;
+const MAX_ROUND: u64 = 4_096;
+const LEARNING_ROUND: u64 = 128;
+
+/// Number of runs in a row that achieve nothing, after which a phase gives up.
+const MAX_RUNS_WITHOUT_GAIN: usize = 1_000;
+/// Number of steps that a planned tour may have in the worst case. It is held in memory.
+const MAX_PLANNED_STEPS: u64 = 1 << 27;

@@ -1,0 +1,236 @@
+//! Shrinks a failed run, and repeats it to detect flaky code.
+
+use super::divergence::Divergence;
+use super::graph::StateId;
+use super::plan::Plan;
+use super::record::{Cause, Record};
+use super::run::{Context, Job, Mode};
+use super::workers::{self, Control};
+use proofmark_check::shrink::{Attempt, Schedule, delete_chunks};
+use proofmark_check::text::plural;
+use proofmark_check::{AnyAction, Watch};
+use std::mem::discriminant;
+use std::ops::Range;
+use std::sync::Arc;
+use std::time::{Duration, Instant};
+
+/// Returns the shortest run that it finds with the same kind of cause.
+pub(super) fn explain(context: &Arc<Context>, record: Record, watch: &dyn Watch) -> Divergence {
+    let found_steps = record.requests.len();
+    let mut shrinker = Shrinker {
+        context,
+        watch,
+        start: Instant::now(),
+        best: record,
+        step_timeout: context.link.options.step_timeout,
+        tries: 1,
+        hangs: 0,
+        steps: 0,
+    };
+    let repetition = match shrinker.best.cause {
+        Some(Cause::TooManyStates) => None,
+        Some(Cause::Hang(_)) => shrinker.explain_hang(),
+        _ => shrinker.explain_failure(),
+    };
+
+    let mut divergence = Divergence::new(context, &shrinker.best);
+    if shrinker.best.requests.len() < found_steps {
+        divergence.remarks.push(format!("The run was shrunk from {}.", plural(found_steps, "step", "steps")));
+    }
+    if shrinker.is_exhausted() {
+        divergence.remarks.push("Shrinking was cut short, so fewer steps may fail too.".to_owned());
+    }
+    if !watch.interrupted() {
+        divergence.remarks.extend(repetition);
+    }
+    divergence
+}
+
+/// Performs a single run. Returns `None` if it is interrupted.
+pub(super) fn run_alone(context: &Arc<Context>, job: Job, step_timeout: Duration, watch: &dyn Watch) -> Option<Record> {
+    let mut control = |_| if watch.interrupted() { Control::Interrupt } else { Control::Continue };
+    let run = workers::perform(context, vec![job], step_timeout, &mut control).pop()?;
+    if watch.interrupted() { None } else { Some(run.record) }
+}
+
+struct Shrinker<'a> {
+    context: &'a Arc<Context>,
+    watch: &'a dyn Watch,
+    start: Instant,
+    /// The shortest failed run so far.
+    best: Record,
+    step_timeout: Duration,
+    /// Number of times that a shorter run is tried.
+    tries: usize,
+    /// Number of runs that hung, and of steps, so far.
+    hangs: usize,
+    steps: usize,
+}
+
+impl Shrinker<'_> {
+    /// Shrinks and repeats a failure, and returns a sentence about the repetitions.
+    fn explain_failure(&mut self) -> Option<String> {
+        let Some(passes) = (0..REPETITIONS).position(|_| self.repeat()) else {
+            return Some(format!(
+                "The code is flaky: these steps failed in none of {REPETITIONS} repetitions. {SHARING}"
+            ));
+        };
+        if passes > 0 || !self.repeat() {
+            self.tries = REPETITIONS;
+        }
+
+        self.shrink();
+        let failures = (0..REPETITIONS).filter(|_| self.repeat()).count();
+        if failures < REPETITIONS {
+            return Some(format!("The code is flaky: these steps failed in {failures} of {REPETITIONS} repetitions."));
+        }
+        if self.tries > 1 {
+            return Some("The code is flaky: the run that was found did not fail in every repetition.".to_owned());
+        }
+        None
+    }
+
+    /// Like `explain_failure`, but with few runs that hang, since each takes long and leaves a thread behind.
+    fn explain_hang(&mut self) -> Option<String> {
+        let found = self.best.clone();
+        if let Some((_, before)) = found.requests.split_last() {
+            let control = self.run(found.initial, before.to_vec(), Mode::Search)?;
+            // A hang in `drop` comes after any number of steps.
+            if control.cause.is_some() && control.visits.len() <= before.len() {
+                return Some(
+                    "It was not shrunk: the earlier steps now fail too, so the hang may block them.".to_owned(),
+                );
+            }
+        }
+
+        let full_timeout = self.step_timeout;
+        self.step_timeout = full_timeout / 20;
+        self.shrink();
+        self.step_timeout = full_timeout;
+        if self.repeat() {
+            return None;
+        }
+
+        // The shorter run may only have been slow.
+        let is_shorter = self.best.requests.len() < found.requests.len();
+        self.best = found;
+        if is_shorter && self.repeat() {
+            return None;
+        }
+        Some(format!("The code is flaky: these steps did not hang again. {SHARING}"))
+    }
+
+    fn shrink(&mut self) {
+        loop {
+            let before = self.len();
+            self.take_shortcut();
+            delete_chunks(self.len(), Schedule::FromHalves, &mut |chunk| {
+                if self.is_exhausted() {
+                    Attempt::Stop
+                } else if self.delete(&[chunk]) {
+                    Attempt::Fails(self.len())
+                } else {
+                    Attempt::Passes
+                }
+            });
+            self.delete_loops();
+            self.delete_pairs();
+            if self.len() == before {
+                return;
+            }
+        }
+    }
+
+    /// Replaces the start of the run by the model's shortest path to the same state, which deleting steps may not find.
+    fn take_shortcut(&mut self) {
+        if !self.context.graph.allows_tour() {
+            return;
+        }
+        let mut kept = 1;
+        while kept < self.len() {
+            let cut = self.len() - kept;
+            let (initial, mut actions) = self.context.graph.path_to(self.best.visits[cut].state);
+            actions.extend_from_slice(&self.best.requests[cut..]);
+            if actions.len() < self.len() && self.attempt(initial, &actions) {
+                return;
+            }
+            kept += kept.div_ceil(4);
+        }
+    }
+
+    /// Deletes the steps between two visits of one position.
+    fn delete_loops(&mut self) {
+        let mut start = 0;
+        while start < self.len() && !self.is_exhausted() {
+            let visits = &self.best.visits;
+            let end = (start + 2..visits.len()).find(|&end| visits[end].key == visits[start].key);
+            if !end.is_some_and(|end| self.delete(std::slice::from_ref(&(start..end)))) {
+                start += 1;
+            }
+        }
+    }
+
+    /// Deletes two steps that need each other, such as a push and its pop.
+    fn delete_pairs(&mut self) {
+        let mut first = 0;
+        while first < self.len() && !self.is_exhausted() {
+            let mut seconds = first + 1..self.len().min(first + MAX_PAIR_DISTANCE);
+            if !seconds.any(|second| self.delete(&[first..first + 1, second..second + 1])) {
+                first += 1;
+            }
+        }
+    }
+
+    fn len(&self) -> usize {
+        self.best.requests.len()
+    }
+
+    fn delete(&mut self, ranges: &[Range<usize>]) -> bool {
+        let kept = (0..self.len()).filter(|index| !ranges.iter().any(|range| range.contains(index)));
+        let actions: Vec<_> = kept.map(|index| self.best.requests[index].clone()).collect();
+        self.attempt(self.best.initial, &actions)
+    }
+
+    /// Tries fewer actions, and keeps them if they fail.
+    fn attempt(&mut self, initial: StateId, actions: &[AnyAction]) -> bool {
+        (0..self.tries).any(|_| !self.is_exhausted() && self.keep_if_failing(initial, actions.to_vec(), Mode::Search))
+    }
+
+    fn repeat(&mut self) -> bool {
+        self.keep_if_failing(self.best.initial, self.best.requests.clone(), Mode::Detailed)
+    }
+
+    fn keep_if_failing(&mut self, initial: StateId, actions: Vec<AnyAction>, mode: Mode) -> bool {
+        let Some(record) = self.run(initial, actions, mode) else { return false };
+        let is_same = record.cause.as_ref().map(discriminant) == self.best.cause.as_ref().map(discriminant);
+        if is_same {
+            self.best = record;
+        }
+        is_same
+    }
+
+    fn run(&mut self, initial: StateId, actions: Vec<AnyAction>, mode: Mode) -> Option<Record> {
+        if self.watch.interrupted() {
+            return None;
+        }
+        let job = Job { initial, plan: Plan::Actions(actions), seed: 0, mode };
+        let record = run_alone(self.context, job, self.step_timeout, self.watch)?;
+        self.steps += record.visits.len() + 1;
+        self.hangs += usize::from(matches!(record.cause, Some(Cause::Hang(_))));
+        Some(record)
+    }
+
+    fn is_exhausted(&self) -> bool {
+        self.steps > MAX_STEPS || self.hangs > MAX_HANGS || self.start.elapsed() > MAX_TIME || self.watch.interrupted()
+    }
+}
+
+const SHARING: &str = "If runs share a file, a port or a global variable, give each its own, or set `threads(1)`.";
+
+const REPETITIONS: usize = 10;
+const MAX_PAIR_DISTANCE: usize = 12;
+
+/// Limits on shrinking.
+const MAX_STEPS: usize = 200_000;
+const MAX_HANGS: usize = 8;
+const MAX_TIME: Duration = Duration::from_mins(1);

@@ -1,0 +1,270 @@
+//! A run in words and values, for messages, files and the explorer.
+
+use super::candidates::MAX_CANDIDATES;
+use super::graph::kind_name;
+use super::panics::BACKTRACE;
+use super::record::{Call, Cause, Manner, Mismatch, MoveId, Record};
+use super::run::Context;
+use proofmark_check::internal::debug_line;
+use proofmark_check::text::{count, duration};
+use proofmark_check::{Step, state_text};
+use proofmark_vocabulary::{Change, Describe, Model, Value};
+
+/// A run, with the simplest behaviour of the model that explains it.
+#[derive(Clone, Debug)]
+pub struct Transcript {
+    /// The model's initial state.
+    pub initial: Value,
+    /// The creation of the code, and then each request. If the last one has failed, it has what the model expects.
+    pub steps: Vec<TranscriptStep>,
+}
+
+/// The creation of the code, or a request.
+#[derive(Clone, Debug)]
+pub struct TranscriptStep {
+    /// The `Debug` text of the requested action; `None` for the creation.
+    pub request: Option<String>,
+    /// The kind of the requested action.
+    pub kind: Option<String>,
+    /// The names and the `Debug` texts of the code's values that were compared. A result has the name `result`.
+    pub observed: Vec<(String, String)>,
+    /// The model's steps. Their words have remarks, such as `(internal)`.
+    pub moves: Vec<Step>,
+    /// The model's state afterwards.
+    pub state: Value,
+}
+
+/// The reason why a run ends at its last step.
+#[derive(Clone, Debug)]
+pub struct Failure {
+    /// The broken rule.
+    pub rule: Rule,
+    /// The name of the comparison or invariant, or else the kind of the last action.
+    pub evidence: String,
+    /// One line that says what is wrong.
+    pub headline: String,
+    /// The text of an error or a panic, or advice.
+    pub message: Option<String>,
+    /// The backtrace of a panic, if `RUST_BACKTRACE` asks for it.
+    pub backtrace: Option<String>,
+    /// The nearest of the states that a failed comparison has rejected.
+    pub allowed: Vec<Allowed>,
+    /// Number of further such states.
+    pub more_allowed: usize,
+}
+
+/// A rule for runs.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Rule {
+    /// The code's results and values agree with the model.
+    Agreement,
+    /// The code returns no error for an enabled action.
+    NoError,
+    /// The code does not panic.
+    NoPanic,
+    /// Each call of the code returns.
+    NoHang,
+    /// The code refuses forbidden actions.
+    Refusal,
+    /// The model keeps its own invariant, which is the evidence.
+    Invariant,
+    /// No rule is broken, but the run cannot be judged.
+    Undecided,
+}
+
+/// A state that the model allows after the last step.
+#[derive(Clone, Debug)]
+pub struct Allowed {
+    /// The model's actions for that step, in words.
+    pub actions: Vec<String>,
+    /// The state.
+    pub state: Value,
+    /// The fields that differ: `before` is the code's value, and `after` the model's. It is empty for a relation.
+    pub differences: Vec<Change>,
+}
+
+impl Rule {
+    /// Returns the name in saved files.
+    pub fn name(self) -> &'static str {
+        match self {
+            Self::Agreement => "the code agrees with the model",
+            Self::NoError => "the code returns no error",
+            Self::NoPanic => "the code does not panic",
+            Self::NoHang => "the code does not hang",
+            Self::Refusal => "the code refuses forbidden actions",
+            Self::Invariant => "the model keeps its invariants",
+            Self::Undecided => "the run can be judged",
+        }
+    }
+}
+
+impl Transcript {
+    /// Returns the run with the behaviour that ends at `tip`.
+    pub(super) fn new(context: &Context, record: &Record, tip: Option<MoveId>) -> Self {
+        let model = &context.link.model;
+        let mut state = context.graph.state(record.initial).clone();
+        let initial = model.value(&state);
+        let mut remaining: Vec<_> = record.moves_back_from(tip).collect();
+
+        let mut steps = Vec::new();
+        for number in 0..=record.requests.len() {
+            let request = number.checked_sub(1).map(|index| &record.requests[index]);
+            let observed = record.observations.iter().filter(|seen| seen.step == number);
+            let results: Vec<_> =
+                observed.clone().filter(|seen| seen.name.is_none()).map(|seen| &*seen.value).collect();
+
+            let mut moves = Vec::new();
+            while let Some(next) = remaining.pop_if(|next| next.step == number) {
+                if !matches!(next.manner, Manner::Refused | Manner::Ignored) {
+                    state = model.next_state(&state, next.action.clone()).expect("a model is deterministic");
+                }
+                let mut words = model.action_in_words(&next.action);
+                match (next.manner, request) {
+                    (Manner::Internal, _) => words += " (internal)",
+                    (Manner::Refused, _) => words += " (forbidden)",
+                    (Manner::Ignored, _) => words += " (ignored)",
+                    (Manner::Chosen, Some(request)) => {
+                        words = format!("{words} (chosen for {})", model.action_in_words(request));
+                    }
+                    _ => {}
+                }
+                if next.manner != Manner::Internal && !results.is_empty() {
+                    words = format!("{words}; the code returns {}", results.join(", "));
+                }
+                let kind = Some(kind_name(model, &next.action));
+                moves.push(Step { action: Some(words), kind, state: model.value(&state) });
+            }
+
+            steps.push(TranscriptStep {
+                request: request.map(|request| debug_line(request)),
+                kind: request.map(|request| kind_name(model, request)),
+                observed: observed.map(|seen| (name_of(seen.name.as_ref()).to_owned(), seen.value.clone())).collect(),
+                moves,
+                state: model.value(&state),
+            });
+        }
+        Self { initial, steps }
+    }
+
+    /// Returns the model's behaviour, from its initial state.
+    pub fn behaviour(&self) -> Vec<Step> {
+        let initial = Step { action: None, kind: None, state: self.initial.clone() };
+        std::iter::once(initial).chain(self.steps.iter().flat_map(|step| step.moves.clone())).collect()
+    }
+}
+
+/// Describes a run that has a cause.
+pub(super) fn describe(context: &Context, record: &Record, cause: &Cause) -> (Transcript, Failure) {
+    let last = record.requests.last();
+    let request = last.map_or_else(|| "`create`".to_owned(), |request| debug_line(request));
+    let when = match record.call {
+        Call::Create | Call::Perform => format!("in {request}"),
+        Call::Agree => format!("in `agree`, after {request}"),
+        Call::Drop => format!("when it is dropped, after {request}"),
+    };
+    let new = |rule, headline, message: Option<&str>| Failure {
+        rule,
+        evidence: last.map_or_else(|| "create".to_owned(), |request| kind_name(&context.link.model, request)),
+        headline,
+        message: message.map(str::to_owned),
+        backtrace: None,
+        allowed: Vec::new(),
+        more_allowed: 0,
+    };
+
+    let failure = match cause {
+        Cause::Differs(mismatch) => {
+            return compare(context, record, mismatch, new(Rule::Agreement, headline(mismatch, &request), None));
+        }
+        Cause::BeyondBoundary(mismatch) => {
+            let headline = format!("{}, unless the code has left the boundary", headline(mismatch, &request));
+            return compare(context, record, mismatch, new(Rule::Undecided, headline, Some(BOUNDARY_ADVICE)));
+        }
+        Cause::Error(text) => new(Rule::NoError, format!("the code returns an error {when}"), Some(text)),
+        Cause::Panic(text) => {
+            let mut parts = text.splitn(2, BACKTRACE);
+            let failure = new(Rule::NoPanic, format!("the code panics {when}"), parts.next());
+            Failure { backtrace: parts.next().map(str::to_owned), ..failure }
+        }
+        Cause::Hang(timeout) => {
+            let limit = duration(timeout.as_secs_f64());
+            let message = format!("The call did not return within {limit}. If it is only slow, raise `step_timeout`.");
+            new(Rule::NoHang, format!("the code hangs {when}"), Some(&message))
+        }
+        Cause::Accepted => {
+            let headline = format!("the code accepts {request}, which the model forbids");
+            new(Rule::Refusal, headline, Some("`perform` must return an error for it."))
+        }
+        Cause::Violates(name) => {
+            let headline = format!("the model's own invariant is false after {request}");
+            Failure { evidence: (*name).to_owned(), ..new(Rule::Invariant, headline, None) }
+        }
+        Cause::TooManyStates => {
+            let headline = format!("more than {} states may explain {request}", count(MAX_CANDIDATES as u64));
+            new(Rule::Undecided, headline, Some("Bound the internal steps in the model, or compare more in `agree`."))
+        }
+    };
+    (Transcript::new(context, record, record.tip), failure)
+}
+
+fn headline(mismatch: &Mismatch, request: &str) -> String {
+    match &mismatch.name {
+        Some(name) => format!("`{name}` disagrees with the model after {request}"),
+        None => format!("the result of {request} disagrees with the model"),
+    }
+}
+
+/// Adds the nearest candidates to a failure, and returns the run with the nearest one.
+fn compare(context: &Context, record: &Record, mismatch: &Mismatch, mut failure: Failure) -> (Transcript, Failure) {
+    let name = name_of(mismatch.name.as_ref());
+    let mut candidates = Vec::new();
+    for (tip, expected) in &mismatch.candidates {
+        candidates
+            .push((*tip, expected.as_ref().map_or_else(Vec::new, |model| differences(name, &mismatch.code, model))));
+    }
+    candidates.sort_by_key(|(_, differences)| differences.len());
+    let nearest = Transcript::new(context, record, candidates[0].0);
+
+    if let Some(name) = &mismatch.name {
+        failure.evidence.clone_from(name);
+    }
+    if candidates[0].1.is_empty() {
+        let relation = format!("The relation is false for the code's value {}", on_one_line(&mismatch.code));
+        failure.message = Some(failure.message.map_or(relation.clone(), |advice| format!("{relation}\n{advice}")));
+    }
+    failure.more_allowed = candidates.len().saturating_sub(MAX_ALLOWED);
+    for (tip, differences) in candidates.into_iter().take(MAX_ALLOWED) {
+        let last = Transcript::new(context, record, tip).steps.pop().expect("a run has its creation");
+        let moves = record.moves_back_from(tip).take(last.moves.len());
+        let mut actions: Vec<_> = moves.map(|taken| context.link.model.action_in_words(&taken.action)).collect();
+        actions.reverse();
+        failure.allowed.push(Allowed { actions, state: last.state, differences });
+    }
+    (nearest, failure)
+}
+
+/// Returns the fields in which two unequal values differ, from their texts. There is at least one.
+fn differences(name: &str, code: &str, model: &str) -> Vec<Change> {
+    let mut changes = state_text::changes(code, model).unwrap_or_default();
+    if changes.is_empty() {
+        let whole = |text| Some(Value::Text(on_one_line(text)));
+        changes.push(Change { path: String::new(), before: whole(code), after: whole(model) });
+    }
+    for change in &mut changes {
+        let dot = if change.path.is_empty() || change.path.starts_with('[') { "" } else { "." };
+        change.path = format!("{name}{dot}{}", change.path);
+    }
+    changes
+}
+
+fn on_one_line(text: &str) -> String {
+    debug_line(&format_args!("{text}"))
+}
+
+fn name_of(comparison: Option<&String>) -> &str {
+    comparison.map_or("result", String::as_str)
+}
+
+const MAX_ALLOWED: usize = 3;
+const BOUNDARY_ADVICE: &str =
+    "Internal steps beyond the boundary might explain this. Change the boundary so that only requests leave it.";

@@ -1,0 +1,174 @@
+//! Performs a round of runs on several threads, and detects those that hang.
+//!
+//! The result is that of performing them in order, up to the first failure. The threads are not scoped, since one that
+//! hangs must be left behind.
+
+use super::record::Cause;
+use super::run::{self, Context, Finished, Job, Monitor};
+use std::sync::atomic::{AtomicBool, AtomicUsize, Ordering::Relaxed};
+use std::sync::mpsc::{self, Sender};
+use std::sync::{Arc, Mutex, PoisonError};
+use std::thread;
+use std::time::{Duration, Instant};
+
+/// The supervisor's answer to the progress of a round.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(super) enum Control {
+    Continue,
+    /// Ends each run after its current step, which may still fail or hang.
+    Stop,
+    /// Also abandons the steps that do not end soon.
+    Interrupt,
+}
+
+/// Performs runs, and returns those up to the first failure. `control` gets the number of steps several times a second.
+///
+/// # Panics
+/// If anything but the code panics.
+pub(super) fn perform(
+    context: &Arc<Context>,
+    jobs: Vec<Job>,
+    step_timeout: Duration,
+    control: &mut dyn FnMut(u64) -> Control,
+) -> Vec<Finished> {
+    let threads = context.link.options.threads.min(jobs.len());
+    let round = Arc::new(Round {
+        context: Arc::clone(context),
+        results: jobs.iter().map(|_| Mutex::new(None)).collect(),
+        jobs,
+        workers: (0..threads).map(|_| Worker::default()).collect(),
+        next: AtomicUsize::new(0),
+        first_failure: AtomicUsize::new(usize::MAX),
+        is_stopped: AtomicBool::new(false),
+    });
+    supervise(&round, step_timeout, control);
+    // A thread that was left behind may still wake up.
+    round.is_stopped.store(true, Relaxed);
+
+    let relevant = round.results.iter().take(round.first_failure.load(Relaxed).saturating_add(1));
+    let results = relevant.filter_map(|result| result.lock().unwrap_or_else(PoisonError::into_inner).take());
+    results.map(|result| result.unwrap_or_else(|text| panic!("outside the code under test: {text}"))).collect()
+}
+
+struct Round {
+    context: Arc<Context>,
+    jobs: Vec<Job>,
+    results: Vec<Mutex<Option<Result<Finished, String>>>>,
+    workers: Vec<Worker>,
+    /// The index of the next job.
+    next: AtomicUsize,
+    /// The lowest index of a failed job. Later jobs are cancelled, and earlier ones finish.
+    first_failure: AtomicUsize,
+    is_stopped: AtomicBool,
+}
+
+#[derive(Default)]
+struct Worker {
+    monitor: Monitor,
+    /// The index of the current job.
+    job: AtomicUsize,
+}
+
+/// A worker that the supervisor waits for.
+struct Watched {
+    worker: usize,
+    /// The number of its current call, and the time for which that has been seen.
+    call: u64,
+    waited: Duration,
+}
+
+fn supervise(round: &Arc<Round>, step_timeout: Duration, control: &mut dyn FnMut(u64) -> Control) {
+    let (sender, ended) = mpsc::channel();
+    let mut watched = Vec::new();
+    for worker in 0..round.workers.len() {
+        spawn(Arc::clone(round), worker, sender.clone());
+        watched.push(Watched { worker, call: 0, waited: Duration::ZERO });
+    }
+
+    while !watched.is_empty() {
+        let start = Instant::now();
+        if let Ok(worker) = ended.recv_timeout(TICK) {
+            watched.retain(|watched| watched.worker != worker);
+            continue;
+        }
+        // Time in which the whole process stood still, as in a debugger, does not count.
+        let elapsed = start.elapsed().min(2 * TICK);
+
+        let answer = control(round.workers.iter().map(|worker| worker.monitor.steps.load(Relaxed)).sum());
+        if answer != Control::Continue {
+            round.is_stopped.store(true, Relaxed);
+        }
+        watched.retain_mut(|watched| {
+            let call = round.workers[watched.worker].monitor.calls.load(Relaxed);
+            watched.waited = if call == watched.call { watched.waited + elapsed } else { Duration::ZERO };
+            watched.call = call;
+
+            let is_abandoned = answer == Control::Interrupt && watched.waited > GRACE;
+            !(is_abandoned || (watched.waited > step_timeout && round.report_hang(watched, step_timeout)))
+        });
+    }
+}
+
+fn spawn(round: Arc<Round>, worker: usize, ended: Sender<usize>) {
+    let builder = thread::Builder::new().name("proofmark-run".to_owned()).stack_size(STACK_BYTES);
+    let spawned = builder.spawn(move || {
+        round.work(&round.workers[worker]);
+        // The search copies the map if a job still refers to it.
+        drop(round);
+        let _ = ended.send(worker);
+    });
+    spawned.expect("cannot start a thread for the runs; set fewer `threads`");
+}
+
+impl Round {
+    fn work(&self, worker: &Worker) {
+        loop {
+            let index = self.next.fetch_add(1, Relaxed);
+            let is_cancelled = || index >= self.first_failure.load(Relaxed) || self.is_stopped.load(Relaxed);
+            if index >= self.jobs.len() || is_cancelled() {
+                return;
+            }
+            worker.job.store(index, Relaxed);
+            self.finish(index, run::run(&self.context, &self.jobs[index], &worker.monitor, &is_cancelled));
+        }
+    }
+
+    /// Ends the run of a worker as a hang. Returns false if the worker is no longer in that call of the code.
+    fn report_hang(&self, watched: &Watched, timeout: Duration) -> bool {
+        let Worker { monitor, job } = &self.workers[watched.worker];
+        let Ok(current) = monitor.record.try_lock() else { return false };
+        if monitor.calls.load(Relaxed) != watched.call {
+            return false;
+        }
+
+        let mut record = current.clone();
+        if !record.has_failed() {
+            record.cause = Some(Cause::Hang(timeout));
+        }
+        self.finish(
+            job.load(Relaxed),
+            Ok(Finished { steps: record.requests.len() as u64, record, ..Finished::default() }),
+        );
+        true
+    }
+
+    /// Stores the result of a job. A hang and the end of its run may both arrive.
+    fn finish(&self, index: usize, result: Result<Finished, String>) {
+        let has_failed = result.as_ref().map_or(true, |run| run.record.has_failed());
+        let mut stored = self.results[index].lock().unwrap_or_else(PoisonError::into_inner);
+        // Only a failure replaces a result, so that cancelling the later jobs always has a visible reason.
+        if stored.is_none() || (has_failed && index < self.first_failure.load(Relaxed)) {
+            *stored = Some(result);
+        }
+        if has_failed {
+            self.first_failure.fetch_min(index, Relaxed);
+        }
+    }
+}
+
+/// Time between two looks at the workers.
+const TICK: Duration = Duration::from_millis(25);
+/// Time that a step gets to end after an interruption.
+const GRACE: Duration = Duration::from_secs(1);
+/// The stack of a main thread on Linux.
+const STACK_BYTES: usize = 8 << 20;
