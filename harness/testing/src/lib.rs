@@ -59,6 +59,11 @@ pub use proofmark_vocabulary::{self as vocabulary, Adapted};
 pub use stateright;
 pub use summary::Summary;
 
+/// The guide's example compiles, and its test passes.
+#[cfg(doctest)]
+#[doc = include_str!("../../../docs/how-to/drive.md")]
+struct Guide;
+
 /// Searches all states of a model, and fails the test unless its properties hold. Returns a [`Summary`].
 ///
 /// The optional second argument is a [`Config`]. The type of the model decides how it is checked:

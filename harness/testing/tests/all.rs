@@ -1,5 +1,6 @@
 //! The integration tests, in one executable.
 
+mod driver;
 mod failures;
 mod kinds;
 mod models;

@@ -1,7 +1,7 @@
 //! Small models for the tests.
 
-use proofmark_testing::Summary;
 use proofmark_testing::stateright::{Model, Property, Representative};
+use std::fmt::Debug;
 use std::panic::{self, AssertUnwindSafe};
 
 /// Four lamps that are switched on one by one.
@@ -97,7 +97,7 @@ impl Model for Counter {
 }
 
 /// Returns the message with which a check fails.
-pub(crate) fn failure(check: impl FnOnce() -> Summary) -> String {
+pub(crate) fn failure<T: Debug>(check: impl FnOnce() -> T) -> String {
     let panic = panic::catch_unwind(AssertUnwindSafe(check)).expect_err("the check has passed");
     *panic.downcast().expect("the panic has a message")
 }

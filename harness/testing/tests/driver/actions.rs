@@ -1,0 +1,167 @@
+//! Excluded, chosen, internal, forbidden and ignored actions.
+
+use super::log::Action::{Append, Crash, Sync, Truncate};
+use super::log::{Code, Log, correct, fails_with, performing, steps, with_effect};
+use proofmark_testing::driver::Driver;
+
+#[test]
+fn excluded_actions_are_counted_and_never_requested() {
+    let coverage = with_effect(|_, action| assert_ne!(action, Sync)).exclude(|&action| action == Sync).run();
+    assert_eq!((coverage.taken, coverage.excluded, coverage.transitions), (8, 5, Some(28)));
+    assert_eq!(
+        coverage.reservations,
+        ["excluded: 5 transitions of `Sync`", "not taken: 15 transitions that only excluded actions lead to"]
+    );
+}
+
+#[test]
+fn a_relation_accepts_lazy_code_that_equality_rejects() {
+    let lazy = || {
+        performing(|code, action| {
+            if action != Truncate || code.records.durable >= 2 {
+                code.apply(action);
+            }
+            Ok(())
+        })
+    };
+    fails_with(lazy(), "Log diverges: `records` disagrees with the model after Truncate");
+
+    let at_least = |driver: Driver<Log, Code>| {
+        driver.agree(|code, model| model.allows("durable", code.records.durable, |&code, state| code >= state.durable))
+    };
+    assert_eq!(at_least(lazy()).run().taken, 28);
+
+    let message =
+        fails_with(at_least(super::log::lossy()), "Log diverges: `durable` disagrees with the model after Crash");
+    assert!(message.contains("The relation is false for the code's value 1\n"), "{message}");
+}
+
+/// Returns a driver whose code syncs as soon as its buffer is full.
+fn eager() -> Driver<Log, Code> {
+    with_effect(|code, _| {
+        if code.records.buffered == 2 {
+            code.apply(Sync);
+        }
+    })
+}
+
+#[test]
+fn an_internal_step_must_be_named() {
+    fails_with(eager(), "Log diverges: `records` disagrees with the model after Append");
+
+    // The code passes through the two states with a full buffer, so it cannot crash or truncate there.
+    let coverage = eager().internal_or_requested(|&action| action == Sync).run();
+    assert!(coverage.is_complete);
+    assert_eq!(coverage.taken, 24);
+    assert_eq!(coverage.reservations, ["not taken: 4 transitions that the code did not choose, or did not reach"]);
+}
+
+#[test]
+fn an_internal_step_that_never_happens_is_reported() {
+    let coverage = with_effect(|_, action| assert_ne!(action, Sync)).internal(|&action| action == Sync).run();
+    assert!(coverage.to_string().contains("never seen: the internal `Sync`"), "{coverage}");
+}
+
+#[test]
+fn a_hidden_step_is_resolved_by_a_later_comparison() {
+    // Only a crash shows whether the records were synced.
+    let by_total = |driver: Driver<Log, Code>| {
+        driver.internal_or_requested(|&action| action == Sync).agree(|code, model| {
+            model.equals("total", code.records.buffered + code.records.durable, |state| state.buffered + state.durable)
+        })
+    };
+    let coverage = by_total(eager()).run();
+    assert!(coverage.to_string().contains("that only some of the states that explained a run allow"), "{coverage}");
+
+    let message =
+        fails_with(by_total(super::log::lossy()), "Log diverges: `total` disagrees with the model after Crash");
+    assert_eq!(steps(&message), ["Append", "Append", "Sync", "Crash"]);
+}
+
+#[test]
+fn a_step_on_demand_enables_a_request() {
+    let making_room = |room| {
+        performing(move |code, action| {
+            if action == Append && code.records.buffered == 2 {
+                code.apply(room);
+            }
+            code.apply(action);
+            Ok(())
+        })
+        .internal_on_demand(|&action| action == Sync)
+    };
+    assert!(making_room(Sync).run().actions["Sync"] > 0);
+
+    let message = fails_with(making_room(Crash), "Log diverges: `records` disagrees with the model after Append");
+    assert_eq!(steps(&message), ["Append", "Append", "Sync (internal)", "Append"]);
+}
+
+#[test]
+fn a_result_tells_which_action_the_code_has_chosen() {
+    // A sync of a full buffer fails, and loses the buffer.
+    let reporting = |is_honest: bool| {
+        correct().may_choose(|&requested, &other| requested == Sync && other == Crash).perform(
+            move |code, &action, step| {
+                let taken = if action == Sync && code.records.buffered == 2 { Crash } else { action };
+                code.apply(taken);
+                step.returns(if is_honest { taken } else { action }, |model| *model.action)
+            },
+        )
+    };
+    assert_eq!(reporting(true).run().taken, 26);
+    fails_with(reporting(false), "Log diverges: `records` disagrees with the model after Sync");
+}
+
+#[test]
+fn code_that_always_chooses_another_action_is_vacuous() {
+    let never_syncs = performing(|code, action| {
+        code.apply(if action == Sync { Crash } else { action });
+        Ok(())
+    });
+    fails_with(never_syncs.may_choose(|_, &other| other == Crash), "Log is vacuous: the code never took `Sync`");
+}
+
+#[test]
+fn a_tour_returns_to_states_that_need_a_long_history() {
+    let late = with_effect(|code, _| {
+        if code.crashes >= 30 && code.records.buffered == 1 {
+            code.apply(Sync);
+        }
+    });
+    let coverage = late.internal(|&action| action == Sync).run();
+    assert!(coverage.is_complete && coverage.actions["Sync"] > 0, "{coverage}");
+}
+
+#[test]
+fn a_forbidden_action_must_be_refused_without_an_effect() {
+    let trying = |driver: Driver<Log, Code>| {
+        driver.try_forbidden(|state| if state.buffered == 2 { vec![Append] } else { vec![] })
+    };
+    let refusing = |has_effect: bool| {
+        performing(move |code, action| {
+            let is_refused = action == Append && code.records.buffered == 2;
+            if !is_refused || has_effect {
+                code.apply(action);
+            }
+            if is_refused { Err("full".into()) } else { Ok(()) }
+        })
+    };
+    assert!(trying(refusing(false)).run().refused >= 2);
+    fails_with(trying(refusing(true)), "Log diverges: `records` disagrees with the model after Append");
+
+    let message = fails_with(trying(correct()), "Log diverges: the code accepts Append, which the model forbids");
+    assert_eq!(steps(&message), ["Append", "Append", "Append (forbidden)"]);
+
+    let panicking = with_effect(|code, _| assert!(code.records.buffered <= 2));
+    fails_with(trying(panicking), "Log diverges: the code panics in Append");
+    fails_with(correct().try_forbidden(|_| [Crash]), "Log is vacuous: no forbidden action was tried");
+}
+
+#[test]
+fn an_ignored_action_must_change_nothing() {
+    assert_eq!(correct().try_ignored(|&action| action == Sync).run().taken, 28);
+
+    let message = fails_with(correct().try_ignored(|&action| action == Append), "Log diverges");
+    assert_eq!(steps(&message).last(), Some(&"Append (ignored)"));
+    fails_with(correct().try_ignored(|&action| action == Crash), "Log is vacuous: no ignored action was tried");
+}

@@ -1,0 +1,136 @@
+//! The reports of code that differs, fails, panics, hangs or is flaky.
+
+use super::log::Action::{Append, Crash, Sync};
+use super::log::{Log, correct, fails_with, lossy, performing, steps, with_effect};
+use proofmark_testing::drive;
+use std::sync::atomic::{AtomicUsize, Ordering::Relaxed};
+use std::task::{Context, Poll, Waker};
+use std::time::Duration;
+
+#[test]
+fn a_difference_is_shrunk_and_shown_by_field() {
+    let start = "\
+Log diverges: `records` disagrees with the model after Crash
+  records.durable
+    code:  1
+    model: 2
+The model's steps:
+";
+    let message = fails_with(lossy(), start);
+    assert_eq!(steps(&message), ["Append", "Append", "Sync", "Crash"]);
+    assert!(!message.contains("flaky"), "{message}");
+}
+
+#[test]
+fn walks_find_what_a_tour_misses() {
+    let wearing_out = || with_effect(|code, _| assert!(code.crashes < 40));
+    assert_eq!(wearing_out().walk_steps(0).run().taken, 28);
+
+    let message = fails_with(wearing_out().walk_steps(5_000).threads(1), "Log diverges: the code panics in Crash");
+    assert_eq!(steps(&message), ["Crash"; 40]);
+    assert_eq!(fails_with(wearing_out().walk_steps(5_000).threads(4), "Log diverges"), message);
+}
+
+#[test]
+fn a_failed_check_counts_even_if_its_error_is_ignored() {
+    let driver = correct().perform(|code, &action, step| {
+        code.apply(action);
+        let _ = step.returns(0, |model| model.after.durable);
+        Ok(())
+    });
+    let message = fails_with(driver, "Log diverges: the result of Sync disagrees with the model");
+    assert_eq!(steps(&message), ["Append; the code returns 0", "Sync; the code returns 0"]);
+}
+
+#[test]
+fn an_error_names_its_line() {
+    let line = line!() + 1;
+    let driver = performing(|_, _| Ok("many".parse::<u8>().map(drop)?));
+    let message = fails_with(driver, "Log diverges: the code returns an error in ");
+    assert!(message.contains(&format!("ParseIntError {{ kind: InvalidDigit }} ({}:{line}:", file!())), "{message}");
+
+    fails_with(correct().create(|_| Err("no disk".into())), "Log diverges: the code returns an error in `create`");
+    fails_with(
+        correct().agree(|_, _| Err(().into())),
+        "Log diverges: the code returns an error in `agree`, after `create`",
+    );
+}
+
+#[test]
+fn the_text_of_the_code_is_escaped() {
+    let message = fails_with(with_effect(|_, _| panic!("\u{1b}[2J\n::error::x")), "Log diverges: the code panics");
+    assert!(message.contains("  \\u{1b}[2J\n\\  ::error::x"), "{message}");
+}
+
+/// Panics if it is dropped after a sync.
+struct Fragile {
+    has_synced: bool,
+}
+
+impl Drop for Fragile {
+    fn drop(&mut self) {
+        assert!(!self.has_synced, "closed twice");
+    }
+}
+
+#[test]
+fn a_panic_in_drop_is_a_failure_and_hides_no_earlier_one() {
+    let fragile = |panics_in_sync: bool| {
+        drive!(Log).create(|_| Ok(Fragile { has_synced: false })).perform(move |code, &action, _| {
+            code.has_synced |= action == Sync;
+            assert!(!(panics_in_sync && code.has_synced), "bad sync");
+            Ok(())
+        })
+    };
+    fails_with(fragile(false), "Log diverges: the code panics when it is dropped, after Sync\n  closed twice");
+    fails_with(fragile(true), "Log diverges: the code panics in Sync\n  bad sync");
+}
+
+#[test]
+fn a_panic_that_the_code_catches_is_no_failure() {
+    let catching = with_effect(|_, _| drop(std::panic::catch_unwind(|| panic!("expected"))));
+    assert_eq!(catching.run().taken, 28);
+}
+
+#[test]
+fn a_panic_that_the_runtime_catches_is_a_failure() {
+    let waiting = correct().perform_async(async |code, &action, _| {
+        code.apply(action);
+        std::future::poll_fn(|_| if action == Sync { Poll::Pending } else { Poll::Ready(Ok(())) }).await
+    });
+    let driver = waiting.runtime(|mut run| {
+        while run.as_mut().poll(&mut Context::from_waker(Waker::noop())).is_pending() {
+            drop(std::panic::catch_unwind(|| panic!("bad flush")));
+        }
+    });
+    fails_with(driver, "Log diverges: the code panics in Sync\n  in another task: bad flush");
+}
+
+#[test]
+fn a_hang_is_reported_with_its_path() {
+    let driver = correct().step_timeout(Duration::from_secs(1)).perform_async(async |code, &action, _| {
+        if action == Sync {
+            std::future::pending::<()>().await;
+        }
+        code.apply(action);
+        Ok(())
+    });
+    let message = fails_with(driver, "Log diverges: the code hangs in Sync");
+    assert!(steps(&message).contains(&"Append") && steps(&message).ends_with(&["Sync"]), "{message}");
+}
+
+#[test]
+fn flaky_code_fails_and_is_called_flaky() {
+    let appends = AtomicUsize::new(0);
+    let once = with_effect(move |_, action| assert!(action != Append || appends.fetch_add(1, Relaxed) != 3));
+    let message = fails_with(once, "Log diverges: the code panics in Append");
+    assert!(message.contains("The code is flaky: these steps failed in none of 10 repetitions."), "{message}");
+
+    let crashes = AtomicUsize::new(0);
+    let often = with_effect(move |code, action| {
+        assert!(action != Crash || code.crashes > 1 || crashes.fetch_add(1, Relaxed).is_multiple_of(2));
+    });
+    let message = fails_with(often.threads(1), "Log diverges: the code panics in Crash");
+    assert!(message.contains("The code is flaky: these steps failed in 5 of 10 repetitions."), "{message}");
+    assert_eq!(steps(&message), ["Crash"]);
+}

@@ -1,0 +1,122 @@
+//! A model of a log with a buffer, correct code for it, and their driver.
+
+use crate::models::failure;
+use proofmark_testing::drive;
+use proofmark_testing::driver::{Driver, Result};
+use proofmark_testing::stateright::{Model, Property};
+use std::marker::PhantomData;
+
+/// A log of up to three records, of which two can be in the buffer. It has 9 states and 28 transitions: 5 appends,
+/// 5 syncs, and a crash and a truncation in each state.
+pub(super) struct Log;
+
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash)]
+pub(super) struct Records {
+    pub(super) buffered: u8,
+    pub(super) durable: u8,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq)]
+pub(super) enum Action {
+    Append,
+    Sync,
+    Crash,
+    Truncate,
+}
+
+impl Model for Log {
+    type State = Records;
+    type Action = Action;
+
+    fn init_states(&self) -> Vec<Records> {
+        vec![Records::default()]
+    }
+
+    fn actions(&self, _: &Records, actions: &mut Vec<Action>) {
+        actions.extend([Action::Append, Action::Sync, Action::Crash, Action::Truncate]);
+    }
+
+    fn next_state(&self, &Records { buffered, durable }: &Records, action: Action) -> Option<Records> {
+        match action {
+            Action::Append if buffered < 2 && buffered + durable < 3 => {
+                Some(Records { buffered: buffered + 1, durable })
+            }
+            Action::Sync if buffered > 0 => Some(Records { buffered: 0, durable: durable + buffered }),
+            Action::Crash => Some(Records { buffered: 0, durable }),
+            Action::Truncate => Some(Records { buffered, durable: 0 }),
+            _ => None,
+        }
+    }
+
+    fn properties(&self) -> Vec<Property<Self>> {
+        vec![Property::always("fits", |_, records: &Records| records.buffered + records.durable <= 3)]
+    }
+}
+
+/// The code. It is neither `Clone` nor `Send`.
+#[derive(Default)]
+pub(super) struct Code {
+    pub(super) records: Records,
+    /// State that the model lacks.
+    pub(super) crashes: usize,
+    not_send: PhantomData<*const ()>,
+}
+
+impl Code {
+    pub(super) fn apply(&mut self, action: Action) {
+        let records = &mut self.records;
+        match action {
+            Action::Append => records.buffered += 1,
+            Action::Sync => records.durable += std::mem::take(&mut records.buffered),
+            Action::Crash => {
+                records.buffered = 0;
+                self.crashes += 1;
+            }
+            Action::Truncate => records.durable = 0,
+        }
+    }
+}
+
+pub(super) fn correct() -> Driver<Log, Code> {
+    with_effect(|_, _| {})
+}
+
+/// Returns a driver whose code has a further effect after each action.
+pub(super) fn with_effect(effect: impl Fn(&mut Code, Action) + Send + Sync + 'static) -> Driver<Log, Code> {
+    performing(move |code, action| {
+        code.apply(action);
+        effect(code, action);
+        Ok(())
+    })
+}
+
+pub(super) fn performing(perform: impl Fn(&mut Code, Action) -> Result + Send + Sync + 'static) -> Driver<Log, Code> {
+    drive!(Log)
+        .create(|_| Ok(Code::default()))
+        .perform(move |code, &action, _| perform(code, action))
+        .agree(|code, model| model.equals("records", code.records, |records| *records))
+        .walk_steps(500)
+}
+
+/// Returns a driver whose code loses a durable record in a crash.
+pub(super) fn lossy() -> Driver<Log, Code> {
+    with_effect(|code, action| {
+        if action == Action::Crash && code.records.durable == 2 {
+            code.records.durable = 1;
+        }
+    })
+}
+
+/// Requires that a driver fails with a message that starts with this text, and returns the message.
+#[track_caller]
+pub(super) fn fails_with<M, C>(driver: Driver<M, C>, start: &str) -> String {
+    let message = failure(|| driver.run());
+    assert!(message.starts_with(start), "{message}");
+    message
+}
+
+/// Returns the numbered steps in the message of a failure, without the initial state.
+pub(super) fn steps(message: &str) -> Vec<&str> {
+    let numbered = message.lines().filter_map(|line| line.trim_start().split_once("  "));
+    numbered.filter(|(number, _)| number.parse::<usize>().is_ok()).map(|(_, action)| action).skip(1).collect()
+}

@@ -1,0 +1,50 @@
+//! Saved failures as regression tests.
+
+use super::log::{Action, correct, fails_with, lossy, steps};
+use std::fs;
+use std::path::PathBuf;
+
+fn saved_failure() -> PathBuf {
+    let message = fails_with(lossy(), "Log diverges");
+    message.lines().find_map(|line| line.strip_prefix("saved as: ")).unwrap().into()
+}
+
+#[test]
+fn a_pin_fails_until_the_code_is_mended() {
+    let file = saved_failure();
+    let message = fails_with(lossy().pin(&file), "Log diverges: `records` disagrees with the model after Crash");
+    assert_eq!(steps(&message), ["Append", "Append", "Sync", "Crash"]);
+    assert!(message.ends_with(&format!("pinned in: {}", file.display())), "{message}");
+
+    assert_eq!(correct().pin(&file).run().taken, 28);
+}
+
+#[test]
+fn a_pin_whose_steps_are_gone_is_vacuous() {
+    let driver = correct().exclude(|&action| action == Action::Sync).pin(saved_failure());
+    let message = fails_with(driver, "Log is vacuous: the pin ");
+    assert!(message.contains("its step 3, Sync, can no longer be requested"), "{message}");
+}
+
+#[test]
+fn a_pin_that_an_editor_has_saved_works_or_names_the_cause() {
+    let text = fs::read_to_string(saved_failure()).unwrap();
+    let directory = tempfile::tempdir().unwrap();
+    let file = directory.path().join("pin.json");
+    fails_with(correct().pin(&file), "cannot use the pin ");
+
+    fs::write(&file, format!("\u{feff}{}", text.replace('\n', "\r\n\r\n"))).unwrap();
+    assert!(fails_with(lossy().pin(&file), "Log diverges").contains("pinned in"));
+
+    let damaged: [(Vec<u8>, &str); 4] = [
+        (text.encode_utf16().flat_map(u16::to_le_bytes).collect(), "it is not encoded in UTF-8"),
+        (text[..100].into(), "it is no saved failure: EOF"),
+        (text.replace("\"schema\": 1", "\"schema\": 2").into(), "it has version 2 of the format"),
+        (text.replace("\"driver\"", "\"always\"").into(), "it is a counterexample of a model"),
+    ];
+    for (bytes, cause) in damaged {
+        fs::write(&file, bytes).unwrap();
+        let message = fails_with(correct().pin(&file), "cannot use the pin ");
+        assert!(message.contains(cause), "{message}");
+    }
+}

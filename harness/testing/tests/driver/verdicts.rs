@@ -1,0 +1,127 @@
+//! A test passes only if it has tested what it claims.
+
+use super::log::{Code, Log, correct, fails_with, steps};
+use crate::models::{Counter, Lamps, Lit};
+use proofmark_testing::driver::Driver;
+use proofmark_testing::stateright::Property;
+use proofmark_testing::{Adapted, Config, drive};
+use std::time::Duration;
+
+#[test]
+fn correct_code_takes_every_transition() {
+    let coverage = correct().threads(1).run();
+    assert!(coverage.is_complete && coverage.reservations.is_empty());
+    assert!(coverage.to_string().starts_with("the code took 28 of 28 transitions, in "), "{coverage}");
+    assert_eq!(coverage.actions.values().sum::<u64>(), coverage.steps);
+
+    assert_eq!(correct().threads(5).run(), coverage);
+    assert_ne!(correct().seed(1).run().actions, coverage.actions);
+}
+
+#[test]
+fn a_link_that_accepts_everything_is_vacuous() {
+    let start = "Log is vacuous: it checks no result, and accepts every state";
+    fails_with(drive!(Log).create(|_| Ok(())).perform(|(), _, _| Ok(())).walk_steps(0), start);
+    fails_with(correct().agree(|code, model| model.equals("itself", code.records, |_| code.records)), start);
+}
+
+#[test]
+fn a_link_without_steps_is_vacuous() {
+    fails_with(correct().exclude(|_| true), "Log is vacuous: no action was requested");
+    fails_with(correct().sample(0).walk_steps(0), "Log is vacuous: the code never took `Append`");
+}
+
+fn lamps(driver: Driver<Lamps, [bool; 4]>) -> Driver<Lamps, [bool; 4]> {
+    let driver = driver.create(|initial| Ok(initial.0)).walk_steps(200);
+    driver.perform(|lamps, &lamp, step| {
+        step.returns(std::mem::replace(&mut lamps[lamp], true), |model| model.before.0[lamp])
+    })
+}
+
+#[test]
+fn code_that_follows_a_wrong_model_fails() {
+    let wrong = || Lamps::new().with(Property::always("one is off", |_, lit: &Lit| lit.count() < 4));
+    fails_with(lamps(drive!(wrong())), "Lamps violates `one is off` (always):\n");
+    assert_eq!(lamps(drive!(wrong(), Config::new().expect_failure("one is off"))).run().taken, 64);
+
+    // The model's own check ends before that state, but a walk reaches it.
+    let sampled = lamps(drive!(wrong())).max_transitions(2).sample(200);
+    let message = fails_with(sampled, "Lamps violates `one is off` (always): the model's own invariant is false");
+    assert_eq!(steps(&message).len(), 4);
+
+    let unmet = Lamps::new().with(Property::sometimes("five are on", |_, lit: &Lit| lit.count() == 5));
+    fails_with(lamps(drive!(unmet)), "Lamps is vacuous: no state satisfies `five are on`");
+}
+
+#[test]
+fn the_model_keeps_its_fairness() {
+    let model = || Lamps::new().with(Property::eventually("ends bright", |_, lit: &Lit| lit.count() == 4));
+    fails_with(lamps(drive!(model())), "Lamps violates `ends bright` (eventually)");
+
+    let fair = drive!(Adapted::new(model()).weakly_fair_per("each lamp", |&lamp| Some(lamp)));
+    let driver = fair.create(|_| Ok(())).perform(|(), &lamp, step| step.returns(true, |model| model.after.0[lamp]));
+    assert_eq!(driver.walk_steps(0).run().taken, 64);
+}
+
+fn counter(boundary: u64, increment: u64) -> Driver<Counter, u64> {
+    drive!(Counter { boundary })
+        .create(|&initial| Ok(initial))
+        .perform(move |count, (), _| {
+            *count += increment;
+            Ok(())
+        })
+        .agree(|count, model| model.equals("count", *count, |count| *count))
+        .walk_steps(100)
+}
+
+#[test]
+fn a_model_without_an_end_passes_only_as_a_sample() {
+    let endless = || counter(u64::MAX, 1).max_transitions(1_000);
+    fails_with(endless(), "Counter is incomplete: the model exceeds `max_transitions` (1,000)");
+
+    let coverage = endless().sample(100).run();
+    assert_eq!((coverage.transitions, coverage.is_complete), (None, false));
+    assert_eq!(coverage.reservations[0], "this is a sample, not a complete tour");
+    assert!(coverage.to_string().contains("the check of the model's own properties was cut short"), "{coverage}");
+}
+
+#[test]
+fn a_limit_makes_the_result_incomplete() {
+    fails_with(correct().timeout(Duration::ZERO), "Log is incomplete: the runs reached their `timeout`");
+    fails_with(correct().max_transitions(27), "Log is incomplete: the model exceeds `max_transitions` (27)");
+    assert!(correct().max_transitions(28).run().is_complete);
+
+    let partly_checked = lamps(drive!(Lamps::new(), Config::new().max_depth(2)));
+    fails_with(partly_checked, "Lamps is incomplete: the check of the model's own properties was cut short");
+}
+
+#[test]
+fn the_boundary_is_not_crossed_and_blames_no_code() {
+    let coverage = counter(5, 1).run();
+    assert_eq!(coverage.taken, 5);
+    assert_eq!(coverage.reservations, ["not requested: 1 step that leaves the boundary"]);
+
+    let racing = counter(5, 10).internal_or_requested(|()| true);
+    let message = fails_with(racing, "Counter is incomplete: `count` disagrees with the model");
+    assert!(message.contains("unless the code has left the boundary"), "{message}");
+}
+
+#[test]
+fn endless_internal_steps_are_incomplete() {
+    let endless = counter(u64::MAX, 1).internal_or_requested(|()| true).max_transitions(100).sample(100);
+    fails_with(endless, "Counter is incomplete: more than 10,000 states may explain `create`");
+}
+
+#[test]
+fn a_driver_that_cannot_run_says_why() {
+    fails_with(drive!(Log).create(|_| Ok(())), "the driver cannot perform an action");
+    fails_with(drive!(Log).perform(|_: &mut Code, _, _| Ok(())), "the driver cannot create the code");
+    fails_with(correct().runtime(|_| {}), "while checking Log: outside the code under test: the closure of `runtime`");
+    fails_with(correct().may_choose(|_, _| panic!("oops")), "while checking Log: outside the code under test: oops");
+}
+
+#[test]
+#[should_panic(expected = "end it with `.run()`")]
+fn a_driver_that_is_never_run_fails_its_test() {
+    drop(correct());
+}
