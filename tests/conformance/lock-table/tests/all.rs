@@ -1,0 +1,4 @@
+//! Tests of the lock table against its model.
+
+mod eventual;
+mod public_api;
