@@ -140,6 +140,7 @@ const RULE: &[Row] = &[
             "proofmark-shuttle",
             "proofmark-stress",
             "proofmark-vocabulary",
+            "proofmark-testing",
             "proofmark-conform",
             "proofmark-registry",
             "proofmark-scenario",
