@@ -1,6 +1,7 @@
 //! Tests of the recorder and the simulation.
 
 mod bugs;
+mod elections;
 mod flawed;
 mod lease;
 mod processes;
