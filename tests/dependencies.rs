@@ -222,7 +222,11 @@ const RULE: &[Row] = &[
         ours: &["proofmark-conform", "proofmark-export", "proofmark-mapping-raft-traces", "proofmark-scenario"],
         stateright: false,
     },
-    Row { name: "proofmark-raft-rs", ours: &["proofmark-conform", "proofmark-raft-runs"], stateright: false },
+    Row {
+        name: "proofmark-raft-rs",
+        ours: &["proofmark-conform", "proofmark-raft-runs", "proofmark-testing"],
+        stateright: false,
+    },
     Row { name: "proofmark-openraft", ours: &["proofmark-conform", "proofmark-raft-runs"], stateright: false },
     // Only its tests import the simulator.
     Row { name: "proofmark-hooks", ours: &["proofmark-sim"], stateright: false },
