@@ -29,7 +29,6 @@ fn the_map_has_every_model() {
 /// A block that is marked `rust,ignore` is not compiled. Each of its lines must occur in a source that is.
 #[test]
 fn quoted_code_is_in_its_source() {
-    let read = |path: &str| fs::read_to_string(Path::new(env!("CARGO_MANIFEST_DIR")).join(path)).unwrap();
     let project = ["link", "main", "model", "register", "replica"];
     let project = project.map(|name| format!("examples/primary-backup/src/{name}.rs")).join(" ");
     for (page, sources) in [
@@ -40,6 +39,10 @@ fn quoted_code_is_in_its_source() {
         ("docs/reference/store-api.md", "impl/src/kv/client.rs"),
         ("docs/reference/wal.md", "impl/src/wal.rs"),
         ("docs/tutorials/check-code.md", format!("{project} harness/tests/protocol.rs").as_str()),
+        (
+            "docs/tutorials/ordinary-code.md",
+            "examples/ordinary-code/tests/conformance.rs examples/ordinary-code/tests/model/mod.rs",
+        ),
         ("docs/tutorials/replicated-log.md", "examples/key-value/src/lib.rs"),
     ] {
         let text = read(page);
@@ -50,4 +53,17 @@ fn quoted_code_is_in_its_source() {
             assert!(code.contains(line.trim()), "{page} quotes a line that is not in {sources}: {line}");
         }
     }
+}
+
+#[test]
+fn the_test_of_the_outbox_is_quoted_whole() {
+    let source = read("examples/ordinary-code/tests/conformance.rs");
+    let test = &source[source.find("#[test]").unwrap()..];
+    for page in ["README.md", "docs/tutorials/ordinary-code.md"] {
+        assert!(read(page).contains(&format!("\n{test}```")), "{page} does not show this test:\n{test}");
+    }
+}
+
+fn read(path: &str) -> String {
+    fs::read_to_string(Path::new(env!("CARGO_MANIFEST_DIR")).join(path)).unwrap()
 }
