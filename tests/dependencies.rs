@@ -252,6 +252,8 @@ const RULE: &[Row] = &[
     },
     Row { name: "released-*", ours: &["proofmark-sim"], stateright: false },
     Row { name: "quorum", ours: &["proofmark-sim"], stateright: false },
+    Row { name: "outbox", ours: &["proofmark-testing"], stateright: true },
+    Row { name: "outbox-tutorial", ours: &["outbox", "proofmark-testing"], stateright: true },
     Row { name: "counter", ours: &["proofmark-raft-rs"], stateright: false },
     Row { name: "tally", ours: &["proofmark-openraft"], stateright: false },
 ];
@@ -281,6 +283,8 @@ const ALONE: &[(&str, &str)] = &[
     ("proofmark-simulation-tests", "recorders"),
     ("released-*", "recorders"),
     ("quorum", "recorders"),
+    ("outbox", "recorders"),
+    ("outbox-tutorial", "recorders"),
     ("counter", "recorders"),
     ("tally", "recorders"),
 ];
