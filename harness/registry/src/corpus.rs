@@ -3,8 +3,10 @@
 //! A counterexample that was found with a bug planted must be reproduced with that bug, or the link that found it has
 //! become blind; and the same events must do no harm without it. One that was found without a bug must do no harm.
 
+use crate::driver::{self, ReplaySummary};
 use crate::replay::{Replay, departed, load};
 use crate::{InputError, Registry};
+use proofmark_conform::outcome::ConformVerdict;
 use proofmark_input::excerpt::FileError;
 use std::path::{Path, PathBuf};
 
@@ -46,6 +48,17 @@ pub fn files(directory: &Path) -> Vec<PathBuf> {
 pub fn judge(registry: &Registry, path: &Path) -> Result<PinnedResult, FileError> {
     let (saved, case) = load(registry, path)?;
     let refused = |error: InputError| FileError::new(format!("{}: {error}", path.display()));
+    if saved.kind == driver::KIND {
+        let ReplaySummary { verdict, reason, .. } =
+            ReplaySummary::of(&driver::replay(registry, &saved, &()).map_err(refused)?);
+        return match verdict {
+            ConformVerdict::Ok => Ok(PinnedResult::Holds),
+            ConformVerdict::Vacuous | ConformVerdict::Incomplete => Err(refused(InputError::new(reason))),
+            ConformVerdict::Violated | ConformVerdict::Diverged => {
+                Ok(PinnedResult::Fails { property: saved.property, kind: saved.kind, why: Some(reason) })
+            }
+        };
+    }
     if !case.subject.claims().iter().any(|claim| claim.name == saved.property && claim.kind != "can") {
         return Err(refused(InputError::new(format!(
             "with this file's constants, {} no longer requires `{}` of each behaviour, so the file tests nothing; \

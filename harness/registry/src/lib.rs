@@ -4,6 +4,8 @@
 #![forbid(unsafe_code)]
 
 pub mod corpus;
+#[doc(hidden)]
+pub mod driver;
 pub mod itf;
 pub mod mutants;
 mod registry;

@@ -1,6 +1,7 @@
 //! The registry of the models and systems that a command line offers.
 
 use crate::InputError;
+use crate::driver::{self, DriverEntry};
 use crate::service::ServiceEntry;
 use proofmark_check::actors::{Actors, CheckableActor, CheckableHistory};
 use proofmark_conform::cluster::Cluster;
@@ -9,6 +10,8 @@ use proofmark_conform::interleave::{self, Interleavings};
 use proofmark_conform::links::{CodeMutant, Link, Linked, Links, links_of};
 use proofmark_conform::steps::{self, Protocol};
 use proofmark_row::{BuildResult, ModelEntry, MutantEntry};
+use proofmark_testing::driver::Driver;
+use proofmark_testing::internal::link;
 use proofmark_testing::internal::store::is_valid_name;
 use proofmark_vocabulary::{
     Bound, Catalogued, Checkable, Constant, Constants, Describe, Plain, Profile, PropertySet, Value,
@@ -22,6 +25,7 @@ pub struct Registry {
     models: Vec<ModelEntry>,
     systems: Vec<SystemEntry>,
     services: Vec<ServiceEntry>,
+    pub(crate) drivers: Vec<DriverEntry>,
     traces: Vec<(&'static str, Box<dyn Traces>)>,
 }
 
@@ -81,6 +85,28 @@ impl Registry {
     pub fn system_entry(mut self, entry: SystemEntry) -> Self {
         self.systems.push(entry);
         self
+    }
+
+    /// Adds ordinary code that a model drives, and that model under the same name. `conform` and `verify` report it as
+    /// model-driven tests (L3).
+    ///
+    /// The closure returns what [`drive!`](proofmark_testing::drive) builds, without `run`. It may be called several times.
+    #[must_use]
+    #[track_caller]
+    pub fn driver<M, C>(
+        self,
+        name: &'static str,
+        about: &'static str,
+        driver: impl Fn() -> Driver<M, C> + Send + Sync + 'static,
+    ) -> Self {
+        self.erased_driver(name, about, Arc::new(move || link::Link::of(driver())))
+    }
+
+    /// Adds a driver without its types, so that the checker is compiled once for all drivers.
+    #[track_caller]
+    fn erased_driver(mut self, name: &'static str, about: &'static str, build: driver::Build) -> Self {
+        self.drivers.push(DriverEntry::new(name, Arc::clone(&build)));
+        self.described(name, about, move || build().model)
     }
 
     /// Adds a service: a complete program that is tested from the outside.
@@ -255,8 +281,12 @@ impl Registry {
     /// # Errors
     /// If there is no such system. The message lists the valid names.
     pub fn find_system(&self, name: &str) -> Result<&SystemEntry, InputError> {
+        if driver::find(self, name).is_some() {
+            return Err(InputError::new(format!("{name} is a driver, which has only model-driven tests (L3)")));
+        }
         let names =
             self.systems.iter().map(|system| system.name).chain(self.services.iter().map(|service| service.name));
+        let names = names.chain(self.drivers.iter().map(|driver| driver.name));
         self.systems.iter().find(|entry| entry.name == name).ok_or_else(|| InputError::unknown("system", name, names))
     }
 
@@ -285,6 +315,12 @@ impl Registry {
             if entry.bounds.is_empty() {
                 return Err(InputError::new(format!("registry: the model `{}` has no bounds; add one", entry.name)));
             }
+        }
+        if let Some(system) = self.systems.iter().find(|system| driver::find(self, system.name).is_some()) {
+            return Err(InputError::new(format!(
+                "registry: a driver and a system are named `{}`; give the driver another name",
+                system.name
+            )));
         }
         seen.extend(self.systems.iter().map(|system| system.name));
         let mut services = self.services.iter().flat_map(ServiceEntry::names);

@@ -86,7 +86,8 @@ pub struct Difference {
 
 impl Difference {
     /// A field that the code and the model both have.
-    pub(crate) fn of_field(field: &str, code: Value, model: Value) -> Self {
+    #[doc(hidden)]
+    pub fn of_field(field: &str, code: Value, model: Value) -> Self {
         let (variable, field) = (field.to_owned(), field.to_owned());
         Self { variable, field, code: Some(code), model: Some(model), to: None }
     }

@@ -1,7 +1,7 @@
 //! Reads a counterexample, as it is kept or in ITF. Whatever the file holds, it is read or refused at the line that is wrong.
 
-use crate::itf;
 use crate::{Case, InputError, ModelEntry, Registry};
+use crate::{driver, itf};
 use proofmark_check::counterexample_file::{SCHEMA, Saved};
 use proofmark_input::excerpt::{FileError, Wrong, describe, first_of, offset, place_of};
 use proofmark_input::{self as input, Kind};
@@ -14,6 +14,8 @@ use std::path::Path;
 ///
 /// The property may have changed since the file was stored. It gets the kind that it has now, and it may be one that
 /// the model states only with other constants.
+///
+/// A file of the kind `driver` has requests to the code as its steps, so the model alone cannot replay it.
 ///
 /// # Errors
 /// If the file cannot be read, is no kept counterexample, or names what the registry does not have.
@@ -54,6 +56,15 @@ fn parse(registry: &Registry, text: &str) -> Result<(Saved, Case), Wrong> {
             ));
         }
     };
+    let is_of_driver = saved.kind == driver::KIND;
+    if is_of_driver || registry.find(&saved.model).is_err() {
+        match driver::of_file(registry, &saved) {
+            Ok(entry) => entry.name.clone_into(&mut saved.model),
+            Err(error) if is_of_driver => return Err(Wrong::from_input_error(&error, spans.model)),
+            Err(_) => {}
+        }
+    }
+
     let entry = registry.find(&saved.model).map_err(|error| Wrong::from_input_error(&error, spans.model))?;
     entry.bound(Some(&saved.bound)).map_err(|error| Wrong::from_input_error(&error, spans.bound))?;
     if let Some(mutant) = &saved.mutant {
@@ -64,7 +75,9 @@ fn parse(registry: &Registry, text: &str) -> Result<(Saved, Case), Wrong> {
         .case(Some(&saved.bound), &set, saved.mutant.as_deref())
         .map_err(|error| Wrong::from_input_error(&error, spans.constants))?;
     let claims = case.subject.claims();
-    if let Some(claim) = claims.iter().find(|claim| claim.name == saved.property) {
+    if is_of_driver {
+        // Its property is a rule for runs, which the model does not state.
+    } else if let Some(claim) = claims.iter().find(|claim| claim.name == saved.property) {
         claim.kind.clone_into(&mut saved.kind);
     } else if !is_stated_at_some_bound(entry, &saved.property) {
         let what = format!("{} property of {}", saved.kind, saved.model);
