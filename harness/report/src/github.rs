@@ -20,7 +20,13 @@ use text::{html_block, html_line, html_size, markdown, shortened};
 ///
 /// The runner shows the first ten as annotations and writes the others to the log. A warning then says so.
 pub fn annotations(report: &Report) -> String {
-    commands(findings(report))
+    annotations_with_reservations(report, &Reservations::default())
+}
+
+/// Like [`annotations`], but with the places and the details of drivers.
+#[doc(hidden)]
+pub fn annotations_with_reservations(report: &Report, reservations: &Reservations) -> String {
+    commands(findings(report, reservations))
 }
 
 pub(crate) fn commands(mut findings: Vec<Finding<'_>>) -> String {
@@ -105,7 +111,7 @@ impl Severity {
 }
 
 /// Lists what keeps the run from being ok, in the order of the run.
-fn findings(report: &Report) -> Vec<Finding<'_>> {
+fn findings<'a>(report: &'a Report, reservations: &'a Reservations) -> Vec<Finding<'a>> {
     let mut findings = Vec::new();
     let mut add = |severity, place, title, message: String| {
         findings.push(Finding { severity, place, title, message: message.trim_end().to_owned() });
@@ -130,10 +136,14 @@ fn findings(report: &Report) -> Vec<Finding<'_>> {
             add(Severity::Vacuous, None, format!("vacuous: {title}"), message);
         }
     }
-    for link in SystemView::all(report).iter().flat_map(|system| &system.links).filter(|link| !is_good(&link.mark)) {
-        let told = link.divergence.as_ref().map_or_else(String::new, ToString::to_string);
-        let message = format!("{}.\n{told}", format::capitalised(&link.findings.join("; ")));
-        add(Severity::of_link(link), None, format!("{}: {}", link.verdict, link.in_full), message);
+    for system in SystemView::all(report, reservations) {
+        let place = reservations.drivers.get(&system.title).map(|driver| (&*driver.place.file, driver.place.line));
+        for link in system.links.iter().filter(|link| !is_good(&link.mark)) {
+            let mut lines = vec![format!("{}.", format::capitalised(&link.findings.join("; ")))];
+            lines.extend_from_slice(&link.reservations);
+            lines.push(link.explanation());
+            add(Severity::of_link(link), place, format!("{}: {}", link.verdict, link.in_full), lines.join("\n"));
+        }
     }
     if let Some(Finding { severity, place, title, message }) = Finding::of_run(&report.run) {
         add(severity, place, title, message);
@@ -154,7 +164,7 @@ pub fn summary(report: &Report) -> String {
 
 /// Returns the summary in at most `most` bytes; empty if there is no room for its headline.
 fn summary_within(report: &Report, reservations: &Reservations, most: usize) -> String {
-    let page = PageView::new(report).with_reservations(reservations);
+    let page = PageView::new(report, reservations);
     let Some(mut summary) = Summary::new(most, page.tone, &page.headline, &page.lead) else { return String::new() };
     let remarks = page.remarks.iter().map(|remark| format!("- {} {}\n", symbol(remark.tone), markdown(&remark.words)));
     summary.list("", &remarks.collect::<Vec<_>>());

@@ -26,7 +26,7 @@ pub type Diagrams = BTreeMap<String, Diagram>;
 /// # Panics
 /// Never: the template is compiled in and formats only what is already text.
 pub fn page(report: &Report) -> String {
-    render(report, PageView::new(report), &[], None)
+    render(report, PageView::new(report, &Reservations::default()), &[], None)
 }
 
 /// Returns the names and contents of the pages, the index first. A report on one model or system is a single page.
@@ -36,15 +36,16 @@ pub(super) fn pages(
     diagrams: &Diagrams,
     reservations: &Reservations,
 ) -> Vec<(String, String)> {
-    let view = |report: &Report| PageView::new(report).with_diagrams(diagrams);
+    let view =
+        |report: &Report, reservations: &Reservations| PageView::new(report, reservations).with_diagrams(diagrams);
     let parts = Part::all(report, models);
     if parts.len() <= 1 {
-        return vec![(INDEX.to_owned(), render(report, view(report).with_reservations(reservations), &[], None))];
+        return vec![(INDEX.to_owned(), render(report, view(report, reservations), &[], None))];
     }
-    let index = PageView::of_index(report).with_reservations(reservations);
+    let index = PageView::of_index(report, reservations);
     let mut pages = vec![(INDEX.to_owned(), render(report, index, &parts, None))];
     for part in &parts {
-        let view = view(&part.report).with_reservations(&reservations.about(&[&part.system, &part.model]));
+        let view = view(&part.report, &reservations.about(&[&part.system, &part.model]));
         pages.push((part.file.clone(), render(&part.report, view, &[], Some(part.name()))));
     }
     pages

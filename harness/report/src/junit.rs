@@ -31,7 +31,7 @@ pub fn xml(report: &Report) -> String {
 #[doc(hidden)]
 pub fn xml_with_reservations(report: &Report, reservations: &Reservations) -> String {
     let mut suites: Vec<_> = report.checks.iter().map(|check| suite(report, check)).collect();
-    suites.extend(SystemView::all(report).iter().map(system_suite));
+    suites.extend(SystemView::all(report, reservations).iter().map(system_suite));
     if !report.mutants.is_empty() {
         let mut suite = TestSuite::new("mutants");
         suite.set_time(seconds(report.mutants.iter().map(|mutant| mutant.seconds).sum()));
@@ -137,9 +137,8 @@ fn system_suite(system: &SystemView) -> TestSuite {
 
 fn link_case(system: &SystemView, link: &LinkView) -> TestCase {
     let failure = (link.mark.tone != "good").then(|| {
-        let told = link.divergence.as_ref().map_or_else(String::new, ToString::to_string);
         let message = format!("{}: {}", link.verdict, link.findings.join("; "));
-        Failure { kind: link.verdict, message, description: told }
+        Failure { kind: link.verdict, message, description: link.explanation() }
     });
     let mut case = case(&format!("links of {}", system.title), &link.id, failure);
     case.set_time(seconds(link.took));

@@ -17,7 +17,7 @@ mod view;
 pub use proofmark_check::text::count;
 pub use proofmark_registry::{WriteError, write_atomically};
 #[doc(hidden)]
-pub use reservations::Reservations;
+pub use reservations::{DriverDetails, Reservations};
 
 use proofmark_check::verdict::{JudgedProperty, Judgement, PropertyVerdict, Verdict};
 use proofmark_conform::links::Link;

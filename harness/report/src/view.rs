@@ -116,8 +116,8 @@ pub(super) struct MutantView {
 }
 
 impl PageView {
-    pub(super) fn new(report: &Report) -> Self {
-        let (systems, matrices) = (SystemView::all(report), MatrixView::all(report));
+    pub(super) fn new(report: &Report, reservations: &Reservations) -> Self {
+        let (systems, matrices) = (SystemView::all(report, reservations), MatrixView::all(report));
         let mut models: Vec<ModelView> = Vec::new();
         for (at, check) in report.checks.iter().enumerate() {
             let view = CheckView::new(report, check, at + 1);
@@ -132,7 +132,7 @@ impl PageView {
         }
         Self {
             tone: tone(report.conclusion()),
-            headline: headline(report),
+            headline: headline(report, reservations),
             lead: lead(report),
             remarks: remarks(report, &systems, &matrices),
             models,
@@ -144,10 +144,11 @@ impl PageView {
             kinds: kinds(report),
             run: run_facts(report),
         }
+        .with_reservations(reservations)
     }
 
     /// Adds reservations to the remarks. A run that left out checks does not claim that all have passed.
-    pub(super) fn with_reservations(mut self, reservations: &Reservations) -> Self {
+    fn with_reservations(mut self, reservations: &Reservations) -> Self {
         let mut added = Vec::new();
         if !reservations.left_out.is_empty() {
             added.push(Mark::new("open", format!("Left out of this run: {}.", reservations.left_out.join("; "))));
@@ -272,13 +273,16 @@ const fn tone(conclusion: Conclusion) -> &'static str {
     }
 }
 
-fn headline(report: &Report) -> String {
+fn headline(report: &Report, reservations: &Reservations) -> String {
+    // A driver's run violates only the properties of its model.
+    let mut violated = report.conformances.iter().filter(|found| found.verdict == ConformVerdict::Violated);
+    let is_of_code = violated.any(|found| !reservations.drivers.contains_key(&found.system));
     match report.conclusion() {
         Conclusion::Ok => sound_headline(report).into(),
         Conclusion::Diverged => "The code diverges from its model".into(),
         Conclusion::Violated => match report.count(PropertyVerdict::Violated) {
-            0 => "A property of the code is violated".into(),
-            1 => "A property is violated".into(),
+            0 if is_of_code => "A property of the code is violated".into(),
+            0 | 1 => "A property is violated".into(),
             many => format!("{} properties are violated", format::count(many as u64)),
         },
         Conclusion::Survived => "A mutant gave an unexpected result".into(),

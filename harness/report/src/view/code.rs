@@ -2,7 +2,7 @@
 
 use super::Mark;
 use super::divergence::DivergenceView;
-use crate::{Report, format};
+use crate::{DriverDetails, Report, Reservations, format};
 use proofmark_conform::interleave::{CaseResult, limits};
 use proofmark_conform::links::Link;
 use proofmark_conform::outcome::{ConformVerdict, Conformance, FoundDivergence};
@@ -39,13 +39,15 @@ pub(crate) struct LinkView {
     pub(crate) seconds: String,
     /// Reasons for the verdict, each as a clause.
     pub(crate) findings: Vec<String>,
-    /// Reservations about a link that conforms, each as a clause.
+    /// Reservations about a link that conforms, or the coverage and reservations of a driver, each as a clause.
     pub(crate) reservations: Vec<String>,
     pub(crate) divergence: Option<DivergenceView>,
     /// Anchor of the divergence; empty if there is none.
     pub(crate) anchor: String,
     /// Command that runs the link again; empty if the report does not know its input.
     pub(crate) command: String,
+    /// Lines that follow the reason for a driver's verdict; may be empty.
+    pub(crate) advice: String,
 }
 
 /// Table of counts by link.
@@ -70,7 +72,7 @@ pub(crate) struct CountsView {
 
 impl SystemView {
     /// Returns the systems in the order of the run. A system with a planted bug counts as another one.
-    pub(crate) fn all(report: &Report) -> Vec<Self> {
+    pub(crate) fn all(report: &Report, reservations: &Reservations) -> Vec<Self> {
         let mut systems: Vec<(&str, Option<&str>, Vec<&Conformance>)> = Vec::new();
         for found in &report.conformances {
             let (system, mutant) = (found.system.as_str(), found.mutant.as_deref());
@@ -80,10 +82,21 @@ impl SystemView {
             }
         }
         let systems = (1..).zip(systems);
-        systems.map(|(number, (system, mutant, found))| Self::new(report, number, system, mutant, found)).collect()
+        systems
+            .map(|(number, (system, mutant, found))| {
+                Self::new(report, number, system, mutant, found, reservations.drivers.get(system))
+            })
+            .collect()
     }
 
-    fn new(report: &Report, number: usize, system: &str, mutant: Option<&str>, mut found: Vec<&Conformance>) -> Self {
+    fn new(
+        report: &Report,
+        number: usize,
+        system: &str,
+        mutant: Option<&str>,
+        mut found: Vec<&Conformance>,
+        driver: Option<&DriverDetails>,
+    ) -> Self {
         let anchor = format!("system-{number}");
         found.sort_by_key(|of_link| of_link.link);
         let title = match mutant {
@@ -95,7 +108,11 @@ impl SystemView {
         let links: Vec<_> = (1..)
             .zip(ids.into_iter().zip(&seen.links))
             .map(|(at, ((id, found), (name, _)))| {
-                LinkView::new(report, &title, [id, name.clone()], found, format!("{anchor}-{at}"))
+                let mut link = LinkView::new(report, &title, [id, name.clone()], found, format!("{anchor}-{at}"));
+                if let Some(details) = driver {
+                    link.add_driver(details);
+                }
+                link
             })
             .collect();
         let mut notes = Vec::new();
@@ -151,7 +168,31 @@ impl LinkView {
             anchor: if divergence.is_some() { anchor } else { String::new() },
             divergence,
             command: report.link_command(found).unwrap_or_default(),
+            advice: String::new(),
         }
+    }
+
+    /// Replaces the general texts of L3 by those of a driver.
+    fn add_driver(&mut self, details: &DriverDetails) {
+        self.does = "Makes the code perform the model’s actions, in a tour and in random walks. The two must agree after each step.";
+        self.runs.clone_from(&details.coverage);
+        self.command = format!("{} --seed {}", self.command, details.seed);
+        self.reservations = vec![format!("checked: {}", details.coverage)];
+        self.reservations.extend_from_slice(&details.reservations);
+
+        if let Some(reason) = &details.reason {
+            let (finding, advice) = reason.split_once('\n').unwrap_or((reason, ""));
+            self.findings = vec![finding.to_owned()];
+            advice.clone_into(&mut self.advice);
+        }
+        if let Some(divergence) = &mut self.divergence {
+            divergence.add_driver(details, &self.command);
+        }
+    }
+
+    /// Returns the text that follows the findings: the divergence, or else the advice.
+    pub(crate) fn explanation(&self) -> String {
+        self.divergence.as_ref().map_or_else(|| self.advice.clone(), ToString::to_string)
     }
 }
 

@@ -1,7 +1,7 @@
 //! Divergences: what the model allows beside what the code does.
 
 use super::Entry;
-use crate::{Report, format};
+use crate::{DriverDetails, Report, format};
 use proofmark_conform::history::Drawing;
 use proofmark_conform::links::Link;
 use proofmark_conform::outcome::{ConformVerdict, Conformance, FoundDivergence};
@@ -14,8 +14,10 @@ pub(crate) struct DivergenceView {
     pub(crate) title: String,
     /// Property, difference and length.
     pub(crate) facts: Vec<Entry>,
-    /// Model, then code.
-    pub(crate) sides: [SideView; 2],
+    /// Model, then code; empty for a driver.
+    pub(crate) sides: Vec<SideView>,
+    /// The failed run of a driver, as preformatted lines; otherwise empty.
+    pub(crate) text: String,
     /// Picture as markup with escaped text, and the name of its file.
     pub(crate) drawing: Option<(String, String)>,
     /// Commands that show it again, each with a label.
@@ -51,11 +53,22 @@ impl DivergenceView {
             anchor: anchor.to_owned(),
             title: format!("{}{planted} {verb} in {}, {at} {}", found.system, format::link(found.link), divergence.at),
             facts: facts(found.link, divergence),
-            sides: sides(found.link, divergence),
+            sides: sides(found.link, divergence).into(),
+            text: String::new(),
             drawing: drawings(found).next().map(|(file, drawing)| (drawing.inline(&format!("{anchor}-history")), file)),
             commands: commands(report, found, divergence),
             page: report.page_of(&divergence.id),
         })
+    }
+
+    /// Shows the failed run of a driver instead of the facts and sides. `command` finds it again.
+    pub(super) fn add_driver(&mut self, details: &DriverDetails, command: &str) {
+        self.facts.clear();
+        self.sides.clear();
+        self.text = format!("{}where: {}\n", details.failure.as_deref().unwrap_or_default(), details.place);
+        if let Some(entry) = self.commands.iter_mut().find(|entry| entry.name == REPRODUCE) {
+            command.clone_into(&mut entry.text);
+        }
     }
 }
 
@@ -84,7 +97,7 @@ fn facts(link: Link, divergence: &FoundDivergence) -> Vec<Entry> {
 
 fn commands(report: &Report, found: &Conformance, divergence: &FoundDivergence) -> Vec<Entry> {
     let program = &report.run.program;
-    let reproduce = report.link_command(found).map(|command| Entry::new("Reproduce", command));
+    let reproduce = report.link_command(found).map(|command| Entry::new(REPRODUCE, command));
     let mut commands: Vec<_> = reproduce.into_iter().collect();
     if !divergence.id.is_empty() {
         commands.push(Entry::new("Replay", format!("{program} replay {}", divergence.id)));
@@ -197,6 +210,7 @@ impl fmt::Display for DivergenceView {
                 }
             }
         }
+        f.write_str(&self.text)?;
         for Entry { name, text } in &self.commands {
             writeln!(f, "{name}: {text}")?;
         }
@@ -204,6 +218,8 @@ impl fmt::Display for DivergenceView {
     }
 }
 
+/// Label of the command that runs the link again.
+const REPRODUCE: &str = "Reproduce";
 /// Separator between two alternatives of an explanation.
 const OTHERWISE: &str = ", or if ";
 

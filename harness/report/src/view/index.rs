@@ -1,7 +1,7 @@
 //! The index of a report: a row for each system and each other model, which links to a page of its own.
 
 use super::{Mark, PageView, matrix, tone};
-use crate::{Checked, Conclusion, Report, format};
+use crate::{Checked, Conclusion, Report, Reservations, format};
 use proofmark_check::verdict::Verdict;
 use proofmark_conform::links::Link;
 use proofmark_conform::outcome::ConformVerdict;
@@ -129,8 +129,8 @@ impl Part {
 
 impl PageView {
     /// Returns the view of the index: the conclusion and all that went wrong. Its table replaces the other details.
-    pub(crate) fn of_index(report: &Report) -> Self {
-        let mut view = Self::new(report);
+    pub(crate) fn of_index(report: &Report, reservations: &Reservations) -> Self {
+        let mut view = Self::new(report, reservations);
         view.remarks.retain(|remark| remark.tone != "good");
         view.models.clear();
         view.systems.clear();
