@@ -13,6 +13,7 @@ use super::{RequestError, WalkGuard, known};
 use proofmark_check as check;
 use proofmark_check::state_space::{Edge, StateId, Walk};
 use proofmark_conform::sim::SimRng;
+use proofmark_registry::driver;
 use proofmark_registry::itf;
 use proofmark_registry::labels;
 use proofmark_registry::store::{self, Saved};
@@ -153,13 +154,21 @@ impl LoadedModel {
             return PathView { changed: changed(0), ..path_view(&mut **walk, first, &[]) };
         };
         let mut partial = PartialPath::from(start);
+        // The behaviour of a driver has remarks after its actions, and refused actions that are no steps of the model.
+        let is_of_driver = saved.kind == driver::KIND;
+        let is_remark = |text: &str| is_of_driver && (text.starts_with(" (") || text.starts_with("; "));
         for (place, step) in saved.steps.iter().enumerate().skip(1) {
             let edges = walk.edges(partial.at);
             let fits = |edge: &Edge| {
-                Some(&walk.action(partial.at, *edge).0) == step.action.as_ref()
+                let words = walk.action(partial.at, *edge).0;
+                let rest = step.action.as_ref().and_then(|action| action.strip_prefix(&words));
+                rest.is_some_and(|rest| rest.is_empty() || is_remark(rest))
                     && edge.to().is_some_and(|to| is(&**walk, to, step))
             };
             let Some(edge) = edges.iter().copied().find(fits) else {
+                if is_of_driver && is(&**walk, partial.at, step) {
+                    continue;
+                }
                 return PathView { changed: changed(place), ..partial.view(&mut **walk) };
             };
             partial.go(edge);

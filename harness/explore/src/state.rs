@@ -3,6 +3,7 @@
 #[cfg(feature = "server")]
 mod checks;
 mod counterexamples;
+mod drivers;
 mod runs;
 
 use super::compare::compare;
@@ -19,10 +20,11 @@ use proofmark_check::memory;
 use proofmark_check::state_space::Walk;
 use proofmark_conform::interleave::Runner;
 use proofmark_registry::store::{Saved, Store};
-use proofmark_registry::{Case, InputError, ModelEntry, Registry};
+use proofmark_registry::{Case, InputError, ModelEntry, Registry, driver};
 use proofmark_report::format::changes;
 use sha2::{Digest, Sha256};
 use std::collections::BTreeMap;
+use std::sync::atomic::AtomicBool;
 use std::sync::{Arc, Mutex, PoisonError};
 
 /// The registry, the loaded models and the known counterexamples.
@@ -149,6 +151,14 @@ impl ExplorerState {
     /// # Errors
     /// If there is no such case or counterexample, or this build has no page.
     pub fn page(&self, request: &AskedCase, counterexample: Option<&str>) -> Result<String, RequestError> {
+        if let Some(id) = counterexample
+            && let (saved, _) = self.saved(id)?
+            && saved.kind == driver::KIND
+        {
+            let run = self.driver_run(id, &saved, &AtomicBool::new(false))?;
+            return proofmark_export::run_page(&run, id).map_err(|error| RequestError::Broken(error.to_string()));
+        }
+
         let shown = counterexample.map(|id| self.counterexample(id)).transpose()?;
         let open = match &shown {
             Some(shown) => self.case(&shown.case.case)?,

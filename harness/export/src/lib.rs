@@ -25,16 +25,25 @@ use std::{fs, io};
 /// # Errors
 /// If the events cannot be written as JSON.
 pub fn trace_page(found: &Conformance, file: &str, aligned: AlignedRun) -> serde_json::Result<String> {
-    #[derive(Serialize)]
-    struct Recorded {
-        run: RunView,
-    }
     let shown = aligned.events.len();
     let is_whole = shown as u64 >= found.steps;
     let at = found.divergence.as_ref().map_or(file, |divergence| &divergence.at);
     let title = if is_whole { at.to_owned() } else { format!("{at}, last {shown} events") };
     let run = RunView::new(&found.system, &found.system, title, None, aligned);
-    page(&format!("{}: {file}", found.system), &Recorded { run })
+    run_page(&run, file)
+}
+
+/// Returns a page that shows a run beside its model. `name` follows the system in its title.
+///
+/// # Errors
+/// If the run cannot be written as JSON.
+#[doc(hidden)]
+pub fn run_page(run: &RunView, name: &str) -> serde_json::Result<String> {
+    #[derive(Serialize)]
+    struct Recorded<'a> {
+        run: &'a RunView,
+    }
+    page(&format!("{}: {name}", run.system), &Recorded { run })
 }
 
 /// Writes the page of a trace that fails next to its first file, such as `queue.jsonl.html`, and returns its path. `files`

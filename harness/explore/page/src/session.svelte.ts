@@ -174,6 +174,7 @@ export class Session {
       // It is read from its end, where it fails.
       await this.#begin(model, id === null ? asked : { ...asked, set: {} }, tree, nodes.at(-1) ?? 0);
       this.counterexample = { ...rest, id, nodes };
+      if (rest.kind === "driver" && id !== null) this.tab = "code";
       this.watched = model.claims.some((c) => c.name === rest.property) ? rest.property : null;
     });
   }

@@ -4,10 +4,10 @@ use super::ExplorerState;
 use crate::RequestError;
 use crate::view::{CounterexampleView, KeptRow, KeptView, StartView};
 use proofmark_input::{self as input, Kind};
-use proofmark_registry::Case;
 use proofmark_registry::labels::label;
 use proofmark_registry::replay::{self, Replay, ReplayedScript, ScriptVerdict};
 use proofmark_registry::store::{self, Saved};
+use proofmark_registry::{Case, driver};
 use std::collections::BTreeMap;
 use std::sync::PoisonError;
 
@@ -36,7 +36,8 @@ impl ExplorerState {
             property: saved.property.clone(),
             kind: saved.kind.clone(),
             steps: saved.steps.len().saturating_sub(1),
-            code: self.registry.systems().iter().any(|entry| entry.cluster.name == saved.model),
+            code: saved.kind == driver::KIND
+                || self.registry.systems().iter().any(|entry| entry.cluster.name == saved.model),
         }
     }
 
@@ -81,6 +82,9 @@ impl ExplorerState {
     }
 
     fn show(&self, saved: Saved, case: &Case) -> Result<CounterexampleView, RequestError> {
+        if saved.kind == driver::KIND {
+            return self.driver_path(saved);
+        }
         let replayed = case.subject.replay(&saved);
         let (verdict, words) = match &replayed {
             Replay::Reproduced(_) => ("reproduced", format!("`{}` is violated", label(&saved.property))),
@@ -130,7 +134,12 @@ impl ExplorerState {
         self.view(saved, verdict, words)
     }
 
-    fn view(&self, saved: Saved, verdict: &'static str, words: String) -> Result<CounterexampleView, RequestError> {
+    pub(super) fn view(
+        &self,
+        saved: Saved,
+        verdict: &'static str,
+        words: String,
+    ) -> Result<CounterexampleView, RequestError> {
         let open = self.open(&StartView::of(&saved).asked())?;
         Ok(CounterexampleView {
             case: open.view.clone(),

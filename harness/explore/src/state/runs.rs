@@ -10,7 +10,7 @@ use proofmark_conform::interleave::{Explorer, HistoryError, HistorySelector};
 use proofmark_conform::links::Plan;
 use proofmark_input as input;
 use proofmark_registry::labels::label;
-use proofmark_registry::{Case, InputError, trace};
+use proofmark_registry::{Case, InputError, driver, trace};
 use proofmark_report::format::changes;
 use proofmark_vocabulary::Profile;
 use std::sync::atomic::{AtomicBool, Ordering};
@@ -54,6 +54,9 @@ impl ExplorerState {
             }
             AskedRun::Counterexample { id } => {
                 let (saved, _) = self.saved(id)?;
+                if saved.kind == driver::KIND {
+                    return self.driver_run(id, &saved, cancelled);
+                }
                 let mut systems = self.registry.systems().iter();
                 let Some(entry) = systems.find(|entry| entry.cluster.name == saved.model) else {
                     return Err(RequestError::Wrong(format!(

@@ -1,6 +1,6 @@
 <!-- A recorded run of the code in lock-step with the model. -->
 <script lang="ts">
-  import { onDestroy, tick } from "svelte";
+  import { onDestroy, tick, untrack } from "svelte";
   import type { Asked, AskedRun, Run, SystemRow } from "../api";
   import { copy } from "../copy";
   import SpaceTime from "../diagram/SpaceTime.svelte";
@@ -16,10 +16,12 @@
     server?: Server;
     systems?: readonly SystemRow[];
     recorded?: Run;
+    /** The ID of a driver's failure that the page has opened. Its run is shown at once. */
+    failure?: string | null;
     /** The reader wants to see the model of the run by itself. */
     onopen?: (asked: Asked) => void;
   }
-  let { server, systems = [], recorded, onopen }: Props = $props();
+  let { server, systems = [], recorded, failure = null, onopen }: Props = $props();
 
   // svelte-ignore state_referenced_locally
   let run = $state.raw<Run | null>(recorded ?? null);
@@ -41,6 +43,11 @@
   const marks = $derived(run === null ? {} : explanations(run, shown, instance));
   const divergence = $derived(shown.findIndex(({ index }) => index === run?.diverges_at) + 1);
   const verdict = $derived(run === null ? "" : words(run));
+
+  $effect(() => {
+    const id = failure;
+    if (id !== null) untrack(() => void show({ kind: "counterexample", id }));
+  });
 
   /** Tells whether it was answered. What was asked before and is not yet answered is not run on. */
   async function ask(asked: AskedRun): Promise<boolean> {

@@ -8,6 +8,7 @@
   const session = useSession();
   const ui = useUi();
   const fetched = EXPORTED ? null : import("../code/Beside.svelte");
+  const failure = $derived(session.counterexample?.kind === "driver" ? session.counterexample.id : null);
 
   async function open(asked: Asked) {
     if (await session.open(asked)) session.tab = "diagram";
@@ -18,7 +19,7 @@
   {#await fetched}
     <p class="note soft">loading</p>
   {:then { default: Beside }}
-    <Beside server={session.server} systems={ui.models?.systems ?? []} onopen={open} />
+    <Beside server={session.server} systems={ui.models?.systems ?? []} {failure} onopen={open} />
   {:catch error}
     <p class="note bad">this view does not load: {wordsOf(error)}</p>
   {/await}
