@@ -9,6 +9,7 @@ mod check;
 mod conform;
 mod depth;
 mod diagram;
+mod drivers;
 mod exit;
 mod explore;
 #[cfg(all(feature = "faults", unix))]

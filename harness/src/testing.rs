@@ -10,6 +10,7 @@
 //! | [`check_bound`] | the same, at one bound |
 //! | [`conform_protocol`] | code against its model |
 //! | [`conform`] | the same, for code that implements [`Linked`] |
+//! | [`drive!`] | ordinary code against a model; [`Registry::driver`] takes the same value |
 //! | [`trace`] | what any program has recorded against a model |
 //! | [`trace_without_assumed_steps`] | the same, for a program that records every step |
 //!
@@ -18,6 +19,8 @@
 //!
 //! Searches of one process take turns, since each uses all processors. They end as *incomplete* before the process takes
 //! more than 80 % of the memory that is available.
+
+pub use proofmark_testing::{drive, driver};
 
 use crate::cli::human;
 use crate::cli::trace::MOST_STATES;

@@ -4,6 +4,7 @@ mod answers;
 mod asymmetric_mutants;
 mod boundary;
 mod common;
+mod drivers;
 mod engines_agree;
 mod fairness;
 mod partial_hash;

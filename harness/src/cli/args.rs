@@ -135,19 +135,19 @@ pub(super) struct Verify {
 /// Arguments of `conform`.
 #[derive(Debug, Args)]
 pub(super) struct Conform {
-    /// Systems and services to check
+    /// Systems, drivers and services to check
     #[arg(value_name = "SYSTEM")]
     pub(super) systems: Vec<String>,
-    /// Check all systems, but no services
+    /// Check all systems and drivers, but no services
     #[arg(long, conflicts_with = "systems")]
     pub(super) all: bool,
     /// Links to run, by name or number (default: all)
     #[arg(long, value_name = "LINK", value_enum, value_delimiter = ',', ignore_case = true)]
     pub(super) link: Vec<LinkArg>,
-    /// Number of simulated runs for L2 and L5
-    #[arg(long, visible_aliases = ["runs", "walks"], value_name = "N", default_value_t = 200, conflicts_with = "seed")]
+    /// Number of simulated runs for L2 and L5 (default: 200)
+    #[arg(long, visible_aliases = ["runs", "walks"], value_name = "N", conflicts_with = "seed")]
     #[arg(value_parser = clap::value_parser!(u64).range(1..=1_000_000_000))]
-    pub(super) seeds: u64,
+    pub(super) seeds: Option<u64>,
     /// Choose the simulated runs by coverage; systems that are linked by whole states keep their seeds
     #[arg(long, conflicts_with_all = ["seed", "trace"])]
     pub(super) guided: bool,
@@ -157,6 +157,12 @@ pub(super) struct Conform {
     /// Time for which a service runs as real processes, such as 10m
     #[arg(long, value_name = "DUR", value_parser = duration, conflicts_with = "trace")]
     pub(super) duration: Option<Duration>,
+    /// Time limit for the whole run, such as 20m; what was not checked by then is reported as incomplete
+    #[arg(long, value_name = "DUR", value_parser = duration, conflicts_with = "trace")]
+    pub(super) timeout: Option<Duration>,
+    /// Maximum number of threads of a driver
+    #[arg(long, value_name = "N", value_parser = clap::value_parser!(u16).range(1..=1024), conflicts_with = "trace")]
+    pub(super) threads: Option<u16>,
     /// Change a constant; may be repeated
     #[arg(long, value_name = "KEY=VALUE", value_parser = setting)]
     pub(super) set: Vec<(String, String)>,
@@ -166,7 +172,7 @@ pub(super) struct Conform {
     /// Plant a bug in the code; L1 uses the mutant's bound
     #[arg(long, value_name = "NAME")]
     pub mutant: Option<String>,
-    /// Search the clusters of L1 as `check --exact` does
+    /// Search the clusters of L1 and the models of drivers as `check --exact` does
     #[arg(long, conflicts_with = "trace")]
     pub(super) exact: bool,
     /// Validate recorded traces instead; the first line of each names its system
@@ -386,6 +392,13 @@ pub(super) enum Format {
     Human,
     /// One JSON object per line
     Json,
+}
+
+impl Conform {
+    /// Returns the number of simulated runs.
+    pub(super) fn seed_count(&self) -> u64 {
+        self.seeds.unwrap_or(200)
+    }
 }
 
 impl Check {

@@ -4,7 +4,7 @@ use super::args::{Conform, defaults};
 use super::depth::Depth;
 use super::output::{BAD, DOUBT, FAINT, GOOD, Output, STRONG, plain_lines};
 use super::session::Session;
-use super::{CommandResult, Failure, cases, exit, guided, interrupt, panics, services};
+use super::{CommandResult, Failure, cases, drivers, exit, guided, interrupt, panics, services};
 use anstyle::Style;
 use proofmark_check::verdict::{Judgement, Verdict};
 use proofmark_check::{Options, counterexample_file};
@@ -15,7 +15,7 @@ use proofmark_conform::trace;
 use proofmark_input as input;
 use proofmark_input::excerpt::Wrong;
 use proofmark_registry::labels::label;
-use proofmark_registry::{Case, InputError, Registry, SystemEntry};
+use proofmark_registry::{Case, InputError, Registry, SystemEntry, driver};
 use proofmark_report::format::{self, count, duration, plural};
 use proofmark_report::write_atomically;
 use std::path::Path;
@@ -24,10 +24,14 @@ pub(super) fn run(session: &mut Session<'_>, args: &Conform) -> CommandResult {
     if !args.trace.is_empty() {
         return traces(session, args);
     }
+    if let Some(time) = args.timeout {
+        interrupt::limit(time);
+    }
     session.exact = args.exact;
     let registry = session.registry;
     let mut systems: Vec<&SystemEntry> = Vec::new();
-    for name in args.systems.iter().filter(|name| services::names(registry).all(|known| known != *name)) {
+    let others = services::names(registry).chain(driver::all(registry).iter().map(|entry| entry.name));
+    for name in args.systems.iter().filter(|name| others.clone().all(|known| known != *name)) {
         let system = named(registry, name)?;
         if systems.iter().all(|known| known.name != system.name) {
             systems.push(system);
@@ -37,9 +41,10 @@ pub(super) fn run(session: &mut Session<'_>, args: &Conform) -> CommandResult {
         systems.extend(registry.systems());
     }
     let suites = services::plan(registry, args)?;
-    if systems.is_empty() && suites.is_empty() {
-        let names: Vec<_> =
-            registry.systems().iter().map(|system| system.name).chain(services::names(registry)).collect();
+    let has_others = !systems.is_empty() || !suites.is_empty();
+    let drivers = drivers::Plan::of_conform(registry, args, has_others)?;
+    if !has_others && drivers.entries.is_empty() {
+        let names: Vec<_> = registry.systems().iter().map(|system| system.name).chain(others).collect();
         let there =
             if names.is_empty() { "there are none".to_owned() } else { format!("available: {}", names.join(", ")) };
         return Err(Failure::Usage(format!("name a system, or use --all\n  {there}")));
@@ -48,11 +53,13 @@ pub(super) fn run(session: &mut Session<'_>, args: &Conform) -> CommandResult {
     if links.contains(&Link::L6) {
         refuse_without_cases(&systems, args.all)?;
     }
-    refuse_without_links(&systems, &links, args.all)?;
+    if !args.all || drivers.entries.is_empty() {
+        refuse_without_links(&systems, &links, args.all)?;
+    }
     if links.is_empty() {
         links = if args.seed.is_some() { vec![Link::L2, Link::L5] } else { Link::OF_CODE.to_vec() };
     }
-    let seeds = args.seed.map_or(0..args.seeds, |seed| seed..seed + 1);
+    let seeds = args.seed.map_or(0..args.seed_count(), |seed| seed..seed + 1);
     let (mutant, set) = (args.mutant.as_deref(), args.set.as_slice());
     let plan = Plan { mutant, set, seeds, shrink: true, ..Plan::default() };
     let planned = systems.iter().map(|system| Planned::new(system, Depth::Ci, &links, plan.clone()));
@@ -63,6 +70,7 @@ pub(super) fn run(session: &mut Session<'_>, args: &Conform) -> CommandResult {
         record(session, &planned, seed, file)?;
     }
     let (code, _) = conform(session, &planned, Shown::Each);
+    let code = exit::worse(code, drivers::conform(session, &drivers, Shown::Each));
     let code = exit::worse(code, services::conform(session, &suites)?);
     let all = !interrupt::requested();
     if !all {
@@ -75,7 +83,7 @@ pub(super) fn run(session: &mut Session<'_>, args: &Conform) -> CommandResult {
 /// Returns the system of that name. For the name of a model, the error says which system is linked to it, if any.
 fn named<'a>(registry: &'a Registry, name: &str) -> Result<&'a SystemEntry, InputError> {
     registry.find_system(name).map_err(|unknown| match registry.find(name) {
-        Ok(row) if row.target.1 == Link::Model => {
+        Ok(row) if row.target.1 == Link::Model && driver::find(registry, name).is_none() => {
             if let Some(system) = registry.systems().iter().find(|system| system.links.model() == name) {
                 return InputError::new(format!(
                     "{name} is a model; the code that is linked to it is `{}`",
@@ -462,6 +470,11 @@ fn show_divergence(out: &mut Output, program: &str, found: &Conformance, diverge
     if let Some((_, Some(state))) = explanation {
         field("state of the model", state);
     }
+    show_commands(out, program, id);
+}
+
+/// Prints the commands for a counterexample, if it is stored.
+pub(super) fn show_commands(out: &mut Output, program: &str, id: &str) {
     if !id.is_empty() {
         let (replay, pin) = (format!("{program} replay {id}"), format!("{program} pin {id}"));
         out.line(format_args!("{:12}{FAINT}replay: {replay}; keep as a test: {pin}{FAINT:#}", ""));
@@ -479,7 +492,7 @@ pub(super) fn style_of(verdict: ConformVerdict) -> Style {
 }
 
 /// Prints the coverage of actions, fields and faults.
-fn details(out: &mut Output, found: &Conformance) {
+pub(super) fn details(out: &mut Output, found: &Conformance) {
     let list = |what: &str, counts: &mut dyn Iterator<Item = (String, u64)>| {
         let parts: Vec<_> = counts.map(|(name, times)| format!("{name} {}", count(times))).collect();
         (!parts.is_empty()).then(|| format!("{what}: {}", parts.join(", ")))

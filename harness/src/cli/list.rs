@@ -1,13 +1,13 @@
-//! `list`: prints the models, systems and services.
+//! `list`: prints the models, drivers, systems and services.
 
 use super::output::{FAINT, Output, STRONG};
 use super::session::Session;
-use super::{CommandResult, exit, panics, services};
+use super::{CommandResult, Failure, exit, panics, services};
 use proofmark_conform::external_trace::value;
 use proofmark_conform::interleave::{Case, Explorer};
 use proofmark_conform::links::Link;
 use proofmark_registry::labels::label;
-use proofmark_registry::{InputError, ModelEntry, MutantEntry, Registry, SystemEntry};
+use proofmark_registry::{InputError, ModelEntry, MutantEntry, Registry, SystemEntry, driver};
 use proofmark_report::format::{self, count, plural};
 use proofmark_vocabulary::{Bound, Describe, Domain, Model, Profile, Value};
 use serde_json::{Value as Json, json};
@@ -25,10 +25,13 @@ pub(super) fn run(session: &mut Session<'_>, names: &[String], all: bool) -> Com
     }
     let is_asked = |name: &str| names.is_empty() || names.iter().any(|args| args == name);
     let in_full = all || !names.is_empty();
-    let width = known(registry).map(str::len).max().unwrap_or(0);
+    let of_drivers = driver::all(registry).iter().map(|entry| entry.name.len() + DRIVER.len());
+    let width = known(registry).map(str::len).chain(of_drivers).max().unwrap_or(0);
     let (rows, systems) = (registry.models(), registry.systems());
     for row in rows.iter().filter(|row| is_asked(row.name)) {
-        if session.json() {
+        if driver::find(registry, row.name).is_some() {
+            show_driver(session, row, in_full, width)?;
+        } else if session.json() {
             session.json_line(&object(row))?;
         } else if session.global.quiet {
             session.out.line(row.name);
@@ -83,6 +86,29 @@ pub(super) fn run(session: &mut Session<'_>, names: &[String], all: bool) -> Com
     }
     Ok(exit::OK)
 }
+
+/// Prints a driver, which shares its entry with its model.
+fn show_driver(session: &mut Session<'_>, row: &ModelEntry, in_full: bool, width: usize) -> Result<(), Failure> {
+    if session.json() {
+        let mut object = object(row);
+        object["system"] = row.name.into();
+        object["links"] = json!([Link::L3]);
+        session.json_line(&object)?;
+    } else if session.global.quiet {
+        session.out.line(row.name);
+    } else if in_full {
+        session.out.line(format_args!("{STRONG}{}{STRONG:#}, a model and the code that it drives", row.name));
+        session.out.line(format_args!("  links: {}", format::link(Link::L3)));
+        details_of(session, row);
+        session.out.line("");
+    } else {
+        brief(session, &format!("{}{DRIVER}", row.name), row.about, width);
+    }
+    Ok(())
+}
+
+/// The suffix of a driver's name in the short list.
+const DRIVER: &str = " (driver)";
 
 /// Names of the models, the systems, their clusters and the services.
 fn known(registry: &Registry) -> impl Iterator<Item = &str> + Clone {

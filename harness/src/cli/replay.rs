@@ -2,7 +2,7 @@
 
 use super::output::{BAD, DOUBT, FAINT, GOOD, STRONG, plain, plain_lines};
 use super::session::Session;
-use super::{CommandResult, Failure, behaviour, conform, exit, panics, trace};
+use super::{CommandResult, Failure, behaviour, conform, drivers, exit, panics, trace};
 use anstyle::Style;
 use proofmark_check::verdict::violation_code;
 use proofmark_conform::links::Link;
@@ -13,7 +13,7 @@ use proofmark_registry::replay::{
 };
 use proofmark_registry::store::Saved;
 use proofmark_registry::trace::{case_of, system_of};
-use proofmark_registry::{Case, InputError};
+use proofmark_registry::{Case, InputError, driver};
 use proofmark_report::format;
 use serde_json::json;
 use std::ffi::OsStr;
@@ -38,6 +38,9 @@ fn kept(session: &mut Session<'_>, path: &Path, text: &str) -> CommandResult {
     let shown = path.display().to_string();
     let (saved, case) =
         parse_named(session.registry, &shown, text).map_err(|error| Failure::Usage(error.to_string()))?;
+    if saved.kind == driver::KIND {
+        return drivers::replay::run(session, path, &saved);
+    }
     let system = session.registry.systems().iter().find(|system| system.cluster.name == saved.model);
     let replay = || match case.subject.replay(&saved) {
         Replay::Reproduced(None) => Replay::Reproduced(system.and_then(|system| system.links.missing_step(&saved))),

@@ -62,7 +62,7 @@ pub(super) fn plan<'a>(registry: &'a Registry, args: &'a Conform) -> Result<Vec<
 fn plan_of<'a>(suite: &dyn Suite, args: &'a Conform) -> Plan<'a> {
     let is_asked = |link: &Link| args.link.is_empty() || args.link.iter().any(|&args| Link::from(args) == *link);
     let seed = args.seed.or_else(|| suite.is_timed().then(|| RandomState::new().hash_one(()) % 1_000_000_000));
-    let seeds = seed.map_or(0..args.seeds, |seed| seed..seed + 1);
+    let seeds = seed.map_or(0..args.seed_count(), |seed| seed..seed + 1);
     let mut plan = Plan::new(suite.links().iter().copied().filter(is_asked).collect(), seeds);
     (plan.duration, plan.mutant, plan.keeps_recordings) = (args.duration, args.mutant.as_deref(), true);
     plan

@@ -11,11 +11,11 @@ use proofmark_check::{Compared, Comparison, Options, Settings, Traversal, Undeci
 use proofmark_conform::interleave::CaseResult;
 use proofmark_conform::outcome::Conformance;
 use proofmark_explore::ExplorerState;
-use proofmark_explore::view::StartView;
+use proofmark_explore::view::{RunView, StartView};
 use proofmark_registry::mutants::MutantResult;
 use proofmark_registry::replay::load;
 use proofmark_registry::store::{self, Store};
-use proofmark_registry::{Case, InputError, ModelEntry, Registry, labels};
+use proofmark_registry::{Case, InputError, ModelEntry, Registry, driver, labels};
 use proofmark_report::histories::HistoryReport;
 use proofmark_report::html::Diagrams;
 use proofmark_report::{self as report, Checked, Machine, Report, Reservations, Run, WriteError, format};
@@ -26,6 +26,7 @@ use std::sync::Arc;
 use std::time::{Instant, SystemTime};
 
 /// One run.
+#[expect(clippy::struct_excessive_bools, reason = "each is an independent fact about the run")]
 pub(super) struct Session<'a> {
     pub(super) registry: &'a Arc<Registry>,
     pub(super) global: GlobalArgs,
@@ -46,6 +47,10 @@ pub(super) struct Session<'a> {
     checks: Vec<Checked>,
     conformances: Vec<Conformance>,
     mutants: Vec<MutantResult>,
+    /// The failed runs of drivers, by their IDs.
+    pub(super) failed_runs: BTreeMap<String, RunView>,
+    /// Whether a driver has passed although its tour, or the check of its model, was cut short.
+    pub(super) has_sample: bool,
     /// Requested work that was not done.
     undone: Option<String>,
     /// Remarks that qualify the results, for the reports.
@@ -77,6 +82,8 @@ impl<'a> Session<'a> {
             checks: Vec::new(),
             conformances: Vec::new(),
             mutants: Vec::new(),
+            failed_runs: BTreeMap::new(),
+            has_sample: false,
             undone: None,
             reservations: Reservations::default(),
             limits: Vec::new(),
@@ -138,10 +145,7 @@ impl<'a> Session<'a> {
             let (judgement, comparison) = case.check_with(&settings, watcher)?;
             Ok((judgement, Extra { comparison, ..Extra::default() }))
         })?;
-        if extra.comparison.has_warning() {
-            let lines: Vec<_> = extra.comparison.lines().iter().map(|line| plain(line)).collect();
-            note(format_args!("warning: {}: {}", human::title(&judgement), lines.join("\n  ")));
-        }
+        warn_about_comparison(&judgement, &extra.comparison);
         Ok((judgement, extra))
     }
 
@@ -457,7 +461,8 @@ impl<'a> Session<'a> {
             let diagrams;
             (report.pages, diagrams) = self.pages(&report);
             let systems = self.registry.systems().iter();
-            let models: Vec<_> = systems.map(|system| (system.name, system.links.model())).collect();
+            let drivers = driver::all(self.registry).iter().map(|entry| (entry.name, entry.name));
+            let models: Vec<_> = systems.map(|system| (system.name, system.links.model())).chain(drivers).collect();
             match report::html::write_with_reservations(&directory, &report, &models, &diagrams, &self.reservations) {
                 Ok(page) if !self.json() => self.out.line(format_args!("report: {}", page.display())),
                 Ok(_) => {}
@@ -505,6 +510,10 @@ impl<'a> Session<'a> {
         });
         let (mut pages, mut diagrams) = (BTreeMap::new(), Diagrams::new());
         for (id, saved) in of_checks.chain(of_links) {
+            if let Some(Ok(page)) = self.failed_runs.get(&id).map(|run| proofmark_export::run_page(run, &id)) {
+                pages.insert(id, page);
+                continue;
+            }
             // One at a time: a desk keeps the states of what is open.
             let start = StartView::of(&saved);
             let request = start.asked();
@@ -538,7 +547,8 @@ impl<'a> Session<'a> {
     }
 
     fn annotate(&mut self, report: &Report) {
-        self.print_annotations(&report::github::annotations(&within_repository(report.clone())));
+        let located = within_repository(report.clone());
+        self.print_annotations(&report::github::annotations_with_reservations(&located, &self.reservations));
         if let Some(summary) = summary_file()
             && let Err(error) = report::github::append_summary_with_reservations(&summary, report, &self.reservations)
         {
@@ -572,6 +582,14 @@ impl<'a> Session<'a> {
             mutants: std::mem::take(&mut self.mutants),
             pages: BTreeMap::new(),
         }
+    }
+}
+
+/// Warns if the model's `Hash` omits anything, or its symmetry is wrong.
+pub(super) fn warn_about_comparison(judgement: &Judgement, comparison: &Comparison) {
+    if comparison.has_warning() {
+        let lines: Vec<_> = comparison.lines().iter().map(|line| plain(line)).collect();
+        note(format_args!("warning: {}: {}", human::title(judgement), lines.join("\n  ")));
     }
 }
 

@@ -10,13 +10,13 @@ use super::depth::Depth;
 use super::mutants::{Effort, Shown};
 use super::output::{BAD, DOUBT, GOOD};
 use super::session::Session;
-use super::{CommandResult, Failure, conform, exit, human, interrupt, mutants, panics};
+use super::{CommandResult, Failure, conform, drivers, exit, human, interrupt, mutants, panics};
 use proofmark_check::verdict::{Verdict, violation_code};
 use proofmark_conform::links::{Link, Plan};
 use proofmark_registry::corpus::{self, CORPUS, PinnedResult};
 use proofmark_registry::labels::label;
 use proofmark_registry::replay::load;
-use proofmark_registry::{Case, InputError, ModelEntry, Registry};
+use proofmark_registry::{Case, InputError, ModelEntry, Registry, driver};
 use serde_json::json;
 use std::path::{Path, PathBuf};
 
@@ -31,6 +31,7 @@ pub(super) fn run(session: &mut Session<'_>, args: &Verify) -> CommandResult {
     session.reservations.leave_out(&summary::left_out(args, &work));
 
     let (mut code, checked) = check(session, &work.cases, args.profile)?;
+    code = exit::worse(code, drivers::conform(session, &work.drivers, conform::Shown::Brief));
     let (of_code, conformed) = conform::conform(session, &work.systems, conform::Shown::Brief);
     code = exit::worse(code, of_code);
     let (of_mutants, killed) = mutants::plant(session, &work.mutants, &defaults(), Shown::Odd)?;
@@ -43,9 +44,10 @@ pub(super) fn run(session: &mut Session<'_>, args: &Verify) -> CommandResult {
     let all = checked == work.cases.len() && conformed && killed;
     if !all {
         let bounds = work.cases.len();
+        let has_links = !work.systems.is_empty() || !work.drivers.entries.is_empty();
         let parts = [
             (checked < bounds).then(|| format!("{} of {bounds} bounds", bounds - checked)),
-            (!conformed && !work.systems.is_empty()).then(|| "some links".to_owned()),
+            (!conformed && has_links).then(|| "some links".to_owned()),
             (!killed).then(|| "some mutants".to_owned()),
         ];
         session.stopped(format!("not checked: {}", parts.into_iter().flatten().collect::<Vec<_>>().join(", ")));
@@ -63,7 +65,12 @@ pub(super) fn run(session: &mut Session<'_>, args: &Verify) -> CommandResult {
             _ => BAD,
         };
         let verdict = if code == exit::OK { "ok".to_owned() } else { format!("exit code {code}") };
-        session.out.line(format_args!("{style}{verdict}{style:#}: {}", exit::meaning(code)));
+        let meaning = if code == exit::OK && session.has_sample {
+            "no check failed, but a driver has tested only a sample"
+        } else {
+            exit::meaning(code)
+        };
+        session.out.line(format_args!("{style}{verdict}{style:#}: {meaning}"));
     }
     Ok(code)
 }
@@ -73,6 +80,7 @@ struct Work<'a> {
     /// The bounds of each model follow each other.
     cases: Vec<(&'a ModelEntry, Case)>,
     systems: Vec<Planned<'a>>,
+    drivers: drivers::Plan<'a>,
     mutants: mutants::Plan<'a>,
     /// Number of mutants of these models and systems that are not planted.
     other_mutants: usize,
@@ -87,7 +95,11 @@ impl<'a> Work<'a> {
         refuse_unknown(registry, &args.names)?;
         refuse_nothing(registry, args)?;
         let mut cases = Vec::new();
-        for row in registry.models().iter().filter(|row| args.includes(row.name)) {
+        // A driver checks its own model, with limits that end the search of an infinite one.
+        let drivers = drivers::Plan::new(registry, |name| args.includes(name));
+        for row in
+            registry.models().iter().filter(|row| args.includes(row.name) && driver::find(registry, row.name).is_none())
+        {
             for bound in args.profile.bounds(row) {
                 cases.extend(session.case(row, Some(bound.name), &[], None)?.map(|case| (row, case)));
             }
@@ -107,7 +119,7 @@ impl<'a> Work<'a> {
         }
         let other_mutants = all_mutants - mutants.planted();
         let (pinned, others) = pinned(registry, args)?;
-        Ok(Self { cases, systems, mutants, other_mutants, pinned, other_pinned: others.len() })
+        Ok(Self { cases, systems, drivers, mutants, other_mutants, pinned, other_pinned: others.len() })
     }
 }
 
@@ -203,18 +215,9 @@ fn check(session: &mut Session<'_>, cases: &[(&ModelEntry, Case)], depth: Depth)
 fn replay_corpus(session: &mut Session<'_>, files: &[PathBuf]) -> CommandResult {
     let mut code = exit::OK;
     for file in files {
-        let judged = panics::catch(|| corpus::judge(session.registry, file))
-            .map_err(|panicked| Failure::Internal(format!("while replaying {}: {panicked}", file.display())))
-            .and_then(|judged| judged.map_err(|error| Failure::Usage(error.to_string())));
-        let Some(judged) = session.attempt(judged) else { continue };
-        let (found, text) = match judged {
-            PinnedResult::Holds => continue,
-            PinnedResult::Fails { property, kind, why } => {
-                let why = why.map_or_else(String::new, |why| format!(": {why}"));
-                (violation_code(&kind), format!("{} fails again{why}", label(&property)))
-            }
-            PinnedResult::Blind(why) => (exit::SURVIVED, format!("its planted bug is no longer caught: {why}")),
-        };
+        let judged = panics::catch(|| judge_pin(session, file))
+            .map_err(|panicked| Failure::Internal(format!("while replaying {}: {panicked}", file.display())));
+        let Some(Some((found, text))) = session.attempt(judged.flatten()) else { continue };
         code = exit::worse(code, found);
         session.leave_undone(format!("the pinned counterexample {} did not pass: {text}", file.display()));
         if session.json() {
@@ -224,6 +227,23 @@ fn replay_corpus(session: &mut Session<'_>, files: &[PathBuf]) -> CommandResult 
         }
     }
     Ok(code)
+}
+
+/// Replays a pinned counterexample. Returns the exit code and the reason, unless it passes.
+fn judge_pin(session: &Session<'_>, file: &Path) -> Result<Option<(u8, String)>, Failure> {
+    let (saved, _) = load(session.registry, file)?;
+    // The replay of a driver can be interrupted, and has more verdicts than `PinnedResult`.
+    if saved.kind == driver::KIND {
+        return drivers::replay::judge_pin(session, file, &saved);
+    }
+    Ok(match corpus::judge(session.registry, file)? {
+        PinnedResult::Holds => None,
+        PinnedResult::Fails { property, kind, why } => {
+            let why = why.map_or_else(String::new, |why| format!(": {why}"));
+            Some((violation_code(&kind), format!("{} fails again{why}", label(&property))))
+        }
+        PinnedResult::Blind(why) => Some((exit::SURVIVED, format!("its planted bug is no longer caught: {why}"))),
+    })
 }
 
 /// Default directory of the report.

@@ -1,0 +1,162 @@
+//! The result of a driver as text, as JSON, and for the reports.
+
+use crate::cli::conform::{self, Shown};
+use crate::cli::output::plain_lines;
+use crate::cli::session::Session;
+use crate::cli::{Failure, interrupt};
+use proofmark_check::source_location::Place;
+use proofmark_check::verdict;
+use proofmark_conform::links;
+use proofmark_conform::outcome::{ConformVerdict, Conformance, FoundDivergence};
+use proofmark_registry::driver;
+use proofmark_report::DriverDetails;
+use proofmark_report::format::{self, count, duration, plural};
+use proofmark_testing::driver::Coverage;
+use proofmark_testing::internal::link::{Divergence, Link, Outcome, Verdict};
+use serde_json::json;
+use std::time::Duration;
+
+/// The result of a driver.
+pub(super) struct DriverResult<'a> {
+    /// The part that every link has.
+    pub(super) found: Conformance,
+    details: DriverDetails,
+    outcome: &'a Outcome,
+}
+
+impl<'a> DriverResult<'a> {
+    pub(super) fn new(link: &Link, outcome: &'a Outcome, time: Duration) -> Self {
+        let coverage = &outcome.coverage;
+        let (verdict, reason) = verdict_and_reason(outcome);
+        let mut found = Conformance::new(&link.name, links::Link::L3, coverage.runs as usize, coverage.steps);
+        found.verdict = verdict;
+        found.seconds = time.as_secs_f64();
+        // These few names must be static, and a process runs each driver once.
+        found.witnessed = coverage.actions.iter().map(|(kind, times)| (&*kind.clone().leak(), *times)).collect();
+
+        let mut details = DriverDetails {
+            place: Place { file: link.place.file().to_owned(), line: Some(link.place.line() as usize) },
+            seed: link.options.seed,
+            coverage: extent(coverage),
+            reservations: coverage.reservations.clone(),
+            reason,
+            failure: None,
+        };
+        if let Verdict::Diverges(divergence) = &outcome.verdict {
+            found.divergence = Some(summarise(link, divergence));
+            details.failure = Some(divergence.text());
+            // A failure ends the search, so the gaps in its coverage say nothing.
+            details.reservations.clear();
+        }
+        Self { found, details, outcome }
+    }
+
+    /// Prints the result, and adds it to the reports.
+    pub(super) fn record(mut self, session: &mut Session<'_>, shown: Shown) -> Result<(), Failure> {
+        if session.json() {
+            session.json_line(&self.object())?;
+        } else {
+            self.print(session, shown);
+        }
+        self.details.place = self.details.place.within_repository();
+        session.reservations.add_driver(&self.found.system, self.details);
+        session.remember_conformance(self.found);
+        Ok(())
+    }
+
+    fn object(&self) -> serde_json::Value {
+        let Coverage { transitions, taken, excluded, refused, is_complete, .. } = &self.outcome.coverage;
+        let DriverDetails { place, seed, reservations, reason, .. } = &self.details;
+        let mut object = json!(self.found);
+        object["driver"] = json!({
+            "transitions": transitions, "taken": taken, "excluded": excluded, "refused": refused,
+            "complete": is_complete, "seed": seed, "place": place, "reason": reason, "reservations": reservations,
+        });
+        if let Verdict::Diverges(divergence) = &self.outcome.verdict {
+            object["driver"]["remarks"] = json!(divergence.remarks);
+        }
+        object
+    }
+
+    fn print(&self, session: &mut Session<'_>, shown: Shown) {
+        let Self { found, details, .. } = self;
+        let is_quiet = session.global.quiet;
+        let out = &mut session.out;
+        let style = conform::style_of(found.verdict);
+        out.line(format_args!(
+            "{style}{:10}{style:#}  {}, {}: {}, {}, {}",
+            format::conformance(found.verdict),
+            found.system,
+            format::link(found.link),
+            details.coverage,
+            format::judged(found.link, found.steps),
+            duration(found.seconds)
+        ));
+
+        let explanation = details.failure.as_ref().filter(|_| !is_quiet).or(details.reason.as_ref());
+        for line in explanation.into_iter().chain(&details.reservations).flat_map(|text| text.lines()) {
+            out.line(format_args!("{:12}{}", "", plain_lines(line)));
+        }
+        if let Some(divergence) = &found.divergence {
+            out.line(format_args!("{:12}where: {}, with {}", "", details.place, divergence.at));
+            conform::show_commands(out, &session.program, &divergence.id);
+        } else if shown == Shown::Each && !is_quiet {
+            conform::details(out, found);
+        }
+    }
+}
+
+fn verdict_and_reason(outcome: &Outcome) -> (ConformVerdict, Option<String>) {
+    let (verdict, reason) = match &outcome.verdict {
+        Verdict::Conforms => return (ConformVerdict::Ok, None),
+        Verdict::Diverges(divergence) => (driver::verdict_of(divergence), divergence.failure.headline.as_str()),
+        Verdict::Incomplete(_) if interrupt::requested() && !interrupt::by_user() => {
+            (ConformVerdict::Incomplete, "the time of --timeout is over")
+        }
+        Verdict::Incomplete(reason) => (ConformVerdict::Incomplete, reason.as_str()),
+        Verdict::Vacuous(reason) => (ConformVerdict::Vacuous, reason.as_str()),
+        Verdict::WrongModel => {
+            let verdict = match outcome.model.as_ref().map(|(judgement, _)| judgement.verdict) {
+                Some(verdict::Verdict::Violated) => ConformVerdict::Violated,
+                Some(verdict::Verdict::Vacuous) => ConformVerdict::Vacuous,
+                _ => ConformVerdict::Incomplete,
+            };
+            (verdict, "the model has not passed its own check, so the code was not run")
+        }
+    };
+    (verdict, Some(reason.to_owned()))
+}
+
+/// Returns the numbers of transitions, refusals and runs in words.
+fn extent(coverage: &Coverage) -> String {
+    let transitions = |number: u64| plural(number as usize, "transition", "transitions");
+    let mut parts = vec![match coverage.transitions {
+        Some(all) => format!("{} of {}", count(coverage.taken), transitions(all)),
+        None => transitions(coverage.taken),
+    }];
+    if coverage.refused > 0 {
+        parts.push(plural(coverage.refused as usize, "refusal", "refusals"));
+    }
+    parts.push(plural(coverage.runs as usize, "run", "runs"));
+    parts.join(", ")
+}
+
+fn summarise(link: &Link, divergence: &Divergence) -> FoundDivergence {
+    let (at, seed) = match &divergence.pinned_in {
+        Some(file) => (format!("the pin {}", file.display()), None),
+        None => (format!("seed {}", link.options.seed), Some(link.options.seed)),
+    };
+    let (id, _) = divergence.saved(&link.name);
+    let steps = &divergence.transcript.steps;
+    FoundDivergence {
+        at,
+        seed,
+        property: driver::property_of(divergence).to_owned(),
+        evidence: divergence.failure.evidence.clone(),
+        id,
+        event: steps.last().and_then(|step| step.request.clone()),
+        explanation: Some(divergence.explanation()),
+        events: steps.len() - 1,
+        drawing: None,
+    }
+}
