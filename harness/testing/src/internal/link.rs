@@ -64,7 +64,7 @@ pub struct Link {
     /// The options of the runs.
     pub options: Options,
     /// The options of the model's own check.
-    pub(crate) config: Config,
+    pub config: Config,
     pub(crate) code: code::Code,
     pub(crate) roles: roles::Roles,
 }
