@@ -5,4 +5,5 @@ mod failures;
 mod kinds;
 mod models;
 mod options;
+mod oracle;
 mod weight;

@@ -13,7 +13,8 @@ use std::collections::HashSet;
 pub(super) struct Candidates {
     /// The behaviours, simplest first. It is never empty. Between steps, no two end in the same state.
     pub(super) all: Vec<Candidate>,
-    /// Whether internal steps beyond the boundary might explain the current step too.
+    /// Whether internal steps beyond the boundary might explain the run too. They may lead back inside, to a state
+    /// that is no candidate, so it stays true for the rest of the run.
     pub(super) is_truncated: bool,
     /// Scratch space for the states that a search has seen.
     seen: HashSet<StateId, FixedState>,
@@ -84,7 +85,6 @@ impl Candidates {
         request: ActionId,
         record: &mut Record,
     ) -> Result<(), Cause> {
-        self.is_truncated = false;
         self.add_internal_steps(graph, record)?;
 
         let has_choices = !graph.roles.choices.is_empty();
@@ -116,9 +116,19 @@ impl Candidates {
         }
 
         self.seen.clear();
-        self.all.retain(|candidate| self.seen.insert(candidate.state));
+        let mut given = std::mem::take(&mut self.all).into_iter().peekable();
         let mut next = 0;
-        while let Some(&candidate) = self.all.get(next) {
+        loop {
+            // Behaviours join in the order of their cost, so each state keeps its simplest one.
+            let limit = self.all.get(next).map_or(u32::MAX, |candidate| candidate.cost + 1);
+            if let Some(candidate) = given.next_if(|candidate| candidate.cost <= limit) {
+                if self.seen.insert(candidate.state) {
+                    self.all.push(candidate);
+                }
+                continue;
+            }
+
+            let Some(&candidate) = self.all.get(next) else { return Ok(()) };
             if next == MAX_CANDIDATES {
                 return Err(Cause::TooManyStates);
             }
@@ -131,8 +141,6 @@ impl Candidates {
             }
             next += 1;
         }
-        self.all.sort_by_key(|candidate| candidate.cost);
-        Ok(())
     }
 
     /// Keeps the behaviours that pass a test, and returns true. If none does, keeps all and returns false.
@@ -174,7 +182,8 @@ fn offer<'a>(graph: &'a Graph, state: StateId, seen: &mut HashSet<StateId, Fixed
     let mut next = 0;
     while let Some(edge) = edges.get(next) {
         if graph.usage(edge.action).is_on_demand && edge.to != state && seen.insert(edge.to) {
-            edges.extend(graph.edges_of(edge.to));
+            // Nothing makes the code take a step only to refuse or ignore a request.
+            edges.extend(graph.edges_of(edge.to).iter().filter(|edge| edge.status == Status::Enabled));
         }
         next += 1;
     }

@@ -96,8 +96,8 @@ pub(super) enum Cause {
     Accepted,
     /// The model violates this invariant, in a state that its own check did not reach.
     Violates(&'static str),
-    /// The code differs from all candidates, but internal steps beyond the boundary might explain it.
-    BeyondBoundary(Mismatch),
+    /// No candidate explains the code, for this reason, but internal steps beyond the boundary might.
+    BeyondBoundary(Box<Cause>),
     /// Internal steps lead to more states than a run can follow.
     TooManyStates,
 }

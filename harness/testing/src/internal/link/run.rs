@@ -204,11 +204,12 @@ impl<'a> Run<'a> {
 
         match result {
             Ok(()) if self.candidates.narrow(&|candidate| candidate.manner != Manner::Refused) => Ok(()),
-            Ok(()) => Err(Cause::Accepted),
+            Ok(()) => Err(self.unexplained(Cause::Accepted)),
             Err(Cause::Error(_)) if self.candidates.narrow(&|candidate| candidate.manner == Manner::Refused) => {
                 self.findings.is_selective = true;
                 Ok(())
             }
+            Err(cause @ Cause::Error(_)) if !self.graph.roles.forbidden.is_empty() => Err(self.unexplained(cause)),
             Err(cause) => Err(cause),
         }
     }
@@ -243,9 +244,13 @@ impl<'a> Run<'a> {
         }
         match self.findings.mismatch.take() {
             None => Ok(()),
-            Some(mismatch) if self.candidates.is_truncated => Err(Cause::BeyondBoundary(mismatch)),
-            Some(mismatch) => Err(Cause::Differs(mismatch)),
+            Some(mismatch) => Err(self.unexplained(Cause::Differs(mismatch))),
         }
+    }
+
+    /// Returns the cause for a step that no candidate explains.
+    fn unexplained(&self, cause: Cause) -> Cause {
+        if self.candidates.is_truncated { Cause::BeyondBoundary(Box::new(cause)) } else { cause }
     }
 
     fn check_invariants(&mut self) -> Result<(), Cause> {

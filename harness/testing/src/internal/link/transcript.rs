@@ -176,9 +176,11 @@ pub(super) fn describe(context: &Context, record: &Record, cause: &Cause) -> (Tr
         Cause::Differs(mismatch) => {
             return compare(context, record, mismatch, new(Rule::Agreement, headline(mismatch, &request), None));
         }
-        Cause::BeyondBoundary(mismatch) => {
-            let headline = format!("{}, unless the code has left the boundary", headline(mismatch, &request));
-            return compare(context, record, mismatch, new(Rule::Undecided, headline, Some(BOUNDARY_ADVICE)));
+        Cause::BeyondBoundary(cause) => {
+            let (transcript, failure) = describe(context, record, cause);
+            let headline = format!("{}, unless the code has left the boundary", failure.headline);
+            let message = failure.message.map_or_else(String::new, |message| message + "\n") + BOUNDARY_ADVICE;
+            return (transcript, Failure { rule: Rule::Undecided, headline, message: Some(message), ..failure });
         }
         Cause::Error(text) => new(Rule::NoError, format!("the code returns an error {when}"), Some(text)),
         Cause::Panic(text) => {
@@ -230,7 +232,7 @@ fn compare(context: &Context, record: &Record, mismatch: &Mismatch, mut failure:
     }
     if candidates[0].1.is_empty() {
         let relation = format!("The relation is false for the code's value {}", on_one_line(&mismatch.code));
-        failure.message = Some(failure.message.map_or(relation.clone(), |advice| format!("{relation}\n{advice}")));
+        failure.message = Some(relation);
     }
     failure.more_allowed = candidates.len().saturating_sub(MAX_ALLOWED);
     for (tip, differences) in candidates.into_iter().take(MAX_ALLOWED) {
