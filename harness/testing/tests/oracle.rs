@@ -4,7 +4,6 @@
 //! `ORACLE_SEEDS` sets the number of tables for each test.
 
 use fastrand::Rng;
-use proofmark_testing::driver::Coverage;
 use proofmark_testing::internal::link::{Link, Outcome, Replay, Verdict};
 use proofmark_testing::stateright::Model;
 use proofmark_testing::{Config, drive};
@@ -15,9 +14,10 @@ use std::sync::{Arc, Mutex};
 fn correct_code_gets_a_complete_tour_and_true_counts() {
     for_random_cases(|case, _| {
         let (outcome, logs) = run(&case);
-        assert!(matches!(outcome.verdict, Verdict::Conforms | Verdict::Vacuous(_)), "{}", text(&outcome));
-        assert!(outcome.coverage.is_complete);
-        check_requests(&case, &outcome.coverage, &logs);
+        let is_complete = matches!(outcome.verdict, Verdict::Conforms | Verdict::Vacuous(_));
+        assert!(is_complete || text(&outcome).contains(WITHHELD), "{}", text(&outcome));
+        assert_eq!(outcome.coverage.is_complete, is_complete);
+        check_requests(&case, &outcome, &logs);
         check_counts(&case, &outcome, &logs);
         check_threads(&case, &outcome);
         matches!(outcome.verdict, Verdict::Conforms)
@@ -38,7 +38,7 @@ fn a_search_that_is_cut_short_says_so() {
         assert!(!matches!(outcome.verdict, Verdict::Diverges(_)), "{}", text(&outcome));
         let is_cut = !outcome.coverage.is_complete;
         assert_eq!(matches!(outcome.verdict, Verdict::Incomplete(_)), is_cut && case.sample.is_none());
-        check_requests(&case, &outcome.coverage, &logs);
+        check_requests(&case, &outcome, &logs);
         check_counts(&case, &outcome, &logs);
         check_threads(&case, &outcome);
         is_cut
@@ -114,7 +114,7 @@ fn for_random_cases(test: impl Fn(Case, &mut Rng) -> bool + std::panic::RefUnwin
 }
 
 /// Checks that every request was allowed, and that a complete tour has made all that are.
-fn check_requests(case: &Case, coverage: &Coverage, logs: &[Log]) {
+fn check_requests(case: &Case, outcome: &Outcome, logs: &[Log]) {
     let mut requested: BTreeMap<Vec<State>, BTreeSet<Action>> = BTreeMap::new();
     for log in logs {
         for (step, states) in case.explain(log).into_iter().enumerate() {
@@ -123,18 +123,21 @@ fn check_requests(case: &Case, coverage: &Coverage, logs: &[Log]) {
         }
     }
 
-    let mut has_withheld = false;
+    let has_toured = outcome.coverage.is_complete || text(outcome).contains(WITHHELD);
+    let mut is_requested: BTreeMap<(State, Action), bool> = BTreeMap::new();
     for (states, requests) in &requested {
         let due = case.due(states);
-        has_withheld |= states.iter().any(|&state| !case.due(&[state]).is_subset(&due));
-
         assert!(requests.is_subset(&due), "{states:?} allow {due:?}, but got {requests:?}");
-        assert!(!coverage.is_complete || *requests == due, "{states:?} need {due:?}, but got {requests:?}");
+        assert!(!has_toured || *requests == due, "{states:?} need {due:?}, but got {requests:?}");
+
+        for (state, action) in states.iter().flat_map(|&state| case.offered(state)) {
+            *is_requested.entry((state, action)).or_default() |= requests.contains(&action);
+        }
     }
 
-    if coverage.is_complete {
+    if has_toured {
         assert_eq!(logs.iter().map(|log| log.initial).collect::<BTreeSet<_>>(), case.starts().into_keys().collect());
-        assert_eq!(coverage.to_string().contains("only some of the states"), has_withheld);
+        assert_eq!(outcome.coverage.is_complete, is_requested.into_values().all(|is_requested| is_requested));
     }
 }
 
@@ -440,17 +443,24 @@ impl Case {
         self.ignored.contains(&action) && self.rows[state].listed.contains(&action)
     }
 
-    /// Returns whether a tour must request an action if it knows that the code is in this state.
+    /// Returns the actions that a tour must request if it knows that the code is in this state, each with its start.
+    fn offered(&self, state: State) -> Vec<(State, Action)> {
+        let is_tried = |action| self.rows[state].forbidden.contains(&action) || self.ignores(state, action);
+        let tried = self.actions().into_iter().filter(|&action| is_tried(action) && self.is_disabled(state, action));
+        let enabled = self.on_demand(state).map(|step| (step.from, step.action));
+        let all = enabled.chain(tried.map(|action| (state, action)));
+        all.filter(|&(_, action)| self.role(action).is_requested()).collect()
+    }
+
     fn offers(&self, state: State, action: Action) -> bool {
-        let is_tried = self.rows[state].forbidden.contains(&action) || self.ignores(state, action);
-        let is_enabled = self.on_demand(state).any(|step| step.action == action);
-        self.role(action).is_requested() && (is_enabled || (is_tried && self.is_disabled(state, action)))
+        self.offered(state).iter().any(|&(_, offered)| offered == action)
     }
 
     /// Returns whether code in this state can answer a request that is meant for another state.
     fn tolerates(&self, state: State, request: Action) -> bool {
+        let is_same_call = |other| self.choices.contains(&(request, other)) && self.choices.contains(&(other, request));
         self.offers(state, request)
-            || self.on_demand(state).any(|step| self.choices.contains(&(request, step.action)))
+            || self.on_demand(state).any(|step| is_same_call(step.action))
             || (self.role(request).is_internal() && state < self.boundary)
     }
 
@@ -471,7 +481,7 @@ impl Case {
     fn results(&self, state: State, request: Action) -> Vec<Option<Step>> {
         let answers = |step: &Step| step.action == request || self.choices.contains(&(request, step.action));
         let mut results: Vec<_> = self.steps(state).filter(answers).map(Some).collect();
-        if self.is_disabled(state, request) {
+        if self.is_disabled(state, request) && self.on_demand(state).all(|step| step.action != request) {
             if self.rows[state].forbidden.contains(&request) {
                 results.push(None);
             } else if self.ignores(state, request) || self.role(request).is_internal() {
@@ -606,6 +616,8 @@ impl Drop for Code {
         self.logs.lock().unwrap().push(std::mem::take(&mut self.log));
     }
 }
+
+const WITHHELD: &str = "was never requested in a state that the code may have reached";
 
 const SEEDS: u64 = 80;
 /// Seeds of rare situations that have shown faults. A change of `Case::random` needs new ones.

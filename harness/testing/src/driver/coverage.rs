@@ -16,7 +16,7 @@ pub struct Coverage {
     pub taken: u64,
     /// Number of transitions that were left out because their actions are excluded.
     pub excluded: u64,
-    /// Whether every action was requested in every state that the code reached.
+    /// Whether every action was requested in every state that the code reached, or may have reached.
     pub is_complete: bool,
     /// Number of actions that the code performed.
     pub steps: u64,
@@ -24,6 +24,8 @@ pub struct Coverage {
     pub runs: u64,
     /// Number of times that the code refused a forbidden action.
     pub refused: u64,
+    /// Number of times that the code performed an action that the model ignores.
+    pub ignored: u64,
     /// Number of times that the code took each kind of action. A kind is usually a variant of the model's enum.
     pub actions: BTreeMap<String, u64>,
     /// Sentences about what was not tested.

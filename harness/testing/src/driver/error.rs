@@ -4,7 +4,7 @@ use std::fmt::{self, Debug, Display};
 use std::panic::Location;
 
 /// The result of the closures of a [`Driver`](super::Driver).
-pub type Result<T = ()> = std::result::Result<T, Error>;
+pub type Result<T = (), E = Error> = std::result::Result<T, E>;
 
 /// Any error, with the place of the `?` that has returned it.
 ///

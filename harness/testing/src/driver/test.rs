@@ -7,6 +7,7 @@ use crate::internal::steps::plain_lines;
 use crate::internal::{failure, store};
 use crate::slow_build::SlowBuild;
 use proofmark_check::text::{count, duration};
+use proofmark_check::verdict::Judgement;
 use proofmark_check::{Progress, Watch};
 use std::io::{self, Write as _};
 use std::sync::atomic::{AtomicU64, Ordering};
@@ -19,7 +20,8 @@ pub(super) fn run(link: &Link) -> Coverage {
     let outcome = in_turn(name, || link.run(&watch));
 
     if let Some((judgement, comparison)) = &outcome.model {
-        print_reservations(name, judgement, comparison);
+        // The coverage has a line about the boundary.
+        print_reservations(name, &Judgement { left_boundary: 0, ..judgement.clone() }, comparison);
         if matches!(outcome.verdict, Verdict::WrongModel) {
             let next = format!("This is a fault of the model, so the code was not run.\n{}", explorer_advice(name));
             failure::require_ok(name, judgement, comparison, &next);

@@ -10,7 +10,10 @@ fn excluded_actions_are_counted_and_never_requested() {
     assert_eq!((coverage.taken, coverage.excluded, coverage.transitions), (8, 5, Some(28)));
     assert_eq!(
         coverage.reservations,
-        ["excluded: 5 transitions of `Sync`", "not taken: 15 transitions that only excluded actions lead to"]
+        [
+            "excluded: 5 transitions of `Sync`",
+            "not taken: 15 transitions that only excluded actions lead to, of `Append`, `Crash`, `Truncate`"
+        ]
     );
 }
 
@@ -33,7 +36,7 @@ fn a_relation_accepts_lazy_code_that_equality_rejects() {
 
     let message =
         fails_with(at_least(super::log::lossy()), "Log diverges: `durable` disagrees with the model after Crash");
-    assert!(message.contains("The relation is false for the code's value 1\n"), "{message}");
+    assert!(message.contains("code:  1\n    model: Records { buffered: 0, durable: 2 }\n"), "{message}");
 }
 
 /// Returns a driver whose code syncs as soon as its buffer is full.
@@ -53,7 +56,10 @@ fn an_internal_step_must_be_named() {
     let coverage = eager().internal_or_requested(|&action| action == Sync).run();
     assert!(coverage.is_complete);
     assert_eq!(coverage.taken, 24);
-    assert_eq!(coverage.reservations, ["not taken: 4 transitions that the code did not choose, or did not reach"]);
+    assert_eq!(
+        coverage.reservations,
+        ["not taken: 4 transitions that the code did not choose or reach, of `Crash`, `Truncate`"]
+    );
 }
 
 #[test]
@@ -70,12 +76,28 @@ fn a_hidden_step_is_resolved_by_a_later_comparison() {
             model.equals("total", code.records.buffered + code.records.durable, |state| state.buffered + state.durable)
         })
     };
-    let coverage = by_total(eager()).run();
-    assert!(coverage.to_string().contains("that only some of the states that explained a run allow"), "{coverage}");
+    assert!(by_total(eager()).run().is_complete);
 
     let message =
         fails_with(by_total(super::log::lossy()), "Log diverges: `total` disagrees with the model after Crash");
     assert_eq!(steps(&message), ["Append", "Append", "Sync", "Crash"]);
+}
+
+#[test]
+fn a_request_that_is_always_in_doubt_makes_the_tour_incomplete() {
+    // After two appends, the buffer may be full or synced.
+    let unobserved = || {
+        eager()
+            .agree(|code, model| {
+                model.equals("total", code.records.buffered + code.records.durable, |state| {
+                    state.buffered + state.durable
+                })
+            })
+            .exclude(|action| matches!(action, Crash | Truncate))
+    };
+    let start = "Log is incomplete: Append was never requested in a state that the code may have reached";
+    fails_with(unobserved().internal(|&action| action == Sync), start);
+    assert!(unobserved().internal_on_demand(|&action| action == Sync).run().is_complete);
 }
 
 #[test]
@@ -147,6 +169,8 @@ fn a_forbidden_action_must_be_refused_without_an_effect() {
         })
     };
     assert!(trying(refusing(false)).run().refused >= 2);
+    let able_to_sync = trying(refusing(false)).internal_on_demand(|&action| action == Sync);
+    fails_with(able_to_sync, "Log diverges: the code returns an error in Append");
     fails_with(trying(refusing(true)), "Log diverges: `records` disagrees with the model after Append");
 
     let message = fails_with(trying(correct()), "Log diverges: the code accepts Append, which the model forbids");
@@ -159,7 +183,7 @@ fn a_forbidden_action_must_be_refused_without_an_effect() {
 
 #[test]
 fn an_ignored_action_must_change_nothing() {
-    assert_eq!(correct().try_ignored(|&action| action == Sync).run().taken, 28);
+    assert!(correct().try_ignored(|&action| action == Sync).run().ignored >= 4);
 
     let message = fails_with(correct().try_ignored(|&action| action == Append), "Log diverges");
     assert_eq!(steps(&message).last(), Some(&"Append (ignored)"));

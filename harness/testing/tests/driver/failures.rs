@@ -14,7 +14,7 @@ Log diverges: `records` disagrees with the model after Crash
   records.durable
     code:  1
     model: 2
-The model's steps:
+The model's steps, up to the one that fails:
 ";
     let message = fails_with(lossy(), start);
     assert_eq!(steps(&message), ["Append", "Append", "Sync", "Crash"]);
@@ -84,6 +84,28 @@ fn a_panic_in_drop_is_a_failure_and_hides_no_earlier_one() {
     };
     fails_with(fragile(false), "Log diverges: the code panics when it is dropped, after Sync\n  closed twice");
     fails_with(fragile(true), "Log diverges: the code panics in Sync\n  bad sync");
+}
+
+/// Never returns from its drop once it is stuck.
+struct Joining {
+    is_stuck: bool,
+}
+
+impl Drop for Joining {
+    fn drop(&mut self) {
+        if self.is_stuck {
+            std::thread::sleep(Duration::MAX);
+        }
+    }
+}
+
+#[test]
+fn a_hang_in_drop_hides_no_earlier_failure() {
+    let driver = drive!(Log).create(|_| Ok(Joining { is_stuck: false })).perform(|code, _, _| {
+        code.is_stuck = true;
+        Err("broken".into())
+    });
+    fails_with(driver.step_timeout(Duration::from_secs(1)), "Log diverges: the code returns an error");
 }
 
 #[test]

@@ -22,6 +22,7 @@ fn correct_code_takes_every_transition() {
 fn a_link_that_accepts_everything_is_vacuous() {
     let start = "Log is vacuous: it checks no result, and accepts every state";
     fails_with(drive!(Log).create(|_| Ok(())).perform(|(), _, _| Ok(())).walk_steps(0), start);
+    fails_with(drive!(Log).create(|_| Ok(())).perform(|(), _, step| step.returns((), |_| ())).walk_steps(0), start);
     fails_with(correct().agree(|code, model| model.equals("itself", code.records, |_| code.records)), start);
 }
 
@@ -46,7 +47,7 @@ fn code_that_follows_a_wrong_model_fails() {
 
     // The model's own check ends before that state, but a walk reaches it.
     let sampled = lamps(drive!(wrong())).max_transitions(2).sample(200);
-    let message = fails_with(sampled, "Lamps violates `one is off` (always): the model's own invariant is false");
+    let message = fails_with(sampled, "Lamps violates `one is off` (always): the model's own invariant");
     assert_eq!(steps(&message).len(), 4);
 
     let unmet = Lamps::new().with(Property::sometimes("five are on", |_, lit: &Lit| lit.count() == 5));

@@ -3,7 +3,7 @@
 //! A step of the code is explained by any number of internal steps, then the requested action or one that the code may
 //! choose instead, and then internal steps again.
 
-use super::graph::{ActionId, Edge, Graph, RunGraph, StateId, Status};
+use super::graph::{ActionId, Edge, EdgeId, Graph, RunGraph, StateId, Status};
 use super::record::{Cause, Manner, Move, MoveId, Record};
 use super::roles::Role;
 use foldhash::fast::FixedState;
@@ -16,8 +16,18 @@ pub(super) struct Candidates {
     /// Whether internal steps beyond the boundary might explain the run too. They may lead back inside, to a state
     /// that is no candidate, so it stays true for the rest of the run.
     pub(super) is_truncated: bool,
+    pub(super) doubts: Doubts,
     /// Scratch space for the states that a search has seen.
     seen: HashSet<StateId, FixedState>,
+}
+
+/// The requests of states that the code may have been in. They are kept only if there can be several such states.
+#[derive(Default)]
+pub(super) struct Doubts {
+    /// The edges that could not be requested, since another candidate did not allow their action.
+    pub(super) withheld: HashSet<EdgeId, FixedState>,
+    /// The edges that were requested.
+    pub(super) requested: Vec<EdgeId>,
 }
 
 /// A behaviour of the model.
@@ -39,7 +49,7 @@ impl Candidates {
     pub(super) fn new(initial: StateId) -> Self {
         let only =
             Candidate { state: initial, tip: None, cost: 0, before: initial, action: 0, manner: Manner::Ignored };
-        Self { all: vec![only], is_truncated: false, seen: HashSet::default() }
+        Self { all: vec![only], is_truncated: false, doubts: Doubts::default(), seen: HashSet::default() }
     }
 
     /// Returns a fingerprint of the set of states.
@@ -47,9 +57,9 @@ impl Candidates {
         self.all.iter().fold(0, |sum, candidate| sum.wrapping_add(graph.state_key(candidate.state)))
     }
 
-    /// Lists the actions that can be requested whichever state the code is in, and returns the number of those that only
-    /// some states allow. Correct code could do anything for these. The order depends only on the set of states.
-    pub(super) fn requests(&mut self, graph: &RunGraph<'_>, requests: &mut Vec<ActionId>) -> u32 {
+    /// Lists the actions that can be requested whichever state the code is in. For any other, correct code could do
+    /// anything. The order depends only on the set of states.
+    pub(super) fn requests(&mut self, graph: &RunGraph<'_>, requests: &mut Vec<ActionId>) {
         requests.clear();
         if let [only] = self.all[..]
             && !graph.roles.has(Role::InternalOnDemand)
@@ -59,7 +69,7 @@ impl Candidates {
                     requests.push(edge.action);
                 }
             }
-            return 0;
+            return;
         }
 
         let offers: Vec<_> = self.all.iter().map(|candidate| offer(graph, candidate.state, &mut self.seen)).collect();
@@ -67,15 +77,17 @@ impl Candidates {
         requests.sort_unstable();
         requests.dedup();
 
-        let in_any = requests.len();
         for (candidate, edges) in self.all.iter().zip(&offers) {
             requests.retain(|&request| {
                 edges.binary_search_by_key(&request, |edge| edge.action).is_ok()
-                    || edges.iter().any(|edge| manner(graph, request, edge).is_some())
+                    || edges.iter().any(|edge| is_same_call(graph, request, edge))
                     || may_be_done(graph, request, candidate.state)
             });
         }
-        (in_any - requests.len()) as u32
+
+        let withheld =
+            offers.iter().flatten().filter(|edge| edge.is_request && requests.binary_search(&edge.action).is_err());
+        self.doubts.withheld.extend(withheld.map(|edge| edge.id));
     }
 
     /// Extends the behaviours up to the action that answers a request, which [`Self::requests`] has listed.
@@ -85,6 +97,9 @@ impl Candidates {
         request: ActionId,
         record: &mut Record,
     ) -> Result<(), Cause> {
+        if !graph.roles.is_deterministic() {
+            self.note_request(graph, request);
+        }
         self.add_internal_steps(graph, record)?;
 
         let has_choices = !graph.roles.choices.is_empty();
@@ -102,8 +117,29 @@ impl Candidates {
                 self.all.push(candidate.then(graph, request, None, Manner::Ignored, record));
             }
         }
+
+        // The code must not refuse or ignore a request that it can enable.
+        if graph.roles.has(Role::InternalOnDemand) {
+            let enables = |edge: &&Edge| edge.action == request && edge.status == Status::Enabled;
+            self.all.retain(|candidate| {
+                !matches!(candidate.manner, Manner::Refused | Manner::Ignored)
+                    || !offer(graph, candidate.state, &mut self.seen).iter().any(enables)
+            });
+        }
         self.all.sort_by_key(|candidate| candidate.cost);
         Ok(())
+    }
+
+    fn note_request(&mut self, graph: &Graph, request: ActionId) {
+        let id_if_requested = |edge: &Edge| if edge.action == request { Some(edge.id) } else { None };
+        for candidate in &self.all {
+            if graph.roles.has(Role::InternalOnDemand) {
+                let edges = offer(graph, candidate.state, &mut self.seen);
+                self.doubts.requested.extend(edges.into_iter().filter_map(id_if_requested));
+            } else {
+                self.doubts.requested.extend(graph.edges_of(candidate.state).iter().find_map(id_if_requested));
+            }
+        }
     }
 
     /// Adds the behaviours that continue with internal steps, keeps one for each state, and computes the edges of those
@@ -203,6 +239,12 @@ fn manner(graph: &Graph, request: ActionId, edge: &Edge) -> Option<Manner> {
         }
         _ => None,
     }
+}
+
+/// Returns whether a request and an enabled action are outcomes of one call, since each may be chosen for the other.
+fn is_same_call(graph: &Graph, request: ActionId, edge: &Edge) -> bool {
+    manner(graph, request, edge) == Some(Manner::Chosen)
+        && graph.roles.may_choose(graph.action(edge.action), graph.action(request))
 }
 
 /// Returns whether a request that is not enabled in a state may change nothing, since the code can take it by itself.

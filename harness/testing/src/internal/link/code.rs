@@ -25,7 +25,7 @@ type BlockOn = dyn Fn(Pin<&mut (dyn Future<Output = ()> + '_)>) + Send + Sync;
 
 impl Code {
     /// Refuses a driver that lacks a required closure.
-    pub(super) fn validate(&self) -> std::result::Result<(), String> {
+    pub(super) fn validate(&self) -> Result<(), String> {
         if self.create.is_none() {
             return Err("the driver cannot create the code: add `.create(|initial| …)`".to_owned());
         }

@@ -76,7 +76,8 @@ impl Divergence {
             }
         }
         if *more_allowed > 0 {
-            let _ = write!(text, "\n  and {}", plural(*more_allowed, "more candidate", "more candidates"));
+            let others = plural(*more_allowed, "other state", "other states");
+            let _ = write!(text, "\n  The model allows {others}, which the code does not fit either.");
         }
         text
     }
@@ -88,7 +89,7 @@ impl Divergence {
             _ => "diverges: ".to_owned(),
         };
         text += &plain_lines(&self.explanation());
-        text += "\nThe model's steps:\n";
+        text += "\nThe model's steps, up to the one that fails:\n";
         text += &behaviour(&self.transcript.behaviour(), None);
         if let Some(backtrace) = &self.failure.backtrace {
             let _ = writeln!(text, "The backtrace of the code:\n{}", plain_lines(backtrace));
@@ -111,5 +112,5 @@ impl Divergence {
 }
 
 /// Limits on the text of one state's differences.
-const MAX_DIFFERENCES: usize = 8;
+const MAX_DIFFERENCES: usize = 5;
 const MAX_CHARACTERS: usize = 1_000;

@@ -66,7 +66,8 @@ impl<'a> Filter<'a> {
         fits: &dyn Fn(ErasedTransition<'a>) -> bool,
         expected: &dyn Fn(ErasedTransition<'a>) -> Option<String>,
     ) -> Result {
-        self.findings.is_selective = true;
+        // A result such as `()` cannot be wrong.
+        self.findings.is_selective |= size_of_val(code) > 0;
 
         let graph = self.graph;
         let transition = |candidate: &Candidate| ErasedTransition {
@@ -86,11 +87,10 @@ impl<'a> Filter<'a> {
         passes: &dyn Fn(&Candidate) -> bool,
         expected: &dyn Fn(&Candidate) -> Option<String>,
     ) -> Result {
-        if let Some(observed) = &mut self.findings.observed {
-            observed.push((name.map(str::to_owned), debug_line(code)));
-        }
-
         if self.findings.mismatch.is_none() {
+            if let Some(observed) = &mut self.findings.observed {
+                observed.push((name.map(str::to_owned), debug_line(code)));
+            }
             let before = self.candidates.all.len();
             if self.candidates.narrow(passes) {
                 self.findings.is_selective |= self.candidates.all.len() < before;

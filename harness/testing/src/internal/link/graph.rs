@@ -21,7 +21,7 @@ pub(super) type EdgeId = u32;
 
 /// The part of a model that has been computed.
 pub(super) struct Graph {
-    model: AnyModel,
+    pub(super) model: AnyModel,
     pub(super) roles: Roles,
     states: Distinct<AnyState>,
     nodes: Vec<Node>,

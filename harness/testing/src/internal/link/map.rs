@@ -18,8 +18,6 @@ pub(super) struct Map {
     /// Number of requests that were tried, summed over the positions.
     pub(super) tried: u64,
     pub(super) untried: u64,
-    /// The sum of [`Visit::withheld`].
-    pub(super) withheld: u64,
 }
 
 #[derive(Clone)]
@@ -82,7 +80,6 @@ impl Map {
             let index = *self.indices.entry(visit.key).or_insert(self.positions.len());
             if index == self.positions.len() {
                 self.untried += u64::from(visit.requests);
-                self.withheld += u64::from(visit.withheld);
                 self.positions.push(Position {
                     key: visit.key,
                     is_tried: vec![false; visit.requests as usize],

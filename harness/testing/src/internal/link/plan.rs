@@ -1,6 +1,6 @@
 //! Chooses the requests of a run.
 
-use super::graph::{ActionId, Graph};
+use super::graph::{ActionId, Graph, StateId, Status, kind_name};
 use super::map::{Hop, Map};
 use fastrand::Rng;
 use foldhash::quality::FixedState;
@@ -17,6 +17,8 @@ pub(super) enum Plan {
     Path(Vec<ActionId>),
     /// Requests these actions, and skips those that cannot be requested.
     Actions(Vec<AnyAction>),
+    /// Requests actions of the same kinds as these, with other arguments where it must, and sometimes where it need not.
+    Similar(Vec<AnyAction>),
     /// Requests the actions with these `Debug` texts, and ends at one that cannot be requested.
     Script(Vec<String>),
     /// Follows a route as long as the code does, and then goes from one untried request to the next.
@@ -37,6 +39,8 @@ pub(super) struct Planner<'a> {
     tried: HashSet<Hop, FixedState>,
     /// Number of steps since the last untried request.
     detour: usize,
+    /// Number of steps of a walk in states that only refuse or ignore requests.
+    idle: usize,
     bias: Bias,
 }
 
@@ -66,17 +70,18 @@ impl<'a> Planner<'a> {
             avoided: if rng.f32() < AVOIDING_WALKS { Some(FixedState::with_seed(rng.u64(..))) } else { None },
             period: if rng.f32() < REPEATING_WALKS { Some(rng.usize(1..=MAX_PERIOD)) } else { None },
         };
-        Self { plan, rng, used: 0, history: Vec::new(), tried: HashSet::default(), detour: 0, bias }
+        Self { plan, rng, used: 0, history: Vec::new(), tried: HashSet::default(), detour: 0, idle: 0, bias }
     }
 
-    /// Returns the index of the next request at the position with this key, or `None` if the run ends.
-    pub(super) fn next(&mut self, graph: &Graph, key: u64, requests: &[ActionId]) -> Option<u32> {
+    /// Returns the index of the next request at the position with this key and simplest state, or `None` if the run ends.
+    pub(super) fn next(&mut self, graph: &Graph, key: u64, state: StateId, requests: &[ActionId]) -> Option<u32> {
         if requests.is_empty() {
             return None;
         }
 
         let step = self.history.len();
-        let index = match self.plan {
+        let plan = self.plan;
+        let index = match plan {
             Plan::Path(actions) => {
                 let action = actions.get(step)?;
                 requests.iter().position(|request| request == action).expect("a tour follows the graph")
@@ -88,17 +93,45 @@ impl<'a> Planner<'a> {
                     break index;
                 }
             },
+            Plan::Similar(actions) => self.imitate(graph, actions, requests)?,
             Plan::Script(texts) => {
                 let text = texts.get(step)?;
                 requests.iter().position(|&request| debug_line(graph.action(request)) == *text)?
             }
             Plan::Explore { route, map } => self.explore(route, map, key, requests.len())?,
-            Plan::Walk { length, .. } if step == *length => return None,
+            Plan::Walk { length, .. } if step == *length || self.is_at_dead_end(graph, state) => return None,
             Plan::Walk { map: None, .. } => self.draw(graph, requests),
             Plan::Walk { map: Some(map), .. } => self.draw_untried(graph, map, key, requests),
         };
         self.history.push(requests[index]);
         Some(index as u32)
+    }
+
+    fn imitate(&mut self, graph: &Graph, actions: &[AnyAction], requests: &[ActionId]) -> Option<usize> {
+        loop {
+            let action = actions.get(self.used)?;
+            self.used += 1;
+            let same = requests.iter().position(|&request| is_same(graph.action(request), action));
+            if same.is_some() && self.rng.f32() >= CHANGED_ARGUMENTS {
+                return same;
+            }
+
+            let kind = kind_name(&graph.model, action);
+            let similar = (0..requests.len()).filter(|&index| *graph.kinds[graph.kind(requests[index])].name == kind);
+            if let Some(index) = self.rng.choice(similar.collect::<Vec<_>>()) {
+                return Some(index);
+            }
+        }
+    }
+
+    /// Returns whether a walk has spent some steps in a state that it cannot leave.
+    fn is_at_dead_end(&mut self, graph: &Graph, state: StateId) -> bool {
+        let can_leave = graph
+            .edges_of(state)
+            .iter()
+            .any(|edge| edge.status == Status::Enabled && (edge.is_request || graph.usage(edge.action).is_internal));
+        self.idle = if can_leave { 0 } else { self.idle + 1 };
+        self.idle > MAX_IDLE_STEPS
     }
 
     fn explore(&mut self, route: &[Hop], map: &Map, key: u64, requests: usize) -> Option<usize> {
@@ -208,3 +241,6 @@ const DRAWS: usize = 4;
 const REPEATING_WALKS: f32 = 0.2;
 const REPEATED_STEPS: f32 = 0.9;
 const MAX_PERIOD: usize = 4;
+const MAX_IDLE_STEPS: usize = 4;
+/// Share of the steps of a similar run that draw their arguments again without need.
+const CHANGED_ARGUMENTS: f32 = 0.2;

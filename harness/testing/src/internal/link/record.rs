@@ -22,6 +22,8 @@ pub(super) struct Record {
     /// The current call of the code, or the one that has failed.
     pub(super) call: Call,
     pub(super) cause: Option<Cause>,
+    /// Whether the run has left its thread behind. That can also happen in the drop after another failure.
+    pub(super) has_hung: bool,
 }
 
 /// A *position* of a run: the set of states that explain it.
@@ -33,8 +35,6 @@ pub(super) struct Visit {
     pub(super) state: StateId,
     /// Number of actions that can be requested here.
     pub(super) requests: u32,
-    /// Number of actions that cannot, since only some of the states allow them.
-    pub(super) withheld: u32,
     /// The index of the request that came next.
     pub(super) chosen: Option<u32>,
 }
@@ -120,8 +120,8 @@ impl Record {
         std::iter::successors(get(tip), move |later| get(later.parent))
     }
 
-    /// Returns whether the run shows a fault. A run that ends for lack of information does not.
-    pub(super) fn has_failed(&self) -> bool {
-        !matches!(self.cause, None | Some(Cause::BeyondBoundary(_) | Cause::TooManyStates))
+    /// Returns whether no further run should follow. After a doubt at the boundary, others may still show a fault.
+    pub(super) fn ends_search(&self) -> bool {
+        !matches!(self.cause, None | Some(Cause::BeyondBoundary(_)))
     }
 }

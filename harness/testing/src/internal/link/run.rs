@@ -1,6 +1,6 @@
 //! One run: creates the code, performs actions, compares, and drops the code.
 
-use super::candidates::Candidates;
+use super::candidates::{Candidates, Doubts};
 use super::filter::{Filter, Findings};
 use super::graph::{ActionId, Graph, Kind, RunGraph, StateId};
 use super::plan::{Plan, Planner};
@@ -63,6 +63,7 @@ pub(super) struct Finished {
     pub(super) moves: Vec<Moves>,
     /// Those kinds, if the run had a graph of its own.
     pub(super) own_kinds: Option<Vec<Kind>>,
+    pub(super) doubts: Doubts,
     /// Whether a result was checked or a state rejected.
     pub(super) is_selective: bool,
 }
@@ -159,6 +160,10 @@ impl<'a> Run<'a> {
             self.fail(cause);
         }
 
+        // Otherwise the call would return that panic, and drop the code outside its protection.
+        if let Some(cause) = panics::of_other_task() {
+            self.fail(cause);
+        }
         self.begin(Call::Drop);
         let dropping = Box::pin(async move {
             drop(code);
@@ -176,11 +181,11 @@ impl<'a> Run<'a> {
             self.agree(code).await?;
             self.check_invariants()?;
 
-            let withheld = self.candidates.requests(&self.graph, &mut requests);
+            self.candidates.requests(&self.graph, &mut requests);
             let key = self.candidates.key(&self.graph);
-            let chosen = if is_cancelled() { None } else { planner.next(&self.graph, key, &requests) };
             let state = self.candidates.all[0].state;
-            self.monitor.record().visits.push(Visit { key, state, requests: requests.len() as u32, withheld, chosen });
+            let chosen = if is_cancelled() { None } else { planner.next(&self.graph, key, state, &requests) };
+            self.monitor.record().visits.push(Visit { key, state, requests: requests.len() as u32, chosen });
 
             let Some(index) = chosen else { return Ok(()) };
             self.perform(code, requests[index as usize]).await?;
@@ -309,7 +314,15 @@ impl<'a> Run<'a> {
             RunGraph::Shared(_) => None,
             RunGraph::Own(graph) => Some(graph.kinds),
         };
-        Finished { record, steps, taken, moves, own_kinds, is_selective: self.findings.is_selective }
+        Finished {
+            record,
+            steps,
+            taken,
+            moves,
+            own_kinds,
+            doubts: self.candidates.doubts,
+            is_selective: self.findings.is_selective,
+        }
     }
 }
 

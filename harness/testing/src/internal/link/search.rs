@@ -3,18 +3,18 @@
 //! The runs come in rounds. Each round is planned from the seed and the results of earlier rounds alone, so the number
 //! of threads changes nothing.
 
-use super::graph::{Edge, StateId};
+use super::graph::{ActionId, Edge, StateId};
 use super::map::Map;
 use super::plan::{Plan, tour_length};
-use super::record::{Cause, Record};
+use super::record::Record;
 use super::run::{Context, Job, Mode};
 use super::tally::Tally;
 use super::workers::{self, Control};
 use super::{Options, Verdict, shrink};
 use crate::driver::Coverage;
 use fastrand::Rng;
-use proofmark_check::internal::{Path, cover};
-use proofmark_check::text::{count, duration, plural};
+use proofmark_check::internal::{Path, cover, debug_line};
+use proofmark_check::text::{abridge, count, duration, plural};
 use proofmark_check::{Progress, Watch, memory};
 use std::sync::Arc;
 use std::time::Instant;
@@ -37,9 +37,14 @@ pub(super) fn search(context: &Arc<Context>, watch: &dyn Watch) -> (Verdict, Cov
         undecided: None,
     };
     let ended = search.run();
+    if search.tour_cut.is_none()
+        && let Some(edge) = search.tally.withheld().next()
+    {
+        search.tour_cut = Some(Cut::Withheld { state: edge.from, action: edge.action });
+    }
 
     let is_complete = search.tour_cut.is_none() && search.map.untried == 0;
-    let mut coverage = search.tally.coverage(is_complete, search.map.withheld);
+    let mut coverage = search.tally.coverage(is_complete);
     let verdict = search.verdict(ended);
     if matches!(verdict, Verdict::Conforms) && !is_complete {
         coverage.reservations.insert(0, "this is a sample, not a complete tour".to_owned());
@@ -81,6 +86,7 @@ enum Cut {
     LargeModel,
     ManyPositions,
     Unrepeatable,
+    Withheld { state: StateId, action: ActionId },
 }
 
 impl Search<'_> {
@@ -106,6 +112,10 @@ impl Search<'_> {
             (true, false) => self.planned_tour(tour_budget)?,
             (true, true) => self.adaptive_tour(tour_budget)?,
         };
+
+        if self.tour_cut.is_none() && self.tally.steps == 0 {
+            return Ok(());
+        }
 
         let usual_steps = self.tally.steps.clamp(MIN_WALK_STEPS, MAX_WALK_STEPS);
         let rest_of_sample = self.options.sample.map(|steps| steps.saturating_sub(self.tally.steps));
@@ -225,14 +235,17 @@ impl Search<'_> {
         Ok(())
     }
 
-    /// Walks until a comparison has rejected an unrelated state, unless one is known to be selective.
+    /// Walks until a comparison has rejected an unrelated state, unless one is known to be selective. That takes at most
+    /// as many steps as the search so far.
     fn try_decoys(&mut self) -> Result<(), Stop> {
+        if self.context.link.code.agree.is_none() {
+            return Ok(());
+        }
+        let mut remaining = self.tally.steps.min(MIN_WALK_STEPS);
         let mut steps = MIN_WALK;
-        while !self.tally.is_selective && self.tally.steps > 0 && self.context.link.code.agree.is_some() {
-            if steps > MIN_WALK_STEPS {
-                break;
-            }
-            self.walk(steps, Mode::Decoys)?;
+        while !self.tally.is_selective && remaining > 0 {
+            self.walk(steps.min(remaining), Mode::Decoys)?;
+            remaining = remaining.saturating_sub(steps);
             steps *= 4;
         }
         Ok(())
@@ -260,8 +273,7 @@ impl Search<'_> {
             if self.learns && !self.is_map_full() {
                 Arc::make_mut(&mut self.map).learn(run.record.initial, &run.record.visits);
             }
-            // Each further run could spend as long on its internal steps.
-            if run.record.has_failed() || matches!(run.record.cause, Some(Cause::TooManyStates)) {
+            if run.record.ends_search() {
                 return Err(Stop::Failed(Box::new(run.record)));
             }
             if run.record.cause.is_some() {
@@ -346,6 +358,11 @@ impl Search<'_> {
                 "so many sets of states explain the runs that the tour exceeds `max_transitions` ({limit})\n\
                  Compare more in `agree`. {ADVICE}"
             ),
+            Cut::Withheld { state, action } => format!(
+                "{} was never requested in a state that the code may have reached\nThat state is {}\n{WITHHELD_ADVICE}",
+                debug_line(graph.action(action)),
+                abridge(&debug_line(graph.state(state)), 1_000)
+            ),
             Cut::Unrepeatable => format!(
                 "{} never requested, in states that the code reached once but not again\n\
                  Make its choices deterministic, or ask for a `sample`.",
@@ -356,6 +373,8 @@ impl Search<'_> {
 }
 
 const ADVICE: &str = "Choose smaller constants, raise the limit, or ask for a `sample`.";
+const WITHHELD_ADVICE: &str = "Another state explains the same run, and disables the action or is outside the boundary.\n\
+    Compare more in `agree`, use `internal_on_demand` or `try_forbidden` for that other state, or ask for a `sample`.";
 const ACCEPTS_ALL: &str = "it checks no result, and accepts every state of the model\n\
     Check a result with `step.returns` in `perform`, or a value with `model.equals` in `agree`. Assertions do not count.";
 

@@ -6,6 +6,7 @@ use super::plan::Plan;
 use super::record::{Cause, Record};
 use super::run::{Context, Job, Mode};
 use super::workers::{self, Control};
+use fastrand::Rng;
 use proofmark_check::shrink::{Attempt, Schedule, delete_chunks};
 use proofmark_check::text::plural;
 use proofmark_check::{AnyAction, Watch};
@@ -21,6 +22,7 @@ pub(super) fn explain(context: &Arc<Context>, record: Record, watch: &dyn Watch)
         context,
         watch,
         start: Instant::now(),
+        rng: Rng::with_seed(context.link.options.seed),
         best: record,
         step_timeout: context.link.options.step_timeout,
         tries: 1,
@@ -57,6 +59,7 @@ struct Shrinker<'a> {
     context: &'a Arc<Context>,
     watch: &'a dyn Watch,
     start: Instant,
+    rng: Rng,
     /// The shortest failed run so far.
     best: Record,
     step_timeout: Duration,
@@ -94,7 +97,7 @@ impl Shrinker<'_> {
     fn explain_hang(&mut self) -> Option<String> {
         let found = self.best.clone();
         if let Some((_, before)) = found.requests.split_last() {
-            let control = self.run(found.initial, before.to_vec(), Mode::Search)?;
+            let control = self.run(found.initial, Plan::Actions(before.to_vec()), Mode::Search)?;
             // A hang in `drop` comes after any number of steps.
             if control.cause.is_some() && control.visits.len() <= before.len() {
                 return Some(
@@ -104,7 +107,7 @@ impl Shrinker<'_> {
         }
 
         let full_timeout = self.step_timeout;
-        self.step_timeout = full_timeout / 20;
+        self.step_timeout = workers::short_timeout(full_timeout);
         self.shrink();
         self.step_timeout = full_timeout;
         if self.repeat() {
@@ -135,7 +138,7 @@ impl Shrinker<'_> {
             });
             self.delete_loops();
             self.delete_pairs();
-            if self.len() == before {
+            if self.len() == before && !self.delete_and_vary() {
                 return;
             }
         }
@@ -181,6 +184,25 @@ impl Shrinker<'_> {
         }
     }
 
+    /// Deletes steps at random, and adapts the arguments of the others. A later step may name a slot or a number that
+    /// depends on the deleted ones. Returns whether the run is now shorter.
+    fn delete_and_vary(&mut self) -> bool {
+        for _ in 0..(self.len().saturating_sub(1) * VARIATIONS_FOR_STEP).min(MAX_VARIATIONS) {
+            if self.is_exhausted() {
+                break;
+            }
+            let mut actions = self.best.requests.clone();
+            // The last step is the one that fails.
+            for _ in 0..self.rng.usize(1..=2).min(actions.len() - 1) {
+                actions.remove(self.rng.usize(..actions.len() - 1));
+            }
+            if self.keep_if_failing(self.best.initial, Plan::Similar(actions), Mode::Search) {
+                return true;
+            }
+        }
+        false
+    }
+
     fn len(&self) -> usize {
         self.best.requests.len()
     }
@@ -193,15 +215,17 @@ impl Shrinker<'_> {
 
     /// Tries fewer actions, and keeps them if they fail.
     fn attempt(&mut self, initial: StateId, actions: &[AnyAction]) -> bool {
-        (0..self.tries).any(|_| !self.is_exhausted() && self.keep_if_failing(initial, actions.to_vec(), Mode::Search))
+        (0..self.tries).any(|_| {
+            !self.is_exhausted() && self.keep_if_failing(initial, Plan::Actions(actions.to_vec()), Mode::Search)
+        })
     }
 
     fn repeat(&mut self) -> bool {
-        self.keep_if_failing(self.best.initial, self.best.requests.clone(), Mode::Detailed)
+        self.keep_if_failing(self.best.initial, Plan::Actions(self.best.requests.clone()), Mode::Detailed)
     }
 
-    fn keep_if_failing(&mut self, initial: StateId, actions: Vec<AnyAction>, mode: Mode) -> bool {
-        let Some(record) = self.run(initial, actions, mode) else { return false };
+    fn keep_if_failing(&mut self, initial: StateId, plan: Plan, mode: Mode) -> bool {
+        let Some(record) = self.run(initial, plan, mode) else { return false };
         let is_same = record.cause.as_ref().map(discriminant) == self.best.cause.as_ref().map(discriminant);
         if is_same {
             self.best = record;
@@ -209,14 +233,14 @@ impl Shrinker<'_> {
         is_same
     }
 
-    fn run(&mut self, initial: StateId, actions: Vec<AnyAction>, mode: Mode) -> Option<Record> {
+    fn run(&mut self, initial: StateId, plan: Plan, mode: Mode) -> Option<Record> {
         if self.watch.interrupted() {
             return None;
         }
-        let job = Job { initial, plan: Plan::Actions(actions), seed: 0, mode };
+        let job = Job { initial, plan, seed: self.rng.u64(..), mode };
         let record = run_alone(self.context, job, self.step_timeout, self.watch)?;
         self.steps += record.visits.len() + 1;
-        self.hangs += usize::from(matches!(record.cause, Some(Cause::Hang(_))));
+        self.hangs += usize::from(record.has_hung);
         Some(record)
     }
 
@@ -229,6 +253,8 @@ const SHARING: &str = "If runs share a file, a port or a global variable, give e
 
 const REPETITIONS: usize = 10;
 const MAX_PAIR_DISTANCE: usize = 12;
+const VARIATIONS_FOR_STEP: usize = 30;
+const MAX_VARIATIONS: usize = 500;
 
 /// Limits on shrinking.
 const MAX_STEPS: usize = 200_000;

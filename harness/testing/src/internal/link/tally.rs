@@ -1,6 +1,6 @@
 //! Sums up the runs, and finds what they have not tested.
 
-use super::graph::{Graph, Kind};
+use super::graph::{Edge, Graph, Kind};
 use super::roles::Role;
 use super::run::{Context, Finished, Moves};
 use crate::driver::Coverage;
@@ -16,12 +16,20 @@ pub(super) struct Tally<'a> {
     pub(super) steps: u64,
     /// Whether a result was checked or a state rejected.
     pub(super) is_selective: bool,
-    /// Whether each edge of the shared graph was taken.
-    is_taken: Vec<bool>,
+    /// The use of each edge of the shared graph.
+    edges: Vec<EdgeUse>,
     /// The keys of the edges that were taken in other graphs.
     taken_keys: HashSet<u64, FixedState>,
     /// The kinds of the shared graph, in its order, and then all others.
     kinds: Vec<(Kind, Moves)>,
+}
+
+#[derive(Clone, Copy, Default)]
+struct EdgeUse {
+    is_taken: bool,
+    /// Whether the edge was among the doubts of a run, in each of these ways.
+    was_withheld: bool,
+    was_requested: bool,
 }
 
 impl<'a> Tally<'a> {
@@ -32,8 +40,8 @@ impl<'a> Tally<'a> {
         for (kind, _) in &mut kinds {
             kind.is_required &= !switched_off.contains(&&*kind.name);
         }
-        let is_taken = vec![false; graph.edges.len()];
-        Self { graph, runs: 0, steps: 0, is_selective: false, is_taken, taken_keys: HashSet::default(), kinds }
+        let edges = vec![EdgeUse::default(); graph.edges.len()];
+        Self { graph, runs: 0, steps: 0, is_selective: false, edges, taken_keys: HashSet::default(), kinds }
     }
 
     pub(super) fn add(&mut self, run: &Finished) {
@@ -43,7 +51,13 @@ impl<'a> Tally<'a> {
 
         if run.own_kinds.is_none() {
             for &edge in &run.taken {
-                self.is_taken[edge as usize] = true;
+                self.edges[edge as usize].is_taken = true;
+            }
+            for &edge in &run.doubts.withheld {
+                self.edges[edge as usize].was_withheld = true;
+            }
+            for &edge in &run.doubts.requested {
+                self.edges[edge as usize].was_requested = true;
             }
         } else if self.taken_keys.len() < MAX_KEYS {
             self.taken_keys.extend(&run.taken);
@@ -99,15 +113,20 @@ impl<'a> Tally<'a> {
         None
     }
 
-    /// Returns the coverage. `withheld` is the number of requests that only some states of a position allowed.
-    pub(super) fn coverage(&self, is_complete: bool, withheld: u64) -> Coverage {
+    /// Returns the edges of states that the code may have reached, which no run could request.
+    pub(super) fn withheld(&self) -> impl Iterator<Item = &Edge> {
+        let edges = self.graph.edges.iter().zip(&self.edges);
+        edges.filter(|(_, used)| used.was_withheld && !used.was_requested).map(|(edge, _)| edge)
+    }
+
+    pub(super) fn coverage(&self, is_complete: bool) -> Coverage {
         let graph = self.graph;
         let mut coverage = Coverage { is_complete, steps: self.steps, runs: self.runs, ..Coverage::default() };
         coverage.taken = self.taken_keys.len() as u64;
         let mut known = 0;
         for edge in graph.edges.iter().filter(|edge| graph.is_transition(edge)) {
             known += 1;
-            if self.is_taken[edge.id as usize] {
+            if self.edges[edge.id as usize].is_taken {
                 coverage.taken += 1;
             } else if graph.usage(edge.action).is_excluded() {
                 coverage.excluded += 1;
@@ -118,15 +137,16 @@ impl<'a> Tally<'a> {
         }
         for (kind, moves) in &self.kinds {
             coverage.refused += moves.refused;
+            coverage.ignored += moves.ignored;
             if kind.is_enabled {
                 coverage.actions.insert(kind.name.to_string(), moves.taken);
             }
         }
-        coverage.reservations = self.reservations(&coverage, known, withheld);
+        coverage.reservations = self.reservations(&coverage, known);
         coverage
     }
 
-    fn reservations(&self, coverage: &Coverage, known: u64, withheld: u64) -> Vec<String> {
+    fn reservations(&self, coverage: &Coverage, known: u64) -> Vec<String> {
         let graph = self.graph;
         let at_least = if graph.is_whole() { "" } else { "at least " };
         let transitions = |number: u64| format!("{at_least}{}", plural(number as usize, "transition", "transitions"));
@@ -146,26 +166,37 @@ impl<'a> Tally<'a> {
             let reason = if graph.roles.is_deterministic() {
                 "only excluded actions lead to"
             } else {
-                "the code did not choose, or did not reach"
+                "the code did not choose or reach"
             };
-            lines.push(format!("not taken: {} that {reason}", transitions(others)));
+            lines.push(format!("not taken: {} that {reason}, of {}", transitions(others), self.kinds_not_taken()));
         }
 
         let is_internal = |kind: &Kind| kind.is_enabled && !kind.is_required && !kind.has_excluded;
         if let Some(names) = self.names(|kind, moves| is_internal(kind) && moves.taken == 0) {
             lines.push(format!("never seen: the internal {names}; the code's sizes may be larger than the model's"));
         }
+        let withheld = self.withheld().count();
         if withheld > 0 {
-            lines.push(format!(
-                "not requested: {} that only some of the states that explained a run allow; compare more in `agree`",
-                plural(withheld as usize, "action", "actions")
-            ));
+            let actions = plural(withheld, "action", "actions");
+            lines.push(format!("not requested: {actions} of states that the comparisons do not tell apart"));
         }
         if graph.leaving > 0 {
             let steps = plural(graph.leaving as usize, "step that leaves", "steps that leave");
             lines.push(format!("not requested: {at_least}{steps} the boundary"));
         }
         lines
+    }
+
+    /// Returns the names of the kinds that have a transition that is neither taken nor excluded.
+    fn kinds_not_taken(&self) -> String {
+        let graph = self.graph;
+        let mut names: HashSet<&str, FixedState> = HashSet::default();
+        for (edge, used) in graph.edges.iter().zip(&self.edges) {
+            if graph.is_transition(edge) && !used.is_taken && !graph.usage(edge.action).is_excluded() {
+                names.insert(&graph.kinds[graph.kind(edge.action)].name);
+            }
+        }
+        self.names(|kind, _| names.contains(&*kind.name)).unwrap_or_default()
     }
 
     /// Returns the names of the selected kinds, if there are any.

@@ -6,7 +6,7 @@ use super::panics::BACKTRACE;
 use super::record::{Call, Cause, Manner, Mismatch, MoveId, Record};
 use super::run::Context;
 use proofmark_check::internal::debug_line;
-use proofmark_check::text::{count, duration};
+use proofmark_check::text::{abridge, count, duration};
 use proofmark_check::{Step, state_text};
 use proofmark_vocabulary::{Change, Describe, Model, Value};
 
@@ -26,7 +26,8 @@ pub struct TranscriptStep {
     pub request: Option<String>,
     /// The kind of the requested action.
     pub kind: Option<String>,
-    /// The names and the `Debug` texts of the code's values that were compared. A result has the name `result`.
+    /// The names and the `Debug` texts of the code's values that were compared. A result has the name `result`. A
+    /// comparison that has failed is the last.
     pub observed: Vec<(String, String)>,
     /// The model's steps. Their words have remarks, such as `(internal)`.
     pub moves: Vec<Step>,
@@ -87,13 +88,13 @@ impl Rule {
     /// Returns the name in saved files.
     pub fn name(self) -> &'static str {
         match self {
-            Self::Agreement => "the code agrees with the model",
-            Self::NoError => "the code returns no error",
-            Self::NoPanic => "the code does not panic",
-            Self::NoHang => "the code does not hang",
-            Self::Refusal => "the code refuses forbidden actions",
-            Self::Invariant => "the model keeps its invariants",
-            Self::Undecided => "the run can be judged",
+            Self::Agreement => "the code must agree with the model",
+            Self::NoError => "the code must return no error",
+            Self::NoPanic => "the code must not panic",
+            Self::NoHang => "the code must not hang",
+            Self::Refusal => "the code must refuse forbidden actions",
+            Self::Invariant => "the model must keep its invariants",
+            Self::Undecided => "the run must be decidable",
         }
     }
 }
@@ -129,7 +130,7 @@ impl Transcript {
                     _ => {}
                 }
                 if next.manner != Manner::Internal && !results.is_empty() {
-                    words = format!("{words}; the code returns {}", results.join(", "));
+                    words = format!("{words}; the code returns {}", abridge(&results.join(", "), SHORT));
                 }
                 let kind = Some(kind_name(model, &next.action));
                 moves.push(Step { action: Some(words), kind, state: model.value(&state) });
@@ -198,7 +199,7 @@ pub(super) fn describe(context: &Context, record: &Record, cause: &Cause) -> (Tr
             new(Rule::Refusal, headline, Some("`perform` must return an error for it."))
         }
         Cause::Violates(name) => {
-            let headline = format!("the model's own invariant is false after {request}");
+            let headline = format!("the model's own invariant `{name}` is false after {request}");
             Failure { evidence: (*name).to_owned(), ..new(Rule::Invariant, headline, None) }
         }
         Cause::TooManyStates => {
@@ -231,11 +232,19 @@ fn compare(context: &Context, record: &Record, mismatch: &Mismatch, mut failure:
         failure.evidence.clone_from(name);
     }
     if candidates[0].1.is_empty() {
-        let relation = format!("The relation is false for the code's value {}", on_one_line(&mismatch.code));
-        failure.message = Some(relation);
+        let state = match &nearest.steps[record.requests.len()].state {
+            Value::Text(text) => on_one_line(text),
+            value => value.to_string(),
+        };
+        let code = on_one_line(&mismatch.code);
+        failure.message = Some(format!("The relation is false.\n  code:  {code}\n  model: {state}"));
     }
-    failure.more_allowed = candidates.len().saturating_sub(MAX_ALLOWED);
-    for (tip, differences) in candidates.into_iter().take(MAX_ALLOWED) {
+    for (tip, differences) in candidates {
+        if failure.allowed.len() == MAX_ALLOWED || failure.allowed.iter().any(|shown| shown.differences == differences)
+        {
+            failure.more_allowed += 1;
+            continue;
+        }
         let last = Transcript::new(context, record, tip).steps.pop().expect("a run has its creation");
         let moves = record.moves_back_from(tip).take(last.moves.len());
         let mut actions: Vec<_> = moves.map(|taken| context.link.model.action_in_words(&taken.action)).collect();
@@ -248,9 +257,12 @@ fn compare(context: &Context, record: &Record, mismatch: &Mismatch, mut failure:
 /// Returns the fields in which two unequal values differ, from their texts. There is at least one.
 fn differences(name: &str, code: &str, model: &str) -> Vec<Change> {
     let mut changes = state_text::changes(code, model).unwrap_or_default();
-    if changes.is_empty() {
-        let whole = |text| Some(Value::Text(on_one_line(text)));
-        changes.push(Change { path: String::new(), before: whole(code), after: whole(model) });
+    let code = on_one_line(code);
+    let model = on_one_line(model);
+    let is_short_list = code.starts_with('[') && code.len().max(model.len()) <= SHORT;
+    if changes.is_empty() || is_short_list {
+        changes =
+            vec![Change { path: String::new(), before: Some(Value::Text(code)), after: Some(Value::Text(model)) }];
     }
     for change in &mut changes {
         let dot = if change.path.is_empty() || change.path.starts_with('[') { "" } else { "." };
@@ -267,6 +279,8 @@ fn name_of(comparison: Option<&String>) -> &str {
     comparison.map_or("result", String::as_str)
 }
 
+/// Length of a value that can be read at a glance.
+const SHORT: usize = 60;
 const MAX_ALLOWED: usize = 3;
 const BOUNDARY_ADVICE: &str =
     "Internal steps beyond the boundary might explain this. Change the boundary so that only requests leave it.";

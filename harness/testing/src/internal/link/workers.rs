@@ -50,6 +50,11 @@ pub(super) fn perform(
     results.map(|result| result.unwrap_or_else(|text| panic!("outside the code under test: {text}"))).collect()
 }
 
+/// Returns the time that a call gets if its hang would not decide the verdict.
+pub(super) fn short_timeout(step_timeout: Duration) -> Duration {
+    step_timeout / 20
+}
+
 struct Round {
     context: Arc<Context>,
     jobs: Vec<Job>,
@@ -104,7 +109,7 @@ fn supervise(round: &Arc<Round>, step_timeout: Duration, control: &mut dyn FnMut
             watched.call = call;
 
             let is_abandoned = answer == Control::Interrupt && watched.waited > GRACE;
-            !(is_abandoned || (watched.waited > step_timeout && round.report_hang(watched, step_timeout)))
+            !(is_abandoned || round.report_hang(watched, step_timeout))
         });
     }
 }
@@ -133,16 +138,19 @@ impl Round {
         }
     }
 
-    /// Ends the run of a worker as a hang. Returns false if the worker is no longer in that call of the code.
+    /// Ends the run of a worker if its call of the code has taken too long, and returns whether it has.
     fn report_hang(&self, watched: &Watched, timeout: Duration) -> bool {
         let Worker { monitor, job } = &self.workers[watched.worker];
         let Ok(current) = monitor.record.try_lock() else { return false };
-        if monitor.calls.load(Relaxed) != watched.call {
+        // A failed run only waits for its drop, and shrinking repeats that many times.
+        let limit = if current.ends_search() { short_timeout(timeout) } else { timeout };
+        if watched.waited <= limit || monitor.calls.load(Relaxed) != watched.call {
             return false;
         }
 
         let mut record = current.clone();
-        if !record.has_failed() {
+        record.has_hung = true;
+        if !record.ends_search() {
             record.cause = Some(Cause::Hang(timeout));
         }
         self.finish(
@@ -154,7 +162,7 @@ impl Round {
 
     /// Stores the result of a job. A hang and the end of its run may both arrive.
     fn finish(&self, index: usize, result: Result<Finished, String>) {
-        let has_failed = result.as_ref().map_or(true, |run| run.record.has_failed());
+        let has_failed = result.as_ref().map_or(true, |run| run.record.ends_search());
         let mut stored = self.results[index].lock().unwrap_or_else(PoisonError::into_inner);
         // Only a failure replaces a result, so that cancelling the later jobs always has a visible reason.
         if stored.is_none() || (has_failed && index < self.first_failure.load(Relaxed)) {

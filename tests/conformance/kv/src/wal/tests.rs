@@ -83,7 +83,7 @@ impl Node {
         Ok(recovered)
     }
 
-    fn write_snapshot(&mut self) -> std::result::Result<(), Error> {
+    fn write_snapshot(&mut self) -> Result<(), Error> {
         let (writer, number) = self.writer.take().expect("a snapshot has begun");
         writer.write(&[number])
     }
