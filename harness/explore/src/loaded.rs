@@ -13,7 +13,7 @@ use super::{RequestError, WalkGuard, known};
 use proofmark_check as check;
 use proofmark_check::state_space::{Edge, StateId, Walk};
 use proofmark_conform::sim::SimRng;
-use proofmark_registry::driver;
+use proofmark_registry::internal::driver;
 use proofmark_registry::itf;
 use proofmark_registry::labels;
 use proofmark_registry::store::{self, Saved};

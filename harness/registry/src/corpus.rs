@@ -3,7 +3,7 @@
 //! A counterexample that was found with a bug planted must be reproduced with that bug, or the link that found it has
 //! become blind; and the same events must do no harm without it. One that was found without a bug must do no harm.
 
-use crate::driver::{self, ReplaySummary};
+use crate::internal::driver::{self, ReplaySummary};
 use crate::replay::{Replay, departed, load};
 use crate::{InputError, Registry};
 use proofmark_conform::outcome::ConformVerdict;

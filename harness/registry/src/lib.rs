@@ -5,7 +5,7 @@
 
 pub mod corpus;
 #[doc(hidden)]
-pub mod driver;
+pub mod internal;
 pub mod itf;
 pub mod mutants;
 mod registry;

@@ -1,7 +1,7 @@
 //! The registry of the models and systems that a command line offers.
 
 use crate::InputError;
-use crate::driver::{self, DriverEntry};
+use crate::internal::driver::{self, DriverEntry};
 use crate::service::ServiceEntry;
 use proofmark_check::actors::{Actors, CheckableActor, CheckableHistory};
 use proofmark_conform::cluster::Cluster;
@@ -102,7 +102,9 @@ impl Registry {
         self.erased_driver(name, about, Arc::new(move || link::Link::of(driver())))
     }
 
-    /// Adds a driver without its types, so that the checker is compiled once for all drivers.
+    /// Adds a driver without its types, so that the checker is compiled once for all drivers. With `inline`, that
+    /// happens only in programs that have one.
+    #[inline]
     #[track_caller]
     fn erased_driver(mut self, name: &'static str, about: &'static str, build: driver::Build) -> Self {
         self.drivers.push(DriverEntry::new(name, Arc::clone(&build)));

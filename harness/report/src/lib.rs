@@ -17,7 +17,13 @@ mod view;
 pub use proofmark_check::text::count;
 pub use proofmark_registry::{WriteError, write_atomically};
 #[doc(hidden)]
-pub use reservations::{DriverDetails, Reservations};
+pub use reservations::Reservations;
+
+/// Parts for the other crates of proofmark. They are not public API.
+#[doc(hidden)]
+pub mod internal {
+    pub use crate::reservations::DriverDetails;
+}
 
 use proofmark_check::verdict::{JudgedProperty, Judgement, PropertyVerdict, Verdict};
 use proofmark_conform::links::Link;

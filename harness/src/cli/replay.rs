@@ -7,13 +7,14 @@ use anstyle::Style;
 use proofmark_check::verdict::violation_code;
 use proofmark_conform::links::Link;
 use proofmark_input::{self as input, Kind};
+use proofmark_registry::internal::driver;
 use proofmark_registry::labels::label;
 use proofmark_registry::replay::{
     self, Departure, Replay, ReplayedScript, ScriptOutcome, ScriptVerdict, Violation, departed, parse_named,
 };
 use proofmark_registry::store::Saved;
 use proofmark_registry::trace::{case_of, system_of};
-use proofmark_registry::{Case, InputError, driver};
+use proofmark_registry::{Case, InputError};
 use proofmark_report::format;
 use serde_json::json;
 use std::ffi::OsStr;

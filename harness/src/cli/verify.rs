@@ -14,9 +14,10 @@ use super::{CommandResult, Failure, conform, drivers, exit, human, interrupt, mu
 use proofmark_check::verdict::{Verdict, violation_code};
 use proofmark_conform::links::{Link, Plan};
 use proofmark_registry::corpus::{self, CORPUS, PinnedResult};
+use proofmark_registry::internal::driver;
 use proofmark_registry::labels::label;
 use proofmark_registry::replay::load;
-use proofmark_registry::{Case, InputError, ModelEntry, Registry, driver};
+use proofmark_registry::{Case, InputError, ModelEntry, Registry};
 use serde_json::json;
 use std::path::{Path, PathBuf};
 

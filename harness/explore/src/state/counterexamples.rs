@@ -4,10 +4,11 @@ use super::ExplorerState;
 use crate::RequestError;
 use crate::view::{CounterexampleView, KeptRow, KeptView, StartView};
 use proofmark_input::{self as input, Kind};
+use proofmark_registry::Case;
+use proofmark_registry::internal::driver;
 use proofmark_registry::labels::label;
 use proofmark_registry::replay::{self, Replay, ReplayedScript, ScriptVerdict};
 use proofmark_registry::store::{self, Saved};
-use proofmark_registry::{Case, driver};
 use std::collections::BTreeMap;
 use std::sync::PoisonError;
 

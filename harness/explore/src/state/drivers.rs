@@ -4,7 +4,7 @@ use super::ExplorerState;
 use crate::RequestError;
 use crate::view::{CounterexampleView, RunView};
 use proofmark_check::{Progress, Watch};
-use proofmark_registry::driver::{self, Replay, ReplaySummary};
+use proofmark_registry::internal::driver::{self, Replay, ReplaySummary};
 use proofmark_registry::store::Saved;
 use std::sync::atomic::{AtomicBool, Ordering};
 

@@ -1,4 +1,4 @@
-//! The drivers of a registry, for the other crates of proofmark. This is not public API.
+//! The drivers of a registry.
 
 mod alignment;
 

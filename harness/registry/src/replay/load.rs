@@ -1,7 +1,8 @@
 //! Reads a counterexample, as it is kept or in ITF. Whatever the file holds, it is read or refused at the line that is wrong.
 
+use crate::internal::driver;
+use crate::itf;
 use crate::{Case, InputError, ModelEntry, Registry};
-use crate::{driver, itf};
 use proofmark_check::counterexample_file::{SCHEMA, Saved};
 use proofmark_input::excerpt::{FileError, Wrong, describe, first_of, offset, place_of};
 use proofmark_input::{self as input, Kind};

@@ -2,7 +2,8 @@
 
 use super::Mark;
 use super::divergence::DivergenceView;
-use crate::{DriverDetails, Report, Reservations, format};
+use crate::reservations::DriverDetails;
+use crate::{Report, Reservations, format};
 use proofmark_conform::interleave::{CaseResult, limits};
 use proofmark_conform::links::Link;
 use proofmark_conform::outcome::{ConformVerdict, Conformance, FoundDivergence};

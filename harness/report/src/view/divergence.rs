@@ -1,7 +1,8 @@
 //! Divergences: what the model allows beside what the code does.
 
 use super::Entry;
-use crate::{DriverDetails, Report, format};
+use crate::reservations::DriverDetails;
+use crate::{Report, format};
 use proofmark_conform::history::Drawing;
 use proofmark_conform::links::Link;
 use proofmark_conform::outcome::{ConformVerdict, Conformance, FoundDivergence};

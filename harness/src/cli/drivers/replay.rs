@@ -5,7 +5,7 @@ use crate::cli::output::{STRONG, plain, plain_lines};
 use crate::cli::session::Session;
 use crate::cli::{CommandResult, Failure, behaviour, panics};
 use proofmark_conform::outcome::ConformVerdict;
-use proofmark_registry::driver::{self, Replay, ReplaySummary};
+use proofmark_registry::internal::driver::{self, Replay, ReplaySummary};
 use proofmark_registry::store::Saved;
 use proofmark_report::format;
 use serde_json::json;

@@ -65,7 +65,7 @@
                 </td>
                 <td>
                   {#if model === undefined}<span class="soft"
-                      >{one.model === null && !nearest ? "unknown" : "the same"}</span
+                      >{one.model === null && !nearest ? "unknown" : "agrees"}</span
                     >
                   {:else if model === null}<span class="soft">absent</span>
                   {:else}<Inline now={model} {most} />{/if}

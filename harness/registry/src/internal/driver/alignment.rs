@@ -36,10 +36,10 @@ pub fn align(transcript: &Transcript, failure: Option<&Failure>) -> AlignedRun {
 }
 
 fn verdict(failure: &Failure, index: usize) -> AlignmentVerdict {
-    let Failure { headline, evidence, .. } = failure;
+    let Failure { headline, .. } = failure;
     let reason = failure.message.as_ref().map_or_else(|| headline.clone(), |message| format!("{headline}: {message}"));
     match failure.rule {
-        Rule::Invariant => AlignmentVerdict::Wrong(format!("{reason}: {evidence}")),
+        Rule::Invariant => AlignmentVerdict::Wrong(reason),
         Rule::Undecided => AlignmentVerdict::Undecided(None, reason),
         _ => AlignmentVerdict::Diverges(index, reason),
     }
@@ -53,9 +53,8 @@ fn explained(step: &TranscriptStep) -> AlignedInstance {
 
 fn unexplained(step: &TranscriptStep, failure: &Failure) -> AlignedInstance {
     // The values before the failed comparison agree. A flaky run may have recorded none.
-    let position = |wanted: &str| step.observed.iter().rposition(|(name, _)| name == wanted);
-    let failed = position(&failure.evidence).or_else(|| position("result")).filter(|_| !failure.allowed.is_empty());
-    let (agreeing, rest) = step.observed.split_at(failed.unwrap_or(step.observed.len()));
+    let failed = usize::from(!failure.allowed.is_empty());
+    let (agreeing, rest) = step.observed.split_at(step.observed.len().saturating_sub(failed));
 
     let allowed = failure.allowed.iter().filter_map(|allowed| allowed_state(allowed, rest.first())).collect();
     AlignedInstance { instance: 0, code: fields(agreeing), actions: Vec::new(), model: None, allowed }

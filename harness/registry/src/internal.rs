@@ -1,0 +1,3 @@
+//! Parts for the other crates of proofmark. They are not public API.
+
+pub mod driver;
