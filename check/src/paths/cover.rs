@@ -43,25 +43,31 @@ struct Cover<'a> {
     successors: &'a [Vec<u32>],
     /// Number of covered edges of each node. A node's edges are covered in order.
     taken: Vec<u32>,
-    /// Whether no uncovered edge is reachable from each node. Once set, this stays true.
-    exhausted: Vec<bool>,
-    /// The edge by which a search last reached each node, with the number of that search.
-    parents: Vec<Arrival>,
-    search: u32,
+    /// A lower bound on the distance from each node to an open one. It is 0 for an open node, and falls by at most 1
+    /// along an edge. Nodes never open again, so a bound stays valid.
+    bounds: Vec<u32>,
+    /// The nodes that have an edge to each node.
+    predecessors: Vec<Vec<u32>>,
+    /// Number of nodes and edges of the graph.
+    size: usize,
+    /// Number of nodes and edges that were read to raise single bounds, since all bounds were exact.
+    work: usize,
 }
 
-#[derive(Clone, Copy, Default)]
-struct Arrival {
-    search: u32,
-    from: u32,
-    edge: u32,
-}
+/// The distance of a node from which no open one can be reached.
+const UNREACHABLE: u32 = u32::MAX;
 
 impl<'a> Cover<'a> {
     fn of(successors: &'a [Vec<u32>]) -> Self {
         let nodes = successors.len();
-        let (taken, exhausted, parents) = (vec![0; nodes], vec![false; nodes], vec![Arrival::default(); nodes]);
-        Self { successors, taken, exhausted, parents, search: 0 }
+        let mut predecessors = vec![Vec::new(); nodes];
+        for (from, targets) in (0..).zip(successors) {
+            for &to in targets {
+                predecessors[to as usize].push(from);
+            }
+        }
+        let size = nodes + successors.iter().map(Vec::len).sum::<usize>();
+        Self { successors, taken: vec![0; nodes], bounds: vec![0; nodes], predecessors, size, work: 0 }
     }
 
     /// Whether an edge of this node is left to take.
@@ -78,15 +84,7 @@ impl<'a> Cover<'a> {
                     return;
                 }
             }
-            let Some(found) = self.nearest(node, longest - path.edges.len() - 1) else { return };
-            let way = path.edges.len();
-            let mut back = found;
-            while back != node {
-                let arrival = self.parents[back as usize];
-                path.edges.push(arrival.edge);
-                back = arrival.from;
-            }
-            path.edges[way..].reverse();
+            let Some(found) = self.go_to_nearest(path, node, longest - path.edges.len() - 1) else { return };
             node = found;
         }
     }
@@ -98,36 +96,57 @@ impl<'a> Cover<'a> {
         self.successors[node as usize][edge as usize]
     }
 
-    /// Returns the nearest node with an uncovered edge, at most `farthest` edges away. `parents` then holds the path to
-    /// it.
-    fn nearest(&mut self, node: u32, farthest: usize) -> Option<u32> {
-        self.search += 1;
-        self.parents[node as usize].search = self.search;
-        let (mut queue, mut seen, mut cut) = (VecDeque::from([(node, 0)]), Vec::new(), false);
-        while let Some((from, distance)) = queue.pop_front() {
-            if self.open(from) {
-                return Some(from);
+    /// Appends the way to the nearest open node, if that is at most `farthest` edges away, and returns the node. Of
+    /// several shortest ways, it takes the one with the earliest edges.
+    ///
+    /// A breadth-first search for each call would take quadratic time once few nodes are open. So this follows falling
+    /// bounds, and raises a bound that leads nowhere, as algorithms for maximum flow do with their distance labels.
+    fn go_to_nearest(&mut self, path: &mut Path, start: u32, farthest: usize) -> Option<u32> {
+        let mut way = Vec::new();
+        let mut node = start;
+        while !self.open(node) {
+            let distance = self.bounds[start as usize];
+            if distance == UNREACHABLE || distance as usize > farthest {
+                return None;
             }
-            if distance == farthest {
-                cut = true;
-                continue;
+
+            let targets = &self.successors[node as usize];
+            let bounds = targets.iter().map(|&to| self.bounds[to as usize]);
+            if let Some(edge) = bounds.clone().position(|bound| bound < self.bounds[node as usize]) {
+                way.push((node, edge as u32));
+                node = targets[edge];
+            } else if self.work < self.size {
+                self.work += 1 + targets.len();
+                self.bounds[node as usize] = bounds.min().unwrap_or(UNREACHABLE).saturating_add(1);
+                node = way.pop().map_or(start, |(previous, _)| previous);
+            } else {
+                // Single bounds rise slowly in a cycle, and by now they have cost as much as computing all.
+                self.make_bounds_exact();
+                way.clear();
+                node = start;
             }
-            seen.push(from);
-            for (edge, &to) in (0..).zip(&self.successors[from as usize]) {
-                let arrival = &mut self.parents[to as usize];
-                if arrival.search != self.search && !self.exhausted[to as usize] {
-                    *arrival = Arrival { search: self.search, from, edge };
-                    queue.push_back((to, distance + 1));
+        }
+        path.edges.extend(way.iter().map(|&(_, edge)| edge));
+        Some(node)
+    }
+
+    /// Computes all distances by a breadth-first search backwards from the open nodes.
+    fn make_bounds_exact(&mut self) {
+        self.work = 0;
+        self.bounds.fill(UNREACHABLE);
+        let mut queue: VecDeque<_> = (0..self.successors.len() as u32).filter(|&node| self.open(node)).collect();
+        for &node in &queue {
+            self.bounds[node as usize] = 0;
+        }
+
+        while let Some(to) = queue.pop_front() {
+            for &from in &self.predecessors[to as usize] {
+                if self.bounds[from as usize] == UNREACHABLE {
+                    self.bounds[from as usize] = self.bounds[to as usize] + 1;
+                    queue.push_back(from);
                 }
             }
         }
-        // Whatever can be reached from here was seen, and so whatever can be reached from there.
-        if !cut {
-            for node in seen {
-                self.exhausted[node as usize] = true;
-            }
-        }
-        None
     }
 }
 
@@ -244,6 +263,30 @@ mod tests {
         Ok(())
     }
 
+    /// Checks that each detour over covered edges is the way that a breadth-first search finds to an uncovered one, and
+    /// that a path ends only if that way is too long.
+    fn is_greedy(successors: &[Vec<u32>], longest: usize, paths: &[Path]) -> Result<(), TestCaseError> {
+        let mut taken = vec![0; successors.len()];
+        for path in paths {
+            let mut node = path.start;
+            for (length, &edge) in (1..).zip(&path.edges) {
+                let is_new = taken[node as usize] == edge as usize;
+                taken[node as usize] += usize::from(is_new);
+                node = successors[node as usize][edge as usize];
+
+                let reached = Reached::from(successors, &[node]);
+                let is_open = |node: &&u32| taken[**node as usize] < successors[**node as usize].len();
+                if is_new && let Some(&nearest) = reached.nodes.iter().find(is_open) {
+                    let way = reached.path_to(nearest).edges;
+                    let rest = &path.edges[length..];
+                    prop_assert_eq!(rest.is_empty(), length + way.len() >= longest);
+                    prop_assert!(rest.is_empty() || rest.starts_with(&way));
+                }
+            }
+        }
+        Ok(())
+    }
+
     fn graphs() -> impl Strategy<Value = (Vec<Vec<u32>>, Vec<u32>)> {
         (1..12_u32).prop_flat_map(|nodes| {
             let successors = prop::collection::vec(prop::collection::vec(0..nodes, 0..4), nodes as usize);
@@ -256,6 +299,7 @@ mod tests {
         fn every_edge_that_is_reached_is_covered((successors, initial) in graphs(), longest in 0..20_usize) {
             let paths = cover(&successors, &initial, longest);
             covers(&successors, &initial, longest, &paths)?;
+            is_greedy(&successors, longest, &paths)?;
         }
     }
 }
