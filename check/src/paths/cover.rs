@@ -24,18 +24,25 @@ pub struct Path {
 /// # Panics
 /// If an initial node or a successor is not a node of the graph.
 pub fn cover(successors: &[Vec<u32>], initial: &[u32], longest: usize) -> Vec<Path> {
+    cover_lazily(successors, initial, longest).collect()
+}
+
+/// Computes the paths of [`cover`] one at a time. Their total length can be quadratic in the size of the graph.
+///
+/// # Panics
+/// As [`cover`] does.
+pub fn cover_lazily(successors: &[Vec<u32>], initial: &[u32], longest: usize) -> impl Iterator<Item = Path> {
     let mut cover = Cover::of(successors);
-    let mut paths = Vec::new();
     let reached = Reached::from(successors, initial);
-    // An edge that is taken stays taken, so a node that has no other left need not be looked at again.
-    for &node in &reached.nodes {
-        while cover.open(node) {
-            let mut path = reached.path_to(node);
-            cover.extend(&mut path, node, longest);
-            paths.push(path);
-        }
-    }
-    paths
+    let mut next = 0;
+    std::iter::from_fn(move || {
+        // An edge that is taken stays taken, so a node that has no other left need not be looked at again.
+        next += reached.nodes[next..].iter().position(|&node| cover.open(node))?;
+        let node = reached.nodes[next];
+        let mut path = reached.path_to(node);
+        cover.extend(&mut path, node, longest);
+        Some(path)
+    })
 }
 
 /// Progress of the computation.

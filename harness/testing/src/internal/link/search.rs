@@ -3,7 +3,7 @@
 //! The runs come in rounds. Each round is planned from the seed and the results of earlier rounds alone, so the number
 //! of threads changes nothing.
 
-use super::graph::{ActionId, Edge, StateId};
+use super::graph::{ActionId, StateId};
 use super::map::Map;
 use super::plan::{Plan, tour_length};
 use super::record::Record;
@@ -13,7 +13,7 @@ use super::workers::{self, Control};
 use super::{Options, Verdict, shrink};
 use crate::driver::Coverage;
 use fastrand::Rng;
-use proofmark_check::internal::{Path, cover, debug_line};
+use proofmark_check::internal::{Path, cover_lazily, debug_line};
 use proofmark_check::text::{abridge, count, duration, plural};
 use proofmark_check::{Progress, Watch, memory};
 use std::sync::Arc;
@@ -100,8 +100,7 @@ impl Search<'_> {
         let requests = graph.edges.iter().filter(|edge| edge.is_request).count() as u64;
         let tour_budget = self.options.sample.map_or(u64::MAX, |steps| steps / 2);
         let has_tour = graph.allows_tour() && requests <= tour_budget;
-        let fits_memory = requests * u64::from(graph.depth) <= MAX_PLANNED_STEPS;
-        self.learns = !(has_tour && graph.roles.is_deterministic() && fits_memory);
+        self.learns = !(has_tour && graph.roles.is_deterministic());
 
         // This also tests the initial states that have no action.
         if has_tour {
@@ -136,32 +135,45 @@ impl Search<'_> {
         let shuffled = |state| {
             let mut edges: Vec<_> = graph.edges_of(state).iter().filter(|edge| edge.is_request).collect();
             self.rng.shuffle(&mut edges);
-            edges
+            edges.iter().map(|edge| (edge.action, edge.to)).unzip()
         };
-        let edges: Vec<Vec<&Edge>> = (0..graph.states().len() as StateId).map(shuffled).collect();
-        let successors: Vec<Vec<_>> = edges.iter().map(|edges| edges.iter().map(|edge| edge.to).collect()).collect();
+        let (actions, successors): (Vec<Vec<_>>, Vec<Vec<_>>) =
+            (0..graph.states().len() as StateId).map(shuffled).unzip();
         let initial: Vec<_> = (0..graph.initial).collect();
-        let paths = cover(&successors, &initial, tour_length(graph.depth as usize));
-
-        self.planned_steps = paths.iter().map(|path| path.edges.len() as u64).sum();
-        if self.planned_steps > budget {
-            self.learns = true;
-            return Ok(Some(Cut::LargeModel));
-        }
+        let mut paths = cover_lazily(&successors, &initial, tour_length(graph.depth as usize));
 
         let plan = |path: &Path| {
-            let mut state = path.start;
-            let actions = path.edges.iter().map(|&index| {
-                let edge = edges[state as usize][index as usize];
-                state = edge.to;
-                edge.action
+            let mut state = path.start as usize;
+            let requests = path.edges.iter().map(|&index| {
+                let action = actions[state][index as usize];
+                state = successors[state][index as usize] as usize;
+                action
             });
-            (path.start, Plan::Path(actions.collect()))
+            (path.start, Plan::Path(requests.collect()))
         };
-        for round in paths.chunks(MAX_ROUND as usize) {
-            self.round(round.iter().map(plan).collect(), Mode::Search)?;
+
+        // Most tours are a single batch, so one that exceeds the budget does not start.
+        loop {
+            let mut batch = Vec::new();
+            let end = self.planned_steps + BATCH_STEPS;
+            while self.planned_steps < end
+                && let Some(path) = paths.next()
+            {
+                self.planned_steps += path.edges.len() as u64;
+                if self.planned_steps > budget {
+                    self.learns = true;
+                    return Ok(Some(Cut::LargeModel));
+                }
+                batch.push(path);
+            }
+            if batch.is_empty() {
+                return Ok(None);
+            }
+
+            for round in batch.chunks(MAX_ROUND as usize) {
+                self.round(round.iter().map(plan).collect(), Mode::Search)?;
+            }
         }
-        Ok(None)
     }
 
     /// Tries every request at every position that the code reaches.
@@ -392,5 +404,5 @@ const LEARNING_ROUND: u64 = 128;
 
 /// Number of runs in a row that achieve nothing, after which a phase gives up.
 const MAX_RUNS_WITHOUT_GAIN: usize = 1_000;
-/// Number of steps that a planned tour may have in the worst case. It is held in memory.
-const MAX_PLANNED_STEPS: u64 = 1 << 27;
+/// Number of steps of a tour that are planned at a time. They are held in memory.
+const BATCH_STEPS: u64 = 1 << 22;
