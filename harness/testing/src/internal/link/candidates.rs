@@ -64,11 +64,7 @@ impl Candidates {
         if let [only] = self.all[..]
             && !graph.roles.has(Role::InternalOnDemand)
         {
-            for edge in graph.edges_of(only.state) {
-                if edge.is_request {
-                    requests.push(edge.action);
-                }
-            }
+            requests.extend_from_slice(graph.requests_of(only.state));
             return;
         }
 
@@ -104,16 +100,14 @@ impl Candidates {
 
         let has_choices = !graph.roles.choices.is_empty();
         for candidate in std::mem::take(&mut self.all) {
-            let mut has_edge = false;
-            for edge in graph.edges_of(candidate.state) {
-                has_edge |= edge.action == request;
-                if (has_choices || edge.action == request)
-                    && let Some(manner) = manner(graph, request, edge)
-                {
+            let requested = graph.edge_of(candidate.state, request).copied();
+            let answers = if has_choices { graph.edges_of(candidate.state) } else { requested.as_slice() };
+            for edge in answers {
+                if let Some(manner) = manner(graph, request, edge) {
                     self.all.push(candidate.then(graph, edge.action, Some(edge), manner, record));
                 }
             }
-            if !has_edge && may_be_done(graph, request, candidate.state) {
+            if requested.is_none() && may_be_done(graph, request, candidate.state) {
                 self.all.push(candidate.then(graph, request, None, Manner::Ignored, record));
             }
         }

@@ -29,6 +29,8 @@ pub(super) struct Graph {
     facts: Vec<ActionFacts>,
     pub(super) kinds: Vec<Kind>,
     pub(super) edges: Vec<Edge>,
+    /// The actions of the edges that are requests. Each step reads all those of a state, so they are stored compactly.
+    requests: Vec<ActionId>,
     /// Number of edges that leave the boundary.
     pub(super) leaving: u64,
     /// Number of initial states within the boundary. They have the first IDs.
@@ -41,6 +43,8 @@ pub(super) struct Graph {
 struct Node {
     /// The edges that start here, once they are computed. A state outside the boundary has none.
     edges: Option<Range<EdgeId>>,
+    /// The state's part of [`Graph::requests`].
+    requests: Range<u32>,
     is_inside: bool,
     /// The last edge of a shortest path to here.
     parent: Option<EdgeId>,
@@ -112,6 +116,7 @@ impl Graph {
             facts: Vec::new(),
             kinds: Vec::new(),
             edges: Vec::new(),
+            requests: Vec::new(),
             leaving: 0,
             initial: 0,
             depth: 0,
@@ -209,6 +214,19 @@ impl Graph {
         }
     }
 
+    /// Returns the actions that can be requested in a state, in the order of its edges.
+    pub(super) fn requests_of(&self, state: StateId) -> &[ActionId] {
+        let range = &self.nodes[state as usize].requests;
+        &self.requests[range.start as usize..range.end as usize]
+    }
+
+    /// Returns the edge of an action in a state.
+    pub(super) fn edge_of(&self, state: StateId, action: ActionId) -> Option<&Edge> {
+        // The edges of earlier requests come earlier, so at least that many edges need not be read.
+        let earlier = self.requests_of(state).iter().position(|&request| request == action).unwrap_or(0);
+        self.edges_of(state)[earlier..].iter().find(|edge| edge.action == action)
+    }
+
     pub(super) fn is_transition(&self, edge: &Edge) -> bool {
         edge.status == Status::Enabled && self.is_inside(edge.to)
     }
@@ -244,6 +262,7 @@ impl Graph {
             return edges.clone();
         }
         let first = self.edges.len() as EdgeId;
+        let first_request = self.requests.len() as u32;
         let state = self.state(from).clone();
 
         let mut listed = Vec::new();
@@ -276,6 +295,7 @@ impl Graph {
 
         let edges = first..self.edges.len() as EdgeId;
         self.nodes[from as usize].edges = Some(edges.clone());
+        self.nodes[from as usize].requests = first_request..self.requests.len() as u32;
         edges
     }
 
@@ -287,6 +307,9 @@ impl Graph {
         let is_inside = self.is_inside(to);
         self.leaving += u64::from(!is_inside);
         let is_request = is_inside && self.usage(action).is_requested;
+        if is_request {
+            self.requests.push(action);
+        }
         self.edges.push(Edge { id: self.edges.len() as EdgeId, from, action, to, status, is_request });
     }
 
@@ -294,7 +317,8 @@ impl Graph {
         let id = self.states.insert(state);
         if id as usize == self.nodes.len() {
             let is_inside = self.model.within_boundary(self.state(id));
-            self.nodes.push(Node { edges: if is_inside { None } else { Some(0..0) }, is_inside, parent: None });
+            let edges = if is_inside { None } else { Some(0..0) };
+            self.nodes.push(Node { edges, requests: 0..0, is_inside, parent: None });
         }
         id
     }
