@@ -36,7 +36,7 @@ pub fn helper(name: &str) -> Result<Command> {
     Ok(Command::new(path))
 }
 
-/// Runs a program on an input, and parses the line of JSON that it prints.
+/// Runs a program on an input, and parses the last line that it prints as JSON.
 ///
 /// # Errors
 /// If the program fails or prints something else.
@@ -49,5 +49,6 @@ pub fn run<T: DeserializeOwned>(command: &mut Command, input: &[u8]) -> Result<T
     }
     let output = child.wait_with_output()?;
     ensure!(output.status.success(), "{command:?} failed: {}", output.status);
-    serde_json::from_slice(&output.stdout).with_context(|| format!("{command:?} did not print its result"))
+    let last_line = output.stdout.trim_ascii_end().rsplit(|&byte| byte == b'\n').next().unwrap_or_default();
+    serde_json::from_slice(last_line).with_context(|| format!("{command:?} did not print its result"))
 }

@@ -23,6 +23,11 @@ pub const SUITES: &[Suite] = &[
         .taking(&["--participants"])
         .needing(&[Need::Linux])
         .building("proofmark", "--program"),
+    Suite::new("driver", "model-driven tests, against proptest-state-machine", "proofmark-driver-benches")
+        .with_profile("store")
+        .with_parts()
+        .taking(&["--runs"])
+        .needing(&[Need::Unix]),
     Suite::new("history", "linearizability, against other checkers", "proofmark-history-benches")
         .with_subcommand("history")
         .with_parts()

@@ -28,6 +28,7 @@ const ALLOWED: &[Allowed] = &[
     Allowed { suite: "plain", ours: CHECKER, others: "stateright" },
     Allowed { suite: "actors", ours: CHECKER, others: "stateright" },
     Allowed { suite: "large", ours: "input vocabulary", others: "stateright" },
+    Allowed { suite: "driver", ours: "check shrink testing vocabulary", others: "proptest-state-machine stateright" },
     Allowed { suite: "history", ours: "check history shrink vocabulary", others: "stateright todc-utils" },
     Allowed { suite: "linearizability", ours: "history shrink", others: "porcupine-rs" },
     Allowed { suite: "transactions", ours: "history shrink", others: "adya" },

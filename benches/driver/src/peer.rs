@@ -1,0 +1,86 @@
+//! The same test with proptest-state-machine, which takes random walks on one thread.
+
+use crate::cost::Cost;
+use crate::counters::{Action, Counters, Shape, Values};
+use proptest::sample::select;
+use proptest::strategy::{BoxedStrategy, Just, Strategy};
+use proptest::test_runner::{Config, TestRunner};
+use proptest_state_machine::{ReferenceStateMachine, StateMachineTest};
+use std::hint::black_box;
+use std::sync::OnceLock;
+
+/// The model of this process. The peer's traits have no `self`.
+static MODEL: OnceLock<Counters> = OnceLock::new();
+
+thread_local! {
+    /// All actions. The strategy is built once, so that no step pays for that.
+    static ACTIONS: BoxedStrategy<Action> = {
+        let mut actions = Vec::new();
+        MODEL.wait().list(&mut actions);
+        select(actions).boxed()
+    };
+}
+
+/// Measures the walks, including their generation.
+pub fn run(model: Counters) -> Cost {
+    assert!(MODEL.set(model).is_ok(), "the peer runs one case in a process");
+    // The peer cannot end a walk at a state without actions, and rejects ever more draws as it comes near one.
+    let length = if model.shape == Shape::Acyclic { model.limits.iter().sum::<u32>() * 3 / 4 } else { WALK_STEPS };
+    let cases = STEPS / length;
+    let config = Config { cases, max_local_rejects: u32::MAX, failure_persistence: None, ..Config::default() };
+
+    Cost::of(|| {
+        let walks = Test::sequential_strategy(length as usize);
+        let result = TestRunner::new(config.clone()).run(&walks, |(initial, actions, seen)| {
+            Test::test_sequential(config.clone(), initial, actions, seen);
+            Ok(())
+        });
+        result.expect("the code follows the model");
+        u64::from(cases * length)
+    })
+}
+
+struct Test;
+
+impl ReferenceStateMachine for Test {
+    type State = Values;
+    type Transition = Action;
+
+    fn init_state() -> BoxedStrategy<Values> {
+        Just(Values::default()).boxed()
+    }
+
+    fn transitions(_: &Values) -> BoxedStrategy<Action> {
+        ACTIONS.with(BoxedStrategy::clone)
+    }
+
+    fn preconditions(state: &Values, action: &Action) -> bool {
+        MODEL.wait().is_enabled(state, *action)
+    }
+
+    fn apply(state: Values, action: &Action) -> Values {
+        action.apply(state)
+    }
+}
+
+impl StateMachineTest for Test {
+    type SystemUnderTest = Values;
+    type Reference = Self;
+
+    fn init_test(initial: &Values) -> Values {
+        *initial
+    }
+
+    fn apply(values: Values, _: &Values, action: Action) -> Values {
+        black_box(action.apply(values))
+    }
+
+    fn check_invariants(values: &Values, state: &Values) {
+        assert!(MODEL.wait().is_within_limits(state));
+        assert_eq!(values, state);
+    }
+}
+
+/// Number of steps of all walks, and of each. The cost of a step does not depend on the number of walks.
+const STEPS: u32 = 500_000;
+const WALK_STEPS: u32 = 100;
