@@ -206,6 +206,11 @@ const RULE: &[Row] = &[
         stateright: true,
     },
     Row {
+        name: "proofmark-driver-benches",
+        ours: &["proofmark-check", "proofmark-measurement", "proofmark-testing"],
+        stateright: false,
+    },
+    Row {
         name: "proofmark-plain-benches",
         ours: &["proofmark-check", "proofmark-measurement", "proofmark-vocabulary"],
         stateright: true,
@@ -272,6 +277,7 @@ const ALONE: &[(&str, &str)] = &[
     ("proofmark-large-benches", "benches"),
     ("proofmark-ring-benches", "benches"),
     ("proofmark-actor-benches", "benches"),
+    ("proofmark-driver-benches", "benches"),
     ("proofmark-plain-benches", "benches"),
     ("proofmark-bench-runner", "benches"),
     ("proofmark-measurement", "benches"),
