@@ -37,10 +37,21 @@ const RULE: &[Row] = &[
     Row { name: "proofmark-shrink", ours: &[], stateright: false },
     Row { name: "proofmark-check", ours: &["proofmark-vocabulary", "proofmark-shrink"], stateright: true },
     // The tests of users depend on it alone.
-    Row { name: "proofmark-testing", ours: &["proofmark-vocabulary", "proofmark-check"], stateright: true },
+    Row {
+        name: "proofmark-testing",
+        ours: &["proofmark-vocabulary", "proofmark-check", "proofmark-threads"],
+        stateright: true,
+    },
+    Row {
+        name: "proofmark-threads",
+        ours: &["proofmark-check", "proofmark-child", "proofmark-linearizability"],
+        stateright: false,
+    },
+    Row { name: "proofmark-child", ours: &[], stateright: false },
+    Row { name: "proofmark-linearizability", ours: &["proofmark-shrink"], stateright: false },
     Row { name: "proofmark-network", ours: &["proofmark-check"], stateright: false },
     // Programs of users depend on it alone.
-    Row { name: "proofmark-history", ours: &["proofmark-shrink"], stateright: false },
+    Row { name: "proofmark-history", ours: &["proofmark-linearizability", "proofmark-shrink"], stateright: false },
     Row { name: "proofmark-scenario", ours: &["proofmark-history", "proofmark-shrink"], stateright: false },
     Row { name: "proofmark-ptrace", ours: &[], stateright: false },
     Row {
@@ -50,7 +61,14 @@ const RULE: &[Row] = &[
     },
     Row {
         name: "proofmark-conform",
-        ours: &["proofmark-core", "proofmark-vocabulary", "proofmark-input", "proofmark-check", "proofmark-history"],
+        ours: &[
+            "proofmark-core",
+            "proofmark-vocabulary",
+            "proofmark-input",
+            "proofmark-check",
+            "proofmark-child",
+            "proofmark-history",
+        ],
         stateright: false,
     },
     Row {
@@ -141,6 +159,7 @@ const RULE: &[Row] = &[
             "proofmark-stress",
             "proofmark-vocabulary",
             "proofmark-testing",
+            "proofmark-threads",
             "proofmark-conform",
             "proofmark-registry",
             "proofmark-scenario",

@@ -9,12 +9,11 @@
 
 mod child;
 mod limits;
-mod panics;
 mod runner;
 
 pub use child::run as run_here;
 pub use limits::limits;
-pub use panics::{
+pub use proofmark_child::panics::{
     ASSERTIONS, EVIDENCE, HISTORIES, LEAKS, NO_ABORT, NO_DEADLOCK, PanicKind, RACES, evidence_of, undecided,
     unexplained,
 };

@@ -4,6 +4,7 @@
 
 #![forbid(unsafe_code)]
 
+mod drawing;
 // Shared with `proofmark-scenario`, and no part of the public API.
 #[doc(hidden)]
 pub mod durability;
@@ -11,7 +12,6 @@ mod evidence;
 mod formats;
 pub mod invariants;
 mod limits;
-mod linearizability;
 pub mod objects;
 pub mod page;
 mod recorded;
@@ -23,11 +23,12 @@ pub mod timeline;
 pub mod transactions;
 mod value;
 
+pub use drawing::Drawing;
 pub use formats::Order;
 pub use limits::Limits;
-pub use linearizability::{
-    Client, Drawing, Event, History, Linearizability, Obstacle, OperationId, Part, Recording, Sequential, Stuck,
-    Violation, linearize, minimise,
+pub use proofmark_linearizability::{
+    Client, Event, History, Linearizability, Obstacle, OperationId, Part, Recording, Sequential, Stuck, Violation,
+    linearize, minimise,
 };
 pub use recorded::{Fault, HistoryBuilder, Operation, Outcome, Place, RecordedHistory};
 pub use result::{Anomaly, CheckResult, Edge, HistoryError, Sentence, Validity};

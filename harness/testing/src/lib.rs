@@ -41,6 +41,9 @@
 //!
 //! # Features
 //!
+//! `loom`, `shuttle` and `threads` add the module `threads`, which checks a concurrent object under loom, under shuttle
+//! or on real threads. Its guide is `docs/how-to/threads.md`.
+//!
 //! `mimalloc` makes that allocator the global one, and needs a C compiler. It speeds up models whose states have maps
 //! or vectors. It is not a default, since a program can have only one global allocator.
 
@@ -55,6 +58,8 @@ mod summary;
 
 pub use config::Config;
 pub use proofmark_check::actors::Actors;
+#[cfg(feature = "threads")]
+pub use proofmark_threads as threads;
 pub use proofmark_vocabulary::{self as vocabulary, Adapted};
 pub use stateright;
 pub use summary::Summary;

@@ -1,10 +1,11 @@
 //! The child process: runs one case, and reports the result as one line on standard output.
 
 use super::{ASSERTIONS, Counter, HistorySelector, Interleavings, NewHistory, PanicKind, evidence_of};
+use proofmark_child::process::{message_of, park_forever, wait_for_stop};
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeSet;
 use std::fmt::Write as _;
-use std::io::{self, Read, Write as _};
+use std::io::{self, Write as _};
 use std::panic::{self, PanicHookInfo};
 use std::path::Path;
 use std::process;
@@ -82,8 +83,7 @@ pub fn run(
     });
     let of_parent = ends.clone();
     thread::spawn(move || {
-        let mut read = [0; 64];
-        while io::stdin().read(&mut read).is_ok_and(|bytes| bytes > 0) {}
+        wait_for_stop();
         let _ = of_parent.send(Notification::End(End::Limit("stopped".to_owned())));
     });
     let of_panics = ends.clone();
@@ -120,19 +120,9 @@ fn await_result(
     (End::Limit("the case ended without a result".to_owned()), count.histories(), first)
 }
 
-/// Waits for the end of the process.
-fn park_forever() -> ! {
-    loop {
-        thread::park();
-    }
-}
-
 fn end_of(panic: &PanicHookInfo<'_>) -> End {
-    let message = panic.payload_as_str().unwrap_or("panic without a message").trim();
-    // Shuttle says behind it how to replay the schedule with shuttle itself.
-    let message = message.split("\nfailing schedule:").next().unwrap_or(message);
-    let mut why: String = message.chars().take(MAX_PANIC_CHARS).collect();
-    match evidence_of(message) {
+    let mut why = message_of(panic);
+    match evidence_of(&why) {
         PanicKind::Limit => End::Limit(why),
         PanicKind::Wrong(evidence) => {
             // A place within the sources that are built here; others are no business of a reader's.
@@ -145,7 +135,3 @@ fn end_of(panic: &PanicHookInfo<'_>) -> End {
         }
     }
 }
-
-/// Maximum number of characters of a panic message in a report. The report must fit into the output that the parent
-/// keeps.
-const MAX_PANIC_CHARS: usize = 4_000;

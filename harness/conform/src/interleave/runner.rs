@@ -7,15 +7,13 @@ use crate::outcome::ConformVerdict;
 use proofmark_check::memory;
 use proofmark_check::text::plural;
 use proofmark_check::{Progress, Watch};
+use proofmark_child::process::{Output, Termination, describe_exit, is_killed};
 use serde::Serialize;
 use std::collections::BTreeSet;
-use std::io::{self, Read};
 use std::path::PathBuf;
-use std::process::{Child, Command, ExitStatus, Stdio};
+use std::process::{Command, ExitStatus};
 use std::sync::atomic::{AtomicU64, AtomicUsize, Ordering};
-use std::sync::mpsc::{self, Receiver};
-use std::thread;
-use std::time::{Duration, Instant};
+use std::time::Instant;
 
 /// Runs cases, each in a child process.
 #[derive(Clone, Debug)]
@@ -97,16 +95,6 @@ struct Run {
     ended: Termination,
     /// The end of its standard error.
     err: String,
-}
-
-/// The way in which a child process ended.
-enum Termination {
-    /// The process exited by itself.
-    Exited(ExitStatus),
-    /// The process was stopped at its time limit.
-    Limit,
-    /// The user interrupted the process.
-    Interrupted,
 }
 
 impl Runner {
@@ -274,14 +262,8 @@ impl Runner {
         interrupted: &dyn Fn() -> bool,
         progress: &dyn Fn(),
     ) -> Result<Run, String> {
-        let mut child = self.command(system, case, mutant, wanted).spawn().map_err(|cause| {
-            format!("cannot start {} as the child process of a test case: {cause}", self.program.display())
-        })?;
-        let (out, err) = (read_tail(child.stdout.take()), read_tail(child.stderr.take()));
-        let ended = wait(&mut child, case.limit, interrupted, progress)
-            .map_err(|cause| format!("cannot wait for the process of the case {} of {system}: {cause}", case.name))?;
-        let last = |stream: Receiver<String>| stream.recv_timeout(OUTPUT_TIMEOUT).unwrap_or_default();
-        let (out, err) = (last(out), last(err));
+        let command = self.command(system, case, mutant, wanted);
+        let Output { ended, out, err } = proofmark_child::process::run(command, case.limit, interrupted, progress)?;
         Ok(Run { report: find_report(&out, case.name), ended, err })
     }
 
@@ -289,15 +271,6 @@ impl Runner {
         let mut command = Command::new(&self.program);
         command.args([RUN_CASE, system, case.name]).args(mutant);
         command.args(wanted.map(HistorySelector::argument));
-        // What is set for somebody's own tests would silently cut what is explored here.
-        let theirs = std::env::vars_os().map(|(name, _)| name);
-        for name in
-            theirs.filter(|name| name.to_str().is_some_and(|n| n.starts_with("LOOM_") || n.starts_with("SHUTTLE_")))
-        {
-            command.env_remove(name);
-        }
-        // Standard input stays open as long as this process lives, and its end is the end of the child.
-        command.stdin(Stdio::piped()).stdout(Stdio::piped()).stderr(Stdio::piped());
         command
     }
 }
@@ -369,81 +342,11 @@ fn verdict_of_timeout(case: &Case) -> Verdict {
 
 /// Returns the verdict on a child that ended without a report.
 fn verdict_of_exit(status: ExitStatus, err: &str) -> Verdict {
-    let last = err.lines().rev().map(str::trim).find(|line| !line.is_empty());
-    let last = last.map_or_else(String::new, |line| format!("; last output: {line}"));
-    // `ExitStatus` names a signal, or else the code.
-    let why = format!("the process ended without a result: {status}{last}");
+    let why = describe_exit(status, err);
     if is_killed(status) {
         return (ConformVerdict::Incomplete, None, Some(why));
     }
     (ConformVerdict::Diverged, Some(NO_ABORT.to_owned()), Some(why))
-}
-
-/// Returns whether a process was killed from outside, by the user or for lack of memory.
-#[cfg(unix)]
-fn is_killed(status: ExitStatus) -> bool {
-    use rustix::process::Signal;
-    use std::os::unix::process::ExitStatusExt;
-    let external = [Signal::KILL, Signal::TERM, Signal::INT, Signal::HUP].map(Signal::as_raw);
-    status.signal().is_some_and(|signal| external.contains(&signal))
-}
-
-#[cfg(not(unix))]
-fn is_killed(_: ExitStatus) -> bool {
-    false
-}
-
-/// Waits for a child, and stops it at its limit or when the user wants that.
-fn wait(
-    child: &mut Child,
-    limit: Duration,
-    interrupted: &dyn Fn() -> bool,
-    progress: &dyn Fn(),
-) -> io::Result<Termination> {
-    let started = Instant::now();
-    let mut last_progress = started;
-    let stopped = loop {
-        if let Some(status) = child.try_wait()? {
-            return Ok(Termination::Exited(status));
-        }
-        if interrupted() {
-            break Termination::Interrupted;
-        }
-        if started.elapsed() >= limit {
-            break Termination::Limit;
-        }
-        if last_progress.elapsed() >= PROGRESS_INTERVAL {
-            last_progress = Instant::now();
-            progress();
-        }
-        thread::sleep(POLL_INTERVAL);
-    };
-    // A child whose standard input ends tells how far it is, and ends too.
-    drop(child.stdin.take());
-    let asked = Instant::now();
-    while child.try_wait()?.is_none() && asked.elapsed() < STOP_TIMEOUT {
-        thread::sleep(POLL_INTERVAL);
-    }
-    // One that has ended cannot be killed, and need not be.
-    let _ = child.kill();
-    child.wait()?;
-    Ok(stopped)
-}
-
-/// Reads a stream to its end, on a thread of its own, and keeps the last of it.
-fn read_tail(stream: Option<impl Read + Send + 'static>) -> Receiver<String> {
-    let (sender, receiver) = mpsc::channel();
-    thread::spawn(move || {
-        let (mut kept, mut piece) = (Vec::new(), [0; 4_096]);
-        if let Some(mut stream) = stream {
-            while let Ok(read @ 1..) = stream.read(&mut piece) {
-                kept.extend_from_slice(&piece[..read]);
-                kept.drain(..kept.len().saturating_sub(MAX_TAIL_BYTES));
-            }
-        }
-        let _ = sender.send(String::from_utf8_lossy(&kept).into_owned());
-    });
-    receiver
 }
 
 /// Finds the child's report among the other output of its case.
@@ -459,16 +362,6 @@ fn find_report(out: &str, case: &str) -> Option<ChildReport> {
 pub const RUN_CASE: &str = "run-case";
 /// Prefix of the line with a child's report.
 const REPORT_PREFIX: &str = "{\"case\":";
-/// Number of bytes kept from the end of a child's output. A report is much shorter.
-const MAX_TAIL_BYTES: usize = 1 << 20;
-/// Interval between checks whether a child has ended.
-const POLL_INTERVAL: Duration = Duration::from_millis(2);
-const PROGRESS_INTERVAL: Duration = Duration::from_millis(200);
-/// Time that a stopped child gets to write its report. Its case may prevent that.
-const STOP_TIMEOUT: Duration = Duration::from_secs(1);
-/// Time to wait for the output of a child that has ended, since a process that it left behind may hold its streams
-/// open. It is generous for busy machines, because an unread report counts as an abort.
-const OUTPUT_TIMEOUT: Duration = Duration::from_secs(20);
 
 #[cfg(test)]
 mod tests {

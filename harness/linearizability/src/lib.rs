@@ -9,9 +9,10 @@
 //! operations (`visited`).
 //!
 //! Histories come from the simulator's clients or from real threads ([`Recording`]). One that is not linearizable can
-//! be made small ([`minimise`]) and drawn ([`Drawing`]).
+//! be made small ([`minimise`]). `proofmark-history` re-exports this crate, and draws histories.
 
-mod drawing;
+#![forbid(unsafe_code)]
+
 mod minimal;
 mod recording;
 mod search;
@@ -19,8 +20,9 @@ mod search;
 mod tests;
 mod visited;
 
-pub use drawing::Drawing;
-pub(crate) use minimal::minimise_while;
+// Shared with `proofmark-history`, and no part of the public API.
+#[doc(hidden)]
+pub use minimal::minimise_while;
 pub use minimal::{Violation, minimise};
 pub use recording::{Client, Recording};
 
@@ -298,7 +300,8 @@ pub fn linearize<S: Sequential>(
 
 /// Returns a function that continues a search of the whole history for a number of configurations. It returns `None`
 /// until the search ends, and must not be called after that.
-pub(crate) fn resumable_search<'a, S: Sequential>(
+#[doc(hidden)]
+pub fn resumable_search<'a, S: Sequential>(
     spec: &'a S,
     history: &'a History<S::Operation, S::Response>,
 ) -> impl FnMut(u64) -> Option<Result<(), Stuck>> {

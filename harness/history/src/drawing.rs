@@ -1,8 +1,10 @@
 //! Describes a history and its verdict as a timeline, with a lane for each client and a bar for each operation.
 
-use super::{Answer, History, Linearizability, Obstacle, Operation};
-use crate::Outcome;
+#[cfg(test)]
+mod tests;
+
 use crate::timeline::{Axis, Moment, Span, Style, Timeline, shortened};
+use crate::{Event, History, Linearizability, Obstacle, Outcome};
 use std::collections::BTreeMap;
 use std::fmt::Debug;
 
@@ -14,6 +16,15 @@ use std::fmt::Debug;
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Drawing {
     timeline: Timeline,
+}
+
+/// An operation as text, with the positions of its events.
+struct Operation {
+    client: Option<usize>,
+    input: String,
+    response: Option<String>,
+    invoked: usize,
+    answered: Option<usize>,
 }
 
 /// Role of an operation in the verdict.
@@ -33,24 +44,37 @@ impl Drawing {
     /// Draws a history, with the `Debug` text of operations and responses. A picture of thousands of operations is
     /// unreadable, so [minimise](super::minimise) a violation first.
     pub fn of<O: Debug, R: Debug>(history: &History<O, R>, judged: &Linearizability) -> Self {
-        let operations = history.operations.iter().map(as_text).collect();
-        Self::of_texts(&History { operations, events: history.events }, judged)
+        let events = history.events();
+        let mut operations: Vec<Operation> = Vec::new();
+        for (at, event) in events.iter().enumerate() {
+            match *event {
+                Event::Invoked(id) => operations.push(Operation {
+                    client: history.client(id),
+                    input: history.operation(id).map(|input| format!("{input:?}")).unwrap_or_default(),
+                    response: history.response(id).map(|response| format!("{response:?}")),
+                    invoked: at,
+                    answered: None,
+                }),
+                Event::Answered(id) => operations[id.index()].answered = Some(at),
+            }
+        }
+        Self::of_texts(&operations, events.len(), judged)
     }
 
-    fn of_texts(history: &History<String, String>, judged: &Linearizability) -> Self {
+    fn of_texts(operations: &[Operation], events: usize, judged: &Linearizability) -> Self {
         let title = match judged {
             Linearizability::Linearizable(_) => "Linearizable: this order explains every response",
             Linearizability::NotLinearizable { .. } => "Not linearizable: no order explains every response",
             Linearizability::Unknown => "Unknown: the search reached its limit",
         };
-        let mut timeline = Timeline::new(title, Axis::Order(history.events));
-        let response_at = |index: usize| history.operations[index].answer.as_ref().map(|answer| answer.at as Moment);
+        let mut timeline = Timeline::new(title, Axis::Order(events));
+        let response_at = |index: usize| operations[index].answered.map(|at| at as Moment);
         let mut order = "the order";
         if let Linearizability::NotLinearizable { stuck } = judged {
             order = "the longest order found";
-            timeline.violation = response_at(stuck.overdue.0).map(|at| (at, "no order explains this response"));
+            timeline.violation = response_at(stuck.overdue.index()).map(|at| (at, "no order explains this response"));
         }
-        let roles = roles(history.len(), judged);
+        let roles = roles(operations.len(), judged);
         for role in [Role::Ordered(1), Role::Refused, Role::DeadEnd, Role::Unordered] {
             if roles.iter().any(|it| it.style() == role.style()) {
                 let meaning = if let Role::Ordered(_) = role { format!("1, 2, …: {order}") } else { role.meaning() };
@@ -58,7 +82,7 @@ impl Drawing {
             }
         }
 
-        let mut by_client: Vec<_> = history.operations.iter().enumerate().collect();
+        let mut by_client: Vec<_> = operations.iter().enumerate().collect();
         by_client.sort_by_key(|(_, operation)| operation.client);
         let mut lane_ends: BTreeMap<usize, Moment> = BTreeMap::new();
         for (index, operation) in by_client {
@@ -66,7 +90,7 @@ impl Drawing {
             let client = operation.client.map_or_else(String::new, |client| format!("client {client}"));
             let number = if let Role::Ordered(place) = role { format!("{place}. ") } else { String::new() };
             let input = &operation.input;
-            let response = operation.response().map_or("no response", String::as_str);
+            let response = operation.response.as_ref().map_or("no response", String::as_str);
             let in_full = format!("{input} → {response}");
             let in_short = format!("{} → {}", shortened(input, LONGEST), shortened(response, LONGEST));
             let tooltip = format!("{client}{}{in_full}; {}", if client.is_empty() { "" } else { ": " }, role.meaning());
@@ -114,12 +138,6 @@ impl Role {
     }
 }
 
-fn as_text<O: Debug, R: Debug>(operation: &Operation<O, R>) -> Operation<String, String> {
-    let Operation { client, input, invoked, answer } = operation;
-    let answer = answer.as_ref().map(|Answer { response, at }| Answer { response: format!("{response:?}"), at: *at });
-    Operation { client: *client, input: format!("{input:?}"), invoked: *invoked, answer }
-}
-
 fn roles(operations: usize, judged: &Linearizability) -> Vec<Role> {
     let mut roles = vec![Role::Unordered; operations];
     let (order, next): (&[_], &[_]) = match judged {
@@ -128,10 +146,10 @@ fn roles(operations: usize, judged: &Linearizability) -> Vec<Role> {
         Linearizability::Unknown => (&[], &[]),
     };
     for (place, id) in (1..).zip(order) {
-        roles[id.0] = Role::Ordered(place);
+        roles[id.index()] = Role::Ordered(place);
     }
     for (id, obstacle) in next {
-        roles[id.0] = if *obstacle == Obstacle::Refused { Role::Refused } else { Role::DeadEnd };
+        roles[id.index()] = if *obstacle == Obstacle::Refused { Role::Refused } else { Role::DeadEnd };
     }
     roles
 }

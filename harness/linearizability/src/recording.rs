@@ -14,7 +14,7 @@ use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 /// that occur only between unsynchronised threads, so check memory orderings with a tool such as loom.
 ///
 /// ```
-/// use proofmark_history::{Linearizability, Recording, Sequential, linearize};
+/// use proofmark_linearizability::{Linearizability, Recording, Sequential, linearize};
 /// use std::sync::Mutex;
 /// use std::thread;
 ///

@@ -1,8 +1,17 @@
 //! Compares drawings with golden samples. `SNAPSHOTS=overwrite cargo test -p proofmark-history drawing` rewrites them;
 //! inspect the new files afterwards.
 
-use super::*;
+#[path = "../../../linearizability/src/tests/objects.rs"]
+mod objects;
+
+use crate::{Drawing, History, Sequential, linearize};
+use objects::Access::{Read, Write};
+use objects::Outcome::{Aborted, Committed};
+use objects::Reply::{Value, Written};
+use objects::{Access, Register, Reply, Store, transaction};
 use snapbox::{assert_data_eq, file};
+
+const BUDGET: u64 = 100_000;
 
 /// Ten operations of three clients. The last read sees what was written over.
 fn stale() -> History<Access, Reply> {
@@ -33,7 +42,7 @@ fn stale() -> History<Access, Reply> {
 fn what_cannot_be_ordered_is_marked() {
     let history = stale();
     let drawing = Drawing::of(&history, &linearize(&Register, &history, BUDGET));
-    assert_data_eq!(drawing.svg(), file!["../samples/violation.svg"].raw());
+    assert_data_eq!(drawing.svg(), file!["samples/violation.svg"].raw());
 }
 
 /// The transactions have long labels, one client has overlapping calls, and the other clients are anonymous.
@@ -42,12 +51,13 @@ fn what_does_not_fit_is_told_below() {
     let mut history = History::new();
     let first = history.invoke_by(0, transaction("abcdefgh", &[('a', 1)]));
     let second = history.invoke(transaction("", &[('a', 2), ('b', 3), ('c', 4)]));
-    history.at_once(transaction("a", &[]), Committed(vec![2]));
+    let read = history.invoke(transaction("a", &[]));
+    history.respond(read, Committed(vec![2]));
     history.invoke_by(0, transaction("z", &[('y', 1)]));
     history.respond(first, Committed(vec![0; 8]));
     history.respond(second, Aborted);
     let drawing = Drawing::of(&history, &linearize(&Store, &history, BUDGET));
-    assert_data_eq!(drawing.svg(), file!["../samples/long.svg"].raw());
+    assert_data_eq!(drawing.svg(), file!["samples/long.svg"].raw());
 }
 
 #[test]
@@ -65,7 +75,8 @@ fn what_an_operation_is_called_cannot_become_markup() {
         }
     }
     let mut history = History::new();
-    history.at_once("<script>", "a & b");
+    let id = history.invoke("<script>");
+    history.respond(id, "a & b");
     for drawn in [History::new(), history] {
         let drawing = Drawing::of(&drawn, &linearize(&Anything, &drawn, BUDGET));
         for picture in [drawing.svg(), drawing.inline("one-of-many")] {

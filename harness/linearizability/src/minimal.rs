@@ -42,7 +42,7 @@ where
 }
 
 /// Like [`minimise`], but removes nothing more once `may_continue` returns false.
-pub(crate) fn minimise_while<S: Sequential<Operation: Clone, Response: Clone>>(
+pub fn minimise_while<S: Sequential<Operation: Clone, Response: Clone>>(
     spec: &S,
     history: &History<S::Operation, S::Response>,
     budget: u64,

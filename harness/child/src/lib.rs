@@ -1,0 +1,9 @@
+//! Runs explorers of interleavings in child processes, since a failure may abort them.
+//!
+//! This crate is shared by `proofmark-conform` and `proofmark-threads`, and is no public API.
+
+#![forbid(unsafe_code)]
+
+pub mod panics;
+#[doc(hidden)]
+pub mod process;

@@ -1,0 +1,185 @@
+//! Starts, watches and stops a child process.
+
+use std::io::{self, Read};
+use std::panic::PanicHookInfo;
+use std::process::{Child, Command, ExitStatus, Stdio};
+use std::sync::mpsc::{self, Receiver};
+use std::thread;
+use std::time::{Duration, Instant};
+
+/// Termination and output of a child process.
+pub struct Output {
+    /// The way in which it ended.
+    pub ended: Termination,
+    /// The end of its standard output.
+    pub out: String,
+    /// The end of its standard error.
+    pub err: String,
+}
+
+/// The way in which a child process ended.
+pub enum Termination {
+    /// The process exited by itself.
+    Exited(ExitStatus),
+    /// The process was stopped at its time limit.
+    Limit,
+    /// The user interrupted the process.
+    Interrupted,
+}
+
+/// Runs a child process until it ends, reaches its time limit or is interrupted.
+///
+/// # Errors
+/// If the process cannot be started or waited for.
+pub fn run(
+    mut command: Command,
+    limit: Duration,
+    interrupted: &dyn Fn() -> bool,
+    progress: &dyn Fn(),
+) -> Result<Output, String> {
+    // Settings for the user's other tests would silently shorten the search.
+    let theirs = std::env::vars_os().map(|(name, _)| name);
+    for name in theirs.filter(|name| name.to_str().is_some_and(|n| n.starts_with("LOOM_") || n.starts_with("SHUTTLE_")))
+    {
+        command.env_remove(name);
+    }
+    // Standard input stays open as long as this process lives, and its end is the end of the child.
+    command.stdin(Stdio::piped()).stdout(Stdio::piped()).stderr(Stdio::piped());
+
+    let program = command.get_program().display().to_string();
+    let mut child = command
+        .spawn()
+        .map_err(|cause| format!("cannot start {program} as the child process of a test case: {cause}"))?;
+    let out = read_tail(child.stdout.take());
+    let err = read_tail(child.stderr.take());
+    let ended = wait(&mut child, limit, interrupted, progress)
+        .map_err(|cause| format!("cannot wait for the child process {program}: {cause}"))?;
+
+    let last = |stream: Receiver<String>| stream.recv_timeout(OUTPUT_TIMEOUT).unwrap_or_default();
+    Ok(Output { ended, out: last(out), err: last(err) })
+}
+
+/// Returns the command that runs the test on the thread with this name again. libtest names a thread after its test.
+/// For the main thread, the command repeats the whole program.
+///
+/// # Errors
+/// If the path of this executable is unknown.
+pub fn test_command(thread: &str) -> io::Result<Command> {
+    let mut command = Command::new(std::env::current_exe()?);
+    if thread == "main" {
+        command.args(std::env::args_os().skip(1));
+    } else {
+        command.args([thread, "--exact", "--include-ignored", "--nocapture"]);
+    }
+    Ok(command)
+}
+
+/// Blocks a thread of a child process until the parent has stopped the child or has died.
+pub fn wait_for_stop() {
+    let _ = io::copy(&mut io::stdin(), &mut io::sink());
+}
+
+/// Waits for the end of the process.
+pub fn park_forever() -> ! {
+    loop {
+        thread::park();
+    }
+}
+
+/// Returns the message of a panic, shortened for a report.
+pub fn message_of(panic: &PanicHookInfo<'_>) -> String {
+    let message = panic.payload_as_str().unwrap_or("panic without a message").trim();
+    // Shuttle says behind it how to replay the schedule with shuttle itself.
+    let message = message.split("\nfailing schedule:").next().unwrap_or(message);
+    message.chars().take(MAX_PANIC_CHARS).collect()
+}
+
+/// Describes a child that ended without a report.
+pub fn describe_exit(status: ExitStatus, err: &str) -> String {
+    let last = err.lines().rev().map(str::trim).find(|line| !line.is_empty());
+    let last = last.map_or_else(String::new, |line| format!("; last output: {line}"));
+    // `ExitStatus` names a signal, or else the code.
+    format!("the process ended without a result: {status}{last}")
+}
+
+/// Returns whether a process was killed from outside, by the user or for lack of memory.
+#[cfg(unix)]
+pub fn is_killed(status: ExitStatus) -> bool {
+    use rustix::process::Signal;
+    use std::os::unix::process::ExitStatusExt;
+    let external = [Signal::KILL, Signal::TERM, Signal::INT, Signal::HUP].map(Signal::as_raw);
+    status.signal().is_some_and(|signal| external.contains(&signal))
+}
+
+/// Returns false, since only Unix tells whether a process was killed from outside.
+#[cfg(not(unix))]
+pub fn is_killed(_: ExitStatus) -> bool {
+    false
+}
+
+/// Waits for a child, and stops it at its limit or when the user wants that.
+fn wait(
+    child: &mut Child,
+    limit: Duration,
+    interrupted: &dyn Fn() -> bool,
+    progress: &dyn Fn(),
+) -> io::Result<Termination> {
+    let started = Instant::now();
+    let mut last_progress = started;
+    let stopped = loop {
+        if let Some(status) = child.try_wait()? {
+            return Ok(Termination::Exited(status));
+        }
+        if interrupted() {
+            break Termination::Interrupted;
+        }
+        if started.elapsed() >= limit {
+            break Termination::Limit;
+        }
+        if last_progress.elapsed() >= PROGRESS_INTERVAL {
+            last_progress = Instant::now();
+            progress();
+        }
+        thread::sleep(POLL_INTERVAL);
+    };
+    // A child whose standard input ends tells how far it is, and ends too.
+    drop(child.stdin.take());
+    let asked = Instant::now();
+    while child.try_wait()?.is_none() && asked.elapsed() < STOP_TIMEOUT {
+        thread::sleep(POLL_INTERVAL);
+    }
+    // One that has ended cannot be killed, and need not be.
+    let _ = child.kill();
+    child.wait()?;
+    Ok(stopped)
+}
+
+/// Reads a stream to its end, on a thread of its own, and keeps the last of it.
+fn read_tail(stream: Option<impl Read + Send + 'static>) -> Receiver<String> {
+    let (sender, receiver) = mpsc::channel();
+    thread::spawn(move || {
+        let (mut kept, mut piece) = (Vec::new(), [0; 4_096]);
+        if let Some(mut stream) = stream {
+            while let Ok(read @ 1..) = stream.read(&mut piece) {
+                kept.extend_from_slice(&piece[..read]);
+                kept.drain(..kept.len().saturating_sub(MAX_TAIL_BYTES));
+            }
+        }
+        let _ = sender.send(String::from_utf8_lossy(&kept).into_owned());
+    });
+    receiver
+}
+
+/// Maximum number of characters of a panic message in a report. The report must fit into the output that the parent
+/// keeps.
+const MAX_PANIC_CHARS: usize = 4_000;
+/// Number of bytes kept from the end of a child's output. A report is much shorter.
+const MAX_TAIL_BYTES: usize = 1 << 20;
+/// Interval between checks whether a child has ended.
+const POLL_INTERVAL: Duration = Duration::from_millis(2);
+const PROGRESS_INTERVAL: Duration = Duration::from_millis(200);
+/// Time that a stopped child gets to write its report. Its case may prevent that.
+const STOP_TIMEOUT: Duration = Duration::from_secs(1);
+/// Time to wait for the output of a child that has ended, since a process that it left behind may hold its streams
+/// open. It is generous for busy machines, because an unread report counts as an abort.
+const OUTPUT_TIMEOUT: Duration = Duration::from_secs(20);

@@ -1,0 +1,413 @@
+//! The user's description of a test.
+
+use crate::explorer::{self, Explorer};
+use crate::test::{Body, Explicit, Handle, Operation, Options, Role, Test, Transitions};
+use crate::{Call, Coverage, Sequential, search};
+use std::any::Any;
+use std::collections::HashMap;
+use std::fmt::Debug;
+use std::marker::PhantomData;
+use std::sync::Arc;
+use std::time::Duration;
+
+/// A test of an object of the type `T`, which each thread uses through a handle of the type `H`.
+///
+/// ```
+/// # use proofmark_threads::Threads;
+/// # #[cfg(feature = "loom")]
+/// Threads::loom(|| loom::sync::Mutex::new(Vec::new()))
+///     .operation("push", |stack, call| stack.lock().unwrap().push(call.value()))
+///     .operation("pop", |stack, _| stack.lock().unwrap().pop())
+/// #   .max_calls(2)
+///     .run();
+/// ```
+///
+/// Every history must be linearizable. Unless there is a [`specification`](Self::specification), the object itself on
+/// one thread defines the right results. Results are compared by their `Debug` text.
+///
+/// A method panics if it is misused, for example with a name that is taken or that contains one of `,;|:#`.
+#[must_use = "call `run`"]
+pub struct Threads<T, H = Arc<T>> {
+    test: Test,
+    reminder: Reminder,
+    types: PhantomData<fn(T) -> H>,
+}
+
+/// # The explorer
+impl<T: 'static> Threads<T> {
+    /// Tests an object that is built from the types of loom 0.7, in all interleavings up to a number of
+    /// [`preemptions`](Self::preemptions). Each interleaving calls `create`.
+    #[cfg(feature = "loom")]
+    pub fn loom(create: impl Fn() -> T + Send + Sync + 'static) -> Self {
+        Self::new(&explorer::Loom, create)
+    }
+
+    /// Tests an object that is built from the types of shuttle 0.8, in random interleavings.
+    #[cfg(feature = "shuttle")]
+    pub fn shuttle(create: impl Fn() -> T + Send + Sync + 'static) -> Self {
+        Self::new(&explorer::Shuttle, create)
+    }
+
+    /// Tests any object on real threads, in the interleavings that happen to occur.
+    pub fn real(create: impl Fn() -> T + Send + Sync + 'static) -> Self {
+        Self::new(&explorer::Real, create)
+    }
+
+    fn new(explorer: &'static dyn Explorer, create: impl Fn() -> T + Send + Sync + 'static) -> Self {
+        let test = Test::new(explorer, Box::new(move || Box::new(Arc::new(create()))));
+        Self { test, reminder: Reminder, types: PhantomData }
+    }
+}
+
+/// # The operations
+impl<T: 'static, H: 'static> Threads<T, H> {
+    /// Starts a role, such as the sender of a channel. The operations that follow belong to it.
+    ///
+    /// Up to `max_threads` threads have this role, and `handle` makes a handle for each. A role without a thread gets one
+    /// handle too. Then the rest of the object is dropped. The role has the operation `drop`, which drops the handle.
+    #[track_caller]
+    pub fn role<G: Send + 'static>(
+        mut self,
+        name: &str,
+        max_threads: usize,
+        handle: impl Fn(&mut T) -> G + Send + Sync + 'static,
+    ) -> Threads<T, G> {
+        let handle = Box::new(move |object: &mut dyn Any| Box::new(handle(unshared(object))) as Handle);
+        self.test.add_role(Role { name: name.to_owned(), max_threads, handle });
+        Threads { test: self.test, reminder: self.reminder, types: PhantomData }
+    }
+
+    /// Removes the operation `drop` from the current role. Its handles are then dropped only after the scenario.
+    pub fn without_drop(mut self) -> Self {
+        let roles = self.test.roles.len();
+        self.test.operations.retain(|operation| !(operation.is_drop() && operation.role + 1 == roles));
+        self
+    }
+
+    /// Adds an operation that returns without the help of a later call. It may take a lock internally.
+    #[track_caller]
+    pub fn operation<R: Debug>(self, name: &str, perform: impl Fn(&mut H, &Call) -> R + Send + Sync + 'static) -> Self
+    where
+        H: Send,
+    {
+        self.add(name, Body::Plain(Box::new(move |handle, call| text(&perform(typed(handle), call)))))
+    }
+
+    /// Adds an operation that may block until another call lets it continue. It needs a
+    /// [`nonblocking_form`](Self::nonblocking_form) or a [`specification`](Self::specification).
+    #[track_caller]
+    pub fn blocking<R: Debug>(self, name: &str, perform: impl Fn(&mut H, &Call) -> R + Send + Sync + 'static) -> Self
+    where
+        H: Send,
+    {
+        let call = Box::new(move |handle: &mut Handle, call: &Call| text(&perform(typed(handle), call)));
+        self.add(name, Body::Blocking { call, attempt: None })
+    }
+
+    /// Adds an async operation, which only other calls may wake. Scenarios await it, cancel it after its first poll, and
+    /// poll it again with another waker.
+    #[track_caller]
+    pub fn future<R: Debug>(self, name: &str, perform: impl AsyncFn(&mut H, &Call) -> R + Send + Sync + 'static) -> Self
+    where
+        H: Send,
+    {
+        let perform = Arc::new(perform);
+        let body = Body::Future {
+            start: Box::new(move |handle, call| {
+                let perform = Arc::clone(&perform);
+                Box::pin(async move { text(&perform(typed(handle), call).await) })
+            }),
+            is_cancellable: true,
+        };
+        self.add(name, body)
+    }
+
+    /// Sets the form of the last [`blocking`](Self::blocking) operation that runs on one thread. It returns `None` where
+    /// that would block, and otherwise has the same effect and result.
+    #[track_caller]
+    pub fn nonblocking_form<R: Debug>(
+        mut self,
+        perform: impl Fn(&mut H, &Call) -> Option<R> + Send + Sync + 'static,
+    ) -> Self {
+        match &mut self.test.last_operation().body {
+            Body::Blocking { attempt, .. } => {
+                *attempt = Some(Box::new(move |handle, call| Some(text(&perform(typed(handle), call)?))));
+            }
+            _ => misuse("`nonblocking_form` must follow `blocking`"),
+        }
+        self
+    }
+
+    /// Declares that the last [`future`](Self::future) is not cancel safe. It is then dropped early only if the scenario
+    /// ends while it waits.
+    #[track_caller]
+    pub fn without_cancelling(mut self) -> Self {
+        match &mut self.test.last_operation().body {
+            Body::Future { is_cancellable, .. } => *is_cancellable = false,
+            _ => misuse("`without_cancelling` must follow `future`"),
+        }
+        self
+    }
+
+    /// Skips calls of the last operation unless the handle meets a condition, such as holding a guard. The condition must
+    /// not read what threads share.
+    #[track_caller]
+    pub fn when(mut self, condition: impl Fn(&H) -> bool + Send + Sync + 'static) -> Self {
+        self.test.last_operation().condition = Some(Box::new(move |handle| condition(typed(handle))));
+        self
+    }
+
+    /// Lets the last operation fail spuriously: a call that overlaps another may return this result and have no effect.
+    #[track_caller]
+    pub fn may_fail(mut self, result: impl Debug) -> Self {
+        self.test.last_operation().failures.push(text(&result));
+        self
+    }
+
+    /// Lets the last operation wait behind another call that rightly waits, as a reader of a fair lock does behind a writer.
+    #[track_caller]
+    pub fn may_queue(mut self) -> Self {
+        let operation = self.test.last_operation();
+        if !operation.can_wait() {
+            misuse("`may_queue` must follow `blocking` or `future`");
+        }
+        operation.may_queue = true;
+        self
+    }
+
+    /// Sets the specification, which replaces the object on one thread. A response is the `Debug` text of a result.
+    ///
+    /// Without a response, [`Sequential::after`] must return the state after the call, or `None` if the call has to wait
+    /// or its [condition](Self::when) is false. A cancelled call must have no effect, and is not passed on.
+    pub fn specification(
+        mut self,
+        specification: impl Sequential<Operation = Call, Response = String> + Send + Sync + 'static,
+    ) -> Self {
+        self.test.specification = Some(Box::new(specification));
+        self
+    }
+
+    #[track_caller]
+    fn add(mut self, name: &str, body: Body) -> Self
+    where
+        H: Send,
+    {
+        if self.test.roles.is_empty() {
+            // Without roles, `H` is `Arc<T>`. Only `H` is known to be `Send`, so the clone is converted to that type.
+            let handle = Box::new(|object: &mut dyn Any| {
+                let clone: Box<dyn Any> = Box::new(Arc::clone(shared::<T>(object)));
+                clone.downcast::<H>().expect("the default handle is an `Arc`") as Handle
+            });
+            self.test.roles.push(Role { name: String::new(), max_threads: usize::MAX, handle });
+        }
+        self.test.add_operation(name, body);
+        self
+    }
+}
+
+/// # The search
+impl<T, H> Threads<T, H> {
+    /// Sets the size up to which all scenarios run: the number of calls before and in the threads. The default is 4.
+    ///
+    /// Each thread beyond two counts as a call, unless two threads have calls that can wait. With 0, only pins and
+    /// random scenarios run.
+    pub fn max_calls(mut self, calls: usize) -> Self {
+        self.test.options.max_calls = calls;
+        self
+    }
+
+    /// Sets the largest number of threads in a scenario. The default is 3, which is also the most that loom can run.
+    #[track_caller]
+    pub fn max_threads(mut self, threads: usize) -> Self {
+        if threads < 2 || (threads > 3 && self.test.explorer.is_exhaustive()) {
+            misuse("`max_threads` must be at least 2, and at most 3 under loom");
+        }
+        self.test.options.max_threads = threads;
+        self
+    }
+
+    /// Sets how often loom may preempt threads in one interleaving. The default is 2.
+    #[track_caller]
+    pub fn preemptions(mut self, preemptions: u8) -> Self {
+        if preemptions == 0 {
+            misuse("`preemptions` must be at least 1");
+        }
+        self.test.options.preemptions = preemptions;
+        self
+    }
+
+    /// Limits the length of an interleaving, in loom's branches or shuttle's steps. The defaults are 5,000 and 100,000.
+    pub fn max_branches(mut self, branches: usize) -> Self {
+        self.test.options.max_branches = branches;
+        self
+    }
+
+    /// Sets the number of random scenarios that follow the small ones, and their calls. The default is none under loom,
+    /// and otherwise 100 of 8 calls.
+    pub fn random_scenarios(mut self, scenarios: usize, calls: usize) -> Self {
+        self.test.options.random_scenarios = scenarios;
+        self.test.options.random_calls = calls;
+        self
+    }
+
+    /// Sets how often each scenario runs under shuttle or on real threads. The default is 200.
+    pub fn runs(mut self, runs: usize) -> Self {
+        self.test.options.runs = runs;
+        self
+    }
+
+    /// Sets the seed of random scenarios and of shuttle's interleavings. The default is 0.
+    pub fn seed(mut self, seed: u64) -> Self {
+        self.test.options.seed = seed;
+        self
+    }
+
+    /// Sets the number of child processes at a time. The default uses all processors. The result does not depend on it.
+    #[track_caller]
+    pub fn processes(mut self, processes: usize) -> Self {
+        if processes == 0 {
+            misuse("`processes` must be at least 1");
+        }
+        self.test.options.processes = processes;
+        self
+    }
+
+    /// Limits the time of the search. The result is then *incomplete*.
+    pub fn timeout(mut self, timeout: Duration) -> Self {
+        self.test.options.timeout = timeout;
+        self
+    }
+
+    /// Sets the real time after which one interleaving counts as a hang. The default is 20 seconds.
+    pub fn run_timeout(mut self, timeout: Duration) -> Self {
+        self.test.options.run_timeout = timeout;
+        self
+    }
+
+    /// Runs a scenario of any size before the others. A failure prints this text: the calls before, in and after the
+    /// threads, as in `"push; pop | pop, push; pop"`.
+    pub fn pin(mut self, scenario: &str) -> Self {
+        self.test.options.pins.push(scenario.to_owned());
+        self
+    }
+
+    /// Checks the scenarios, from small to large. They run in child processes, each of which repeats the test up to this
+    /// call. So it must be called on the test's own thread.
+    ///
+    /// # Panics
+    /// Unless all scenarios pass. The message starts with the test's name and one of these: `is not linearizable`,
+    /// `has a data race`, `loses a wakeup`, `deadlocks`, `leaks`, `panics`, `aborts`, `is incomplete`, `is vacuous`,
+    /// `cannot run`.
+    #[track_caller]
+    pub fn run(self) -> Coverage {
+        std::mem::forget(self.reminder);
+        search::run(self.test)
+    }
+}
+
+impl Test {
+    fn new(explorer: &'static dyn Explorer, create: Box<dyn Fn() -> Box<dyn Any> + Send + Sync>) -> Self {
+        let processors = std::thread::available_parallelism().map_or(1, usize::from);
+        let options = Options {
+            max_calls: 4,
+            max_threads: 3,
+            preemptions: 2,
+            max_branches: if explorer.is_exhaustive() { 5_000 } else { 100_000 },
+            random_scenarios: if explorer.is_exhaustive() { 0 } else { 100 },
+            random_calls: 8,
+            runs: 200,
+            seed: 0,
+            processes: (processors / explorer.processors()).max(1),
+            timeout: Duration::MAX,
+            run_timeout: Duration::from_secs(20),
+            pins: Vec::new(),
+        };
+        Self { explorer, create, roles: Vec::new(), operations: Vec::new(), specification: None, options }
+    }
+
+    #[track_caller]
+    fn add_role(&mut self, role: Role) {
+        let name = &role.name;
+        check_name(name);
+        assert!(self.roles.is_empty() || self.has_roles(), "the first `role` must come before all operations");
+        assert!(self.roles.iter().all(|other| other.name != *name), "two roles are named `{name}`");
+        assert!(role.max_threads > 0, "the role `{name}` needs at least one thread");
+        self.roles.push(role);
+        self.add_operation("drop", Body::Drop);
+    }
+
+    #[track_caller]
+    fn add_operation(&mut self, name: &str, body: Body) {
+        check_name(name);
+        let role = self.roles.len() - 1;
+        let is_taken = self.operations.iter().any(|other| other.role == role && *other.name == *name);
+        assert!(!is_taken, "two operations are named `{name}`");
+        self.operations.push(Operation {
+            name: name.into(),
+            role,
+            body,
+            condition: None,
+            failures: Vec::new(),
+            may_queue: false,
+        });
+    }
+
+    #[track_caller]
+    fn last_operation(&mut self) -> &mut Operation {
+        match self.operations.last_mut() {
+            Some(operation) if operation.role + 1 == self.roles.len() => operation,
+            _ => misuse("this method must follow the operation that it describes"),
+        }
+    }
+}
+
+impl<S: Sequential<Operation = Call, Response = String> + Send + Sync> Explicit for S {
+    fn start(&self) -> Transitions<'_> {
+        let mut states = vec![self.initial()];
+        let mut numbers = HashMap::from([(self.initial(), 0)]);
+        Box::new(move |state, call, response| {
+            let next = self.after(&states[state], call, response)?;
+            Some(*numbers.entry(next).or_insert_with_key(|next| {
+                states.push(next.clone());
+                states.len() - 1
+            }))
+        })
+    }
+}
+
+/// Fails a test that forgets `run`, and would so pass without testing anything.
+struct Reminder;
+
+impl Drop for Reminder {
+    fn drop(&mut self) {
+        assert!(std::thread::panicking(), "this `Threads` has tested nothing: end it with `.run()`");
+    }
+}
+
+/// Refuses a name that a pin could not contain.
+#[track_caller]
+fn check_name(name: &str) {
+    let is_valid = !name.is_empty() && name.trim() == name && !name.contains([',', ';', '|', ':', '#']);
+    assert!(is_valid, "the name {name:?} must not be empty, start or end with a space, or contain one of `,;|:#`");
+}
+
+#[track_caller]
+fn misuse(message: &str) -> ! {
+    panic!("{message}")
+}
+
+fn text(result: &dyn Debug) -> String {
+    format!("{result:?}")
+}
+
+fn typed<H: 'static>(handle: &mut Handle) -> &mut H {
+    handle.downcast_mut().expect("an operation gets a handle of its role")
+}
+
+fn shared<T: 'static>(object: &mut dyn Any) -> &mut Arc<T> {
+    object.downcast_mut().expect("a role gets the object of its test")
+}
+
+fn unshared<T: 'static>(object: &mut dyn Any) -> &mut T {
+    Arc::get_mut(shared(object)).expect("an object with roles is not shared")
+}

@@ -1,0 +1,104 @@
+//! The child process: checks the scenarios of its job, up to the first failure.
+
+use crate::execution::{Outcome, Pass, Program, Record};
+use crate::explorer::Trace;
+use crate::isolate::{self, Exploration};
+use crate::judge::judge;
+use crate::protocol::{Failure, Job, Kind, Report, Skip};
+use crate::specification::Specification;
+use crate::table;
+use crate::test::Test;
+use proofmark_child::process::wait_for_stop;
+use std::sync::Arc;
+use std::{process, thread};
+
+pub(crate) fn run(test: &'static Test, job: &Job) -> ! {
+    Report::begin();
+    thread::spawn(|| {
+        wait_for_stop();
+        process::exit(0);
+    });
+    isolate::catch_panics();
+
+    for scenario in &job.scenarios {
+        let report = check(&Arc::new(Program::new(test, scenario)), job);
+        report.send();
+        if report.failure.is_some() {
+            break;
+        }
+    }
+    process::exit(0)
+}
+
+fn check(program: &Arc<Program>, job: &Job) -> Report {
+    let explorer = program.test.explorer;
+    let specification = Specification::new(Arc::clone(program));
+    let mut report = Report { skipped: specification.reason_to_skip(job.prunes), ..Report::default() };
+    let with_table = |failure: Failure, history: &[Record], trace: &Trace| {
+        let text = format!("{}\n\n{}", failure.text, table::of_history(program, history, trace));
+        Some(Failure { text, ..failure })
+    };
+
+    let passes: &[Pass] =
+        if explorer.is_exhaustive() { &[Pass::RealTime, Pass::WeakMemory] } else { &[Pass::RealTime] };
+    for pass in passes {
+        if report.skipped.is_some() || report.failure.is_some() || specification.failure.get().is_some() {
+            break;
+        }
+        let exploration = isolate::explore(program, pass, job.traced);
+        count(program, &exploration, &mut report);
+        match first_failure(&specification, pass, &exploration) {
+            Some((failure, history)) => {
+                if failure.kind == Kind::NotLinearizable {
+                    specification.check_determinism();
+                }
+                report.failure = with_table(failure, history, &explorer.take_trace());
+            }
+            None if exploration.failure.is_some() => report.skipped = Some(Skip::Blocks),
+            None => {}
+        }
+    }
+
+    if let Some((failure, history)) = specification.failure.get() {
+        report.failure = with_table(failure.clone(), history, &Trace::default());
+    }
+    report
+}
+
+fn count(program: &Program, exploration: &Exploration, report: &mut Report) {
+    report.interleavings += exploration.executions;
+    report.histories += exploration.histories.len() as u64;
+    report.has_interleaved |= exploration.has_interleaved;
+    report.has_lower_bound |= exploration.has_lower_bound;
+    for record in exploration.histories.keys().flatten() {
+        if matches!(record.outcome, Outcome::Returned(_)) && program.thread_of(record.call).is_some() {
+            report.returned.insert(program.steps[record.call].operation);
+        }
+    }
+}
+
+/// Returns a failure with its history. A deadlock of calls that rightly wait is none.
+fn first_failure<'a>(
+    specification: &Specification,
+    pass: &Pass,
+    exploration: &'a Exploration,
+) -> Option<(Failure, &'a [Record])> {
+    let mut histories: Vec<_> = exploration.histories.iter().map(|(history, &number)| (history, number)).collect();
+    histories.sort_by_key(|(_, execution)| *execution);
+
+    if let Some((failure, history)) = &exploration.failure {
+        let program = &specification.program;
+        let running: Vec<_> = history.iter().filter(|record| record.outcome == Outcome::Running).collect();
+        let all_can_wait = !running.is_empty() && running.iter().all(|record| program.can_wait(record.call));
+        // After any other failure, the abandoned thread may hold locks, so the object must not run again.
+        if failure.kind != Kind::Deadlock || !all_can_wait {
+            return Some((Failure { execution: Some(exploration.executions), ..failure.clone() }, history));
+        }
+        histories.push((history, exploration.executions));
+    }
+
+    histories.into_iter().find_map(|(history, execution)| {
+        let failure = judge(specification, pass, history).err()?;
+        Some((Failure { execution: Some(execution), ..failure }, history.as_slice()))
+    })
+}

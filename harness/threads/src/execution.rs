@@ -1,0 +1,253 @@
+//! Runs a scenario once, and records its history.
+
+use crate::executor::{Executor, poll, poll_alone};
+use crate::explorer::Task;
+use crate::scenario::{Mode, Scenario, Step};
+use crate::test::{Body, Handle, Operation, Test};
+use crate::{Call, lock};
+use std::ops::Range;
+use std::sync::atomic::{AtomicBool, AtomicUsize, Ordering};
+use std::sync::{Arc, Mutex};
+use std::task::Waker;
+
+/// A scenario whose calls are numbered.
+pub(crate) struct Program {
+    pub test: &'static Test,
+    pub steps: Vec<Step>,
+    pub calls: Vec<Call>,
+    pub before: Range<usize>,
+    pub threads: Vec<Range<usize>>,
+    pub after: Range<usize>,
+    /// Number of handles of each role.
+    handles: Vec<usize>,
+}
+
+/// The way in which a program runs.
+#[derive(Clone, PartialEq)]
+pub(crate) enum Pass {
+    /// A call that returns before another starts also happens before it, as linearizability assumes.
+    RealTime,
+    /// Only the object synchronises the threads, so reads may be stale.
+    WeakMemory,
+    /// These calls run on one thread, without waiting.
+    Alone(Vec<usize>),
+}
+
+/// A call in a history.
+#[derive(Clone, PartialEq, Eq, Hash)]
+pub(crate) struct Record {
+    pub call: usize,
+    pub invoked: usize,
+    /// `usize::MAX` unless the call has returned or was cancelled.
+    pub returned: usize,
+    pub outcome: Outcome,
+}
+
+#[derive(Clone, PartialEq, Eq, Hash)]
+pub(crate) enum Outcome {
+    Running,
+    Returned(String),
+    /// The call was not ready and was given up: a cancelled future, or the nonblocking form of an operation.
+    NotReady,
+    /// A future that nobody was left to wake.
+    Stuck,
+}
+
+/// The history of a running execution. Explorers do not see it.
+pub(crate) struct Log {
+    clock: AtomicUsize,
+    records: Vec<Mutex<Option<Record>>>,
+    /// Whether another thread has run in the middle of the object's code.
+    pub has_interleaved: AtomicBool,
+}
+
+impl Log {
+    pub(crate) fn new(calls: usize) -> Self {
+        let records = (0..calls).map(|_| Mutex::new(None)).collect();
+        Self { clock: AtomicUsize::new(0), records, has_interleaved: AtomicBool::new(false) }
+    }
+
+    pub(crate) fn now(&self) -> usize {
+        self.clock.load(Ordering::Relaxed)
+    }
+
+    /// Returns the calls that have started, in the order of the program.
+    pub(crate) fn history(&self) -> Vec<Record> {
+        self.records.iter().filter_map(|record| lock(record).clone()).collect()
+    }
+
+    fn invoke(&self, call: usize) {
+        let mut record = lock(&self.records[call]);
+        let invoked = self.clock.fetch_add(1, Ordering::SeqCst);
+        *record = Some(Record { call, invoked, returned: usize::MAX, outcome: Outcome::Running });
+    }
+
+    fn respond(&self, call: usize, outcome: Outcome) {
+        let returned = if outcome == Outcome::Stuck { usize::MAX } else { self.clock.fetch_add(1, Ordering::SeqCst) };
+        if let Some(record) = &mut *lock(&self.records[call]) {
+            record.returned = returned;
+            record.outcome = outcome;
+        }
+    }
+}
+
+impl Program {
+    pub(crate) fn new(test: &'static Test, scenario: &Scenario) -> Self {
+        let steps: Vec<_> = scenario.steps().copied().collect();
+        let call = |(index, step): (usize, &Step)| Call {
+            name: Arc::clone(&test.operations[step.operation].name),
+            role: test.roles[step.role(test)].name.clone(),
+            handle: step.handle,
+            number: index + 1,
+            has_argument: AtomicBool::new(false),
+        };
+        let mut end = 0;
+        let mut next_range = |steps: &Vec<Step>| {
+            end += steps.len();
+            end - steps.len()..end
+        };
+        Self {
+            test,
+            calls: steps.iter().enumerate().map(call).collect(),
+            steps,
+            before: next_range(&scenario.before),
+            threads: scenario.threads.iter().map(&mut next_range).collect(),
+            after: next_range(&scenario.after),
+            handles: (0..test.roles.len()).map(|role| scenario.handles(test, role)).collect(),
+        }
+    }
+
+    pub(crate) fn operation(&self, call: usize) -> &'static Operation {
+        &self.test.operations[self.steps[call].operation]
+    }
+
+    pub(crate) fn thread_of(&self, call: usize) -> Option<usize> {
+        self.threads.iter().position(|calls| calls.contains(&call))
+    }
+
+    /// Returns whether a call waits if it is not ready.
+    pub(crate) fn can_wait(&self, call: usize) -> bool {
+        self.operation(call).can_wait() && self.steps[call].mode != Mode::Cancel
+    }
+
+    pub(crate) fn label(&self, call: usize) -> String {
+        let text = self.steps[call].text(self.test);
+        let Call { number, has_argument, .. } = &self.calls[call];
+        if has_argument.load(Ordering::Relaxed) { format!("{text}({number})") } else { text }
+    }
+
+    /// Creates the object, makes the calls, and drops all handles.
+    pub(crate) fn execute(self: &Arc<Self>, pass: &Pass, log: Arc<Log>) {
+        let explorer = self.test.explorer;
+        let mut object = (self.test.create)();
+        let mut handles = Vec::new();
+        for (role, &count) in self.test.roles.iter().zip(&self.handles) {
+            handles.push((0..count).map(|_| Mutex::new(Some((role.handle)(&mut *object)))).collect());
+        }
+        drop(object);
+
+        let is_timed = *pass == Pass::RealTime;
+        let executor = Executor::new(explorer, self.threads.len());
+        let run = Arc::new(Execution {
+            program: Arc::clone(self),
+            log,
+            handles,
+            executor,
+            tick: explorer.ticker(is_timed),
+            is_timed,
+        });
+        if let Pass::Alone(calls) = pass {
+            return run.call_alone(calls.iter().copied());
+        }
+
+        run.call_alone(self.before.clone());
+        let task = |thread| {
+            let run = Arc::clone(&run);
+            Box::new(move || run.run_thread(thread)) as Task
+        };
+        explorer.parallel((0..self.threads.len()).map(task).collect());
+        if !run.executor.is_stuck() {
+            run.call_alone(self.after.clone());
+        }
+    }
+}
+
+struct Execution {
+    program: Arc<Program>,
+    log: Arc<Log>,
+    /// The handles of each role, until they are dropped. Only one thread at a time uses each.
+    handles: Vec<Vec<Mutex<Option<Handle>>>>,
+    executor: Executor,
+    tick: Box<dyn Fn() + Send + Sync>,
+    is_timed: bool,
+}
+
+impl Execution {
+    fn call_alone(&self, calls: impl Iterator<Item = usize>) {
+        for call in calls {
+            self.call(call, None);
+        }
+    }
+
+    fn run_thread(&self, thread: usize) {
+        for call in self.program.threads[thread].clone() {
+            if !self.executor.is_stuck() {
+                self.call(call, Some(thread));
+            }
+        }
+        self.executor.finish(thread);
+    }
+
+    /// Makes a call, unless its handle is gone or its condition is false.
+    fn call(&self, index: usize, thread: Option<usize>) {
+        let operation = self.program.operation(index);
+        let call = &self.program.calls[index];
+        let mut slot = lock(&self.handles[operation.role][call.handle]);
+        let Some(handle) = &mut *slot else { return };
+        if operation.condition.as_ref().is_some_and(|condition| !condition(handle)) {
+            return;
+        }
+
+        // loom switches threads only before an access, so the log has the order of the ticks.
+        if thread.is_some() {
+            (self.tick)();
+        }
+        self.log.invoke(index);
+        let response = match (&operation.body, thread) {
+            (Body::Blocking { attempt: Some(attempt), .. }, None) => attempt(handle, call),
+            (Body::Plain(perform) | Body::Blocking { call: perform, .. }, _) => {
+                Some(self.watch(|| perform(handle, call)))
+            }
+            (Body::Future { start, .. }, None) => poll_alone(start(handle, call)),
+            (Body::Future { start, .. }, Some(thread)) => {
+                let mut future = start(handle, call);
+                let mut poll = |waker: &Waker| self.watch(|| poll(&mut future, waker));
+                match self.program.steps[index].mode {
+                    Mode::Complete => self.executor.block_on(thread, &mut poll),
+                    Mode::Cancel => poll(Waker::noop()),
+                    Mode::Repoll => poll(Waker::noop()).or_else(|| self.executor.block_on(thread, &mut poll)),
+                }
+            }
+            (Body::Drop, _) => {
+                self.watch(|| *slot = None);
+                Some("()".to_owned())
+            }
+        };
+
+        if thread.is_some() && self.is_timed && self.program.test.explorer.is_exhaustive() {
+            (self.tick)();
+        }
+        let unfinished = if self.executor.is_stuck() { Outcome::Stuck } else { Outcome::NotReady };
+        self.log.respond(index, response.map_or(unfinished, Outcome::Returned));
+    }
+
+    /// Runs the object's code, and notes whether another thread ran meanwhile. A switch in our own waker does not count.
+    fn watch<R>(&self, code: impl FnOnce() -> R) -> R {
+        let start = self.log.now();
+        let result = code();
+        if self.log.now() != start && !self.executor.has_woken() {
+            self.log.has_interleaved.store(true, Ordering::Relaxed);
+        }
+        result
+    }
+}

@@ -1,0 +1,134 @@
+//! Runs the futures of a scenario's threads, and ends those that nobody is left to wake.
+//!
+//! An explorer cannot continue after a deadlock. So this executor notices by itself that all threads sleep or have
+//! finished. Its bookkeeping is invisible to explorers: only a wakeup synchronises threads.
+
+use crate::explorer::{Explorer, Signal};
+use crate::lock;
+use crate::test::Response;
+use std::sync::atomic::{AtomicBool, Ordering};
+use std::sync::{Arc, Mutex};
+use std::task::{Context, Poll, Wake, Waker};
+
+pub(crate) struct Executor {
+    explorer: &'static dyn Explorer,
+    threads: Mutex<Vec<Status>>,
+    is_stuck: AtomicBool,
+    has_woken: Arc<AtomicBool>,
+}
+
+enum Status {
+    Running,
+    Sleeping { task: Arc<Task>, seen: usize },
+    Finished,
+}
+
+/// The waker of one call.
+struct Task {
+    signal: Box<dyn Signal>,
+    /// Number of wakeups that have begun. The signal's count catches up with it.
+    wakeups: Mutex<usize>,
+    has_woken: Arc<AtomicBool>,
+}
+
+impl Executor {
+    pub(crate) fn new(explorer: &'static dyn Explorer, threads: usize) -> Self {
+        let threads = Mutex::new((0..threads).map(|_| Status::Running).collect());
+        Self { explorer, threads, is_stuck: AtomicBool::new(false), has_woken: Arc::default() }
+    }
+
+    /// Polls after each wakeup. Returns `None` if no thread is left to wake this one.
+    pub(crate) fn block_on(&self, thread: usize, poll: &mut dyn FnMut(&Waker) -> Option<String>) -> Option<String> {
+        let task = Arc::new(Task {
+            signal: self.explorer.signal(),
+            wakeups: Mutex::new(0),
+            has_woken: Arc::clone(&self.has_woken),
+        });
+        let waker = Waker::from(Arc::clone(&task));
+        let mut seen = 0;
+        loop {
+            if let Some(response) = poll(&waker) {
+                return Some(response);
+            }
+            self.set(thread, Status::Sleeping { task: Arc::clone(&task), seen });
+            seen = task.signal.wait(seen);
+            if self.is_stuck() {
+                return None;
+            }
+            self.set(thread, Status::Running);
+        }
+    }
+
+    pub(crate) fn finish(&self, thread: usize) {
+        self.set(thread, Status::Finished);
+    }
+
+    /// Returns whether futures were left waiting.
+    pub(crate) fn is_stuck(&self) -> bool {
+        self.is_stuck.load(Ordering::SeqCst)
+    }
+
+    pub(crate) fn has_woken(&self) -> bool {
+        self.has_woken.load(Ordering::Relaxed)
+    }
+
+    fn set(&self, thread: usize, status: Status) {
+        let mut threads = lock(&self.threads);
+        threads[thread] = status;
+        let mut sleepers = Vec::new();
+        for status in &*threads {
+            match status {
+                Status::Sleeping { task, seen } if *lock(&task.wakeups) == *seen => sleepers.push(Arc::clone(task)),
+                Status::Finished => {}
+                _ => return,
+            }
+        }
+        drop(threads);
+
+        if !sleepers.is_empty() && !self.is_stuck.swap(true, Ordering::SeqCst) {
+            self.explorer.stop_branching();
+            for task in sleepers {
+                task.wake();
+            }
+        }
+    }
+}
+
+impl Wake for Task {
+    fn wake(self: Arc<Self>) {
+        self.has_woken.store(true, Ordering::Relaxed);
+        *lock(&self.wakeups) += 1;
+        self.signal.notify();
+    }
+}
+
+pub(crate) fn poll(future: &mut Response<'_>, waker: &Waker) -> Option<String> {
+    match future.as_mut().poll(&mut Context::from_waker(waker)) {
+        Poll::Ready(response) => Some(response),
+        Poll::Pending => None,
+    }
+}
+
+/// Polls a future while no other thread runs, for as long as it wakes itself. Returns `None` if it has to wait.
+pub(crate) fn poll_alone(mut future: Response<'_>) -> Option<String> {
+    struct Flag(AtomicBool);
+
+    impl Wake for Flag {
+        fn wake(self: Arc<Self>) {
+            self.0.store(true, Ordering::Relaxed);
+        }
+    }
+
+    let is_woken = Arc::new(Flag(AtomicBool::new(false)));
+    let waker = Waker::from(Arc::clone(&is_woken));
+    for _ in 0..MAX_POLLS {
+        let response = poll(&mut future, &waker);
+        if response.is_some() || !is_woken.0.swap(false, Ordering::Relaxed) {
+            return response;
+        }
+    }
+    None
+}
+
+/// Number of polls after which a future that wakes itself is taken to spin.
+const MAX_POLLS: usize = 1_000;

@@ -1,0 +1,133 @@
+//! All interleavings up to a number of preemptions, explored by loom.
+
+use super::{Body, Cell, Explorer, STACK_BYTES, Signal, Task, Trace, loom_log};
+use crate::test::Options;
+use loom::cell::UnsafeCell;
+use loom::sync::{Condvar, Mutex};
+use loom::thread;
+use std::sync::Arc;
+use std::sync::atomic::{AtomicBool, AtomicUsize, Ordering};
+
+pub(crate) struct Loom;
+
+impl Explorer for Loom {
+    fn place(&self) -> &'static str {
+        "under loom"
+    }
+
+    fn remedy(&self) -> &'static str {
+        "The object must use the atomics and locks of loom 0.7. Most crates need RUSTFLAGS=\"--cfg loom\" for that, and \
+         some also their feature `loom`."
+    }
+
+    fn is_exhaustive(&self) -> bool {
+        true
+    }
+
+    fn explore(&self, options: &Options, threads: usize, body: Body) -> bool {
+        // Two threads that spin for a third can yield to each other for ever. loom counts no preemption for that, and so
+        // tries ever longer interleavings. Once its preemptions are spent, it schedules fairly.
+        let can_starve = threads > 2 && options.preemptions > 1;
+        let max_yields = if can_starve { MAX_YIELDS } else { usize::MAX };
+        let is_abandoned = search(options, options.preemptions, max_yields, Arc::clone(&body));
+        if is_abandoned {
+            search(options, 1, usize::MAX, body);
+        }
+        is_abandoned
+    }
+
+    fn parallel(&self, tasks: Vec<Task>) {
+        // `unpark` synchronises as `join` does, but adds no interleavings.
+        let running = Arc::new(AtomicUsize::new(tasks.len()));
+        for task in tasks {
+            let running = Arc::clone(&running);
+            let parent = thread::current();
+            let run = move || {
+                task();
+                running.fetch_sub(1, Ordering::Relaxed);
+                parent.unpark();
+            };
+            // loom passes the size on as a number of words.
+            thread::Builder::new()
+                .stack_size(STACK_BYTES / size_of::<usize>())
+                .spawn(run)
+                .expect("loom returns no error");
+        }
+        while running.load(Ordering::Relaxed) > 0 {
+            thread::park();
+        }
+    }
+
+    fn ticker(&self, synchronises: bool) -> Box<dyn Fn() + Send + Sync> {
+        if synchronises {
+            let clock = loom::sync::atomic::AtomicUsize::new(0);
+            return Box::new(move || _ = clock.fetch_add(1, Ordering::AcqRel));
+        }
+        // loom tries all orders of these notifications, which synchronise nothing. A relaxed atomic would, together with
+        // the object's fences. Without any tick, loom misses orders, since it remembers only the last load of an atomic.
+        let unheard = Condvar::new();
+        Box::new(move || unheard.notify_one())
+    }
+
+    fn signal(&self) -> Box<dyn Signal> {
+        Box::<Counter>::default()
+    }
+
+    fn stop_branching(&self) {
+        loom::skip_branch();
+    }
+
+    fn cell(&self) -> Option<Box<dyn Cell>> {
+        Some(Box::new(UnsafeCell::new(())))
+    }
+
+    fn start_trace(&self, now: Box<dyn Fn() -> usize + Send>) {
+        loom_log::start_trace(now);
+    }
+
+    fn take_trace(&self) -> Trace {
+        loom_log::take_trace()
+    }
+}
+
+/// Runs loom. Returns whether the search was abandoned because an interleaving had too many yields.
+fn search(options: &Options, preemptions: u8, max_yields: usize, body: Body) -> bool {
+    let mut builder = loom::model::Builder::new();
+    builder.preemption_bound = Some(preemptions.into());
+    builder.max_branches = options.max_branches;
+    builder.location = true;
+
+    let result = Arc::new(AtomicBool::new(false));
+    let is_abandoned = Arc::clone(&result);
+    let execution = move || {
+        if is_abandoned.load(Ordering::Relaxed) {
+            // loom cannot be stopped, but without new branches it soon runs out of old ones.
+            loom::skip_branch();
+        }
+        loom_log::begin_execution();
+
+        // The size of the first thread's stack cannot be set, so the body gets another.
+        let body = Arc::clone(&body);
+        Loom.parallel(vec![Box::new(move || body())]);
+        if loom_log::yields() > max_yields {
+            is_abandoned.store(true, Ordering::Relaxed);
+        }
+    };
+    loom_log::listen(|| builder.check(execution));
+    result.load(Ordering::Relaxed)
+}
+
+impl Cell for UnsafeCell<()> {
+    fn read(&self) {
+        self.with(|_| ());
+    }
+
+    fn write(&self) {
+        self.with_mut(|_| ());
+    }
+}
+
+define_counter!();
+
+/// Number of yields in one interleaving beyond which threads are taken to starve another.
+const MAX_YIELDS: usize = 12;

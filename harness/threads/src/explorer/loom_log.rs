@@ -1,0 +1,157 @@
+//! Reads the log of loom 0.7, which alone tells when threads yield and switch.
+
+use super::{Switch, Trace};
+use crate::lock;
+use std::backtrace::Backtrace;
+use std::collections::HashMap;
+use std::fmt::Debug;
+use std::sync::atomic::{AtomicBool, AtomicUsize, Ordering};
+use std::sync::{LazyLock, Mutex};
+use tracing::field::Field;
+use tracing::span::{Attributes, Id, Record};
+use tracing::{Dispatch, Event, Metadata, Subscriber};
+
+/// Reads the log while `work` runs on this thread.
+pub(super) fn listen(work: impl FnOnce()) {
+    static LISTENER: LazyLock<Dispatch> = LazyLock::new(|| Dispatch::new(Listener));
+    tracing::dispatcher::with_default(&LISTENER, work);
+}
+
+pub(super) fn begin_execution() {
+    YIELDS.store(0, Ordering::Relaxed);
+    IS_TRACING.store(false, Ordering::Relaxed);
+}
+
+/// Returns the number of yields in the current execution.
+pub(super) fn yields() -> usize {
+    YIELDS.load(Ordering::Relaxed)
+}
+
+pub(super) fn start_trace(now: Box<dyn Fn() -> usize + Send>) {
+    *lock(&RECORDER) =
+        Some(Recorder { now, thread: None, stops: Vec::new(), writers: HashMap::new(), has_doubtful_load: false });
+    IS_TRACING.store(true, Ordering::Relaxed);
+    tracing::callsite::rebuild_interest_cache();
+}
+
+pub(super) fn take_trace() -> Trace {
+    let Some(recorder) = lock(&RECORDER).take() else { return Trace::default() };
+    let switch = |stop: &Stop| {
+        Some(Switch { thread: stop.thread, time: stop.time, place: caller_of_loom(&stop.stack.to_string())? })
+    };
+    Trace {
+        switches: recorder.stops.iter().filter_map(switch).collect(),
+        has_doubtful_load: recorder.has_doubtful_load,
+    }
+}
+
+struct Recorder {
+    now: Box<dyn Fn() -> usize + Send>,
+    /// The running thread, if it is one of the scenario's.
+    thread: Option<usize>,
+    stops: Vec<Stop>,
+    /// The thread of the last `SeqCst` write to each atomic.
+    writers: HashMap<String, usize>,
+    has_doubtful_load: bool,
+}
+
+struct Stop {
+    thread: usize,
+    time: usize,
+    stack: Backtrace,
+}
+
+impl Recorder {
+    fn record(&mut self, message: &str, event: &Event<'_>) {
+        if let Some(next) = message.trim_matches(['~', ' ']).strip_prefix("THREAD ") {
+            if let Some(thread) = self.thread
+                && self.stops.len() < MAX_STOPS
+            {
+                self.stops.push(Stop { thread, time: (self.now)(), stack: Backtrace::force_capture() });
+            }
+            self.thread = next.parse::<usize>().ok().and_then(|id| id.checked_sub(FIRST_THREAD));
+        } else if let Some(thread) = self.thread
+            && (field(event, "ordering") == "SeqCst" || field(event, "success") == "SeqCst")
+        {
+            let atomic = field(event, "state");
+            if message == "Atomic::load" {
+                self.has_doubtful_load |= self.writers.get(&atomic).is_some_and(|&writer| writer != thread);
+            } else {
+                self.writers.insert(atomic, thread);
+            }
+        }
+    }
+}
+
+struct Listener;
+
+impl Subscriber for Listener {
+    fn enabled(&self, metadata: &Metadata<'_>) -> bool {
+        let may_be_yield = ["thread", "switch"].iter().all(|name| metadata.fields().field(name).is_some());
+        metadata.is_event()
+            && metadata.target().starts_with("loom::")
+            && (may_be_yield || IS_TRACING.load(Ordering::Relaxed))
+    }
+
+    fn event(&self, event: &Event<'_>) {
+        let message = field(event, "message");
+        if message == "yield_now" {
+            YIELDS.fetch_add(1, Ordering::Relaxed);
+        } else if IS_TRACING.load(Ordering::Relaxed)
+            && let Some(recorder) = &mut *lock(&RECORDER)
+        {
+            recorder.record(&message, event);
+        }
+    }
+
+    // No span is enabled.
+    fn new_span(&self, _: &Attributes<'_>) -> Id {
+        Id::from_u64(1)
+    }
+
+    fn record(&self, _: &Id, _: &Record<'_>) {}
+
+    fn record_follows_from(&self, _: &Id, _: &Id) {}
+
+    fn enter(&self, _: &Id) {}
+
+    fn exit(&self, _: &Id) {}
+}
+
+/// Returns the text of a field, which is empty if the event lacks it.
+fn field(event: &Event<'_>, name: &str) -> String {
+    let mut text = String::new();
+    event.record(&mut |field: &Field, value: &dyn Debug| {
+        if field.name() == name {
+            text = format!("{value:?}");
+        }
+    });
+    text
+}
+
+/// Describes the frame of a backtrace that calls loom, unless it belongs to this crate.
+fn caller_of_loom(backtrace: &str) -> Option<String> {
+    let mut callee = None;
+    let mut lines = backtrace.lines().map(str::trim);
+    while let Some(line) = lines.next() {
+        let Some((_, function)) = line.split_once(": ") else { continue };
+        match (function.trim_start_matches('<').split("::").next()?, callee) {
+            ("loom", _) => callee = function.rsplit("::").next(),
+            (_, None) | ("std" | "core" | "alloc" | "scoped_tls", _) => {}
+            ("proofmark_threads" | "generator", _) => return None,
+            (_, Some(callee)) => {
+                let file = lines.next().filter(|line| line.starts_with("at "));
+                return Some(format!("`{callee}` in {function} {}", file.unwrap_or_default()).trim_end().to_owned());
+            }
+        }
+    }
+    None
+}
+
+static YIELDS: AtomicUsize = AtomicUsize::new(0);
+static IS_TRACING: AtomicBool = AtomicBool::new(false);
+static RECORDER: Mutex<Option<Recorder>> = Mutex::new(None);
+
+/// loom's number for the first thread of a scenario.
+const FIRST_THREAD: usize = 2;
+const MAX_STOPS: usize = 40;

@@ -1,0 +1,71 @@
+//! Real threads.
+
+use super::{Body, Explorer, STACK_BYTES, Signal, Task};
+use crate::test::Options;
+use std::hash::{BuildHasher, RandomState};
+use std::sync::atomic::{AtomicUsize, Ordering};
+use std::sync::{Arc, Condvar, Mutex};
+use std::{hint, thread};
+
+pub(crate) struct Real;
+
+impl Explorer for Real {
+    fn place(&self) -> &'static str {
+        "on real threads"
+    }
+
+    fn remedy(&self) -> &'static str {
+        "Real threads need two idle processors, or more `runs`."
+    }
+
+    fn processors(&self) -> usize {
+        3
+    }
+
+    fn explore(&self, options: &Options, threads: usize, body: Body) -> bool {
+        let runs = if threads == 0 { 1 } else { options.runs };
+        for _ in 0..runs {
+            body();
+        }
+        false
+    }
+
+    fn parallel(&self, tasks: Vec<Task>) {
+        // Waking a thread takes longer than most calls, so the threads spin until all have started.
+        let missing = Arc::new(AtomicUsize::new(tasks.len()));
+        let mut threads = Vec::new();
+        for task in tasks {
+            let missing = Arc::clone(&missing);
+            let run = move || {
+                missing.fetch_sub(1, Ordering::Relaxed);
+                while (0..SPINS_PER_YIELD).all(|_| missing.load(Ordering::Relaxed) > 0) {
+                    thread::yield_now();
+                }
+                task();
+            };
+            threads.push(thread::Builder::new().stack_size(STACK_BYTES).spawn(run).expect("a thread can be started"));
+        }
+        for thread in threads {
+            thread.join().expect("a panic does not unwind");
+        }
+    }
+
+    fn ticker(&self, _: bool) -> Box<dyn Fn() + Send + Sync> {
+        // Random delays vary how the calls overlap.
+        let seed = RandomState::new();
+        Box::new(move || {
+            for _ in 0..seed.hash_one(thread::current().id()) % MAX_DELAY_SPINS {
+                hint::spin_loop();
+            }
+        })
+    }
+
+    fn signal(&self) -> Box<dyn Signal> {
+        Box::<Counter>::default()
+    }
+}
+
+define_counter!();
+
+const SPINS_PER_YIELD: usize = 2_000;
+const MAX_DELAY_SPINS: u64 = 32;

@@ -1,0 +1,61 @@
+//! Random interleavings, chosen by shuttle.
+
+use super::{Body, Explorer, STACK_BYTES, Signal, Task};
+use crate::test::Options;
+use shuttle::scheduler::{PctScheduler, RandomScheduler};
+use shuttle::sync::{Condvar, Mutex};
+use shuttle::{Config, FailurePersistence, MaxSteps, Runner, thread};
+use std::sync::Arc;
+use std::time::Duration;
+
+pub(crate) struct Shuttle;
+
+impl Explorer for Shuttle {
+    fn place(&self) -> &'static str {
+        "under shuttle"
+    }
+
+    fn remedy(&self) -> &'static str {
+        "The object must use the atomics and locks of shuttle 0.8: enable the feature or `--cfg` that selects them."
+    }
+
+    fn explore(&self, options: &Options, threads: usize, body: Body) -> bool {
+        let mut config = Config::new();
+        config.stack_size = STACK_BYTES;
+        config.failure_persistence = FailurePersistence::None;
+        config.max_steps = MaxSteps::FailAfter(options.max_branches);
+        config.silence_warnings = true;
+
+        // Uniform choices rarely delay a thread for long, so half of the runs use priorities (PCT).
+        let runs = if threads == 0 { 1 } else { options.runs };
+        let with_priorities = if threads > 1 { runs / 2 } else { 0 };
+        let uniform = RandomScheduler::new_from_seed(options.seed, runs - with_priorities);
+        let same_body = Arc::clone(&body);
+        Runner::new(uniform, config.clone()).run(move || same_body());
+        if with_priorities > 0 {
+            Runner::new(PctScheduler::new_from_seed(options.seed, PCT_DEPTH, with_priorities), config)
+                .run(move || body());
+        }
+        false
+    }
+
+    fn parallel(&self, tasks: Vec<Task>) {
+        let threads: Vec<_> = tasks.into_iter().map(thread::spawn).collect();
+        for thread in threads {
+            thread.join().expect("a panic does not unwind");
+        }
+    }
+
+    fn ticker(&self, _: bool) -> Box<dyn Fn() + Send + Sync> {
+        // Unlike `yield_now`, this does not lower the thread's priority.
+        Box::new(|| thread::sleep(Duration::ZERO))
+    }
+
+    fn signal(&self) -> Box<dyn Signal> {
+        Box::<Counter>::default()
+    }
+}
+
+define_counter!();
+
+const PCT_DEPTH: usize = 3;

@@ -1,0 +1,36 @@
+//! Checks a concurrent object in generated scenarios: under loom, under shuttle, or on real threads.
+//!
+//! Start with [`Threads`]. The guide is `docs/how-to/threads.md`. `proofmark-testing` re-exports this crate as its
+//! module `threads`.
+
+#![forbid(unsafe_code)]
+
+mod builder;
+mod child;
+mod coverage;
+mod execution;
+mod executor;
+mod explorer;
+mod generate;
+mod isolate;
+mod judge;
+mod protocol;
+mod scenario;
+mod search;
+mod specification;
+mod table;
+mod test;
+mod value;
+
+pub use builder::Threads;
+pub use coverage::Coverage;
+pub use proofmark_linearizability::Sequential;
+pub use value::{Call, Value};
+
+use std::sync::{Mutex, MutexGuard, PoisonError};
+
+/// Locks a mutex of the standard library, which explorers do not see. They run all their threads on one real thread, so
+/// a mutex that threads share must not be held where they can switch.
+fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
+    mutex.lock().unwrap_or_else(PoisonError::into_inner)
+}

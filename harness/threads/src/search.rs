@@ -1,0 +1,240 @@
+//! The test's own process: hands scenarios to child processes, shrinks a failure, and gives the verdict.
+
+use crate::execution::Program;
+use crate::protocol::{CANNOT_REPORT, DIRECTORY_VARIABLE, Failure, Job, Kind, Report, Summary};
+use crate::scenario::Scenario;
+use crate::test::{Body, Test};
+use crate::{Coverage, child, generate, lock, table};
+use proofmark_check::shrink::{Attempt, Schedule, shrink};
+use proofmark_child::process::{self, Termination};
+use std::cell::RefCell;
+use std::collections::BTreeMap;
+use std::io::{self, Write as _};
+use std::sync::Mutex;
+use std::sync::atomic::{AtomicUsize, Ordering};
+use std::thread;
+use std::time::{Duration, Instant};
+
+thread_local! {
+    /// The results of the checks of the test on this thread.
+    static EARLIER: RefCell<Vec<Result<Summary, String>>> = const { RefCell::new(Vec::new()) };
+}
+
+#[track_caller]
+pub(crate) fn run(test: Test) -> Coverage {
+    // Threads that a child abandons borrow the test for ever.
+    let test = Box::leak(Box::new(test));
+    let thread = thread::current();
+    let name = thread.name().expect("`run` must be called on the test's own thread");
+    let earlier = EARLIER.with_borrow(Clone::clone);
+
+    let result = if let Some(job) = Job::of_this_process() {
+        job.earlier.get(earlier.len()).cloned().unwrap_or_else(|| child::run(test, &job))
+    } else {
+        // Searches take turns, since each uses all processors.
+        static TURN: Mutex<()> = Mutex::new(());
+        let _turn = lock(&TURN);
+        let search = Search { test, name, earlier, started: Instant::now(), next_note: Mutex::new(FIRST_NOTE) };
+        search.run().map_err(|failure| format!("{name} {}: {}", failure.kind.verdict(), failure.text))
+    };
+
+    EARLIER.with_borrow_mut(|earlier| earlier.push(result.clone()));
+    match result {
+        Ok(summary) => {
+            println!("{name} is ok: {}", summary.text);
+            summary.into_coverage()
+        }
+        Err(message) => panic!("{message}"),
+    }
+}
+
+struct Search<'a> {
+    test: &'static Test,
+    name: &'a str,
+    earlier: Vec<Result<Summary, String>>,
+    started: Instant,
+    next_note: Mutex<Duration>,
+}
+
+impl Search<'_> {
+    fn run(&self) -> Result<Summary, Failure> {
+        let test = self.test;
+        let unusable = |text| Failure::new(Kind::Unusable, text);
+        for operation in &test.operations {
+            if matches!(operation.body, Body::Blocking { attempt: None, .. }) && test.specification.is_none() {
+                return Err(unusable(format!("`{}` needs a `nonblocking_form` or a `specification`", operation.name)));
+            }
+        }
+
+        let mut reports = Vec::new();
+        for pin in &test.options.pins {
+            let scenario =
+                Scenario::parse(pin, test).map_err(|why| unusable(format!("the pin {pin:?} is invalid: {why}")))?;
+            self.check(&[scenario], false, &mut reports)?;
+            if reports.iter().any(|report| report.skipped.is_some()) {
+                return Err(unusable(format!("in the pin {pin:?}, a thread may rightly block for ever")));
+            }
+        }
+        let pins = reports.len();
+        self.check(&generate::small(test).map_err(unusable)?, true, &mut reports)?;
+        self.check(&generate::random(test), false, &mut reports)?;
+
+        let summary = Summary::of(test, &reports);
+        let vacuous = |why: &str| Err(Failure::new(Kind::Vacuous, format!("{why}\n{}", summary.text)));
+        if summary.interleavings == 0 {
+            return vacuous("no scenario has run. It takes two threads, with calls that can all return.");
+        }
+        if !reports.iter().any(|report| report.has_interleaved) {
+            return vacuous(&format!("no thread ever ran in the middle of another's call. {}", test.explorer.remedy()));
+        }
+        for (index, operation) in test.operations.iter().enumerate() {
+            if reports.len() > pins && !reports.iter().any(|report| report.returned.contains(&index)) {
+                let advice = "Raise `max_calls`, or add an operation that enables it.";
+                return vacuous(&format!("`{}` never returned in a thread. {advice}", operation.name));
+            }
+        }
+        Ok(summary)
+    }
+
+    /// Checks scenarios in parallel, and appends their reports. All scenarios before a failing one are finished, so the
+    /// result does not depend on the number of processes.
+    fn check(&self, scenarios: &[Scenario], prunes: bool, reports: &mut Vec<Report>) -> Result<(), Failure> {
+        let batch_size = (scenarios.len() / BATCHES).clamp(MIN_BATCH, MAX_BATCH);
+        let batches: Vec<_> = scenarios.chunks(batch_size).collect();
+        let next = AtomicUsize::new(0);
+        let first_failure = AtomicUsize::new(usize::MAX);
+        let results = Mutex::new(BTreeMap::new());
+        let work = || loop {
+            let index = next.fetch_add(1, Ordering::Relaxed);
+            let is_needless = || index > first_failure.load(Ordering::Relaxed);
+            if index >= batches.len() || is_needless() {
+                break;
+            }
+            self.note_progress(index * batch_size, scenarios.len());
+            let reports = self.run_job(&Job { prunes, ..self.job(batches[index].to_vec()) }, &is_needless);
+            if reports.iter().any(|report| report.failure.is_some()) {
+                first_failure.fetch_min(index, Ordering::Relaxed);
+            }
+            lock(&results).insert(index, reports);
+        };
+        thread::scope(|scope| {
+            for _ in 0..self.test.options.processes.min(batches.len()) {
+                scope.spawn(work);
+            }
+        });
+
+        let results = std::mem::take(&mut *lock(&results));
+        for (scenario, report) in scenarios.iter().zip(results.into_values().flatten()) {
+            match report.failure {
+                None => reports.push(report),
+                Some(failure) if failure.kind.is_bug() => return Err(self.explain(scenario, failure)),
+                Some(failure) if failure.kind == Kind::Unusable => return Err(failure),
+                Some(failure) => {
+                    let mut lines = vec![failure.text];
+                    if failure.kind == Kind::Hang && !reports.iter().any(|report| report.has_interleaved) {
+                        lines.push(self.test.explorer.remedy().to_owned());
+                    }
+                    lines.push(format!("stopped at: {:?}", scenario.text(self.test)));
+                    lines.push(format!("passed: {}", Summary::of(self.test, reports).text));
+                    return Err(Failure::new(failure.kind, lines.join("\n")));
+                }
+            }
+        }
+        Ok(())
+    }
+
+    /// Deletes the calls that a failure does not need, and adds the switches of threads and the pin.
+    fn explain(&self, scenario: &Scenario, mut failure: Failure) -> Failure {
+        let kind = failure.kind;
+        let failure_of = |scenario: &Scenario, traced| {
+            let job = Job { traced, ..self.job(vec![scenario.clone()]) };
+            self.run_job(&job, &|| false).pop()?.failure.filter(|failure| failure.kind == kind)
+        };
+
+        let mut smallest = scenario.clone();
+        let mut calls: Vec<_> = (0..scenario.steps().count()).collect();
+        shrink(&mut calls, Schedule::FromHalves, |calls| {
+            let smaller = scenario.only(&calls);
+            let Some(found) = failure_of(&smaller, None) else { return Attempt::Passes };
+            smallest = smaller;
+            failure = found;
+            Attempt::Fails(calls)
+        });
+        if self.test.explorer.is_exhaustive() && failure.execution.is_some() {
+            failure = failure_of(&smallest, failure.execution).unwrap_or(failure);
+        }
+        let pin = smallest.text(self.test);
+        Failure::new(kind, format!("{}\nTo run this scenario first, add `.pin({pin:?})`.", failure.text))
+    }
+
+    fn job(&self, scenarios: Vec<Scenario>) -> Job {
+        Job { earlier: self.earlier.clone(), scenarios, prunes: false, traced: None }
+    }
+
+    /// Returns a report for each scenario, up to the first failure.
+    fn run_job(&self, job: &Job, is_needless: &dyn Fn() -> bool) -> Vec<Report> {
+        let mut reports = Vec::new();
+        if let Err(failure) = self.run_child(job, is_needless, &mut reports) {
+            reports.push(Report { failure: Some(failure), ..Report::default() });
+        }
+        reports
+    }
+
+    fn run_child(&self, job: &Job, is_needless: &dyn Fn() -> bool, reports: &mut Vec<Report>) -> Result<(), Failure> {
+        let unprepared = |error| Failure::new(Kind::Unusable, format!("cannot prepare a child process: {error}"));
+        let directory = tempfile::tempdir().map_err(unprepared)?;
+        job.write(directory.path()).map_err(unprepared)?;
+        let mut command = process::test_command(self.name).map_err(unprepared)?;
+        command.env(DIRECTORY_VARIABLE, directory.path());
+
+        let limit = self.test.options.timeout.saturating_sub(self.started.elapsed());
+        let late = || Failure::new(Kind::Incomplete, "the search has reached its `timeout`");
+        if limit.is_zero() {
+            return Err(late());
+        }
+        let output =
+            process::run(command, limit, is_needless, &|| ()).map_err(|why| Failure::new(Kind::Unusable, why))?;
+        let sent = Report::read_all(directory.path());
+        let has_begun = sent.is_some();
+        *reports = sent.unwrap_or_default();
+        let is_over = reports.len() == job.scenarios.len() || reports.iter().any(|report| report.failure.is_some());
+        if is_over {
+            return Ok(());
+        }
+
+        let Termination::Exited(status) = output.ended else {
+            return Err(late());
+        };
+        let why = process::describe_exit(status, &output.err);
+        if process::is_killed(status) || status.code() == Some(CANNOT_REPORT) {
+            return Err(Failure::new(Kind::Incomplete, why));
+        }
+        if !has_begun {
+            let advice = "Call `run` on the test's own thread, and make the code before it repeatable.";
+            return Err(Failure::new(
+                Kind::Unusable,
+                format!("a child process did not reach this check. {advice}\n{why}"),
+            ));
+        }
+        let program = Program::new(self.test, &job.scenarios[reports.len()]);
+        Err(Failure::new(Kind::Abort, format!("{why}\n\n{}", table::of_program(&program))))
+    }
+
+    /// Prints the progress of a slow search, at growing intervals.
+    fn note_progress(&self, done: usize, all: usize) {
+        let mut next_note = lock(&self.next_note);
+        let elapsed = self.started.elapsed();
+        if elapsed >= *next_note {
+            *next_note = 2 * elapsed;
+            // libtest would hold back the text of `eprintln!` until the test ends.
+            let advice = "an optimised build, fewer operations, `max_threads` or `max_calls` shorten it";
+            let _ = writeln!(io::stderr(), "note: {}: at scenario {done} of {all}; {advice}", self.name);
+        }
+    }
+}
+
+/// Number of child processes among which the scenarios are divided, as far as the sizes of a batch allow.
+const BATCHES: usize = 128;
+const MIN_BATCH: usize = 3;
+const MAX_BATCH: usize = 64;
+const FIRST_NOTE: Duration = Duration::from_secs(30);

@@ -1,0 +1,206 @@
+//! The sequential behaviour of a program's calls: by the user's specification, or by running them on one thread.
+
+use crate::execution::{Outcome, Pass, Program, Record};
+use crate::isolate::explore;
+use crate::protocol::{Failure, Kind, Skip};
+use crate::scenario::Mode;
+use crate::test::{Body, Transitions};
+use std::cell::{OnceCell, RefCell};
+use std::collections::{BTreeMap, HashSet};
+use std::ops::Range;
+use std::sync::Arc;
+
+pub(crate) struct Specification {
+    pub program: Arc<Program>,
+    explicit: Option<RefCell<Transitions<'static>>>,
+    /// The outcome of the last call of each sequence that has run on one thread; `None` if that call was skipped.
+    replays: RefCell<BTreeMap<Vec<usize>, Option<Outcome>>>,
+    /// The first failure on one thread, with its history. All later answers are meaningless.
+    pub failure: OnceCell<(Failure, Vec<Record>)>,
+}
+
+#[derive(Clone, Default, PartialEq, Eq, Hash)]
+pub(crate) struct State {
+    /// Number of the state of the user's specification.
+    number: usize,
+    /// Without one, the calls so far, since the object can be neither copied nor compared.
+    calls: Vec<usize>,
+}
+
+/// The effect of a call that runs alone.
+pub(crate) enum Effect {
+    Moves(State),
+    Waits,
+    Skipped,
+}
+
+impl Specification {
+    pub(crate) fn new(program: Arc<Program>) -> Self {
+        let explicit = program.test.specification.as_ref().map(|explicit| RefCell::new(explicit.start()));
+        Self { program, explicit, replays: RefCell::default(), failure: OnceCell::new() }
+    }
+
+    /// Returns the state after a call with this outcome, if that is allowed.
+    pub(crate) fn allows(&self, state: &State, call: usize, outcome: &Outcome) -> Option<State> {
+        if self.explicit.is_none() {
+            return (self.replay(state, call)? == *outcome).then(|| state.followed_by(call));
+        }
+        match outcome {
+            Outcome::Returned(response) => self.ask(state, call, Some(response)),
+            _ => self.ask(state, call, None).is_none().then(|| state.clone()),
+        }
+    }
+
+    pub(crate) fn effect(&self, state: &State, call: usize) -> Effect {
+        let can_wait = self.program.can_wait(call);
+        if self.explicit.is_none() {
+            return match self.replay(state, call) {
+                None => Effect::Skipped,
+                Some(Outcome::NotReady) if can_wait => Effect::Waits,
+                Some(_) => Effect::Moves(state.followed_by(call)),
+            };
+        }
+        let operation = self.program.operation(call);
+        match self.ask(state, call, None) {
+            Some(next) => Effect::Moves(next),
+            None if can_wait => Effect::Waits,
+            None if operation.condition.is_some() && !operation.can_wait() => Effect::Skipped,
+            None => Effect::Moves(state.clone()),
+        }
+    }
+
+    fn ask(&self, state: &State, call: usize, response: Option<&String>) -> Option<State> {
+        let number = self.explicit.as_ref()?.borrow_mut()(state.number, &self.program.calls[call], response)?;
+        Some(State { number, calls: Vec::new() })
+    }
+
+    /// Returns the outcome of a call on one thread, if the object is its own specification.
+    pub(crate) fn replay(&self, state: &State, call: usize) -> Option<Outcome> {
+        let asked = state.followed_by(call).calls;
+        let mut replays = self.replays.borrow_mut();
+        if self.explicit.is_none() && !replays.contains_key(&asked) {
+            // The other final calls will be asked for next.
+            let mut calls = asked.clone();
+            if self.program.after.contains(&call) {
+                calls.extend(call + 1..self.program.after.end);
+            }
+
+            let history = self.run_alone(&calls)?;
+            let mut made = Vec::new();
+            for call in calls {
+                let outcome = outcome_of(&history, call);
+                made.push(call);
+                replays.entry(made.clone()).or_insert_with(|| outcome.clone());
+                if outcome.is_none() {
+                    made.pop();
+                }
+            }
+        }
+        replays.get(&asked)?.clone()
+    }
+
+    fn run_alone(&self, calls: &[usize]) -> Option<Vec<Record>> {
+        if self.failure.get().is_some() {
+            return None;
+        }
+        let exploration = explore(&self.program, &Pass::Alone(calls.to_vec()), None);
+        if let Some((mut failure, history)) = exploration.failure {
+            failure.text += "\nThis happens even if one thread makes all calls.";
+            if matches!(failure.kind, Kind::Deadlock | Kind::Hang) {
+                failure.text += " If an operation is meant to wait, add it with `blocking`.";
+            }
+            let _ = self.failure.set((failure, history));
+            return None;
+        }
+        exploration.histories.into_iter().min_by_key(|(_, execution)| *execution).map(|(history, _)| history)
+    }
+
+    /// Repeats the runs on one thread, and sets `failure` if a result differs.
+    pub(crate) fn check_determinism(&self) {
+        for (calls, outcome) in &*self.replays.borrow() {
+            if let Some(&call) = calls.last()
+                && let Some(history) = self.run_alone(calls)
+                && outcome_of(&history, call) != *outcome
+            {
+                let label = self.program.label(call);
+                let text = format!(
+                    "the result of `{label}` differs between equal runs on one thread. Return only its deterministic \
+                     part, or add a `specification`."
+                );
+                let _ = self.failure.set((Failure::new(Kind::Unusable, text), history));
+            }
+        }
+    }
+
+    /// Returns whether all these calls may be left waiting in a state.
+    pub(crate) fn may_wait(&self, state: &State, calls: &[usize]) -> bool {
+        let must_wait = |call: &usize| matches!(self.effect(state, *call), Effect::Waits);
+        let may_queue = |call: usize| self.program.can_wait(call) && self.program.operation(call).may_queue;
+        calls.iter().any(must_wait) && calls.iter().all(|call| must_wait(call) || may_queue(*call))
+    }
+
+    /// Returns the reason not to run the program, if any. With `prunes`, it is also skipped if a call can never be made,
+    /// since a smaller scenario then does the same.
+    pub(crate) fn reason_to_skip(&self, prunes: bool) -> Option<Skip> {
+        let program = &self.program;
+        let mut state = State::default();
+        for call in program.before.clone() {
+            let is_cancelled = program.steps[call].mode == Mode::Cancel;
+            if prunes && is_cancelled && self.allows(&state, call, &Outcome::NotReady).is_none() {
+                return Some(Skip::Redundant);
+            }
+            match self.effect(&state, call) {
+                Effect::Moves(next) => state = next,
+                Effect::Skipped if !prunes => {}
+                Effect::Skipped | Effect::Waits => return Some(Skip::Redundant),
+            }
+        }
+
+        let parallel = program.before.end..program.after.start;
+        let can_block = parallel.clone().any(|call| matches!(program.operation(call).body, Body::Blocking { .. }));
+        let mut unmade: HashSet<_> = if prunes { parallel.collect() } else { HashSet::new() };
+        let mut visited = HashSet::new();
+        let mut stack = vec![(state, program.threads.clone())];
+        while let Some((state, threads)) = stack.pop()
+            && (can_block || !unmade.is_empty())
+        {
+            if !visited.insert((state.clone(), threads.clone())) {
+                continue;
+            }
+            let next: Vec<_> = threads.iter().filter_map(|calls| calls.clone().next()).collect();
+            if can_block && self.may_wait(&state, &next) {
+                return Some(Skip::Blocks);
+            }
+
+            for call in next {
+                let advance = |calls: &Range<usize>| calls.start + usize::from(calls.contains(&call))..calls.end;
+                let rest: Vec<_> = threads.iter().map(advance).collect();
+                let effect = self.effect(&state, call);
+                let is_skipped = matches!(effect, Effect::Skipped);
+                if !is_skipped {
+                    unmade.remove(&call);
+                }
+                if is_skipped
+                    || program.steps[call].mode == Mode::Cancel
+                    || !program.operation(call).failures.is_empty()
+                {
+                    stack.push((state.clone(), rest.clone()));
+                }
+                if let Effect::Moves(next) = effect {
+                    stack.push((next, rest));
+                }
+            }
+        }
+        if unmade.is_empty() { None } else { Some(Skip::Redundant) }
+    }
+}
+
+impl State {
+    fn followed_by(&self, call: usize) -> Self {
+        Self { number: 0, calls: [&self.calls, &[call][..]].concat() }
+    }
+}
+
+fn outcome_of(history: &[Record], call: usize) -> Option<Outcome> {
+    Some(history.iter().find(|record| record.call == call)?.outcome.clone())
+}

@@ -1,0 +1,73 @@
+//! Shows an execution as a table, with a column for each thread and time running down.
+
+use crate::execution::{Outcome, Program, Record};
+use crate::explorer::Trace;
+use std::fmt::Write as _;
+
+/// Returns a call with its result.
+pub(crate) fn call(program: &Program, record: &Record) -> String {
+    let label = program.label(record.call);
+    match &record.outcome {
+        Outcome::Returned(response) => format!("{label} → {response}"),
+        Outcome::NotReady => format!("{label} is not ready"),
+        Outcome::Running | Outcome::Stuck => format!("{label} starts, never returns"),
+    }
+}
+
+/// Returns the table of a history, and the places at which threads switched.
+pub(crate) fn of_history(program: &Program, records: &[Record], trace: &Trace) -> String {
+    let mut rows = Vec::new();
+    let mut notes = String::new();
+    for (number, switch) in (1..).zip(trace.switches.iter().filter(|switch| switch.thread < program.threads.len())) {
+        rows.push(Row { time: switch.time, thread: Some(switch.thread), text: format!("  pauses at [{number}]") });
+        let _ = writeln!(notes, "  [{number}] {}", switch.place);
+    }
+    if trace.has_doubtful_load {
+        notes += "A `SeqCst` load follows another thread's `SeqCst` write here. loom may let it read an older value than \
+                  Rust allows.\nIf the failure disappears with `fence(SeqCst)` around these accesses, it may be a false alarm.\n";
+    }
+
+    for record in records {
+        let thread = program.thread_of(record.call);
+        let is_paused = trace.switches.iter().any(|switch| switch.time == record.returned);
+        if record.returned == usize::MAX || (record.returned == record.invoked + 1 && !is_paused) {
+            rows.push(Row { time: record.invoked, thread, text: call(program, record) });
+        } else {
+            rows.push(Row { time: record.invoked, thread, text: format!("{} starts", program.label(record.call)) });
+            rows.push(Row { time: record.returned, thread, text: call(program, record) });
+        }
+    }
+    let table = layout(program, rows);
+    if notes.is_empty() { table } else { format!("{table}\n{notes}") }
+}
+
+/// Returns the table of a scenario whose history is unknown.
+pub(crate) fn of_program(program: &Program) -> String {
+    let row = |call| Row { time: call, thread: program.thread_of(call), text: program.label(call) };
+    layout(program, (0..program.calls.len()).map(row).collect())
+}
+
+struct Row {
+    time: usize,
+    /// `None` before and after the threads.
+    thread: Option<usize>,
+    text: String,
+}
+
+fn layout(program: &Program, mut rows: Vec<Row>) -> String {
+    rows.sort_by_key(|row| row.time);
+    let mut lines = vec![String::new(); rows.len() + 1];
+    let main = rows.iter().map(|row| row.thread).find(Option::is_none);
+    for thread in main.into_iter().chain((0..program.threads.len()).map(Some)) {
+        let title = thread.map_or_else(|| "main thread".to_owned(), |thread| format!("thread {}", thread + 1));
+        let mut cells = vec![title.as_str()];
+        cells.extend(rows.iter().map(|row| if row.thread == thread { row.text.as_str() } else { "" }));
+        let width = cells.iter().map(|cell| cell.chars().count()).max().unwrap_or(0).min(MAX_WIDTH);
+        for (line, cell) in lines.iter_mut().zip(cells) {
+            let _ = write!(line, "| {cell:width$.width$} ");
+        }
+    }
+    format!("  {}|\n", lines.join("|\n  "))
+}
+
+const MAX_WIDTH: usize = 80;

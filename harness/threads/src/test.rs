@@ -1,0 +1,88 @@
+//! A test without the user's types, so that the engine is compiled only once.
+
+use crate::Call;
+use crate::explorer::Explorer;
+use std::any::Any;
+use std::pin::Pin;
+use std::sync::Arc;
+use std::time::Duration;
+
+pub(crate) struct Test {
+    pub explorer: &'static dyn Explorer,
+    pub create: Box<dyn Fn() -> Box<dyn Any> + Send + Sync>,
+    /// The user's roles, or else one role without a name, whose handles share the object.
+    pub roles: Vec<Role>,
+    pub operations: Vec<Operation>,
+    pub specification: Option<Box<dyn Explicit>>,
+    pub options: Options,
+}
+
+impl Test {
+    pub(crate) fn has_roles(&self) -> bool {
+        self.roles.first().is_some_and(|role| !role.name.is_empty())
+    }
+}
+
+pub(crate) struct Options {
+    pub max_calls: usize,
+    pub max_threads: usize,
+    pub preemptions: u8,
+    pub max_branches: usize,
+    pub random_scenarios: usize,
+    pub random_calls: usize,
+    pub runs: usize,
+    pub seed: u64,
+    pub processes: usize,
+    pub timeout: Duration,
+    pub run_timeout: Duration,
+    pub pins: Vec<String>,
+}
+
+pub(crate) struct Role {
+    pub name: String,
+    pub max_threads: usize,
+    pub handle: MakeHandle,
+}
+
+pub(crate) struct Operation {
+    pub name: Arc<str>,
+    pub role: usize,
+    pub body: Body,
+    pub condition: Option<Condition>,
+    /// Responses that a call may give without an effect if it overlaps another.
+    pub failures: Vec<String>,
+    pub may_queue: bool,
+}
+
+impl Operation {
+    pub(crate) fn can_wait(&self) -> bool {
+        matches!(self.body, Body::Blocking { .. } | Body::Future { .. })
+    }
+
+    pub(crate) fn is_drop(&self) -> bool {
+        matches!(self.body, Body::Drop)
+    }
+}
+
+/// The code of an operation. A response is the `Debug` text of its result.
+pub(crate) enum Body {
+    Plain(Function<String>),
+    Blocking { call: Function<String>, attempt: Option<Function<Option<String>>> },
+    Future { start: Start, is_cancellable: bool },
+    Drop,
+}
+
+/// The user's `Sequential`.
+pub(crate) trait Explicit: Send + Sync {
+    /// Returns a copy that has seen only the initial state, whose number is 0.
+    fn start(&self) -> Transitions<'_>;
+}
+
+/// `Sequential::after`, with numbered states.
+pub(crate) type Transitions<'a> = Box<dyn FnMut(usize, &Call, Option<&String>) -> Option<usize> + 'a>;
+pub(crate) type Handle = Box<dyn Any + Send>;
+pub(crate) type Response<'a> = Pin<Box<dyn Future<Output = String> + 'a>>;
+type MakeHandle = Box<dyn Fn(&mut dyn Any) -> Handle + Send + Sync>;
+type Condition = Box<dyn Fn(&mut Handle) -> bool + Send + Sync>;
+type Function<R> = Box<dyn Fn(&mut Handle, &Call) -> R + Send + Sync>;
+type Start = Box<dyn for<'a> Fn(&'a mut Handle, &'a Call) -> Response<'a> + Send + Sync>;

@@ -1,0 +1,62 @@
+//! shuttle and real threads.
+
+use crate::fails;
+use proofmark_threads::Threads;
+use std::future::poll_fn;
+use std::sync::atomic::Ordering::SeqCst;
+use std::task::{Poll, Waker};
+use std::time::Duration;
+
+#[test]
+fn shuttle_finds_a_bug_that_needs_a_large_scenario() {
+    let test = || {
+        Threads::shuttle(|| shuttle::sync::atomic::AtomicUsize::new(0)).runs(20).operation("add", |counter, _| {
+            let seen = counter.load(SeqCst);
+            if seen < 5 { counter.fetch_add(1, SeqCst) } else { counter.swap(seen + 1, SeqCst) }
+        })
+    };
+    assert!(test().random_scenarios(0, 0).run().to_string().contains("under shuttle; this is only a sample"));
+    fails(test().max_calls(0).seed(1).max_threads(4), &["is not linearizable"]);
+}
+
+#[test]
+fn an_object_without_the_types_of_shuttle_is_vacuous() {
+    let test = Threads::shuttle(|| ()).operation("nothing", |_, _| ()).runs(10).random_scenarios(0, 0);
+    fails(test, &["is vacuous", "shuttle 0.8"]);
+}
+
+#[test]
+fn shuttle_finds_a_lost_wakeup() {
+    let test = Threads::shuttle(<(shuttle::sync::Mutex<bool>, shuttle::sync::Condvar)>::default)
+        .operation("open", |gate, _| *gate.0.lock().unwrap() = true)
+        .blocking("pass", |gate, _| drop(gate.1.wait_while(gate.0.lock().unwrap(), |is_open| !*is_open)))
+        .nonblocking_form(|gate, _| gate.0.lock().unwrap().then_some(()));
+    fails(test.runs(20), &["loses a wakeup", "; open | pass;"]);
+}
+
+#[test]
+fn real_threads_give_a_sample() {
+    let gate = |wakes: bool| {
+        Threads::real(<std::sync::Mutex<(bool, Vec<Waker>)>>::default)
+            .operation("open", move |gate, _| {
+                // Calls then overlap even on one processor.
+                std::thread::sleep(Duration::from_millis(1));
+                let mut gate = gate.lock().unwrap();
+                gate.0 = true;
+                gate.1.drain(..).filter(|_| wakes).for_each(Waker::wake);
+            })
+            .future("pass", async |gate, _| {
+                poll_fn(|context| {
+                    let mut gate = gate.lock().unwrap();
+                    gate.1.push(context.waker().clone());
+                    if gate.0 { Poll::Ready(()) } else { Poll::Pending }
+                })
+                .await;
+            })
+            .max_calls(2)
+            .random_scenarios(2, 4)
+            .runs(10)
+    };
+    assert!(gate(true).run().to_string().contains("on real threads; this is only a sample"));
+    fails(gate(false), &["loses a wakeup"]);
+}

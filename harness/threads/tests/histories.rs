@@ -1,0 +1,95 @@
+//! Scenarios, linearizability and pins.
+
+use crate::fails;
+use loom::sync::Mutex;
+use loom::sync::atomic::AtomicUsize;
+use proofmark_threads::Threads;
+use std::sync::atomic::Ordering::{AcqRel, Acquire, Release};
+
+pub(crate) fn counter() -> Threads<AtomicUsize> {
+    Threads::loom(|| AtomicUsize::new(0))
+        .operation("add", |counter, _| _ = counter.fetch_add(1, AcqRel))
+        .operation("get", |counter, _| counter.load(Acquire))
+        .max_calls(2)
+}
+
+fn losing_counter() -> Threads<AtomicUsize> {
+    counter().operation("bump", |counter, _| _ = counter.swap(counter.load(Acquire) + 1, AcqRel))
+}
+
+#[test]
+fn the_result_states_its_bounds_and_is_the_same_for_any_number_of_processes() {
+    let coverage = counter().max_calls(3).processes(1).run();
+    // Three pairs with two endings each, the pairs after each of two calls, and 2 * 4 ways to run one call beside two.
+    assert_eq!(coverage.scenarios, 6 + 6 + 8);
+    assert!(coverage.interleavings > coverage.histories);
+    assert!(coverage.to_string().ends_with("under loom, with at most 2 preemptions"));
+    assert_eq!(counter().max_calls(3).processes(3).run(), coverage);
+}
+
+#[test]
+fn a_final_call_reveals_a_lost_update() {
+    let texts = [
+        "is not linearizable",
+        "`get → 1` cannot come next: on one thread it returns 2",
+        "| main thread | thread 1",
+        r#".pin("; add | bump; get")"#,
+    ];
+    let message = fails(losing_counter().processes(1), &texts);
+    assert_eq!(fails(losing_counter().processes(4), &[]), message);
+}
+
+#[test]
+fn a_pin_runs_alone_and_is_shrunk() {
+    fails(losing_counter().max_calls(0).pin("add; get, bump | bump; add, get"), &[r#""; bump | bump; get""#]);
+    assert_eq!(losing_counter().max_calls(0).pin("; get | bump;").run().scenarios, 1);
+}
+
+#[test]
+fn a_wrong_pin_is_refused() {
+    fails(counter().pin("add | get"), &["cannot run", "BEFORE; THREAD"]);
+    fails(counter().pin("; add | sub;"), &["`sub` is none of the calls add, get"]);
+    fails(counter().pin("; add | add | add | add;"), &["`max_threads`"]);
+}
+
+/// Some order explains these results, but not one that respects real time.
+#[test]
+fn a_cached_read_is_not_linearizable() {
+    let test = Threads::loom(|| [AtomicUsize::new(0), AtomicUsize::new(0)])
+        .operation("set", |flags, _| {
+            let [flag, cache] = &**flags;
+            if flag.swap(1, AcqRel) == 0 {
+                cache.store(1, Release);
+            }
+        })
+        .operation("get", |flags, _| flags[1].load(Acquire));
+    fails(test.max_calls(0).pin("; set | set | get;"), &["is not linearizable", "thread 3"]);
+}
+
+#[test]
+fn a_spurious_failure_must_be_declared_and_needs_contention() {
+    let lock = |is_left_locked: bool| {
+        Threads::loom(|| AtomicUsize::new(0)).max_calls(2).operation("try", move |users, _| {
+            let is_first = users.fetch_add(1, AcqRel) == 0;
+            if is_first || !is_left_locked {
+                users.fetch_sub(1, AcqRel);
+            }
+            is_first
+        })
+    };
+    fails(lock(false), &["`try → false` cannot come next"]);
+    lock(false).may_fail(false).run();
+    fails(lock(true).may_fail(false), &["; try | try; try"]);
+}
+
+#[test]
+fn a_condition_skips_calls() {
+    let coverage = Threads::loom(|| std::sync::Arc::new(Mutex::new(0)))
+        .role("voter", 2, |votes| Some(votes.clone()))
+        .without_drop()
+        .operation("vote", |votes, _| *votes.take().unwrap().lock().unwrap() += 1)
+        .when(Option::is_some)
+        .run();
+    // Only `vote | vote` remains, with two endings.
+    assert_eq!(coverage.scenarios, 2);
+}

@@ -1,0 +1,88 @@
+//! Memory orderings, spin loops and values.
+
+use crate::fails;
+use loom::sync::atomic::{AtomicBool, AtomicUsize, fence};
+use proofmark_threads::{Threads, Value};
+use std::mem;
+use std::sync::Mutex;
+use std::sync::atomic::Ordering::{self, Acquire, Relaxed, Release, SeqCst};
+
+/// A spin lock. loom does not see the standard mutex, which stands in for raw memory.
+fn spin_lock(lock: Ordering, unlock: Ordering) -> Threads<(AtomicBool, Mutex<Value>)> {
+    let create = || (AtomicBool::new(false), Mutex::new(Value::new(0)));
+    Threads::loom(create).max_calls(2).operation("replace", move |object, call| {
+        while object.0.compare_exchange(false, true, lock, Relaxed).is_err() {
+            loom::thread::yield_now();
+        }
+        let old = mem::replace(&mut *object.1.lock().unwrap(), call.value());
+        object.0.store(false, unlock);
+        old
+    })
+}
+
+#[test]
+fn a_value_reveals_a_missing_release_or_acquire() {
+    spin_lock(Acquire, Release).run();
+    fails(spin_lock(Acquire, Relaxed), &["has a data race", "replace(1)", "tests/memory.rs"]);
+    fails(spin_lock(Relaxed, Release), &["has a data race"]);
+}
+
+#[test]
+fn two_threads_that_spin_for_a_third_lower_the_bound() {
+    let coverage = spin_lock(Acquire, Release).max_calls(0).pin("; replace | replace | replace;").run();
+    assert!(coverage.to_string().contains("only 1 preemption in 1 scenario"), "{coverage}");
+}
+
+/// The write and its publication are separate calls, so the clock of the first pass orders the accesses.
+#[test]
+fn the_second_pass_finds_a_race_that_the_clock_hides() {
+    let test = |ordering| {
+        Threads::loom(|| (AtomicBool::new(false), Mutex::new(loom::cell::Cell::new(0))))
+            .operation("write", |object, _| object.1.lock().unwrap().set(1))
+            .operation("publish", move |object, _| object.0.store(true, ordering))
+            .operation("read", |object, _| object.0.load(Acquire).then(|| object.1.lock().unwrap().get()))
+            .max_calls(0)
+            .preemptions(1)
+            .pin("; write, publish | read;")
+    };
+    test(Release).run();
+    fails(test(Relaxed), &["has a data race"]);
+}
+
+/// Both loads may miss the other thread's store, which no single order explains.
+#[test]
+fn stale_reads_are_allowed() {
+    let mut test = Threads::loom(|| [AtomicBool::new(false), AtomicBool::new(false)]);
+    for index in 0..2 {
+        test = test.operation(&format!("set {index}"), move |flags, _| flags[index].store(true, Release));
+        test = test.operation(&format!("get {index}"), move |flags, _| flags[index].load(Acquire));
+    }
+    test.max_calls(0).pin("; set 0, get 1 | set 1, get 0;").run();
+}
+
+#[test]
+fn a_failure_that_depends_on_seq_cst_loads_has_a_warning() {
+    let dekker = |has_fence: bool| {
+        let mut test = Threads::loom(|| [AtomicBool::new(false), AtomicBool::new(false)]);
+        for index in 0..2 {
+            test = test.operation(&format!("enter {index}"), move |flags, _| {
+                flags[index].store(true, SeqCst);
+                if has_fence {
+                    fence(SeqCst);
+                }
+                !flags[1 - index].load(SeqCst)
+            });
+            test = test.may_fail(false);
+        }
+        test.max_calls(0).pin("; enter 0 | enter 1;")
+    };
+    fails(dekker(false), &["it may be a false alarm"]);
+    dekker(true).run();
+}
+
+#[test]
+fn leaks_are_found() {
+    let test = || Threads::loom(|| AtomicUsize::new(0));
+    fails(test().operation("forget", |_, call| mem::forget(call.value())), &["leaks", "never drops the value 1"]);
+    fails(test().operation("forget", |_, _| mem::forget(loom::sync::Arc::new(0))), &["leaks: Arc leaked"]);
+}

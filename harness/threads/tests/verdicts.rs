@@ -1,0 +1,81 @@
+//! Limits, crashes, and tests that test nothing.
+
+use crate::fails;
+use crate::histories::counter;
+use loom::sync::Mutex;
+use proofmark_threads::Threads;
+use std::sync::atomic::AtomicUsize;
+use std::sync::atomic::Ordering::SeqCst;
+use std::time::Duration;
+
+#[test]
+fn an_object_without_the_types_of_loom_is_vacuous() {
+    let test = Threads::loom(|| AtomicUsize::new(0))
+        .operation("add", |counter, call| counter.fetch_add(call.value().get(), SeqCst));
+    fails(test.max_calls(2), &["is vacuous", "--cfg loom"]);
+}
+
+#[test]
+fn a_test_that_leaves_out_an_operation_is_vacuous() {
+    fails(Threads::loom(|| ()), &["is vacuous: no scenario"]);
+    fails(counter().operation("never", |_, _| ()).when(|_| false), &["is vacuous: `never` never returned"]);
+}
+
+#[test]
+fn limits_make_it_incomplete() {
+    fails(counter().max_branches(10), &["is incomplete", "`max_branches`"]);
+    fails(counter().timeout(Duration::ZERO), &["is incomplete", "`timeout`"]);
+}
+
+#[test]
+fn a_hang_is_incomplete() {
+    let test = Threads::loom(|| ()).operation("sleep", |_, _| std::thread::sleep(Duration::MAX));
+    fails(test.run_timeout(Duration::from_millis(50)), &["is incomplete: an interleaving hangs", "--cfg loom"]);
+}
+
+#[test]
+fn an_abort_names_its_scenario() {
+    let test = counter().operation("crash", |counter, _| {
+        if counter.load(SeqCst) != counter.load(SeqCst) {
+            std::process::abort();
+        }
+    });
+    fails(test, &["aborts: the process ended", "; add | crash;"]);
+}
+
+#[test]
+#[should_panic(expected = "panics: it has changed")]
+fn a_panic_reaches_should_panic() {
+    counter()
+        .operation("read", |counter, _| assert!(counter.load(SeqCst) >= counter.load(SeqCst), "it has changed"))
+        .run();
+}
+
+#[test]
+fn locks_in_opposite_orders_deadlock() {
+    let test = Threads::loom(<[Mutex<()>; 2]>::default)
+        .operation("up", |locks, _| drop((locks[0].lock(), locks[1].lock())))
+        .operation("down", |locks, _| drop((locks[1].lock(), locks[0].lock())));
+    fails(
+        test.max_calls(2),
+        &["deadlocks", "pauses at [1]", "[1] `lock` in threads::verdicts::locks_in", "; up | down;"],
+    );
+}
+
+#[test]
+fn a_result_that_is_not_deterministic_is_no_violation() {
+    static CALLS: AtomicUsize = AtomicUsize::new(0);
+    fails(counter().operation("id", |_, _| CALLS.fetch_add(1, SeqCst)), &["cannot run", "`id` differs"]);
+}
+
+#[test]
+fn a_check_on_another_thread_is_refused() {
+    let thread = std::thread::Builder::new().name("no test".to_owned());
+    thread.spawn(|| fails(counter(), &["cannot run", "the test's own thread"])).unwrap().join().unwrap();
+}
+
+#[test]
+#[should_panic(expected = "end it with `.run()`")]
+fn a_forgotten_run_fails() {
+    let _ = counter();
+}
