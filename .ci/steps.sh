@@ -135,7 +135,7 @@ clippy() {
 
 # Users of loom build all their dependencies with this flag, and some crates then do not compile.
 check_with_loom_flag() {
-    RUSTFLAGS="--cfg loom" in_workspace . check -p proofmark-testing
+    RUSTFLAGS="--cfg loom" in_workspace . check -p proofmark-testing --features loom
 }
 
 # A broken link is an error. `--examples` enables the same features as clippy, so cargo reuses its check of

@@ -4,6 +4,8 @@
 
 #![forbid(unsafe_code)]
 
-pub mod panics;
 #[doc(hidden)]
-pub mod process;
+pub mod internal {
+    pub mod panics;
+    pub mod process;
+}

@@ -13,7 +13,8 @@ mod runner;
 
 pub use child::run as run_here;
 pub use limits::limits;
-pub use proofmark_child::panics::{
+#[doc(inline)]
+pub use proofmark_child::internal::panics::{
     ASSERTIONS, EVIDENCE, HISTORIES, LEAKS, NO_ABORT, NO_DEADLOCK, PanicKind, RACES, evidence_of, undecided,
     unexplained,
 };

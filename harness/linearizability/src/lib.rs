@@ -13,6 +13,8 @@
 
 #![forbid(unsafe_code)]
 
+#[doc(hidden)]
+pub mod internal;
 mod minimal;
 mod recording;
 mod search;
@@ -20,9 +22,6 @@ mod search;
 mod tests;
 mod visited;
 
-// Shared with `proofmark-history`, and no part of the public API.
-#[doc(hidden)]
-pub use minimal::minimise_while;
 pub use minimal::{Violation, minimise};
 pub use recording::{Client, Recording};
 
@@ -296,18 +295,6 @@ pub fn linearize<S: Sequential>(
         open = undecided;
     }
     Linearizability::Linearizable(merge_orders(orders, &|id| history.operations[id.0].invoked))
-}
-
-/// Returns a function that continues a search of the whole history for a number of configurations. It returns `None`
-/// until the search ends, and must not be called after that.
-#[doc(hidden)]
-pub fn resumable_search<'a, S: Sequential>(
-    spec: &'a S,
-    history: &'a History<S::Operation, S::Response>,
-) -> impl FnMut(u64) -> Option<Result<(), Stuck>> {
-    let ops = (0..history.len()).map(|index| SearchOp::of(history, index)).collect();
-    let mut search = Some(Search::new(spec, history, ops));
-    move |mut budget| Some(if search.as_mut()?.run(&mut budget)? { Ok(()) } else { Err(search.take()?.stuck()) })
 }
 
 /// The operations by the part that they concern, in the order of the first operation of each.

@@ -8,7 +8,7 @@ use crate::protocol::{Failure, Job, Kind, Report, Skip};
 use crate::specification::Specification;
 use crate::table;
 use crate::test::Test;
-use proofmark_child::process::wait_for_stop;
+use proofmark_child::internal::process::wait_for_stop;
 use std::sync::Arc;
 use std::{process, thread};
 

@@ -166,6 +166,10 @@ impl Program {
             Box::new(move || run.run_thread(thread)) as Task
         };
         explorer.parallel((0..self.threads.len()).map(task).collect());
+        if is_timed {
+            // This tells loom that the final calls follow all others, so that it does not try to reorder them.
+            (run.tick)();
+        }
         if !run.executor.is_stuck() {
             run.call_alone(self.after.clone());
         }

@@ -56,6 +56,9 @@ impl Executor {
                 return None;
             }
             self.set(thread, Status::Running);
+            if seen > MAX_WAKEUPS_WITHOUT_YIELD {
+                self.explorer.yield_now();
+            }
         }
     }
 
@@ -130,5 +133,7 @@ pub(crate) fn poll_alone(mut future: Response<'_>) -> Option<String> {
     None
 }
 
+/// A future may spin by waking itself. A yield hides interleavings and stale reads, so the first wakeups have none.
+const MAX_WAKEUPS_WITHOUT_YIELD: usize = 4;
 /// Number of polls after which a future that wakes itself is taken to spin.
-const MAX_POLLS: usize = 1_000;
+const MAX_POLLS: usize = 100;

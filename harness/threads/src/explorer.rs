@@ -73,6 +73,9 @@ pub(crate) trait Explorer: Sync {
 
     fn signal(&self) -> Box<dyn Signal>;
 
+    /// Lets other threads run while this one spins.
+    fn yield_now(&self);
+
     /// Tries only one interleaving of the rest of this execution.
     fn stop_branching(&self) {}
 
@@ -126,4 +129,4 @@ pub(crate) type Body = Arc<dyn Fn() + Send + Sync>;
 pub(crate) type Task = Box<dyn FnOnce() + Send>;
 
 /// Size of a thread's stack. The defaults of loom and shuttle are too small for unoptimised code.
-const STACK_BYTES: usize = 1 << 20;
+const STACK_BYTES: usize = 256 << 10;

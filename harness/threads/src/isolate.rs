@@ -6,8 +6,8 @@ use crate::execution::{Log, Pass, Program, Record};
 use crate::protocol::{Failure, Kind, Report};
 use crate::{lock, value};
 use proofmark_check::text::duration;
-use proofmark_child::panics::{self, PanicKind};
-use proofmark_child::process::{message_of, park_forever};
+use proofmark_child::internal::panics::{self, PanicKind};
+use proofmark_child::internal::process::{message_of, park_forever};
 use std::collections::HashMap;
 use std::panic::{self, PanicHookInfo};
 use std::sync::atomic::Ordering;
@@ -32,6 +32,12 @@ pub(crate) struct Exploration {
 pub(crate) fn catch_panics() {
     let judge = thread::current().id();
     panic::set_hook(Box::new(move |panic| {
+        // The coroutines of loom and shuttle end with a panic. Their own hook hides it, unless this one has replaced that.
+        if panic.payload_as_str().is_none() && panic.location().is_some_and(|place| place.file().contains("generator"))
+        {
+            return;
+        }
+
         let failure = failure_of(panic);
         if thread::current().id() == judge {
             let failure = Failure::new(Kind::Unusable, format!("the specification panics: {}", failure.text));

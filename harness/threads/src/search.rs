@@ -6,7 +6,7 @@ use crate::scenario::Scenario;
 use crate::test::{Body, Test};
 use crate::{Coverage, child, generate, lock, table};
 use proofmark_check::shrink::{Attempt, Schedule, shrink};
-use proofmark_child::process::{self, Termination};
+use proofmark_child::internal::process::{self, Termination};
 use std::cell::RefCell;
 use std::collections::BTreeMap;
 use std::io::{self, Write as _};

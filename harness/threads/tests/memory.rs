@@ -33,20 +33,45 @@ fn two_threads_that_spin_for_a_third_lower_the_bound() {
     assert!(coverage.to_string().contains("only 1 preemption in 1 scenario"), "{coverage}");
 }
 
-/// The write and its publication are separate calls, so the clock of the first pass orders the accesses.
+/// Passes a message in four calls. The write returns before the read starts, so the clock of the first pass orders them.
+fn message<D: Default + Send + Sync + 'static>(
+    ordering: Ordering,
+    write: fn(&D),
+    read: fn(&D) -> usize,
+) -> Threads<Message<D>, (Message<D>, bool)> {
+    Threads::loom(Message::<D>::default)
+        .role("writer", 1, |message| (message.clone(), false))
+        .operation("write", move |(message, is_written), _| {
+            write(&message.1);
+            *is_written = true;
+        })
+        .operation("publish", move |(message, _), _| message.0.store(true, ordering))
+        .when(|(_, is_written)| *is_written)
+        .role("reader", 1, |message| (message.clone(), false))
+        .operation("look", |(message, is_seen), _| *is_seen = message.0.load(Acquire))
+        .operation("read", move |(message, _), _| read(&message.1))
+        .when(|(_, is_seen)| *is_seen)
+        .max_calls(0)
+        .preemptions(1)
+        .pin("; writer#0.write, writer#0.publish | reader#0.look, reader#0.read;")
+}
+
+type Message<D> = std::sync::Arc<(AtomicBool, D)>;
+
 #[test]
 fn the_second_pass_finds_a_race_that_the_clock_hides() {
-    let test = |ordering| {
-        Threads::loom(|| (AtomicBool::new(false), Mutex::new(loom::cell::Cell::new(0))))
-            .operation("write", |object, _| object.1.lock().unwrap().set(1))
-            .operation("publish", move |object, _| object.0.store(true, ordering))
-            .operation("read", |object, _| object.0.load(Acquire).then(|| object.1.lock().unwrap().get()))
-            .max_calls(0)
-            .preemptions(1)
-            .pin("; write, publish | read;")
-    };
+    type Data = Mutex<loom::cell::Cell<usize>>;
+    let test =
+        |ordering| message::<Data>(ordering, |data| data.lock().unwrap().set(7), |data| data.lock().unwrap().get());
     test(Release).run();
     fails(test(Relaxed), &["has a data race"]);
+}
+
+#[test]
+fn the_second_pass_finds_a_result_that_nobody_wrote() {
+    let test = |ordering| message::<AtomicUsize>(ordering, |data| data.store(7, Relaxed), |data| data.load(Relaxed));
+    test(Release).run();
+    fails(test(Relaxed), &["no calls in any order explain `reader#0.read → 0`"]);
 }
 
 /// Both loads may miss the other thread's store, which no single order explains.

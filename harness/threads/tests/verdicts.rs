@@ -79,3 +79,9 @@ fn a_check_on_another_thread_is_refused() {
 fn a_forgotten_run_fails() {
     let _ = counter();
 }
+
+#[test]
+fn the_test_may_have_used_loom_before() {
+    loom::model(|| ());
+    assert_eq!(counter().run().scenarios, 6);
+}

@@ -174,3 +174,21 @@ fn waiting_in_a_queue_must_be_declared() {
     test(behind_another).may_queue().run();
     fails(test("; receiver#0.one:repoll | sender#0.send;").may_queue(), &["loses a wakeup"]);
 }
+
+#[test]
+fn a_future_may_spin_by_waking_itself() {
+    let test = Threads::loom(|| Mutex::new(false)).operation("open", |gate, _| *gate.lock().unwrap() = true).future(
+        "pass",
+        async |gate, _| {
+            poll_fn(|context| {
+                if *gate.lock().unwrap() {
+                    return Poll::Ready(());
+                }
+                context.waker().wake_by_ref();
+                Poll::Pending
+            })
+            .await;
+        },
+    );
+    assert_eq!(test.max_calls(0).pin("; pass | open;").run().scenarios, 1);
+}

@@ -7,7 +7,7 @@ use crate::outcome::ConformVerdict;
 use proofmark_check::memory;
 use proofmark_check::text::plural;
 use proofmark_check::{Progress, Watch};
-use proofmark_child::process::{Output, Termination, describe_exit, is_killed};
+use proofmark_child::internal::process::{Output, Termination, describe_exit, is_killed};
 use serde::Serialize;
 use std::collections::BTreeSet;
 use std::path::PathBuf;
@@ -263,7 +263,8 @@ impl Runner {
         progress: &dyn Fn(),
     ) -> Result<Run, String> {
         let command = self.command(system, case, mutant, wanted);
-        let Output { ended, out, err } = proofmark_child::process::run(command, case.limit, interrupted, progress)?;
+        let Output { ended, out, err } =
+            proofmark_child::internal::process::run(command, case.limit, interrupted, progress)?;
         Ok(Run { report: find_report(&out, case.name), ended, err })
     }
 

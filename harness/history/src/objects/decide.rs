@@ -6,7 +6,7 @@ use super::usage::{Classes, Pending, Precision};
 use super::{Refutation, Step, Verdict, explain, returned};
 use crate::{Event, History, OperationId, Sequential, Stuck, Value};
 use foldhash::fast::FixedState;
-use proofmark_linearizability::{minimise_while, resumable_search};
+use proofmark_linearizability::internal::{minimise_while, resumable_search};
 use proofmark_shrink::{Attempt, Schedule, shrink};
 use std::collections::HashMap;
 use std::hash::Hash;

@@ -69,6 +69,10 @@ impl Explorer for Loom {
         Box::new(move || unheard.notify_one())
     }
 
+    fn yield_now(&self) {
+        thread::yield_now();
+    }
+
     fn signal(&self) -> Box<dyn Signal> {
         Box::<Counter>::default()
     }

@@ -60,6 +60,10 @@ impl Explorer for Real {
         })
     }
 
+    fn yield_now(&self) {
+        thread::yield_now();
+    }
+
     fn signal(&self) -> Box<dyn Signal> {
         Box::<Counter>::default()
     }

@@ -51,6 +51,10 @@ impl Explorer for Shuttle {
         Box::new(|| thread::sleep(Duration::ZERO))
     }
 
+    fn yield_now(&self) {
+        thread::yield_now();
+    }
+
     fn signal(&self) -> Box<dyn Signal> {
         Box::<Counter>::default()
     }
