@@ -35,7 +35,7 @@ impl Summary {
         let histories: u64 = reports.iter().map(|report| report.histories).sum();
 
         let in_words = |scenarios| plural(scenarios, "scenario", "scenarios");
-        let mut text = format!(
+        let mut line = format!(
             "{}, {} and {} {}",
             in_words(scenarios),
             plural(interleavings as usize, "interleaving", "interleavings"),
@@ -44,17 +44,17 @@ impl Summary {
         );
         if test.explorer.is_exhaustive() {
             let _ =
-                write!(text, ", with at most {}", plural(test.options.preemptions.into(), "preemption", "preemptions"));
+                write!(line, ", with at most {}", plural(test.options.preemptions.into(), "preemption", "preemptions"));
         } else {
-            text += "; this is only a sample of the interleavings";
+            line += "; this is only a sample of the interleavings";
         }
         if lowered > 0 {
-            let _ = write!(text, "\n  only 1 preemption in {} of three threads that spin", in_words(lowered));
+            let _ = write!(line, "\n  only 1 preemption in {} of three threads that spin", in_words(lowered));
         }
         if skipped > 0 {
-            let _ = write!(text, "\n  left out: {} in which a thread may rightly block for ever", in_words(skipped));
+            let _ = write!(line, "\n  left out: {} in which a thread may rightly block for ever", in_words(skipped));
         }
-        Self { scenarios: scenarios as u64, interleavings, histories, skipped: skipped as u64, text }
+        Self { scenarios: scenarios as u64, interleavings, histories, skipped: skipped as u64, text: line }
     }
 
     pub(crate) fn into_coverage(self) -> Coverage {

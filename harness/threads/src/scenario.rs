@@ -60,11 +60,11 @@ impl Scenario {
         format!("{}; {}; {}", list(&self.before), threads.join(" | "), list(&self.after)).trim().to_owned()
     }
 
-    pub(crate) fn parse(text: &str, test: &Test) -> Result<Self, String> {
-        let list = |text: &str| -> Result<Vec<Step>, String> {
-            text.split(',').map(str::trim).filter(|step| !step.is_empty()).map(|step| Step::parse(step, test)).collect()
+    pub(crate) fn parse(pin: &str, test: &Test) -> Result<Self, String> {
+        let list = |pin: &str| -> Result<Vec<Step>, String> {
+            pin.split(',').map(str::trim).filter(|step| !step.is_empty()).map(|step| Step::parse(step, test)).collect()
         };
-        let [before, threads, after] = text.split(';').collect::<Vec<_>>()[..] else {
+        let [before, threads, after] = pin.split(';').collect::<Vec<_>>()[..] else {
             return Err("it must have the form `BEFORE; THREAD | THREAD; AFTER`".to_owned());
         };
         let mut threads = threads.split('|').map(list).collect::<Result<Vec<_>, _>>()?;
@@ -125,15 +125,15 @@ impl Step {
         if test.has_roles() { format!("{}#{}.{name}{mode}", role.name, self.handle) } else { format!("{name}{mode}") }
     }
 
-    fn parse(text: &str, test: &Test) -> Result<Self, String> {
+    fn parse(pin: &str, test: &Test) -> Result<Self, String> {
         let mut known = Vec::new();
         for (index, role) in test.roles.iter().enumerate() {
             let handles = if test.has_roles() { role.max_threads.min(test.options.max_threads) } else { 1 };
             known.extend((0..handles).flat_map(|handle| Self::all(test, index, handle)));
         }
-        known.iter().copied().find(|step| step.text(test) == text).ok_or_else(|| {
+        known.iter().copied().find(|step| step.text(test) == pin).ok_or_else(|| {
             let names: Vec<_> = known.iter().map(|step| step.text(test)).collect();
-            format!("`{text}` is none of the calls {}", names.join(", "))
+            format!("`{pin}` is none of the calls {}", names.join(", "))
         })
     }
 }
