@@ -22,7 +22,15 @@ const RULE: &[Row] = &[
     },
     Row {
         name: "proofmark-impl-tests",
-        ours: &["proofmark-core", "proofmark-protocols", "proofmark-ring-core", "proofmark-impl"],
+        ours: &[
+            "proofmark-core",
+            "proofmark-protocols",
+            "proofmark-ring-core",
+            "proofmark-impl",
+            "proofmark-loom",
+            "proofmark-shuttle",
+            "proofmark-threads",
+        ],
         stateright: false,
     },
     Row { name: "proofmark-kv", ours: &["proofmark-core", "proofmark-impl", "proofmark-input"], stateright: false },

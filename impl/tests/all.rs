@@ -5,6 +5,7 @@ mod clusters;
 mod deadlocks;
 mod driver;
 mod invalid_messages;
+mod lock_scenarios;
 mod lock_service;
 mod lock_table;
 mod paxos;
