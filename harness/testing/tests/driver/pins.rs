@@ -19,6 +19,14 @@ fn a_pin_fails_until_the_code_is_mended() {
     assert_eq!(correct().pin(&file).run().taken, 28);
 }
 
+/// Never edit this file: it stands for the pins that users have stored.
+#[test]
+fn a_stored_pin_still_catches_its_bug() {
+    let file = "tests/driver/lost-record.json";
+    assert!(fails_with(lossy().pin(file), "Log diverges").contains("pinned in"));
+    correct().pin(file).run();
+}
+
 #[test]
 fn a_pin_whose_steps_are_gone_is_vacuous() {
     let driver = correct().exclude(|&action| action == Action::Sync).pin(saved_failure());
