@@ -44,6 +44,7 @@ fn quoted_code_is_in_its_source() {
             "examples/ordinary-code/tests/conformance.rs examples/ordinary-code/tests/model/mod.rs",
         ),
         ("docs/tutorials/replicated-log.md", "examples/key-value/src/lib.rs"),
+        ("docs/tutorials/threads.md", "examples/threads/src/lib.rs examples/threads/src/tests.rs"),
     ] {
         let text = read(page);
         let code: String = sources.split(' ').map(read).collect();

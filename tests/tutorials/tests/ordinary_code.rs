@@ -1,0 +1,33 @@
+//! Follows `docs/tutorials/ordinary-code.md`.
+
+#[path = "../../../examples/ordinary-code/tests/model/mod.rs"]
+mod model;
+
+include!(concat!(env!("OUT_DIR"), "/ordinary_code.rs"));
+
+use std::process::Command;
+use std::{env, fs};
+use tutorials::{Tutorial, failure};
+
+/// This must stay the only test of this file, since it changes the current directory.
+#[test]
+fn the_tutorial_shows_the_real_output() {
+    let tutorial = Tutorial::read("ordinary-code.md");
+    let project = tempfile::tempdir().unwrap();
+    env::set_current_dir(&project).unwrap();
+    fs::create_dir("tests").unwrap();
+
+    let coverage = correct::run();
+    let directory = env::current_dir().unwrap();
+    let report = failure(faulty::run).replace(directory.to_str().unwrap(), "...");
+    tutorial.compare_output(&[&format!("OutboxModel conforms: {coverage}"), &report]);
+
+    assert_eq!(faulty_with_production_size::run(), coverage);
+
+    let copy = tutorial.blocks("sh\n").pop().unwrap();
+    assert!(Command::new("sh").args(["-c", copy]).status().unwrap().success(), "{copy}");
+    let pinned = failure(faulty_with_pin::run);
+    assert_eq!(pinned.lines().next(), report.lines().next());
+    assert!(pinned.ends_with("pinned in: tests/renumbered.json"), "{pinned}");
+    assert!(correct_with_pin::run().is_complete);
+}

@@ -1,0 +1,36 @@
+//! Follows `docs/tutorials/threads.md`.
+
+include!(concat!(env!("OUT_DIR"), "/threads.rs"));
+
+use tutorials::{Tutorial, failure};
+
+/// The test has the same path as the example's, since reports start with it.
+mod tests {
+    use super::*;
+
+    #[test]
+    fn queue() {
+        let coverage = correct::tests::run();
+        let early = report(&failure(early::tests::run), "early");
+        let relaxed = report(&failure(relaxed::tests::run), "relaxed");
+        let pinned = report(&failure(early_with_pin::tests::run), "early_with_pin");
+        assert_eq!(correct_with_pin::tests::run().scenarios, 1);
+
+        let tutorial = Tutorial::read("threads.md");
+        tutorial.compare_output(&[&format!("tests::queue is ok: {coverage}"), &early, &relaxed]);
+        assert_eq!(pinned, early);
+
+        let pin = early.rsplit('`').nth(1).unwrap();
+        assert!(tutorial.blocks("diff\n")[1].contains(pin), "the tutorial must add {pin}");
+    }
+}
+
+/// Returns a report as the example prints it: with the name of its crate, and without debug information.
+fn report(message: &str, module: &str) -> String {
+    let message = message.replace(&format!("threads::{module}::"), "spsc::");
+    let lines = message.lines().map(|line| match line.split_once(" at ") {
+        Some((function, place)) if place.contains(".rs:") => function,
+        _ => line,
+    });
+    lines.collect::<Vec<_>>().join("\n")
+}
