@@ -285,7 +285,8 @@ const RULE: &[Row] = &[
     Row { name: "released-*", ours: &["proofmark-sim"], stateright: false },
     Row { name: "quorum", ours: &["proofmark-sim"], stateright: false },
     Row { name: "outbox", ours: &["proofmark-testing"], stateright: true },
-    Row { name: "outbox-tutorial", ours: &["outbox", "proofmark-testing"], stateright: true },
+    Row { name: "spsc", ours: &["proofmark-testing"], stateright: false },
+    Row { name: "tutorials", ours: &["outbox", "proofmark-testing"], stateright: true },
     Row { name: "counter", ours: &["proofmark-raft-rs"], stateright: false },
     Row { name: "tally", ours: &["proofmark-openraft"], stateright: false },
 ];
@@ -317,7 +318,8 @@ const ALONE: &[(&str, &str)] = &[
     ("released-*", "recorders"),
     ("quorum", "recorders"),
     ("outbox", "recorders"),
-    ("outbox-tutorial", "recorders"),
+    ("spsc", "recorders"),
+    ("tutorials", "recorders"),
     ("counter", "recorders"),
     ("tally", "recorders"),
 ];
