@@ -12,8 +12,13 @@ use proofmark_child::internal::process::wait_for_stop;
 use std::sync::Arc;
 use std::{process, thread};
 
-pub(crate) fn run(test: &'static Test, job: &Job) -> ! {
+pub(crate) fn run(test: &'static Test, identity: &str, job: &Job) -> ! {
     Report::begin();
+    if job.check != identity {
+        let text = "a child process has reached another check. Make the code before `run` repeatable.";
+        Report { failure: Some(Failure::new(Kind::Unusable, text)), ..Report::default() }.send();
+        process::exit(0);
+    }
     thread::spawn(|| {
         wait_for_stop();
         process::exit(0);
@@ -48,11 +53,20 @@ fn check(program: &Arc<Program>, job: &Job) -> Report {
         let exploration = isolate::explore(program, pass, job.traced);
         count(program, &exploration, &mut report);
         match first_failure(&specification, pass, &exploration) {
-            Some((failure, history)) => {
+            Some((mut failure, history)) => {
                 if failure.kind == Kind::NotLinearizable {
                     specification.check_determinism();
                 }
-                report.failure = with_table(failure, history, &explorer.take_trace());
+                let trace = explorer.take_trace();
+                let running = history.iter().filter(|record| record.outcome == Outcome::Running);
+                if matches!(failure.kind, Kind::Deadlock | Kind::LostWakeup)
+                    && running
+                        .filter_map(|record| program.thread_of(record.call))
+                        .any(|thread| trace.ends_in_attempt(thread))
+                {
+                    failure = Failure::new(Kind::Unmodelled, "loom blocks an attempt to lock, which would really fail");
+                }
+                report.failure = with_table(failure, history, &trace);
             }
             None if exploration.failure.is_some() => report.skipped = Some(Skip::Blocks),
             None => {}
@@ -68,7 +82,7 @@ fn check(program: &Arc<Program>, job: &Job) -> Report {
 fn count(program: &Program, exploration: &Exploration, report: &mut Report) {
     report.interleavings += exploration.executions;
     report.histories += exploration.histories.len() as u64;
-    report.has_interleaved |= exploration.has_interleaved;
+    report.interrupted.extend(exploration.interrupted.iter().map(|&call| program.steps[call].operation));
     report.has_lower_bound |= exploration.has_lower_bound;
     for record in exploration.histories.keys().flatten() {
         if matches!(record.outcome, Outcome::Returned(_)) && program.thread_of(record.call).is_some() {

@@ -1,7 +1,7 @@
 //! The result of a test that passes.
 
 use crate::protocol::{Report, Skip, Summary};
-use crate::test::Test;
+use crate::test::{Options, Test};
 use proofmark_check::text::plural;
 use std::fmt::{self, Write as _};
 
@@ -48,11 +48,27 @@ impl Summary {
         } else {
             line += "; this is only a sample of the interleavings";
         }
+        let Options { max_calls, max_threads, .. } = test.options;
+        let _ =
+            write!(line, "\n  bounds of the small scenarios: `max_calls({max_calls})`, `max_threads({max_threads})`");
         if lowered > 0 {
             let _ = write!(line, "\n  only 1 preemption in {} of three threads that spin", in_words(lowered));
         }
         if skipped > 0 {
             let _ = write!(line, "\n  left out: {} in which a thread may rightly block for ever", in_words(skipped));
+        }
+        if test.explorer.is_exhaustive() && max_calls >= 2 {
+            for (index, operation) in test.operations.iter().enumerate() {
+                let has_run = reports.iter().any(|report| report.returned.contains(&index));
+                if has_run && !operation.is_drop() && !reports.iter().any(|report| report.interrupted.contains(&index))
+                {
+                    let _ = write!(
+                        line,
+                        "\n  no thread ran in the middle of `{}`; check that it uses loom's types",
+                        operation.name
+                    );
+                }
+            }
         }
         Self { scenarios: scenarios as u64, interleavings, histories, skipped: skipped as u64, text: line }
     }

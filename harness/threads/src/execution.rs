@@ -57,14 +57,14 @@ pub(crate) enum Outcome {
 pub(crate) struct Log {
     clock: AtomicUsize,
     records: Vec<Mutex<Option<Record>>>,
-    /// Whether another thread has run in the middle of the object's code.
-    pub has_interleaved: AtomicBool,
+    /// The calls in the middle of whose code another thread has run.
+    pub interrupted: Mutex<Vec<usize>>,
 }
 
 impl Log {
     pub(crate) fn new(calls: usize) -> Self {
         let records = (0..calls).map(|_| Mutex::new(None)).collect();
-        Self { clock: AtomicUsize::new(0), records, has_interleaved: AtomicBool::new(false) }
+        Self { clock: AtomicUsize::new(0), records, interrupted: Mutex::default() }
     }
 
     pub(crate) fn now(&self) -> usize {
@@ -220,12 +220,12 @@ impl Execution {
         let response = match (&operation.body, thread) {
             (Body::Blocking { attempt: Some(attempt), .. }, None) => attempt(handle, call),
             (Body::Plain(perform) | Body::Blocking { call: perform, .. }, _) => {
-                Some(self.watch(|| perform(handle, call)))
+                Some(self.watch(index, || perform(handle, call)))
             }
             (Body::Future { start, .. }, None) => poll_alone(start(handle, call)),
             (Body::Future { start, .. }, Some(thread)) => {
                 let mut future = start(handle, call);
-                let mut poll = |waker: &Waker| self.watch(|| poll(&mut future, waker));
+                let mut poll = |waker: &Waker| self.watch(index, || poll(&mut future, waker));
                 match self.program.steps[index].mode {
                     Mode::Complete => self.executor.block_on(thread, &mut poll),
                     Mode::Cancel => poll(Waker::noop()),
@@ -233,7 +233,7 @@ impl Execution {
                 }
             }
             (Body::Drop, _) => {
-                self.watch(|| *slot = None);
+                self.watch(index, || *slot = None);
                 Some("()".to_owned())
             }
         };
@@ -246,11 +246,11 @@ impl Execution {
     }
 
     /// Runs the object's code, and notes whether another thread ran meanwhile. A switch in our own waker does not count.
-    fn watch<R>(&self, code: impl FnOnce() -> R) -> R {
+    fn watch<R>(&self, call: usize, code: impl FnOnce() -> R) -> R {
         let start = self.log.now();
         let result = code();
         if self.log.now() != start && !self.executor.has_woken() {
-            self.log.has_interleaved.store(true, Ordering::Relaxed);
+            lock(&self.log.interrupted).push(call);
         }
         result
     }

@@ -115,6 +115,18 @@ pub(crate) struct Trace {
     pub switches: Vec<Switch>,
     /// Whether a `SeqCst` load may have returned an older value than real hardware allows.
     pub has_doubtful_load: bool,
+    /// Whether one thread stores to an atomic that another reads and modifies, which loom may leave unordered.
+    pub has_doubtful_store: bool,
+}
+
+impl Trace {
+    /// Returns whether a thread has last paused in an attempt to lock. loom can block such a call.
+    pub(crate) fn ends_in_attempt(&self, thread: usize) -> bool {
+        let last = self.switches.iter().rfind(|switch| switch.thread == thread);
+        last.is_some_and(|switch| {
+            ["`try_lock`", "`try_read`", "`try_write`"].iter().any(|call| switch.place.starts_with(call))
+        })
+    }
 }
 
 /// A point in the user's code at which a thread stopped running.

@@ -8,9 +8,8 @@ use crate::{lock, value};
 use proofmark_check::text::duration;
 use proofmark_child::internal::panics::{self, PanicKind};
 use proofmark_child::internal::process::{message_of, park_forever};
-use std::collections::HashMap;
+use std::collections::{BTreeSet, HashMap};
 use std::panic::{self, PanicHookInfo};
-use std::sync::atomic::Ordering;
 use std::sync::mpsc::{self, Sender};
 use std::sync::{Arc, Mutex};
 use std::{mem, process, thread};
@@ -21,7 +20,8 @@ pub(crate) struct Exploration {
     pub executions: u64,
     /// The distinct histories of finished executions, each with the number of its first one.
     pub histories: HashMap<Vec<Record>, u64>,
-    pub has_interleaved: bool,
+    /// The calls in the middle of which another thread has run.
+    pub interrupted: BTreeSet<usize>,
     pub has_lower_bound: bool,
     /// The reason why the last execution did not finish, and its history.
     pub failure: Option<(Failure, Vec<Record>)>,
@@ -122,7 +122,7 @@ fn finish_execution(shared: &Mutex<Exploration>) {
     let mut exploration = lock(shared);
     let number = exploration.executions;
     exploration.histories.entry(log.history()).or_insert(number);
-    exploration.has_interleaved |= log.has_interleaved.load(Ordering::Relaxed);
+    exploration.interrupted.extend(&*lock(&log.interrupted));
 }
 
 fn failure_of(panic: &PanicHookInfo<'_>) -> Failure {
@@ -130,7 +130,8 @@ fn failure_of(panic: &PanicHookInfo<'_>) -> Failure {
     let place = panic.location().map(ToString::to_string).unwrap_or_default();
     match panics::evidence_of(&message) {
         PanicKind::Limit if message.contains("exceeded max") => {
-            let advice = "Raise it, or make each spin loop yield. If they all do, this may be a livelock.";
+            let advice = "Raise it, or make each spin loop yield. If they all do, this may be a livelock.\n\
+                          Under loom, a loop that spins on `swap` can also miss a `store` for ever: unlock with `swap`.";
             Failure::new(Kind::Incomplete, format!("an interleaving is longer than `max_branches`. {advice}"))
         }
         PanicKind::Limit => Failure::new(Kind::Incomplete, message),

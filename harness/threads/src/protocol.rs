@@ -12,6 +12,8 @@ use std::{env, fs, process};
 pub(crate) struct Job {
     /// The results of the test's earlier checks, which the child repeats without running them.
     pub earlier: Vec<Result<Summary, String>>,
+    /// The place and the operations of the check, by which the child verifies that it has reached the same one.
+    pub check: String,
     pub scenarios: Vec<Scenario>,
     /// Whether to skip a scenario that does the same as a smaller one.
     pub prunes: bool,
@@ -34,7 +36,8 @@ pub(crate) struct Summary {
 pub(crate) struct Report {
     pub interleavings: u64,
     pub histories: u64,
-    pub has_interleaved: bool,
+    /// The operations in the middle of which another thread has run.
+    pub interrupted: BTreeSet<usize>,
     /// Whether the bound on preemptions was lowered to 1.
     pub has_lower_bound: bool,
     /// The operations of which a call has returned in a thread.
@@ -70,6 +73,8 @@ pub(crate) enum Kind {
     Abort,
     Hang,
     Incomplete,
+    /// The trace shows that the explorer has caused the failure.
+    Unmodelled,
     Vacuous,
     Unusable,
 }
@@ -119,14 +124,14 @@ impl Kind {
             Kind::Leak => "leaks",
             Kind::Panic => "panics",
             Kind::Abort => "aborts",
-            Kind::Hang | Kind::Incomplete => "is incomplete",
+            Kind::Hang | Kind::Incomplete | Kind::Unmodelled => "is incomplete",
             Kind::Vacuous => "is vacuous",
             Kind::Unusable => "cannot run",
         }
     }
 
     pub(crate) fn is_bug(self) -> bool {
-        !matches!(self, Kind::Hang | Kind::Incomplete | Kind::Vacuous | Kind::Unusable)
+        !matches!(self, Kind::Hang | Kind::Incomplete | Kind::Unmodelled | Kind::Vacuous | Kind::Unusable)
     }
 }
 

@@ -86,7 +86,12 @@ impl Scenario {
             }
             taken.push(owner);
         }
-        Ok(Self { before: list(before)?, threads, after: list(after)? })
+
+        let scenario = Self { before: list(before)?, threads, after: list(after)? };
+        if scenario.steps().next().is_none() {
+            return Err("it has no calls".to_owned());
+        }
+        Ok(scenario)
     }
 }
 

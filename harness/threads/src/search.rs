@@ -10,6 +10,7 @@ use proofmark_child::internal::process::{self, Termination};
 use std::cell::RefCell;
 use std::collections::BTreeMap;
 use std::io::{self, Write as _};
+use std::panic::Location;
 use std::sync::Mutex;
 use std::sync::atomic::{AtomicUsize, Ordering};
 use std::thread;
@@ -27,14 +28,17 @@ pub(crate) fn run(test: Test) -> Coverage {
     let thread = thread::current();
     let name = thread.name().expect("`run` must be called on the test's own thread");
     let earlier = EARLIER.with_borrow(Clone::clone);
+    let operations: Vec<_> = test.operations.iter().map(|operation| &operation.name).collect();
+    let identity = format!("{} {operations:?}", Location::caller());
 
     let result = if let Some(job) = Job::of_this_process() {
-        job.earlier.get(earlier.len()).cloned().unwrap_or_else(|| child::run(test, &job))
+        job.earlier.get(earlier.len()).cloned().unwrap_or_else(|| child::run(test, &identity, &job))
     } else {
         // Searches take turns, since each uses all processors.
         static TURN: Mutex<()> = Mutex::new(());
         let _turn = lock(&TURN);
-        let search = Search { test, name, earlier, started: Instant::now(), next_note: Mutex::new(FIRST_NOTE) };
+        let search =
+            Search { test, name, identity, earlier, started: Instant::now(), next_note: Mutex::new(FIRST_NOTE) };
         search.run().map_err(|failure| format!("{name} {}: {}", failure.kind.verdict(), failure.text))
     };
 
@@ -51,6 +55,7 @@ pub(crate) fn run(test: Test) -> Coverage {
 struct Search<'a> {
     test: &'static Test,
     name: &'a str,
+    identity: String,
     earlier: Vec<Result<Summary, String>>,
     started: Instant,
     next_note: Mutex<Duration>,
@@ -67,9 +72,11 @@ impl Search<'_> {
         }
 
         let mut reports = Vec::new();
+        let mut has_parallel_pin = false;
         for pin in &test.options.pins {
             let scenario =
                 Scenario::parse(pin, test).map_err(|why| unusable(format!("the pin {pin:?} is invalid: {why}")))?;
+            has_parallel_pin |= scenario.threads.len() > 1;
             self.check(&[scenario], false, &mut reports)?;
             if reports.iter().any(|report| report.skipped.is_some()) {
                 return Err(unusable(format!("in the pin {pin:?}, a thread may rightly block for ever")));
@@ -84,7 +91,8 @@ impl Search<'_> {
         if summary.interleavings == 0 {
             return vacuous("no scenario has run. It takes two threads, with calls that can all return.");
         }
-        if !reports.iter().any(|report| report.has_interleaved) {
+        // A failure may shrink to a pin without threads.
+        if (has_parallel_pin || reports.len() > pins) && !has_interleaved(&reports) {
             return vacuous(&format!("no thread ever ran in the middle of another's call. {}", test.explorer.remedy()));
         }
         for (index, operation) in test.operations.iter().enumerate() {
@@ -131,7 +139,7 @@ impl Search<'_> {
                 Some(failure) if failure.kind == Kind::Unusable => return Err(failure),
                 Some(failure) => {
                     let mut lines = vec![failure.text];
-                    if failure.kind == Kind::Hang && !reports.iter().any(|report| report.has_interleaved) {
+                    if failure.kind == Kind::Hang && !has_interleaved(reports) {
                         lines.push(self.test.explorer.remedy().to_owned());
                     }
                     lines.push(format!("stopped at: {:?}", scenario.text(self.test)));
@@ -148,7 +156,10 @@ impl Search<'_> {
         let kind = failure.kind;
         let failure_of = |scenario: &Scenario, traced| {
             let job = Job { traced, ..self.job(vec![scenario.clone()]) };
-            self.run_job(&job, &|| false).pop()?.failure.filter(|failure| failure.kind == kind)
+            self.run_job(&job, &|| false)
+                .pop()?
+                .failure
+                .filter(|failure| failure.kind == kind || failure.kind == Kind::Unmodelled)
         };
 
         let mut smallest = scenario.clone();
@@ -163,12 +174,16 @@ impl Search<'_> {
         if self.test.explorer.is_exhaustive() && failure.execution.is_some() {
             failure = failure_of(&smallest, failure.execution).unwrap_or(failure);
         }
+        // The constructor or the drop fails, which any scenario shows.
+        if smallest.steps().next().is_none() {
+            return failure;
+        }
         let pin = smallest.text(self.test);
-        Failure::new(kind, format!("{}\nTo run this scenario first, add `.pin({pin:?})`.", failure.text))
+        Failure::new(failure.kind, format!("{}\nTo run this scenario first, add `.pin({pin:?})`.", failure.text))
     }
 
     fn job(&self, scenarios: Vec<Scenario>) -> Job {
-        Job { earlier: self.earlier.clone(), scenarios, prunes: false, traced: None }
+        Job { earlier: self.earlier.clone(), check: self.identity.clone(), scenarios, prunes: false, traced: None }
     }
 
     /// Returns a report for each scenario, up to the first failure.
@@ -194,6 +209,10 @@ impl Search<'_> {
         }
         let output =
             process::run(command, limit, is_needless, &|| ()).map_err(|why| Failure::new(Kind::Unusable, why))?;
+        // With only pins, the user is debugging, and the output is short enough to read.
+        if self.test.options.max_calls == 0 && self.test.options.random_scenarios == 0 {
+            eprint!("{}", output.err);
+        }
         let sent = Report::read_all(directory.path());
         let has_begun = sent.is_some();
         *reports = sent.unwrap_or_default();
@@ -228,9 +247,13 @@ impl Search<'_> {
             *next_note = 2 * elapsed;
             // libtest would hold back the text of `eprintln!` until the test ends.
             let advice = "an optimised build, fewer operations, `max_threads` or `max_calls` shorten it";
-            let _ = writeln!(io::stderr(), "note: {}: at scenario {done} of {all}; {advice}", self.name);
+            let _ = writeln!(io::stderr(), "note: {}: at scenario {done} of at most {all}; {advice}", self.name);
         }
     }
+}
+
+fn has_interleaved(reports: &[Report]) -> bool {
+    reports.iter().any(|report| !report.interrupted.is_empty())
 }
 
 /// Number of child processes among which the scenarios are divided, as far as the sizes of a batch allow.

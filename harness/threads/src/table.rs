@@ -10,7 +10,7 @@ pub(crate) fn call(program: &Program, record: &Record) -> String {
     match &record.outcome {
         Outcome::Returned(response) => format!("{label} → {response}"),
         Outcome::NotReady => format!("{label} is not ready"),
-        Outcome::Running | Outcome::Stuck => format!("{label} starts, never returns"),
+        Outcome::Running | Outcome::Stuck => format!("{label} starts (unfinished)"),
     }
 }
 
@@ -23,8 +23,12 @@ pub(crate) fn of_history(program: &Program, records: &[Record], trace: &Trace) -
         let _ = writeln!(notes, "  [{number}] {}", switch.place);
     }
     if trace.has_doubtful_load {
-        notes += "A `SeqCst` load follows another thread's `SeqCst` write here. loom may let it read an older value than \
+        notes += "A `SeqCst` load races with a `SeqCst` write here. loom may let it read an older value than \
                   Rust allows.\nIf the failure disappears with `fence(SeqCst)` around these accesses, it may be a false alarm.\n";
+    }
+    if trace.has_doubtful_store {
+        notes += "Threads use both `store` and a read-modify-write on one atomic here. loom may leave them unordered.\n\
+                  If the failure disappears with `swap` instead of `store`, it may be a false alarm.\n";
     }
 
     for record in records {

@@ -49,8 +49,8 @@ impl Call {
 /// A number that checks how the object treats it. Its `Debug` text is that of the number.
 ///
 /// The test fails if a value is leaked, dropped twice, used after its drop or read from uninitialised memory. Under
-/// loom, creating and dropping it are writes to an `UnsafeCell`, and other uses are reads. So handing it to another
-/// thread without `Release` and `Acquire` is a data race, even if the object keeps it where loom does not look.
+/// loom, creating, replacing and dropping it are writes to an `UnsafeCell`, and other uses are reads. So handing it to
+/// another thread without `Release` and `Acquire` is a data race, even if the object keeps it where loom does not look.
 pub struct Value {
     /// A value owns no memory, so that a wrong copy of it can be reported.
     id: u64,
@@ -82,6 +82,17 @@ impl Value {
             cell.read();
         }
         slot.number
+    }
+
+    /// Writes a number, and returns the old one. Use it under a lock, since merely moving a value is no access.
+    #[track_caller]
+    pub fn replace(&mut self, number: usize) -> usize {
+        let mut values = lock(&VALUES);
+        let slot = values.live_slot(self.id, "written after its drop");
+        if let Some(cell) = &slot.cell {
+            cell.write();
+        }
+        std::mem::replace(&mut slot.number, number)
     }
 }
 

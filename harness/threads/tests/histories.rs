@@ -23,7 +23,7 @@ fn the_result_states_its_bounds_and_is_the_same_for_any_number_of_processes() {
     // Three pairs with two endings each, the pairs after each of two calls, and 2 * 4 ways to run one call beside two.
     assert_eq!(coverage.scenarios, 6 + 6 + 8);
     assert!(coverage.interleavings > coverage.histories);
-    assert!(coverage.to_string().ends_with("under loom, with at most 2 preemptions"));
+    assert!(coverage.to_string().contains("with at most 2 preemptions\n  bounds of the small scenarios: `max_calls("));
     assert_eq!(counter().max_calls(3).processes(3).run(), coverage);
 }
 

@@ -14,7 +14,7 @@ fn spin_lock(lock: Ordering, unlock: Ordering) -> Threads<(AtomicBool, Mutex<Val
         while object.0.compare_exchange(false, true, lock, Relaxed).is_err() {
             loom::thread::yield_now();
         }
-        let old = mem::replace(&mut *object.1.lock().unwrap(), call.value());
+        let old = object.1.lock().unwrap().replace(call.number());
         object.0.store(false, unlock);
         old
     })
@@ -25,6 +25,18 @@ fn a_value_reveals_a_missing_release_or_acquire() {
     spin_lock(Acquire, Release).run();
     fails(spin_lock(Acquire, Relaxed), &["has a data race", "replace(1)", "tests/memory.rs"]);
     fails(spin_lock(Relaxed, Release), &["has a data race"]);
+}
+
+#[test]
+fn a_later_acquire_does_not_hide_a_missing_one() {
+    let create = || (AtomicBool::new(false), Mutex::new(Value::new(0)));
+    let test = Threads::loom(create).operation("replace", |object, call| {
+        if !object.0.swap(true, Relaxed) {
+            object.1.lock().unwrap().replace(call.number());
+            object.0.swap(false, SeqCst);
+        }
+    });
+    fails(test.max_calls(2), &["has a data race"]);
 }
 
 #[test]
@@ -103,6 +115,18 @@ fn a_failure_that_depends_on_seq_cst_loads_has_a_warning() {
     };
     fails(dekker(false), &["it may be a false alarm"]);
     dekker(true).run();
+}
+
+#[test]
+fn a_failure_that_depends_on_an_unordered_store_has_a_warning() {
+    let counter = |reset: fn(&AtomicUsize)| {
+        Threads::loom(|| AtomicUsize::new(0))
+            .operation("reset", move |counter, _| reset(counter))
+            .operation("add", |counter, _| counter.fetch_add(1, SeqCst))
+            .max_calls(2)
+    };
+    fails(counter(|counter| counter.store(10, SeqCst)), &["`swap` instead of `store`, it may be a false alarm"]);
+    counter(|counter| _ = counter.swap(10, SeqCst)).run();
 }
 
 #[test]

@@ -16,6 +16,36 @@ fn an_object_without_the_types_of_loom_is_vacuous() {
 }
 
 #[test]
+fn an_operation_without_the_types_of_loom_is_named() {
+    let test = Threads::loom(|| (loom::sync::atomic::AtomicUsize::new(0), AtomicUsize::new(0)))
+        .operation("seen", |counters, _| counters.0.fetch_add(1, SeqCst))
+        .operation("unseen", |counters, _| counters.1.fetch_add(1, SeqCst));
+    let text = test.max_calls(2).run().to_string();
+    assert!(text.contains("no thread ran in the middle of `unseen`") && !text.contains("`seen`"), "{text}");
+}
+
+#[test]
+fn a_child_that_builds_another_check_is_refused() {
+    let name = format!("process {}", std::process::id());
+    fails(counter().operation(&name, |_, _| ()), &["cannot run: a child process has reached another check"]);
+}
+
+#[test]
+fn a_pin_needs_calls_but_no_threads() {
+    let test = || Threads::loom(|| ()).operation("rest", |_, _| ()).max_calls(0);
+    assert_eq!(test().pin("rest, rest;;").run().scenarios, 1);
+    fails(test().pin(";;"), &["cannot run", "it has no calls"]);
+}
+
+#[test]
+fn an_attempt_that_loom_blocks_is_no_deadlock() {
+    let test = Threads::loom(|| [Mutex::new(()), Mutex::new(())])
+        .operation("lock both", |locks, _| drop((locks[0].lock(), locks[1].lock())))
+        .operation("back off", |locks, _| drop((locks[1].lock(), locks[0].try_lock())));
+    fails(test.max_calls(2), &["is incomplete: loom blocks an attempt to lock"]);
+}
+
+#[test]
 fn a_test_that_leaves_out_an_operation_is_vacuous() {
     fails(Threads::loom(|| ()), &["is vacuous: no scenario"]);
     fails(counter().operation("never", |_, _| ()).when(|_| false), &["is vacuous: `never` never returned"]);

@@ -59,7 +59,7 @@ fn a_thread_that_rightly_blocks_is_no_failure() {
 #[test]
 fn a_blocked_thread_loses_a_wakeup() {
     let test = semaphore(false).specification(Permits(0)).pin("; acquire | acquire | release, release;");
-    fails(test, &["loses a wakeup: `acquire` could continue", "acquire starts, never returns"]);
+    fails(test, &["loses a wakeup: `acquire` could continue", "acquire starts (unfinished)"]);
 }
 
 #[test]

@@ -3,7 +3,6 @@
 use super::{Switch, Trace};
 use crate::lock;
 use std::backtrace::Backtrace;
-use std::collections::HashMap;
 use std::fmt::Debug;
 use std::sync::atomic::{AtomicBool, AtomicUsize, Ordering};
 use std::sync::{LazyLock, Mutex};
@@ -28,8 +27,7 @@ pub(super) fn yields() -> usize {
 }
 
 pub(super) fn start_trace(now: Box<dyn Fn() -> usize + Send>) {
-    *lock(&RECORDER) =
-        Some(Recorder { now, thread: None, stops: Vec::new(), writers: HashMap::new(), has_doubtful_load: false });
+    *lock(&RECORDER) = Some(Recorder { now, thread: None, stops: Vec::new(), accesses: Vec::new() });
     IS_TRACING.store(true, Ordering::Relaxed);
     tracing::callsite::rebuild_interest_cache();
 }
@@ -41,7 +39,8 @@ pub(super) fn take_trace() -> Trace {
     };
     Trace {
         switches: recorder.stops.iter().filter_map(switch).collect(),
-        has_doubtful_load: recorder.has_doubtful_load,
+        has_doubtful_load: recorder.has_doubtful_load(),
+        has_doubtful_store: recorder.has_doubtful_store(),
     }
 }
 
@@ -50,9 +49,17 @@ struct Recorder {
     /// The running thread, if it is one of the scenario's.
     thread: Option<usize>,
     stops: Vec<Stop>,
-    /// The thread of the last `SeqCst` write to each atomic.
-    writers: HashMap<String, usize>,
-    has_doubtful_load: bool,
+    /// The distinct accesses of the scenario's threads to atomics.
+    accesses: Vec<Access>,
+}
+
+#[derive(PartialEq)]
+struct Access {
+    thread: usize,
+    atomic: String,
+    /// loom's word for it, such as `load`, `store` or `rmw`.
+    kind: String,
+    is_seq_cst: bool,
 }
 
 struct Stop {
@@ -71,15 +78,36 @@ impl Recorder {
             }
             self.thread = next.parse::<usize>().ok().and_then(|id| id.checked_sub(FIRST_THREAD));
         } else if let Some(thread) = self.thread
-            && (field(event, "ordering") == "SeqCst" || field(event, "success") == "SeqCst")
+            && let Some(kind) = message.strip_prefix("Atomic::")
         {
-            let atomic = field(event, "state");
-            if message == "Atomic::load" {
-                self.has_doubtful_load |= self.writers.get(&atomic).is_some_and(|&writer| writer != thread);
-            } else {
-                self.writers.insert(atomic, thread);
+            let is_seq_cst = field(event, "ordering") == "SeqCst" || field(event, "success") == "SeqCst";
+            let access = Access { thread, atomic: field(event, "state"), kind: kind.to_owned(), is_seq_cst };
+            if !self.accesses.contains(&access) {
+                self.accesses.push(access);
             }
         }
+    }
+
+    /// Returns the pairs of accesses of different threads to one atomic.
+    fn conflicts(&self) -> impl Iterator<Item = (&Access, &Access)> {
+        let pairs = self.accesses.iter().flat_map(|one| self.accesses.iter().map(move |other| (one, other)));
+        pairs.filter(|(one, other)| one.atomic == other.atomic && one.thread != other.thread)
+    }
+
+    fn has_doubtful_load(&self) -> bool {
+        // The accesses to a single atomic have one order even without `SeqCst`.
+        let has_second_atomic = |first: &Access| self.conflicts().any(|(access, _)| access.atomic != first.atomic);
+        self.conflicts().any(|(load, write)| {
+            load.kind == "load"
+                && write.kind != "load"
+                && load.is_seq_cst
+                && write.is_seq_cst
+                && has_second_atomic(load)
+        })
+    }
+
+    fn has_doubtful_store(&self) -> bool {
+        self.conflicts().any(|(one, other)| one.kind == "store" && other.kind == "rmw")
     }
 }
 
@@ -140,8 +168,17 @@ fn caller_of_loom(backtrace: &str) -> Option<String> {
             (_, None) | ("std" | "core" | "alloc" | "scoped_tls", _) => {}
             ("proofmark_threads" | "generator", _) => return None,
             (_, Some(callee)) => {
-                let file = lines.next().filter(|line| line.starts_with("at "));
-                return Some(format!("`{callee}` in {function} {}", file.unwrap_or_default()).trim_end().to_owned());
+                let place = format!("`{callee}` in {function}");
+                let next = lines.next().unwrap_or_default();
+                if next.starts_with("at ") {
+                    return Some(format!("{place} {next}"));
+                }
+                // Without line numbers, only its caller tells the uses of a wrapper apart.
+                let is_wrapper = function.ends_with(&format!("::{callee}"));
+                return Some(match next.split_once(": ") {
+                    Some((_, caller)) if is_wrapper => format!("{place}, called by {caller}"),
+                    _ => place,
+                });
             }
         }
     }
