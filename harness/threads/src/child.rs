@@ -15,8 +15,8 @@ use std::{process, thread};
 pub(crate) fn run(test: &'static Test, identity: &str, job: &Job) -> ! {
     Report::begin();
     if job.check != identity {
-        let text = "a child process has reached another check. Make the code before `run` repeatable.";
-        Report { failure: Some(Failure::new(Kind::Unusable, text)), ..Report::default() }.send();
+        let reason = "a child process has reached another check. Make the code before `run` repeatable.";
+        Report { failure: Some(Failure::new(Kind::Unusable, reason)), ..Report::default() }.send();
         process::exit(0);
     }
     thread::spawn(|| {

@@ -37,7 +37,6 @@ impl<'a, M: Checkable> States<'a, M> {
     ///
     /// # Errors
     /// If no state is left. The test fails even if the error is ignored.
-    #[expect(clippy::needless_pass_by_value, reason = "callers pass what the code returns")]
     pub fn allows<T: Debug>(&mut self, name: &str, code: T, relation: impl Fn(&T, &M::State) -> bool) -> Result {
         self.filter.states(name, &code, &|state| relation(&code, state_of::<M>(state)), &|_| None)
     }
@@ -79,7 +78,6 @@ impl<'a, M: Checkable> Step<'a, M> {
     ///
     /// # Errors
     /// If no transition is left. The test fails even if the error is ignored.
-    #[expect(clippy::needless_pass_by_value, reason = "callers pass what the code returns")]
     pub fn allows<T: Debug>(&mut self, code: T, relation: impl Fn(&T, Transition<'a, M>) -> bool) -> Result {
         self.filter.results(&code, &|erased| relation(&code, Transition::new(erased)), &|_| None)
     }

@@ -176,7 +176,7 @@ fn caller_of_loom(backtrace: &str) -> Option<String> {
                 // Without line numbers, only its caller tells the uses of a wrapper apart.
                 let is_wrapper = function.ends_with(&format!("::{callee}"));
                 return Some(match next.split_once(": ") {
-                    Some((_, caller)) if is_wrapper => format!("{place}, called by {caller}"),
+                    Some((_, outer)) if is_wrapper => format!("{place}, called by {outer}"),
                     _ => place,
                 });
             }
