@@ -24,6 +24,8 @@ pub struct DriverDetails {
     pub seed: u64,
     /// The transitions and runs in words, such as `9 of 13 transitions, 40 runs`.
     pub coverage: String,
+    /// Whether the tour was complete.
+    pub is_complete: bool,
     /// Clauses about what was not tested.
     pub reservations: Vec<String>,
     /// The reason for any verdict but *conforms*: a clause, and perhaps lines of advice.

@@ -278,6 +278,9 @@ fn headline(report: &Report, reservations: &Reservations) -> String {
     let mut violated = report.conformances.iter().filter(|found| found.verdict == ConformVerdict::Violated);
     let is_of_code = violated.any(|found| !reservations.drivers.contains_key(&found.system));
     match report.conclusion() {
+        Conclusion::Ok if reservations.drivers.values().any(|driver| !driver.is_complete) => {
+            format!("{} in a sample", sound_headline(report))
+        }
         Conclusion::Ok => sound_headline(report).into(),
         Conclusion::Diverged => "The code diverges from its model".into(),
         Conclusion::Violated => match report.count(PropertyVerdict::Violated) {

@@ -29,7 +29,12 @@ pub(super) fn run(session: &mut Session<'_>, args: &Explore) -> CommandResult {
     // What cannot be opened is refused here and not in the page.
     explorer.open(&opened).map_err(refuse)?;
     match &args.export {
-        Some(directory) => export(session, &explorer, &opened, counterexample.as_deref(), directory),
+        Some(directory) => {
+            // The page of a driver's failure runs the code, which may hang.
+            super::interrupt::ending_at_once(|| {
+                export(session, &explorer, &opened, counterexample.as_deref(), directory)
+            })
+        }
         #[cfg(feature = "explorer")]
         None => server::run(session, args, explorer, &opened),
         #[cfg(not(feature = "explorer"))]

@@ -192,7 +192,7 @@ impl<M, C> Driver<M, C> {
     }
 
     /// Sets the number of steps of all random walks. By default they take as many as the tour, but at least 20,000 and
-    /// at most a million.
+    /// at most a million. A [`sample`](Self::sample) overrides this.
     pub fn walk_steps(mut self, steps: u64) -> Self {
         self.link.options.walk_steps = Some(steps);
         self

@@ -89,7 +89,7 @@ fn a_wrong_transition_is_found_shrunk_and_replayed() {
         let Replay::Fails(again) = replay else { panic!("{replay:?}") };
         assert_eq!(again.explanation(), found.explanation());
         assert_eq!(logs.lock().unwrap()[0].calls[steps - 1], bug);
-        assert!(matches!(link(&case, &logs).replay(&saved, &()), Ok(Replay::Passes(_))));
+        assert!(matches!(link(&case, &logs).replay(&saved, &()), Ok(Replay::Passes { .. })));
         true
     });
 }

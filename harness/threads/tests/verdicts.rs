@@ -20,8 +20,8 @@ fn an_operation_without_the_types_of_loom_is_named() {
     let test = Threads::loom(|| (loom::sync::atomic::AtomicUsize::new(0), AtomicUsize::new(0)))
         .operation("seen", |counters, _| counters.0.fetch_add(1, SeqCst))
         .operation("unseen", |counters, _| counters.1.fetch_add(1, SeqCst));
-    let text = test.max_calls(2).run().to_string();
-    assert!(text.contains("no thread ran in the middle of `unseen`") && !text.contains("`seen`"), "{text}");
+    let result = test.max_calls(2).run().to_string();
+    assert!(result.contains("no thread ran in the middle of `unseen`") && !result.contains("`seen`"), "{result}");
 }
 
 #[test]

@@ -12,7 +12,7 @@ impl ExplorerState {
     /// Returns the run of the code, aligned with its model.
     pub(super) fn driver_run(&self, id: &str, saved: &Saved, cancelled: &AtomicBool) -> Result<RunView, RequestError> {
         let aligned = match driver::replay(&self.registry, saved, &Cancelled(cancelled))? {
-            Replay::Passes(transcript) => driver::align(&transcript, None),
+            Replay::Passes { transcript, .. } => driver::align(&transcript, None),
             Replay::Fails(divergence) => driver::align(&divergence.transcript, Some(&divergence.failure)),
             other => return Err(RequestError::Wrong(ReplaySummary::of(&other).reason)),
         };
@@ -25,7 +25,7 @@ impl ExplorerState {
         let replayed = driver::replay(&self.registry, &saved, &())?;
         let summary = ReplaySummary::of(&replayed);
         let (steps, property) = match &replayed {
-            Replay::Passes(transcript) => (transcript.behaviour(), saved.property.clone()),
+            Replay::Passes { transcript, .. } => (transcript.behaviour(), saved.property.clone()),
             Replay::Fails(divergence) => {
                 (divergence.transcript.behaviour(), driver::property_of(divergence).to_owned())
             }

@@ -108,7 +108,10 @@ impl ReplaySummary {
     /// Summarises a replay.
     pub fn of(replay: &Replay) -> Self {
         let (verdict, reason) = match replay {
-            Replay::Passes(_) => (ConformVerdict::Ok, "the code follows the model in these steps".to_owned()),
+            Replay::Passes { was_flaky: true, .. } => {
+                (ConformVerdict::Ok, "these steps pass, but their failure was flaky, so the bug may remain".to_owned())
+            }
+            Replay::Passes { .. } => (ConformVerdict::Ok, "the code follows the model in these steps".to_owned()),
             Replay::Fails(divergence) => (verdict_of(divergence), divergence.explanation()),
             Replay::Stale(reason) => (ConformVerdict::Vacuous, format!("the file tests nothing: {reason}")),
             Replay::Interrupted => (ConformVerdict::Incomplete, "the replay was interrupted".to_owned()),

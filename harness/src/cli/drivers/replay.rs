@@ -18,7 +18,7 @@ pub(in crate::cli) fn run(session: &mut Session<'_>, file: &Path, saved: &Saved)
     let Saved { model, bound, mutant, property, kind, .. } = saved;
     // The code may now fail in another way.
     let (property, steps) = match &replayed {
-        Replay::Passes(transcript) => (property.as_str(), transcript.behaviour()),
+        Replay::Passes { transcript, .. } => (property.as_str(), transcript.behaviour()),
         Replay::Fails(divergence) => (driver::property_of(divergence), divergence.transcript.behaviour()),
         Replay::Stale(_) | Replay::Interrupted => (property.as_str(), Vec::new()),
     };

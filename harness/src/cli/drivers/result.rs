@@ -12,7 +12,7 @@ use proofmark_registry::internal::driver;
 use proofmark_report::format::{self, count, duration, plural};
 use proofmark_report::internal::DriverDetails;
 use proofmark_testing::driver::Coverage;
-use proofmark_testing::internal::link::{Divergence, Link, Outcome, Verdict};
+use proofmark_testing::internal::link::{Divergence, Link, Outcome, Rule, Verdict};
 use serde_json::json;
 use std::time::Duration;
 
@@ -38,6 +38,7 @@ impl<'a> DriverResult<'a> {
             place: Place { file: link.place.file().to_owned(), line: Some(link.place.line() as usize) },
             seed: link.options.seed,
             coverage: extent(coverage),
+            is_complete: coverage.is_complete,
             reservations: coverage.reservations.clone(),
             reason,
             failure: None,
@@ -47,6 +48,10 @@ impl<'a> DriverResult<'a> {
             details.failure = Some(divergence.text());
             // A failure ends the search, so the gaps in its coverage say nothing.
             details.reservations.clear();
+            // A run that hangs cannot count its transitions.
+            if divergence.failure.rule == Rule::NoHang {
+                details.coverage.insert_str(0, "at least ");
+            }
         }
         Self { found, details, outcome }
     }

@@ -1,11 +1,15 @@
 //! Saved failures as regression tests.
 
-use super::log::{Action, correct, fails_with, lossy, steps};
+use super::log::{Action, correct, fails_with, lossy, steps, with_effect};
 use std::fs;
 use std::path::PathBuf;
+use std::sync::atomic::{AtomicUsize, Ordering::Relaxed};
 
 fn saved_failure() -> PathBuf {
-    let message = fails_with(lossy(), "Log diverges");
+    file_in(&fails_with(lossy(), "Log diverges"))
+}
+
+fn file_in(message: &str) -> PathBuf {
     message.lines().find_map(|line| line.strip_prefix("saved as: ")).unwrap().into()
 }
 
@@ -25,6 +29,21 @@ fn a_stored_pin_still_catches_its_bug() {
     let file = "tests/driver/lost-record.json";
     assert!(fails_with(lossy().pin(file), "Log diverges").contains("pinned in"));
     correct().pin(file).run();
+}
+
+#[test]
+fn the_pin_of_a_flaky_failure_is_repeated() {
+    let flaky = || {
+        let calls = AtomicUsize::new(1);
+        with_effect(move |code, action| {
+            if action == Action::Truncate && calls.fetch_add(1, Relaxed).is_multiple_of(4) {
+                code.records.durable = 1;
+            }
+        })
+    };
+    let file = file_in(&fails_with(flaky().threads(1), "Log diverges"));
+    assert!(fails_with(flaky().pin(&file), "Log diverges").contains("pinned in"));
+    correct().pin(&file).run();
 }
 
 #[test]

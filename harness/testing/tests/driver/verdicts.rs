@@ -29,7 +29,7 @@ fn a_link_that_accepts_everything_is_vacuous() {
 #[test]
 fn a_link_without_steps_is_vacuous() {
     fails_with(correct().exclude(|_| true), "Log is vacuous: no action was requested");
-    fails_with(correct().sample(0).walk_steps(0), "Log is vacuous: the code never took `Append`");
+    fails_with(correct().sample(0), "Log is vacuous: the code never took `Append`");
 }
 
 fn lamps(driver: Driver<Lamps, [bool; 4]>) -> Driver<Lamps, [bool; 4]> {
@@ -80,7 +80,8 @@ fn a_model_without_an_end_passes_only_as_a_sample() {
     let endless = || counter(u64::MAX, 1).max_transitions(1_000);
     fails_with(endless(), "Counter is incomplete: the model exceeds `max_transitions` (1,000)");
 
-    let coverage = endless().sample(100).run();
+    let coverage = endless().sample(500).run();
+    assert!(coverage.steps >= 500);
     assert_eq!((coverage.transitions, coverage.is_complete), (None, false));
     assert_eq!(coverage.reservations[0], "this is a sample, not a complete tour");
     assert!(coverage.to_string().contains("the check of the model's own properties was cut short"), "{coverage}");

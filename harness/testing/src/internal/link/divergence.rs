@@ -17,6 +17,9 @@ use std::path::PathBuf;
 /// The `kind` of a saved failure of a driver. Its steps are the requests, each with its `Debug` text as the action.
 pub const KIND: &str = "driver";
 
+/// The start of a remark about a failure that does not always repeat. A saved explanation ends with that remark.
+pub(super) const FLAKY: &str = "The code is flaky";
+
 /// A failed run.
 #[derive(Clone, Debug)]
 pub struct Divergence {
@@ -106,7 +109,12 @@ impl Divergence {
         for step in &self.transcript.steps[1..] {
             steps.push(Step { action: step.request.clone(), kind: step.kind.clone(), state: step.state.clone() });
         }
-        let found = Counterexample { steps, back_to: None, explanation: Some(self.explanation()) };
+
+        let mut explanation = self.explanation();
+        for remark in self.remarks.iter().filter(|remark| remark.starts_with(FLAKY)) {
+            let _ = write!(explanation, "\n{remark}");
+        }
+        let found = Counterexample { steps, back_to: None, explanation: Some(explanation) };
         counterexample_file::keep(&request(name, &Options::default()), self.failure.rule.name(), KIND, found)
     }
 }

@@ -1,6 +1,6 @@
 //! Repeats a saved failure.
 
-use super::divergence::{Divergence, KIND};
+use super::divergence::{Divergence, FLAKY, KIND};
 use super::graph::Graph;
 use super::plan::Plan;
 use super::run::{Context, Job, Mode};
@@ -18,7 +18,12 @@ use std::path::Path;
 #[derive(Clone, Debug)]
 pub enum Replay {
     /// All steps pass.
-    Passes(Transcript),
+    Passes {
+        /// The steps.
+        transcript: Transcript,
+        /// Whether the failure did not always repeat when it was saved, so that the bug may remain.
+        was_flaky: bool,
+    },
     /// A step fails, not necessarily as it did before. With [`Rule::Undecided`](super::Rule), it cannot be judged.
     Fails(Box<Divergence>),
     /// The steps cannot be requested any more, for this reason.
@@ -31,7 +36,7 @@ pub enum Replay {
 pub(super) fn judge(link: &Link, file: &Path, watch: &dyn Watch) -> Result<Option<Verdict>, String> {
     let replayed = read(file).and_then(|saved| replay(link, &saved, watch));
     Ok(match replayed.map_err(|error| format!("cannot use the pin {}: {error}", file.display()))? {
-        Replay::Passes(_) => None,
+        Replay::Passes { .. } => None,
         Replay::Fails(divergence) => Some(Divergence { pinned_in: Some(file.to_owned()), ..*divergence }.verdict()),
         Replay::Stale(reason) => Some(Verdict::Vacuous(format!(
             "the pin {} tests nothing: {reason}\nRemove it, or pin a new failure.",
@@ -62,17 +67,27 @@ pub(super) fn replay(link: &Link, saved: &Saved, watch: &dyn Watch) -> Result<Re
     let context = Context::new(link, graph, true);
     let job = Job { initial, plan: Plan::Script(script.clone()), seed: 0, mode: Mode::Detailed };
     let mut farthest = 0;
-    for _ in 0..if link.roles.is_deterministic() { 1 } else { TRIES } {
+    let mut passed = None;
+    let was_flaky = saved.explanation.iter().flat_map(|text| text.lines()).any(|line| line.starts_with(FLAKY));
+    let tries = if was_flaky || !link.roles.is_deterministic() { TRIES } else { 1 };
+    for _ in 0..tries {
         let Some(record) = run_alone(&context, job.clone(), link.options.step_timeout, watch) else {
             return Ok(Replay::Interrupted);
         };
         if record.cause.is_some() {
             return Ok(Replay::Fails(Box::new(Divergence::new(&context, &record))));
         }
-        if record.requests.len() == script.len() {
-            return Ok(Replay::Passes(Transcript::new(&context, &record, record.tip)));
-        }
         farthest = farthest.max(record.requests.len());
+        if record.requests.len() == script.len() {
+            passed = Some(record);
+            if !was_flaky {
+                break;
+            }
+        }
+    }
+
+    if let Some(record) = passed {
+        return Ok(Replay::Passes { transcript: Transcript::new(&context, &record, record.tip), was_flaky });
     }
     Ok(Replay::Stale(format!("its step {}, {}, can no longer be requested", farthest + 1, script[farthest])))
 }
@@ -92,6 +107,6 @@ fn read(file: &Path) -> Result<Saved, String> {
         .map_err(|error| format!("it is no saved failure: {error}"))
 }
 
-/// Number of runs in which code that chooses at random may follow a pin.
+/// Number of runs in which random code may follow a pin, or fail again.
 const TRIES: usize = 100;
 const MAX_BYTES: u64 = 64 << 20;

@@ -118,7 +118,7 @@ impl Search<'_> {
 
         let usual_steps = self.tally.steps.clamp(MIN_WALK_STEPS, MAX_WALK_STEPS);
         let rest_of_sample = self.options.sample.map(|steps| steps.saturating_sub(self.tally.steps));
-        self.walk(self.options.walk_steps.or(rest_of_sample).unwrap_or(usual_steps), Mode::Search)?;
+        self.walk(rest_of_sample.or(self.options.walk_steps).unwrap_or(usual_steps), Mode::Search)?;
         self.try_decoys()?;
 
         // State that the model lacks may have led the walks to new positions.

@@ -1,6 +1,6 @@
 //! Shrinks a failed run, and repeats it to detect flaky code.
 
-use super::divergence::Divergence;
+use super::divergence::{Divergence, FLAKY};
 use super::graph::StateId;
 use super::plan::Plan;
 use super::record::{Cause, Record};
@@ -50,6 +50,9 @@ pub(super) fn explain(context: &Arc<Context>, record: Record, watch: &dyn Watch)
 
 /// Performs a single run. Returns `None` if it is interrupted.
 pub(super) fn run_alone(context: &Arc<Context>, job: Job, step_timeout: Duration, watch: &dyn Watch) -> Option<Record> {
+    if watch.interrupted() {
+        return None;
+    }
     let mut control = |_| if watch.interrupted() { Control::Interrupt } else { Control::Continue };
     let run = workers::perform(context, vec![job], step_timeout, &mut control).pop()?;
     if watch.interrupted() { None } else { Some(run.record) }
@@ -74,9 +77,7 @@ impl Shrinker<'_> {
     /// Shrinks and repeats a failure, and returns a sentence about the repetitions.
     fn explain_failure(&mut self) -> Option<String> {
         let Some(passes) = (0..REPETITIONS).position(|_| self.repeat()) else {
-            return Some(format!(
-                "The code is flaky: these steps failed in none of {REPETITIONS} repetitions. {SHARING}"
-            ));
+            return Some(format!("{FLAKY}: these steps failed in none of {REPETITIONS} repetitions. {SHARING}"));
         };
         if passes > 0 || !self.repeat() {
             self.tries = REPETITIONS;
@@ -85,10 +86,10 @@ impl Shrinker<'_> {
         self.shrink();
         let failures = (0..REPETITIONS).filter(|_| self.repeat()).count();
         if failures < REPETITIONS {
-            return Some(format!("The code is flaky: these steps failed in {failures} of {REPETITIONS} repetitions."));
+            return Some(format!("{FLAKY}: these steps failed in {failures} of {REPETITIONS} repetitions."));
         }
         if self.tries > 1 {
-            return Some("The code is flaky: the run that was found did not fail in every repetition.".to_owned());
+            return Some(format!("{FLAKY}: the run that was found did not fail in every repetition."));
         }
         None
     }
@@ -120,7 +121,7 @@ impl Shrinker<'_> {
         if is_shorter && self.repeat() {
             return None;
         }
-        Some(format!("The code is flaky: these steps did not hang again. {SHARING}"))
+        Some(format!("{FLAKY}: these steps did not hang again. {SHARING}"))
     }
 
     fn shrink(&mut self) {
@@ -234,9 +235,6 @@ impl Shrinker<'_> {
     }
 
     fn run(&mut self, initial: StateId, plan: Plan, mode: Mode) -> Option<Record> {
-        if self.watch.interrupted() {
-            return None;
-        }
         let job = Job { initial, plan, seed: self.rng.u64(..), mode };
         let record = run_alone(self.context, job, self.step_timeout, self.watch)?;
         self.steps += record.visits.len() + 1;
