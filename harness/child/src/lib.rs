@@ -5,7 +5,4 @@
 #![forbid(unsafe_code)]
 
 #[doc(hidden)]
-pub mod internal {
-    pub mod panics;
-    pub mod process;
-}
+pub mod internal;

@@ -1,0 +1,4 @@
+//! Parts for the other crates of proofmark. They are not public API.
+
+pub mod panics;
+pub mod process;
