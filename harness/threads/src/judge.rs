@@ -11,28 +11,23 @@ use std::fmt::Write as _;
 pub(crate) fn judge(specification: &Specification, pass: &Pass, records: &[Record]) -> Result<(), Failure> {
     let (finished, waiting): (Vec<_>, Vec<_>) = records.iter().partition(|record| record.returned != usize::MAX);
     let waiting = waiting.iter().map(|record| record.call).collect();
-    let judge =
-        Judge { specification, records, finished, waiting, is_timed: *pass == Pass::RealTime, is_ordered: true };
+    let is_timed = *pass == Pass::RealTime;
+    let judge = Judge { specification, records, finished, waiting, is_timed, is_ordered: true, stale_effects: None };
 
-    let mut history = judge.history(None);
+    let history = judge.history(Responses::All);
     let order = match judge.order(&history)? {
         Ok(order) => order,
         Err(stuck) if judge.is_timed => return Err(judge.unexplained(&history, &stuck)),
         // Stale reads can give results that fit no single order.
-        Err(_) => return Judge { is_ordered: false, ..judge }.check_each_response(),
+        Err(_) => {
+            Judge { is_ordered: false, ..judge.clone() }.check_each_response()?;
+            return judge.check_waiting_after_stale_reads();
+        }
     };
-    if judge.waiting.is_empty() {
-        return Ok(());
-    }
-
-    let id = history.invoke(Event::Wait);
-    history.respond(id, ());
-    match judge.order(&history)? {
-        Ok(_) => Ok(()),
-        Err(_) => Err(judge.lost_wakeup(&history, &order)),
-    }
+    if judge.may_wait()? { Ok(()) } else { Err(judge.lost_wakeup(&history, &order)) }
 }
 
+#[derive(Clone)]
 struct Judge<'a> {
     specification: &'a Specification,
     records: &'a [Record],
@@ -43,6 +38,18 @@ struct Judge<'a> {
     is_timed: bool,
     /// Whether the calls of each thread keep their order.
     is_ordered: bool,
+    /// If set, a call may have a stale result. It then takes effect only if the bit of its index in `finished` is set.
+    stale_effects: Option<u64>,
+}
+
+/// The calls whose results a history must explain, besides those before the threads.
+#[derive(Clone, Copy, PartialEq)]
+enum Responses {
+    All,
+    /// One call of a thread. The others are pending, and the final calls are left out.
+    Of(usize),
+    /// The final calls. Those of the threads are pending.
+    Final,
 }
 
 enum Event {
@@ -81,7 +88,8 @@ impl Sequential for Judge<'_> {
         } else {
             match self.specification.allows(state, record.call, &record.outcome) {
                 None if self.may_be_spurious(record) => state.clone(),
-                next => next?,
+                None => self.after_stale_call(state, index)?,
+                Some(next) => next,
             }
         };
         let mut done = done.clone();
@@ -93,6 +101,16 @@ impl Sequential for Judge<'_> {
 impl Judge<'_> {
     fn thread(&self, record: &Record) -> Option<usize> {
         self.specification.program.thread_of(record.call)
+    }
+
+    /// Returns the state after a finished call whose result does not fit, if stale results are allowed.
+    fn after_stale_call(&self, state: &State, index: usize) -> Option<State> {
+        if self.stale_effects? >> index & 1 == 1
+            && let Effect::Moves(next) = self.specification.effect(state, self.finished[index].call)
+        {
+            return Some(next);
+        }
+        Some(state.clone())
     }
 
     fn may_be_spurious(&self, record: &Record) -> bool {
@@ -108,14 +126,13 @@ impl Judge<'_> {
             && (!self.is_timed || self.records.iter().any(overlaps))
     }
 
-    /// Returns the history of the finished calls. With `only`, the other calls of the threads are pending, and the final
-    /// calls are left out.
-    fn history(&self, only: Option<usize>) -> History<Event, ()> {
+    /// Returns the history of the finished calls.
+    fn history(&self, responses: Responses) -> History<Event, ()> {
         let program = &self.specification.program;
         let mut events = Vec::new();
         for (index, record) in self.finished.iter().enumerate() {
             let is_parallel = self.thread(record).is_some();
-            if only.is_some() && program.after.contains(&record.call) {
+            if matches!(responses, Responses::Of(_)) && program.after.contains(&record.call) {
                 continue;
             }
             // Without real time, all calls of the threads overlap.
@@ -125,7 +142,7 @@ impl Judge<'_> {
                 (false, false) => (record.call, record.call),
             };
             events.push((invoked, false, index));
-            if !is_parallel || only.is_none_or(|call| call == record.call) {
+            if !is_parallel || responses == Responses::All || responses == Responses::Of(record.call) {
                 events.push((returned, true, index));
             }
         }
@@ -146,23 +163,58 @@ impl Judge<'_> {
         match linearize(self, history, MAX_CONFIGURATIONS) {
             Linearizability::Linearizable(order) => Ok(Ok(order)),
             Linearizability::NotLinearizable { stuck } => Ok(Err(stuck)),
-            Linearizability::Unknown => {
-                Err(Failure::new(Kind::Incomplete, "a history has too many orders; use fewer calls"))
-            }
+            Linearizability::Unknown => Err(too_many_orders()),
         }
     }
 
     /// Checks that each result follows from some of the other calls, in some order.
     fn check_each_response(&self) -> Result<(), Failure> {
         for record in self.finished.iter().filter(|record| self.thread(record).is_some()) {
-            if self.order(&self.history(Some(record.call)))?.is_err() {
+            if self.order(&self.history(Responses::Of(record.call)))?.is_err() {
                 let call = table::call(&self.specification.program, record);
                 let text =
                     format!("no calls in any order explain `{call}`, so a `Release` or an `Acquire` may be missing");
                 return Err(Failure::new(Kind::NotLinearizable, text));
             }
         }
+
+        if self.order(&self.history(Responses::Final))?.is_err() {
+            let text = "no calls in any order explain the final calls, so a `Release` or an `Acquire` may be missing";
+            return Err(Failure::new(Kind::NotLinearizable, text));
+        }
         Ok(())
+    }
+
+    /// Returns whether the unfinished calls rightly wait after some valid order of the finished ones.
+    fn may_wait(&self) -> Result<bool, Failure> {
+        if self.waiting.is_empty() {
+            return Ok(true);
+        }
+        let mut history = self.history(Responses::All);
+        let id = history.invoke(Event::Wait);
+        history.respond(id, ());
+        Ok(self.order(&history)?.is_ok())
+    }
+
+    /// Checks the unfinished calls of a history whose results fit no order. A call with a stale result may or may not
+    /// have taken effect, so they rightly wait if they do for any choice.
+    fn check_waiting_after_stale_reads(mut self) -> Result<(), Failure> {
+        if self.waiting.is_empty() {
+            return Ok(());
+        }
+        if self.finished.len() > MAX_STALE_CALLS {
+            return Err(too_many_orders());
+        }
+        for effects in 0..1 << self.finished.len() {
+            self.stale_effects = Some(effects);
+            if self.may_wait()? {
+                return Ok(());
+            }
+        }
+
+        let history = self.history(Responses::All);
+        let order = self.order(&history)?.unwrap_or_default();
+        Err(self.lost_wakeup(&history, &order))
     }
 
     fn unexplained(&self, history: &History<Event, ()>, stuck: &Stuck) -> Failure {
@@ -209,4 +261,9 @@ impl Judge<'_> {
     }
 }
 
+fn too_many_orders() -> Failure {
+    Failure::new(Kind::Incomplete, "a history has too many orders; use fewer calls")
+}
+
+const MAX_STALE_CALLS: usize = 16;
 const MAX_CONFIGURATIONS: u64 = 100_000;

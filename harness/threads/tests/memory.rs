@@ -98,6 +98,56 @@ fn stale_reads_are_allowed() {
 }
 
 #[test]
+fn the_second_pass_finds_a_value_that_only_a_final_call_shows() {
+    let test = |ordering| {
+        message(
+            ordering,
+            |data: &[AtomicUsize; 2]| data[0].store(7, Relaxed),
+            |data| {
+                data[1].store(100 + data[0].load(Relaxed), Relaxed);
+                0
+            },
+        )
+        .operation("show copy", |(message, _), _| message.1[1].load(Relaxed))
+        .pin("; writer#0.write, writer#0.publish | reader#0.look, reader#0.read; reader#0.show copy")
+    };
+    test(Release).run();
+    fails(test(Relaxed), &["no calls in any order explain the final calls"]);
+}
+
+/// Each thread sets a flag and reads the other's. The wakeup is lost only if both reads are stale.
+#[test]
+fn a_wakeup_that_stale_reads_lose_is_found() {
+    #[derive(Default)]
+    struct Flags {
+        is_set: [AtomicBool; 2],
+        /// Number of reads that have missed the other flag, which loom does not see.
+        misses: std::sync::atomic::AtomicUsize,
+    }
+
+    let test = |is_broken: bool| {
+        Threads::loom(Flags::default)
+            .operation("set", |flags, call| flags.is_set[call.handle()].store(true, Relaxed))
+            .operation("get", |flags, call| {
+                let is_set = flags.is_set[1 - call.handle()].load(Relaxed);
+                flags.misses.fetch_add(usize::from(!is_set), SeqCst);
+                is_set
+            })
+            .future("wait", async move |flags, _| {
+                if !is_broken || flags.misses.load(SeqCst) == 2 {
+                    std::future::pending::<()>().await;
+                }
+            })
+            .max_calls(0)
+            .preemptions(1)
+            .pin("; set, get | set, get, wait;")
+    };
+    // A future that never finishes on one thread rightly waits.
+    test(false).run();
+    fails(test(true), &["loses a wakeup: `wait` could continue"]);
+}
+
+#[test]
 fn a_failure_that_depends_on_seq_cst_loads_has_a_warning() {
     let dekker = |has_fence: bool| {
         let mut test = Threads::loom(|| [AtomicBool::new(false), AtomicBool::new(false)]);
