@@ -60,7 +60,9 @@ pub(crate) fn explore(program: &Arc<Program>, pass: &Pass, traced: Option<u64>) 
 
     let threads = if matches!(pass, Pass::Alone(_)) { 0 } else { program.threads.len() };
     let body = {
-        let (program, pass, shared) = (Arc::clone(program), pass.clone(), Arc::clone(&shared));
+        let program = Arc::clone(program);
+        let pass = pass.clone();
+        let shared = Arc::clone(&shared);
         Arc::new(move || program.execute(&pass, begin_execution(&program, &shared, traced)))
     };
     let state = Arc::clone(&shared);

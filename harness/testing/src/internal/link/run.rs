@@ -61,7 +61,7 @@ pub(super) struct Finished {
     pub(super) taken: Vec<u64>,
     /// The moves of that behaviour, for each kind of the run's graph.
     pub(super) moves: Vec<Moves>,
-    /// Those kinds, if the run had a graph of its own.
+    /// The kinds of the run's graph, if it had one of its own.
     pub(super) own_kinds: Option<Vec<Kind>>,
     pub(super) doubts: Doubts,
     /// Whether a result was checked or a state rejected.
