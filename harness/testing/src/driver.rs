@@ -3,14 +3,13 @@
 mod compare;
 mod coverage;
 mod error;
-mod test;
 
 pub use compare::{States, Step, Transition};
 pub use coverage::Coverage;
 pub use error::{Error, Result};
 
-use crate::internal::link::Link;
 use crate::internal::link::roles::{Predicate, Role};
+use crate::internal::link::{Link, test};
 use proofmark_check::internal::{action_of, erase_action, state_of};
 use proofmark_vocabulary::Checkable;
 use std::any::Any;
@@ -245,7 +244,10 @@ impl<M, C> Driver<M, C> {
     /// | `is vacuous` | An action never ran, or the comparisons accept everything. |
     #[track_caller]
     pub fn run(self) -> Coverage {
-        test::run(&self.into_link())
+        let link = self.into_link();
+        let outcome = test::run(&link);
+        test::require_conformance(&link.name, &outcome);
+        outcome.coverage
     }
 
     pub(crate) fn into_link(self) -> Link {

@@ -61,6 +61,7 @@ impl<'a, M: Checkable> Step<'a, M> {
     /// If several states explain the run, it is the one with the fewest choices and internal steps. The code may be in
     /// another, so check results with the other methods.
     pub fn before(&self) -> &'a M::State {
+        self.filter.note_read();
         state_of::<M>(self.before)
     }
 

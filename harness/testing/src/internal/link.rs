@@ -10,32 +10,43 @@
 //! | `record` | what happened in a run |
 //! | `candidates` | the states that explain a run, and the actions that can be requested in all of them |
 //! | `filter` | the comparisons, which remove candidates |
-//! | `code`, `panics` | the user's closures, and their panics |
+//! | `machine`, `code`, `panics` | where the user's closures run, the closures, and their panics |
 //! | `map`, `plan` | where the code has been, and what a run requests next |
 //! | `run`, `workers` | one run; many runs on several threads, and hangs |
 //! | `tally`, `search` | the tour and the walks, and what they have covered |
 //! | `transcript`, `divergence`, `shrink`, `pin` | a failure, for people and for files |
+//! | `recovery`, `symptom`, `incarnation` | the runs before and after a crash, which `proofmark-sim` arranges |
+//! | `test` | the verdict of a `#[test]` function |
 
 mod candidates;
 mod code;
 mod divergence;
 pub(crate) mod filter;
 mod graph;
+mod incarnation;
+mod machine;
 mod map;
 mod panics;
 mod pin;
 mod plan;
 mod record;
+mod recovery;
 pub(crate) mod roles;
 mod run;
 mod search;
 mod shrink;
+mod symptom;
 mod tally;
+pub mod test;
 mod transcript;
 mod workers;
 
 pub use divergence::{Divergence, KIND};
+pub use incarnation::{Ended, Incarnation, RecoveringLink, Start};
+pub use machine::{Machine, Path, Stage};
 pub use pin::Replay;
+pub use recovery::Recovery;
+pub use symptom::Symptom;
 pub use transcript::{Allowed, Failure, Rule, Transcript, TranscriptStep};
 
 use super::search::ModelCheck;
@@ -88,6 +99,15 @@ pub struct Options {
     pub step_timeout: Duration,
     /// See [`Driver::pin`].
     pub pins: Vec<PathBuf>,
+    /// Number of steps that a run of the tour may take besides those for the model's depth.
+    tour_slack: usize,
+}
+
+impl Options {
+    /// Returns the length of a tour's runs, if they need this many steps to reach their first new transition.
+    fn tour_length(&self, depth: usize) -> usize {
+        2 * depth + self.tour_slack
+    }
 }
 
 /// The result of a link.
@@ -98,6 +118,8 @@ pub struct Outcome {
     pub coverage: Coverage,
     /// The check of the model's own properties; `None` if it has none, or if a pin has failed before.
     pub model: Option<(Judgement, Comparison)>,
+    /// The pins that have passed, and on a [`Machine`] also the other runs.
+    pub paths: Vec<Path>,
 }
 
 /// The verdict of a link.
@@ -130,6 +152,7 @@ impl Link {
                 timeout: None,
                 step_timeout: Duration::from_secs(20),
                 pins: Vec::new(),
+                tour_slack: 200,
             },
             config,
             code: code::Code::default(),
@@ -154,9 +177,10 @@ impl Link {
     /// If the model, the runtime, or a closure that selects actions panics.
     pub fn run(&self, watch: &dyn Watch) -> Result<Outcome, String> {
         self.code.validate()?;
+        let mut paths = Vec::new();
         for file in &self.options.pins {
-            if let Some(verdict) = pin::judge(self, file, watch)? {
-                return Ok(Outcome { verdict, coverage: Coverage::default(), model: None });
+            if let Some(verdict) = pin::judge(self, file, &mut paths, watch)? {
+                return Ok(Outcome { verdict, coverage: Coverage::default(), model: None, paths });
             }
         }
 
@@ -173,12 +197,12 @@ impl Link {
                 verdict::Verdict::Incomplete if comparison.undecided.is_empty() => {
                     model_cut = Some(super::verdict::incomplete(judgement, super::verdict::unlabelled));
                 }
-                _ => return Ok(Outcome { verdict: Verdict::WrongModel, coverage: Coverage::default(), model }),
+                _ => return Ok(Outcome { verdict: Verdict::WrongModel, coverage: Coverage::default(), model, paths }),
             }
         }
 
         let context = Context::new(self, graph, model_cut.is_some());
-        let (mut verdict, mut coverage) = search::search(&context, watch);
+        let (mut verdict, mut coverage) = search::search(&context, &mut paths, watch);
         if model.is_none() {
             coverage.reservations.push("the model has no properties of its own".to_owned());
         }
@@ -190,7 +214,7 @@ impl Link {
                 coverage.reservations.push(reason);
             }
         }
-        Ok(Outcome { verdict, coverage, model })
+        Ok(Outcome { verdict, coverage, model, paths })
     }
 
     /// Repeats a saved failure.

@@ -46,10 +46,10 @@ pub(super) struct Candidate {
 }
 
 impl Candidates {
-    pub(super) fn new(initial: StateId) -> Self {
-        let only =
-            Candidate { state: initial, tip: None, cost: 0, before: initial, action: 0, manner: Manner::Ignored };
-        Self { all: vec![only], is_truncated: false, doubts: Doubts::default(), seen: HashSet::default() }
+    pub(super) fn new(initial: impl IntoIterator<Item = StateId>) -> Self {
+        let start = |state| Candidate { state, tip: None, cost: 0, before: state, action: 0, manner: Manner::Ignored };
+        let all = initial.into_iter().map(start).collect();
+        Self { all, is_truncated: false, doubts: Doubts::default(), seen: HashSet::default() }
     }
 
     /// Returns a fingerprint of the set of states.

@@ -1,10 +1,11 @@
 //! The user's closures, with the types of the model and the code erased.
 
 use super::filter::Filter;
+use super::machine::Machine;
 use crate::driver::Result;
 use proofmark_check::{AnyAction, AnyState};
 use std::any::Any;
-use std::pin::Pin;
+use std::pin::{Pin, pin};
 use std::sync::Arc;
 
 /// The closures of a driver. All are async, so that one loop serves both kinds of code.
@@ -14,6 +15,8 @@ pub(crate) struct Code {
     pub(crate) perform: Option<Arc<Perform>>,
     pub(crate) agree: Option<Arc<Agree>>,
     pub(crate) runtime: Option<Arc<BlockOn>>,
+    /// `None` for the real machine.
+    pub(super) machine: Option<Arc<dyn Machine>>,
 }
 
 pub(super) type Pending<'a, T> = Pin<Box<dyn Future<Output = Result<T>> + 'a>>;
@@ -35,10 +38,24 @@ impl Code {
         Ok(())
     }
 
-    pub(super) fn block_on(&self, run: Pin<&mut (dyn Future<Output = ()> + '_)>) {
-        match &self.runtime {
-            Some(block_on) => block_on(run),
-            None => pollster::block_on(run),
+    pub(super) fn create<'a>(&self, initial: &'a AnyState) -> Pending<'a, Box<dyn Any>> {
+        self.create.as_ref().expect("the driver was validated")(initial)
+    }
+
+    pub(super) fn block_on(&self, run: Pin<&mut (dyn Future<Output = ()> + '_)>) -> Result<(), String> {
+        let Some(block_on) = &self.runtime else {
+            pollster::block_on(run);
+            return Ok(());
+        };
+
+        let mut has_finished = false;
+        block_on(pin!(async {
+            run.await;
+            has_finished = true;
+        }));
+        if !has_finished {
+            return Err("the closure of `runtime` must block until its future has finished".to_owned());
         }
+        Ok(())
     }
 }

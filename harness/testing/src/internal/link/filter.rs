@@ -8,6 +8,7 @@ use proofmark_check::internal::debug_line;
 use proofmark_check::{AnyAction, AnyState};
 use std::fmt::Debug;
 use std::panic::{AssertUnwindSafe, catch_unwind};
+use std::sync::atomic::{AtomicBool, Ordering};
 
 /// The candidates of a run, for the duration of one call.
 pub(crate) struct Filter<'a> {
@@ -27,6 +28,10 @@ pub(super) struct Findings {
     pub(super) is_selective: bool,
     /// The names and values of the comparisons, if they are recorded.
     pub(super) observed: Option<Vec<(Option<String>, String)>>,
+    /// Whether comparisons are skipped, since the code has returned an injected error.
+    pub(super) accepts_all: bool,
+    /// Whether `perform` has asked for the state before its action.
+    pub(super) has_read_state: AtomicBool,
 }
 
 #[derive(Clone, Copy)]
@@ -40,6 +45,11 @@ impl<'a> Filter<'a> {
     /// Returns the state before the requested action in the simplest behaviour.
     pub(crate) fn before(&self) -> &'a AnyState {
         self.graph.state(self.candidates.all[0].before)
+    }
+
+    /// Notes that the user has asked for that state.
+    pub(crate) fn note_read(&self) {
+        self.findings.has_read_state.store(true, Ordering::Relaxed);
     }
 
     /// Keeps the candidates whose last state fits a value of the code.
@@ -87,6 +97,9 @@ impl<'a> Filter<'a> {
         passes: &dyn Fn(&Candidate) -> bool,
         expected: &dyn Fn(&Candidate) -> Option<String>,
     ) -> Result {
+        if self.findings.accepts_all {
+            return Ok(());
+        }
         if self.findings.mismatch.is_none() {
             if let Some(observed) = &mut self.findings.observed {
                 observed.push((name.map(str::to_owned), debug_line(code)));

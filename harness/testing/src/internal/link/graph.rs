@@ -106,7 +106,8 @@ impl Graph {
         Self::starting_at(model, roles, initial)
     }
 
-    fn starting_at(model: &AnyModel, roles: &Roles, initial: Vec<AnyState>) -> Self {
+    /// Returns a graph with only these states, which count as its initial ones.
+    pub(super) fn starting_at(model: &AnyModel, roles: &Roles, initial: Vec<AnyState>) -> Self {
         let mut graph = Self {
             model: model.clone(),
             roles: roles.clone(),

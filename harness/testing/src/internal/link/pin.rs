@@ -2,6 +2,7 @@
 
 use super::divergence::{Divergence, FLAKY, KIND};
 use super::graph::Graph;
+use super::machine;
 use super::plan::Plan;
 use super::run::{Context, Job, Mode};
 use super::shrink::run_alone;
@@ -23,6 +24,8 @@ pub enum Replay {
         transcript: Transcript,
         /// Whether the failure did not always repeat when it was saved, so that the bug may remain.
         was_flaky: bool,
+        /// The requests.
+        path: machine::Path,
     },
     /// A step fails, not necessarily as it did before. With [`Rule::Undecided`](super::Rule), it cannot be judged.
     Fails(Box<Divergence>),
@@ -32,11 +35,19 @@ pub enum Replay {
     Interrupted,
 }
 
-/// Repeats a pinned failure, and returns a verdict unless it passes.
-pub(super) fn judge(link: &Link, file: &Path, watch: &dyn Watch) -> Result<Option<Verdict>, String> {
+/// Repeats a pinned failure, and returns a verdict unless it passes. Then it is added to `paths`.
+pub(super) fn judge(
+    link: &Link,
+    file: &Path,
+    paths: &mut Vec<machine::Path>,
+    watch: &dyn Watch,
+) -> Result<Option<Verdict>, String> {
     let replayed = read(file).and_then(|saved| replay(link, &saved, watch));
     Ok(match replayed.map_err(|error| format!("cannot use the pin {}: {error}", file.display()))? {
-        Replay::Passes { .. } => None,
+        Replay::Passes { path, .. } => {
+            paths.push(path);
+            None
+        }
         Replay::Fails(divergence) => Some(Divergence { pinned_in: Some(file.to_owned()), ..*divergence }.verdict()),
         Replay::Stale(reason) => Some(Verdict::Vacuous(format!(
             "the pin {} tests nothing: {reason}\nRemove it, or pin a new failure.",
@@ -87,7 +98,10 @@ pub(super) fn replay(link: &Link, saved: &Saved, watch: &dyn Watch) -> Result<Re
     }
 
     if let Some(record) = passed {
-        return Ok(Replay::Passes { transcript: Transcript::new(&context, &record, record.tip), was_flaky });
+        let transcript = Transcript::new(&context, &record, record.tip);
+        let initial = context.graph.state(initial).clone();
+        let path = machine::Path { initial, actions: record.requests, is_pinned: true };
+        return Ok(Replay::Passes { transcript, was_flaky, path });
     }
     Ok(Replay::Stale(format!("its step {}, {}, can no longer be requested", farthest + 1, script[farthest])))
 }

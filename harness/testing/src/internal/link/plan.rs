@@ -22,7 +22,7 @@ pub(super) enum Plan {
     /// Requests the actions with these `Debug` texts, and ends at one that cannot be requested.
     Script(Vec<String>),
     /// Follows a route as long as the code does, and then goes from one untried request to the next.
-    Explore { route: Vec<Hop>, map: Arc<Map> },
+    Explore { route: Vec<Hop>, map: Arc<Map>, length: usize },
     /// Requests random actions. With a map, it prefers untried ones.
     Walk { length: usize, map: Option<Arc<Map>> },
 }
@@ -98,7 +98,8 @@ impl<'a> Planner<'a> {
                 let text = texts.get(step)?;
                 requests.iter().position(|&request| debug_line(graph.action(request)) == *text)?
             }
-            Plan::Explore { route, map } => self.explore(route, map, key, requests.len())?,
+            Plan::Explore { length, .. } if step >= *length => return None,
+            Plan::Explore { route, map, .. } => self.explore(route, map, key, requests.len())?,
             Plan::Walk { length, .. } if step == *length || self.is_at_dead_end(graph, state) => return None,
             Plan::Walk { map: None, .. } => self.draw(graph, requests),
             Plan::Walk { map: Some(map), .. } => self.draw_untried(graph, map, key, requests),
@@ -144,7 +145,7 @@ impl<'a> Planner<'a> {
             return Some(hop.request as usize);
         }
         // After a longer detour, a new run would have been cheaper.
-        if step >= tour_length(route.len()) || self.detour > route.len() {
+        if self.detour > route.len() {
             return None;
         }
 
@@ -218,11 +219,6 @@ impl<'a> Planner<'a> {
         }
         index
     }
-}
-
-/// Returns the length of a tour's runs, if they need this many steps to reach their first new transition.
-pub(super) fn tour_length(depth: usize) -> usize {
-    2 * depth + 200
 }
 
 /// Compares actions. Those with a NaN are not equal to themselves, and are compared by their text.

@@ -3,6 +3,7 @@
 use super::candidates::{Candidates, Doubts};
 use super::filter::{Filter, Findings};
 use super::graph::{ActionId, Graph, Kind, RunGraph, StateId};
+use super::machine::Stage;
 use super::plan::{Plan, Planner};
 use super::record::{Call, Cause, Manner, Observation, Record, Visit};
 use super::{Link, panics};
@@ -54,7 +55,7 @@ pub(super) struct Monitor {
 /// A run that has ended.
 #[derive(Default)]
 pub(super) struct Finished {
-    /// The record. After a run of the search has passed, it keeps only the visits.
+    /// The record. After a run of the search has passed, it keeps only the visits, unless it was simulated.
     pub(super) record: Record,
     pub(super) steps: u64,
     /// The keys of the transitions of the simplest behaviour that explains the run.
@@ -92,7 +93,7 @@ impl Context {
 }
 
 impl Monitor {
-    fn record(&self) -> MutexGuard<'_, Record> {
+    pub(super) fn record(&self) -> MutexGuard<'_, Record> {
         self.record.lock().unwrap_or_else(PoisonError::into_inner)
     }
 }
@@ -105,58 +106,61 @@ pub(super) fn run(
     context: &Context,
     job: &Job,
     monitor: &Monitor,
-    is_cancelled: &dyn Fn() -> bool,
+    is_cancelled: &(dyn Fn() -> bool + Sync),
 ) -> Result<Finished, String> {
-    let is_detailed = job.mode == Mode::Detailed;
-    panics::record(is_detailed, || {
-        *monitor.record() = Record { initial: job.initial, ..Record::default() };
-        let (graph, initial) = RunGraph::new(&context.graph, job.initial);
-        let mut run = Run {
-            context,
-            job,
-            monitor,
-            graph,
-            candidates: Candidates::new(initial),
-            findings: Findings { observed: if is_detailed { Some(Vec::new()) } else { None }, ..Findings::default() },
-            decoy_rng: Rng::with_seed(job.seed),
-        };
+    let run_here = || {
+        panics::record(job.mode == Mode::Detailed, || {
+            *monitor.record() = Record { initial: job.initial, ..Record::default() };
+            let (graph, initial) = RunGraph::new(&context.graph, job.initial);
+            let mut run = Run::new(context, monitor, graph, Candidates::new([initial]), job.mode, job.seed);
 
-        let mut has_finished = false;
-        context.link.code.block_on(pin!(async {
-            run.drive(is_cancelled).await;
-            has_finished = true;
-        }));
-        if !has_finished {
-            return Err("the closure of `runtime` must block until its future has finished".to_owned());
-        }
-        // The runtime has dropped the remaining tasks.
-        if let Some(cause) = panics::of_other_task() {
-            run.fail(cause);
-        }
-        Ok(run.finish())
-    })?
+            context.link.code.block_on(pin!(run.drive(job, is_cancelled)))?;
+            // The runtime has dropped the remaining tasks.
+            if let Some(cause) = panics::of_other_task() {
+                run.fail(cause);
+            }
+            Ok(run.finish())
+        })?
+    };
+
+    let Some(machine) = &context.link.code.machine else { return run_here() };
+    let mut finished = Err("the simulated machine has not started".to_owned());
+    machine.run(&mut || finished = run_here());
+    finished
 }
 
-struct Run<'a> {
-    context: &'a Context,
-    job: &'a Job,
+pub(super) struct Run<'a> {
+    pub(super) context: &'a Context,
     monitor: &'a Monitor,
-    graph: RunGraph<'a>,
-    candidates: Candidates,
-    findings: Findings,
+    mode: Mode,
+    pub(super) graph: RunGraph<'a>,
+    pub(super) candidates: Candidates,
+    pub(super) findings: Findings,
     decoy_rng: Rng,
 }
 
 impl<'a> Run<'a> {
-    async fn drive(&mut self, is_cancelled: &dyn Fn() -> bool) {
-        let create = self.context.link.code.create.as_ref().expect("the driver was validated");
+    pub(super) fn new(
+        context: &'a Context,
+        monitor: &'a Monitor,
+        graph: RunGraph<'a>,
+        candidates: Candidates,
+        mode: Mode,
+        seed: u64,
+    ) -> Self {
+        let observed = if mode == Mode::Detailed { Some(Vec::new()) } else { None };
+        let findings = Findings { observed, ..Findings::default() };
+        Self { context, monitor, mode, graph, candidates, findings, decoy_rng: Rng::with_seed(seed) }
+    }
+
+    async fn drive(&mut self, job: &Job, is_cancelled: &dyn Fn() -> bool) {
         self.begin(Call::Create);
-        let mut code = match panics::call(create(self.context.graph.state(self.job.initial))).await {
+        let mut code = match panics::call(self.context.link.code.create(self.context.graph.state(job.initial))).await {
             Ok(code) => code,
             Err(cause) => return self.fail(cause),
         };
 
-        if let Err(cause) = self.take_steps(&mut *code, is_cancelled).await {
+        if let Err(cause) = self.take_steps(&mut *code, job, is_cancelled).await {
             self.fail(cause);
         }
 
@@ -164,18 +168,27 @@ impl<'a> Run<'a> {
         if let Some(cause) = panics::of_other_task() {
             self.fail(cause);
         }
+        if let Err(cause) = self.drop_code(code).await {
+            self.fail(cause);
+        }
+    }
+
+    pub(super) async fn drop_code(&self, code: Box<dyn Any>) -> Result<(), Cause> {
         self.begin(Call::Drop);
         let dropping = Box::pin(async move {
             drop(code);
             Ok(())
         });
-        if let Err(cause) = panics::call(dropping).await {
-            self.fail(cause);
-        }
+        panics::call(dropping).await
     }
 
-    async fn take_steps(&mut self, code: &mut dyn Any, is_cancelled: &dyn Fn() -> bool) -> Result<(), Cause> {
-        let mut planner = Planner::new(&self.job.plan, self.job.seed);
+    async fn take_steps(
+        &mut self,
+        code: &mut dyn Any,
+        job: &Job,
+        is_cancelled: &dyn Fn() -> bool,
+    ) -> Result<(), Cause> {
+        let mut planner = Planner::new(&job.plan, job.seed);
         let mut requests = Vec::new();
         loop {
             self.agree(code).await?;
@@ -188,16 +201,20 @@ impl<'a> Run<'a> {
             self.monitor.record().visits.push(Visit { key, state, requests: requests.len() as u32, chosen });
 
             let Some(index) = chosen else { return Ok(()) };
+            self.request(requests[index as usize])?;
             self.perform(code, requests[index as usize]).await?;
         }
     }
 
-    async fn perform(&mut self, code: &mut dyn Any, request: ActionId) -> Result<(), Cause> {
-        {
-            let mut record = self.monitor.record();
-            record.requests.push(self.graph.action(request).clone());
-            self.candidates.request(&mut self.graph, request, &mut record)?;
-        }
+    /// Extends the candidates by the transitions that may answer a request.
+    pub(super) fn request(&mut self, request: ActionId) -> Result<(), Cause> {
+        let mut record = self.monitor.record();
+        record.requests.push(self.graph.action(request).clone());
+        self.candidates.request(&mut self.graph, request, &mut record)
+    }
+
+    /// Lets the code perform the last [`request`](Self::request).
+    pub(super) async fn perform(&mut self, code: &mut dyn Any, request: ActionId) -> Result<(), Cause> {
         self.monitor.steps.fetch_add(1, Ordering::Relaxed);
 
         let perform = self.context.link.code.perform.as_ref().expect("the driver was validated");
@@ -219,12 +236,15 @@ impl<'a> Run<'a> {
         }
     }
 
-    async fn agree(&mut self, code: &mut dyn Any) -> Result<(), Cause> {
+    pub(super) async fn agree(&mut self, code: &mut dyn Any) -> Result<(), Cause> {
         self.candidates.add_internal_steps(&mut self.graph, &mut self.monitor.record())?;
         let Some(agree) = &self.context.link.code.agree else { return Ok(()) };
 
         let decoys = &self.decoys();
         self.begin(Call::Agree);
+        if self.findings.accepts_all {
+            return Ok(());
+        }
         let filter =
             Filter { graph: &self.graph, candidates: &mut self.candidates, findings: &mut self.findings, decoys };
         let result = panics::call(agree(code, filter)).await;
@@ -233,7 +253,7 @@ impl<'a> Run<'a> {
     }
 
     fn decoys(&mut self) -> Vec<&'a AnyState> {
-        if self.job.mode != Mode::Decoys || self.findings.is_selective {
+        if self.mode != Mode::Decoys || self.findings.is_selective {
             return Vec::new();
         }
         let graph = &self.context.graph;
@@ -270,12 +290,24 @@ impl<'a> Run<'a> {
     }
 
     /// Notes that a call begins, in case that it never returns.
-    fn begin(&self, call: Call) {
+    pub(super) fn begin(&self, call: Call) {
         let mut record = self.monitor.record();
         self.monitor.calls.fetch_add(1, Ordering::Relaxed);
         if record.cause.is_none() {
             record.call = call;
             record.tip = self.candidates.all[0].tip;
+        }
+
+        if let Some(machine) = &self.context.link.code.machine {
+            let stage = match call {
+                Call::Create => Stage::Open,
+                Call::Perform => Stage::Perform(record.requests.last().expect("a request comes first").clone()),
+                Call::Agree => Stage::Agree,
+                Call::Drop => Stage::Drop,
+            };
+            // The machine may run the code's own threads, which can hang too.
+            drop(record);
+            machine.begin(stage);
         }
     }
 
@@ -307,7 +339,7 @@ impl<'a> Run<'a> {
         }
 
         let steps = record.requests.len() as u64;
-        if record.cause.is_none() && self.job.mode != Mode::Detailed {
+        if record.cause.is_none() && self.mode != Mode::Detailed && self.context.link.code.machine.is_none() {
             record = Record { initial: record.initial, visits: record.visits, ..Record::default() };
         }
         let own_kinds = match self.graph {

@@ -4,13 +4,13 @@
 //! of threads changes nothing.
 
 use super::graph::{ActionId, StateId};
-use super::map::Map;
-use super::plan::{Plan, tour_length};
+use super::map::{Hop, Map};
+use super::plan::Plan;
 use super::record::Record;
 use super::run::{Context, Job, Mode};
 use super::tally::Tally;
 use super::workers::{self, Control};
-use super::{Options, Verdict, shrink};
+use super::{Options, Verdict, machine, shrink};
 use crate::driver::Coverage;
 use fastrand::Rng;
 use proofmark_check::internal::{Path, cover_lazily, debug_line};
@@ -19,13 +19,14 @@ use proofmark_check::{Progress, Watch, memory};
 use std::sync::Arc;
 use std::time::Instant;
 
-/// Tests the code, up to its first failure.
-pub(super) fn search(context: &Arc<Context>, watch: &dyn Watch) -> (Verdict, Coverage) {
+/// Tests the code, up to its first failure. Adds the runs on a simulated machine to `paths`.
+pub(super) fn search(context: &Arc<Context>, paths: &mut Vec<machine::Path>, watch: &dyn Watch) -> (Verdict, Coverage) {
     let options = &context.link.options;
     let mut search = Search {
         context,
         options,
         watch,
+        paths,
         start: Instant::now(),
         rng: Rng::with_seed(options.seed),
         tally: Tally::new(context),
@@ -56,6 +57,7 @@ struct Search<'a> {
     context: &'a Arc<Context>,
     options: &'a Options,
     watch: &'a dyn Watch,
+    paths: &'a mut Vec<machine::Path>,
     start: Instant,
     rng: Rng,
     tally: Tally<'a>,
@@ -140,7 +142,7 @@ impl Search<'_> {
         let (actions, successors): (Vec<Vec<_>>, Vec<Vec<_>>) =
             (0..graph.states().len() as StateId).map(shuffled).unzip();
         let initial: Vec<_> = (0..graph.initial).collect();
-        let mut paths = cover_lazily(&successors, &initial, tour_length(graph.depth as usize));
+        let mut paths = cover_lazily(&successors, &initial, self.options.tour_length(graph.depth as usize));
 
         let plan = |path: &Path| {
             let mut state = path.start as usize;
@@ -178,7 +180,7 @@ impl Search<'_> {
 
     /// Tries every request at every position that the code reaches.
     fn adaptive_tour(&mut self, budget: u64) -> Result<Option<Cut>, Stop> {
-        let run_length = tour_length(self.context.graph.depth as usize) as u64;
+        let run_length = self.options.tour_length(self.context.graph.depth as usize) as u64;
         let mut gain_of_run = run_length;
         let mut runs_without_gain = 0;
         let mut rounds_without_gain = 0;
@@ -198,7 +200,11 @@ impl Search<'_> {
             let runs = (self.map.untried / (4 * gain_of_run)).min((budget - self.tally.steps) / run_length);
             let routes = Arc::make_mut(&mut self.map).routes(runs.clamp(MIN_ROUND, MAX_ROUND));
             let targets: Vec<_> = routes.iter().filter_map(|route| route.hops.last().copied()).collect();
-            let explore = |route| Plan::Explore { route, map: Arc::clone(&self.map) };
+            let explore = |route: Vec<Hop>| Plan::Explore {
+                length: self.options.tour_length(route.len()),
+                route,
+                map: Arc::clone(&self.map),
+            };
             let plans = routes.into_iter().map(|route| (route.initial, explore(route.hops))).collect();
 
             let tried_before = self.map.tried;
@@ -290,6 +296,9 @@ impl Search<'_> {
             }
             if run.record.cause.is_some() {
                 self.undecided.get_or_insert(run.record);
+            } else if mode == Mode::Search && self.context.link.code.machine.is_some() {
+                let initial = self.context.graph.state(run.record.initial).clone();
+                self.paths.push(machine::Path { initial, actions: run.record.requests, is_pinned: false });
             }
         }
         stop.map_or(Ok(()), Err)

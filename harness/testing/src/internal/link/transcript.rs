@@ -255,7 +255,7 @@ fn compare(context: &Context, record: &Record, mismatch: &Mismatch, mut failure:
 }
 
 /// Returns the fields in which two unequal values differ, from their texts. There is at least one.
-fn differences(name: &str, code: &str, model: &str) -> Vec<Change> {
+pub(super) fn differences(name: &str, code: &str, model: &str) -> Vec<Change> {
     let mut changes = state_text::changes(code, model).unwrap_or_default();
     let code = on_one_line(code);
     let model = on_one_line(model);
@@ -271,11 +271,11 @@ fn differences(name: &str, code: &str, model: &str) -> Vec<Change> {
     changes
 }
 
-fn on_one_line(text: &str) -> String {
+pub(super) fn on_one_line(text: &str) -> String {
     debug_line(&format_args!("{text}"))
 }
 
-fn name_of(comparison: Option<&String>) -> &str {
+pub(super) fn name_of(comparison: Option<&String>) -> &str {
     comparison.map_or("result", String::as_str)
 }
 

@@ -1,7 +1,6 @@
 //! Runs a driver in a `#[test]` function, and turns its verdict into a panic.
 
-use super::Coverage;
-use crate::internal::link::{Divergence, Link, Verdict};
+use super::{Divergence, Link, Outcome, Verdict};
 use crate::internal::search::{explorer_advice, in_turn, print_reservations};
 use crate::internal::steps::plain_lines;
 use crate::internal::{failure, store};
@@ -12,13 +11,21 @@ use proofmark_check::{Progress, Watch};
 use std::io::{self, Write as _};
 use std::sync::atomic::{AtomicU64, Ordering};
 
+/// Runs a link when no other test searches, and prints its progress if it is slow.
 #[track_caller]
-pub(super) fn run(link: &Link) -> Coverage {
+pub fn run(link: &Link) -> Outcome {
     let name = &link.name;
     let slow_build = SlowBuild { is_optimised: link.config.is_optimised };
     let watch = SlowTest { name, slow_build, next_note: AtomicU64::new(FIRST_NOTE_SECONDS) };
-    let outcome = in_turn(name, || link.run(&watch));
+    in_turn(name, || link.run(&watch))
+}
 
+/// Prints the coverage of code that conforms.
+///
+/// # Panics
+/// With any other verdict.
+#[track_caller]
+pub fn require_conformance(name: &str, outcome: &Outcome) {
     if let Some((judgement, comparison)) = &outcome.model {
         // The coverage has a line about the boundary.
         print_reservations(name, &Judgement { left_boundary: 0, ..judgement.clone() }, comparison);
@@ -29,19 +36,18 @@ pub(super) fn run(link: &Link) -> Coverage {
     }
 
     let coverage = plain_lines(&outcome.coverage.to_string());
-    match outcome.verdict {
+    match &outcome.verdict {
         Verdict::Conforms => println!("{name} conforms: {coverage}"),
-        Verdict::Diverges(divergence) => panic!("{name} {}{}", divergence.text(), save(name, &divergence)),
-        Verdict::Incomplete(reason) => panic!("{name} is incomplete: {}\n{coverage}", plain_lines(&reason)),
-        Verdict::Vacuous(reason) => panic!("{name} is vacuous: {}\n{coverage}", plain_lines(&reason)),
+        Verdict::Diverges(divergence) => panic!("{name} {}{}", divergence.text(), save(name, divergence)),
+        Verdict::Incomplete(reason) => panic!("{name} is incomplete: {}\n{coverage}", plain_lines(reason)),
+        Verdict::Vacuous(reason) => panic!("{name} is vacuous: {}\n{coverage}", plain_lines(reason)),
         Verdict::WrongModel => unreachable!("the model's verdict has failed the test"),
     }
-    outcome.coverage
 }
 
 /// Saves a failure, and returns the lines about its file. An error is only reported, so that it does not hide the
 /// failure.
-fn save(name: &str, divergence: &Divergence) -> String {
+pub fn save(name: &str, divergence: &Divergence) -> String {
     if let Some(file) = &divergence.pinned_in {
         return format!("pinned in: {}", file.display());
     }

@@ -1,0 +1,363 @@
+//! An *incarnation* of the code: a run from its creation or its recovery to its drop.
+//!
+//! It knows nothing of disks. It tells the machine when each stage begins, and returns the states that the model allows
+//! after a crash in that stage.
+
+use super::candidates::Candidates;
+use super::divergence::Divergence;
+use super::graph::{ActionId, Graph, RunGraph, StateId, Status};
+use super::machine::Path;
+use super::plan::{Plan, Planner};
+use super::record::{Call, Cause, Manner, Record};
+use super::recovery::{Recovery, StateSet, Window, after_internal_steps};
+use super::run::{Context, Mode, Monitor, Run};
+use super::symptom::Symptom;
+use super::{Link, panics};
+use fastrand::Rng;
+use proofmark_check::{AnyAction, AnyState};
+use std::any::Any;
+use std::pin::pin;
+use std::sync::Arc;
+
+/// A link whose code can recover from a crash.
+pub struct RecoveringLink {
+    context: Arc<Context>,
+    recovery: Recovery,
+}
+
+/// An incarnation that is to be run.
+#[derive(Clone)]
+pub struct Incarnation {
+    /// The way in which the code is opened.
+    pub start: Start,
+    /// The requests. Those that cannot be made are skipped.
+    pub actions: Vec<AnyAction>,
+    /// Whether a few further requests follow, which change what a crash must keep.
+    pub keeps_working: bool,
+    /// The seed of those.
+    pub seed: u64,
+}
+
+/// The start of an incarnation.
+#[derive(Clone)]
+pub enum Start {
+    /// `create`, for this initial state.
+    Create(AnyState),
+    /// `reopen`, which must reach one of these states.
+    Reopen(Arc<[AnyState]>),
+}
+
+/// An incarnation that has ended.
+#[derive(Default)]
+pub struct Ended {
+    /// The states in which the code may be after a crash in each stage; `None` if the model does not say.
+    pub allowed: Vec<Option<Arc<[AnyState]>>>,
+    /// The stages that an injected error has ended.
+    pub errors: Vec<usize>,
+    /// Whether the code has answered an injected error with a panic.
+    pub has_panicked: bool,
+    /// The failure, with the index of its stage.
+    pub symptom: Option<(usize, Symptom)>,
+    record: Record,
+}
+
+impl RecoveringLink {
+    /// Joins a link that [runs on a machine](Link::run_on) and its recovery.
+    ///
+    /// # Errors
+    /// If the driver lacks a closure.
+    pub fn new(link: &Link, recovery: Recovery) -> Result<Self, String> {
+        link.code.validate()?;
+        if link.code.agree.is_none() {
+            return Err("the driver cannot compare the recovered code: add `.agree(|code, model| …)`".to_owned());
+        }
+        Ok(Self { context: Context::new(link, Graph::new(&link.model, &link.roles), false), recovery })
+    }
+
+    /// Returns the link.
+    pub fn link(&self) -> &Link {
+        &self.context.link
+    }
+
+    /// Returns the statements about the recovery.
+    pub fn recovery(&self) -> &Recovery {
+        &self.recovery
+    }
+
+    /// Runs an incarnation on the machine of this thread.
+    ///
+    /// # Errors
+    /// If anything but the code panics, or the runtime does not finish the run.
+    pub fn run(&self, incarnation: &Incarnation) -> Result<Ended, String> {
+        let link = self.link();
+        let states = match &incarnation.start {
+            Start::Create(initial) => vec![initial.clone()],
+            Start::Reopen(states) => states.to_vec(),
+        };
+        panics::record(false, || {
+            let graph = RunGraph::Own(Box::new(Graph::starting_at(&link.model, &link.roles, states)));
+            let candidates = Candidates::new(0..graph.initial);
+            let monitor = Monitor::default();
+            let mut runner = Runner {
+                run: Run::new(&self.context, &monitor, graph, candidates, Mode::Search, incarnation.seed),
+                recovery: &self.recovery,
+                incarnation,
+                window: Window(None),
+                is_stopped: false,
+                ended: Ended::default(),
+            };
+
+            link.code.block_on(pin!(runner.drive()))?;
+            if let Some(cause) = panics::of_other_task() {
+                runner.end_with(&cause);
+            }
+            Ok(Ended { record: std::mem::take(&mut *monitor.record()), ..runner.ended })
+        })?
+    }
+
+    /// Returns a failure for the file that [`pin`](crate::driver::Driver::pin) reads. `ended` is the path's result.
+    pub fn divergence(&self, path: &Path, ended: &Ended, symptom: &Symptom, headline: String) -> Divergence {
+        let initial = self.context.graph.states().iter().position(|state| *state == path.initial).unwrap_or(0);
+        let cause = Some(Cause::Error(symptom.details.join("\n")));
+        let record = Record { initial: initial as StateId, cause, ..ended.record.clone() };
+
+        let mut divergence = Divergence::new(&self.context, &record);
+        divergence.failure.rule = symptom.rule;
+        divergence.failure.headline = headline;
+        divergence
+    }
+}
+
+struct Runner<'a> {
+    run: Run<'a>,
+    recovery: &'a Recovery,
+    incarnation: &'a Incarnation,
+    /// The states that a crash may lead to between two actions.
+    window: Window,
+    /// Whether no further request may follow.
+    is_stopped: bool,
+    ended: Ended,
+}
+
+impl Runner<'_> {
+    async fn drive(&mut self) {
+        // A crash during a recovery may or may not count as a further restart.
+        let opened = Window(Some(self.states()));
+        self.window = self.window_of_candidates().union(&opened);
+        self.add_stage();
+
+        self.run.begin(Call::Create);
+        let opening = match &self.incarnation.start {
+            Start::Create(initial) => self.run.context.link.code.create(initial),
+            Start::Reopen(_) => (self.recovery.reopen)(),
+        };
+        let mut code = match panics::call(opening).await {
+            Ok(code) => code,
+            Err(cause) => return self.end_with(&cause),
+        };
+
+        if let Err(cause) = self.take_steps(&mut *code).await {
+            self.end_with(&cause);
+        }
+        if let Some(cause) = panics::of_other_task() {
+            self.end_with(&cause);
+        }
+        self.add_stage();
+        if let Err(cause) = self.run.drop_code(code).await {
+            self.end_with(&cause);
+        }
+    }
+
+    async fn take_steps(&mut self, code: &mut dyn Any) -> Result<(), Cause> {
+        self.agree(code).await?;
+
+        let plan = Plan::Actions(self.incarnation.actions.clone());
+        let mut planner = Planner::new(&plan, self.incarnation.seed);
+        loop {
+            let requests = self.requests();
+            let key = self.run.candidates.key(&self.run.graph);
+            let Some(index) = planner.next(&self.run.graph, key, self.run.candidates.all[0].state, &requests) else {
+                break;
+            };
+            self.step(code, requests[index as usize]).await?;
+        }
+
+        if self.incarnation.keeps_working {
+            self.keep_working(code).await?;
+        }
+        Ok(())
+    }
+
+    /// Takes steps whose loss a later recovery would notice, and then one that makes them durable.
+    async fn keep_working(&mut self, code: &mut dyn Any) -> Result<(), Cause> {
+        let mut rng = Rng::with_seed(self.incarnation.seed);
+        let mut known = self.window.clone();
+        for _ in 0..FURTHER_STEPS {
+            let now = self.window_of_candidates();
+            let mut outlooks = self.outlooks();
+            rng.shuffle(&mut outlooks);
+            // Only a state that the run has not had shows that the step is lost.
+            let best = outlooks.into_iter().max_by_key(|(_, after)| (known.union(after) != known, *after != now));
+            let Some((request, after)) = best else { return Ok(()) };
+            known = known.union(&after);
+            self.step(code, request).await?;
+        }
+
+        if self.window.size() > 1 {
+            let now = self.window_of_candidates();
+            let outlooks = self.outlooks();
+            let narrows = |(request, after): &(ActionId, Window)| {
+                after.size() < self.window.size()
+                    && self.recovery.is_durable(self.run.graph.action(*request), &now, after)
+            };
+            if let Some((request, _)) = rng.choice(outlooks.into_iter().filter(narrows).collect::<Vec<_>>()) {
+                self.step(code, request).await?;
+            }
+        }
+        Ok(())
+    }
+
+    /// Returns the requests other than restarts, each with the states that a crash after it would lead to.
+    fn outlooks(&mut self) -> Vec<(ActionId, Window)> {
+        let states = self.states();
+        let mut outlooks = Vec::new();
+        for request in self.requests() {
+            let graph = &mut self.run.graph;
+            if !self.recovery.is_restart(graph.action(request)) {
+                let next = |&state: &StateId| graph.edge_of(state, request).map_or(state, |edge| edge.to);
+                let after: Vec<_> = states.iter().map(next).collect();
+                outlooks.push((request, self.recovery.window(graph, after)));
+            }
+        }
+        outlooks
+    }
+
+    fn requests(&mut self) -> Vec<ActionId> {
+        let mut requests = Vec::new();
+        let Run { graph, candidates, findings, .. } = &mut self.run;
+        if self.is_stopped {
+            return requests;
+        }
+
+        candidates.requests(graph, &mut requests);
+        if findings.accepts_all {
+            // A refusal could not be told from a further error.
+            let is_forbidden =
+                |state, request| graph.edge_of(state, request).is_some_and(|edge| edge.status == Status::Forbidden);
+            requests.retain(|&request| candidates.all.iter().all(|candidate| !is_forbidden(candidate.state, request)));
+        }
+        requests
+    }
+
+    async fn step(&mut self, code: &mut dyn Any, request: ActionId) -> Result<(), Cause> {
+        let earlier = self.run.candidates.all.clone();
+        let before = self.window_of_candidates();
+        self.run.request(request)?;
+        let possible = self.run.candidates.all.clone();
+
+        let settled = self.window.clone();
+        self.window = settled.union(&self.window_of_candidates());
+        let result = self.run.perform(code, request).await;
+        let has_read_state = std::mem::take(self.run.findings.has_read_state.get_mut());
+        if has_read_state && self.run.findings.accepts_all && earlier.len() > 1 {
+            // The arguments of the call came from one of several states, so the others cannot follow it.
+            self.window = Window(None);
+            self.add_stage();
+            self.is_stopped = true;
+            return Ok(());
+        }
+        self.add_stage();
+
+        let is_refused = self.run.candidates.all[0].manner == Manner::Refused;
+        match result {
+            Err(cause) if !self.is_excused_error(&cause) => return Err(cause),
+            Ok(()) if !(is_refused && self.has_disk_failed()) => {}
+            // The action may or may not have taken effect.
+            _ => {
+                self.note_error();
+                self.run.candidates.all = [earlier, possible].concat();
+                return self.agree(code).await;
+            }
+        }
+
+        let returned = self.states();
+        self.agree(code).await?;
+        let after = self.window_of_confirmed(returned);
+        let is_durable = !is_refused && self.recovery.is_durable(self.run.graph.action(request), &before, &after);
+        self.window = if is_durable { after } else { settled.union(&after) };
+
+        // The window of the stage after the action is known only now.
+        self.ended.allowed.pop();
+        self.add_stage();
+        Ok(())
+    }
+
+    async fn agree(&mut self, code: &mut dyn Any) -> Result<(), Cause> {
+        self.add_stage();
+        match self.run.agree(code).await {
+            Err(cause) if self.is_excused_error(&cause) => {
+                self.note_error();
+                Ok(())
+            }
+            result => result,
+        }
+    }
+
+    /// Returns the window of those states after an action that `agree` has not ruled out. Internal steps that it has
+    /// seen since then need not be durable.
+    fn window_of_confirmed(&mut self, mut returned: StateSet) -> Window {
+        let confirmed = self.states();
+        let graph = &mut self.run.graph;
+        returned.retain(|&state| after_internal_steps(graph, [state]).is_none_or(|all| !all.is_disjoint(&confirmed)));
+        self.recovery.window(graph, returned)
+    }
+
+    fn window_of_candidates(&mut self) -> Window {
+        let states = self.states();
+        self.recovery.window(&mut self.run.graph, states)
+    }
+
+    fn states(&self) -> StateSet {
+        self.run.candidates.all.iter().map(|candidate| candidate.state).collect()
+    }
+
+    /// Adds a stage with the current window.
+    fn add_stage(&mut self) {
+        let state = |&id: &StateId| self.run.graph.state(id).clone();
+        self.ended.allowed.push(self.window.0.as_ref().map(|states| states.iter().map(state).collect()));
+    }
+
+    fn has_disk_failed(&self) -> bool {
+        self.run.context.link.code.machine.as_ref().is_some_and(|machine| machine.has_failed())
+    }
+
+    fn is_excused_error(&self, cause: &Cause) -> bool {
+        matches!(cause, Cause::Error(_)) && self.has_disk_failed()
+    }
+
+    /// Notes that the code has passed an injected error on. Its memory and its files may now disagree about the action
+    /// that failed, so only the next recovery is compared with the model.
+    fn note_error(&mut self) {
+        self.ended.errors.push(self.ended.allowed.len() - 1);
+        self.run.findings.accepts_all = true;
+        self.is_stopped |= !self.recovery.continues_after_errors;
+    }
+
+    /// Notes why the incarnation ends early. After an injected error, the code may stop in any way.
+    fn end_with(&mut self, cause: &Cause) {
+        match cause {
+            Cause::Error(_) | Cause::Panic(_) if self.has_disk_failed() => {
+                self.ended.has_panicked |= matches!(cause, Cause::Panic(_));
+                self.note_error();
+            }
+            _ if self.ended.symptom.is_some() => {}
+            _ => {
+                let states: Vec<_> = self.states().into_iter().map(|state| self.run.graph.state(state)).collect();
+                self.ended.symptom = Some((self.ended.allowed.len() - 1, Symptom::new(cause, &states)));
+            }
+        }
+    }
+}
+
+/// Number of steps with which recovered code shows that it still works.
+const FURTHER_STEPS: usize = 2;

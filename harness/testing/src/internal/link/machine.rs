@@ -1,0 +1,56 @@
+//! The simulated machine on which the code runs in a test of crash points.
+
+use super::Link;
+use proofmark_check::{AnyAction, AnyState};
+use std::sync::Arc;
+
+/// A source of simulated machines. Each method but the first concerns the machine of the calling thread.
+pub trait Machine: Send + Sync {
+    /// Performs a run of the tour on a new machine.
+    fn run(&self, run: &mut (dyn FnMut() + Send));
+
+    /// Notes that a stage of the run begins.
+    fn begin(&self, stage: Stage);
+
+    /// Returns whether the code has got an injected error.
+    fn has_failed(&self) -> bool;
+}
+
+/// A part of a run.
+#[derive(Clone, Debug)]
+pub enum Stage {
+    /// `create` or `reopen`.
+    Open,
+    /// An action.
+    Perform(AnyAction),
+    /// The time after one of these has returned, in which the code is compared with the model.
+    Agree,
+    /// The drop of the code.
+    Drop,
+}
+
+/// The requests of a run that has passed.
+#[derive(Clone, Debug)]
+pub struct Path {
+    /// The initial state.
+    pub initial: AnyState,
+    /// The actions.
+    pub actions: Vec<AnyAction>,
+    /// Whether it is one of the driver's pins.
+    pub is_pinned: bool,
+}
+
+impl Link {
+    /// Lets all runs take place on simulated machines, and keeps their paths in the outcome.
+    ///
+    /// The runs become short and the walks few, since each step will be repeated for hundreds of crashes.
+    pub fn run_on(&mut self, machine: Arc<dyn Machine>) {
+        self.code.machine = Some(machine);
+        self.options.tour_slack = TOUR_SLACK;
+        self.options.walk_steps.get_or_insert(WALK_STEPS);
+    }
+}
+
+const TOUR_SLACK: usize = 12;
+/// Two walks, of 16 and 32 steps.
+const WALK_STEPS: u64 = 48;

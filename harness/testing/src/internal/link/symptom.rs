@@ -1,0 +1,93 @@
+//! The failure of an incarnation, in words. It has no transcript, since recovered code has no single initial state.
+
+use super::record::{Cause, Mismatch};
+use super::transcript::{Rule, differences, name_of, on_one_line};
+use proofmark_check::AnyState;
+use proofmark_check::internal::debug_line;
+use proofmark_check::text::{abridge, duration, plural};
+use std::time::Duration;
+
+/// The way in which an incarnation has failed.
+#[derive(Clone, Debug)]
+pub struct Symptom {
+    /// The broken rule.
+    pub rule: Rule,
+    /// A clause such as `the code panics`.
+    pub summary: String,
+    /// The lines of the error, or the values that differ.
+    pub details: Vec<String>,
+}
+
+impl Symptom {
+    /// Returns the symptom of a call that has not returned in time.
+    pub fn hang(timeout: Duration) -> Self {
+        Self::new(&Cause::Hang(timeout), &[])
+    }
+
+    /// Returns the symptom of a panic.
+    pub fn panic(message: String) -> Self {
+        Self::new(&Cause::Panic(message), &[])
+    }
+
+    /// Describes a cause. `states` are those that the model has allowed.
+    pub(super) fn new(cause: &Cause, states: &[&AnyState]) -> Self {
+        let new = |rule, summary: &str, details: &str| Self {
+            rule,
+            summary: summary.to_owned(),
+            details: details.lines().map(|line| abridge(line, MAX_CHARACTERS).to_string()).collect(),
+        };
+        match cause {
+            Cause::Differs(mismatch) => {
+                let subject = mismatch.name.as_ref().map_or("a result".to_owned(), |name| format!("`{name}`"));
+                new(Rule::Agreement, &format!("{subject} disagrees with the model"), &compare(mismatch, states))
+            }
+            Cause::Error(text) => new(Rule::NoError, "the code returns an error", text),
+            Cause::Panic(text) => new(Rule::NoPanic, "the code panics", text),
+            Cause::Hang(timeout) => {
+                let limit = duration(timeout.as_secs_f64());
+                let advice = format!("The call did not return within {limit}. If it is slow, raise `step_timeout`.");
+                new(Rule::NoHang, "the code hangs", &advice)
+            }
+            Cause::Accepted => new(Rule::Refusal, "the code accepts an action that the model forbids", ""),
+            Cause::Violates(name) => new(Rule::Invariant, &format!("the model's invariant `{name}` is false"), ""),
+            Cause::BeyondBoundary(_) | Cause::TooManyStates => new(
+                Rule::Undecided,
+                "the code cannot be judged",
+                "Internal steps leave the model's boundary, or lead to too many states. Bound them in the model.",
+            ),
+        }
+    }
+}
+
+/// Returns lines with the code's value, and with the nearest values or states of the model.
+fn compare(mismatch: &Mismatch, states: &[&AnyState]) -> String {
+    let differences_from = |model: &str| differences(name_of(mismatch.name.as_ref()), &mismatch.code, model);
+    let mut values: Vec<_> = mismatch.candidates.iter().filter_map(|(_, value)| value.as_deref()).collect();
+    values.sort_by_cached_key(|&model| (differences_from(model).len(), model));
+    values.dedup();
+
+    let mut lines = Vec::new();
+    let mut allowed: Vec<_> = values.iter().map(|model| on_one_line(model)).collect();
+    if allowed.is_empty() {
+        lines.push("The relation is false.".to_owned());
+        allowed.extend(states.iter().map(|state| debug_line(state)));
+    }
+
+    let code = on_one_line(&mismatch.code);
+    lines.push(format!("code:  {code}"));
+    for (index, model) in allowed.iter().take(MAX_ALLOWED).enumerate() {
+        lines.push(format!("{} {model}", if index == 0 { "model:" } else { "or:   " }));
+    }
+    if allowed.len() > MAX_ALLOWED {
+        lines.push(format!("or {}", plural(allowed.len() - MAX_ALLOWED, "other", "others")));
+    }
+    if code.len() > MAX_CHARACTERS
+        && let Some(nearest) = values.first()
+    {
+        lines.push(format!("The first difference is at {}.", differences_from(nearest)[0].path));
+    }
+    lines.join("\n")
+}
+
+const MAX_ALLOWED: usize = 4;
+const MAX_CHARACTERS: usize = 400;
