@@ -49,6 +49,13 @@ pub struct Fault {
     /// A part of the path of the file that a [`Corruption`](FaultKind::Corruption) damages, or nothing for any file.
     #[serde(default, skip_serializing_if = "String::is_empty")]
     pub file: String,
+    /// The space that a [`FullDisk`](FaultKind::FullDisk) has left at its start, on each of its hosts.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub free_bytes: Option<u64>,
+    /// The only call that a [`FailingDisk`](FaultKind::FailingDisk) fails on each of its hosts. The first call after
+    /// the start has the number 1.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub failing_call: Option<u64>,
 }
 
 /// A step of any program that a crash can wait for.
@@ -81,6 +88,8 @@ impl Fault {
             background: false,
             backward: false,
             file: String::new(),
+            free_bytes: None,
+            failing_call: None,
         }
     }
 
@@ -152,13 +161,19 @@ pub fn describe(fault: &Fault) -> String {
         Amount::Exact if *backward => format!(" back by {amount_ms} ms"),
         Amount::Exact => format!(" by {amount_ms} ms"),
     };
+    let disk = match (fault.free_bytes, fault.failing_call) {
+        (Some(1), _) => " with 1 free byte".to_owned(),
+        (Some(bytes), _) => format!(" with {bytes} free bytes"),
+        (None, Some(call)) => format!(" (only call {call})"),
+        (None, None) => String::new(),
+    };
     let leader = if leader.is_empty() { String::new() } else { format!(" ({leader} leads)") };
     let step = match fault.moment() {
         Some(_) => format!(" just {step}"),
         None if step.is_empty() => String::new(),
         None => format!(" at `{step}`"),
     };
-    format!("{phrase}{amount}{leader}{step}")
+    format!("{phrase}{amount}{disk}{leader}{step}")
 }
 
 /// The step of a fault that lets the run choose one.

@@ -15,7 +15,7 @@ pub enum FaultKind {
     Crash,
     /// Processes are killed, and restart at the end. Their connections close, and their unsynced writes stay readable.
     Kill,
-    /// At each crash of the run, any prefix of each unsynced write may survive. It has neither hosts nor a duration.
+    /// At each crash of the run, a part of the unsynced changes may survive. It has neither hosts nor a duration.
     TornWrite,
     /// Nothing passes between the hosts and their peers. Datagrams are lost, and TCP segments wait for the end.
     Partition,
@@ -31,9 +31,10 @@ pub enum FaultKind {
     ShortWrite,
     /// Syncs take longer.
     SlowDisk,
-    /// Half of all reads, writes and syncs fail.
+    /// Half of all reads, writes and syncs fail, or only the [`failing_call`](crate::Fault::failing_call).
     FailingDisk,
-    /// Writes fail for lack of space, some after they have written a part.
+    /// Writes fail for lack of space, some after they have written a part. The disk may have some
+    /// [`free_bytes`](crate::Fault::free_bytes) left.
     FullDisk,
     /// Clocks jump forward, so timers fire early. It has no duration.
     ClockJump,

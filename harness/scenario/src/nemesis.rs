@@ -8,6 +8,7 @@
 mod aim;
 mod coverage;
 mod deck;
+mod disks;
 mod episode;
 mod rounds;
 mod shape;
@@ -59,6 +60,8 @@ pub struct Abilities {
     pub runs_processes: bool,
     /// Whether its clients hold locks and wait for them.
     pub has_locks: bool,
+    /// Whether its disks support the fields of version 5: `reordering`, `free_bytes` and `failing_call`.
+    pub has_disk_model: bool,
     /// The time within which a majority must complete an update, if it checks that.
     pub progress_ms: Option<u64>,
     /// Names of the commands that other faults may overlap.
@@ -141,6 +144,9 @@ impl Nemesis {
         // Each client of a process may have one server, and only one of those may accept writes.
         let writers = if self.abilities.runs_processes { self.servers.len() } else { 0 };
         plan.traffic = Traffic::draw(&plan, &self.clients, writers, self.timeout_ms, rng);
+        if self.abilities.has_disk_model {
+            self.refine_disks(&mut plan);
+        }
         plan
     }
 

@@ -20,6 +20,9 @@ pub struct Plan {
     pub traffic: Traffic,
     /// Whether the simulator interrupts tasks and threads that could go on. The seed decides where.
     pub preemption: bool,
+    /// Whether unsynced writes, pages and lengths survive a crash independently of each other. It has an effect only
+    /// with [`FaultKind::TornWrite`].
+    pub reordering: bool,
 }
 
 /// A plan as it is stored.
@@ -33,6 +36,8 @@ struct File {
     traffic: Traffic,
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     preemption: bool,
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    reordering: bool,
     faults: Vec<Fault>,
 }
 
@@ -43,15 +48,18 @@ pub struct PlanError(String);
 impl Plan {
     /// Returns a plan with these faults. [`validate`](Self::validate) tells whether it can be run.
     pub fn new(seed: u64, duration_ms: u64, faults: Vec<Fault>) -> Self {
-        Self { seed, duration_ms, faults, traffic: Traffic::default(), preemption: false }
+        Self { seed, duration_ms, faults, traffic: Traffic::default(), preemption: false, reordering: false }
     }
 
     /// Returns the plan as JSON, with a line for each fault.
     pub fn to_json(&self) -> String {
-        let Self { seed, duration_ms, faults, traffic, preemption } = self;
+        let Self { seed, duration_ms, faults, traffic, preemption, reordering } = self;
         let mut head = format!("\"version\":{},\"seed\":{seed},\"duration_ms\":{duration_ms}", self.version());
         if *preemption {
             head += ",\"preemption\":true";
+        }
+        if *reordering {
+            head += ",\"reordering\":true";
         }
         if !traffic.is_default() {
             head = format!("{head},\n \"traffic\":{}", serde_json::to_string(traffic).unwrap_or_default());
@@ -129,11 +137,37 @@ impl Plan {
         Err(PlanError(format!("fault {number} of the plan ({fault}) {problem}")))
     }
 
+    /// Checks that the plan has none of the fields that need the model of a disk.
+    ///
+    /// # Errors
+    /// If it has one.
+    #[doc(hidden)]
+    pub fn validate_without_disk_model(&self) -> Result<(), PlanError> {
+        if self.needs_disk_model() {
+            let fields = "`reordering`, `free_bytes` or `failing_call`";
+            return Err(PlanError(format!("the plan has {fields}, which this tool does not support; remove them")));
+        }
+        Ok(())
+    }
+
+    /// Returns whether the plan has a fault of a kind.
+    pub(crate) fn has(&self, kind: FaultKind) -> bool {
+        self.faults.iter().any(|fault| fault.kind == kind)
+    }
+
+    fn needs_disk_model(&self) -> bool {
+        self.reordering || self.faults.iter().any(|fault| fault.free_bytes.is_some() || fault.failing_call.is_some())
+    }
+
     /// Returns the first version of the format that can hold the plan, so that earlier programs read what they can.
     fn version(&self) -> u64 {
         let of_fault =
             |fault: &Fault| fault.kind.traits().version.max(if fault.is_aimed() || fault.background { 2 } else { 1 });
-        let of_fields = [if self.traffic.is_default() { 1 } else { 2 }, if self.preemption { 4 } else { 1 }];
+        let of_fields = [
+            if self.traffic.is_default() { 1 } else { 2 },
+            if self.preemption { 4 } else { 1 },
+            if self.needs_disk_model() { 5 } else { 1 },
+        ];
         self.faults.iter().map(of_fault).chain(of_fields).fold(1, u64::max)
     }
 
@@ -160,6 +194,13 @@ impl Plan {
             _ if target != Target::UserDefined && *background => "is no command, so it cannot run in the background",
             _ if *kind != FaultKind::WallClockJump && *backward => "is no wall clock jump, so it cannot go backward",
             _ if *kind != FaultKind::Corruption && !file.is_empty() => "is no corruption, so it must have no file",
+            _ if *kind != FaultKind::FullDisk && fault.free_bytes.is_some() => {
+                "is no full disk, so it must have no free bytes"
+            }
+            _ if *kind != FaultKind::FailingDisk && fault.failing_call.is_some() => {
+                "is no failing disk, so it must have no failing call"
+            }
+            _ if fault.failing_call == Some(0) => "must count its failing call from 1",
             _ if kind.lasts_whole_run() && is_unplaced => return None,
             _ if kind.lasts_whole_run() => {
                 "holds for all hosts and the whole run, so it must have no hosts and the times 0"
@@ -179,16 +220,16 @@ impl Plan {
 }
 
 impl From<File> for Plan {
-    fn from(File { seed, duration_ms, traffic, preemption, faults, .. }: File) -> Self {
-        Self { seed, duration_ms, faults, traffic, preemption }
+    fn from(File { seed, duration_ms, traffic, preemption, reordering, faults, .. }: File) -> Self {
+        Self { seed, duration_ms, faults, traffic, preemption, reordering }
     }
 }
 
 impl From<Plan> for File {
     fn from(plan: Plan) -> Self {
         let version = plan.version();
-        let Plan { seed, duration_ms, faults, traffic, preemption } = plan;
-        Self { version, seed, duration_ms, traffic, preemption, faults }
+        let Plan { seed, duration_ms, faults, traffic, preemption, reordering } = plan;
+        Self { version, seed, duration_ms, traffic, preemption, reordering, faults }
     }
 }
 
@@ -204,6 +245,9 @@ impl fmt::Display for Plan {
         if self.preemption {
             writeln!(f, "tasks and threads are preempted")?;
         }
+        if self.reordering {
+            writeln!(f, "unsynced writes reach the disk in any order")?;
+        }
         write!(f, "no faults from {} ms on", self.duration_ms)
     }
 }
@@ -216,7 +260,7 @@ impl fmt::Display for PlanError {
 
 impl std::error::Error for PlanError {}
 
-const VERSION: u64 = 4;
+const VERSION: u64 = 5;
 pub(crate) const LONGEST_MS: u64 = 24 * 60 * 60 * 1_000;
 
 #[cfg(test)]
@@ -248,6 +292,13 @@ mod tests {
 
     const FOURTH: &str = r#"{"version":4,"seed":7,"duration_ms":500,"preemption":true,"faults":[
   {"kind":"discarding-sync","start_ms":0,"end_ms":0}
+]}
+"#;
+
+    const FIFTH: &str = r#"{"version":5,"seed":7,"duration_ms":500,"reordering":true,"faults":[
+  {"kind":"torn-write","start_ms":0,"end_ms":0},
+  {"kind":"full-disk","start_ms":10,"end_ms":30,"hosts":["a"],"free_bytes":0},
+  {"kind":"failing-disk","start_ms":40,"end_ms":50,"hosts":["b"],"failing_call":3}
 ]}
 "#;
 
@@ -321,9 +372,40 @@ mod tests {
     }
 
     #[test]
+    fn a_file_of_version_5_is_read_written_and_printed() {
+        let plan = read(FIFTH).unwrap();
+        assert_eq!(plan.to_json(), FIFTH);
+        assert_eq!(read(&serde_json::to_string(&plan).unwrap()).unwrap(), plan);
+        let printed = "torn writes at each crash\nfull disk of a with 0 free bytes from 10 to 30 ms\n\
+                       failing disk of b (only call 3) from 40 to 50 ms\n\
+                       unsynced writes reach the disk in any order\nno faults from 500 ms on";
+        assert_eq!(plan.to_string(), printed);
+        for (old, new, cause) in [
+            ("full-disk", "kill", "must have no free bytes"),
+            ("failing-disk", "full-disk", "must have no failing call"),
+            (":3}", ":0}", "from 1"),
+        ] {
+            let error = read(&FIFTH.replace(old, new)).unwrap_err();
+            assert!(error.contains(cause), "{error}");
+        }
+    }
+
+    #[test]
+    fn each_field_of_the_disk_model_needs_version_5() {
+        let fields = [r#","reordering":true"#, r#","free_bytes":0"#, r#","failing_call":3"#];
+        for kept in fields {
+            let others = fields.iter().filter(|&&field| field != kept);
+            let text = others.fold(FIFTH.to_owned(), |text, field| text.replace(field, ""));
+            assert!(read(&text).unwrap().validate_without_disk_model().is_err());
+            let error = read(&text.replace(r#""version":5"#, r#""version":4"#)).unwrap_err();
+            assert!(error.contains("uses kinds or fields of version 5"), "{error}");
+        }
+    }
+
+    #[test]
     fn an_error_names_its_cause() {
         for (old, new, cause) in [
-            ("\"version\":1", "\"version\":5,\"more\":0", "has version 5"),
+            ("\"version\":1", "\"version\":6,\"more\":0", "has version 6"),
             ("\"crash\"", "\"upgrade\"", "uses kinds or fields of version 2"),
             ("\"crash\"", "\"crash\",\"step\":\"*\"", "uses kinds or fields of version 2"),
             ("\"crash\"", "\"Crash\"", "unknown variant `Crash`"),
@@ -347,7 +429,7 @@ mod tests {
     fn a_damaged_file_is_refused_or_survives_saving() {
         for seed in 0..2_000 {
             let mut rng = Rng::of(seed, &[]);
-            let saved = *rng.pick(&[SAVED, SECOND, THIRD, FOURTH]).unwrap();
+            let saved = *rng.pick(&[SAVED, SECOND, THIRD, FOURTH, FIFTH]).unwrap();
             let mut bytes = saved.as_bytes().to_vec();
             let at = rng.below(bytes.len() as u64) as usize;
             bytes[at] = *rng.pick(saved.as_bytes()).unwrap();

@@ -33,6 +33,12 @@ impl Rng {
         self.below(times) == 0
     }
 
+    /// Returns true with a probability that is given in percent.
+    #[doc(hidden)]
+    pub fn percent(&mut self, percent: u64) -> bool {
+        self.below(100) < percent
+    }
+
     /// Returns one of the items, or `None` if there are none.
     pub fn pick<'a, T>(&mut self, items: &'a [T]) -> Option<&'a T> {
         items.get(self.below(items.len() as u64) as usize)

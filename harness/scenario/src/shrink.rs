@@ -1,6 +1,6 @@
 //! Shrinks a failing plan.
 
-use crate::{Fault, Plan, Traffic};
+use crate::{Fault, FaultKind, Plan, Traffic};
 use proofmark_shrink::{Attempt, Schedule};
 
 impl Plan {
@@ -82,7 +82,9 @@ impl Shrinker<'_> {
         while candidates(self.plan).into_iter().any(|candidate| self.accepts(candidate)) {}
     }
 
-    fn accepts(&mut self, candidate: Plan) -> bool {
+    fn accepts(&mut self, mut candidate: Plan) -> bool {
+        // Reordering has no effect without torn writes, so it is deleted with them.
+        candidate.reordering &= candidate.has(FaultKind::TornWrite);
         if candidate == *self.plan || self.attempts == MOST_ATTEMPTS {
             return false;
         }
@@ -144,7 +146,7 @@ fn is_timed(fault: &Fault) -> bool {
     !fault.kind.lasts_whole_run()
 }
 
-/// Returns plans in which one fault has fewer hosts, less time or a smaller amount.
+/// Returns plans in which one fault has fewer hosts, less time or smaller numbers.
 fn with_milder_fault(plan: &Plan, index: usize) -> Vec<Plan> {
     let mut candidates = Vec::new();
     let mut add = |change: &dyn Fn(&mut Fault)| {
@@ -163,6 +165,9 @@ fn with_milder_fault(plan: &Plan, index: usize) -> Vec<Plan> {
     add(&|fault| fault.end_ms -= half);
     add(&|fault| fault.start_ms += half);
     add(&|fault| fault.amount_ms = fault.amount_ms.div_ceil(2));
+    // With these, the error comes earlier, so the fault can become shorter.
+    add(&|fault| fault.free_bytes = fault.free_bytes.map(|bytes| bytes / 2));
+    add(&|fault| fault.failing_call = fault.failing_call.map(|call| call.div_ceil(2)));
     candidates
 }
 
@@ -190,6 +195,16 @@ mod tests {
             assert_eq!(plan.faults[1].hosts, ["b"]);
             assert!(plan.traffic.is_default());
         }
+    }
+
+    #[test]
+    fn a_budget_shrinks_and_reordering_is_deleted_with_the_torn_writes() {
+        let mut nemesis = Nemesis::new(&["a"], &["client"]);
+        nemesis.abilities.has_disk_model = true;
+        let has_budget = |plan: &Plan, bytes| plan.faults.iter().any(|fault| fault.free_bytes >= Some(bytes));
+        let mut plan = (0..).map(|seed| nemesis.plan(seed)).find(|it| it.reordering && has_budget(it, 999)).unwrap();
+        plan.shrink(|plan| has_budget(plan, 100));
+        assert!(plan.faults.len() == 1 && !has_budget(&plan, 200) && !plan.reordering, "{plan}");
     }
 
     #[test]

@@ -52,6 +52,7 @@ impl Aim {
         if kind.restarts() && of_step.one_in(2) {
             fault.end_ms = fault.end_ms.min(start_ms.saturating_add(1 + rng.below(4)));
         }
+        nemesis.refine_disk_fault(&mut fault, &mut rng);
         *count += 1;
         Some(fault)
     }

@@ -22,6 +22,7 @@ fn processes(servers: usize) -> Nemesis {
         sees_steps: true,
         runs_processes: true,
         has_locks: true,
+        has_disk_model: true,
         progress_ms: Some(5_000),
         overlapping_commands: vec!["leave".to_owned()],
     };
@@ -107,6 +108,30 @@ fn each_kind_is_in_a_quarter_of_the_plans_or_more_with_short_and_long_faults() {
         let lengths: Vec<_> = faults.map(|fault| fault.end_ms - fault.start_ms).collect();
         assert!(lengths.iter().any(|&length| length < 100));
         assert_eq!(lengths.iter().any(|&length| length > 3_000), kind.has_duration());
+    }
+}
+
+#[test]
+fn the_disk_model_adds_the_fields_of_version_5_and_changes_nothing_else() {
+    let without = simulator(3);
+    let mut with = simulator(3);
+    with.abilities.has_disk_model = true;
+
+    let plans: Vec<_> = (0..200).map(|seed| with.plan(seed)).collect();
+    assert!((160..195).contains(&plans.iter().filter(|plan| plan.reordering).count()));
+    let faults = || plans.iter().flat_map(|plan| &plan.faults);
+    assert!(faults().any(|it| it.free_bytes == Some(0)) && faults().any(|it| it.free_bytes > Some(8_192)));
+    assert!(faults().any(|it| it.failing_call == Some(1)) && faults().any(|it| it.failing_call > Some(16)));
+
+    let timed_faults = |plan: Plan| -> Vec<_> {
+        let timed = plan.faults.into_iter().filter(|fault| fault.kind != FaultKind::TornWrite);
+        timed.map(|fault| Fault { free_bytes: None, failing_call: None, ..fault }).collect()
+    };
+    for plan in plans {
+        let former = without.plan(plan.seed);
+        assert_eq!(former.validate_without_disk_model(), Ok(()));
+        assert_eq!(plan.reordering, plan.has(FaultKind::TornWrite));
+        assert_eq!(timed_faults(plan), timed_faults(former));
     }
 }
 

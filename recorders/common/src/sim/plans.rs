@@ -112,6 +112,7 @@ pub(super) fn parse(json: &str) -> Result<Plan, String> {
     let mut kinds = DRAWN.to_vec();
     kinds.push(FaultKind::Command);
     plan.validate_kinds(&kinds).map_err(|error| error.to_string())?;
+    plan.validate_without_disk_model().map_err(|error| error.to_string())?;
     plan.validate_without_aims().map_err(|error| error.to_string())?;
     let mut hosts = nodes();
     hosts.push(LEADER.to_owned());
