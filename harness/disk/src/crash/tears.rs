@@ -1,0 +1,128 @@
+//! States in which one write is torn.
+
+use super::history::History;
+use super::{CrashStates, Item, State};
+use crate::ranges::Ranges;
+use crate::{PAGE, SECTOR};
+use std::collections::VecDeque;
+use std::iter;
+use std::ops::Range;
+
+/// The way in which a write is torn.
+#[derive(Clone, Debug)]
+pub(super) enum Tear {
+    /// A range keeps its old bytes, which are zeros for an append.
+    Without(Range<u64>),
+    /// Only a range gets its new bytes.
+    Only(Range<u64>),
+    /// The file ends at this offset.
+    Short(u64),
+}
+
+impl CrashStates {
+    /// Returns states in which one write is torn, and as much else as possible survives. The writes take turns, the
+    /// latest first, and each begins with its coarsest tears.
+    pub fn tears(&self) -> impl Iterator<Item = State> {
+        let writes = self.items().into_iter().rev().filter_map(|item| match item {
+            Item::Change { file, change } => Some((file, change)),
+            Item::Name(_) => None,
+        });
+        let tears = writes.map(move |(file, change)| {
+            self.tears_of(&self.files[file], change).into_iter().map(move |tear| self.torn(file, change, &tear))
+        });
+        take_turns(tears)
+    }
+
+    pub(super) fn torn(&self, file: usize, change: usize, tear: &Tear) -> State {
+        let mut state = self.nothing_lost();
+        let history = &self.files[file];
+        let losses = &mut state.files[file];
+        match tear {
+            Tear::Without(range) => history.lose(losses, change, range),
+            Tear::Only(range) => {
+                history.lose(losses, change, &(0..range.start));
+                history.lose(losses, change, &(range.end..u64::MAX));
+            }
+            Tear::Short(length) => history.shorten(losses, change, *length),
+        }
+        self.settle(state)
+    }
+
+    pub(super) fn tears_of(&self, history: &History, change: usize) -> Vec<Tear> {
+        if !history.change(change).kind.is_write() {
+            return Vec::new();
+        }
+        let pieces = || history.steps[change].pieces.iter().map(|&index| &history.pieces[index]);
+        let divisible = || pieces().filter(|piece| !piece.is_new);
+
+        let mut pages: Vec<_> = pieces().map(|piece| piece.sector / PAGE * PAGE).map(|at| at..at + PAGE).collect();
+        pages.dedup();
+        let sectors = divisible().map(|piece| piece.sector..piece.sector + SECTOR).collect();
+        let mut levels = vec![pages, sectors];
+
+        if !self.settings.atomic_sectors {
+            let mut runs = Ranges::default();
+            for run in divisible().flat_map(|piece| piece.bytes.runs(piece.sector)) {
+                runs.insert(run);
+            }
+            let runs = runs.into_vec();
+            let parts = runs.iter().flat_map(divide).collect();
+            levels.extend([runs, parts]);
+        }
+
+        let growth = history.change(change).old_length..history.steps[change].end;
+        take_turns(levels.iter().map(|parts| tears_between(parts, &growth).into_iter())).collect()
+    }
+}
+
+/// Returns the tears at the borders between the parts of a write. `growth` is the range that it has appended.
+fn tears_between(parts: &[Range<u64>], growth: &Range<u64>) -> Vec<Tear> {
+    let mut tears = Vec::new();
+    for index in spread(1..parts.len()) {
+        let part = &parts[index];
+        tears.extend([Tear::Without(part.start..u64::MAX), Tear::Without(0..part.start)]);
+        if growth.contains(&part.start) {
+            tears.push(Tear::Short(part.start));
+        }
+        if index + 1 < parts.len() {
+            tears.extend([Tear::Without(part.clone()), Tear::Only(part.clone())]);
+        }
+    }
+    tears
+}
+
+/// Splits a run after its first byte, in its middle, and before its last byte.
+fn divide(run: &Range<u64>) -> Vec<Range<u64>> {
+    let mut borders = [run.start, run.start + 1, run.start.midpoint(run.end), run.end - 1, run.end];
+    borders.sort_unstable();
+    borders.windows(2).map(|pair| pair[0]..pair[1]).filter(|part| !part.is_empty()).collect()
+}
+
+/// Returns the first index, the last one, and then the middles of ever smaller gaps.
+fn spread(mut indices: Range<usize>) -> Vec<usize> {
+    let mut order: Vec<_> = [indices.next(), indices.next_back()].into_iter().flatten().collect();
+    let mut gaps = VecDeque::from([indices]);
+    while let Some(gap) = gaps.pop_front() {
+        if !gap.is_empty() {
+            let middle = gap.start.midpoint(gap.end);
+            order.push(middle);
+            gaps.extend([gap.start..middle, middle + 1..gap.end]);
+        }
+    }
+    order
+}
+
+/// Returns the first item of each sequence, then the second of each, and so on.
+fn take_turns<I: Iterator>(sequences: impl Iterator<Item = I>) -> impl Iterator<Item = I::Item> {
+    let mut unstarted = sequences.fuse();
+    let mut started = VecDeque::new();
+    iter::from_fn(move || {
+        loop {
+            let mut sequence = unstarted.next().or_else(|| started.pop_front())?;
+            if let Some(item) = sequence.next() {
+                started.push_back(sequence);
+                return Some(item);
+            }
+        }
+    })
+}

@@ -1,0 +1,23 @@
+//! The states in which a power loss may leave files. An internal part of proofmark, without a stable interface.
+//!
+//! A tool keeps the current contents of its files, and records each change and sync in a `Disk`. At a crash, it picks
+//! one of the `CrashStates` and applies its `Outcome`. This crate does no I/O.
+//!
+//! docs/reference/disk-model.md has the rules and their sources.
+
+mod crash;
+mod disk;
+mod file;
+mod mask;
+mod names;
+mod ranges;
+mod space;
+
+#[doc(hidden)]
+pub use {
+    crash::outcome::{FileOutcome, Loss, Lost, Outcome, Patch},
+    crash::{Contents, CrashStates, State},
+    disk::{Before, Disk, Durability, Id, PAGE, SECTOR, Settings, Stamp},
+    names::{Name, NameChange, Object},
+    space::Space,
+};
