@@ -131,7 +131,9 @@ fn owner_or_escape(call: &'static str, descriptor: c_int) -> Option<&'static dyn
 
 /// Answers a call that sets an attribute, which a simulated file does not have and a real one must keep.
 fn set_attribute(call: &'static str, descriptor: c_int) -> Option<c_int> {
-    owner(descriptor).map(|_| 0).or_else(|| refuse(Escape::Real(call, descriptor)))
+    let Some(system) = owner(descriptor) else { return refuse(Escape::Real(call, descriptor)) };
+    system.set_attribute(descriptor);
+    Some(0)
 }
 
 /// Fails a call that a simulated process may not make.

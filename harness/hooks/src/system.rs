@@ -6,6 +6,7 @@
 use std::ffi::OsString;
 use std::io::{self, SeekFrom};
 use std::net::{IpAddr, Shutdown, SocketAddr};
+use std::ops::Range;
 use std::path::{Path, PathBuf};
 use std::sync::atomic::AtomicU32;
 use std::time::Duration;
@@ -134,6 +135,10 @@ pub struct Readiness {
 pub trait Files {
     /// Returns a descriptor for a file or a directory.
     fn open(&self, at: At<'_>, flags: OpenFlags) -> Outcome<i32>;
+    /// Like [`open`](Self::open), and says whether the flags include `O_SYNC` and `O_DIRECT`.
+    fn open_with(&self, at: At<'_>, flags: OpenFlags, _syncs_inode: bool, _is_direct: bool) -> Outcome<i32> {
+        self.open(at, flags)
+    }
     /// Describes a file or a directory.
     fn status(&self, at: At<'_>) -> Outcome<Status>;
     /// Returns the absolute path of a file or a directory, without `.` and `..`.
@@ -152,6 +157,25 @@ pub trait Files {
     fn seek(&self, descriptor: i32, position: SeekFrom) -> io::Result<u64>;
     /// Makes the changes of a file or a directory durable.
     fn sync(&self, descriptor: i32) -> io::Result<()>;
+    /// Like [`sync`](Self::sync), but needs to cover only the metadata that a read needs.
+    fn sync_data(&self, descriptor: i32) -> io::Result<()> {
+        self.sync(descriptor)
+    }
+    /// Makes all changes on the disk of a file durable.
+    fn sync_disk_of(&self, _descriptor: i32) -> io::Result<()> {
+        Err(io::ErrorKind::Unsupported.into())
+    }
+    /// Makes all changes durable.
+    fn sync_all_disks(&self) -> Outcome<()> {
+        None
+    }
+    /// Reserves the space of a range, and extends the file to its end unless it is to keep its length.
+    fn allocate(&self, descriptor: i32, range: Range<u64>, keeps_length: bool) -> io::Result<()> {
+        let extends = self.status_of(descriptor)?.length < Some(range.end) && !keeps_length;
+        if extends { self.resize(descriptor, range.end) } else { Ok(()) }
+    }
+    /// Notes a change of the mode, the owner or the times.
+    fn set_attribute(&self, _descriptor: i32) {}
     /// Sets the length of a file.
     fn resize(&self, descriptor: i32, length: u64) -> io::Result<()>;
     /// Takes an exclusive or a shared lock, or releases it.

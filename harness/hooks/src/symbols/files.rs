@@ -1,6 +1,6 @@
 //! Opens, describes, syncs and resizes files.
 
-use super::{fail, number_of, owner, owner_or_escape, refuse, set_attribute, status, system, unsupported, value};
+use super::{fail, number_of, owner, owner_or_escape, refuse, set_attribute, status, system, value};
 use crate::{At, Escape, OpenFlags, Outcome, Status, outside};
 use libc::{AT_FDCWD, c_char, c_int, c_uint, c_void, off_t};
 use std::ffi::{CStr, OsStr};
@@ -96,12 +96,20 @@ hooks! {
         Some(value(owner(descriptor)?.seek(descriptor, position).map(|position| position as off_t)))
     }
 
-    fn fsync | fdatasync(descriptor: c_int) -> c_int {
+    fn fsync(descriptor: c_int) -> c_int {
         Some(status(owner_or_escape("fsync", descriptor)?.sync(descriptor)))
     }
 
+    fn fdatasync(descriptor: c_int) -> c_int {
+        Some(status(owner_or_escape("fsync", descriptor)?.sync_data(descriptor)))
+    }
+
+    fn sync() -> () {
+        system()?.sync_all_disks().map(drop)
+    }
+
     fn syncfs(descriptor: c_int) -> c_int {
-        owner_or_escape("syncfs", descriptor).and_then(|_| unsupported("syncfs", descriptor))
+        Some(status(owner_or_escape("syncfs", descriptor)?.sync_disk_of(descriptor)))
     }
 
     fn ftruncate | ftruncate64(descriptor: c_int, length: off_t) -> c_int {
@@ -110,12 +118,14 @@ hooks! {
 
     fn fallocate | fallocate64(descriptor: c_int, mode: c_int, offset: off_t, length: off_t) -> c_int {
         let system = owner_or_escape("fallocate", descriptor)?;
-        let end = offset.saturating_add(length) as u64;
-        Some(status(system.status_of(descriptor).and_then(|found| match mode {
-            0 if found.length < Some(end) => system.resize(descriptor, end),
-            0 | libc::FALLOC_FL_KEEP_SIZE => Ok(()),
-            _ => Err(ErrorKind::Unsupported.into()),
-        })))
+        if offset < 0 || length <= 0 {
+            return Some(fail(libc::EINVAL));
+        }
+        if mode & !libc::FALLOC_FL_KEEP_SIZE != 0 {
+            return Some(fail(libc::EOPNOTSUPP));
+        }
+        let range = offset as u64..offset.saturating_add(length) as u64;
+        Some(status(system.allocate(descriptor, range, mode == libc::FALLOC_FL_KEEP_SIZE)))
     }
 
     fn posix_fallocate | posix_fallocate64(descriptor: c_int, offset: off_t, length: off_t) -> c_int {
@@ -198,7 +208,7 @@ pub(super) unsafe fn open_at(directory: c_int, path: *const c_char, flags: c_int
         directory: has(libc::O_DIRECTORY),
         sync: has(libc::O_DSYNC),
     };
-    system.open(at, flags)
+    system.open_with(at, flags, has(libc::O_SYNC), has(libc::O_DIRECT))
 }
 
 unsafe fn describe(directory: c_int, path: *const c_char, flags: c_int) -> Outcome<Status> {

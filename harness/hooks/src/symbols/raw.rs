@@ -33,6 +33,7 @@ pub(super) unsafe fn redirect(number: c_long, mut arguments: Arguments) -> Optio
         }
         libc::SYS_faccessat | libc::SYS_fchmodat => arguments[3] = 0,
         libc::SYS_utimensat if arguments[1] == 0 => return owner(arguments[0] as c_int).map(|_| 0),
+        libc::SYS_sync => return system.sync_all_disks().map(|_| 0),
         libc::SYS_getdents64 => return unsupported("getdents64", arguments[0] as c_int),
         libc::SYS_fstatfs => return unsupported("fstatfs", arguments[0] as c_int),
         _ => {}
