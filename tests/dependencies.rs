@@ -262,10 +262,11 @@ const RULE: &[Row] = &[
     Row { name: "proofmark-openraft", ours: &["proofmark-conform", "proofmark-raft-runs"], stateright: false },
     // Only its tests import the simulator.
     Row { name: "proofmark-hooks", ours: &["proofmark-sim"], stateright: false },
-    // All but the first three are optional.
+    // All but the first four are optional.
     Row {
         name: "proofmark-sim",
         ours: &[
+            "proofmark-disk",
             "proofmark-history",
             "proofmark-hooks",
             "proofmark-scenario",

@@ -44,10 +44,11 @@ pub(crate) enum EventKind {
     },
     /// A failed sync discards the writes to this file that it covers.
     Discard(FileName),
-    /// A crash finds writes to this file that are not durable.
-    Unsynced(FileName),
-    /// A crash finds changes of directories that are not durable.
-    UnsyncedNames,
+    /// A crash undoes changes of a file, or of the names in a directory.
+    Loss {
+        phrase: Phrase,
+        is_name: bool,
+    },
     Invoke {
         operation: usize,
         request: Request,
@@ -78,6 +79,10 @@ pub(crate) enum Message {
 #[derive(Debug, Eq)]
 pub(crate) struct FileName(Arc<Path>);
 
+/// A text with paths. All are equal, like those.
+#[derive(Debug, Eq)]
+pub(crate) struct Phrase(pub(crate) String);
+
 impl Event {
     /// Returns a line with the time, the host and what happened.
     pub(crate) fn line(&self, run: &Run) -> String {
@@ -96,8 +101,8 @@ impl Event {
     /// Returns whether a report should show it although it lies far before the failure.
     pub(crate) fn is_notable(&self, run: &Run) -> bool {
         match self.kind {
-            EventKind::Server(_) | EventKind::Discard(_) | EventKind::UnsyncedNames => true,
-            EventKind::Status(_) | EventKind::Exit(_) | EventKind::Unsynced(_) => self.host.is_some(),
+            EventKind::Server(_) | EventKind::Discard(_) | EventKind::Loss { .. } => true,
+            EventKind::Status(_) | EventKind::Exit(_) => self.host.is_some(),
             EventKind::Step(_) => run.plan.faults.iter().any(|fault| self.precedes(fault, run)),
             EventKind::Invoke { operation, .. } | EventKind::Complete { operation, .. } => run.is_involved(operation),
             _ => false,
@@ -128,8 +133,7 @@ impl Event {
             EventKind::Lose { send } => format!("never receives {}", sent(run, *send)),
             EventKind::Disk { action, path } => format!("{action} {}", path.0.display()),
             EventKind::Discard(path) => format!("loses its unsynced writes to {}", path.0.display()),
-            EventKind::Unsynced(path) => format!("has unsynced writes to {}", path.0.display()),
-            EventKind::UnsyncedNames => "has unsynced changes of a directory".to_owned(),
+            EventKind::Loss { phrase, .. } => format!("loses {}", phrase.0),
             EventKind::Invoke { operation, request: Request { function, key, value, .. } } => {
                 let key = if key.is_nil() { String::new() } else { format!(" {key}:") };
                 let value = if value.is_nil() { String::new() } else { format!(" {}", value.brief()) };
@@ -165,6 +169,12 @@ impl From<Arc<Path>> for FileName {
 }
 
 impl PartialEq for FileName {
+    fn eq(&self, _: &Self) -> bool {
+        true
+    }
+}
+
+impl PartialEq for Phrase {
     fn eq(&self, _: &Self) -> bool {
         true
     }

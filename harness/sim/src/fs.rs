@@ -35,10 +35,13 @@ macro_rules! option_setters {
 }
 
 pub mod blocking;
+pub(crate) mod call;
+mod contents;
 pub(crate) mod disk;
 mod real;
 
 use crate::{FaultKind, world};
+use call::SyncScope;
 use std::ffi::OsString;
 use std::io::{self, Read, Seek, SeekFrom, Write as _};
 use std::path::{Path, PathBuf};
@@ -178,15 +181,12 @@ impl File {
 
     /// Makes the contents of a file durable, or the entries of a directory.
     pub async fn sync_all(&self) -> io::Result<()> {
-        let file = self.inner.complete();
-        let (latency, last) = begin_sync();
-        sleep(latency).await;
-        file.sync_until(last)
+        self.sync(SyncScope::File).await
     }
 
-    /// Does the same as [`sync_all`](Self::sync_all).
+    /// Like [`sync_all`](Self::sync_all), but syncs only the metadata that a read needs.
     pub async fn sync_data(&self) -> io::Result<()> {
-        self.sync_all().await
+        self.sync(SyncScope::Data).await
     }
 
     /// Truncates the file, or extends it with zeros.
@@ -202,6 +202,13 @@ impl File {
     /// Returns another handle, which shares the position.
     pub async fn try_clone(&self) -> io::Result<Self> {
         call(|| self.inner.complete().try_clone().map(Self::new)).await
+    }
+
+    async fn sync(&self, scope: SyncScope) -> io::Result<()> {
+        let file = self.inner.complete();
+        let (latency, last) = begin_sync();
+        sleep(latency).await;
+        file.sync_until(&scope, last)
     }
 
     fn poll_idle(&mut self, context: &mut Context<'_>) -> Poll<()> {
@@ -331,7 +338,7 @@ pub(crate) fn begin_sync() -> (Duration, u64) {
             // The stalls of a task add up.
             world.delayed_until_ms = world.delayed_until_ms.max(world.reached_ms(host) + latency_ms);
         }
-        (Duration::from_millis(latency_ms), world.hosts[host].disk.changes)
+        (Duration::from_millis(latency_ms), world.hosts[host].disk.stamp())
     })
 }
 

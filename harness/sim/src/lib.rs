@@ -57,6 +57,7 @@ pub mod net;
 mod network;
 mod page;
 mod plans;
+mod power;
 mod preemption;
 mod process;
 mod report;
@@ -74,6 +75,7 @@ mod world;
 
 pub use cluster::{Cluster, Error, Reply};
 pub use context::{disk_fault, note, now, plan, random, reached, system_time, violation};
+pub use fs::disk::Durability;
 pub use proofmark_history::{self as history, Value};
 pub use proofmark_scenario::{Fault, FaultKind, Plan, PlanError, Request, Rng, Traffic, Workload, workload};
 pub use report::{Report, Verdict};

@@ -354,7 +354,7 @@ const SHOWN_BYTES: usize = 32;
 const MISSING_FLAG: &str = "`tokio_unstable` is not set, so the seed does not decide `select!` and `watch`. Build with \
                             RUSTFLAGS='--cfg tokio_unstable'.";
 const UNSYNCED_NAMES: &str = "A name is durable only after a sync of its directory. If the program may rely on ext4, \
-                              call `Simulation::sync_covers_names`.";
+                              call `Simulation::durability(Durability::Ext4)`.";
 const REAL_LOG: &str = "which no fault affects. If it is only a log, name it in `Simulation::real_files`.";
 const NO_LISTENER: &str = "each graceful stop was a kill, since no server has listened with `proofmark_sim::signal`.";
 const NO_HOOKS: &str = "this build has no hooks, so any use of real clocks, files, sockets or threads went unnoticed.";

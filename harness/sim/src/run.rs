@@ -39,7 +39,7 @@ pub(crate) struct Run {
     pub(crate) escape: Option<String>,
     /// One of the real files that hosts have used as logs.
     pub(crate) real_log: Option<PathBuf>,
-    /// Whether a crash has found names that the rules of ext4 might have kept.
+    /// Whether a crash has lost names that the rules of ext4 might have kept.
     pub(crate) needs_synced_names: bool,
     /// Whether a thread outside of the run has decided its order.
     is_disturbed: bool,
@@ -193,8 +193,9 @@ impl Run {
             run.fired = world.faults.iter().map(|fault| fault.has_fired).collect();
             run.escape = shared.escape.get().cloned();
             run.real_log = world.real_logs.first().cloned();
+            let has_lost_name = run.events.iter().any(|it| matches!(it.kind, EventKind::Loss { is_name: true, .. }));
             run.needs_synced_names =
-                !world.options.sync_covers_names && run.events.iter().any(|it| it.kind == EventKind::UnsyncedNames);
+                has_lost_name && world.options.disk.durability == proofmark_disk::Durability::Strict;
         });
         shared.heartbeat.start_checks();
         run.history = clients.session.borrow_mut().take_history();

@@ -133,7 +133,7 @@ impl Server {
         world::with(|world| {
             world.hosts[self.host].is_crashed = status == Status::Crashed;
             if status == Status::Crashed {
-                self.lose_power(world);
+                world.lose_power(self.host);
             }
             world.record(self.host, EventKind::Server(status));
         });
@@ -148,20 +148,5 @@ impl Server {
             }
             network.collect(world);
         });
-    }
-
-    fn lose_power(&self, world: &mut World) {
-        let torn = world.faults.iter().position(|fault| fault.kind == FaultKind::TornWrite);
-        let tearing = torn.map(|_| world.rng(self.host));
-        let unsynced = world.hosts[self.host].disk.crash(tearing);
-        if unsynced.has_directories {
-            world.record(self.host, EventKind::UnsyncedNames);
-        }
-        for path in unsynced.files {
-            world.record(self.host, EventKind::Unsynced(path.into()));
-        }
-        if let Some(fault) = torn.filter(|_| unsynced.is_torn) {
-            world.faults[fault].has_fired = true;
-        }
     }
 }

@@ -1,9 +1,10 @@
 //! Runs many seeds, and shrinks the first failure.
 
+use crate::fs::disk::DEFAULT_SETTINGS;
 use crate::report::{Report, ShownRun, Tally};
 use crate::run::Run;
 use crate::world::Options;
-use crate::{Cluster, FaultKind, Plan, PlanError, Verdict};
+use crate::{Cluster, Durability, FaultKind, Plan, PlanError, Verdict};
 use proofmark_scenario::Nemesis;
 use proofmark_scenario::run::{Coverage, Rule};
 use proofmark_scenario::saved::{self, Requested};
@@ -30,7 +31,7 @@ pub struct Simulation {
     shrinks: bool,
     kinds: Vec<FaultKind>,
     socket_buffer: usize,
-    sync_covers_names: bool,
+    disk: proofmark_disk::Settings,
     real_files: Vec<PathBuf>,
     pinned: Vec<Plan>,
     pin_seeds: u64,
@@ -53,7 +54,7 @@ impl Simulation {
             shrinks: true,
             kinds: FaultKind::ALL.to_vec(),
             socket_buffer: usize::MAX,
-            sync_covers_names: false,
+            disk: DEFAULT_SETTINGS,
             real_files: Vec::new(),
             pinned: Vec::new(),
             pin_seeds: saved::PIN_SEEDS,
@@ -168,10 +169,22 @@ impl Simulation {
         Self { socket_buffer: bytes, ..self }
     }
 
-    /// Lets each sync also make all earlier changes of directories durable, as on ext4. By default only a sync of the
-    /// directory does that, since POSIX promises no more.
+    /// Sets the rules for the changes that a crash may lose. The default is [`Durability::Strict`].
+    pub fn durability(mut self, durability: Durability) -> Self {
+        self.disk.durability = durability.in_model();
+        self
+    }
+
+    /// Sets whether a write to a sector of 512 bytes survives a crash wholly or not at all. The default is false.
+    pub fn atomic_sectors(mut self, are_atomic: bool) -> Self {
+        self.disk.atomic_sectors = are_atomic;
+        self
+    }
+
+    /// The former name of `durability(Durability::Ext4)`.
+    #[doc(hidden)]
     pub fn sync_covers_names(self) -> Self {
-        Self { sync_covers_names: true, ..self }
+        self.durability(Durability::Ext4)
     }
 
     /// Lets the hosts change these real files, and those in these directories. They have no faults, and all runs share
@@ -262,7 +275,7 @@ impl Simulation {
     pub(crate) fn options(&self) -> Options {
         Options {
             syncs_may_fail: self.kinds.contains(&FaultKind::FailingDisk),
-            sync_covers_names: self.sync_covers_names,
+            disk: self.disk,
             socket_buffer: self.socket_buffer,
             grace_ms: 4 * self.timeout_ms,
             real_files: self.real_files.clone(),
@@ -339,6 +352,7 @@ impl Simulation {
         let mut nemesis = Nemesis::new(&cluster.server_names, &cluster.client_names);
         nemesis.kinds.clone_from(&self.kinds);
         nemesis.abilities.knows_leader = true;
+        nemesis.abilities.has_disk_model = true;
         nemesis.timeout_ms = self.timeout_ms;
         nemesis.duration_ms = self.duration_ms.unwrap_or(10 * self.timeout_ms);
         let run = Run::of_seed(self, &nemesis, seed);

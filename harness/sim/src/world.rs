@@ -4,6 +4,7 @@
 use crate::clock::Clock;
 use crate::event::{Event, EventKind};
 use crate::fs::Buffered;
+use crate::fs::call::FaultState;
 use crate::fs::disk::Disk;
 use crate::leader::Leader;
 use crate::network::Packet;
@@ -18,7 +19,7 @@ use crate::threads::futex::Disturbance;
 use crate::{Fault, FaultKind, Plan, Rng, guard};
 use proofmark_scenario::Aim;
 use std::cell::RefCell;
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::mem::take;
 use std::net::{IpAddr, Ipv4Addr};
 use std::path::PathBuf;
@@ -77,7 +78,7 @@ pub(crate) struct World {
 pub(crate) struct Options {
     /// Whether the program must survive a sync that fails.
     pub(crate) syncs_may_fail: bool,
-    pub(crate) sync_covers_names: bool,
+    pub(crate) disk: proofmark_disk::Settings,
     /// The most bytes of a connection that are written and not read.
     pub(crate) socket_buffer: usize,
     /// The time that a process has to stop.
@@ -140,6 +141,8 @@ pub(crate) struct Injection {
     peers: Vec<usize>,
     /// Whether it has changed the run.
     pub(crate) has_fired: bool,
+    /// The state of a fault of disks, by host.
+    pub(crate) disks: BTreeMap<usize, FaultState>,
 }
 
 thread_local! {
@@ -254,7 +257,7 @@ impl World {
             (1..).map(|number| IpAddr::from((Ipv4Addr::new(192, 168, 0, 0).to_bits() + number).to_be_bytes()));
         let mut free = private.filter(|address| !given.contains(&Some(*address)));
         self.addresses = given.iter().filter_map(|address| address.or_else(|| free.next())).collect();
-        self.hosts = names.iter().map(|_| Host::default()).collect();
+        self.hosts = names.iter().map(|_| Host { disk: Disk::new(self.options.disk), ..Host::default() }).collect();
         self.names = names.to_vec();
         self.shared.names.get_or_init(|| names.to_vec());
         self.inject_from(0);
@@ -273,8 +276,9 @@ impl World {
         let indices = |hosts: &[String]| (0..self.names.len()).filter(|&it| hosts.contains(&self.names[it])).collect();
         let (hosts, peers) = (indices(hosts), indices(peers));
         self.faults[index..].iter_mut().for_each(|later| later.index += 1);
-        self.faults
-            .insert(index, Injection { index, kind, start_ms, end_ms, amount_ms, hosts, peers, has_fired: false });
+        let disks = BTreeMap::new();
+        let injection = Injection { index, kind, start_ms, end_ms, amount_ms, hosts, peers, has_fired: false, disks };
+        self.faults.insert(index, injection);
     }
 
     /// Starts and ends the faults of this millisecond. A fault without duration is active for that millisecond.

@@ -14,9 +14,10 @@ mod file;
 pub use file::File;
 pub(crate) use file::Open;
 
-use super::disk::{Disk, Inode};
-use crate::event::EventKind;
+use super::call::{Call, CallKind, SyncScope};
+use super::disk::{Disk, Inode, ROOT};
 use crate::world::{self, World};
+use proofmark_disk::NameChange;
 use std::ffi::OsString;
 use std::io::{self, ErrorKind, Read, Write};
 use std::path::{Path, PathBuf};
@@ -76,14 +77,15 @@ pub fn read_dir(path: impl AsRef<Path>) -> io::Result<ReadDir> {
     let path = path.as_ref();
     let directory = find_visible(path)?.expect(true)?;
     with_disk(|disk| {
-        let visible = disk.list(&directory).filter(|(_, inode)| !disk.is_hidden(inode));
+        let visible = disk.list(directory).filter(|(_, inode)| !disk.is_hidden(*inode));
         Ok(ReadDir(visible.map(|(name, _)| path.join(name)).collect()))
     })
 }
 
 /// Returns the length and the type of a file or a directory.
 pub fn metadata(path: impl AsRef<Path>) -> io::Result<Metadata> {
-    Ok(Metadata::of(&find_visible(path.as_ref())?))
+    let inode = find_visible(path.as_ref())?;
+    with_disk(|disk| Ok(Metadata { length: disk.length(inode) }))
 }
 
 /// Returns whether there is such a file or directory. `Path::exists` has another working directory.
@@ -96,7 +98,8 @@ pub fn exists(path: impl AsRef<Path>) -> io::Result<bool> {
 
 /// Creates a directory.
 pub fn create_dir(path: impl AsRef<Path>) -> io::Result<()> {
-    change("creates", path.as_ref(), |disk, path| disk.create(path, true).map(drop))
+    let creation = with_disk(|disk| disk.prepare_creation(path.as_ref(), true))?;
+    change_name(CallKind::CreateDirectory, path.as_ref(), creation)
 }
 
 /// Creates a directory and those above it, unless they exist.
@@ -108,25 +111,37 @@ pub fn create_dir_all(path: impl AsRef<Path>) -> io::Result<()> {
 
 /// Removes the name of a file. Those who have it open can still use it.
 pub fn remove_file(path: impl AsRef<Path>) -> io::Result<()> {
-    find_visible(path.as_ref())?;
-    change("removes", path.as_ref(), |disk, path| disk.remove(path, false))
+    remove(path.as_ref(), false)
 }
 
 /// Removes an empty directory.
 pub fn remove_dir(path: impl AsRef<Path>) -> io::Result<()> {
-    with_disk(|disk| disk.expect_empty(&disk.find(path.as_ref())?))?;
-    remove_dir_all(path)
+    remove(path.as_ref(), true)
 }
 
 /// Removes a directory with all that it contains.
 pub fn remove_dir_all(path: impl AsRef<Path>) -> io::Result<()> {
-    find_visible(path.as_ref())?;
-    change("removes", path.as_ref(), |disk, path| disk.remove(path, true))
+    let path = path.as_ref();
+    // The root has no name, and cannot be removed.
+    with_disk(|disk| disk.name(path))?;
+    let ReadDir(entries) = read_dir(path)?;
+    // A directory of real files would be hidden again once it is empty.
+    with_host(|world, host| world.hosts[host].disk.reveal(path))?;
+
+    for entry in entries {
+        if find(&entry)?.is_directory() {
+            remove_dir_all(entry)?;
+        } else {
+            remove_file(entry)?;
+        }
+    }
+    remove_dir(path)
 }
 
 /// Renames a file or a directory, and replaces what has the new name.
 pub fn rename(from: impl AsRef<Path>, to: impl AsRef<Path>) -> io::Result<()> {
-    change("renames a file to", to.as_ref(), |disk, to| disk.rename(from.as_ref(), to))
+    let Some(rename) = with_disk(|disk| disk.prepare_rename(from.as_ref(), to.as_ref()))? else { return Ok(()) };
+    change_name(CallKind::Rename { to: to.as_ref().into() }, from.as_ref(), rename)
 }
 
 /// Copies a file without syncing it, and returns its length.
@@ -137,7 +152,8 @@ pub fn copy(from: impl AsRef<Path>, to: impl AsRef<Path>) -> io::Result<u64> {
 
 /// Gives a file a further name.
 pub fn hard_link(from: impl AsRef<Path>, to: impl AsRef<Path>) -> io::Result<()> {
-    change("links a file to", to.as_ref(), |disk, to| disk.link(from.as_ref(), to))
+    let link = with_disk(|disk| disk.prepare_link(from.as_ref(), to.as_ref()))?;
+    change_name(CallKind::Link { to: to.as_ref().into() }, from.as_ref(), link)
 }
 
 impl OpenOptions {
@@ -154,13 +170,13 @@ impl OpenOptions {
 
     /// Opens a file as the system call does, which accepts any options.
     pub(crate) fn open_unchecked(&self, path: &Path) -> io::Result<File> {
-        let inode = if self.create_new || self.create && !exists(path)? {
-            change("creates", path, |disk, path| disk.create(path, false))?
-        } else if self.writes() {
-            find(path)?.expect(false)?
-        } else {
-            find(path)?
-        };
+        if self.create_new || self.create && !exists(path)? {
+            change_name(CallKind::Create, path, with_disk(|disk| disk.prepare_creation(path, false))?)?;
+        }
+        let inode = find(path)?;
+        if self.writes() {
+            inode.expect(false)?;
+        }
         File::new(inode, self, path)
     }
 
@@ -171,10 +187,6 @@ impl OpenOptions {
 
 #[expect(clippy::len_without_is_empty, reason = "the standard library has none")]
 impl Metadata {
-    fn of(inode: &Inode) -> Self {
-        Self { length: inode.contents().ok().map(|contents| contents.current.len() as u64) }
-    }
-
     /// Returns the length of a file, or 0 for a directory.
     pub fn len(&self) -> u64 {
         self.length.unwrap_or(0)
@@ -263,18 +275,29 @@ pub(crate) fn find(path: &Path) -> io::Result<Inode> {
 /// Like [`find`], but without the real files and directories that the host has only read.
 fn find_visible(path: &Path) -> io::Result<Inode> {
     let inode = find(path)?;
-    with_disk(|disk| if disk.is_hidden(&inode) { Err(ErrorKind::NotFound.into()) } else { Ok(inode) })
+    with_disk(|disk| if disk.is_hidden(inode) { Err(ErrorKind::NotFound.into()) } else { Ok(inode) })
 }
 
-/// Changes a directory, and records that.
-fn change<R>(
-    action: &'static str,
-    path: &Path,
-    function: impl FnOnce(&mut Disk, &Path) -> io::Result<R>,
-) -> io::Result<R> {
+/// Makes all changes up to a stamp durable, as `sync` does. That call cannot report an error, so it never fails.
+pub(crate) fn sync_disk(last: u64) -> io::Result<()> {
+    let call = Call { kind: CallKind::SyncAll, path: Path::new("/").into(), number: None };
     with_host(|world, host| {
-        let result = function(&mut world.hosts[host].disk, path)?;
-        world.record(host, EventKind::Disk { action, path: std::sync::Arc::<Path>::from(path).into() });
-        Ok(result)
+        world.begin_call(host, &call);
+        world.hosts[host].disk.sync(ROOT.number, &SyncScope::Disk, last);
+        world.record_call(host, &call);
+    })
+}
+
+fn remove(path: &Path, is_directory: bool) -> io::Result<()> {
+    find_visible(path)?;
+    change_name(CallKind::Remove, path, with_disk(|disk| disk.prepare_removal(path, is_directory))?)
+}
+
+/// Makes a prepared change, unless its call gets a fault.
+fn change_name(kind: CallKind, path: &Path, change: NameChange) -> io::Result<()> {
+    with_host(|world, host| {
+        world.admit_call(host, &Call { kind, path: path.into(), number: None })?;
+        world.hosts[host].disk.change_name(change);
+        Ok(())
     })?
 }

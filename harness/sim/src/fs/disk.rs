@@ -1,252 +1,262 @@
-//! The directories and files of a host, and what a crash leaves of them.
+//! The directories and files of a host.
+//!
+//! A disk keeps only their current state, and records each change in the model of `proofmark-disk`. That model has all
+//! rules of durability.
+
+mod crash;
+mod names;
+
+pub(crate) use crash::Loss;
 
 use super::blocking::Open;
+use super::call::SyncScope;
+use super::contents::Contents;
 use super::real::Underlay;
-use crate::Rng;
+use proofmark_disk::{Before, Settings, Stamp};
 use std::collections::{BTreeMap, BTreeSet};
-use std::ffi::{OsStr, OsString};
+use std::ffi::OsString;
 use std::io::{self, ErrorKind};
-use std::path::{Component, Path};
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError, Weak};
+use std::mem::take;
+use std::ops::Range;
+use std::path::Path;
+use std::sync::{Arc, Weak};
+use std::time::Duration;
 
-#[derive(Default)]
+/// The rules for the changes that are durable without a sync of their own.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[non_exhaustive]
+pub enum Durability {
+    /// Contents are durable after a sync of their file, and names after a sync of their directory, as POSIX promises.
+    Strict,
+    /// The rules of ext4 with its default options. A sync that commits the journal makes all earlier changes of names
+    /// durable, and the kernel writes old changes back.
+    Ext4,
+}
+
 pub(crate) struct Disk {
-    current: BTreeMap<Name, Inode>,
-    durable: BTreeMap<Name, Inode>,
-    /// The changes that lead from `durable` to `current`.
-    pending: Vec<Move>,
-    /// The number of changes so far, of directories and of files. Each change is stamped with it.
-    pub(super) changes: u64,
+    model: proofmark_disk::Disk,
+    entries: Arc<BTreeMap<Name, Inode>>,
+    /// The files and directories by their numbers, except the root.
+    nodes: BTreeMap<u64, Node>,
+    /// The highest number so far. No number is used twice.
+    last_number: u64,
+    /// The nodes that have neither a name nor a handle. They are kept while a crash could give them a name again.
+    removed: BTreeSet<u64>,
+    /// The space that has become free since [`take_freed_bytes`](Self::take_freed_bytes).
+    freed_bytes: u64,
+    /// The handles whose closing has not been recorded, each with the number of its node.
+    handles: Vec<(Weak<Open>, u64)>,
     /// The open files that hold a lock, each with whether that is exclusive.
     pub(super) locks: Vec<(Weak<Open>, bool)>,
     pub(super) underlay: Underlay,
 }
 
-/// A file or a directory.
-#[derive(Clone, Debug)]
+/// The identity of a file or a directory.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) struct Inode {
-    /// The stamp of its creation.
     pub(crate) number: u64,
+    is_directory: bool,
+}
+
+/// The state of a file or a directory.
+#[derive(Clone)]
+struct Node {
     /// `None` for a directory.
-    contents: Option<Arc<Mutex<Contents>>>,
-}
-
-#[derive(Debug)]
-pub(crate) struct Contents {
-    pub(crate) current: Vec<u8>,
-    durable: Vec<u8>,
-    /// The changes that lead from `durable` to `current`, with their stamps.
-    pending: Vec<(u64, Change)>,
+    contents: Option<Contents>,
+    /// The number of its names.
+    links: u64,
     /// The number of syncs that have discarded writes.
-    pub(super) discards: u64,
-    /// The path of the latest change, for events.
+    discards: u64,
+    /// The path under which it got its latest name.
     path: Arc<Path>,
-}
-
-#[derive(Debug)]
-pub(super) enum Change {
-    Write { offset: usize, bytes: Vec<u8> },
-    Resize(usize),
-}
-
-/// The creation, renaming or removal of an entry. It is atomic.
-struct Move {
-    stamp: u64,
-    inode: Inode,
-    from: Option<Name>,
-    to: Option<Name>,
-}
-
-/// The changes that a crash has found unsynced.
-pub(crate) struct Unsynced {
-    pub(crate) has_directories: bool,
-    pub(crate) files: Vec<Arc<Path>>,
-    /// Whether a part of them has survived.
-    pub(crate) is_torn: bool,
 }
 
 /// The number of a directory, and a name in it.
 pub(super) type Name = (u64, OsString);
 
 impl Disk {
-    pub(super) fn find(&self, path: &Path) -> io::Result<Inode> {
-        self.walk(&components(path))
-    }
-
-    pub(super) fn create(&mut self, path: &Path, is_directory: bool) -> io::Result<Inode> {
-        self.drop_hidden(path);
-        if self.find(path).is_ok() {
-            return Err(ErrorKind::AlreadyExists.into());
+    pub(crate) fn new(settings: Settings) -> Self {
+        Self {
+            model: proofmark_disk::Disk::new(settings),
+            entries: Arc::default(),
+            nodes: BTreeMap::new(),
+            last_number: ROOT.number,
+            removed: BTreeSet::new(),
+            freed_bytes: 0,
+            handles: Vec::new(),
+            locks: Vec::new(),
+            underlay: Underlay::default(),
         }
-        let inode = Inode::new(self.changes + 1, (!is_directory).then(Vec::new), path);
-        self.change_entry(inode.clone(), None, Some(self.name(path)?));
-        Ok(inode)
     }
 
-    /// Adds a directory or a file with its contents, which has always been there.
-    pub(super) fn add_durable(&mut self, name: Name, bytes: Option<Vec<u8>>, path: &Path) -> Inode {
-        self.changes += 1;
-        let inode = Inode::new(self.changes, bytes, path);
-        self.durable.insert(name.clone(), inode.clone());
-        self.current.insert(name, inode.clone());
-        inode
+    /// Returns the stamp of the latest change.
+    pub(crate) fn stamp(&self) -> Stamp {
+        self.model.stamp()
     }
 
-    /// Undoes [`add_durable`](Self::add_durable).
-    pub(super) fn remove_durable(&mut self, name: &Name) {
-        self.durable.remove(name);
-        self.current.remove(name);
+    /// Returns the length of a file, or `None` for a directory.
+    pub(crate) fn length(&self, inode: Inode) -> Option<u64> {
+        self.contents(inode.number).ok().map(Contents::len)
     }
 
-    /// Gives a file a further name.
-    pub(super) fn link(&mut self, from: &Path, to: &Path) -> io::Result<()> {
-        self.drop_hidden(to);
-        if self.find(to).is_ok() {
-            return Err(ErrorKind::AlreadyExists.into());
+    pub(super) fn contents(&self, number: u64) -> io::Result<&Contents> {
+        Ok(self.nodes.get(&number).and_then(|node| node.contents.as_ref()).ok_or(ErrorKind::IsADirectory)?)
+    }
+
+    pub(super) fn write(&mut self, file: u64, offset: u64, bytes: &[u8], is_direct: bool) -> io::Result<()> {
+        let range = offset..offset + bytes.len() as u64;
+        let contents = self.contents_mut(file)?;
+        let before = Before { length: contents.len(), bytes: &contents.stored(range.clone()) };
+        contents.write(offset, bytes);
+        if is_direct {
+            self.model.write_direct(file, range, before);
+        } else {
+            self.model.write(file, range, before);
         }
-        self.change_entry(self.find(from)?.expect(false)?, None, Some(self.name(to)?));
         Ok(())
     }
 
-    /// Removes an entry, and with it all below it.
-    pub(super) fn remove(&mut self, path: &Path, is_directory: bool) -> io::Result<()> {
-        self.change_entry(self.find(path)?.expect(is_directory)?, Some(self.name(path)?), None);
+    pub(super) fn resize(&mut self, file: u64, length: u64) -> io::Result<()> {
+        let contents = self.contents_mut(file)?;
+        let before = Before { length: contents.len(), bytes: &contents.stored(length..u64::MAX) };
+        let space = contents.space_from(length);
+        contents.resize(length);
+        self.freed_bytes += space - contents.space_from(length);
+        self.model.resize(file, length, before);
         Ok(())
     }
 
-    pub(super) fn rename(&mut self, from: &Path, to: &Path) -> io::Result<()> {
-        let (inode, source, target) = (self.find(from)?, self.name(from)?, self.name(to)?);
-        if source == target {
-            return Ok(());
-        }
-        if components(to).starts_with(&components(from)) {
-            return Err(ErrorKind::InvalidInput.into());
-        }
-        self.drop_hidden(to);
-        if let Some(replaced) = self.current.get(&target) {
-            self.expect_empty(&replaced.clone().expect(inode.is_directory())?)?;
-        }
-        self.change_entry(inode, Some(source), Some(target));
+    /// Reserves the space of a range. With `extends`, the end of the range becomes the length.
+    pub(super) fn allocate(&mut self, file: u64, range: Range<u64>, extends: bool) -> io::Result<()> {
+        let contents = self.contents_mut(file)?;
+        let length = contents.len();
+        let end = if extends { range.end } else { 0 };
+        contents.resize(length.max(end));
+        contents.reserve(range);
+        self.model.allocate(file, end, length);
         Ok(())
     }
 
-    pub(super) fn entry(&self, name: &Name) -> Option<&Inode> {
-        self.current.get(name)
+    /// Records a change of the mode, the owner or the times.
+    pub(crate) fn touch(&mut self, inode: Inode) {
+        self.model.touch(inode.number);
     }
 
-    /// Returns the entries of a directory, in the order of their names.
-    pub(super) fn list(&self, directory: &Inode) -> impl Iterator<Item = (&OsStr, &Inode)> + use<'_> {
-        let entries = self.current.range((directory.number, OsString::new())..(directory.number + 1, OsString::new()));
-        entries.map(|((_, name), inode)| (name.as_os_str(), inode))
-    }
-
-    pub(super) fn expect_empty(&self, directory: &Inode) -> io::Result<()> {
-        let is_empty = self.list(directory).all(|(_, inode)| self.is_hidden(inode));
-        if is_empty { Ok(()) } else { Err(ErrorKind::DirectoryNotEmpty.into()) }
-    }
-
-    pub(super) fn change_file(&mut self, file: &Inode, path: &Arc<Path>, change: Change) -> io::Result<()> {
-        let mut contents = file.contents()?;
-        self.underlay.only_read.remove(&file.number);
-        self.changes += 1;
-        change.apply(&mut contents.current);
-        contents.pending.push((self.changes, change));
-        contents.path = Arc::clone(path);
-        Ok(())
-    }
-
-    /// Makes the changes of a file or a directory durable, up to a stamp.
-    ///
-    /// As in a journal, a change of a directory takes along the earlier ones that it depends on: the creation of the
-    /// directory, and the changes at the other end of a rename.
-    pub(super) fn sync(&mut self, inode: &Inode, last: u64) {
-        if let Ok(mut contents) = inode.contents() {
-            let Contents { durable, pending, .. } = &mut *contents;
-            let covered = pending.partition_point(|(stamp, _)| *stamp <= last);
-            return pending.drain(..covered).for_each(|(_, change)| change.apply(durable));
-        }
-        let (mut directories, mut covered) = (BTreeSet::from([inode.number]), BTreeSet::new());
-        for change in self.pending.iter().rev().filter(|change| change.stamp <= last) {
-            let parents = || change.from.iter().chain(&change.to).map(|(parent, _)| *parent);
-            if parents().chain([change.inode.number]).any(|number| directories.contains(&number)) {
-                directories.extend(parents());
-                covered.insert(change.stamp);
+    /// Records a sync that began after the change with the stamp `last`.
+    pub(super) fn sync(&mut self, number: u64, scope: &SyncScope, last: Stamp) {
+        match scope {
+            SyncScope::Disk => self.model.sync_all(last),
+            _ if self.contents(number).is_err() => self.model.sync_directory_and_origin(number, last),
+            SyncScope::File => self.model.fsync(number, last),
+            SyncScope::Data => self.model.fdatasync(number, last),
+            SyncScope::Range { range, with_inode } => {
+                self.model.sync_range(number, range.clone(), last);
+                if *with_inode {
+                    self.model.sync_inode(number, last);
+                }
             }
         }
-        self.pending.extract_if(.., |it| covered.contains(&it.stamp)).for_each(|it| it.apply(&mut self.durable));
+        self.drop_removed();
     }
 
-    /// Makes the changes of all directories durable, up to a stamp.
-    pub(super) fn sync_names(&mut self, last: u64) {
-        self.pending.extract_if(.., |it| it.stamp <= last).for_each(|it| it.apply(&mut self.durable));
+    /// Undoes the unsynced writes to a file up to a stamp, and returns whether there were any.
+    pub(super) fn discard(&mut self, file: u64, last: Stamp) -> bool {
+        let Some(Node { contents: Some(contents), discards, .. }) = self.nodes.get_mut(&file) else { return false };
+        let Some(patches) = self.model.discard(file, last, contents.len()) else { return false };
+        for patch in patches {
+            contents.write(patch.offset, &patch.bytes);
+        }
+        *discards += 1;
+        true
+    }
+
+    /// Returns the number of syncs that have discarded writes to a file.
+    pub(super) fn discards(&self, file: u64) -> u64 {
+        self.nodes.get(&file).map_or(0, |node| node.discards)
+    }
+
+    pub(super) fn add_handle(&mut self, handle: &Arc<Open>, inode: Inode) {
+        self.record_closes();
+        self.handles.push((Arc::downgrade(handle), inode.number));
+    }
+
+    /// Tells the model what has happened since the previous call: files were closed, and time has passed.
+    pub(crate) fn advance(&mut self, now_ms: u64) {
+        self.record_closes();
+        self.model.advance(Duration::from_millis(now_ms));
+    }
+
+    pub(super) fn take_freed_bytes(&mut self) -> u64 {
+        take(&mut self.freed_bytes)
     }
 
     pub(crate) fn release_locks(&mut self) {
         self.locks.clear();
     }
 
-    /// Undoes the changes that are not durable. With `tearing`, a random part of them survives.
-    pub(crate) fn crash(&mut self, mut tearing: Option<Rng>) -> Unsynced {
-        let kept = tearing.as_mut().map_or(0, |rng| rng.below(self.pending.len() as u64 + 1) as usize);
-        let mut found = Unsynced { has_directories: !self.pending.is_empty(), files: Vec::new(), is_torn: kept > 0 };
-        self.pending.drain(..).take(kept).for_each(|change| change.apply(&mut self.durable));
-        self.current.clone_from(&self.durable);
-        for mut contents in self.durable.values().filter_map(|inode| inode.contents().ok()) {
-            if !contents.pending.is_empty() {
-                found.files.push(Arc::clone(&contents.path));
-                found.is_torn |= tearing.as_mut().is_some_and(|rng| contents.tear(rng));
-                let Contents { current, durable, pending, .. } = &mut *contents;
-                pending.clear();
-                current.clone_from(durable);
+    fn contents_mut(&mut self, file: u64) -> io::Result<&mut Contents> {
+        self.underlay.only_read.remove(&file);
+        Ok(self.nodes.get_mut(&file).and_then(|node| node.contents.as_mut()).ok_or(ErrorKind::IsADirectory)?)
+    }
+
+    /// Records the handles that were dropped. They cannot do so themselves, since the world may be in use then.
+    fn record_closes(&mut self) {
+        let closed: Vec<_> = self.handles.extract_if(.., |(handle, _)| handle.strong_count() == 0).collect();
+        for (_, number) in closed {
+            if let Ok(length) = self.contents(number).map(Contents::len) {
+                self.model.close(number, length);
             }
+            self.release_if_unused(number);
         }
-        found
     }
 
-    fn change_entry(&mut self, inode: Inode, from: Option<Name>, to: Option<Name>) {
-        self.underlay.only_read.remove(&inode.number);
-        self.changes += 1;
-        let change = Move { stamp: self.changes, inode, from, to };
-        change.apply(&mut self.current);
-        self.pending.push(change);
+    /// Frees the space of a node that has neither a name nor a handle.
+    fn release_if_unused(&mut self, number: u64) {
+        if let Some(Node { links: 0, contents, .. }) = self.nodes.get(&number)
+            && self.handles.iter().all(|(_, open)| *open != number)
+            && self.removed.insert(number)
+        {
+            self.freed_bytes += contents.as_ref().map_or(0, |contents| contents.space_from(0));
+        }
     }
 
-    fn walk(&self, names: &[&OsStr]) -> io::Result<Inode> {
-        names.iter().try_fold(ROOT, |parent, &name| {
-            Ok(self.current.get(&(parent.expect(true)?.number, name.to_owned())).ok_or(ErrorKind::NotFound)?.clone())
-        })
+    /// Frees the memory of the removed nodes that no crash can bring back.
+    fn drop_removed(&mut self) {
+        if self.removed.is_empty() || self.model.unsynced_names().len() > MAX_SCANNED_NAMES {
+            return;
+        }
+        let unsynced = self.model.unsynced_names();
+        let needed: BTreeSet<_> = unsynced.filter_map(|(_, change)| names::unlinked_by(change)).collect();
+        for number in self.removed.extract_if(.., |number| !needed.contains(number)) {
+            self.nodes.remove(&number);
+            self.model.forget(number);
+        }
     }
+}
 
-    pub(super) fn name(&self, path: &Path) -> io::Result<Name> {
-        let names = components(path);
-        let (&last, parents) = names.split_last().ok_or(ErrorKind::ResourceBusy)?;
-        Ok((self.walk(parents)?.expect(true)?.number, last.to_owned()))
+impl Default for Disk {
+    fn default() -> Self {
+        Self::new(DEFAULT_SETTINGS)
+    }
+}
+
+impl Durability {
+    pub(crate) fn in_model(self) -> proofmark_disk::Durability {
+        match self {
+            Self::Strict => proofmark_disk::Durability::Strict,
+            Self::Ext4 => proofmark_disk::Durability::Ext4,
+        }
     }
 }
 
 impl Inode {
-    fn new(number: u64, bytes: Option<Vec<u8>>, path: &Path) -> Self {
-        let file = |durable: Vec<u8>| Contents {
-            current: durable.clone(),
-            durable,
-            pending: Vec::new(),
-            discards: 0,
-            path: path.into(),
-        };
-        Self { number, contents: bytes.map(|bytes| Arc::new(file(bytes).into())) }
-    }
-
-    pub(super) fn is_directory(&self) -> bool {
-        self.contents.is_none()
-    }
-
-    pub(crate) fn contents(&self) -> io::Result<MutexGuard<'_, Contents>> {
-        Ok(self.contents.as_ref().ok_or(ErrorKind::IsADirectory)?.lock().unwrap_or_else(PoisonError::into_inner))
+    pub(super) fn is_directory(self) -> bool {
+        self.is_directory
     }
 
     /// Fails unless it has the expected type.
     pub(crate) fn expect(self, is_directory: bool) -> io::Result<Self> {
-        match (self.is_directory(), is_directory) {
+        match (self.is_directory, is_directory) {
             (true, false) => Err(ErrorKind::IsADirectory.into()),
             (false, true) => Err(ErrorKind::NotADirectory.into()),
             _ => Ok(self),
@@ -254,78 +264,10 @@ impl Inode {
     }
 }
 
-impl Contents {
-    /// Forgets the data of the pending writes up to a stamp, and returns whether there were any. The file keeps its
-    /// length, so what they have appended reads as zeros.
-    pub(super) fn discard(&mut self, last: u64) -> bool {
-        let mut has_discarded = false;
-        self.current.clone_from(&self.durable);
-        for (stamp, change) in &mut self.pending {
-            if let Change::Write { offset, bytes } = change
-                && *stamp <= last
-            {
-                *change = Change::Resize(self.current.len().max(*offset + bytes.len()));
-                has_discarded = true;
-            }
-            change.apply(&mut self.current);
-        }
-        self.discards += u64::from(has_discarded);
-        has_discarded
-    }
-
-    /// Makes a prefix of each pending write durable, and returns whether anything was kept. A change of the length
-    /// survives half of the time, and nothing after it survives without it.
-    fn tear(&mut self, rng: &mut Rng) -> bool {
-        let mut is_torn = false;
-        for (_, mut change) in self.pending.drain(..) {
-            match &mut change {
-                Change::Resize(_) if rng.one_in(2) => break,
-                Change::Write { bytes, .. } if rng.one_in(2) => bytes.truncate(rng.below(bytes.len() as u64) as usize),
-                _ => {}
-            }
-            if !matches!(&change, Change::Write { bytes, .. } if bytes.is_empty()) {
-                change.apply(&mut self.durable);
-                is_torn = true;
-            }
-        }
-        is_torn
-    }
-}
-
-impl Change {
-    fn apply(&self, contents: &mut Vec<u8>) {
-        match self {
-            Self::Resize(length) => contents.resize(*length, 0),
-            Self::Write { offset, bytes } => {
-                contents.resize(contents.len().max(offset + bytes.len()), 0);
-                contents[*offset..][..bytes.len()].copy_from_slice(bytes);
-            }
-        }
-    }
-}
-
-impl Move {
-    fn apply(&self, entries: &mut BTreeMap<Name, Inode>) {
-        if let Some(from) = &self.from {
-            entries.remove(from);
-        }
-        entries.extend(self.to.clone().map(|to| (to, self.inode.clone())));
-    }
-}
-
-/// Returns the names on the way from the root, which is also the working directory.
-fn components(path: &Path) -> Vec<&OsStr> {
-    let mut names = Vec::new();
-    for component in path.components() {
-        match component {
-            Component::Normal(name) => names.push(name),
-            Component::ParentDir => _ = names.pop(),
-            _ => {}
-        }
-    }
-    names
-}
-
-pub(super) const ROOT: Inode = Inode { number: 0, contents: None };
+pub(crate) const DEFAULT_SETTINGS: Settings =
+    Settings { durability: proofmark_disk::Durability::Strict, atomic_sectors: false };
+pub(super) const ROOT: Inode = Inode { number: 0, is_directory: true };
 /// Files are kept in memory.
 pub(super) const LONGEST_FILE: u64 = 1 << 30;
+/// Without this limit, a program that never syncs its directories would take quadratic time.
+const MAX_SCANNED_NAMES: usize = 1_000;

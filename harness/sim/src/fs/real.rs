@@ -12,7 +12,7 @@ use std::path::{Component, Path, PathBuf};
 use std::{fs, io};
 
 /// The relation of a host's directories to the real ones.
-#[derive(Default)]
+#[derive(Clone, Default)]
 pub(super) struct Underlay {
     /// The real path of each directory that has one, except the root.
     directories: BTreeMap<u64, PathBuf>,
@@ -40,14 +40,14 @@ impl Disk {
                     return Err(io::ErrorKind::FileTooLarge.into());
                 }
                 let bytes = if metadata.is_file() { fs::read(&real)? } else { Vec::new() };
-                let inode = self.add_durable(name.clone(), (!metadata.is_dir()).then_some(bytes), &real);
+                let inode = self.add_durable(name.clone(), (!metadata.is_dir()).then_some(&bytes[..]))?;
                 self.underlay.directories.extend(metadata.is_dir().then_some((inode.number, real)));
                 self.underlay.covered.insert(name.clone());
                 self.underlay.only_read.insert(inode.number);
             }
             let Some(next) = self.entry(&name) else { break };
-            parent = next.clone();
-            self.merge_with_real(&name, &parent);
+            parent = next;
+            self.merge_with_real(&name, parent);
         }
         Ok(false)
     }
@@ -62,7 +62,7 @@ impl Disk {
     }
 
     /// Returns whether the module `fs` omits an inode, since it and all below it were copied only for reading.
-    pub(super) fn is_hidden(&self, inode: &Inode) -> bool {
+    pub(super) fn is_hidden(&self, inode: Inode) -> bool {
         self.underlay.only_read.contains(&inode.number) && self.list(inode).all(|(_, below)| self.is_hidden(below))
     }
 
@@ -71,13 +71,13 @@ impl Disk {
         if let Ok(name) = self.name(path)
             && self.entry(&name).is_some_and(|inode| self.is_hidden(inode))
         {
-            self.remove_durable(&name);
+            self.set_entry(name.clone(), None);
             self.underlay.covered.remove(&name);
         }
     }
 
     /// Keeps the real files readable if the module `fs` has created a directory with the name of a real one.
-    fn merge_with_real(&mut self, name: &Name, inode: &Inode) {
+    fn merge_with_real(&mut self, name: &Name, inode: Inode) {
         if inode.is_directory()
             && !self.underlay.covered.contains(name)
             && let Some(real) = self.real_directory(name.0).map(|parent| parent.join(&name.1))
@@ -88,7 +88,7 @@ impl Disk {
     }
 
     /// Returns the simulated and the real names in a directory, in ascending order, each with whether it is one.
-    pub(crate) fn list_with_real(&self, directory: &Inode) -> Vec<(OsString, bool)> {
+    pub(crate) fn list_with_real(&self, directory: Inode) -> Vec<(OsString, bool)> {
         let real = self.real_directory(directory.number).and_then(|path| {
             proofmark_hooks::outside(|| {
                 let entries = fs::read_dir(path).ok()?.flatten();
@@ -98,6 +98,12 @@ impl Disk {
         let is_visible = |(name, _): &(OsString, bool)| self.real_path(&(directory.number, name.clone())).is_some();
         let own = self.list(directory).map(|(name, inode)| (name.to_owned(), inode.is_directory()));
         real.into_iter().flatten().filter(is_visible).chain(own).collect::<BTreeMap<_, _>>().into_iter().collect()
+    }
+
+    /// Returns the names of the real files that the host has removed from a directory.
+    pub(super) fn removed_real_names(&self, directory: Inode) -> Vec<&OsString> {
+        let covered = self.underlay.covered.iter().filter(|name| name.0 == directory.number);
+        covered.filter(|name| self.entry(name).is_none()).map(|name| &name.1).collect()
     }
 
     /// Returns the real path that a name may still stand for.

@@ -3,6 +3,7 @@
 use super::descriptors::{Object, add, find};
 use super::{Caller, Kernel, escape, host};
 use crate::fs::blocking::{self, File};
+use crate::fs::call::SyncScope;
 use crate::fs::disk::Inode;
 use crate::world::{self, World};
 use crate::{FaultKind, clock, fs, preemption, threads};
@@ -10,6 +11,7 @@ use proofmark_hooks::{At, Change, Escape, FIRST_DESCRIPTOR, Files, OpenFlags, Ou
 use std::ffi::OsString;
 use std::fs::TryLockError;
 use std::io::{self, ErrorKind, Seek, SeekFrom};
+use std::ops::Range;
 use std::path::{Component, Path, PathBuf};
 use std::sync::Arc;
 use std::time::Duration;
@@ -19,10 +21,18 @@ pub(super) struct OpenFile {
     file: Arc<File>,
     /// Whether each write is synced.
     syncs: bool,
+    /// Whether that sync includes the inode.
+    syncs_inode: bool,
+    /// Whether writes bypass the page cache.
+    is_direct: bool,
 }
 
 impl Files for Kernel {
     fn open(&self, at: At<'_>, flags: OpenFlags) -> Outcome<i32> {
+        self.open_with(at, flags, false, false)
+    }
+
+    fn open_with(&self, at: At<'_>, flags: OpenFlags, syncs_inode: bool, is_direct: bool) -> Outcome<i32> {
         if at.path == Path::new("/dev/urandom") || at.path == Path::new("/dev/random") {
             return Some(host()?.map(|host| add(host, Object::Random)));
         }
@@ -34,12 +44,12 @@ impl Files for Kernel {
             let mut options = File::options();
             options.read(read).write(write).append(append && write).truncate(truncate && write);
             let file = options.create(create).create_new(create && exclusive).open_unchecked(&path)?;
-            Ok(add(host, Object::File(OpenFile { file: Arc::new(file), syncs: sync })))
+            Ok(add(host, Object::File(OpenFile { file: Arc::new(file), syncs: sync, syncs_inode, is_direct })))
         }))
     }
 
     fn status(&self, at: At<'_>) -> Outcome<Status> {
-        Some(locate(at, false)?.and_then(|(host, path)| Ok(status(host, &blocking::find(&path)?))))
+        Some(locate(at, false)?.and_then(|(host, path)| Ok(status(host, blocking::find(&path)?))))
     }
 
     fn canonicalize(&self, at: At<'_>) -> Outcome<PathBuf> {
@@ -63,7 +73,7 @@ impl Files for Kernel {
             Change::Rename(_) => expect_empty(&target).and_then(|()| blocking::rename(path, target)),
             Change::Link(_) => blocking::hard_link(path, target),
             Change::Resize(length) => File::options().write(true).open(path).and_then(|file| file.set_len(length)),
-            Change::Attributes => blocking::find(&path).map(drop),
+            Change::Attributes => blocking::find(&path).map(touch),
         })
     }
 
@@ -77,8 +87,8 @@ impl Files for Kernel {
 
     fn list(&self, descriptor: i32) -> io::Result<Vec<(OsString, Status)>> {
         let (host, file) = find_file(descriptor)?;
-        let directory = file.inode().clone().expect(true)?;
-        let mut entries = world::with(|world| world.hosts[host].disk.list_with_real(&directory));
+        let directory = file.inode().expect(true)?;
+        let mut entries = world::with(|world| world.hosts[host].disk.list_with_real(directory));
         let mut rng = world::with(|world| world.rng(host));
         entries.sort_by_cached_key(|_| rng.next_u64());
         let status =
@@ -88,7 +98,7 @@ impl Files for Kernel {
 
     fn require_directory(&self, descriptor: i32) -> io::Result<()> {
         let (_, Object::File(open)) = find(descriptor)? else { return Err(ErrorKind::NotADirectory.into()) };
-        open.file.inode().clone().expect(true).map(drop)
+        open.file.inode().expect(true).map(drop)
     }
 
     fn seek(&self, descriptor: i32, position: SeekFrom) -> io::Result<u64> {
@@ -97,7 +107,32 @@ impl Files for Kernel {
     }
 
     fn sync(&self, descriptor: i32) -> io::Result<()> {
-        find_file(descriptor).and_then(|(host, file)| sync(host, &file))
+        find_file(descriptor).and_then(|(host, file)| sync(host, &file, &SyncScope::File))
+    }
+
+    fn sync_data(&self, descriptor: i32) -> io::Result<()> {
+        find_file(descriptor).and_then(|(host, file)| sync(host, &file, &SyncScope::Data))
+    }
+
+    fn sync_disk_of(&self, descriptor: i32) -> io::Result<()> {
+        // Sockets and the like belong to other file systems.
+        let (host, Object::File(open)) = find(descriptor)? else { return Ok(()) };
+        sync(host, &open.file, &SyncScope::Disk)
+    }
+
+    fn sync_all_disks(&self) -> Outcome<()> {
+        Some(host()?.and_then(wait_for_sync).and_then(blocking::sync_disk))
+    }
+
+    fn allocate(&self, descriptor: i32, range: Range<u64>, keeps_length: bool) -> io::Result<()> {
+        preemption::switch_threads();
+        find_file(descriptor)?.1.allocate(range, keeps_length)
+    }
+
+    fn set_attribute(&self, descriptor: i32) {
+        if let Ok((_, file)) = find_file(descriptor) {
+            touch(file.inode());
+        }
     }
 
     fn resize(&self, descriptor: i32, length: u64) -> io::Result<()> {
@@ -127,7 +162,7 @@ impl Files for Kernel {
 impl OpenFile {
     pub(super) fn read(&self, length: usize, offset: Option<u64>) -> io::Result<Vec<u8>> {
         preemption::switch_threads();
-        let mut bytes = vec![0; length.min(self.file.inode().contents()?.current.len())];
+        let mut bytes = vec![0; length.min(self.file.metadata()?.len() as usize)];
         let length = self.file.read_from(&mut bytes, offset)?;
         bytes.truncate(length);
         Ok(bytes)
@@ -135,9 +170,12 @@ impl OpenFile {
 
     pub(super) fn write(&self, host: usize, bytes: &[u8], offset: Option<u64>) -> io::Result<usize> {
         preemption::switch_threads();
-        let length = self.file.write_to(bytes, offset)?;
-        self.syncs.then(|| sync(host, &self.file)).transpose()?;
-        Ok(length)
+        let range = self.file.write_range(bytes, offset, self.is_direct)?;
+        let count = (range.end - range.start) as usize;
+        if self.syncs && count > 0 {
+            sync(host, &self.file, &SyncScope::Range { range, with_inode: self.syncs_inode })?;
+        }
+        Ok(count)
     }
 }
 
@@ -152,7 +190,7 @@ pub(super) fn absolute(At { directory, path }: At<'_>) -> io::Result<PathBuf> {
         _ if path.is_absolute() => PathBuf::new(),
         None => std::env::current_dir()?,
         Some(real) if real < FIRST_DESCRIPTOR => escape::target(real).ok_or(ErrorKind::NotFound)?,
-        Some(simulated) => path_of(simulated).ok_or(ErrorKind::NotADirectory)?,
+        Some(simulated) => directory_path(simulated)?,
     };
     for component in path.components() {
         match component {
@@ -162,6 +200,13 @@ pub(super) fn absolute(At { directory, path }: At<'_>) -> io::Result<PathBuf> {
         }
     }
     Ok(whole)
+}
+
+/// Returns the current path of an open directory, which may have been renamed.
+fn directory_path(descriptor: i32) -> io::Result<PathBuf> {
+    let (host, file) = find_file(descriptor).map_err(|_| ErrorKind::NotADirectory)?;
+    let number = file.inode().expect(true)?.number;
+    Ok(world::with(|world| world.hosts[host].disk.path_of(number)).ok_or(ErrorKind::NotFound)?)
 }
 
 /// Returns whether a call for an absolute path is real.
@@ -218,7 +263,7 @@ fn check_change_of_test<T>(path: &Path) -> Outcome<T> {
 /// Fails if a directory has real files, which the host's disk does not know.
 fn expect_empty(path: &Path) -> io::Result<()> {
     let Ok(directory) = blocking::find(path).and_then(|inode| inode.expect(true)) else { return Ok(()) };
-    let is_empty = world::with_host(|world, host| world.hosts[host].disk.list_with_real(&directory).is_empty());
+    let is_empty = world::with_host(|world, host| world.hosts[host].disk.list_with_real(directory).is_empty());
     if is_empty { Ok(()) } else { Err(ErrorKind::DirectoryNotEmpty.into()) }
 }
 
@@ -230,24 +275,32 @@ fn find_file(descriptor: i32) -> io::Result<(usize, Arc<File>)> {
     }
 }
 
+fn sync(host: usize, file: &File, scope: &SyncScope) -> io::Result<()> {
+    let last = wait_for_sync(host)?;
+    if threads::is_secondary() { file.sync_until(scope, last) } else { file.sync_now(scope) }
+}
+
+/// Waits for the latency of a sync, and returns the stamp of the last change before it.
+///
 /// On a further thread, a sync takes time, and a crash or a kill can interrupt it. In a task, it takes time only
 /// on a slow disk, and then stalls the whole host.
-fn sync(host: usize, file: &File) -> io::Result<()> {
-    if !threads::is_secondary() {
-        if world::with(|world| world.server_fault(FaultKind::SlowDisk, host).is_some()) {
-            threads::sleep(host, fs::begin_sync().0);
-        }
-        return file.sync_all();
+fn wait_for_sync(host: usize) -> io::Result<u64> {
+    if !threads::is_secondary() && world::with(|world| world.server_fault(FaultKind::SlowDisk, host).is_none()) {
+        return Ok(world::with(|world| world.hosts[host].disk.stamp()));
     }
     let (latency, last) = fs::begin_sync();
     threads::sleep(host, latency);
     super::host().transpose()?;
-    file.sync_until(last)
+    Ok(last)
 }
 
-fn status(host: usize, inode: &Inode) -> Status {
+fn touch(inode: Inode) {
+    world::with_host(|world, host| world.hosts[host].disk.touch(inode));
+}
+
+fn status(host: usize, inode: Inode) -> Status {
     let device = world::with(|world| world.hosts[host].descriptors.device).unsigned_abs().into();
-    let length = inode.contents().ok().map(|contents| contents.current.len() as u64);
+    let length = world::with(|world| world.hosts[host].disk.length(inode));
     // Some programs take the number 0 for a missing file.
     Status { device, inode: inode.number + 1, length, time: clock::START }
 }

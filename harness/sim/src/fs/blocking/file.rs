@@ -1,12 +1,14 @@
-//! Open files, and the faults of their reads, writes and syncs.
+//! Open files.
 
 use super::{Metadata, OpenOptions, with_disk, with_host};
 use crate::FaultKind;
 use crate::event::EventKind;
-use crate::fs::disk::{Change, Inode, LONGEST_FILE};
-use crate::world::{Injection, World};
+use crate::fs::call::{Call, CallFault, CallKind, SyncScope};
+use crate::fs::disk::{Inode, LONGEST_FILE};
+use crate::world::{self, World};
 use std::fs::TryLockError;
 use std::io::{self, ErrorKind, Read, Seek, SeekFrom, Write};
+use std::ops::Range;
 use std::path::Path;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
@@ -18,6 +20,8 @@ pub struct File(Arc<Open>);
 /// The state that the clones of a file share.
 #[derive(Debug)]
 pub(crate) struct Open {
+    /// The host on whose disk it is.
+    host: usize,
     inode: Inode,
     options: OpenOptions,
     position: AtomicU64,
@@ -45,31 +49,26 @@ impl File {
 
     /// Makes the contents of a file durable, or the entries of a directory.
     pub fn sync_all(&self) -> io::Result<()> {
-        with_host(|world, host| {
-            if world.interrupts_sync(host) {
-                self.fail(world, host, "loses power during a sync of");
-                return Err(io::Error::other("input/output error"));
-            }
-            Ok(())
-        })??;
-        self.sync_until(u64::MAX)
+        self.sync_now(&SyncScope::File)
     }
 
-    /// Does the same as [`sync_all`](Self::sync_all).
+    /// Like [`sync_all`](Self::sync_all), but syncs only the metadata that a read needs.
     pub fn sync_data(&self) -> io::Result<()> {
-        self.sync_all()
+        self.sync_now(&SyncScope::Data)
     }
 
     /// Truncates the file, or extends it with zeros.
     pub fn set_len(&self, length: u64) -> io::Result<()> {
         allow(self.0.options.writes())?;
-        self.fail_sometimes("cannot resize")?;
-        self.change("resizes", Change::Resize(within_limit(length)?))
+        within_limit(length)?;
+        self.resize(CallKind::Resize(length), length)
     }
 
     /// Returns the length and the type.
     pub fn metadata(&self) -> io::Result<Metadata> {
-        Ok(Metadata::of(&self.0.inode))
+        // The checks of a test may call this too.
+        let length = world::peek(|world| Some(world.hosts.get(self.0.host)?.disk.length(self.0.inode))).flatten();
+        Ok(Metadata { length: length.ok_or_else(|| io::Error::other("the run of this file has ended"))? })
     }
 
     /// Returns another handle, which shares the position and the lock.
@@ -92,43 +91,98 @@ impl File {
         Ok(self.set_lock(None)?)
     }
 
-    /// Syncs the changes up to a stamp of the disk.
-    pub(crate) fn sync_until(&self, last: u64) -> io::Result<()> {
-        let result = self.fail_sometimes("cannot sync").inspect_err(|_| self.discard(last));
-        result.and(self.report_discards())?;
-        with_host(|world, host| {
-            world.hosts[host].disk.sync(&self.0.inode, last);
-            if world.options.sync_covers_names {
-                world.hosts[host].disk.sync_names(last);
+    /// Makes a sync that takes no time.
+    pub(crate) fn sync_now(&self, scope: &SyncScope) -> io::Result<()> {
+        let last = self.with_world(|world, host| {
+            if world.interrupts_sync(host) {
+                let path = Arc::clone(&self.0.path).into();
+                world.record(host, EventKind::Disk { action: "loses power during a sync of", path });
+                return Err(world.disk_error(host, CallFault::Io));
             }
-            self.record(world, host, "syncs");
+            Ok(world.hosts[host].disk.stamp())
+        })?;
+        self.sync_until(scope, last)
+    }
+
+    /// Syncs the changes up to a stamp of the disk.
+    pub(crate) fn sync_until(&self, scope: &SyncScope, last: u64) -> io::Result<()> {
+        let call = self.call(CallKind::Sync(scope.clone()));
+        self.with_world(|world, host| {
+            let fault = world.begin_call(host, &call);
+            let mut error = fault.map(|fault| world.fail_call(host, &call, fault));
+            if fault == Some(CallFault::DiscardingSync) {
+                self.discard(world, host, last);
+            }
+
+            // As on Linux, each handle reports once that writes were discarded, even by a sync through another.
+            let discards = world.hosts[host].disk.discards(self.0.inode.number);
+            if self.0.known_discards.swap(discards, Ordering::Relaxed) != discards {
+                error = Some(world.disk_error(host, CallFault::Io));
+            }
+            if let Some(error) = error {
+                return Err(error);
+            }
+
+            world.hosts[host].disk.sync(self.0.inode.number, scope, last);
+            world.record_call(host, &call);
+            Ok(())
         })
     }
 
     /// Reads at an offset, or else at the position.
     pub(crate) fn read_from(&self, buffer: &mut [u8], offset: Option<u64>) -> io::Result<usize> {
         allow(self.0.options.read)?;
-        self.fail_sometimes("cannot read")?;
-        let (contents, start) = (self.0.inode.contents()?, offset.unwrap_or_else(|| self.position()));
-        let mut rest = usize::try_from(start).ok().and_then(|at| contents.current.get(at..)).unwrap_or_default();
-        let length = rest.read(buffer)?;
-        offset.is_none().then(|| self.move_to(SeekFrom::Start(start + length as u64))).transpose()?;
-        Ok(length)
+        let number = self.0.inode.expect(false)?.number;
+        let start = offset.unwrap_or_else(|| self.position());
+        let call = self.call(CallKind::Read(start..start.saturating_add(buffer.len() as u64)));
+
+        let count = self.with_world(|world, host| {
+            world.admit_call(host, &call)?;
+            Ok(world.hosts[host].disk.contents(number)?.read(start, buffer))
+        })?;
+        if offset.is_none() {
+            self.move_to(SeekFrom::Start(start + count as u64))?;
+        }
+        Ok(count)
     }
 
-    /// Appends, or writes at an offset, or else at the position.
-    pub(crate) fn write_to(&self, bytes: &[u8], offset: Option<u64>) -> io::Result<usize> {
+    /// Appends, or writes at an offset, or else at the position. Returns the range that it has written.
+    pub(crate) fn write_range(&self, bytes: &[u8], offset: Option<u64>, is_direct: bool) -> io::Result<Range<u64>> {
         allow(self.0.options.writes())?;
         if bytes.is_empty() {
-            return Ok(0);
+            return Ok(0..0);
         }
         let start =
             if self.0.options.append { self.metadata()?.len() } else { offset.unwrap_or_else(|| self.position()) };
-        within_limit(start.saturating_add(bytes.len() as u64))?;
-        let bytes = self.accept(bytes)?;
-        self.change("writes to", Change::Write { offset: start as usize, bytes: bytes.to_vec() })?;
-        offset.is_none().then(|| self.move_to(SeekFrom::Start(start + bytes.len() as u64))).transpose()?;
-        Ok(bytes.len())
+        let end = start.saturating_add(bytes.len() as u64);
+        within_limit(end)?;
+        let call = self.call(CallKind::Write(start..end));
+
+        let count = self.with_world(|world, host| {
+            let count = match world.begin_call(host, &call) {
+                None => end - start,
+                Some(CallFault::ShortWrite(count)) => count.clamp(1, end - start),
+                Some(fault) => return Err(world.fail_call(host, &call, fault)),
+            };
+            world.record_call(host, &call);
+            world.hosts[host].disk.write(self.0.inode.number, start, &bytes[..count as usize], is_direct)?;
+            Ok(count)
+        })?;
+        if offset.is_none() {
+            self.move_to(SeekFrom::Start(start + count))?;
+        }
+        Ok(start..start + count)
+    }
+
+    /// Reserves the space of a range, as `fallocate` does.
+    pub(crate) fn allocate(&self, range: Range<u64>, keeps_length: bool) -> io::Result<()> {
+        allow(self.0.options.writes())?;
+        within_limit(range.end)?;
+        let extends = !keeps_length && range.end > self.metadata()?.len();
+        self.with_world(|world, host| {
+            world.admit_call(host, &self.call(CallKind::Allocate { range: range.clone(), extends }))?;
+            world.hosts[host].disk.allocate(self.0.inode.number, range, extends)
+        })
     }
 
     /// Takes an exclusive or a shared lock, or releases it.
@@ -145,8 +199,8 @@ impl File {
         if is_free.map_err(TryLockError::Error)? { Ok(()) } else { Err(TryLockError::WouldBlock) }
     }
 
-    pub(crate) fn inode(&self) -> &Inode {
-        &self.0.inode
+    pub(crate) fn inode(&self) -> Inode {
+        self.0.inode
     }
 
     pub(crate) fn path(&self) -> &Path {
@@ -154,16 +208,21 @@ impl File {
     }
 
     pub(super) fn new(inode: Inode, options: &OpenOptions, path: &Path) -> io::Result<Self> {
-        let known_discards = inode.contents().map_or(0, |contents| contents.discards).into();
-        let file = Self(Arc::new(Open {
-            inode,
-            options: options.clone(),
-            position: 0.into(),
-            known_discards,
-            path: path.into(),
-        }));
+        let file = with_host(|world, host| {
+            let disk = &mut world.hosts[host].disk;
+            let open = Arc::new(Open {
+                host,
+                inode,
+                options: options.clone(),
+                position: 0.into(),
+                known_discards: disk.discards(inode.number).into(),
+                path: path.into(),
+            });
+            disk.add_handle(&open, inode);
+            Self(open)
+        })?;
         if options.truncate && file.metadata()?.len() > 0 {
-            file.change("truncates", Change::Resize(0))?;
+            file.resize(CallKind::Truncate, 0)?;
         }
         Ok(file)
     }
@@ -181,69 +240,34 @@ impl File {
         Ok(position.inspect(|&it| self.0.position.store(it, Ordering::Relaxed)).ok_or(ErrorKind::InvalidInput)?)
     }
 
-    fn change(&self, action: &'static str, change: Change) -> io::Result<()> {
-        with_host(|world, host| {
-            self.record(world, host, action);
-            world.hosts[host].disk.change_file(&self.0.inode, &self.0.path, change)
-        })?
+    fn write_to(&self, bytes: &[u8], offset: Option<u64>) -> io::Result<usize> {
+        self.write_range(bytes, offset, false).map(|range| (range.end - range.start) as usize)
     }
 
-    fn record(&self, world: &mut World, host: usize, action: &'static str) {
-        world.record(host, EventKind::Disk { action, path: Arc::clone(&self.0.path).into() });
+    fn resize(&self, kind: CallKind, length: u64) -> io::Result<()> {
+        self.with_world(|world, host| {
+            world.admit_call(host, &self.call(kind))?;
+            world.hosts[host].disk.resize(self.0.inode.number, length)
+        })
     }
 
-    fn fail(&self, world: &mut World, host: usize, action: &'static str) {
-        world.hosts[host].has_disk_error = true;
-        self.record(world, host, action);
-    }
-
-    fn fail_sometimes(&self, action: &'static str) -> io::Result<()> {
-        with_host(|world, host| {
-            let is_unlucky = world.rng(host).one_in(2);
-            if is_unlucky && world.server_fault(FaultKind::FailingDisk, host).map(Injection::fire).is_some() {
-                self.fail(world, host, action);
-                return Err(io::Error::other("input/output error"));
-            }
-            Ok(())
-        })?
-    }
-
-    /// Discards the writes that a failed sync covers, if the plan says so.
-    fn discard(&self, last: u64) {
-        _ = with_host(|world, host| {
-            if let Some(fault) = world.lasting_fault(FaultKind::DiscardingSync)
-                && self.0.inode.contents().is_ok_and(|mut contents| contents.discard(last))
-            {
+    /// Discards the writes that a failed sync covers.
+    fn discard(&self, world: &mut World, host: usize, last: u64) {
+        if world.hosts[host].disk.discard(self.0.inode.number, last) {
+            if let Some(fault) = world.lasting_fault(FaultKind::DiscardingSync) {
                 fault.fire();
-                world.record(host, EventKind::Discard(Arc::clone(&self.0.path).into()));
             }
-        });
-    }
-
-    /// Fails once after writes were discarded. As on Linux, that includes a sync through another handle.
-    fn report_discards(&self) -> io::Result<()> {
-        let discards = self.0.inode.contents().map_or(0, |contents| contents.discards);
-        if self.0.known_discards.swap(discards, Ordering::Relaxed) == discards {
-            return Ok(());
+            world.record(host, EventKind::Discard(Arc::clone(&self.0.path).into()));
         }
-        with_host(|world, host| world.hosts[host].has_disk_error = true)?;
-        Err(io::Error::other("input/output error"))
     }
 
-    /// Returns the bytes for which the disk has space.
-    fn accept<'a>(&self, bytes: &'a [u8]) -> io::Result<&'a [u8]> {
-        self.fail_sometimes("cannot write to")?;
-        with_host(|world, host| {
-            if world.server_fault(FaultKind::FullDisk, host).map(Injection::fire).is_none() {
-                return Ok(bytes);
-            }
-            let length = world.rng(host).below(bytes.len() as u64) as usize;
-            if length == 0 {
-                self.fail(world, host, "has no space for");
-                return Err(ErrorKind::StorageFull.into());
-            }
-            Ok(&bytes[..length])
-        })?
+    fn call(&self, kind: CallKind) -> Call {
+        Call { kind, path: Arc::clone(&self.0.path), number: Some(self.0.inode.number) }
+    }
+
+    /// Calls a function with the world and the host of the file.
+    fn with_world<R>(&self, function: impl FnOnce(&mut World, usize) -> io::Result<R>) -> io::Result<R> {
+        with_host(|world, _| function(world, self.0.host))?
     }
 }
 
@@ -291,6 +315,6 @@ fn allow(is_allowed: bool) -> io::Result<()> {
     if is_allowed { Ok(()) } else { Err(io::Error::other("the file was not opened for this operation")) }
 }
 
-fn within_limit(length: u64) -> io::Result<usize> {
-    if length <= LONGEST_FILE { Ok(length as usize) } else { Err(ErrorKind::FileTooLarge.into()) }
+fn within_limit(length: u64) -> io::Result<()> {
+    if length <= LONGEST_FILE { Ok(()) } else { Err(ErrorKind::FileTooLarge.into()) }
 }

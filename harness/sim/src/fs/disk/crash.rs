@@ -1,0 +1,182 @@
+//! Copies a disk, and applies and describes the states that a crash may leave of it.
+
+use super::{Disk, Inode, ROOT};
+use crate::Rng;
+use crate::fs::call::SyncScope;
+use crate::fs::contents::Contents;
+use proofmark_disk::{CrashStates, Lost, Name, NameChange, Stamp, State};
+use std::collections::BTreeMap;
+use std::hash::{DefaultHasher, Hash, Hasher};
+use std::ops::Range;
+use std::path::{Path, PathBuf};
+use std::sync::Arc;
+
+/// A change that a crash has undone, wholly or in part.
+#[derive(Clone, Debug)]
+pub(crate) struct Loss {
+    pub(crate) stamp: Stamp,
+    /// A phrase such as `the bytes 0..4096 of /db`.
+    pub(crate) phrase: String,
+    /// The number of the file or directory whose sync would have kept the change.
+    pub(crate) number: u64,
+    /// The path of that file or directory.
+    pub(crate) path: PathBuf,
+    /// Whether it is a change of a name.
+    pub(crate) is_name: bool,
+}
+
+impl Disk {
+    /// Returns an independent copy with the same unsynced changes, but without locks and open files.
+    pub(crate) fn fork(&self) -> Self {
+        let mut fork = Self {
+            model: self.model.clone(),
+            entries: Arc::clone(&self.entries),
+            nodes: self.nodes.clone(),
+            last_number: self.last_number,
+            removed: self.removed.clone(),
+            freed_bytes: 0,
+            handles: self.handles.clone(),
+            locks: Vec::new(),
+            underlay: self.underlay.clone(),
+        };
+        fork.record_closes();
+        fork.handles.clear();
+        fork
+    }
+
+    /// Returns a hash of all that a program can reach: the names, the hard links and the contents.
+    pub(crate) fn fingerprint(&self) -> u64 {
+        let mut hasher = DefaultHasher::new();
+        self.hash_directory(ROOT, &mut BTreeMap::new(), &mut hasher);
+        hasher.finish()
+    }
+
+    /// Returns whether all changes are durable.
+    pub(crate) fn is_synced(&self) -> bool {
+        self.model.unsynced_names().len() == 0 && self.model.unsynced_files().next().is_none()
+    }
+
+    pub(crate) fn sync_everything(&mut self) {
+        self.sync(ROOT.number, &SyncScope::Disk, self.stamp());
+    }
+
+    /// Has the effect of `fsync` on a file or a directory.
+    pub(crate) fn sync_inode(&mut self, number: u64) {
+        if number == ROOT.number || self.nodes.contains_key(&number) {
+            self.sync(number, &SyncScope::File, self.stamp());
+        }
+    }
+
+    pub(crate) fn crash_states(&self) -> CrashStates {
+        self.model.crash_states(self)
+    }
+
+    /// Draws the state of a torn crash in a plan without `reordering`. Saved plans depend on the order of the files.
+    pub(crate) fn draw_without_reordering(&self, states: &CrashStates, rng: &mut Rng) -> State {
+        states.former_simulator(&mut |end| rng.below(end), |lost_names| {
+            let mut disk = self.fork();
+            disk.undo_names(lost_names);
+            disk.entries.values().map(|inode| inode.number).collect()
+        })
+    }
+
+    /// Returns the disk that a crash leaves in one of its [`crash_states`](Self::crash_states).
+    pub(crate) fn after_crash(&self, states: &CrashStates, state: &State) -> Self {
+        let mut disk = self.fork();
+        disk.crash(states, state);
+        disk
+    }
+
+    /// Puts the disk into one of its [`crash_states`](Self::crash_states), in which everything is durable.
+    pub(crate) fn crash(&mut self, states: &CrashStates, state: &State) {
+        let outcome = states.outcome(state);
+        self.undo_names(&outcome.lost_names);
+        for file in outcome.files {
+            if let Ok(contents) = self.contents_mut(file.file) {
+                contents.resize(file.length);
+                for patch in file.patches {
+                    contents.write(patch.offset, &patch.bytes);
+                }
+            }
+        }
+
+        self.model = proofmark_disk::Disk::new(self.model.settings());
+        self.nodes.retain(|_, node| node.links > 0);
+        self.removed.clear();
+    }
+
+    /// Returns the changes that one of its [`crash_states`](Self::crash_states) lacks, the oldest first.
+    pub(crate) fn losses(&self, states: &CrashStates, state: &State) -> Vec<Loss> {
+        let names: BTreeMap<_, _> = self.model.unsynced_names().collect();
+        let describe = |loss: proofmark_disk::Loss| {
+            let path = self.latest_path(loss.file);
+            let phrase = match &loss.what {
+                Lost::Name => return self.loss_of_name(loss.stamp, names[&loss.stamp]),
+                Lost::Bytes(ranges) => describe_bytes(ranges, &path),
+                Lost::Length { kept, written } => {
+                    let change = if kept < written { "growth" } else { "truncation" };
+                    format!("the {change} of {} from {kept} to {written} bytes", path.display())
+                }
+            };
+            Loss { stamp: loss.stamp, phrase, number: loss.file, path, is_name: false }
+        };
+        states.losses(state).into_iter().map(describe).collect()
+    }
+
+    fn loss_of_name(&self, stamp: Stamp, change: &NameChange) -> Loss {
+        let path = |name: &Name| self.latest_path(name.directory).join(&name.name).display().to_string();
+        let (name, phrase) = match change {
+            NameChange::Create { name, .. } => (name, format!("the creation of {}", path(name))),
+            NameChange::Link { name, .. } => (name, format!("the link {}", path(name))),
+            NameChange::Remove { name, .. } => (name, format!("the removal of {}", path(name))),
+            NameChange::Rename { from, to, .. } | NameChange::Exchange { names: [from, to], .. } => {
+                (to, format!("the rename of {} to {}", path(from), path(to)))
+            }
+        };
+        Loss { stamp, phrase, number: name.directory, path: self.latest_path(name.directory), is_name: true }
+    }
+
+    /// Undoes the changes of names with these stamps, which must be in ascending order.
+    fn undo_names(&mut self, stamps: &[Stamp]) {
+        let lost = self.model.unsynced_names().filter(|(stamp, _)| stamps.binary_search(stamp).is_ok());
+        let lost: Vec<_> = lost.map(|(_, change)| change.clone()).collect();
+        for change in lost.iter().rev() {
+            self.undo(change);
+        }
+    }
+
+    /// Hashes a tree. `ranks` numbers its inodes in the order of the walk, so that hard links count.
+    fn hash_directory(&self, directory: Inode, ranks: &mut BTreeMap<u64, usize>, hasher: &mut DefaultHasher) {
+        self.removed_real_names(directory).hash(hasher);
+        let entries: Vec<_> = self.list(directory).filter(|(_, inode)| !self.is_hidden(*inode)).collect();
+        entries.len().hash(hasher);
+        for (name, inode) in entries {
+            let next = ranks.len();
+            let rank = *ranks.entry(inode.number).or_insert(next);
+            (name, rank, self.contents(inode.number).ok().map(Contents::fingerprint)).hash(hasher);
+            if inode.is_directory && rank == next {
+                self.hash_directory(inode, ranks, hasher);
+            }
+        }
+    }
+}
+
+impl proofmark_disk::Contents for Disk {
+    fn length(&self, file: u64) -> u64 {
+        self.contents(file).map_or(0, Contents::len)
+    }
+
+    fn read(&self, file: u64, offset: u64, buffer: &mut [u8]) {
+        if let Ok(contents) = self.contents(file) {
+            contents.read(offset, buffer);
+        }
+    }
+}
+
+fn describe_bytes(ranges: &[Range<u64>], path: &Path) -> String {
+    let shown: Vec<_> = ranges.iter().take(SHOWN_RANGES).map(|range| format!("{range:?}")).collect();
+    let rest = if ranges.len() > SHOWN_RANGES { " and more" } else { "" };
+    format!("the bytes {}{rest} of {}", shown.join(", "), path.display())
+}
+
+const SHOWN_RANGES: usize = 3;
