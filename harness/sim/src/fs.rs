@@ -331,6 +331,9 @@ impl DirEntry {
 /// Returns the time that a sync of the current host takes, and the stamp of the last change that it covers.
 pub(crate) fn begin_sync() -> (Duration, u64) {
     world::with_host(|world, host| {
+        if world.options.is_alone {
+            return (Duration::ZERO, world.hosts[host].disk.stamp());
+        }
         let mut rng = world.rng(host);
         let mut latency_ms = 1 + rng.below(LONGEST_SYNC_MS);
         if let Some(fault) = world.server_fault(FaultKind::SlowDisk, host) {

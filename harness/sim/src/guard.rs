@@ -1,4 +1,4 @@
-//! Notices panics and hangs.
+//! Notices panics and hangs, and repeats runs that other threads have disturbed.
 
 use crate::run::Failure;
 use crate::world;
@@ -6,9 +6,9 @@ use proofmark_scenario::run::Rule;
 use std::backtrace::Backtrace;
 use std::cell::{Cell, RefCell};
 use std::panic::{self, AssertUnwindSafe};
-use std::sync::Once;
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::sync::mpsc::{RecvTimeoutError, channel};
+use std::sync::{Once, RwLock};
 use std::thread;
 use std::time::Duration;
 
@@ -37,7 +37,7 @@ pub(crate) fn watch<R: Send + 'static>(
 ) -> Result<R, u64> {
     let (sender, receiver) = channel();
     let work = move || _ = sender.send(function());
-    let thread = thread::Builder::new().stack_size(STACK_BYTES).spawn(work).expect("cannot start a thread for a run");
+    let thread = new_thread().spawn(work).expect("cannot start a thread for a run");
     let (mut before, mut waits) = (None, 0);
     loop {
         match receiver.recv_timeout(limit / 2) {
@@ -53,6 +53,34 @@ pub(crate) fn watch<R: Send + 'static>(
     }
 }
 
+/// Returns the settings for the main thread of a run.
+pub(crate) fn new_thread() -> thread::Builder {
+    thread::Builder::new().stack_size(STACK_BYTES)
+}
+
+/// Whether a thread outside of a run has decided its order.
+pub(crate) enum Disturbed {
+    No,
+    Perhaps,
+    Yes,
+}
+
+/// Makes a run. If other threads have disturbed it, it makes it again while no other run is under way.
+pub(crate) fn undisturbed<R>(attempt: impl Fn() -> R, disturbed: impl Fn(&R) -> Disturbed) -> R {
+    static RUNS: RwLock<()> = RwLock::new(());
+    let shared = RUNS.read();
+    let mut run = attempt();
+    drop(shared);
+
+    for repetition in 0..REPETITIONS {
+        if matches!((disturbed(&run), repetition), (Disturbed::Yes, _) | (Disturbed::Perhaps, 0)) {
+            let _alone = RUNS.write();
+            run = attempt();
+        }
+    }
+    run
+}
+
 /// A panic, with its host.
 pub(crate) type Panic = (Option<usize>, Failure);
 
@@ -64,8 +92,7 @@ thread_local! {
 /// Runs a function, and turns the first panic on this thread into a failure. This includes the panics of spawned tasks,
 /// which tokio would hide.
 pub(crate) fn catch(hosts: &[String], function: impl FnOnce() -> Result<(), Failure>) -> Result<(), Failure> {
-    static HOOK: Once = Once::new();
-    HOOK.call_once(install_hook);
+    install_hook();
     IS_CATCHING.set(true);
     let result = panic::catch_unwind(AssertUnwindSafe(function));
     IS_CATCHING.set(false);
@@ -117,7 +144,13 @@ fn may_be_of_turmoil(panic: &Failure) -> bool {
     panic.origin.contains("/turmoil-0.") || panic.explanation[0].contains("cannot access a scoped thread local")
 }
 
-fn install_hook() {
+/// Makes sure that the panics of hosts are recorded.
+pub(crate) fn install_hook() {
+    static HOOK: Once = Once::new();
+    HOOK.call_once(replace_hook);
+}
+
+fn replace_hook() {
     let previous = panic::take_hook();
     panic::set_hook(Box::new(move |panic| {
         if !IS_CATCHING.get() {
@@ -135,6 +168,8 @@ fn install_hook() {
     }));
 }
 
+/// The number of times that a disturbed run is repeated.
+const REPETITIONS: usize = 3;
 const CHECKING: u64 = 1 << 63;
 /// Ten times the limit, with the wait in which the checks began.
 const WAITS_FOR_CHECKS: u32 = 19;

@@ -48,6 +48,8 @@ mod clients;
 mod clock;
 mod cluster;
 mod context;
+#[cfg(feature = "crash-points")]
+pub mod crash_points;
 mod driver;
 mod event;
 pub mod fs;
@@ -56,6 +58,7 @@ mod leader;
 pub mod net;
 mod network;
 mod page;
+mod parallel;
 mod plans;
 mod power;
 mod preemption;

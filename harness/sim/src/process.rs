@@ -101,19 +101,23 @@ impl Process {
 
     /// Ends it as the return from `main` does. Its destructors and its threads can still reach its files.
     pub(crate) fn finish(self) {
-        let host = self.host;
-        end(host, || {
-            crate::fs::complete_writes(host);
-            guard::ignore_panics(|| self.drop_tasks());
-            guard::ignore_panics(|| threads::finish_all(host));
-            release_resources(host);
-        });
+        finish(self.host, || self.drop_tasks());
     }
 
     fn drop_tasks(self) {
         self.runtime.shutdown_background();
         drop(self.local);
     }
+}
+
+/// Ends the process of a host as the return from `main` does, with a function that drops its tasks.
+pub(crate) fn finish(host: usize, drop_tasks: impl FnOnce()) {
+    end(host, || {
+        crate::fs::complete_writes(host);
+        guard::ignore_panics(drop_tasks);
+        guard::ignore_panics(|| threads::finish_all(host));
+        release_resources(host);
+    });
 }
 
 /// Closes the sockets of a process, calls a function that drops its tasks, and ends its threads.

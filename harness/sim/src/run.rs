@@ -5,6 +5,7 @@ use crate::clients::Clients;
 use crate::cluster::{Check, Cluster};
 use crate::driver::{Driver, check_all};
 use crate::event::{Event, EventKind};
+use crate::guard::Disturbed;
 use crate::leader::Leader;
 use crate::shared::Shared;
 use crate::world::{self, World};
@@ -18,8 +19,8 @@ use std::mem::take;
 use std::num::NonZero;
 use std::path::PathBuf;
 use std::rc::Rc;
+use std::sync::Arc;
 use std::sync::atomic::Ordering;
-use std::sync::{Arc, RwLock};
 use std::time::Duration;
 
 /// A finished run.
@@ -87,18 +88,13 @@ impl Run {
         Self::undisturbed(|| Self::attempt(simulation, plan.clone(), Some(nemesis.aim(seed)), Chase::of(nemesis, seed)))
     }
 
-    /// Makes a run. If other threads have disturbed it, it makes it again while no other run is under way.
+    /// Makes a run, which escapes if other threads keep disturbing it.
     fn undisturbed(attempt: impl Fn() -> Self) -> Self {
-        static RUNS: RwLock<()> = RwLock::new(());
-        let shared = RUNS.read();
-        let mut run = attempt();
-        drop(shared);
-        for repetition in 0..REPETITIONS {
-            if run.is_disturbed || run.may_be_disturbed && repetition == 0 {
-                let _alone = RUNS.write();
-                run = attempt();
-            }
-        }
+        let mut run = guard::undisturbed(attempt, |run| match run {
+            Self { is_disturbed: true, .. } => Disturbed::Yes,
+            Self { may_be_disturbed: true, .. } => Disturbed::Perhaps,
+            _ => Disturbed::No,
+        });
         if run.is_disturbed && run.escape.is_none() {
             (run.escape, run.failure) = (Some(DISTURBED.to_owned()), None);
         }
@@ -327,7 +323,5 @@ fn seed_fastrand(unseeded: u64, seed: u64) {
 const EVENTS_OF_HANG: usize = 10;
 const MOST_DRAWS_OF_SETUP: usize = 10_000;
 const LONGEST_CHECK: Duration = Duration::from_mins(1);
-/// The number of times that a disturbed run is repeated.
-const REPETITIONS: usize = 3;
 const DISTURBED: &str = "A host waits for a thread that it has not started, such as one of a global pool. Let \
                          each server start its own threads.";

@@ -1,6 +1,7 @@
 //! Runs many seeds, and shrinks the first failure.
 
 use crate::fs::disk::DEFAULT_SETTINGS;
+use crate::parallel::{self, Progress, lock};
 use crate::report::{Report, ShownRun, Tally};
 use crate::run::Run;
 use crate::world::Options;
@@ -10,10 +11,10 @@ use proofmark_scenario::run::{Coverage, Rule};
 use proofmark_scenario::saved::{self, Requested};
 use std::num::NonZero;
 use std::path::{Path, PathBuf};
-use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::atomic::{AtomicBool, Ordering};
+use std::sync::{Arc, Mutex, PoisonError};
+use std::thread;
 use std::time::{Duration, Instant};
-use std::{panic, thread};
 
 /// A test that runs a cluster with many plans of faults.
 #[derive(Clone)]
@@ -277,6 +278,7 @@ impl Simulation {
             syncs_may_fail: self.kinds.contains(&FaultKind::FailingDisk),
             disk: self.disk,
             socket_buffer: self.socket_buffer,
+            is_alone: false,
             grace_ms: 4 * self.timeout_ms,
             real_files: self.real_files.clone(),
         }
@@ -421,49 +423,15 @@ impl Simulation {
 /// Calls `run` for the indices below `count` on all processors, and returns the result of the lowest that has one.
 /// `label` names an index in the lines of progress.
 fn first_shown(label: &str, count: u64, run: impl Fn(u64) -> Option<ShownRun> + Sync) -> Option<ShownRun> {
-    let next = AtomicU64::new(0);
-    let lowest = AtomicU64::new(count);
     let start = Instant::now();
     let progress = Mutex::new(Progress::default());
-    let work = || loop {
-        let index = next.fetch_add(1, Ordering::Relaxed);
-        if index >= lowest.load(Ordering::Relaxed) {
-            return None;
-        }
+    let processors = thread::available_parallelism().map_or(1, NonZero::get);
+    parallel::find_first(processors, count, |index| {
         if lock(&progress).is_due(start.elapsed()) {
             saved::note(&format!("starting {label} {index} of {count}"));
         }
-        if let Some(shown) = run(index) {
-            lowest.fetch_min(index, Ordering::Relaxed);
-            return Some((index, shown));
-        }
-    };
-
-    thread::scope(|scope| {
-        let processors = thread::available_parallelism().map_or(1, NonZero::get);
-        let workers: Vec<_> = (0..processors).map(|_| scope.spawn(work)).collect();
-        let found = workers.into_iter().map(|worker| worker.join().unwrap_or_else(|panic| panic::resume_unwind(panic)));
-        found.flatten().min_by_key(|(index, _)| *index).map(|(_, shown)| shown)
+        run(index)
     })
-}
-
-fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
-    mutex.lock().unwrap_or_else(PoisonError::into_inner)
-}
-
-/// The time after the start of a campaign at which it has last printed its progress.
-#[derive(Default)]
-struct Progress(Duration);
-
-impl Progress {
-    /// Returns whether to print it again. The intervals double from ten seconds up to a minute.
-    fn is_due(&mut self, elapsed: Duration) -> bool {
-        let is_due = elapsed >= self.0 + self.0.clamp(Duration::from_secs(10), Duration::from_mins(1));
-        if is_due {
-            self.0 = elapsed;
-        }
-        is_due
-    }
 }
 
 /// Returns the kinds of fault that the simulator can inject.

@@ -159,6 +159,12 @@ pub(crate) fn run_all(host: usize) -> bool {
     std::iter::from_fn(|| run_next(host, true).then_some(())).count() > 0
 }
 
+/// Like [`run_all`], but no thread starts late, since no time passes.
+#[cfg(feature = "crash-points")]
+pub(crate) fn run_until_blocked(host: usize) {
+    while run_next(host, false) {}
+}
+
 /// Lets the threads of a process whose `main` has returned finish their work. They can no longer use the network.
 pub(crate) fn finish_all(host: usize) {
     let waits_for_network = world::with(|world| {

@@ -50,6 +50,9 @@ pub(crate) struct World {
     /// The real files that hosts have written to, although `real_files` does not name them.
     pub(crate) real_logs: BTreeSet<PathBuf>,
     pub(crate) shared: Arc<Shared>,
+    /// The source of all faults in a test of crash points.
+    #[cfg(feature = "crash-points")]
+    pub(crate) recorder: Option<crate::crash_points::Recorder>,
     /// The faults of the plan, in its order.
     pub(crate) faults: Vec<Injection>,
     /// Indices of the faults that have started and not ended.
@@ -81,6 +84,8 @@ pub(crate) struct Options {
     pub(crate) disk: proofmark_disk::Settings,
     /// The most bytes of a connection that are written and not read.
     pub(crate) socket_buffer: usize,
+    /// Whether the only host runs without a driver, so that nothing but its own threads can end a wait.
+    pub(crate) is_alone: bool,
     /// The time that a process has to stop.
     pub(crate) grace_ms: u64,
     /// Absolute paths.
@@ -233,6 +238,8 @@ impl World {
             test_paths: BTreeSet::new(),
             real_logs: BTreeSet::new(),
             shared,
+            #[cfg(feature = "crash-points")]
+            recorder: None,
             faults: Vec::new(),
             active: Vec::new(),
             outbox: Vec::new(),

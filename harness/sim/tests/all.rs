@@ -4,6 +4,8 @@ mod aim;
 mod clients;
 mod compatibility;
 mod counter;
+#[cfg(all(feature = "crash-points", feature = "hooks", target_os = "linux", target_env = "gnu"))]
+mod crash_points;
 mod determinism;
 mod faults;
 mod files;

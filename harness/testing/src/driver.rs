@@ -10,6 +10,7 @@ pub use error::{Error, Result};
 
 use crate::internal::link::roles::{Predicate, Role};
 use crate::internal::link::{Link, test};
+use crate::internal::steps::plain_lines;
 use proofmark_check::internal::{action_of, erase_action, state_of};
 use proofmark_vocabulary::Checkable;
 use std::any::Any;
@@ -247,6 +248,7 @@ impl<M, C> Driver<M, C> {
         let link = self.into_link();
         let outcome = test::run(&link);
         test::require_conformance(&link.name, &outcome);
+        println!("{} conforms: {}", link.name, plain_lines(&outcome.coverage.to_string()));
         outcome.coverage
     }
 

@@ -85,6 +85,10 @@ pub(crate) struct FaultState {
 impl World {
     /// Returns the fault of a call that is about to take effect.
     pub(crate) fn begin_call(&mut self, host: usize, call: &Call) -> Option<CallFault> {
+        #[cfg(feature = "crash-points")]
+        if let (clock_ms, Some(recorder)) = (self.clock_ms(host), &mut self.recorder) {
+            return recorder.begin_call(call, &mut self.hosts[host].disk, clock_ms);
+        }
         self.hosts[host].disk.advance(self.now_ms);
         self.failing_disk(host, call).or_else(|| self.full_disk(host, call))
     }

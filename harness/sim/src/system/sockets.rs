@@ -80,11 +80,12 @@ pub(super) fn await_network(
     timeout: Option<Duration>,
     is_ready: impl Fn(&World) -> bool + Send + Sync + 'static,
 ) -> io::Result<bool> {
-    let waited = threads::block(host, Cause::Network, timeout, is_ready);
+    let is_alone = world::with(|world| world.options.is_alone);
+    let waited = threads::block(host, if is_alone { Cause::Thread } else { Cause::Network }, timeout, is_ready);
     // The process may have ended meanwhile.
     super::host().transpose()?;
     if waited == Waited::Stuck {
-        escape::note(escape::BLOCKING_SOCKET);
+        escape::note(if is_alone { escape::NO_NETWORK } else { escape::BLOCKING_SOCKET });
         return Err(ErrorKind::Unsupported.into());
     }
     Ok(waited == Waited::Ready)

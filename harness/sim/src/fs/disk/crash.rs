@@ -60,13 +60,6 @@ impl Disk {
         self.sync(ROOT.number, &SyncScope::Disk, self.stamp());
     }
 
-    /// Has the effect of `fsync` on a file or a directory.
-    pub(crate) fn sync_inode(&mut self, number: u64) {
-        if number == ROOT.number || self.nodes.contains_key(&number) {
-            self.sync(number, &SyncScope::File, self.stamp());
-        }
-    }
-
     pub(crate) fn crash_states(&self) -> CrashStates {
         self.model.crash_states(self)
     }

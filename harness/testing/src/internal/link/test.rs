@@ -20,7 +20,7 @@ pub fn run(link: &Link) -> Outcome {
     in_turn(name, || link.run(&watch))
 }
 
-/// Prints the coverage of code that conforms.
+/// Requires that the code conforms, and prints the reservations about the model's own check.
 ///
 /// # Panics
 /// With any other verdict.
@@ -37,7 +37,7 @@ pub fn require_conformance(name: &str, outcome: &Outcome) {
 
     let coverage = plain_lines(&outcome.coverage.to_string());
     match &outcome.verdict {
-        Verdict::Conforms => println!("{name} conforms: {coverage}"),
+        Verdict::Conforms => {}
         Verdict::Diverges(divergence) => panic!("{name} {}{}", divergence.text(), save(name, divergence)),
         Verdict::Incomplete(reason) => panic!("{name} is incomplete: {}\n{coverage}", plain_lines(reason)),
         Verdict::Vacuous(reason) => panic!("{name} is vacuous: {}\n{coverage}", plain_lines(reason)),

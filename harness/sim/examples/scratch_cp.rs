@@ -1,0 +1,3 @@
+//! Scratch.
+#[path = "../tests"] mod t { mod crash_points; }
+fn main() {}

@@ -1,0 +1,172 @@
+//! Tests code that stores data at every point at which it can crash.
+//!
+//! A driver of `proofmark_testing` needs one more function, which [opens the code again](Reopen::reopen) on its files.
+//! The code then runs on a simulated disk. The guide is docs/how-to/crash-points.md.
+//!
+//! The approach is that of ALICE (Pillai et al., OSDI 2014), with a model in place of a workload and a checker. The
+//! code performs each run of the tour once, and the disk is copied before each change and sync. Each state that a crash
+//! may leave of a copy is then opened by a new process.
+
+mod advice;
+mod coverage;
+mod failure;
+mod host;
+mod recorder;
+mod report;
+mod search;
+mod shrink;
+mod states;
+mod test;
+
+pub use coverage::Coverage;
+pub(crate) use recorder::Recorder;
+
+use crate::{Durability, FaultKind};
+use proofmark_testing::driver::{Driver, Result};
+use proofmark_testing::internal::link::{Link, Recovery};
+use proofmark_vocabulary::Checkable;
+
+/// Turns a [`Driver`] into a [`CrashTest`]. Call the driver's own methods first.
+pub trait Reopen<M, C: 'static>: Sized + sealed::Sealed {
+    /// Sets how to open the code on the files that a crash has left. Each run has a disk of its own, so `create` and
+    /// this function should use a fixed path.
+    fn reopen(self, reopen: impl Fn() -> Result<C> + Send + Sync + 'static) -> CrashTest<M, C> {
+        self.reopen_async(async move || reopen())
+    }
+
+    /// Like [`reopen`](Self::reopen), with an async closure.
+    fn reopen_async(self, reopen: impl AsyncFn() -> Result<C> + Send + Sync + 'static) -> CrashTest<M, C>;
+}
+
+impl<M, C: 'static> Reopen<M, C> for Driver<M, C> {
+    fn reopen_async(self, reopen: impl AsyncFn() -> Result<C> + Send + Sync + 'static) -> CrashTest<M, C> {
+        let options = Options {
+            durability: Durability::Strict,
+            atomic_sectors: false,
+            kinds: vec![FaultKind::TornWrite, FaultKind::FailingDisk, FaultKind::FullDisk],
+            skips_creation: false,
+            states_per_point: 64,
+        };
+        CrashTest { driver: self, recovery: Recovery::new(reopen), options }
+    }
+}
+
+/// A test of code of the type `C` against the model `M`, with a crash at every point.
+///
+/// After a crash in an action, the recovered code must agree with the model's state before or after that action. Once
+/// the action has returned, only the state after it is allowed.
+#[must_use = "call `run`"]
+pub struct CrashTest<M, C> {
+    driver: Driver<M, C>,
+    recovery: Recovery,
+    options: Options,
+}
+
+#[derive(Clone)]
+struct Options {
+    durability: Durability,
+    atomic_sectors: bool,
+    kinds: Vec<FaultKind>,
+    skips_creation: bool,
+    states_per_point: usize,
+}
+
+/// # What the code promises
+impl<M: Checkable, C> CrashTest<M, C> {
+    /// Selects the actions that make themselves and all earlier ones durable, such as `Flush`. A crash may then lead to
+    /// any state since the last of them. By default, every action is durable when it returns.
+    pub fn durable(mut self, actions: impl Fn(&M::Action) -> bool + Send + Sync + 'static) -> Self {
+        self.recovery.add_durable::<M>(actions);
+        self
+    }
+
+    /// Selects the actions with which the model restarts, and forgets what is only in memory. Each crash counts as one
+    /// of them. If `perform` cannot take them, [`exclude`](Driver::exclude) them as well.
+    pub fn restart(mut self, actions: impl Fn(&M::Action) -> bool + Send + Sync + 'static) -> Self {
+        self.recovery.add_restarts::<M>(actions);
+        self
+    }
+
+    /// Injects no fault into `create`, and makes all its changes durable. Use it if an installation must complete
+    /// before the code can recover.
+    pub fn skip_creation(mut self) -> Self {
+        self.options.skips_creation = true;
+        self
+    }
+
+    /// Drops the code as soon as it returns an injected error. By default it gets further requests, which it may
+    /// refuse. Use this if its documentation tells callers to open it again after an error.
+    pub fn stop_after_errors(mut self) -> Self {
+        self.recovery.continues_after_errors = false;
+        self
+    }
+}
+
+/// # The disk and the search
+impl<M, C> CrashTest<M, C> {
+    /// Sets the rules that decide what survives a crash. The default is [`Durability::Strict`].
+    pub fn durability(mut self, durability: Durability) -> Self {
+        self.options.durability = durability;
+        self
+    }
+
+    /// Sets whether the disk writes a sector of 512 bytes wholly or not at all. By default it does not.
+    pub fn atomic_sectors(mut self, are_atomic: bool) -> Self {
+        self.options.atomic_sectors = are_atomic;
+        self
+    }
+
+    /// Adds failed syncs that discard their data, as on Linux. Later versions may add more. Call
+    /// [`without`](Self::without) afterwards.
+    pub fn all_faults(mut self) -> Self {
+        self.options.kinds = KINDS.to_vec();
+        self
+    }
+
+    /// Excludes faults that the code need not survive.
+    ///
+    /// | Kind | Without it |
+    /// | --- | --- |
+    /// | `TornWrite` | A crash loses all unsynced changes or none. |
+    /// | `FailingDisk` | No call fails with `EIO`. |
+    /// | `FullDisk` | No write is short, or fails with `ENOSPC`. |
+    /// | `DiscardingSync` | A failed sync leaves its data for the next one. |
+    ///
+    /// # Panics
+    /// For any other kind.
+    #[track_caller]
+    pub fn without(mut self, kinds: impl IntoIterator<Item = FaultKind>) -> Self {
+        for excluded in kinds {
+            assert!(KINDS.contains(&excluded), "a test of crash points can exclude only {KINDS:?}, not {excluded:?}");
+            self.options.kinds.retain(|&kind| kind != excluded);
+        }
+        self
+    }
+
+    /// Sets the number of states up to which all those of a crash point are tried. If it has more, this is the size of
+    /// the sample that is tried besides each single loss. The default is 64.
+    pub fn states_per_point(mut self, states: usize) -> Self {
+        self.options.states_per_point = states;
+        self
+    }
+
+    /// Runs the driver without faults, then with each crash, with a second crash in each recovery, and with each failed
+    /// call.
+    ///
+    /// # Panics
+    /// Unless the code conforms, as [`Driver::run`] does. The test is also *vacuous* if it would not notice lost data,
+    /// and *incomplete* if the code makes a call that cannot be simulated.
+    #[track_caller]
+    pub fn run(self) -> Coverage {
+        test::run(Link::of(self.driver), self.recovery, &self.options)
+    }
+}
+
+const KINDS: [FaultKind; 4] =
+    [FaultKind::TornWrite, FaultKind::FailingDisk, FaultKind::FullDisk, FaultKind::DiscardingSync];
+
+mod sealed {
+    pub trait Sealed {}
+
+    impl<M, C> Sealed for proofmark_testing::driver::Driver<M, C> {}
+}

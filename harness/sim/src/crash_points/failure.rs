@@ -1,0 +1,97 @@
+//! A failure: incarnations that each end in a crash, and a last one that fails.
+
+use super::host::Recording;
+use super::recorder::Point;
+use crate::fs::disk::Loss;
+use proofmark_check::AnyAction;
+use proofmark_disk::{CrashStates, State};
+use proofmark_testing::internal::link::{Path, Stage, Start, Symptom};
+use std::sync::Arc;
+
+pub(super) struct Failure {
+    /// The crashes, in their order.
+    pub(super) crashes: Vec<Crash>,
+    /// The incarnation that has a symptom.
+    pub(super) last: Arc<Recording>,
+}
+
+/// The end of an incarnation at one of its crash points.
+#[derive(Clone)]
+pub(super) struct Crash {
+    pub(super) recording: Arc<Recording>,
+    /// The index of the point.
+    pub(super) point: usize,
+    pub(super) space: Arc<CrashStates>,
+    /// The state of the disk afterwards. It is `None` if only the process is killed, which leaves its changes unsynced.
+    pub(super) state: Option<State>,
+    pub(super) next: Next,
+}
+
+/// The test of the incarnation that follows a crash. Each begins with a comparison of the recovered code.
+#[derive(Clone, Copy, PartialEq, Eq, Hash)]
+pub(super) enum Next {
+    /// Nothing else.
+    Compare,
+    /// A few steps, and then a crash that loses all that is unsynced.
+    KeepWorking,
+    /// A crash at each point of the recovery, with or without each single loss.
+    CrashAgain { has_single_losses: bool },
+    /// A failure of each call of the recovery.
+    FailCalls,
+}
+
+impl Failure {
+    pub(super) fn symptom(&self) -> &Symptom {
+        &self.last.ended.symptom.as_ref().expect("the last incarnation has failed").1
+    }
+
+    /// Returns the index of the last incarnation's stage that has failed.
+    pub(super) fn failed_stage(&self) -> usize {
+        self.last.ended.symptom.as_ref().map_or(0, |(stage, _)| *stage)
+    }
+
+    pub(super) fn recordings(&self) -> impl Iterator<Item = &Arc<Recording>> {
+        self.crashes.iter().map(|crash| &crash.recording).chain([&self.last])
+    }
+
+    /// Returns the requests of the first incarnation, up to the one with the first fault.
+    pub(super) fn path(&self) -> Path {
+        let (first, stage) = match self.crashes.first() {
+            Some(crash) => (&crash.recording, crash.point().stage),
+            None => (&self.last, self.failed_stage()),
+        };
+        let Start::Create(initial) = &first.trial.incarnation.start else {
+            unreachable!("the first incarnation creates the code")
+        };
+        let stage = first.failed_call().map_or(stage, |call| first.log.calls[call].stage);
+        Path { initial: initial.clone(), actions: first.actions_until(stage), is_pinned: false }
+    }
+}
+
+impl Crash {
+    pub(super) fn point(&self) -> &Point {
+        &self.recording.log.points[self.point]
+    }
+
+    pub(super) fn losses(&self) -> Vec<Loss> {
+        self.state.as_ref().map_or_else(Vec::new, |state| self.point().disk.losses(&self.space, state))
+    }
+
+    /// Returns the index of the call that has made a lost change, unless an earlier incarnation has made it.
+    pub(super) fn call_of(&self, loss: &Loss) -> Option<usize> {
+        self.recording.log.calls[..self.point().calls].iter().rposition(|call| call.stamp_before < loss.stamp)
+    }
+}
+
+impl Recording {
+    /// Returns the actions up to and including a stage.
+    pub(super) fn actions_until(&self, stage: usize) -> Vec<AnyAction> {
+        let action = |stage: &Stage| if let Stage::Perform(action) = stage { Some(action.clone()) } else { None };
+        self.log.stages.iter().take(stage.saturating_add(1)).filter_map(action).collect()
+    }
+
+    /// Returns the index of the first call with a fault.
+    pub(super) fn failed_call(&self) -> Option<usize> {
+        self.log.calls.iter().position(|call| call.fault.is_some())
+    }
+}

@@ -1,0 +1,194 @@
+//! Runs the code as the only host of a simulation. Each run has a new thread, so no thread-local state survives a crash.
+//!
+//! The host has no runtime but the user's, and time passes only while all its threads wait.
+
+use super::Options;
+use super::recorder::{Log, Orders, Place, Recorder};
+use crate::fs::disk::Disk;
+use crate::guard::{self, Disturbed};
+use crate::leader::Leader;
+use crate::parallel::lock;
+use crate::shared::Shared;
+use crate::world::{self, World};
+use crate::{Plan, Simulation, fs, process, system, threads};
+use proofmark_testing::internal::link::{Ended, Incarnation, Machine, RecoveringLink, Stage, Symptom};
+use std::sync::atomic::Ordering;
+use std::sync::{Arc, Mutex, OnceLock};
+use std::{mem, thread};
+
+/// The source of hosts for one test.
+pub(super) struct Hosts {
+    options: world::Options,
+    seed: u64,
+    /// The first thing that the code has done and that cannot be simulated.
+    pub(super) escape: OnceLock<String>,
+}
+
+/// An incarnation with its surroundings.
+#[derive(Clone)]
+pub(super) struct Trial {
+    pub(super) incarnation: Incarnation,
+    /// `None` for an empty disk.
+    pub(super) disk: Option<Arc<Disk>>,
+    pub(super) clock_ms: u64,
+    pub(super) orders: Orders,
+}
+
+/// A trial that has ended or hangs.
+pub(super) struct Recording {
+    pub(super) trial: Trial,
+    pub(super) log: Log,
+    pub(super) ended: Ended,
+}
+
+impl Hosts {
+    pub(super) fn new(options: &Options, seed: u64) -> Self {
+        let simulation = Simulation::new(|_| {}).durability(options.durability).atomic_sectors(options.atomic_sectors);
+        Self { options: world::Options { is_alone: true, ..simulation.options() }, seed, escape: OnceLock::new() }
+    }
+
+    /// Runs a trial. The result means nothing if [`escape`](Self::escape) is set afterwards.
+    ///
+    /// # Panics
+    /// If anything but the code panics.
+    pub(super) fn record(self: &Arc<Self>, link: &Arc<RecoveringLink>, trial: &Trial) -> Recording {
+        let disturbance = |(_, is_disturbed): &(_, bool)| if *is_disturbed { Disturbed::Yes } else { Disturbed::No };
+        let (recording, is_disturbed) = guard::undisturbed(|| self.attempt(link, trial), disturbance);
+        if is_disturbed {
+            _ = self.escape.set(DISTURBED.to_owned());
+        }
+        recording
+    }
+
+    /// Runs a trial, and also returns whether a thread outside of the host has decided its order.
+    fn attempt(self: &Arc<Self>, link: &Arc<RecoveringLink>, trial: &Trial) -> (Recording, bool) {
+        let shared = shared(trial.incarnation.seed);
+        let log = Arc::default();
+        let work = {
+            let recorder = Recorder::new(Arc::clone(&log), trial.orders);
+            let hosts = Arc::clone(self);
+            let shared = Arc::clone(&shared);
+            let link = Arc::clone(link);
+            let trial = trial.clone();
+            move || {
+                hosts.install(shared, recorder, trial.disk.as_deref(), trial.clock_ms);
+                run_as_host(|| link.run(&trial.incarnation))
+            }
+        };
+
+        let timeout = link.link().options.step_timeout;
+        let result = guard::watch(2 * timeout, &shared.heartbeat, work);
+        self.note_escape(&shared);
+        let log: Log = mem::take(&mut *lock(&log));
+        let last_stage = log.stages.len().saturating_sub(1);
+
+        let (mut ended, is_disturbed) = if let Ok((ended, is_disturbed)) = result {
+            (ended.unwrap_or_else(|text| panic!("outside the code under test: {text}")), is_disturbed)
+        } else {
+            let mut hung = Ended::default();
+            hung.symptom = Some((last_stage, Symptom::hang(timeout)));
+            (hung, false)
+        };
+        // That panic is likelier to be the cause than what the main thread has seen of it.
+        if let Some((stage, message)) = &log.panic_of_thread {
+            ended.symptom = Some((*stage, Symptom::panic(message.clone())));
+        }
+        (Recording { trial: trial.clone(), log, ended }, is_disturbed)
+    }
+
+    /// Gives this thread a world with one host.
+    fn install(&self, shared: Arc<Shared>, recorder: Recorder, disk: Option<&Disk>, clock_ms: u64) {
+        fastrand::seed(shared.plan().seed);
+        World::install(shared, self.options.clone(), None, Leader::default());
+        world::with(|world| {
+            world.add_hosts(&[NAME.to_owned()], 1);
+            world.now_ms = clock_ms;
+            world.recorder = Some(recorder);
+            if let Some(disk) = disk {
+                world.hosts[HOST].disk = disk.fork();
+            }
+        });
+        system::enter();
+    }
+
+    fn note_escape(&self, shared: &Shared) {
+        if let Some(escape) = shared.escape.get() {
+            _ = self.escape.set(escape.clone());
+        }
+    }
+}
+
+impl Machine for Hosts {
+    /// What the host notices is left to the search, which repeats each run of the tour.
+    fn run(&self, run: &mut (dyn FnMut() + Send)) {
+        let shared = shared(self.seed);
+        let work = || {
+            let recorder = Recorder::new(Arc::new(Mutex::default()), Orders::default());
+            self.install(Arc::clone(&shared), recorder, None, 0);
+            run_as_host(run);
+        };
+        thread::scope(|scope| _ = guard::new_thread().spawn_scoped(scope, work).expect("cannot start a thread"));
+        self.note_escape(&shared);
+    }
+
+    fn begin(&self, stage: Stage) {
+        note_panic_of_thread();
+        let is_idle = matches!(stage, Stage::Agree);
+        let lets_threads_run = world::with(|world| {
+            let clock_ms = world.clock_ms(HOST);
+            if let Some(recorder) = &mut world.recorder {
+                let stages = recorder.begin_stage(stage, &mut world.hosts[HOST].disk, clock_ms);
+                world.shared.heartbeat.beat(stages as u64);
+            }
+            // Work in the background, such as a compaction, sometimes keeps up and sometimes falls behind.
+            is_idle && world.rng(HOST).one_in(2)
+        });
+        if lets_threads_run {
+            fs::complete_writes(HOST);
+            threads::run_until_blocked(HOST);
+        }
+    }
+
+    fn has_failed(&self) -> bool {
+        world::with(|world| world.recorder.as_ref().is_some_and(|recorder| recorder.has_failed))
+    }
+}
+
+/// Calls a function as the main thread of the host, and then ends the host's process. Also returns whether a thread
+/// outside of the host has decided its order.
+fn run_as_host<R>(function: impl FnOnce() -> R) -> (R, bool) {
+    guard::install_hook();
+    let result = world::as_host(HOST, function);
+
+    note_panic_of_thread();
+    let is_disturbed = world::with(|world| {
+        let recorder = world.recorder.take().expect("the host has a recorder");
+        let clock_ms = world.clock_ms(HOST);
+        recorder.add_point(Place::Idle, &mut world.hosts[HOST].disk, clock_ms);
+        world.disturbance.load(Ordering::Relaxed)
+    });
+
+    process::finish(HOST, || {});
+    // The thread-local values of the code are dropped last.
+    world::with(|world| world.is_dropping = true);
+    (result, is_disturbed)
+}
+
+/// Passes the panic of a thread that the code has started to the recorder. The driver sees only those of its own.
+fn note_panic_of_thread() {
+    let Some((_, failure)) = guard::replace_panic(None) else { return };
+    world::with(|world| {
+        if let Some(recorder) = &world.recorder {
+            recorder.note_panic(format!("A thread{}", failure.explanation[0]));
+        }
+    });
+}
+
+fn shared(seed: u64) -> Arc<Shared> {
+    Arc::new(Shared::new(Plan::new(seed, 0, Vec::new())))
+}
+
+const HOST: usize = 0;
+const NAME: &str = "the code";
+const DISTURBED: &str = "the code waits for a thread that it has not started, such as one of a global pool. Let each \
+                         instance start its own threads.";

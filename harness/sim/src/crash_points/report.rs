@@ -1,0 +1,159 @@
+//! The events of a failure, as text.
+
+use super::failure::{Crash, Failure};
+use super::host::Recording;
+use super::recorder::{LoggedCall, Place};
+use crate::fs::call::{CallFault, CallKind};
+use proofmark_check::internal::debug_line;
+use proofmark_check::text::{abridge, plural};
+use proofmark_testing::internal::link::{Stage, Start};
+
+/// The numbers by which a report names calls. They rise through all incarnations, and skip the reads that succeed.
+pub(super) struct Numbers(Vec<Vec<usize>>);
+
+impl Numbers {
+    pub(super) fn new(failure: &Failure) -> Self {
+        let mut last = 0;
+        let mut numbers = Vec::new();
+        for (index, recording) in failure.recordings().enumerate() {
+            let made = failure.crashes.get(index).map_or(usize::MAX, |crash| crash.point().calls);
+            let number = |call| {
+                last += usize::from(is_listed(call));
+                last
+            };
+            numbers.push(recording.log.calls.iter().take(made).map(number).collect());
+        }
+        Self(numbers)
+    }
+
+    pub(super) fn of(&self, incarnation: usize, call: usize) -> usize {
+        self.last_before(incarnation, call + 1)
+    }
+
+    /// Returns the number of the last call among the first ones of an incarnation.
+    pub(super) fn last_before(&self, incarnation: usize, calls: usize) -> usize {
+        self.0[incarnation].iter().take(calls).next_back().copied().unwrap_or(0)
+    }
+}
+
+/// Returns a clause such as ``after a crash, the code panics in `reopen` ``.
+pub(super) fn headline(failure: &Failure) -> String {
+    let has_failed_call = failure.recordings().any(|recording| recording.failed_call().is_some());
+    let faults = match (has_failed_call, failure.crashes.len()) {
+        (false, 0) => "without a fault".to_owned(),
+        (false, 1) => "after a crash".to_owned(),
+        (false, crashes) => format!("after {crashes} crashes"),
+        (true, 0) => "after a failed call".to_owned(),
+        (true, 1) => "after a failed call and a crash".to_owned(),
+        (true, crashes) => format!("after a failed call and {crashes} crashes"),
+    };
+
+    let stage = failure.failed_stage();
+    let place = match failure.last.log.stages.get(stage) {
+        Some(Stage::Agree) => format!("once {} has returned", stage_name(&failure.last, stage - 1)),
+        _ => format!("in {}", stage_name(&failure.last, stage)),
+    };
+    format!("{faults}, {} {place}", failure.symptom().summary)
+}
+
+/// Returns the actions and the crashes, with the calls that matter.
+pub(super) fn events(failure: &Failure, numbers: &Numbers) -> Vec<String> {
+    let mut lines = Vec::new();
+    for (index, recording) in failure.recordings().enumerate() {
+        let crash = failure.crashes.get(index);
+        let last_stage = crash.map_or(failure.failed_stage(), |crash| crash.point().stage);
+        let calls = &recording.log.calls[..crash.map_or(recording.log.calls.len(), |crash| crash.point().calls)];
+
+        let mut notable: Vec<_> = (0..calls.len()).filter(|&call| calls[call].fault.is_some()).collect();
+        if let Some(crash) = crash {
+            notable.extend(crash.losses().iter().take(MAX_LOSSES).filter_map(|loss| crash.call_of(loss)));
+        }
+        // The calls of earlier actions are synced or have survived.
+        let first_stage = match index {
+            0 => notable.iter().map(|&call| calls[call].stage).fold(last_stage.saturating_sub(1), usize::min),
+            _ => 0,
+        };
+
+        for stage in 0..=last_stage {
+            let is_shown =
+                |&call: &usize| stage >= first_stage && calls[call].stage == stage && is_listed(&calls[call]);
+            let shown: Vec<_> = (0..calls.len()).filter(is_shown).collect();
+            if !shown.is_empty() || !matches!(recording.log.stages.get(stage), Some(Stage::Agree)) {
+                let remark = if recording.ended.errors.contains(&stage) { ", which fails" } else { "" };
+                lines.push(format!("  {}{remark}", stage_name(recording, stage)));
+            }
+            add_calls(&mut lines, &shown, &notable, |call| call_line(numbers.of(index, call), &calls[call]));
+        }
+        if let Some(crash) = crash {
+            add_crash(&mut lines, crash, |call| numbers.of(index, call));
+        }
+    }
+    lines
+}
+
+pub(super) fn stage_name(recording: &Recording, stage: usize) -> String {
+    match (recording.log.stages.get(stage), &recording.trial.incarnation.start) {
+        (Some(Stage::Perform(action)), _) => abridge(&debug_line(action), MAX_CHARACTERS).to_string(),
+        (Some(Stage::Agree), _) => "`agree`, or a thread of the code".to_owned(),
+        (Some(Stage::Drop), _) => "`drop`".to_owned(),
+        (Some(Stage::Open) | None, Start::Create(_)) => "`create`".to_owned(),
+        (Some(Stage::Open) | None, Start::Reopen(_)) => "`reopen`".to_owned(),
+    }
+}
+
+/// Adds the calls of a stage: the first, the last and the notable ones.
+fn add_calls(lines: &mut Vec<String>, calls: &[usize], notable: &[usize], line: impl Fn(usize) -> String) {
+    let mut omitted = 0;
+    for (position, call) in calls.iter().enumerate() {
+        if position >= CALLS_AT_EACH_END && position + CALLS_AT_EACH_END < calls.len() && !notable.contains(call) {
+            omitted += 1;
+            continue;
+        }
+        if omitted > 0 {
+            lines.push(format!("         and {}", plural(std::mem::take(&mut omitted), "other call", "other calls")));
+        }
+        lines.push(line(*call));
+    }
+}
+
+fn call_line(number: usize, logged: &LoggedCall) -> String {
+    let fault = match logged.fault {
+        None => String::new(),
+        Some(CallFault::Io) => ": fails with EIO".to_owned(),
+        Some(CallFault::NoSpace) => ": fails with ENOSPC".to_owned(),
+        Some(CallFault::ShortWrite(bytes)) => format!(": writes only {}", plural(bytes as usize, "byte", "bytes")),
+        Some(CallFault::DiscardingSync) => ": fails with EIO, and discards the data".to_owned(),
+    };
+    format!("{number:>7}  {}{fault}", logged.call)
+}
+
+fn add_crash(lines: &mut Vec<String>, crash: &Crash, number: impl Fn(usize) -> usize) {
+    let point = crash.point();
+    let time = match point.place {
+        Place::BeforeChange | Place::BeforeSync => format!("before `{}`", crash.recording.log.calls[point.calls].call),
+        Place::BeforeReturn => "before it returns".to_owned(),
+        Place::Idle => "after it has returned".to_owned(),
+    };
+
+    let losses = crash.losses();
+    lines.push(match crash.state {
+        None => format!("The process is killed {time}. Its changes stay unsynced."),
+        Some(_) if losses.is_empty() => format!("The power fails {time}. The disk loses nothing."),
+        Some(_) => format!("The power fails {time}. The disk loses:"),
+    });
+    for loss in losses.iter().take(MAX_LOSSES) {
+        let origin = crash.call_of(loss).map_or("before the kill".to_owned(), |call| format!("call {}", number(call)));
+        lines.push(format!("       - {}, from {origin}", loss.phrase));
+    }
+    if losses.len() > MAX_LOSSES {
+        lines.push(format!("       - {}", plural(losses.len() - MAX_LOSSES, "further change", "further changes")));
+    }
+}
+
+fn is_listed(logged: &LoggedCall) -> bool {
+    !matches!(logged.call.kind, CallKind::Read(_)) || logged.fault.is_some()
+}
+
+const CALLS_AT_EACH_END: usize = 6;
+const MAX_LOSSES: usize = 8;
+const MAX_CHARACTERS: usize = 200;

@@ -1,0 +1,344 @@
+//! Tries the crash points and the calls of a run.
+//!
+//! Each test of a state has a key, from which its seed follows, and is remembered once it has passed. So the counts and
+//! the first failure do not depend on which thread reaches a state first.
+
+use super::failure::{Crash, Failure, Next};
+use super::host::{Hosts, Recording, Trial};
+use super::recorder::{Fault, Orders, Place, fault_of};
+use super::states::Effort;
+use super::{Coverage, Options};
+use crate::parallel::lock;
+use crate::{FaultKind, Rng, parallel};
+use proofmark_check::AnyState;
+use proofmark_testing::internal::link::{Incarnation, Path, RecoveringLink, Stage, Start};
+use std::collections::HashSet;
+use std::hash::{DefaultHasher, Hash, Hasher};
+use std::sync::{Arc, Mutex};
+use std::time::Instant;
+
+pub(super) struct Search<'a> {
+    pub(super) link: Arc<RecoveringLink>,
+    pub(super) hosts: Arc<Hosts>,
+    pub(super) options: &'a Options,
+    pub(super) deadline: Option<Instant>,
+    pub(super) pass: Pass,
+    /// Whether every crash point gets a sample, so that a failure shows at the earliest point.
+    pub(super) is_exact: bool,
+    pub(super) tally: Mutex<Tally>,
+}
+
+/// A kind of test for all runs of the tour. They come in this order, so that a bug shows with the fewest faults.
+#[derive(Clone, Copy, PartialEq, Eq, Hash)]
+pub(super) enum Pass {
+    Crashes,
+    LaterSteps,
+    SecondCrashes,
+    FailedCalls,
+}
+
+/// The tests that have passed.
+#[derive(Default)]
+pub(super) struct Tally {
+    keys: HashSet<u64>,
+    pub(super) coverage: Coverage,
+    /// Number of crash points for which the model does not say what may be recovered.
+    pub(super) undecided_points: usize,
+    /// Number of failed calls that the code has answered with a panic.
+    pub(super) panics: usize,
+}
+
+/// A reason why the search ends.
+pub(super) enum Stop {
+    Failed(Failure),
+    Timeout,
+    /// The code has made a call that cannot be simulated.
+    Escape(String),
+}
+
+impl Search<'_> {
+    /// Performs a run of the tour without faults.
+    pub(super) fn record_path(&self, path: &Path) -> Result<Arc<Recording>, Stop> {
+        let incarnation = Incarnation {
+            start: Start::Create(path.initial.clone()),
+            actions: path.actions.clone(),
+            keeps_working: false,
+            seed: self.link.link().options.seed,
+        };
+        let orders = Orders { records_points: true, skips_open: self.options.skips_creation, ..Orders::default() };
+        self.record(&Trial { incarnation, disk: None, clock_ms: 0, orders })
+    }
+
+    /// Applies the current pass to a run of the tour, from a stage on.
+    pub(super) fn try_run(&self, run: &Arc<Recording>, first_stage: usize) -> Result<(), Stop> {
+        let prefixes = prefixes(run);
+        let threads = self.link.link().options.threads;
+        let each = |count: usize, test: &(dyn Fn(usize) -> Result<(), Stop> + Sync)| {
+            parallel::find_first(threads, count as u64, |index| test(index as usize).err()).map_or(Ok(()), Err)
+        };
+
+        if self.pass == Pass::FailedCalls {
+            each(run.log.calls.len(), &|call| match run.log.calls[call].stage {
+                stage if stage < first_stage => Ok(()),
+                stage => self.fail_call(run, call, prefixes[stage]),
+            })?;
+        }
+        each(run.log.points.len(), &|point| match run.log.points[point].stage {
+            stage if stage < first_stage => Ok(()),
+            stage => self.try_first_point(run, point, prefixes[stage]),
+        })
+    }
+
+    /// Tries a crash point of the tour, unless an earlier run has begun with the same stages.
+    fn try_first_point(&self, run: &Arc<Recording>, point: usize, prefix: u64) -> Result<(), Stop> {
+        let key = hash(&("point", self.pass, self.is_exact, prefix, point));
+        let place = run.log.points[point].place;
+        if self.has_passed(key) || place == Place::BeforeReturn && !self.is_exact {
+            return Ok(());
+        }
+
+        // A change only adds states, so those of an earlier point are still possible before the next sync.
+        let limit = self.options.states_per_point;
+        let sample = if place == Place::BeforeChange && !self.is_exact { 0 } else { limit };
+        let effort = Effort { limit, has_single_losses: true, sample };
+        let is_complete = match self.pass {
+            Pass::Crashes => self.try_point(run, point, effort, Next::Compare)?,
+            Pass::LaterSteps => self.try_point(run, point, effort, Next::KeepWorking)?,
+            Pass::SecondCrashes => self.try_point(run, point, effort, Next::CrashAgain { has_single_losses: true })?,
+            Pass::FailedCalls if place == Place::Idle => self.try_point(run, point, Effort::NONE, Next::FailCalls)?,
+            Pass::FailedCalls => return Ok(()),
+        };
+
+        self.note_passed(key, |tally| match self.pass {
+            Pass::Crashes if allowed(run, point).is_none() => tally.undecided_points += 1,
+            Pass::Crashes => {
+                tally.coverage.points += 1;
+                tally.coverage.sampled_points += usize::from(!is_complete);
+            }
+            _ => {}
+        });
+        Ok(())
+    }
+
+    /// Tries some states of a crash point, and returns whether those are all.
+    fn try_point(&self, recording: &Arc<Recording>, point: usize, effort: Effort, next: Next) -> Result<bool, Stop> {
+        let disk = &recording.log.points[point].disk;
+        let space = Arc::new(disk.crash_states());
+        let try_state = |state, next| {
+            self.try_crash(Crash { recording: Arc::clone(recording), point, space: Arc::clone(&space), state, next })
+        };
+
+        try_state(Some(space.nothing_lost()), next)?;
+        if disk.is_synced() {
+            return Ok(true);
+        }
+        try_state(Some(space.all_lost()), next)?;
+
+        let mut is_complete = true;
+        if self.options.kinds.contains(&FaultKind::TornWrite) {
+            let mut rng = Rng::of(recording.trial.incarnation.seed, &[hash(&disk.fingerprint())]);
+            let selection = effort.select(&space, &mut rng);
+            // These states are many, and most lead to the same calls in the recovery.
+            let next =
+                if let Next::CrashAgain { .. } = next { Next::CrashAgain { has_single_losses: false } } else { next };
+            for state in selection.states {
+                try_state(Some(state), next)?;
+            }
+            is_complete = selection.is_complete;
+        }
+
+        // A kill differs from a crash that loses nothing only if a further crash follows.
+        if matches!(next, Next::KeepWorking | Next::CrashAgain { .. }) {
+            try_state(None, next)?;
+        }
+        Ok(is_complete)
+    }
+
+    /// Opens the code after a crash and tests it, unless that has passed before.
+    pub(super) fn try_crash(&self, crash: Crash) -> Result<(), Stop> {
+        let Some(allowed) = allowed(&crash.recording, crash.point) else { return Ok(()) };
+        let point = crash.point();
+        let after = |state| point.disk.after_crash(&crash.space, state);
+        let disk = crash.state.as_ref().map_or_else(|| point.disk.fork(), after);
+        let durable = if crash.state.is_none() { Some(after(&crash.space.all_lost()).fingerprint()) } else { None };
+
+        let of_model = allowed.iter().map(hash).fold(0, u64::wrapping_add);
+        let seed = hash(&(self.link.link().options.seed, disk.fingerprint(), durable, of_model));
+        let key = hash(&(seed, self.pass, crash.next));
+        if self.has_passed(key) {
+            return Ok(());
+        }
+
+        let trial = Trial {
+            incarnation: Incarnation {
+                start: Start::Reopen(Arc::clone(allowed)),
+                actions: Vec::new(),
+                keeps_working: crash.next == Next::KeepWorking,
+                seed,
+            },
+            disk: Some(Arc::new(disk)),
+            clock_ms: point.clock_ms + DOWNTIME_MS,
+            orders: Orders { records_points: crash.next != Next::Compare, ..Orders::default() },
+        };
+        if let Err(mut stop) = self.try_recovery(&trial, crash.next) {
+            if let Stop::Failed(failure) = &mut stop {
+                failure.crashes.insert(0, crash);
+            }
+            return Err(stop);
+        }
+
+        self.note_passed(key, |Tally { coverage, .. }| match (self.pass, crash.next) {
+            (Pass::Crashes, _) => coverage.states += 1,
+            (Pass::SecondCrashes, Next::Compare) => coverage.second_crash_states += 1,
+            (Pass::FailedCalls, Next::KeepWorking) => coverage.failed_call_states += 1,
+            _ => {}
+        });
+        Ok(())
+    }
+
+    fn try_recovery(&self, trial: &Trial, next: Next) -> Result<(), Stop> {
+        let recovery = self.record(trial)?;
+        let log = &recovery.log;
+        let is_running = |stage: usize| !matches!(log.stages[stage], Stage::Drop);
+        let mut points = (0..log.points.len()).filter(|&point| is_running(log.points[point].stage));
+
+        match next {
+            Next::Compare => {}
+            Next::KeepWorking => {
+                if let Some(last) = points.next_back() {
+                    self.try_point(&recovery, last, Effort::NONE, Next::Compare)?;
+                }
+            }
+            Next::CrashAgain { has_single_losses } => {
+                // Before the first change, a second crash leaves nothing new.
+                let is_changed = |&point: &usize| log.points[point].disk.stamp() > log.points[0].disk.stamp();
+                for point in points.filter(is_changed) {
+                    let share = if has_single_losses { self.options.states_per_point / 4 } else { 1 };
+                    let effort = match log.points[point].place {
+                        Place::BeforeSync | Place::Idle => Effort { limit: share, has_single_losses, sample: share },
+                        Place::BeforeChange => Effort::NONE,
+                        Place::BeforeReturn => continue,
+                    };
+                    self.try_point(&recovery, point, effort, Next::Compare)?;
+                }
+            }
+            Next::FailCalls => {
+                for call in (0..log.calls.len()).filter(|&call| is_running(log.calls[call].stage)) {
+                    self.fail_call(&recovery, call, trial.incarnation.seed)?;
+                }
+            }
+        }
+        Ok(())
+    }
+
+    /// Repeats an incarnation with each fault of one call, and crashes after each step that follows. `prefix` is a hash
+    /// of all that has led to the call's stage.
+    fn fail_call(&self, original: &Recording, call: usize, prefix: u64) -> Result<(), Stop> {
+        let logged = &original.log.calls[call];
+        if logged.stage == 0 && original.trial.orders.skips_open {
+            return Ok(());
+        }
+
+        for &kind in &self.options.kinds {
+            let key = hash(&("call", prefix, call, kind));
+            if fault_of(kind, &logged.call).is_none() || self.has_passed(key) {
+                continue;
+            }
+
+            let mut trial = original.trial.clone();
+            trial.incarnation.actions = original.actions_until(logged.stage);
+            trial.incarnation.keeps_working = !matches!(original.log.stages[logged.stage], Stage::Drop);
+            trial.orders.fault = Some(Fault { call, kind });
+            let failed = self.record(&trial)?;
+
+            for (index, point) in failed.log.points.iter().enumerate() {
+                if point.calls > call && point.place == Place::Idle {
+                    self.try_point(&failed, index, Effort::NONE, Next::KeepWorking)?;
+                }
+            }
+            self.note_passed(key, |tally| {
+                tally.coverage.failed_calls += usize::from(failed.failed_call().is_some());
+                tally.panics += usize::from(failed.ended.has_panicked);
+            });
+        }
+        Ok(())
+    }
+
+    /// Returns whether the comparison would fail somewhere in a run, if a crash lost all changes since the creation.
+    pub(super) fn notices_loss(&self, run: &Recording) -> Result<bool, Stop> {
+        let idle: Vec<_> =
+            (0..run.log.points.len()).filter(|&point| run.log.points[point].place == Place::Idle).collect();
+        let Some(created) = idle.first().map(|&point| Arc::new(run.log.points[point].disk.fork())) else {
+            return Ok(false);
+        };
+
+        for allowed in idle.into_iter().filter_map(|point| allowed(run, point)) {
+            let start = Start::Reopen(Arc::clone(allowed));
+            let incarnation = Incarnation { start, actions: Vec::new(), keeps_working: false, seed: 0 };
+            let disk = Some(Arc::clone(&created));
+            match self.record(&Trial { incarnation, disk, clock_ms: DOWNTIME_MS, orders: Orders::default() }) {
+                Ok(_) => {}
+                Err(Stop::Failed(_)) => return Ok(true),
+                Err(stop) => return Err(stop),
+            }
+        }
+        Ok(false)
+    }
+
+    /// Runs a trial, which must pass.
+    pub(super) fn record(&self, trial: &Trial) -> Result<Arc<Recording>, Stop> {
+        if self.deadline.is_some_and(|deadline| Instant::now() >= deadline) {
+            return Err(Stop::Timeout);
+        }
+
+        let recording = Arc::new(self.hosts.record(&self.link, trial));
+        if let Some(escape) = self.hosts.escape.get() {
+            return Err(Stop::Escape(escape.clone()));
+        }
+        if recording.ended.symptom.is_some() {
+            return Err(Stop::Failed(Failure { crashes: Vec::new(), last: recording }));
+        }
+        assert_eq!(recording.ended.allowed.len(), recording.log.stages.len(), "each stage has its allowed states");
+        Ok(recording)
+    }
+
+    fn has_passed(&self, key: u64) -> bool {
+        lock(&self.tally).keys.contains(&key)
+    }
+
+    /// Remembers a test, and counts it unless another thread has done the same meanwhile.
+    fn note_passed(&self, key: u64, count: impl FnOnce(&mut Tally)) {
+        let mut tally = lock(&self.tally);
+        if tally.keys.insert(key) {
+            count(&mut tally);
+        }
+    }
+}
+
+/// Returns the states that the model allows after a crash at a point, if it says.
+fn allowed(recording: &Recording, point: usize) -> Option<&Arc<[AnyState]>> {
+    recording.ended.allowed[recording.log.points[point].stage].as_ref()
+}
+
+/// Returns for each stage of a run of the tour a hash of it and all earlier ones.
+fn prefixes(run: &Recording) -> Vec<u64> {
+    let mut hasher = DefaultHasher::new();
+    if let Start::Create(initial) = &run.trial.incarnation.start {
+        initial.hash(&mut hasher);
+    }
+    let add = |stage: &Stage| {
+        // Actions need not implement `Hash`.
+        format!("{stage:?}").hash(&mut hasher);
+        hasher.finish()
+    };
+    run.log.stages.iter().map(add).collect()
+}
+
+fn hash(value: &impl Hash) -> u64 {
+    let mut hasher = DefaultHasher::new();
+    value.hash(&mut hasher);
+    hasher.finish()
+}
+
+/// Time between a crash and the next start.
+const DOWNTIME_MS: u64 = 1_000;

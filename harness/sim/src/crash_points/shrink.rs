@@ -1,0 +1,103 @@
+//! Shrinks a failure: first its actions, and then what each crash loses.
+
+use super::failure::{Crash, Failure};
+use super::search::{Pass, Search, Stop};
+use proofmark_check::shrink::{self, Attempt, Schedule};
+use proofmark_testing::internal::link::{Path, Rule, Stage};
+use std::time::{Duration, Instant};
+
+pub(super) struct Shrunk {
+    pub(super) failure: Failure,
+    /// Whether the crash points before its first crash have passed, each with a sample of its own.
+    pub(super) is_earliest: bool,
+    /// Sentences about its shrinking and its repetition.
+    pub(super) remarks: Vec<&'static str>,
+}
+
+pub(super) fn shrink(search: &mut Search<'_>, failure: Failure) -> Shrunk {
+    let mut shrunk = Shrunk { failure, is_earliest: false, remarks: Vec::new() };
+    // Each hang takes long, and leaves a thread behind.
+    if shrunk.failure.symptom().rule == Rule::NoHang {
+        return shrunk;
+    }
+    search.deadline = None;
+    if search.record(&shrunk.failure.last.trial).is_ok() {
+        shrunk.remarks.push(FLAKY);
+        return shrunk;
+    }
+
+    search.deadline = Some(Instant::now() + TIME_FOR_EACH_PART);
+    if !shrunk.delete_actions(search) {
+        shrunk.remarks.push("Shrinking was cut short, so fewer actions may fail too.");
+    }
+
+    search.deadline = Some(Instant::now() + TIME_FOR_EACH_PART);
+    if matches!(search.pass, Pass::Crashes | Pass::LaterSteps) {
+        search.is_exact = true;
+        let result = search.record_path(&shrunk.failure.path()).and_then(|run| search.try_run(&run, 0));
+        if let Err(Stop::Failed(earliest)) = result {
+            shrunk.failure = earliest;
+            shrunk.is_earliest = true;
+        }
+    }
+
+    search.deadline = Some(Instant::now() + TIME_FOR_EACH_PART);
+    let mut index = 0;
+    while index < shrunk.failure.crashes.len() {
+        while shrunk.lose_less(search, index) {}
+        index += 1;
+    }
+    shrunk
+}
+
+impl Shrunk {
+    /// Deletes actions while a fault in the last one, or in the drop, still fails. Returns whether it has finished.
+    fn delete_actions(&mut self, search: &Search<'_>) -> bool {
+        let mut actions = self.failure.path().actions;
+        shrink::shrink(&mut actions, Schedule::FromHalves, |actions| {
+            let result = search.record_path(&Path { actions, ..self.failure.path() }).and_then(|run| {
+                let last_action = run.log.stages.iter().rposition(|stage| matches!(stage, Stage::Perform(_)));
+                search.try_run(&run, last_action.unwrap_or(0))
+            });
+            match result {
+                Err(Stop::Failed(failure)) if self.is_like(&failure) => {
+                    self.failure = failure;
+                    Attempt::Fails(self.failure.path().actions)
+                }
+                Ok(()) | Err(Stop::Failed(_)) => Attempt::Passes,
+                Err(Stop::Timeout | Stop::Escape(_)) => Attempt::Stop,
+            }
+        })
+    }
+
+    /// Lets one of the crashes lose less if that still fails, and returns whether it does.
+    fn lose_less(&mut self, search: &Search<'_>, index: usize) -> bool {
+        let crash = self.failure.crashes[index].clone();
+        let Some(state) = &crash.state else { return false };
+        if !search.options.kinds.contains(&crate::FaultKind::TornWrite) {
+            return false;
+        }
+
+        for smaller in crash.space.smaller(state) {
+            match search.try_crash(Crash { state: Some(smaller), ..crash.clone() }) {
+                Err(Stop::Failed(rest)) if self.is_like(&rest) => {
+                    self.failure.crashes.truncate(index);
+                    self.failure.crashes.extend(rest.crashes);
+                    self.failure.last = rest.last;
+                    return true;
+                }
+                Ok(()) | Err(Stop::Failed(_)) => {}
+                Err(Stop::Timeout | Stop::Escape(_)) => break,
+            }
+        }
+        false
+    }
+
+    fn is_like(&self, other: &Failure) -> bool {
+        self.failure.symptom().rule == other.symptom().rule
+    }
+}
+
+const TIME_FOR_EACH_PART: Duration = Duration::from_secs(15);
+const FLAKY: &str = "It did not fail again on the same files. If instances of the code share a `static`, such as a \
+                     table of open paths, set `threads(1)`.";

@@ -1,0 +1,197 @@
+//! Runs the passes over the tour, and turns their verdict into a panic.
+
+use super::failure::Failure;
+use super::host::Hosts;
+use super::report::{self, Numbers};
+use super::search::{Pass, Search, Stop};
+use super::{Coverage, Options, advice, shrink};
+use crate::FaultKind;
+use crate::parallel::{Progress, lock};
+use proofmark_check::text::{count, duration, plural};
+use proofmark_scenario::saved;
+use proofmark_testing::internal::link::{Link, Path, RecoveringLink, Recovery, Rule, test};
+use proofmark_testing::internal::search::in_turn;
+use proofmark_testing::internal::steps::plain_lines;
+use std::convert::Infallible;
+use std::sync::{Arc, Mutex};
+use std::time::Instant;
+
+#[track_caller]
+pub(super) fn run(mut link: Link, recovery: Recovery, options: &Options) -> Coverage {
+    let hosts = Arc::new(Hosts::new(options, link.options.seed));
+    link.run_on(hosts.clone());
+    let recovering = match RecoveringLink::new(&link, recovery) {
+        Ok(recovering) => Arc::new(recovering),
+        Err(error) => panic!("{error}"),
+    };
+
+    let name = &link.name;
+    let outcome = test::run(&link);
+    // Any failure may be a result of the escape.
+    if let Some(escape) = hosts.escape.get() {
+        panic!("{name} is incomplete: {}", plain_lines(escape));
+    }
+    test::require_conformance(name, &outcome);
+
+    let verdict = in_turn(name, || {
+        let deadline = link.options.timeout.and_then(|timeout| Instant::now().checked_add(timeout));
+        let tally = Mutex::default();
+        let search = Search { link: recovering, hosts, options, deadline, pass: Pass::Crashes, is_exact: false, tally };
+        let test =
+            Test { search, start: Instant::now(), progress: Progress::default(), notices_loss: false, changed_runs: 0 };
+        Ok::<_, Infallible>(test.judge(&outcome.paths))
+    });
+    match verdict {
+        Ok(coverage) => {
+            println!("{name} conforms: {coverage}\nWithout faults, {}", plain_lines(&outcome.coverage.to_string()));
+            Coverage { tour: outcome.coverage, ..coverage }
+        }
+        Err(text) => panic!("{name} {}", plain_lines(&text)),
+    }
+}
+
+struct Test<'a> {
+    search: Search<'a>,
+    start: Instant,
+    progress: Progress,
+    /// Whether a comparison has rejected a disk without the data.
+    notices_loss: bool,
+    /// Number of runs of the tour in which the code made other choices when they were repeated.
+    changed_runs: usize,
+}
+
+impl Test<'_> {
+    /// Returns the coverage, or the text that follows the model's name in a panic.
+    fn judge(mut self, paths: &[Path]) -> Result<Coverage, String> {
+        let (pins, tour) = paths.split_at(paths.partition_point(|path| path.is_pinned));
+        let ended = self.run_passes(pins).and_then(|()| self.run_passes(tour));
+
+        let mut coverage = self.coverage();
+        let options = &self.search.link.link().options;
+        let mut cut = None;
+        match ended {
+            Ok(()) if self.changed_runs > 0 => {
+                let runs = plural(self.changed_runs, "run", "runs");
+                cut = Some(format!("the code made other choices when {runs} of the tour were repeated"));
+            }
+            Ok(()) => {}
+            Err(Stop::Failed(failure)) => return Err(self.explain(failure)),
+            Err(Stop::Escape(escape)) => return Err(format!("is incomplete: {escape}")),
+            Err(Stop::Timeout) => {
+                let limit = duration(options.timeout.unwrap_or_default().as_secs_f64());
+                cut = Some(format!("it reached its `timeout` of {limit} while it tried {}", label(self.search.pass)));
+            }
+        }
+
+        if let Some(reason) = cut {
+            if options.sample.is_none() || !self.notices_loss {
+                return Err(format!("is incomplete: {reason}\n{INCOMPLETE_ADVICE}\n{coverage}"));
+            }
+            coverage.reservations.insert(0, reason);
+        }
+        if !self.notices_loss {
+            return Err(format!("is vacuous: {BLIND}\n{coverage}"));
+        }
+        Ok(coverage)
+    }
+
+    fn run_passes(&mut self, paths: &[Path]) -> Result<(), Stop> {
+        let fails_calls = self.search.options.kinds.iter().any(|&kind| kind != FaultKind::TornWrite);
+        for pass in [Pass::Crashes, Pass::LaterSteps, Pass::SecondCrashes, Pass::FailedCalls] {
+            if pass == Pass::FailedCalls && !fails_calls {
+                break;
+            }
+            self.search.pass = pass;
+
+            for (index, path) in paths.iter().enumerate() {
+                if self.progress.is_due(self.start.elapsed()) {
+                    let name = &self.search.link.link().name;
+                    saved::note(&format!("{name}: trying {} in run {} of {}", label(pass), index + 1, paths.len()));
+                }
+
+                let run = self.search.record_path(path)?;
+                if pass == Pass::Crashes {
+                    self.changed_runs += usize::from(run.actions_until(usize::MAX).len() < path.actions.len());
+                    self.notices_loss = self.notices_loss || self.search.notices_loss(&run)?;
+                }
+                self.search.try_run(&run, 0)?;
+            }
+        }
+        Ok(())
+    }
+
+    fn coverage(&self) -> Coverage {
+        let tally = lock(&self.search.tally);
+        let options = self.search.options;
+        let points = |number| plural(number, "crash point", "crash points");
+
+        let mut reservations = Vec::new();
+        if tally.coverage.sampled_points > 0 {
+            reservations.push(format!(
+                "{} had more than {} states, and got each single loss and a sample",
+                points(tally.coverage.sampled_points),
+                count(options.states_per_point as u64)
+            ));
+        }
+        if tally.undecided_points > 0 {
+            let skipped = points(tally.undecided_points);
+            reservations
+                .push(format!("it skipped {skipped} at which the model cannot restart, or leaves its boundary"));
+        }
+        if tally.panics > 0 {
+            reservations
+                .push(format!("the code panicked after {}", plural(tally.panics, "failed call", "failed calls")));
+        }
+        if !options.kinds.contains(&FaultKind::TornWrite) {
+            reservations.push("each crash lost all unsynced changes or none".to_owned());
+        }
+        if options.skips_creation {
+            reservations.push("`create` had no faults".to_owned());
+        }
+        Coverage { reservations, ..tally.coverage.clone() }
+    }
+
+    /// Shrinks and saves a failure, and returns its report.
+    fn explain(&mut self, failure: Failure) -> String {
+        let search = &mut self.search;
+        let shrunk = shrink::shrink(search, failure);
+        search.deadline = None;
+        let failure = &shrunk.failure;
+        let symptom = failure.symptom();
+        let numbers = Numbers::new(failure);
+        let headline = report::headline(failure);
+
+        let verdict = if symptom.rule == Rule::Undecided { "is incomplete" } else { "diverges" };
+        let mut lines = vec![format!("{verdict}: {headline}")];
+        lines.extend(symptom.details.iter().map(|line| format!("  {line}")));
+        lines.push("The actions, with their calls of files:".to_owned());
+        lines.extend(report::events(failure, &numbers));
+        if symptom.rule == Rule::Undecided {
+            return lines.join("\n");
+        }
+
+        lines.extend(advice::advise(search, &shrunk, &numbers));
+        lines.extend(shrunk.remarks.iter().map(|&remark| remark.to_owned()));
+        // The file has only the actions. All their faults are tried again, so it survives a change of the code's calls.
+        let path = failure.path();
+        if let Ok(run) = search.record_path(&path) {
+            let divergence = search.link.divergence(&path, &run.ended, symptom, headline);
+            lines.push(test::save(&search.link.link().name, &divergence));
+        }
+        lines.join("\n")
+    }
+}
+
+fn label(pass: Pass) -> &'static str {
+    match pass {
+        Pass::Crashes => "crashes",
+        Pass::LaterSteps => "further steps after each crash",
+        Pass::SecondCrashes => "crashes in the recovery",
+        Pass::FailedCalls => "failed calls",
+    }
+}
+
+const INCOMPLETE_ADVICE: &str = "Choose smaller constants or fewer `states_per_point`, or ask for a `sample`.";
+const BLIND: &str = "it would also pass if a crash lost all changes since `create`\n\
+    Compare the stored data in `agree`, and let `reopen` read it from files. `durable` and `restart` must select \
+    actions of the model.";
