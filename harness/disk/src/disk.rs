@@ -2,7 +2,7 @@
 
 use crate::file::{Change, File, Kind};
 use crate::names::{self, Stamped};
-use crate::ranges::{ALL, indices, outer_pages, split};
+use crate::ranges::{ALL, indices, inner_pages, outer_pages, split};
 use crate::{Contents, CrashStates, NameChange, Patch};
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::ops::Range;
@@ -143,9 +143,26 @@ impl Disk {
             let end = copy.len().min(range.end as usize);
             Arc::make_mut(copy)[end.min(range.start as usize)..end].fill(0);
         }
-        let is_within = range.start < before.length;
-        self.record(file, Kind::Punch, range, 0, before);
-        if is_within {
+        let end = range.end.min(before.length);
+        let from = |offset: u64| Before {
+            bytes: before.bytes.get((offset - range.start) as usize..).unwrap_or_default(),
+            ..before
+        };
+        let pages = inner_pages(&(range.start..if range.end > before.length { u64::MAX } else { end }));
+        let pages = pages.start..pages.end.max(pages.start);
+
+        // Partial pages are cleared in the cache, as by a write. The length up to the hole may reach the journal too.
+        let stamp = self.stamp + 1;
+        self.edit(file, |log| {
+            for edge in [range.start..pages.start.min(end), pages.end..end].into_iter().filter(|edge| !edge.is_empty())
+            {
+                log.push(Change::new(stamp, Kind::Write, edge.clone(), 0, from(edge.start)));
+            }
+            log.push(Change::new(stamp, Kind::Write, 0..0, end, before));
+        });
+
+        self.record(file, Kind::Punch, pages.clone(), 0, from(pages.start));
+        if range.start < before.length {
             self.touch(file);
         }
         self.stamp
@@ -251,13 +268,13 @@ impl Disk {
             return;
         }
         let changes = &self.files[&file].changes;
-        let since_resize = changes.iter().rev().take_while(|change| change.kind == Kind::Write);
         if changes.iter().all(|change| change.new_pages.is_empty()) {
             return;
         }
 
         self.ext4.flushed.push_back((self.stamp, file));
-        if since_resize.clone().any(|change| !change.new_pages.is_empty()) {
+        let since_resize = changes.iter().rev().take_while(|change| change.kind == Kind::Write);
+        if since_resize.clone().any(|change| change.end > 0 && !change.new_pages.is_empty()) {
             let end = since_resize.map(|change| change.end).max().unwrap_or(0);
             self.record(file, Kind::Extend, 0..0, end, Before { length: Change::SAME_LENGTH, bytes: &[] });
         }
@@ -397,6 +414,12 @@ impl Disk {
             let last_allocation = self.files[&file].last_allocation(range, until);
             let created = self.inode(file).created;
             self.commit_journal(last_resize.max(last_allocation).max(created));
+
+            // Even without a commit, it flushes the cache of the device.
+            let direct: Vec<_> = self.unsynced_files().filter(|file| self.files[file].has_direct_writes).collect();
+            for file in direct {
+                self.edit(file, |log| log.commit_direct_overwrites(until));
+            }
         }
     }
 
@@ -451,13 +474,6 @@ impl Disk {
     /// Returns whether the bytes and the length of a file are durable.
     pub fn is_synced(&self, file: Id) -> bool {
         !self.unsynced.contains(&file)
-    }
-
-    /// Returns whether an unsynced change concerns a file or a directory.
-    pub fn mentions(&self, id: Id) -> bool {
-        let mentions =
-            |change: &NameChange| change.directories().contains(&id) || change.objects().any(|it| it.id == id);
-        !self.is_synced(id) || self.names.iter().any(|it| mentions(&it.change))
     }
 
     /// Returns the files whose bytes or lengths are not durable.

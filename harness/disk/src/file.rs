@@ -3,7 +3,7 @@
 //! A change is recorded before its call, which may fail or write less. So the log has no new bytes. They follow from the
 //! later changes and the current contents.
 
-use crate::ranges::{Ranges, indices, inner_pages, intersection, outer_pages, split};
+use crate::ranges::{ALL, Ranges, indices, inner_pages, outer_pages, split};
 use crate::{Before, PAGE, Patch, Stamp};
 use std::collections::{BTreeMap, VecDeque};
 use std::ops::Range;
@@ -19,6 +19,8 @@ pub(crate) struct File {
     pub(crate) durable_length: Option<u64>,
     /// The pages that are known to have been written.
     written: Ranges,
+    /// Whether it has ever had a change of the kind `Direct`.
+    pub(crate) has_direct_writes: bool,
     /// The memory of the changes.
     pub(crate) memory: usize,
 }
@@ -70,6 +72,7 @@ impl File {
         if change.kind.is_metadata() {
             self.metadata.push_back(change.stamp);
         }
+        self.has_direct_writes |= change.kind == Kind::Direct;
         self.memory += change.memory();
         self.changes.push_back(change);
     }
@@ -119,11 +122,15 @@ impl File {
     }
 
     /// Makes the metadata up to a stamp durable, but not the writes in between. Returns the stamp of the last change
-    /// that has altered the durable length, or 0.
+    /// that has altered the durable length or the blocks, or 0.
     pub(crate) fn commit_metadata(&mut self, until: Stamp) -> Stamp {
         let mut last = 0;
         while let Some(stamp) = self.metadata.pop_front_if(|stamp| *stamp <= until) {
-            let index = self.count(stamp) - 1;
+            // The parts of a punch share a stamp.
+            let mut index = self.count(stamp - 1);
+            while !self.changes[index].kind.is_metadata() {
+                index += 1;
+            }
             let change = self.changes.remove(index).expect("`metadata` has only stamps of changes");
             self.memory -= change.memory();
 
@@ -136,7 +143,8 @@ impl File {
                     earlier.end = 0;
                 }
             } else {
-                if self.is_shorter_than(change.end) || !change.new_pages.is_empty() {
+                let frees = change.freed_pages().start < change.freed_pages().end.min(change.old_length);
+                if frees || self.is_shorter_than(change.end) || !change.new_pages.is_empty() {
                     last = stamp;
                 }
                 self.extend(change.end);
@@ -165,6 +173,26 @@ impl File {
         let end = writes.map(|change| change.end.min(range.end)).max();
         self.extend(end.unwrap_or(0));
         self.commit_bytes(range, until);
+    }
+
+    /// Makes the direct writes up to a stamp durable that need no new metadata.
+    pub(crate) fn commit_direct_overwrites(&mut self, until: Stamp) {
+        let mut new_pages = Ranges::default();
+        let mut overwrites = Vec::new();
+        for change in self.changes.iter_mut().take_while(|change| change.stamp <= until) {
+            for pages in change.new_pages.within(ALL) {
+                new_pages.insert(pages);
+            }
+            if change.kind == Kind::Direct && change.end <= change.old_length && !new_pages.overlaps(&change.range) {
+                change.kind = Kind::Write;
+                overwrites.push((change.range.clone(), change.stamp));
+            }
+        }
+
+        self.find_metadata();
+        for (range, stamp) in overwrites {
+            self.commit_bytes(&range, stamp);
+        }
     }
 
     /// Drops the data of the buffered writes up to a stamp, and returns the patches that take it out of the file.
@@ -199,7 +227,7 @@ impl File {
                 stale.remove(&change.range);
             }
         }
-        self.metadata = self.changes.iter().filter(|it| it.kind.is_metadata()).map(|it| it.stamp).collect();
+        self.find_metadata();
         self.memory = self.changes.iter().map(Change::memory).sum();
 
         let patch = |part: Range<u64>| {
@@ -216,7 +244,7 @@ impl File {
         for index in 0..count {
             self.changes[index].unsynced.remove(range);
             let change = &self.changes[index];
-            if change.unsynced.is_empty() && !self.is_shorter_than(change.end) {
+            if change.kind == Kind::Write && change.unsynced.is_empty() && !self.is_shorter_than(change.end) {
                 self.memory -= change.memory();
             } else {
                 self.changes.swap(kept, index);
@@ -224,6 +252,10 @@ impl File {
             }
         }
         self.changes.drain(kept..count);
+    }
+
+    fn find_metadata(&mut self) {
+        self.metadata = self.changes.iter().filter(|it| it.kind.is_metadata()).map(|it| it.stamp).collect();
     }
 
     fn count(&self, until: Stamp) -> usize {
@@ -270,8 +302,7 @@ impl Change {
     pub(crate) fn freed_pages(&self) -> Range<u64> {
         match self.kind {
             Kind::Write | Kind::Direct | Kind::Extend => 0..0,
-            _ if self.range.end < self.old_length => inner_pages(&self.range),
-            _ => intersection(&inner_pages(&(self.range.start..u64::MAX)), &outer_pages(&self.range)),
+            Kind::Resize | Kind::Punch => inner_pages(&self.range).start..outer_pages(&self.range).end,
         }
     }
 

@@ -22,15 +22,20 @@ pub(super) enum Tear {
 impl CrashStates {
     /// Returns states in which one write is torn, and as much else as possible survives. The writes take turns, the
     /// latest first, and each begins with its coarsest tears.
+    ///
+    /// Overwrites within one sector get half of the turns. They tend to be headers, on which all else depends.
     pub fn tears(&self) -> impl Iterator<Item = State> {
-        let writes = self.items().into_iter().rev().filter_map(|item| match item {
+        let changes = self.items().into_iter().rev().filter_map(|item| match item {
             Item::Change { file, change } => Some((file, change)),
             Item::Name(_) => None,
         });
-        let tears = writes.map(move |(file, change)| {
+        let (headers, others): (Vec<_>, Vec<_>) =
+            changes.partition(|&(file, change)| self.files[file].is_header(change));
+
+        let states = move |(file, change): (usize, usize)| {
             self.tears_of(&self.files[file], change).into_iter().map(move |tear| self.torn(file, change, &tear))
-        });
-        take_turns(tears)
+        };
+        take_turns([headers, others].into_iter().map(move |group| take_turns(group.into_iter().map(states))))
     }
 
     pub(super) fn torn(&self, file: usize, change: usize, tear: &Tear) -> State {
@@ -71,13 +76,25 @@ impl CrashStates {
         }
 
         let growth = history.change(change).old_length..history.steps[change].end;
-        take_turns(levels.iter().map(|parts| tears_between(parts, &growth).into_iter())).collect()
+        let tears = levels.iter().map(|parts| tears_between(parts, &growth).into_iter());
+        if history.is_header(change) { tears.flatten().collect() } else { take_turns(tears).collect() }
+    }
+}
+
+impl History {
+    /// Returns whether a change alters one sector in place, and is either small or at the start of the file.
+    fn is_header(&self, change: usize) -> bool {
+        let range = &self.change(change).range;
+        let is_small = range.end.saturating_sub(range.start) <= SECTOR;
+        self.steps[change].pieces.len() == 1 && !self.grows(change) && (is_small || range.start == 0)
     }
 }
 
 /// Returns the tears at the borders between the parts of a write. `growth` is the range that it has appended.
+/// All holes but the first come after the prefixes and suffixes.
 fn tears_between(parts: &[Range<u64>], growth: &Range<u64>) -> Vec<Tear> {
     let mut tears = Vec::new();
+    let mut holes = Vec::new();
     for index in spread(1..parts.len()) {
         let part = &parts[index];
         tears.extend([Tear::Without(part.start..u64::MAX), Tear::Without(0..part.start)]);
@@ -85,9 +102,11 @@ fn tears_between(parts: &[Range<u64>], growth: &Range<u64>) -> Vec<Tear> {
             tears.push(Tear::Short(part.start));
         }
         if index + 1 < parts.len() {
-            tears.extend([Tear::Without(part.clone()), Tear::Only(part.clone())]);
+            let list = if index == 1 { &mut tears } else { &mut holes };
+            list.extend([Tear::Without(part.clone()), Tear::Only(part.clone())]);
         }
     }
+    tears.extend(holes);
     tears
 }
 
