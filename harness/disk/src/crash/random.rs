@@ -26,6 +26,13 @@ impl CrashStates {
         if items.is_empty() {
             return self.nothing_lost();
         }
+        if !self.settings.atomic_sectors
+            && dice.one_in(TORN_HEADER_RARITY)
+            && let Some(state) = self.torn_header(&items, dice)
+        {
+            return state;
+        }
+
         // Recovery depends most on the latest changes.
         let choices = if dice.one_in(2) { items.len().min(RECENT_CHANGES) } else { items.len() };
         let index = items.len() - 1 - dice.index(choices);
@@ -83,6 +90,17 @@ impl CrashStates {
             names::keep_needed(&self.names, &mut state.names);
         }
         self.settle(state)
+    }
+
+    /// Tears the latest write of a header, which programs often take for atomic. All else survives, or nothing else.
+    fn torn_header(&self, items: &[Item], dice: &mut Dice<'_>) -> Option<State> {
+        let (file, change) = items.iter().rev().find_map(|&item| match item {
+            Item::Change { file, change } if self.files[file].is_header(change) => Some((file, change)),
+            _ => None,
+        })?;
+        let tears = self.tears_of(&self.files[file], change);
+        let tear = tears.get(dice.index(tears.len().clamp(1, COARSE_TEARS)))?;
+        Some(if dice.one_in(2) { self.torn(file, change, tear) } else { self.torn_alone(file, change, tear) })
     }
 
     /// Tears a change, or loses it if it cannot be torn.
@@ -257,5 +275,9 @@ impl Dice<'_> {
     }
 }
 
+/// One crash in this many tears a header, if there is one and sectors are not atomic.
+const TORN_HEADER_RARITY: u64 = 2;
+/// The number of its first tears among which it chooses. They lie between the changed fields.
+const COARSE_TEARS: usize = 24;
 const RECENT_CHANGES: usize = 4;
 const MAX_METADATA_LOSSES: usize = 3;

@@ -23,7 +23,8 @@ impl CrashStates {
     /// Returns states in which one write is torn, and as much else as possible survives. The writes take turns, the
     /// latest first, and each begins with its coarsest tears.
     ///
-    /// Overwrites within one sector get half of the turns. They tend to be headers, on which all else depends.
+    /// Overwrites within one sector get half of the turns. They tend to be headers, on which all else depends. Each
+    /// of their tears also comes with all other changes lost, which leaves intact what the old header refers to.
     pub fn tears(&self) -> impl Iterator<Item = State> {
         let changes = self.items().into_iter().rev().filter_map(|item| match item {
             Item::Change { file, change } => Some((file, change)),
@@ -33,13 +34,29 @@ impl CrashStates {
             changes.partition(|&(file, change)| self.files[file].is_header(change));
 
         let states = move |(file, change): (usize, usize)| {
-            self.tears_of(&self.files[file], change).into_iter().map(move |tear| self.torn(file, change, &tear))
+            let history = &self.files[file];
+            let has_others = self.names.len() + self.files.len() > 1 || history.steps.len() > 1;
+            self.tears_of(history, change).into_iter().flat_map(move |tear| {
+                let mut states = vec![self.torn(file, change, &tear)];
+                if has_others && history.is_header(change) {
+                    states.push(self.torn_alone(file, change, &tear));
+                }
+                states
+            })
         };
         take_turns([headers, others].into_iter().map(move |group| take_turns(group.into_iter().map(states))))
     }
 
     pub(super) fn torn(&self, file: usize, change: usize, tear: &Tear) -> State {
-        let mut state = self.nothing_lost();
+        self.with_tear(self.nothing_lost(), file, change, tear)
+    }
+
+    /// Returns the state in which a write is torn, and as little else as possible survives.
+    pub(super) fn torn_alone(&self, file: usize, change: usize, tear: &Tear) -> State {
+        self.with_tear(self.with(self.all_lost(), &[Item::Change { file, change }]), file, change, tear)
+    }
+
+    fn with_tear(&self, mut state: State, file: usize, change: usize, tear: &Tear) -> State {
         let history = &self.files[file];
         let losses = &mut state.files[file];
         match tear {
@@ -83,7 +100,7 @@ impl CrashStates {
 
 impl History {
     /// Returns whether a change alters one sector in place, and is either small or at the start of the file.
-    fn is_header(&self, change: usize) -> bool {
+    pub(super) fn is_header(&self, change: usize) -> bool {
         let range = &self.change(change).range;
         let is_small = range.end.saturating_sub(range.start) <= SECTOR;
         self.steps[change].pieces.len() == 1 && !self.grows(change) && (is_small || range.start == 0)
