@@ -46,6 +46,7 @@ impl<M, C: 'static> Reopen<M, C> for Driver<M, C> {
             kinds: vec![FaultKind::TornWrite, FaultKind::FailingDisk, FaultKind::FullDisk],
             skips_creation: false,
             states_per_point: 64,
+            known_failures: Vec::new(),
         };
         CrashTest { driver: self, recovery: Recovery::new(reopen), options }
     }
@@ -69,6 +70,7 @@ struct Options {
     kinds: Vec<FaultKind>,
     skips_creation: bool,
     states_per_point: usize,
+    known_failures: Vec<String>,
 }
 
 /// # What the code promises
@@ -147,6 +149,18 @@ impl<M, C> CrashTest<M, C> {
     /// the sample that is tried besides each single loss. The default is 64.
     pub fn states_per_point(mut self, states: usize) -> Self {
         self.options.states_per_point = states;
+        self
+    }
+
+    /// Goes on after each error or panic whose message contains this text, so that a known bug hides no others. The
+    /// result counts those runs.
+    ///
+    /// # Panics
+    /// If the text is blank.
+    #[track_caller]
+    pub fn known_failure(mut self, text: &str) -> Self {
+        assert!(!text.trim().is_empty(), "a known failure needs a part of its message");
+        self.options.known_failures.push(text.to_owned());
         self
     }
 

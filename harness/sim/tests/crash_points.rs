@@ -70,7 +70,10 @@ fn the_classic_rename_also_fails_on_ext4_where_a_sync_of_a_new_file_keeps_its_na
 
 #[test]
 fn no_sync_is_advised_for_a_torn_write() {
-    fails(with_bug(Bug::NoChecksum), &["The power fails before `fdatasync /log`", "A crash can tear call", "atomic_sectors"]);
+    fails(
+        with_bug(Bug::NoChecksum),
+        &["The power fails before `fdatasync /log`", "A crash can tear call", "atomic_sectors"],
+    );
     assert!(with_bug(Bug::NoChecksum).without([FaultKind::TornWrite]).run().states > 0);
 }
 
@@ -120,6 +123,17 @@ fn the_creation_crashes_unless_it_is_skipped() {
 }
 
 #[test]
+fn a_known_failure_is_counted_and_hides_no_other() {
+    let needs_file = |bug| {
+        let test = driver(bug).reopen(move || Ok(fs::metadata("/log").and_then(|_| Log::open(bug))?));
+        test.known_failure("NotFound")
+    };
+    assert!(needs_file(None).run().to_string().contains("runs ended with the known failure \"NotFound\""));
+    fails(needs_file(Some(Bug::RepairInPlace)), &["after 2 crashes"]);
+    fails(driver(None).reopen(|| Err("broken".into())).known_failure("broken"), &["is vacuous"]);
+}
+
+#[test]
 fn a_test_that_would_not_notice_a_loss_is_vacuous() {
     fails(with_bug(Bug::NoSync).durable(|_| false), &["is vacuous: it would also pass if a crash lost all"]);
     fails(with_bug(Bug::NoSync).restart(|_| false), &["is vacuous", "at which the model cannot restart"]);
@@ -145,7 +159,10 @@ fn a_recovery_may_neither_panic_nor_hang() {
         })
     };
     fails(on_torn_record(|| panic!("half a record")), &["the code panics in `reopen`", "half a record"]);
-    fails(on_torn_record(|| _ = thread::spawn(|| panic!("in a worker")).join()), &["in `reopen`", "A thread panicked", "in a worker"]);
+    fails(
+        on_torn_record(|| _ = thread::spawn(|| panic!("in a worker")).join()),
+        &["in `reopen`", "A thread panicked", "in a worker"],
+    );
     fails(on_torn_record(thread::park), &["the code hangs in `reopen`", "The power fails"]);
 }
 

@@ -30,11 +30,13 @@ pub(super) struct Orders {
 }
 
 /// The failure of one call.
-#[derive(Clone, Copy)]
+#[derive(Clone, Copy, Hash)]
 pub(super) struct Fault {
     /// The index of the call.
     pub(super) call: usize,
     pub(super) kind: FaultKind,
+    /// Whether discarded data stays in the cache.
+    pub(super) is_cached: bool,
 }
 
 /// The events of an incarnation so far.
@@ -93,7 +95,10 @@ impl Recorder {
 
         let mut log = lock(&self.log);
         let fault = match self.orders.fault {
-            Some(fault) if fault.call == log.calls.len() => fault_of(fault.kind, call),
+            Some(fault) if fault.call == log.calls.len() => {
+                disk.caches_discards = fault.is_cached;
+                fault_of(fault.kind, call)
+            }
             _ if self.is_full && fault_of(FaultKind::FullDisk, call).is_some() => Some(CallFault::NoSpace),
             _ => None,
         };
@@ -153,8 +158,20 @@ impl Recorder {
     }
 }
 
+/// Returns the faults of some kinds that apply to the call with this index.
+pub(super) fn faults_of(kinds: &[FaultKind], index: usize, call: &Call) -> Vec<Fault> {
+    let mut faults = Vec::new();
+    for &kind in kinds.iter().filter(|&&kind| fault_of(kind, call).is_some()) {
+        faults.push(Fault { call: index, kind, is_cached: false });
+        if kind == FaultKind::DiscardingSync {
+            faults.push(Fault { call: index, kind, is_cached: true });
+        }
+    }
+    faults
+}
+
 /// Returns the way in which a kind of fault makes a call fail, if it does.
-pub(super) fn fault_of(kind: FaultKind, call: &Call) -> Option<CallFault> {
+fn fault_of(kind: FaultKind, call: &Call) -> Option<CallFault> {
     match (kind, &call.kind) {
         (_, CallKind::SyncAll) => None,
         (FaultKind::FailingDisk, _) => Some(CallFault::Io),

@@ -136,11 +136,15 @@ fn add_crash(lines: &mut Vec<String>, crash: &Crash, number: impl Fn(usize) -> u
     };
 
     let losses = crash.losses();
+    let loses_cache = crash.state.is_some() && point.disk.has_unwritten_pages();
     lines.push(match crash.state {
         None => format!("The process is killed {time}. Its changes stay unsynced."),
-        Some(_) if losses.is_empty() => format!("The power fails {time}. The disk loses nothing."),
+        Some(_) if losses.is_empty() && !loses_cache => format!("The power fails {time}. The disk loses nothing."),
         Some(_) => format!("The power fails {time}. The disk loses:"),
     });
+    if loses_cache {
+        lines.push("       - the data of the failed sync, which could still be read from the cache".to_owned());
+    }
     for loss in losses.iter().take(MAX_LOSSES) {
         let origin = crash.call_of(loss).map_or("before the kill".to_owned(), |call| format!("call {}", number(call)));
         lines.push(format!("       - {}, from {origin}", loss.phrase));

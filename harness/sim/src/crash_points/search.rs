@@ -5,14 +5,14 @@
 
 use super::failure::{Crash, Failure, Next};
 use super::host::{Hosts, Recording, Trial};
-use super::recorder::{Fault, Orders, Place, fault_of};
+use super::recorder::{Orders, Place, faults_of};
 use super::states::Effort;
 use super::{Coverage, Options};
 use crate::parallel::lock;
 use crate::{FaultKind, Rng, parallel};
 use proofmark_check::AnyState;
-use proofmark_testing::internal::link::{Incarnation, Path, RecoveringLink, Stage, Start};
-use std::collections::HashSet;
+use proofmark_testing::internal::link::{Incarnation, Path, RecoveringLink, Rule, Stage, Start};
+use std::collections::{BTreeMap, HashSet};
 use std::hash::{DefaultHasher, Hash, Hasher};
 use std::sync::{Arc, Mutex};
 use std::time::Instant;
@@ -46,6 +46,8 @@ pub(super) struct Tally {
     pub(super) undecided_points: usize,
     /// Number of failed calls that the code has answered with a panic.
     pub(super) panics: usize,
+    /// Number of runs that have ended with each known failure.
+    pub(super) known_failures: BTreeMap<String, usize>,
 }
 
 /// A reason why the search ends.
@@ -181,6 +183,9 @@ impl Search<'_> {
             orders: Orders { records_points: crash.next != Next::Compare, ..Orders::default() },
         };
         if let Err(mut stop) = self.try_recovery(&trial, crash.next) {
+            if self.skips_as_known(key, &stop) {
+                return Ok(());
+            }
             if let Stop::Failed(failure) = &mut stop {
                 failure.crashes.insert(0, crash);
             }
@@ -239,17 +244,20 @@ impl Search<'_> {
             return Ok(());
         }
 
-        for &kind in &self.options.kinds {
-            let key = hash(&("call", prefix, call, kind));
-            if fault_of(kind, &logged.call).is_none() || self.has_passed(key) {
+        for fault in faults_of(&self.options.kinds, call, &logged.call) {
+            let key = hash(&("call", prefix, fault));
+            if self.has_passed(key) {
                 continue;
             }
 
             let mut trial = original.trial.clone();
             trial.incarnation.actions = original.actions_until(logged.stage);
             trial.incarnation.keeps_working = !matches!(original.log.stages[logged.stage], Stage::Drop);
-            trial.orders.fault = Some(Fault { call, kind });
-            let failed = self.record(&trial)?;
+            trial.orders.fault = Some(fault);
+            let failed = match self.record(&trial) {
+                Err(stop) if self.skips_as_known(key, &stop) => continue,
+                result => result?,
+            };
 
             for (index, point) in failed.log.points.iter().enumerate() {
                 if point.calls > call && point.place == Place::Idle {
@@ -300,6 +308,20 @@ impl Search<'_> {
         }
         assert_eq!(recording.ended.allowed.len(), recording.log.stages.len(), "each stage has its allowed states");
         Ok(recording)
+    }
+
+    /// Returns whether a test has ended with one of the user's known failures, and counts it if so.
+    fn skips_as_known(&self, key: u64, stop: &Stop) -> bool {
+        let Stop::Failed(failure) = stop else { return false };
+        let symptom = failure.symptom();
+        let is_in_message = |text: &&String| symptom.details.iter().any(|line| line.contains(*text));
+        let Some(known) = self.options.known_failures.iter().find(is_in_message) else { return false };
+        if !matches!(symptom.rule, Rule::NoError | Rule::NoPanic) {
+            return false;
+        }
+
+        self.note_passed(key, |tally| *tally.known_failures.entry(known.clone()).or_default() += 1);
+        true
     }
 
     fn has_passed(&self, key: u64) -> bool {

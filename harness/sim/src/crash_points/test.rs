@@ -92,6 +92,9 @@ impl Test<'_> {
         if !self.notices_loss {
             return Err(format!("is vacuous: {BLIND}\n{coverage}"));
         }
+        if coverage.states == 0 {
+            return Err(format!("is vacuous: the code never recovered\n{coverage}"));
+        }
         Ok(coverage)
     }
 
@@ -126,6 +129,10 @@ impl Test<'_> {
         let points = |number| plural(number, "crash point", "crash points");
 
         let mut reservations = Vec::new();
+        for text in &options.known_failures {
+            let runs = plural(tally.known_failures.get(text).copied().unwrap_or(0), "run", "runs");
+            reservations.push(format!("{runs} ended with the known failure {text:?}"));
+        }
         if tally.coverage.sampled_points > 0 {
             reservations.push(format!(
                 "{} had more than {} states, and got each single loss and a sample",

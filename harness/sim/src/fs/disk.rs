@@ -5,6 +5,7 @@
 
 mod crash;
 mod names;
+mod unwritten;
 
 pub(crate) use crash::Loss;
 
@@ -21,6 +22,7 @@ use std::ops::Range;
 use std::path::Path;
 use std::sync::{Arc, Weak};
 use std::time::Duration;
+use unwritten::Unwritten;
 
 /// The rules for the changes that are durable without a sync of their own.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -49,6 +51,8 @@ pub(crate) struct Disk {
     /// The open files that hold a lock, each with whether that is exclusive.
     pub(super) locks: Vec<(Weak<Open>, bool)>,
     pub(super) underlay: Underlay,
+    /// Whether the data that a failed sync discards can still be read until the next crash.
+    pub(crate) caches_discards: bool,
 }
 
 /// The identity of a file or a directory.
@@ -67,6 +71,7 @@ struct Node {
     links: u64,
     /// The number of syncs that have discarded writes.
     discards: u64,
+    unwritten: Unwritten,
     /// The path under which it got its latest name.
     path: Arc<Path>,
 }
@@ -86,6 +91,7 @@ impl Disk {
             handles: Vec::new(),
             locks: Vec::new(),
             underlay: Underlay::default(),
+            caches_discards: false,
         }
     }
 
@@ -108,6 +114,7 @@ impl Disk {
         let contents = self.contents_mut(file)?;
         let before = Before { length: contents.len(), bytes: &contents.stored(range.clone()) };
         contents.write(offset, bytes);
+        self.mark_dirty(file, &range);
         if is_direct {
             self.model.write_direct(file, range, before);
         } else {
@@ -122,6 +129,9 @@ impl Disk {
         let space = contents.space_from(length);
         contents.resize(length);
         self.freed_bytes += space - contents.space_from(length);
+        if length < before.length {
+            self.mark_dirty(file, &(length..u64::MAX));
+        }
         self.model.resize(file, length, before);
         Ok(())
     }
@@ -161,10 +171,15 @@ impl Disk {
 
     /// Undoes the unsynced writes to a file up to a stamp, and returns whether there were any.
     pub(super) fn discard(&mut self, file: u64, last: Stamp) -> bool {
-        let Some(Node { contents: Some(contents), discards, .. }) = self.nodes.get_mut(&file) else { return false };
+        let Some(Node { contents: Some(contents), discards, unwritten, .. }) = self.nodes.get_mut(&file) else {
+            return false;
+        };
         let Some(patches) = self.model.discard(file, last, contents.len()) else { return false };
         for patch in patches {
-            contents.write(patch.offset, &patch.bytes);
+            unwritten.add(patch);
+        }
+        if !self.caches_discards {
+            unwritten.evict(contents);
         }
         *discards += 1;
         true
@@ -192,6 +207,12 @@ impl Disk {
 
     pub(crate) fn release_locks(&mut self) {
         self.locks.clear();
+    }
+
+    fn mark_dirty(&mut self, file: u64, range: &Range<u64>) {
+        if let Some(node) = self.nodes.get_mut(&file) {
+            node.unwritten.mark_dirty(range);
+        }
     }
 
     fn contents_mut(&mut self, file: u64) -> io::Result<&mut Contents> {

@@ -38,6 +38,7 @@ impl Disk {
             handles: self.handles.clone(),
             locks: Vec::new(),
             underlay: self.underlay.clone(),
+            caches_discards: false,
         };
         fork.record_closes();
         fork.handles.clear();
@@ -53,7 +54,14 @@ impl Disk {
 
     /// Returns whether all changes are durable.
     pub(crate) fn is_synced(&self) -> bool {
-        self.model.unsynced_names().len() == 0 && self.model.unsynced_files().next().is_none()
+        self.model.unsynced_names().len() == 0
+            && self.model.unsynced_files().next().is_none()
+            && !self.has_unwritten_pages()
+    }
+
+    /// Returns whether data that a failed sync has discarded is still in the cache.
+    pub(crate) fn has_unwritten_pages(&self) -> bool {
+        self.nodes.values().any(|node| !node.unwritten.is_empty())
     }
 
     pub(crate) fn sync_everything(&mut self) {
@@ -90,6 +98,12 @@ impl Disk {
                 for patch in file.patches {
                     contents.write(patch.offset, &patch.bytes);
                 }
+            }
+        }
+
+        for node in self.nodes.values_mut() {
+            if let Some(contents) = &mut node.contents {
+                node.unwritten.evict(contents);
             }
         }
 

@@ -2,6 +2,7 @@
 //!
 //! A change is first prepared, which finds the errors of the program. Faults affect only a change without those.
 
+use super::unwritten::Unwritten;
 use super::{Disk, Inode, Name, Node, ROOT};
 use crate::fs::contents::Contents;
 use proofmark_disk::{NameChange, Object};
@@ -130,7 +131,7 @@ impl Disk {
         let path: Arc<Path> = self.latest_path(name.0).join(&name.1).into();
         let node = self.nodes.entry(inode.number).or_insert_with(|| {
             let contents = if inode.is_directory { None } else { Some(Contents::default()) };
-            Node { contents, links: 0, discards: 0, path: Arc::clone(&path) }
+            Node { contents, links: 0, discards: 0, unwritten: Unwritten::default(), path: Arc::clone(&path) }
         });
         node.links += 1;
         node.path = path;
