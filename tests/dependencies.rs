@@ -181,9 +181,26 @@ const RULE: &[Row] = &[
         stateright: false,
     },
     Row {
+        name: "proofmark-unoptimised-tests",
+        ours: &[
+            "proofmark-core",
+            "proofmark-impl",
+            "proofmark-vocabulary",
+            "proofmark-input",
+            "proofmark-shrink",
+            "proofmark-check",
+            "proofmark-child",
+            "proofmark-history",
+            "proofmark-conform",
+            "proofmark-mapping-replicated-log",
+        ],
+        stateright: true,
+    },
+    Row {
         name: "proofmark",
         ours: &[
             "proofmark-vocabulary",
+            "proofmark-check",
             "proofmark-models",
             "proofmark-mapping-*",
             "proofmark-harness",
