@@ -1,8 +1,10 @@
 //! Each fault or feature that a bound switches on occurs at that bound.
 //!
-//! A search ends as soon as the counts of its actions show the feature, so the largest bounds are tested too.
+//! Random walks show most features. A search for the others ends as soon as it shows them, so the largest bounds are
+//! tested too.
 
 use super::{Claims, assert_no_flaws, case, options};
+use proofmark_check::simulate::{Walks, simulate};
 use proofmark_harness::check::{Finding, Options, Outcome};
 use proofmark_harness::registry::{Case, ModelEntry};
 use proofmark_vocabulary::{Bound, Describe};
@@ -95,10 +97,21 @@ impl Feature {
 
 /// Searches some states, and judges only the `can` properties.
 fn search(case: &Case, max_states: u64) -> Outcome {
-    let claims = case.subject.claims();
-    let is_can = |name: &str| claims.iter().any(|claim| claim.name == name && claim.kind == "can");
     let options = Options { max_states: Some(max_states), ..options() };
-    case.subject.check(&is_can, &options, &()).expect("the options fit")
+    case.subject.check(&is_can(case), &options, &()).expect("the options fit")
+}
+
+/// Takes random walks with a fixed seed, and judges only the `can` properties.
+fn walk(case: &Case, count: u64) -> Outcome {
+    let mut walks = Walks::default();
+    walks.count = Some(count);
+    walks.length = WALK_LENGTH;
+    simulate(&case.subject.model(), &is_can(case), &options(), &walks, &()).expect("the options fit").outcome
+}
+
+fn is_can(case: &Case) -> impl Fn(&str) -> bool {
+    let claims = case.subject.claims();
+    move |name| claims.iter().any(|claim| claim.name == name && claim.kind == "can")
 }
 
 fn counts(outcome: &Outcome) -> Vec<(u64, Option<u64>)> {
@@ -133,6 +146,14 @@ fn missing_features(entry: &ModelEntry, claims: &Claims, bound: &Bound) -> Vec<S
                 None => {}
             }
         }
+
+        // Walks soon reach depths for which a search needs millions of states. Their counts cannot be compared.
+        let needs_counts = |feature: &&Feature| matches!(feature.evidence, Evidence::OtherCounts);
+        if !pending.iter().all(needs_counts) {
+            let walked = walk(&on, max_states / WALK_LENGTH);
+            pending
+                .retain(|feature| needs_counts(feature) || feature.missing(entry, &on, &walked, max_states).is_some());
+        }
         max_states *= 4;
     }
     flaws
@@ -155,6 +176,8 @@ fn each_feature_occurs_at_each_bound_that_switches_it_on() {
     });
 }
 
+/// Maximum number of states in a random walk.
+const WALK_LENGTH: u64 = 64;
 /// Limit of the first search at a bound.
 const MIN_STATES: u64 = 1 << 10;
 /// Limit after which a feature counts as missing.
