@@ -20,6 +20,7 @@ pub(super) struct Story {
     is_unreachable: bool,
     /// Constants that are changed unless the run is deep.
     reduction: &'static str,
+    is_deep_only: bool,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq)]
@@ -48,6 +49,7 @@ impl Story {
             final_values: &[],
             is_unreachable: false,
             reduction: "",
+            is_deep_only: false,
         }
     }
 
@@ -82,7 +84,17 @@ impl Story {
         Self { reduction: set, ..self }
     }
 
+    /// Leaves a long search to deep runs. A script in `models/behaviours` should have the same steps.
+    pub(super) const fn deep_only(self) -> Self {
+        Self { is_deep_only: true, ..self }
+    }
+
     fn check(&self, entry: &ModelEntry) -> Result<(), String> {
+        if self.is_deep_only && !scope::is_deep() {
+            proofmark_test_support::leave_to_deep(&[format!("the story of {:?} in {}", self.subject, entry.name)]);
+            return Ok(());
+        }
+
         let set = if scope::is_deep() { "" } else { self.reduction };
         let judged = match self.subject {
             Subject::Mutant(name) => {

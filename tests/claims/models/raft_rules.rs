@@ -4,7 +4,7 @@ use crate::claims::{Claims, Feature, Refutation, Story};
 
 pub(super) const CLAIMS: Claims = Claims {
     model: "raft-rules",
-    stories: &[Story::of_mutant("drop-of-own-term").steps(&[
+    stories: &[Story::of_mutant("drop-of-own-term").deep_only().steps(&[
         "server 0 appends an entry",
         "server 1 appends an entry",
         "takes entries 1 to 1 from the leader of term 3",
