@@ -141,6 +141,8 @@ const SMALL: u64 = 12_000;
 const SOME: usize = 1_500;
 /// In about as many of them it is asked for what is not enabled.
 const FEW: usize = 60;
+/// A mutant repeats most steps of its model. Unless the run is deep, those of one in this many states are drawn.
+const MUTANT_STRIDE: usize = 8;
 
 /// Observations of a model at all of its bounds and with all of its bugs.
 #[derive(Default)]
@@ -178,12 +180,25 @@ impl Seen {
             cases.push(("ci", row.case(None, &[], None), SOME));
         }
         cases.extend(mutants.chain(simulated));
-        let seen = cases.into_par_iter().map(|(at, case, most)| Self::at(at, &case, most));
-        seen.reduce(Self::default, Self::and)
+        let seen = cases.into_par_iter().map(|(at, case, most)| Self::at(at, &case, most, scope::is_deep()));
+        let mut seen = seen.reduce(Self::default, Self::and);
+
+        // The samples may have missed a rare kind of action.
+        for mutant in &row.mutants {
+            if !seen.processes || seen.not_taken() == never_taken(row.name) {
+                break;
+            }
+            seen = seen.and(Self::at(mutant.name, &row.case(None, &[], Some(mutant.name)), SOME, true));
+        }
+        seen
+    }
+
+    fn not_taken(&self) -> Vec<&'static str> {
+        self.kinds.difference(&self.taken).copied().collect()
     }
 
     /// Looks at so many states of a model, breadth first.
-    fn at(at: &str, case: &Result<Case, InputError>, most: usize) -> Self {
+    fn at(at: &str, case: &Result<Case, InputError>, most: usize, draws_all: bool) -> Self {
         let case = case.as_ref().expect("what is registered fits");
         let place = format!("{} {at}", case.model);
         let mut walk = case.subject.walk();
@@ -193,7 +208,8 @@ impl Seen {
         let breadth = breadth(&mut *walk, most);
         seen.claims_are_their_parts(&*walk, &place, &breadth);
         if seen.processes {
-            let actions = seen.scenes_fit(&mut *walk, &place, &breadth);
+            let stride = if case.mutant.is_some() && !draws_all { MUTANT_STRIDE } else { 1 };
+            let actions = seen.scenes_fit(&mut *walk, &place, &breadth, stride);
             scenes_fit_where_nothing_happens(&mut *walk, &place, &breadth, &actions);
         }
         seen
@@ -215,12 +231,18 @@ impl Seen {
         let names = |clauses: &[Clause]| clauses.iter().map(|clause| clause.name.clone()).collect::<Vec<_>>();
         let parts = |truth: Truth| (truth.claim, names(&truth.clauses));
         let parts: BTreeMap<_, _> = truths(walk, breadth.at(0).0).map(parts).collect();
+        for (claim, names) in &parts {
+            assert_eq!(names.iter().collect::<BTreeSet<_>>().len(), names.len(), "{place}: {claim}");
+        }
+        for Truth { claim, kind, clauses, .. } in truths(walk, breadth.at(0).0) {
+            self.claims.insert((claim, kind), !clauses.is_empty());
+        }
+
         for at in 0..breadth.len() {
             let id = breadth.at(at).0;
-            for Truth { claim, kind, holds, clauses, .. } in truths(walk, id) {
-                *self.claims.entry((claim, kind)).or_default() |= !clauses.is_empty();
-                assert_eq!(names(&clauses), parts[claim], "{place}: {claim} has other parts in {}", walk.value(id));
-                assert_eq!(parts[claim].iter().collect::<BTreeSet<_>>().len(), clauses.len(), "{place}: {claim}");
+            for Truth { claim, holds, clauses, .. } in truths(walk, id) {
+                let has_same_parts = clauses.iter().map(|clause| &clause.name).eq(&parts[claim]);
+                assert!(has_same_parts, "{place}: {claim} has other parts in {}", walk.value(id));
                 let all = clauses.iter().all(|clause| clause.holds);
                 assert!(clauses.is_empty() || all == holds, "{place}: {claim} in {}: {clauses:?}", walk.value(id));
                 if !all {
@@ -234,23 +256,29 @@ impl Seen {
     /// Every step happens at a process, an action always at the same one. What is received was sent on the way by which
     /// the state was met first, or in the step itself; that it was on every other way too follows from the messages'
     /// being a part of the state. No initial state has messages.
-    fn scenes_fit(&mut self, walk: &mut dyn Walk, place: &str, breadth: &Breadth) -> Actions {
+    fn scenes_fit(&mut self, walk: &mut dyn Walk, place: &str, breadth: &Breadth, stride: usize) -> Actions {
         let processes = walk.processes().len();
         let mut actions = Actions::new();
-        let mut sent: Vec<BTreeSet<Message>> = Vec::new();
-        for at in 0..breadth.len() {
-            let (id, from) = breadth.at(at);
-            sent.push(from.map_or_else(BTreeSet::new, |(before, edge)| {
-                let scene = walk.scene(breadth.at(before).0, edge);
-                sent[before].iter().cloned().chain(scene.sent).collect()
-            }));
+        // For each state, the messages of the step that first led to it.
+        let mut sent: Vec<Option<Vec<Message>>> = vec![None; breadth.len()];
+        for at in (0..breadth.len()).step_by(stride) {
+            let mut path = Vec::new();
+            let mut after = at;
+            while let Some((before, edge)) = breadth.at(after).1 {
+                sent[after].get_or_insert_with(|| walk.scene(breadth.at(before).0, edge).sent);
+                path.push(after);
+                after = before;
+            }
+            let earlier: Vec<_> = path.iter().flat_map(|&state| &sent[state]).flatten().collect();
+
+            let id = breadth.at(at).0;
             for &edge in &*walk.edges(id) {
                 let ((action, kind), scene) = (walk.action(id, edge), walk.scene(id, edge));
                 let step = || format!("{place}: {action} in {}: {scene:?}", walk.value(id));
                 let within = |message: &Message| message.from < processes && message.to.is_none_or(|to| to < processes);
                 assert!(scene.process.is_some_and(|process| process < processes), "{}", step());
                 assert!([&scene.sent, &scene.received, &scene.lost].into_iter().flatten().all(within), "{}", step());
-                let arrives = |message| sent[at].contains(message) || scene.sent.contains(message);
+                let arrives = |message| earlier.contains(&message) || scene.sent.contains(message);
                 assert!(scene.received.iter().chain(&scene.lost).all(arrives), "{}", step());
                 let known = actions.entry(action.clone()).or_insert((scene.process, scene.fault));
                 assert_eq!(*known, (scene.process, scene.fault), "{}", step());
@@ -273,6 +301,10 @@ fn scenes_fit_where_nothing_happens(walk: &mut dyn Walk, place: &str, breadth: &
     }
 }
 
+fn never_taken(name: &str) -> &'static [&'static str] {
+    NEVER.iter().find(|(model, _)| *model == name).map_or(&[], |(_, kinds)| kinds)
+}
+
 /// The states of a model, breadth first.
 fn breadth(walk: &mut dyn Walk, most: usize) -> Breadth {
     let initial = walk.initial().to_vec();
@@ -293,6 +325,9 @@ fn truths(walk: &dyn Walk, id: StateId) -> impl Iterator<Item = Truth> {
 /// Every model and every cluster is drawn, claims are their parts, and what a model leaves out is listed above.
 #[test]
 fn models_are_drawn_and_their_claims_are_their_parts() {
+    if !scope::is_deep() {
+        proofmark_test_support::leave_to_deep(&["the scenes of mutants in most states".to_owned()]);
+    }
     scope::rows(&registry()).into_par_iter().for_each(is_drawn);
 }
 
@@ -300,9 +335,7 @@ fn is_drawn(row: &ModelEntry) {
     let (name, seen) = (row.name, Seen::of(row));
     let nobody = NOBODY.iter().any(|(model, _)| *model == name);
     assert_eq!(seen.processes, !nobody, "whether {name} tells of processes");
-    let never = NEVER.iter().filter(|(model, _)| *model == name).flat_map(|(_, kinds)| *kinds).copied();
-    let not_taken = seen.kinds.difference(&seen.taken).copied();
-    assert!(nobody || not_taken.clone().eq(never), "{name}: {:?}", not_taken.collect::<Vec<_>>());
+    assert!(nobody || seen.not_taken() == never_taken(name), "{name}: {:?}", seen.not_taken());
     let whole = seen.claims.iter().filter(|((_, kind), parts)| *kind != "can" && !**parts).map(|((claim, _), _)| claim);
     let listed = WHOLE.iter().filter(|(model, _)| *model == name).flat_map(|(_, claims)| *claims);
     assert!(whole.clone().eq(listed), "{name}: {:?}", whole.collect::<Vec<_>>());
