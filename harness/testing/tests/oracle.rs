@@ -95,19 +95,26 @@ fn a_wrong_transition_is_found_shrunk_and_replayed() {
 }
 
 /// Runs a test, which returns whether the case has reached the situation that the test is about.
-fn for_random_cases(test: impl Fn(Case, &mut Rng) -> bool + std::panic::RefUnwindSafe) {
+fn for_random_cases(test: impl Fn(Case, &mut Rng) -> bool + Sync) {
     let seeds = std::env::var("ORACLE_SEEDS").map_or(SEEDS, |seeds| seeds.parse().unwrap());
     let mut relevant = 0;
     let mut failed = Vec::new();
-    for seed in (0..seeds).chain(RARE_SEEDS) {
-        let result = std::panic::catch_unwind(|| {
-            let mut rng = Rng::with_seed(seed);
-            test(Case::random(&mut rng), &mut rng)
+    let test_seed = &|seed| {
+        let mut rng = Rng::with_seed(seed);
+        test(Case::random(&mut rng), &mut rng)
+    };
+
+    let all_seeds: Vec<_> = (0..seeds).chain(RARE_SEEDS).collect();
+    for batch in all_seeds.chunks(CONCURRENT_CASES) {
+        std::thread::scope(|scope| {
+            let threads: Vec<_> = batch.iter().map(|&seed| (seed, scope.spawn(move || test_seed(seed)))).collect();
+            for (seed, thread) in threads {
+                match thread.join() {
+                    Ok(is_relevant) => relevant += u64::from(is_relevant),
+                    Err(_) => failed.push(seed),
+                }
+            }
         });
-        match result {
-            Ok(is_relevant) => relevant += u64::from(is_relevant),
-            Err(_) => failed.push(seed),
-        }
     }
     assert!(failed.is_empty(), "these seeds fail: {failed:?}");
     assert!(relevant >= seeds / 10, "only {relevant} of {seeds} cases were relevant");
@@ -619,6 +626,8 @@ impl Drop for Code {
 
 const WITHHELD: &str = "was never requested in a state that the code may have reached";
 
+/// A case spends most of its time waiting for the driver's threads to start and end.
+const CONCURRENT_CASES: usize = 12;
 const SEEDS: u64 = 80;
 /// Seeds of rare situations that have shown faults. A change of `Case::random` needs new ones.
 const RARE_SEEDS: [u64; 3] = [158, 310, 1_108];
