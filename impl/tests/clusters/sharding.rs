@@ -6,6 +6,7 @@ use proofmark_impl::raft::{self, Membership, Raft};
 use proofmark_impl::replicated::{Operation, Proposal, Response, Service, StateMachine};
 use proofmark_impl::sharding::*;
 use proofmark_ring_core::{Member, Ring};
+use proofmark_test_support::{is_deep, leave_to_deep};
 use std::collections::{BTreeMap, BTreeSet};
 use std::num::NonZeroUsize;
 use std::time::Duration;
@@ -127,7 +128,10 @@ fn rejected(text: &str) -> Outcome<usize> {
 /// most all that were made.
 #[test]
 fn nothing_is_lost_or_repeated_under_faults() {
-    for seed in 0..30 {
+    if !is_deep() {
+        leave_to_deep(&["further seeds".to_owned()]);
+    }
+    for seed in 0..if is_deep() { 30 } else { 8 } {
         let (mut five, mut keys) = (Five::start(seed), BTreeMap::new());
         five.cluster.loss = 10;
         for _ in 0..3_000 {

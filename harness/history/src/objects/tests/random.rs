@@ -7,7 +7,9 @@ use super::super::sweep::Swept;
 use super::super::usage::Precision;
 use super::*;
 use crate::{Linearizability, linearize};
+use proofmark_test_support::{is_deep, leave_to_deep};
 use std::collections::{BTreeMap, VecDeque};
+use std::sync::Once;
 
 /// The objects of all models, written independently of `Spec`.
 #[derive(Clone, Default)]
@@ -210,11 +212,18 @@ impl Specification for Forgetful {
 
 /// Returns histories that are short enough for brute force.
 fn cases(model: Model) -> impl Iterator<Item = (Case, RecordedHistory)> {
-    longer_cases(model, 9, 1_000)
+    longer_cases(model, 9, 400)
 }
 
 fn longer_cases(model: Model, operations: u8, count: u64) -> impl Iterator<Item = (Case, RecordedHistory)> {
-    let count = if proofmark_test_support::is_deep() { 20 * count } else { count };
+    static REPORT: Once = Once::new();
+    let count = if is_deep() {
+        50 * count
+    } else {
+        REPORT.call_once(|| leave_to_deep(&["further seeds of all random histories of objects".to_owned()]));
+        count
+    };
+
     (0..count).map(move |seed| {
         let mut random = fastrand::Rng::with_seed(seed);
         let initial = random.bool().then_some(0).into();
@@ -273,7 +282,7 @@ fn verdicts_and_explanations_agree_with_brute_force() {
                 assert!(is_proof && is_reduced(anomaly), "{history:?} {anomaly:?}");
             }
         }
-        assert!(verdicts.iter().all(|&count| count > 50), "{model:?}: {verdicts:?}");
+        assert!(verdicts.iter().all(|&count| count > 20), "{model:?}: {verdicts:?}");
     }
 }
 
@@ -281,7 +290,7 @@ fn verdicts_and_explanations_agree_with_brute_force() {
 fn checks_of_unique_values_agree_with_the_search() {
     for model in [Model::Register, Model::CasRegister, Model::Queue] {
         let mut verdicts = [0, 0];
-        for (case, history) in longer_cases(model, 24, 1_000).filter(|(case, _)| case.is_unique) {
+        for (case, history) in longer_cases(model, 24, 400).filter(|(case, _)| case.is_unique) {
             with_all_steps(&case, &history, |spec, steps| {
                 let indices: Vec<_> = steps.iter().map(|step| step.index).collect();
                 let action = |index| Some(steps[indices.binary_search(&index).ok()?].action.clone());
@@ -298,7 +307,7 @@ fn checks_of_unique_values_agree_with_the_search() {
                 }
             });
         }
-        assert!(verdicts.iter().all(|&count| count > 50), "{model:?}: {verdicts:?}");
+        assert!(verdicts.iter().all(|&count| count > 20), "{model:?}: {verdicts:?}");
     }
 }
 
@@ -307,7 +316,7 @@ fn checks_of_unique_values_agree_with_the_search() {
 fn checks_of_transactions_and_strings_agree_with_the_search() {
     for model in [Model::MultiRegister, Model::Kv] {
         let mut verdicts = [0, 0];
-        for (case, history) in longer_cases(model, 24, 500) {
+        for (case, history) in longer_cases(model, 24, 200) {
             with_all_steps(&case, &history, |spec, steps| {
                 if let Some(is_valid) =
                     searched(spec, &Key::new(&Prefix::whole(&history), steps, &Effort::full(&Limits::default())))
@@ -318,7 +327,7 @@ fn checks_of_transactions_and_strings_agree_with_the_search() {
                 }
             });
         }
-        assert!(verdicts.iter().all(|&count| count > 50), "{model:?}: {verdicts:?}");
+        assert!(verdicts.iter().all(|&count| count > 20), "{model:?}: {verdicts:?}");
     }
 }
 
@@ -330,7 +339,7 @@ fn sweeps_of_each_precision_agree_with_the_search() {
     let mut verdicts = [0, 0];
     let mut too_narrow = 0;
     for model in [Model::CasRegister, Model::MultiRegister, Model::Kv, Model::Mutex, Model::FencedLock] {
-        for (case, history) in longer_cases(model, 20, if model == Model::CasRegister { 1_000 } else { 150 }) {
+        for (case, history) in longer_cases(model, 20, if model == Model::CasRegister { 400 } else { 60 }) {
             with_all_steps(&case, &history, |spec, steps| {
                 let whole = Prefix::whole(&history);
                 let key = Key::new(&whole, steps, &effort);
@@ -348,7 +357,7 @@ fn sweeps_of_each_precision_agree_with_the_search() {
             });
         }
     }
-    assert!(verdicts.iter().all(|&count| count > 200) && too_narrow > 50, "{verdicts:?} {too_narrow}");
+    assert!(verdicts.iter().all(|&count| count > 80) && too_narrow > 20, "{verdicts:?} {too_narrow}");
 }
 
 /// Asserts that no sweep contradicts the verdict, and returns how many were too narrow.
@@ -389,7 +398,7 @@ fn the_values_that_an_explanation_names_include_all_possible_ones() {
             }
         }
     }
-    assert!(count > 10, "{count}");
+    assert!(count > 4, "{count}");
 }
 
 /// Returns the events up to the completion of an operation, which becomes a read of `value`. Operations that fail later
@@ -423,7 +432,7 @@ fn a_non_deterministic_model_agrees_with_brute_force() {
         assert_eq!(result.validity() != Validity::Violated, is_valid, "{history:?}");
         verdicts[usize::from(is_valid)] += 1;
     }
-    assert!(verdicts.iter().all(|&count| count > 50), "{verdicts:?}");
+    assert!(verdicts.iter().all(|&count| count > 20), "{verdicts:?}");
 }
 
 #[test]

@@ -49,7 +49,7 @@ fn the_blamed_response_is_the_first_that_brute_force_cannot_explain() {
             assert_eq!(Some(blamed), by_completion(&history).into_iter().find(is_unexplained), "{model:?} {history:?}");
             count += 1;
         }
-        assert!(count > 50, "{model:?}: {count}");
+        assert!(count > 20, "{model:?}: {count}");
     }
 }
 
@@ -58,7 +58,7 @@ fn the_blamed_response_is_the_first_that_brute_force_cannot_explain() {
 fn the_blamed_response_is_the_first_that_the_search_cannot_explain() {
     for &model in Model::ALL {
         let mut count = 0;
-        for (case, history) in longer_cases(model, 30, 200) {
+        for (case, history) in longer_cases(model, 30, 80) {
             let has_order = |history: &RecordedHistory| {
                 let mut verdict = None;
                 with_all_steps(&case, history, |spec, steps| {
@@ -77,7 +77,7 @@ fn the_blamed_response_is_the_first_that_the_search_cannot_explain() {
             assert_ne!(earlier, Some(false), "{model:?} {history:?}");
             count += 1;
         }
-        assert!(count > 20, "{model:?}: {count}");
+        assert!(count > 8, "{model:?}: {count}");
     }
 }
 
