@@ -203,7 +203,12 @@ impl<'a> Reader<'a> {
 
     /// Returns the number of bytes from the cursor to the last nonzero byte.
     fn remaining(&self) -> usize {
-        self.bytes[self.at.offset..].iter().rposition(|byte| *byte != 0).map_or(0, |index| index + 1)
+        // Most of a segment may be unused, and whole sectors compare much faster than single bytes.
+        let mut rest = &self.bytes[self.at.offset..];
+        while let Some(shorter) = rest.strip_suffix(&[0; SECTOR_BYTES]) {
+            rest = shorter;
+        }
+        rest.iter().rposition(|byte| *byte != 0).map_or(0, |index| index + 1)
     }
 
     /// Searches every remaining offset for a valid frame header. A payload cannot imitate one without the salt.
