@@ -291,6 +291,7 @@ const RULE: &[Row] = &[
             "proofmark-conform",
             "proofmark-export",
             "proofmark-recorder",
+            "proofmark-testing",
             "proofmark-vocabulary",
         ],
         stateright: false,
