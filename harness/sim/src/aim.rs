@@ -3,9 +3,9 @@
 //! Such a fault starts in a later millisecond, and has no effect before. So the finished plan, in which it is a fault
 //! like any other, repeats the run without aiming.
 
-use crate::FaultKind;
 use crate::event::EventKind;
 use crate::world::World;
+use crate::{Fault, FaultKind};
 
 impl World {
     pub(crate) fn reach(&mut self, host: usize, step: &'static str) {
@@ -20,11 +20,16 @@ impl World {
                 return;
             }
         }
+        self.add_fault(fault);
+        self.aimed.push(step);
+    }
+
+    /// Adds a fault that starts in a later millisecond to the plan.
+    pub(crate) fn add_fault(&mut self, fault: Fault) {
         // The faults behind it have not started, so no event has their indices.
         let index = self.plan.faults.partition_point(|other| other.start_ms <= fault.start_ms);
         self.plan.faults.insert(index, fault);
         self.shared.set_plan(&self.plan);
         self.inject(index);
-        self.aimed.push(step);
     }
 }

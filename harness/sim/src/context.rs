@@ -35,13 +35,14 @@ pub fn system_time() -> SystemTime {
 /// Returns the plan of the run, for a rule that depends on the faults.
 ///
 /// A fault that aims at a step is missing until that is [`reached`], except in a replay. So a program that names steps
-/// must use only the faults that have started. After this call, no fault aims at the leader.
+/// must use only the faults that have started. After this call, no fault aims at the leader or at a sync.
 ///
 /// # Panics
 /// Outside of the hosts and checks of a run.
 pub fn plan() -> Plan {
     with(|world| {
         world.leader.stop_aiming();
+        world.sync_crashes = None;
         world.plan.clone()
     })
 }

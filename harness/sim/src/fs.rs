@@ -334,6 +334,7 @@ pub(crate) fn begin_sync() -> (Duration, u64) {
         if world.options.is_alone {
             return (Duration::ZERO, world.hosts[host].disk.stamp());
         }
+        world.aim_at_sync(host);
         let mut rng = world.rng(host);
         let mut latency_ms = 1 + rng.below(LONGEST_SYNC_MS);
         if let Some(fault) = world.server_fault(FaultKind::SlowDisk, host) {

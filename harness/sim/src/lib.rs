@@ -70,6 +70,7 @@ mod shared;
 pub mod signal;
 mod simulation;
 mod socket;
+mod sync_crashes;
 mod system;
 mod threads;
 #[cfg(feature = "trace")]

@@ -14,7 +14,7 @@ pub(crate) fn draw(nemesis: &Nemesis, seed: u64, allows_preemption: bool) -> Pla
         plan.faults.extend(last_restarts(nemesis, &mut rng));
     }
     if fails_disks {
-        fail_disks_at_restarts(&mut plan, nemesis.timeout_ms, &mut rng);
+        fail_disks_at_restarts(&mut plan, nemesis, &mut rng);
     }
     plan.faults.sort_by_key(|fault| fault.start_ms);
     plan
@@ -41,7 +41,8 @@ fn last_restarts(nemesis: &Nemesis, rng: &mut Rng) -> Vec<Fault> {
 
 /// Lets disks fail just before half of the crashes, and during most restarts. Independent faults seldom meet either: a
 /// recovery reads its files at once, and the next sync hides one that has failed.
-fn fail_disks_at_restarts(plan: &mut Plan, timeout_ms: u64, rng: &mut Rng) {
+fn fail_disks_at_restarts(plan: &mut Plan, nemesis: &Nemesis, rng: &mut Rng) {
+    let timeout_ms = nemesis.timeout_ms;
     let mut added = Vec::new();
     for restart in plan.faults.iter_mut().filter(|fault| fault.kind.restarts()) {
         let failing_disk = |start_ms, end_ms| {
@@ -51,7 +52,10 @@ fn fail_disks_at_restarts(plan: &mut Plan, timeout_ms: u64, rng: &mut Rng) {
         };
         if restart.end_ms < plan.duration_ms && !rng.one_in(4) {
             let end_ms = restart.end_ms + 1 + rng.below(timeout_ms / 8);
-            added.push(failing_disk(restart.end_ms, end_ms.min(plan.duration_ms)));
+            let mut fault = failing_disk(restart.end_ms, end_ms.min(plan.duration_ms));
+            // If half of all calls fail, a recovery never gets to its later ones.
+            nemesis.refine_disk_fault(&mut fault, &mut Rng::of(plan.seed, &[ADDITIONS, restart.end_ms]));
+            added.push(fault);
         }
         if restart.kind == FaultKind::Crash && restart.start_ms > 0 && rng.one_in(2) {
             let start_ms = restart.start_ms.saturating_sub(1 + rng.below(timeout_ms / 2));

@@ -28,6 +28,9 @@ impl World {
         {
             self.faults[index].fire();
         }
+        if let Some(crashes) = &mut self.sync_crashes {
+            crashes.note_crash(host);
+        }
         self.record_losses(host, losses);
     }
 

@@ -8,12 +8,13 @@ use crate::event::{Event, EventKind};
 use crate::guard::Disturbed;
 use crate::leader::Leader;
 use crate::shared::Shared;
+use crate::sync_crashes::SyncCrashes;
 use crate::world::{self, World};
 use crate::{Plan, Simulation, guard, plans, system};
 use proofmark_history::{CheckResult, Limits, Outcome, RecordedHistory, durability};
 use proofmark_hooks::outside;
+use proofmark_scenario::Nemesis;
 use proofmark_scenario::run::{self, Ending, Errors, Evidence, Finding, Rule};
-use proofmark_scenario::{Aim, Nemesis};
 use std::backtrace::Backtrace;
 use std::mem::take;
 use std::num::NonZero;
@@ -79,13 +80,13 @@ pub(crate) struct Failure {
 impl Run {
     /// Runs a valid plan.
     pub(crate) fn of(simulation: &Simulation, plan: &Plan) -> Self {
-        Self::undisturbed(|| Self::attempt(simulation, plan.clone(), None, None))
+        Self::undisturbed(|| Self::attempt(simulation, plan.clone(), None))
     }
 
-    /// Runs the plan of a seed, and aims its faults at the leader and at the steps of the program.
+    /// Runs the plan of a seed, and aims its faults at the leader, at syncs and at the steps of the program.
     pub(crate) fn of_seed(simulation: &Simulation, nemesis: &Nemesis, seed: u64) -> Self {
         let plan = plans::draw(nemesis, seed, simulation.preempts);
-        Self::undisturbed(|| Self::attempt(simulation, plan.clone(), Some(nemesis.aim(seed)), Chase::of(nemesis, seed)))
+        Self::undisturbed(|| Self::attempt(simulation, plan.clone(), Some(nemesis)))
     }
 
     /// Makes a run, which escapes if other threads keep disturbing it.
@@ -101,14 +102,18 @@ impl Run {
         run
     }
 
-    /// Runs a plan on a thread of its own.
-    fn attempt(simulation: &Simulation, mut plan: Plan, aim: Option<Aim>, chase: Option<Chase>) -> Self {
+    /// Runs a plan on a thread of its own. With a nemesis, the run aims further faults.
+    fn attempt(simulation: &Simulation, mut plan: Plan, nemesis: Option<&Nemesis>) -> Self {
+        let aim = nemesis.map(|nemesis| nemesis.aim(plan.seed));
+        let chase = nemesis.and_then(|nemesis| Chase::of(nemesis, plan.seed));
+        let sync_crashes = nemesis.and_then(|nemesis| SyncCrashes::of(nemesis, plan.seed));
         let leader = Leader::take_from(&mut plan, chase);
         let shared = Arc::new(Shared::new(plan));
         let execute = {
             let (simulation, shared) = (simulation.clone(), Arc::clone(&shared));
             move || {
                 World::install(Arc::clone(&shared), simulation.options(), aim, leader);
+                world::with(|world| world.sync_crashes = sync_crashes);
                 Self::execute(&simulation, &shared)
             }
         };

@@ -13,6 +13,7 @@ use crate::run::Failure;
 use crate::shared::Shared;
 use crate::signal::Signals;
 use crate::socket::Sockets;
+use crate::sync_crashes::SyncCrashes;
 use crate::system::Table;
 use crate::threads::Thread;
 use crate::threads::futex::Disturbance;
@@ -72,6 +73,7 @@ pub(crate) struct World {
     /// The source of the faults that aim at steps, or `None` if the plan is complete.
     pub(crate) aim: Option<Aim>,
     pub(crate) leader: Leader,
+    pub(crate) sync_crashes: Option<SyncCrashes>,
     /// The step of each fault that has been added to the plan.
     pub(crate) aimed: Vec<&'static str>,
 }
@@ -251,6 +253,7 @@ impl World {
             is_dropping: false,
             aim,
             leader,
+            sync_crashes: None,
             aimed: Vec::new(),
         };
         replace(Some(Box::new(world)));
@@ -336,6 +339,9 @@ impl World {
     /// The caller gets an error. If the sync returned `Ok`, a correct program could tell the test's checks that lost
     /// data is durable. If it unwound, a second panic in a destructor would abort the test.
     pub(crate) fn interrupts_sync(&mut self, server: usize) -> bool {
+        if self.options.syncs_may_fail {
+            self.aim_at_sync(server);
+        }
         self.hosts[server].blocking_sync_ms = Some(self.now_ms);
         let is_next = |it: &Injection| it.kind == FaultKind::Crash && it.start_ms == self.now_ms + 1;
         let crashes = self.faults.iter().any(|fault| is_next(fault) && fault.hosts.contains(&server));

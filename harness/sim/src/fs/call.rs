@@ -104,6 +104,9 @@ impl World {
 
     /// Records the event of a call that succeeds. A read has none.
     pub(super) fn record_call(&mut self, host: usize, call: &Call) {
+        if let Some(crashes) = &mut self.sync_crashes {
+            crashes.note_call(host, &call.kind);
+        }
         let (action, path) = match &call.kind {
             CallKind::Read(_) => return,
             CallKind::Write(_) => ("writes to", &call.path),

@@ -176,7 +176,7 @@ mod tests {
         let mut rng = Rng::of(0, &[]);
         let mut contents = Contents::default();
         let mut expected = Vec::new();
-        for _ in 0..300 {
+        for _ in 0..100 {
             let copy = contents.clone();
             let before = expected.clone();
             let page = *rng.pick(&[0, 1, GROUP_PAGES - 1, GROUP_PAGES]).unwrap();

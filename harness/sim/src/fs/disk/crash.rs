@@ -187,3 +187,55 @@ fn describe_bytes(ranges: &[Range<u64>], path: &Path) -> String {
 }
 
 const SHOWN_RANGES: usize = 3;
+
+#[cfg(test)]
+mod tests {
+    use super::Disk;
+    use std::path::Path;
+
+    /// Returns a disk with these unsynced files.
+    fn disk_with(paths: &[&str]) -> Disk {
+        let mut disk = Disk::default();
+        for path in paths.iter().map(Path::new) {
+            let creation = disk.prepare_creation(path, false).unwrap();
+            disk.change_name(creation);
+            disk.write(disk.find(path).unwrap().number, 0, path.as_os_str().as_encoded_bytes(), false).unwrap();
+        }
+        disk
+    }
+
+    #[test]
+    fn the_fingerprint_covers_hard_links_but_not_inode_numbers() {
+        let mut copied = disk_with(&["a", "b"]);
+        assert_eq!(copied.fingerprint(), disk_with(&["b", "a"]).fingerprint());
+
+        copied.write(copied.find(Path::new("b")).unwrap().number, 0, b"a", false).unwrap();
+        let mut linked = disk_with(&["a"]);
+        let link = linked.prepare_link(Path::new("a"), Path::new("b")).unwrap();
+        linked.change_name(link);
+        assert_ne!(linked.fingerprint(), copied.fingerprint());
+    }
+
+    #[test]
+    fn a_crash_restores_a_replaced_file_unless_the_syncs_of_its_losses_are_made() {
+        let mut disk = disk_with(&["a", "b"]);
+        disk.sync_everything();
+        let synced = disk.fork();
+        disk.write(disk.find(Path::new("a")).unwrap().number, 0, b"x", false).unwrap();
+        let rename = disk.prepare_rename(Path::new("a"), Path::new("b")).unwrap().unwrap();
+        disk.change_name(rename);
+
+        let states = disk.crash_states();
+        assert_eq!(disk.after_crash(&states, &states.all_lost()).fingerprint(), synced.fingerprint());
+        assert_ne!(disk.fingerprint(), synced.fingerprint());
+
+        let losses = disk.losses(&states, &states.all_lost());
+        let phrases: Vec<_> = losses.iter().map(|loss| loss.phrase.as_str()).collect();
+        assert_eq!(phrases, ["the bytes 0..1 of /b", "the rename of /a to /b"]);
+        for loss in losses {
+            assert!(!disk.is_synced());
+            disk.sync_inode(loss.number);
+        }
+        assert!(disk.is_synced());
+    }
+}
