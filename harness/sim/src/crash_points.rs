@@ -25,6 +25,7 @@ use crate::{Durability, FaultKind};
 use proofmark_testing::driver::{Driver, Result};
 use proofmark_testing::internal::link::{Link, Recovery};
 use proofmark_vocabulary::Checkable;
+use std::path::{Path, PathBuf};
 
 /// Turns a [`Driver`] into a [`CrashTest`]. Call the driver's own methods first.
 pub trait Reopen<M, C: 'static>: Sized + sealed::Sealed {
@@ -47,6 +48,7 @@ impl<M, C: 'static> Reopen<M, C> for Driver<M, C> {
             skips_creation: false,
             states_per_point: 64,
             known_failures: Vec::new(),
+            real_files: Vec::new(),
         };
         CrashTest { driver: self, recovery: Recovery::new(reopen), options }
     }
@@ -71,6 +73,7 @@ struct Options {
     skips_creation: bool,
     states_per_point: usize,
     known_failures: Vec<String>,
+    real_files: Vec<PathBuf>,
 }
 
 /// # What the code promises
@@ -115,6 +118,14 @@ impl<M, C> CrashTest<M, C> {
     /// Sets whether the disk writes a sector of 512 bytes wholly or not at all. By default it does not.
     pub fn atomic_sectors(mut self, are_atomic: bool) -> Self {
         self.options.atomic_sectors = are_atomic;
+        self
+    }
+
+    /// Leaves these files and directories real and without faults, as [`Simulation::real_files`] does. It suits logs.
+    ///
+    /// [`Simulation::real_files`]: crate::Simulation::real_files
+    pub fn real_files(mut self, paths: impl IntoIterator<Item = impl AsRef<Path>>) -> Self {
+        self.options.real_files.extend(paths.into_iter().map(|path| path.as_ref().to_owned()));
         self
     }
 

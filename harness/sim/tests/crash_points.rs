@@ -56,7 +56,7 @@ fn a_sample_of_states_is_reported() {
 #[test]
 fn a_missing_sync_is_named_with_its_place() {
     fails(with_bug(Bug::NoSync), &["after a crash, `value` disagrees", "A sync of /log after call", "before Set("]);
-    fails(with_bug(Bug::NoSyncOfCreation), &["the creation of /log, from call 1", "A sync of / after call 1"]);
+    fails(with_bug(Bug::NoSyncOfCreation), &["all of call 1: the creation of /log", "A sync of / after call 1"]);
     fails(with_bug(Bug::NoSyncOfRename), &["the rename of /new to /log", "A sync of / after call"]);
     let parts = ["7  write 0..2 of /new", "8  rename /new to /log", "after call 7, before call 8, would prevent"];
     fails(with_bug(Bug::RenameBeforeSync), &parts);
@@ -120,6 +120,13 @@ fn the_creation_crashes_unless_it_is_skipped() {
     let needs_file = || driver(None).reopen(|| Ok(fs::metadata("/log").and_then(|_| Log::open(None))?));
     fails(needs_file(), &["the code returns an error in `reopen`", "NotFound", "`skip_creation()`"]);
     assert!(needs_file().skip_creation().run().to_string().contains("`create` had no faults"));
+}
+
+#[test]
+fn a_failure_that_needs_no_crash_says_so() {
+    let forgets = driver(None).reopen(|| Ok(fs::remove_file("/log").and_then(|()| Log::open(None))?));
+    let report = fails(forgets, &["after a clean restart", "`drop`", "`reopen`", "No fault is needed"]);
+    assert!(!report.contains("power"), "{report}");
 }
 
 #[test]

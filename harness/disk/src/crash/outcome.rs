@@ -90,6 +90,13 @@ impl CrashStates {
         losses
     }
 
+    /// Returns whether a state keeps some of the bytes that a write has altered in one sector, and loses others.
+    pub fn tears_sector(&self, state: &State) -> bool {
+        self.existing(state).any(|(history, file)| {
+            iter::zip(&history.pieces, &file.lost).any(|(piece, &lost)| !lost.is_empty() && lost != piece.bytes)
+        })
+    }
+
     /// Returns the index of a file's creation, if that is unsynced.
     pub(super) fn creation(&self, file: Id) -> Option<usize> {
         self.names.iter().position(|it| matches!(*it.change, NameChange::Create { object, .. } if object.id == file))

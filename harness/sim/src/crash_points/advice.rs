@@ -6,9 +6,7 @@ use super::recorder::{Orders, Place};
 use super::report::{Numbers, stage_name};
 use super::search::Search;
 use super::shrink::Shrunk;
-use proofmark_disk::{Lost, SECTOR, State};
 use proofmark_testing::internal::link::{Rule, Stage};
-use std::collections::BTreeMap;
 
 /// Returns sentences about a failure.
 pub(super) fn advise(search: &Search<'_>, shrunk: &Shrunk, numbers: &Numbers) -> Vec<String> {
@@ -20,6 +18,8 @@ pub(super) fn advise(search: &Search<'_>, shrunk: &Shrunk, numbers: &Numbers) ->
         lines.extend(callers(search, recording, call, numbers.of(index, call)));
     } else if let Some(index) = failure.crashes.iter().rposition(|crash| !crash.losses().is_empty()) {
         lines.extend(about_loss(search, shrunk, index, numbers));
+    } else if failure.is_clean_restart() {
+        lines.push(CLEAN_RESTART.to_owned());
     } else if !failure.crashes.is_empty() {
         lines.push("Nothing is lost, so no sync would help, and a kill of the process would do the same.".to_owned());
     }
@@ -28,30 +28,32 @@ pub(super) fn advise(search: &Search<'_>, shrunk: &Shrunk, numbers: &Numbers) ->
     lines
 }
 
-/// Explains the first change that a crash loses. After shrinking, the failure needs each of its losses.
+/// Says where a sync would have kept the first file or directory of which a crash loses something.
 fn about_loss(search: &Search<'_>, shrunk: &Shrunk, index: usize, numbers: &Numbers) -> Vec<String> {
     let crash = &shrunk.failure.crashes[index];
-    let loss = &crash.losses()[0];
-    let target = loss.path.display();
+    let point = crash.point();
+    let losses = crash.losses();
+    let loss = losses.iter().rfind(|loss| loss.number == losses[0].number).expect("the crash has a loss");
     let Some(call) = crash.call_of(loss) else {
+        let target = loss.path.display();
         return vec![format!("The killed process had not synced that. A sync of {target} in `reopen` would keep it.")];
     };
 
+    let target = if loss.is_name { loss.path.display() } else { crash.recording.log.calls[call].call.path.display() };
     let number = numbers.of(index, call);
-    let point = crash.point();
     let last_call = numbers.last_before(index, point.calls);
-    let is_whole = crash.state.as_ref().is_some_and(|state| crash.space.losses(state)[0].is_whole);
+    // Unless the earlier points have passed, a crash before the new sync might fail in the same way.
     let is_earliest = shrunk.is_earliest && index == 0;
-    let sync = format!("A sync of {target} after call {number}");
-    let sentence = if has_just_returned(crash) && (is_earliest || is_whole) {
+    let sync = format!("sync of {target} after call {number}");
+    let sentence = if has_just_returned(crash) && (is_earliest || crash.loses_all_of(loss)) {
         let action = stage_name(&crash.recording, point.stage - 1);
-        format!("{sync}, before {action} returns, would prevent this loss.")
-    } else if last_call == number || !is_earliest && !is_whole {
+        format!("A {sync}, before {action} returns, would prevent this loss.")
+    } else if last_call == number {
         format!("A crash can tear call {number} before any sync. The recovery must detect and repair that.")
     } else if is_earliest {
-        format!("{sync}, before call {last_call}, would prevent this loss.")
+        format!("A {sync}, before call {last_call}, would prevent this loss.")
     } else {
-        format!("{sync} would keep its change.")
+        format!("The recovery must detect this loss. If only later calls make it harmful, a {sync} would do.")
     };
 
     let mut lines = vec![sentence];
@@ -59,35 +61,15 @@ fn about_loss(search: &Search<'_>, shrunk: &Shrunk, index: usize, numbers: &Numb
     lines
 }
 
-/// Returns whether a crash keeps some of the bytes that one write has changed in a sector, and loses others.
-fn tears_sector(crash: &Crash) -> bool {
-    let lost_bytes = |state: &State| {
-        let mut counts = BTreeMap::<_, u64>::new();
-        for loss in crash.space.losses(state) {
-            let Lost::Bytes(ranges) = loss.what else { continue };
-            for range in ranges {
-                for start in (range.start / SECTOR..range.end.div_ceil(SECTOR)).map(|sector| sector * SECTOR) {
-                    *counts.entry((loss.stamp, start)).or_default() +=
-                        range.end.min(start + SECTOR) - range.start.max(start);
-                }
-            }
-        }
-        counts
-    };
-
-    let Some(state) = &crash.state else { return false };
-    let changed = lost_bytes(&crash.space.all_lost());
-    lost_bytes(state).iter().any(|(sector, lost)| changed.get(sector).is_some_and(|changed| lost < changed))
-}
-
 /// Returns the settings that would allow a failure.
 fn settings(search: &Search<'_>, failure: &Failure) -> Vec<&'static str> {
     let mut lines = Vec::new();
     let first = failure.crashes.first();
     if !search.options.skips_creation && first.is_some_and(|crash| crash.point().stage <= 1) {
-        lines.push("If the code need not survive a fault while it is created, add `skip_creation()`.");
+        lines.push("If the code may assume that its creation is complete and synced, add `skip_creation()`.");
     }
 
+    let tears_sector = |crash: &Crash| crash.state.as_ref().is_some_and(|state| crash.space.tears_sector(state));
     if !search.options.atomic_sectors && failure.crashes.iter().any(tears_sector) {
         lines.push("If the code may rely on a disk that never tears a sector, add `atomic_sectors(true)`.");
     }
@@ -101,11 +83,10 @@ fn settings(search: &Search<'_>, failure: &Failure) -> Vec<&'static str> {
         lines.push("If callers must open the code again after an error, add `stop_after_errors()`.");
     }
 
-    let has_failed_call = failure.recordings().any(|recording| recording.failed_call().is_some());
     if failure.symptom().rule == Rule::Agreement
-        && !has_failed_call
+        && !failure.has_failed_call()
         && !search.link.recovery().is_customised()
-        && let Some(last) = failure.crashes.last().filter(|crash| has_just_returned(crash))
+        && let Some(last) = failure.crashes.last().filter(|crash| crash.point().place == Place::Idle)
         && failure.crashes.len() == 1
     {
         lines.push("If only some actions make the data durable, select them with `durable`.");
@@ -162,5 +143,7 @@ fn frames_of_code(backtrace: &str) -> Vec<String> {
     frames
 }
 
+const CLEAN_RESTART: &str = "No fault is needed. `reopen` must use the same path as `create`, and `drop` must not remove \
+                             the files, as that of a temporary directory does.";
 const LIBRARIES: [&str; 6] = ["proofmark_sim::", "proofmark_hooks::", "std::", "core::", "alloc::", "tokio::"];
 const MAX_FRAMES: usize = 5;

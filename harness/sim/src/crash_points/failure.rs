@@ -32,7 +32,7 @@ pub(super) struct Crash {
 pub(super) enum Next {
     /// Nothing else.
     Compare,
-    /// A few steps, and then a crash that loses all that is unsynced.
+    /// A few steps, with a crash after them, and one before their first sync.
     KeepWorking,
     /// A crash at each point of the recovery, with or without each single loss.
     CrashAgain { has_single_losses: bool },
@@ -48,6 +48,16 @@ impl Failure {
     /// Returns the index of the last incarnation's stage that has failed.
     pub(super) fn failed_stage(&self) -> usize {
         self.last.ended.symptom.as_ref().map_or(0, |(stage, _)| *stage)
+    }
+
+    /// Returns whether it needs no fault: the code was dropped, and opened again on intact files.
+    pub(super) fn is_clean_restart(&self) -> bool {
+        let [crash] = &self.crashes[..] else { return false };
+        crash.point + 1 == crash.recording.log.points.len() && crash.losses().is_empty() && !self.has_failed_call()
+    }
+
+    pub(super) fn has_failed_call(&self) -> bool {
+        self.recordings().any(|recording| recording.failed_call().is_some())
     }
 
     pub(super) fn recordings(&self) -> impl Iterator<Item = &Arc<Recording>> {
@@ -75,6 +85,12 @@ impl Crash {
 
     pub(super) fn losses(&self) -> Vec<Loss> {
         self.state.as_ref().map_or_else(Vec::new, |state| self.point().disk.losses(&self.space, state))
+    }
+
+    /// Returns whether nothing is left of a lost change.
+    pub(super) fn loses_all_of(&self, loss: &Loss) -> bool {
+        let mut losses = self.state.iter().flat_map(|state| self.space.losses(state));
+        losses.any(|other| other.stamp == loss.stamp && other.is_whole)
     }
 
     /// Returns the index of the call that has made a lost change, unless an earlier incarnation has made it.

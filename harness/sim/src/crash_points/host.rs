@@ -43,7 +43,10 @@ pub(super) struct Recording {
 
 impl Hosts {
     pub(super) fn new(options: &Options, seed: u64) -> Self {
-        let simulation = Simulation::new(|_| {}).durability(options.durability).atomic_sectors(options.atomic_sectors);
+        let simulation = Simulation::new(|_| {})
+            .durability(options.durability)
+            .atomic_sectors(options.atomic_sectors)
+            .real_files(&options.real_files);
         Self { options: world::Options { is_alone: true, ..simulation.options() }, seed, escape: OnceLock::new() }
     }
 
@@ -113,7 +116,7 @@ impl Hosts {
 
     fn note_escape(&self, shared: &Shared) {
         if let Some(escape) = shared.escape.get() {
-            _ = self.escape.set(escape.clone());
+            _ = self.escape.set(escape.replace("`Simulation::", "`CrashTest::"));
         }
     }
 }

@@ -4,6 +4,7 @@ use crate::FaultKind;
 use crate::fs::call::{Call, CallFault, CallKind};
 use crate::fs::disk::Disk;
 use crate::parallel::lock;
+use proofmark_disk::{Contents, PAGE};
 use proofmark_testing::internal::link::Stage;
 use std::backtrace::Backtrace;
 use std::sync::{Arc, Mutex};
@@ -95,11 +96,11 @@ impl Recorder {
 
         let mut log = lock(&self.log);
         let fault = match self.orders.fault {
-            Some(fault) if fault.call == log.calls.len() => {
+            Some(fault) if fault.call == log.calls.len() && applies(fault.kind, call) => {
                 disk.caches_discards = fault.is_cached;
-                fault_of(fault.kind, call)
+                Some(effect(fault.kind, call, disk))
             }
-            _ if self.is_full && fault_of(FaultKind::FullDisk, call).is_some() => Some(CallFault::NoSpace),
+            _ if self.is_full && applies(FaultKind::FullDisk, call) => Some(CallFault::NoSpace),
             _ => None,
         };
         if let Some(fault) = fault {
@@ -107,8 +108,15 @@ impl Recorder {
             self.has_failed |= !self.is_full;
         }
 
+        // The file may have been renamed since it was opened. Reports omit the many reads that succeed.
+        let mut call = call.clone();
+        if (fault.is_some() || !matches!(call.kind, CallKind::Read(_)))
+            && let Some(path) = call.number.and_then(|number| disk.path_of(number))
+        {
+            call.path = path.into();
+        }
         let backtrace = if self.orders.records_backtraces { Some(Backtrace::force_capture()) } else { None };
-        log.calls.push(LoggedCall { call: call.clone(), stage, stamp_before: disk.stamp(), fault, backtrace });
+        log.calls.push(LoggedCall { call, stage, stamp_before: disk.stamp(), fault, backtrace });
         fault
     }
 
@@ -161,7 +169,7 @@ impl Recorder {
 /// Returns the faults of some kinds that apply to the call with this index.
 pub(super) fn faults_of(kinds: &[FaultKind], index: usize, call: &Call) -> Vec<Fault> {
     let mut faults = Vec::new();
-    for &kind in kinds.iter().filter(|&&kind| fault_of(kind, call).is_some()) {
+    for &kind in kinds.iter().filter(|&&kind| applies(kind, call)) {
         faults.push(Fault { call: index, kind, is_cached: false });
         if kind == FaultKind::DiscardingSync {
             faults.push(Fault { call: index, kind, is_cached: true });
@@ -170,16 +178,28 @@ pub(super) fn faults_of(kinds: &[FaultKind], index: usize, call: &Call) -> Vec<F
     faults
 }
 
-/// Returns the way in which a kind of fault makes a call fail, if it does.
-fn fault_of(kind: FaultKind, call: &Call) -> Option<CallFault> {
+fn applies(kind: FaultKind, call: &Call) -> bool {
+    match kind {
+        FaultKind::FailingDisk => call.kind != CallKind::SyncAll,
+        FaultKind::FullDisk => matches!(call.kind, CallKind::Write(_)),
+        FaultKind::DiscardingSync => matches!(call.kind, CallKind::Sync(_)),
+        _ => false,
+    }
+}
+
+/// Returns the effect of a fault that applies to a call.
+fn effect(kind: FaultKind, call: &Call, disk: &Disk) -> CallFault {
     match (kind, &call.kind) {
-        (_, CallKind::SyncAll) => None,
-        (FaultKind::FailingDisk, _) => Some(CallFault::Io),
-        (FaultKind::FullDisk, CallKind::Write(range)) => match (range.end - range.start) / 2 {
-            0 => Some(CallFault::NoSpace),
-            half => Some(CallFault::ShortWrite(half)),
-        },
-        (FaultKind::DiscardingSync, CallKind::Sync(_)) => Some(CallFault::DiscardingSync),
-        _ => None,
+        (FaultKind::FullDisk, CallKind::Write(range)) => {
+            // Space ends at the border of a block. After other earlier data, that could be anywhere in an append.
+            let is_append = call.number.is_some_and(|file| range.start >= Contents::length(disk, file));
+            match (range.start + 1).next_multiple_of(PAGE) {
+                border if border < range.end => CallFault::ShortWrite(border - range.start),
+                _ if is_append && range.end - range.start > 1 => CallFault::ShortWrite((range.end - range.start) / 2),
+                _ => CallFault::NoSpace,
+            }
+        }
+        (FaultKind::DiscardingSync, _) => CallFault::DiscardingSync,
+        _ => CallFault::Io,
     }
 }

@@ -6,7 +6,7 @@ use super::recorder::{LoggedCall, Place};
 use crate::fs::call::{CallFault, CallKind};
 use proofmark_check::internal::debug_line;
 use proofmark_check::text::{abridge, plural};
-use proofmark_testing::internal::link::{Stage, Start};
+use proofmark_testing::internal::link::{Rule, Stage, Start};
 
 /// The numbers by which a report names calls. They rise through all incarnations, and skip the reads that succeed.
 pub(super) struct Numbers(Vec<Vec<usize>>);
@@ -38,8 +38,8 @@ impl Numbers {
 
 /// Returns a clause such as ``after a crash, the code panics in `reopen` ``.
 pub(super) fn headline(failure: &Failure) -> String {
-    let has_failed_call = failure.recordings().any(|recording| recording.failed_call().is_some());
-    let faults = match (has_failed_call, failure.crashes.len()) {
+    let faults = match (failure.has_failed_call(), failure.crashes.len()) {
+        _ if failure.is_clean_restart() => "after a clean restart".to_owned(),
         (false, 0) => "without a fault".to_owned(),
         (false, 1) => "after a crash".to_owned(),
         (false, crashes) => format!("after {crashes} crashes"),
@@ -50,6 +50,9 @@ pub(super) fn headline(failure: &Failure) -> String {
 
     let stage = failure.failed_stage();
     let place = match failure.last.log.stages.get(stage) {
+        Some(Stage::Agree) if failure.symptom().rule != Rule::Agreement => {
+            format!("in `agree`, once {} has returned", stage_name(&failure.last, stage - 1))
+        }
         Some(Stage::Agree) => format!("once {} has returned", stage_name(&failure.last, stage - 1)),
         _ => format!("in {}", stage_name(&failure.last, stage)),
     };
@@ -84,7 +87,9 @@ pub(super) fn events(failure: &Failure, numbers: &Numbers) -> Vec<String> {
             }
             add_calls(&mut lines, &shown, &notable, |call| call_line(numbers.of(index, call), &calls[call]));
         }
-        if let Some(crash) = crash {
+        if let Some(crash) = crash
+            && !failure.is_clean_restart()
+        {
             add_crash(&mut lines, crash, |call| numbers.of(index, call));
         }
     }
@@ -146,8 +151,10 @@ fn add_crash(lines: &mut Vec<String>, crash: &Crash, number: impl Fn(usize) -> u
         lines.push("       - the data of the failed sync, which could still be read from the cache".to_owned());
     }
     for loss in losses.iter().take(MAX_LOSSES) {
-        let origin = crash.call_of(loss).map_or("before the kill".to_owned(), |call| format!("call {}", number(call)));
-        lines.push(format!("       - {}, from {origin}", loss.phrase));
+        let origin =
+            crash.call_of(loss).map_or("a call before the kill".to_owned(), |call| format!("call {}", number(call)));
+        let share = if crash.loses_all_of(loss) { "all" } else { "a part" };
+        lines.push(format!("       - {share} of {origin}: {}", loss.phrase));
     }
     if losses.len() > MAX_LOSSES {
         lines.push(format!("       - {}", plural(losses.len() - MAX_LOSSES, "further change", "further changes")));

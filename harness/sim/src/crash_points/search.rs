@@ -5,7 +5,7 @@
 
 use super::failure::{Crash, Failure, Next};
 use super::host::{Hosts, Recording, Trial};
-use super::recorder::{Orders, Place, faults_of};
+use super::recorder::{Orders, Place, Point, faults_of};
 use super::states::Effort;
 use super::{Coverage, Options};
 use crate::parallel::lock;
@@ -31,6 +31,7 @@ pub(super) struct Search<'a> {
 /// A kind of test for all runs of the tour. They come in this order, so that a bug shows with the fewest faults.
 #[derive(Clone, Copy, PartialEq, Eq, Hash)]
 pub(super) enum Pass {
+    CleanRestarts,
     Crashes,
     LaterSteps,
     SecondCrashes,
@@ -73,6 +74,13 @@ impl Search<'_> {
 
     /// Applies the current pass to a run of the tour, from a stage on.
     pub(super) fn try_run(&self, run: &Arc<Recording>, first_stage: usize) -> Result<(), Stop> {
+        if self.pass == Pass::CleanRestarts {
+            let point = run.log.points.len() - 1;
+            let space = Arc::new(run.log.points[point].disk.crash_states());
+            let state = Some(space.nothing_lost());
+            return self.try_crash(Crash { recording: Arc::clone(run), point, space, state, next: Next::Compare });
+        }
+
         let prefixes = prefixes(run);
         let threads = self.link.link().options.threads;
         let each = |count: usize, test: &(dyn Fn(usize) -> Result<(), Stop> + Sync)| {
@@ -108,7 +116,7 @@ impl Search<'_> {
             Pass::LaterSteps => self.try_point(run, point, effort, Next::KeepWorking)?,
             Pass::SecondCrashes => self.try_point(run, point, effort, Next::CrashAgain { has_single_losses: true })?,
             Pass::FailedCalls if place == Place::Idle => self.try_point(run, point, Effort::NONE, Next::FailCalls)?,
-            Pass::FailedCalls => return Ok(()),
+            Pass::CleanRestarts | Pass::FailedCalls => return Ok(()),
         };
 
         self.note_passed(key, |tally| match self.pass {
@@ -212,6 +220,16 @@ impl Search<'_> {
             Next::KeepWorking => {
                 if let Some(last) = points.next_back() {
                     self.try_point(&recovery, last, Effort::NONE, Next::Compare)?;
+                }
+                // A torn write may mix with what the recovery has left of an earlier one.
+                let is_sync_of_action = |&point: &usize| {
+                    let Point { place, stage, .. } = log.points[point];
+                    place == Place::BeforeSync && matches!(log.stages[stage], Stage::Perform(_))
+                };
+                if self.pass == Pass::LaterSteps
+                    && let Some(point) = points.find(is_sync_of_action)
+                {
+                    self.try_point(&recovery, point, Effort { sample: 1, ..Effort::NONE }, Next::Compare)?;
                 }
             }
             Next::CrashAgain { has_single_losses } => {

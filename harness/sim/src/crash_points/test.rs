@@ -100,7 +100,7 @@ impl Test<'_> {
 
     fn run_passes(&mut self, paths: &[Path]) -> Result<(), Stop> {
         let fails_calls = self.search.options.kinds.iter().any(|&kind| kind != FaultKind::TornWrite);
-        for pass in [Pass::Crashes, Pass::LaterSteps, Pass::SecondCrashes, Pass::FailedCalls] {
+        for pass in [Pass::CleanRestarts, Pass::Crashes, Pass::LaterSteps, Pass::SecondCrashes, Pass::FailedCalls] {
             if pass == Pass::FailedCalls && !fails_calls {
                 break;
             }
@@ -153,7 +153,7 @@ impl Test<'_> {
             reservations.push("each crash lost all unsynced changes or none".to_owned());
         }
         if options.skips_creation {
-            reservations.push("`create` had no faults".to_owned());
+            reservations.push("`create` had no faults, and all its changes counted as synced".to_owned());
         }
         Coverage { reservations, ..tally.coverage.clone() }
     }
@@ -191,6 +191,7 @@ impl Test<'_> {
 
 fn label(pass: Pass) -> &'static str {
     match pass {
+        Pass::CleanRestarts => "clean restarts",
         Pass::Crashes => "crashes",
         Pass::LaterSteps => "further steps after each crash",
         Pass::SecondCrashes => "crashes in the recovery",

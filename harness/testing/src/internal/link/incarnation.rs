@@ -208,7 +208,7 @@ impl Runner<'_> {
             let outlooks = self.outlooks();
             let narrows = |(request, after): &(ActionId, Window)| {
                 after.size() < self.window.size()
-                    && self.recovery.is_durable(self.run.graph.action(*request), &now, after)
+                    && self.recovery.is_durable(self.run.graph.action(*request), *after != now)
             };
             if let Some((request, _)) = rng.choice(outlooks.into_iter().filter(narrows).collect::<Vec<_>>()) {
                 self.step(code, request).await?;
@@ -283,7 +283,9 @@ impl Runner<'_> {
         let returned = self.states();
         self.agree(code).await?;
         let after = self.window_of_confirmed(returned);
-        let is_durable = !is_refused && self.recovery.is_durable(self.run.graph.action(request), &before, &after);
+        let may_be_repeated = self.run.findings.accepts_all && possible.iter().any(|next| next.state == next.before);
+        let is_change = after != before && !may_be_repeated;
+        let is_durable = !is_refused && self.recovery.is_durable(self.run.graph.action(request), is_change);
         self.window = if is_durable { after } else { settled.union(&after) };
 
         // The window of the stage after the action is known only now.

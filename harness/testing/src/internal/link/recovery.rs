@@ -64,10 +64,10 @@ impl Recovery {
 
     /// Returns whether an action that has returned rules out the recovery of earlier states.
     ///
-    /// By default, one that changes nothing which survives a restart does not. Code has no reason to sync in a read,
-    /// although a killed process may have left unsynced changes.
-    pub(super) fn is_durable(&self, action: &AnyAction, before: &Window, after: &Window) -> bool {
-        if self.durable.is_empty() { before != after } else { self.durable.iter().any(|selects| selects(action)) }
+    /// By default, it must have changed something that survives a restart. Otherwise the code has no reason to sync,
+    /// although a killed process or a failed action may have left unsynced changes.
+    pub(super) fn is_durable(&self, action: &AnyAction, is_change: bool) -> bool {
+        if self.durable.is_empty() { is_change } else { self.durable.iter().any(|selects| selects(action)) }
     }
 
     /// Returns the states that internal steps and then a restart lead to.
