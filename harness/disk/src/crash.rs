@@ -71,8 +71,8 @@ impl CrashStates {
         State { names: vec![true; self.names.len()], files: self.files.iter().map(History::all_lost).collect() }
     }
 
-    /// Returns the states in which one change or one length is lost, with only what must go with it. The states in which
-    /// one change survives alone follow. Later changes come first.
+    /// Returns the states in which one change or one length is lost, with only what must go with it. The states in
+    /// which one change survives alone follow. Later changes come first.
     pub fn single_losses(&self) -> impl Iterator<Item = State> {
         let items = || self.items().into_iter().rev();
         let lost = items().filter(|&item| self.has_effect(item)).map(|item| self.without(item));

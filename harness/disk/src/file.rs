@@ -1,7 +1,7 @@
 //! The undo log of one file: its unsynced changes, each with the bytes that it has replaced.
 //!
-//! A change is recorded before its call, which may fail or write less. So the log has no new bytes. They follow from the
-//! later changes and the current contents.
+//! A change is recorded before its call, which may fail or write less. So the log has no new bytes. They follow from
+//! the later changes and the current contents.
 
 use crate::ranges::{ALL, Ranges, indices, inner_pages, outer_pages, split};
 use crate::{Before, PAGE, Patch, Stamp};
@@ -136,7 +136,7 @@ impl File {
 
             if change.kind == Kind::Resize {
                 if self.durable_length != Some(change.end) {
-                    last = stamp;
+                    last = last.max(self.first_write_ending_at(change.end, stamp).unwrap_or(stamp));
                 }
                 self.durable_length = self.changes.get(index).map(|next| next.old_length);
                 for earlier in self.changes.range_mut(..index) {
@@ -252,6 +252,12 @@ impl File {
             }
         }
         self.changes.drain(kept..count);
+    }
+
+    /// Returns the stamp of the first write whose writeback may already have put this length on the disk.
+    fn first_write_ending_at(&self, length: u64, until: Stamp) -> Option<Stamp> {
+        let ends_there = |write: &&Change| write.end == length || write.end > length && length.is_multiple_of(PAGE);
+        self.until(until).find(ends_there).map(|write| write.stamp).filter(|_| self.is_shorter_than(length))
     }
 
     fn find_metadata(&mut self) {

@@ -74,8 +74,8 @@ impl CrashStates {
         self.settle(state)
     }
 
-    /// Returns a state as fault tests draw it for plans of versions 1 to 4: each file keeps its first changes, the first
-    /// sectors of the next one, and sometimes further sectors within that length.
+    /// Returns a state as fault tests draw it for plans of versions 1 to 4: each file keeps its first changes, the
+    /// first sectors of the next one, and sometimes further sectors within that length.
     pub fn former_faults(&self, below: &mut dyn FnMut(u64) -> u64) -> State {
         let dice = &mut Dice(below);
         let mut state = self.nothing_lost();

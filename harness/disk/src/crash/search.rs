@@ -95,6 +95,10 @@ impl CrashStates {
     fn add_bytes(&self, states: &mut Vec<State>, file: usize, limit: usize) -> Option<()> {
         let mut outcomes: HashSet<_> = states.iter().map(|state| self.outcome(state)).collect();
         for (index, piece) in self.files[file].pieces.iter().enumerate().rev() {
+            // A surviving truncation may have fixed many bytes, which are not worth trying one by one.
+            if states.iter().all(|state| self.without_bytes(state.clone(), file, index, piece.bytes) == *state) {
+                continue;
+            }
             let units = if self.settings.atomic_sectors || piece.is_new {
                 vec![piece.bytes]
             } else {
