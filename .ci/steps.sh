@@ -85,6 +85,7 @@ skip_deep_checks() {
     skip "most mutants of the services; \`.ci/deep store\`, \`locks\` and \`shards\` run them"
     skip "most examples of fault tests are only parsed; \`.ci/deep systems\` and \`known_bugs\` run more of them"
     skip "the server for async-raft; \`.ci/deep known_bugs\` lints and runs it"
+    skip "the disk model against a real ext4; \`.ci/deep disk\` compares them"
     skip "the code for macOS; \`.ci/deep macos\` type-checks it"
     skip "larger bounds, more seeds, unreached code and the installation; the other jobs of .ci/deep check them"
 }

@@ -55,6 +55,7 @@ const RULE: &[Row] = &[
         ours: &["proofmark-check", "proofmark-child", "proofmark-linearizability"],
         stateright: false,
     },
+    Row { name: "proofmark-disk", ours: &[], stateright: false },
     Row { name: "proofmark-child", ours: &[], stateright: false },
     Row { name: "proofmark-linearizability", ours: &["proofmark-shrink"], stateright: false },
     Row { name: "proofmark-network", ours: &["proofmark-check"], stateright: false },

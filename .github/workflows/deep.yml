@@ -39,6 +39,7 @@ jobs:
           - openraft
           - simulator
           - simulated_services
+          - disk
           - unreached
           - install
           - macos
