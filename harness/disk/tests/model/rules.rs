@@ -185,6 +185,7 @@ fn a_single_loss_keeps_a_header_without_the_growth_of_its_file() {
 }
 
 /// The bug that redb has fixed in its commit 8e04e95b needs a slot with a new transaction ID and old roots.
+/// The pages of that transaction must be lost, since they overwrite those roots.
 #[test]
 fn an_early_tear_falls_between_the_fields_of_a_header_among_many_pages() {
     let mut machine = after(BYTEWISE, 50 * PAGE, &[]);
@@ -196,8 +197,8 @@ fn an_early_tear_falls_between_the_fields_of_a_header_among_many_pages() {
     machine.run(&(1..50).map(|page| Write("a", page * PAGE..(page + 1) * PAGE, 3)).collect::<Vec<_>>());
 
     let states = machine.states();
-    let mut trees = states.tears().take(32).map(|state| describe(&machine.tree(&states.outcome(&state))));
-    assert!(trees.any(|tree| tree.starts_with("a=1x168,2x1,")));
+    let mut trees = states.tears().take(64).map(|state| describe(&machine.tree(&states.outcome(&state))));
+    assert!(trees.any(|tree| tree == "a=1x168,2x1,1x7,2x16,1x204608"));
 }
 
 #[test]
