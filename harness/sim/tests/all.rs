@@ -4,7 +4,7 @@ mod aim;
 mod clients;
 mod compatibility;
 mod counter;
-#[cfg(all(feature = "crash-points", feature = "hooks", target_os = "linux", target_env = "gnu"))]
+#[cfg(all(feature = "crash-points", target_os = "linux", target_env = "gnu"))]
 mod crash_points;
 mod determinism;
 mod faults;

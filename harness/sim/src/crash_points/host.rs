@@ -50,6 +50,10 @@ impl Hosts {
         Self { options: world::Options { is_alone: true, ..simulation.options() }, seed, escape: OnceLock::new() }
     }
 
+    pub(super) fn are_available() -> bool {
+        proofmark_hooks::IS_AVAILABLE
+    }
+
     /// Runs a trial. The result means nothing if [`escape`](Self::escape) is set afterwards.
     ///
     /// # Panics

@@ -18,6 +18,8 @@ use std::time::Instant;
 
 #[track_caller]
 pub(super) fn run(mut link: Link, recovery: Recovery, options: &Options) -> Coverage {
+    // Without the hooks, the code would change real files.
+    assert!(Hosts::are_available(), "{} is incomplete: crash points need Linux with glibc", link.name);
     let hosts = Arc::new(Hosts::new(options, link.options.seed));
     link.run_on(hosts.clone());
     let recovering = match RecoveringLink::new(&link, recovery) {
