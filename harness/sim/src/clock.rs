@@ -51,6 +51,9 @@ impl World {
         clock.readings = (clock_ms, counts);
         let time = if is_wall_clock {
             self.wall_clock(host) + Duration::from_micros(earlier.min(999))
+        } else if self.options.is_alone {
+            // No time passes in its syncs, but code may order events by this clock.
+            UPTIME + Duration::from_millis(clock_ms) + Duration::from_nanos(earlier)
         } else {
             UPTIME + Duration::from_millis(clock_ms)
         };

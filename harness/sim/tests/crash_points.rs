@@ -9,7 +9,7 @@ use proofmark_testing::drive;
 use proofmark_testing::driver::Driver;
 use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::sync::mpsc;
-use std::time::Duration;
+use std::time::{Duration, Instant};
 use std::{fs, thread};
 
 fn driver(bug: Option<Bug>) -> Driver<Register, Log> {
@@ -193,6 +193,17 @@ fn the_calls_of_a_background_thread_are_crash_points() {
         .agree(|(log, _), model| model.equals("value", log.value, |value| *value))
         .reopen(open);
     fails(test, &["Compact", "or a thread of the code", "The power fails"]);
+}
+
+#[test]
+fn the_monotonic_clock_advances_across_a_sync() {
+    let test = driver(None).reopen(|| {
+        let start = Instant::now();
+        let log = Log::open(None)?;
+        assert!(Instant::now() > start);
+        Ok(log)
+    });
+    assert!(test.without([FaultKind::TornWrite, FaultKind::FailingDisk]).run().states > 0);
 }
 
 #[test]

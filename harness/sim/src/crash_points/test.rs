@@ -13,6 +13,7 @@ use proofmark_testing::internal::link::{Link, Path, RecoveringLink, Recovery, Ru
 use proofmark_testing::internal::search::in_turn;
 use proofmark_testing::internal::steps::plain_lines;
 use std::convert::Infallible;
+use std::iter;
 use std::sync::{Arc, Mutex};
 use std::time::Instant;
 
@@ -27,6 +28,12 @@ pub(super) fn run(mut link: Link, recovery: Recovery, options: &Options) -> Cove
         Err(error) => panic!("{error}"),
     };
 
+    let timeout = link.options.timeout;
+    if link.options.sample.is_some() {
+        // A sample may walk until its time is over, and each step takes far longer with its faults.
+        link.options.timeout = timeout.map(|timeout| timeout / 10);
+    }
+
     let name = &link.name;
     let outcome = test::run(&link);
     // Any failure may be a result of the escape.
@@ -36,11 +43,18 @@ pub(super) fn run(mut link: Link, recovery: Recovery, options: &Options) -> Cove
     test::require_conformance(name, &outcome);
 
     let verdict = in_turn(name, || {
-        let deadline = link.options.timeout.and_then(|timeout| Instant::now().checked_add(timeout));
+        let deadline = timeout.and_then(|timeout| Instant::now().checked_add(timeout));
         let tally = Mutex::default();
         let search = Search { link: recovering, hosts, options, deadline, pass: Pass::Crashes, is_exact: false, tally };
-        let test =
-            Test { search, start: Instant::now(), progress: Progress::default(), notices_loss: false, changed_runs: 0 };
+        let test = Test {
+            search,
+            start: Instant::now(),
+            progress: Progress::default(),
+            notices_loss: false,
+            changed_runs: 0,
+            runs: outcome.paths.len(),
+            finished_runs: 0,
+        };
         Ok::<_, Infallible>(test.judge(&outcome.paths))
     });
     match verdict {
@@ -56,6 +70,9 @@ struct Test<'a> {
     search: Search<'a>,
     start: Instant,
     progress: Progress,
+    /// Number of runs of the tour, and of those that have had all passes.
+    runs: usize,
+    finished_runs: usize,
     /// Whether a comparison has rejected a disk without the data.
     notices_loss: bool,
     /// Number of runs of the tour in which the code made other choices when they were repeated.
@@ -66,7 +83,9 @@ impl Test<'_> {
     /// Returns the coverage, or the text that follows the model's name in a panic.
     fn judge(mut self, paths: &[Path]) -> Result<Coverage, String> {
         let (pins, tour) = paths.split_at(paths.partition_point(|path| path.is_pinned));
-        let ended = self.run_passes(pins).and_then(|()| self.run_passes(tour));
+        // A test that may run out of time should still have tried each kind of fault.
+        let batch = if self.search.deadline.is_some() { 1 } else { usize::MAX };
+        let ended = iter::once(pins).chain(tour.chunks(batch)).try_for_each(|paths| self.run_passes(paths));
 
         let mut coverage = self.coverage();
         let options = &self.search.link.link().options;
@@ -81,7 +100,10 @@ impl Test<'_> {
             Err(Stop::Escape(escape)) => return Err(format!("is incomplete: {escape}")),
             Err(Stop::Timeout) => {
                 let limit = duration(options.timeout.unwrap_or_default().as_secs_f64());
-                cut = Some(format!("it reached its `timeout` of {limit} while it tried {}", label(self.search.pass)));
+                cut = Some(format!(
+                    "it reached its `timeout` of {limit}, after {} of {} runs",
+                    self.finished_runs, self.runs
+                ));
             }
         }
 
@@ -111,7 +133,12 @@ impl Test<'_> {
             for (index, path) in paths.iter().enumerate() {
                 if self.progress.is_due(self.start.elapsed()) {
                     let name = &self.search.link.link().name;
-                    saved::note(&format!("{name}: trying {} in run {} of {}", label(pass), index + 1, paths.len()));
+                    saved::note(&format!(
+                        "{name}: trying {} in run {} of {}",
+                        label(pass),
+                        self.finished_runs + index + 1,
+                        self.runs
+                    ));
                 }
 
                 let run = self.search.record_path(path)?;
@@ -122,6 +149,7 @@ impl Test<'_> {
                 self.search.try_run(&run, 0)?;
             }
         }
+        self.finished_runs += paths.len();
         Ok(())
     }
 
