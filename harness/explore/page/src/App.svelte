@@ -113,8 +113,8 @@
     min-height: 0;
     background: var(--line);
     grid-template:
-      "actions trace state" 3fr "actions trace properties" 2fr / minmax(18rem, 24fr) minmax(0, 46fr)
-      minmax(20rem, 30fr);
+      "actions trace state" 3fr "actions trace properties" 2fr / minmax(18rem, 22fr) minmax(0, 52fr)
+      minmax(20rem, 26fr);
   }
   .place {
     display: grid;

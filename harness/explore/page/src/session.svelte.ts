@@ -15,6 +15,7 @@ import type {
   Step,
   Truth,
 } from "./api";
+import type { Failure } from "./failure";
 import { writeJson } from "./json";
 import { decode, encode, linkedTree, type Link } from "./link";
 import { resolve } from "./resolve";
@@ -79,6 +80,22 @@ export class Session {
     if (!counterexample || counterexample.loop === null) return null;
     const same = counterexample.nodes.every((key, i) => trail[i]?.key === key);
     return same && trail.length === counterexample.nodes.length ? counterexample.loop : null;
+  });
+
+  /** The step that breaks the property of the open counterexample, while the trail leads through it. */
+  failure: Failure | null = $derived.by(() => {
+    const { counterexample, trail, tree, truths } = this;
+    if (counterexample?.verdict !== "reproduced") return null;
+    const { nodes, property, kind, loop } = counterexample;
+
+    // A script may go on after the violation.
+    const first = nodes.findIndex((key) => {
+      const node = tree[key];
+      if (node?.step?.violates.some(({ claim }) => claim === property)) return true;
+      return kind === "always" && truths.get(node?.state ?? "")?.some((t) => t.claim === property && !t.holds);
+    });
+    const at = first < 0 ? nodes.length - 1 : first;
+    return trail[at]?.key === nodes[at] ? { at, property, loop } : null;
   });
 
   /** What is written beside the states of the trail: their bookmarks, and which one is pinned. */
@@ -176,6 +193,7 @@ export class Session {
       this.counterexample = { ...rest, id, nodes };
       if (rest.kind === "driver" && id !== null) this.tab = "code";
       this.watched = model.claims.some((c) => c.name === rest.property) ? rest.property : null;
+      if (rest.kind === "always" && id === null) await this.needTruths(path.states);
     });
   }
 

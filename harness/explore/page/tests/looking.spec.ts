@@ -114,6 +114,10 @@ test("the neighbourhood of a state is drawn by layers, and gone into", async ({ 
   const chart = page.getByRole("listbox", { name: /states around/ });
   await expect(chart.getByRole("option").first()).toBeVisible();
   expect(await chart.getByRole("option").count()).toBeGreaterThan(8);
+  for (const state of await chart.getByRole("option").all()) await expect(state).toBeInViewport({ ratio: 0.99 });
+  await expect(chart.locator("path.head")).toHaveCount(await chart.locator("path.edge").count());
+  await page.getByRole("combobox", { name: "layers" }).selectOption("2");
+  await expect(page.getByRole("tabpanel").getByText(/out of view/)).toBeVisible();
   await expect(page.getByText(/\d+ states within 2 layers; \d+ more in the next layer/)).toBeVisible();
   await chart.focus();
   await page.keyboard.press("ArrowRight");

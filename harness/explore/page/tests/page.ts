@@ -110,6 +110,13 @@ export async function counterexampleOf(
   return id ?? "";
 }
 
+/** Opens the counterexample in which Raft elects two leaders in one term. */
+export async function openTwoLeaders(page: Page, request: APIRequestContext): Promise<void> {
+  const asked = { model: "raft", bound: "forgotten-vote", mutant: "raft-term-vote-not-persisted" };
+  await open(page, `model=raft&counterexample=${await counterexampleOf(request, asked, "election safety")}`);
+  await standsAt(page, "12/12");
+}
+
 /** The text of a counterexample's file. */
 export async function fileOf(request: APIRequestContext, id: string): Promise<string> {
   const told = (await (await request.get(`api/v1/counterexamples/${id}`)).json()) as Counterexample;

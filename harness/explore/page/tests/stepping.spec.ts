@@ -59,10 +59,10 @@ test("steps are grouped by process, and each tells what it would change", async 
   const actions = page.getByRole("region", { name: "actions" });
   await expect(actions.getByRole("heading", { level: 2 })).toContainText("8 enabled");
   await expect(actions.getByRole("heading", { level: 3 })).toHaveText([
-    /coordinator\s+1/,
-    /participant 0\s+2/,
-    /participant 1\s+2/,
-    /faults\s+3/,
+    /coordinator\s+\(1\)/,
+    /participant 0\s+\(2\)/,
+    /participant 1\s+\(2\)/,
+    /faults\s+\(3\)/,
   ]);
   const prepares = offered(page).filter({ hasText: "participant 0 votes yes and is prepared" });
   await expect(prepares.locator(".preview")).toContainText("rm_state[0]");

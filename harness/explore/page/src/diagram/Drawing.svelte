@@ -1,6 +1,6 @@
 <!-- The lines, dots and arrows of the rows in view. Screen readers have the rows' own words instead. -->
 <script lang="ts">
-  import { Arrows, arrowsOf, counts } from "./arrows";
+  import { Arrows, counts, labelsOfRow, pathOfRow } from "./arrows";
   import { cross, dotY, lineX, linePaths, loopPath, type Geometry } from "./geometry";
   import type { Layout } from "./layout";
 
@@ -25,7 +25,7 @@
   const dots = $derived(
     plan.rows.slice(first, last + 1).map((row, index) => ({ ...row, at: first + index, y: dotY(g, first + index) })),
   );
-  const shown = $derived([...new Set([at, hovered ?? at])].map((row) => ({ row, ...arrowsOf(plan, g, row) })));
+  const labels = $derived(labelsOfRow(plan, g, hovered ?? at, marks));
 </script>
 
 <svg aria-hidden="true" width={g.width} height={g.tops.at(-1)}>
@@ -59,12 +59,8 @@
       {#if row === at && line !== null && row > 0}<circle class="here" cx={lineX(g, line)} cy={y} r="8" />{/if}
     </g>
   {/each}
-  {#each shown as { row, d, labels } (row)}
-    <path class="arrow own" {d} />
-    {#each labels as { x, y, text, anchor }, index (index)}
-      <text class="label" {x} {y} text-anchor={anchor}>{text}</text>
-    {/each}
-  {/each}
+  {#each new Set([at, hovered ?? at]) as row (row)}<path class="arrow own" d={pathOfRow(plan, g, row)} />{/each}
+  {#each labels as { x, y, text } (text)}<text class="label" {x} {y}>{text}</text>{/each}
 </svg>
 
 <style>
@@ -134,7 +130,7 @@
     fill: var(--bad);
   }
   .fault {
-    stroke: var(--bad);
+    stroke: var(--open);
     stroke-width: 2.2;
   }
   .here {

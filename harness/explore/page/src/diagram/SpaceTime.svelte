@@ -5,14 +5,15 @@
 </script>
 
 <script lang="ts">
-  import { labelOf } from "../labels";
   import { untrack } from "svelte";
   import type { Message, Step } from "../api";
-  import { labelRoom } from "./arrows";
+  import { violationTags, type Failure, type Tag } from "../failure";
+  import { measurer, wrap } from "../wrap";
+  import { labelRoom, WITH_TEXT } from "./arrows";
   import Drawing from "./Drawing.svelte";
   import Footer from "./Footer.svelte";
   import { geometry, rowAt, rowHeight, rowsIn, withRowHeight } from "./geometry";
-  import { layout, violations } from "./layout";
+  import { layout } from "./layout";
   import Names from "./Names.svelte";
   import { rowWords } from "./words";
 
@@ -28,6 +29,7 @@
     marks: { [at: number]: string };
     /** The row whose mark tells of something wrong. */
     alarm?: number | null;
+    failure?: Failure | null;
     onselect: (at: number) => void;
     onhover: (at: number | null) => void;
     /** Somebody points at a process, to let something happen to it. */
@@ -42,12 +44,14 @@
     hovered,
     marks,
     alarm = null,
+    failure = null,
     onselect,
     onhover,
     onfault,
   }: Props = $props();
 
   const HEAD = 30;
+  const LINE_HEIGHT = 1.5;
   const id = $props.id();
   let scroller = $state<HTMLElement>();
   let width = $state(known.width);
@@ -61,12 +65,18 @@
     if (!unchanged) laid = steps;
     return laid;
   });
-  const plan = $derived(layout(processes, same, initial));
-  const tagged = $derived(new Set([...Object.keys(marks).map(Number), ...violations(plan)]));
-  const plain = $derived(geometry(plan, width, loop !== null, tagged));
+  const failing = $derived(failure?.at ?? null);
+  const plan = $derived(layout(processes, same, initial, failing));
+  const fontSize = $derived.by(() => {
+    // The style sheet chooses the size by the width of the window.
+    void width;
+    return parseFloat(getComputedStyle(document.body).fontSize);
+  });
+  const measureWord = $derived(measurer(fontSize));
+  const plain = $derived(geometry(plan, width, loop !== null, textHeight));
   /** The height that a row needs to show all its text, as it was last laid out. */
   let needed = $state.raw({ row: -1, height: 0 });
-  // The selected row is shown in full, and the rows below it move down.
+  // The selected row also lists its messages, and the rows below it move down.
   const g = $derived(
     needed.row === at && needed.height > rowHeight(plain, at) ? withRowHeight(plain, at, needed.height) : plain,
   );
@@ -93,7 +103,7 @@
   $effect.pre(() => {
     const row = at;
     // What the reader scrolls to stays there until another row is selected, or the rows change.
-    void [g, visible];
+    void [g, height];
     untrack(() => reveal(row));
   });
   $effect(() => {
@@ -106,6 +116,19 @@
   $effect(() => {
     if (visible) known = { width, height };
   });
+
+  function tagsOf(row: number): Tag[] {
+    const tags = violationTags(row, same[row - 1], failure);
+    const mark = marks[row];
+    return mark === undefined ? tags : [...tags, { text: mark, bad: row === alarm }];
+  }
+
+  /** Returns the height of a row's action and tags, each of which starts a line. A tag's smaller font makes up for its padding. */
+  function textHeight(row: number, room: number): number {
+    const texts = [same[row - 1]?.action ?? "", ...tagsOf(row).map(({ text }) => text)];
+    const lines = texts.flatMap((text) => wrap(text, room - 2, measureWord));
+    return lines.length * fontSize * LINE_HEIGHT;
+  }
 
   /** The place and the height are those last told: to ask for them now would lay the page out a second time. */
   function reveal(row: number) {
@@ -129,10 +152,11 @@
     };
   }
 
-  /** Whether a label in the drawing has no room for the text of its message. */
-  function isShortened(step: Step | undefined): boolean {
+  /** Whether neither the action nor a label in the drawing has the text of some message. */
+  function hasUnlabelled(step: Step | undefined): boolean {
     const { sent, received, lost } = step?.scene ?? { sent: [], received: [], lost: [] };
-    return [...sent, ...received, ...lost].some(({ text }) => text.length > labelRoom(g));
+    const texts = [...sent, ...received, ...lost].map(({ text }) => text);
+    return texts.length > WITH_TEXT || texts.some((text) => text.length > labelRoom(g) && !step?.action.includes(text));
   }
 
   function rowOf(event: Event): number | null {
@@ -197,11 +221,9 @@
       <Drawing {plan} {g} {first} {last} {at} {loop} {hovered} />
       {#each rows as row (row % places)}
         {@const step = steps[row - 1]}
-        {@const mark = marks[row]}
         <div
           id="{id}-{row}"
           class="step"
-          class:whole={row === at}
           class:later={row > at}
           class:thin={plan.rows[row]?.line === null}
           class:violated={plan.rows[row]?.violated}
@@ -217,17 +239,9 @@
           {@attach row === at ? measure(row) : null}
         >
           <span class="number">{row}</span>
-          <span class="words" title={step?.action}>{step?.action ?? "initial state"}</span>
-          {#if step !== undefined && step.violates.length > 0}
-            {@const violated = step.violates.map((one) => labelOf(one.claim))}
-            <span class="tag bad" title="violates {violated.join(', ')}">
-              violates {row === at
-                ? violated.join(", ")
-                : `${violated[0]}${violated.length > 1 ? ` +${violated.length - 1}` : ""}`}
-            </span>
-          {/if}
-          {#if mark !== undefined}<span class="tag" class:bad={row === alarm} title={mark}>{mark}</span>{/if}
-          <span class={row === at && isShortened(step) ? "messages" : "unseen"}>{rowWords(processes, step)}</span>
+          <span class="words">{step?.action ?? "initial state"}</span>
+          {#each tagsOf(row) as { text, bad }, index (index)}<span class="tag" class:bad>{text}</span>{/each}
+          <span class={row === at && hasUnlabelled(step) ? "messages" : "unseen"}>{rowWords(processes, step)}</span>
         </div>
       {/each}
     </div>
@@ -257,20 +271,10 @@
     left: 0;
     right: 0;
     display: flex;
-    align-items: center;
-    gap: 8px;
-    padding-right: 8px;
+    flex-direction: column;
+    align-items: flex-start;
+    padding: 5px 8px 3px 0;
     cursor: default;
-    white-space: nowrap;
-  }
-  .whole {
-    flex-wrap: wrap;
-    gap: 1px 8px;
-    align-items: baseline;
-    padding-block: 5px 3px;
-  }
-  .whole.thin {
-    padding-block: 3px;
   }
   .light {
     position: absolute;
@@ -278,28 +282,12 @@
     right: 0;
   }
   .narrow .step {
-    flex-wrap: wrap;
-    align-content: flex-start;
-    gap: 1px 6px;
-    padding-block: 22px 3px;
-  }
-  /* The text of a message stands under the dot of the selected row. */
-  .narrow .whole {
-    padding-top: 31px;
+    padding-top: 22px;
   }
   /* The words stand on the lines there, and must be read all the same. */
-  .narrow .words,
-  .narrow .tag {
-    max-width: 100%;
-    line-height: 20px;
-  }
   .narrow .words {
-    flex: 0 1 auto;
     background: color-mix(in srgb, var(--card) 78%, transparent);
     border-radius: 4px;
-  }
-  .narrow .tag {
-    order: 1;
   }
   .number {
     position: absolute;
@@ -312,11 +300,6 @@
   }
   .narrow .number {
     top: 6px;
-  }
-  .words {
-    overflow: hidden;
-    text-overflow: ellipsis;
-    min-width: 3em;
   }
   .thin .words {
     color: var(--soft);
@@ -334,25 +317,15 @@
     color: var(--bad);
   }
   .tag {
-    flex: 0 0 auto;
-    max-width: 45%;
-    overflow: hidden;
-    text-overflow: ellipsis;
-  }
-  .whole .words,
-  .whole .tag {
-    max-width: 100%;
     white-space: normal;
   }
   .messages {
-    order: 2;
-    flex-basis: 100%;
     color: var(--soft);
     font-size: var(--small);
     white-space: normal;
   }
   .tag.bad {
-    background: var(--bad-wash);
-    color: var(--bad);
+    background: var(--bad);
+    color: var(--card);
   }
 </style>

@@ -1,6 +1,6 @@
 /** Which arrows a window of rows shows, gathered into few paths, so that ten thousand of them stay few elements. */
 
-import { arrowPath, dotY, flightEnd, lineX, passingPath, type Geometry } from "./geometry";
+import { arrowPath, dotY, flightEnd, GUTTER, lineX, passingPath, type Geometry } from "./geometry";
 import type { Arrow, Layout } from "./layout";
 
 export interface Drawn {
@@ -51,7 +51,7 @@ export function lookOf(arrow: Arrow, at: number): string {
 }
 
 /** How many arrows of a row are drawn with their texts; the row's own words tell of the others. */
-const WITH_TEXT = 4;
+export const WITH_TEXT = 4;
 
 export interface Label {
   x: number;
@@ -60,35 +60,54 @@ export interface Label {
   anchor: "start" | "middle" | "end";
 }
 
-/** The arrows that start or end on a row, as one path, and the texts of the first of them. */
-export function arrowsOf(layout: Layout, g: Geometry, row: number): { d: string; labels: Label[] } {
-  const own = layout.arrows.filter((arrow) => arrow.fromRow === row || arrow.toRow === row);
-  const labels = spread(own.slice(0, WITH_TEXT).map((arrow) => labelOf(g, arrow, row)));
-  if (own.length > WITH_TEXT) {
-    const last = labels.at(-1);
-    if (last !== undefined) labels.push({ ...last, y: last.y + 13, text: `and ${own.length - WITH_TEXT} more` });
+function ownArrows(layout: Layout, row: number): Arrow[] {
+  return layout.arrows.filter((arrow) => arrow.fromRow === row || arrow.toRow === row);
+}
+
+/** Returns the arrows that start or end on a row, as one path. */
+export function pathOfRow(layout: Layout, g: Geometry, row: number): string {
+  return ownArrows(layout, row)
+    .map((arrow) => arrowPath(g, arrow))
+    .join("");
+}
+
+/** Returns the texts of a row's arrows that fit whole, each once, clear of each other and of the labels `taken`. */
+export function labelsOfRow(layout: Layout, g: Geometry, row: number, taken: readonly Label[]): Label[] {
+  const placed: Label[] = [];
+  for (const arrow of ownArrows(layout, row)) {
+    if (placed.length === WITH_TEXT) break;
+    if (arrow.text.length > labelRoom(g) || placed.some(({ text }) => text === arrow.text)) continue;
+
+    const wanted = labelOf(g, arrow, row);
+    const x = Math.max(GUTTER, Math.min(leftOf(wanted), g.words - 4 - widthOf(wanted)));
+    const label: Label = { ...wanted, x, anchor: "start" };
+    // Move towards the middle of the drawing, so that the label stays inside.
+    const shift = label.y > (g.tops.at(-1) ?? 0) / 2 ? -4 : 4;
+    while ([...taken, ...placed].some((other) => overlap(label, other))) label.y += shift;
+    placed.push(label);
   }
-  for (const label of labels) keepIn(g, label);
-  return { d: own.map((arrow) => arrowPath(g, arrow)).join(""), labels };
+  return placed;
 }
 
-/** The number of letters that a label has room for. A longer one would cover its arrow. */
+/** The number of letters that a label has room for. In a narrow diagram, the rows' text takes all the room. */
 export function labelRoom(g: Geometry): number {
-  return Math.max(12, Math.min(34, Math.floor((2 * g.spacing) / LETTER)));
-}
-
-/** Shortens a long label, and moves one at the edge of the drawing inwards. */
-function keepIn(g: Geometry, label: Label): void {
-  const most = labelRoom(g);
-  if (label.text.length > most) label.text = `${label.text.slice(0, most - 1)}…`;
-  const width = label.text.length * LETTER;
-  const left = label.anchor === "start" ? 0 : label.anchor === "end" ? width : width / 2;
-  // The text of the row would cover what reaches into it.
-  const right = g.narrow ? g.width : g.words;
-  label.x = Math.max(Math.min(label.x, right - (width - left) - 4), left + 4);
+  return g.narrow ? 0 : Math.min(34, Math.floor((g.words - GUTTER - 4) / LETTER));
 }
 
 const LETTER = 7.3;
+const LINE = 15;
+
+function widthOf({ text }: Label): number {
+  return text.length * LETTER;
+}
+
+function leftOf(label: Label): number {
+  return label.x - widthOf(label) * { start: 0, middle: 0.5, end: 1 }[label.anchor];
+}
+
+function overlap(a: Label, b: Label): boolean {
+  return Math.abs(a.y - b.y) < LINE && leftOf(a) < leftOf(b) + widthOf(b) && leftOf(b) < leftOf(a) + widthOf(a);
+}
 
 function labelOf(g: Geometry, arrow: Arrow, row: number): Label {
   const x0 = lineX(g, arrow.fromLine);
@@ -107,28 +126,7 @@ function labelOf(g: Geometry, arrow: Arrow, row: number): Label {
   const [dx, dy] = [x1 - x0, y1 - y0];
   const share = Math.min(0.5, dy === 0 ? 0.5 : 60 / Math.abs(dy));
   const along = arrow.fromRow === row ? share : 1 - share;
-  return { x: x0 + dx * along, y: y0 + dy * along + 4, text: times(arrow), anchor: "middle" };
-}
-
-function times(arrow: Arrow): string {
-  return arrow.times > 1 ? `${arrow.text} ×${arrow.times}` : arrow.text;
-}
-
-/** Moves texts that would cover each other one below the other. */
-function spread(labels: Label[]): Label[] {
-  const placed: Label[] = [];
-  for (const label of labels.sort((a, b) => a.y - b.y)) {
-    let y = label.y;
-    for (const other of placed) {
-      if (
-        Math.abs(other.y - y) < 13 &&
-        Math.abs(other.x - label.x) < 6.2 * Math.max(label.text.length, other.text.length)
-      )
-        y = other.y + 13;
-    }
-    placed.push({ ...label, y });
-  }
-  return placed;
+  return { x: x0 + dx * along, y: y0 + dy * along + 4, text: arrow.text, anchor: "middle" };
 }
 
 /** The marks of further receipts and of several messages in flight, for the rows from `first` to `last`. */

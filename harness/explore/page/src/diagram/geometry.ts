@@ -20,38 +20,40 @@ export interface Geometry {
 /** Below this width the words stand under the lines. */
 export const NARROW = 500;
 
-const GUTTER = 34;
+export const GUTTER = 34;
 const BRACKET = 14;
-const ROW = 30;
-const ROW_NARROW = 46;
-const THIN = 26;
-const THIN_NARROW = 46;
-/** What tags add to a row where they stand below its words. */
-const TAGS = 24;
+/** The height of a row without its text. */
+const PADDING = 10;
+const PADDING_NARROW = 27;
 
-/** `tagged` are the rows with more to say than their words. */
-export function geometry(layout: Layout, width: number, hasLoop: boolean, tagged: Set<number>): Geometry {
+/** `textHeight` returns the height of a row's text at a width. */
+export function geometry(
+  layout: Layout,
+  width: number,
+  hasLoop: boolean,
+  textHeight: (row: number, width: number) => number,
+): Geometry {
   // A single line leaves room enough beside it.
   const narrow = width < NARROW && layout.lines > 1;
   const left = GUTTER + (hasLoop ? BRACKET : 0);
-  const forWords = narrow ? 0 : Math.min(Math.max(240, width * 0.46), width - left - layout.lines * 20);
+  const forWords = narrow ? 0 : Math.min(Math.max(240, width * 0.5), width - left - layout.lines * 20);
   // The lines share what the words leave them, and many of them come closer together rather than scroll sideways.
   const room = Math.max(width - left - forWords - 12, layout.lines * 14);
   const spacing = Math.min(layout.lines === 1 ? 56 : 150, room / layout.lines);
   const words = narrow ? left : left + spacing * layout.lines + 12;
+  const wordsWidth = Math.max(80, width - words - 8);
   const tops = [0];
   let y = 0;
-  layout.rows.forEach((row, at) => {
-    const thin = row.line === null;
-    y += narrow ? (thin ? THIN_NARROW : ROW_NARROW) + (tagged.has(at) ? TAGS : 0) : thin ? THIN : ROW;
+  for (const row of layout.rows.keys()) {
+    y += (narrow ? PADDING_NARROW : PADDING) + Math.ceil(textHeight(row, wordsWidth));
     tops.push(y);
-  });
+  }
   return {
     narrow,
     spacing,
     first: left + spacing / 2,
     words,
-    wordsWidth: Math.max(80, width - words - 8),
+    wordsWidth,
     width,
     tops,
     dot: narrow ? 14 : 15,
@@ -74,8 +76,7 @@ export function lineX(g: Geometry, line: number): number {
 
 export function dotY(g: Geometry, row: number): number {
   const top = g.tops[row] ?? 0;
-  // A thin row is lower than others, and what happens on it happens in its middle.
-  return top + Math.min(g.dot, ((g.tops[row + 1] ?? top) - top) / 2);
+  return top + g.dot;
 }
 
 /** The row at a height: the last one whose upper edge is not below it. */

@@ -57,13 +57,19 @@ export interface Layout {
   outages: Outage[];
 }
 
-/** `initial` are the messages in flight before the first step. */
-export function layout(processes: readonly string[], steps: readonly Step[], initial: readonly Message[] = []): Layout {
+/** `initial` are the messages in flight before the first step. If `failing` names a row, no other counts as violated. */
+export function layout(
+  processes: readonly string[],
+  steps: readonly Step[],
+  initial: readonly Message[] = [],
+  failing: number | null = null,
+): Layout {
   const lines = Math.max(1, processes.length);
   const rows = [
     { line: processes.length > 0 ? null : 0, fault: null, violated: false },
     ...steps.map((step) => row(step, processes.length)),
   ];
+  if (failing !== null) rows.forEach((row, at) => (row.violated = at === failing));
   const network = new Network(lines, new Set(steps.map(({ scene }) => scene.process)));
   for (const message of initial) network.send(0, message);
   steps.forEach((step, index) => network.step(index + 1, step.scene));
@@ -74,11 +80,6 @@ export function layout(processes: readonly string[], steps: readonly Step[], ini
 /** The messages in flight in a state, oldest first. */
 export function flightsAt(all: Flight[], at: number): Flight[] {
   return all.filter((flight) => flight.since <= at && at < flight.until);
-}
-
-/** The rows whose steps violate a claim. */
-export function violations({ rows }: Layout): number[] {
-  return rows.flatMap(({ violated }, at) => (violated ? [at] : []));
 }
 
 function row({ scene, violates }: Step, processes: number): Row {

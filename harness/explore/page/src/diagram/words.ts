@@ -1,6 +1,5 @@
 /** What the diagram says of its rows and lines in words. */
 
-import { labelOf } from "../labels";
 import type { Message, Step } from "../api";
 
 /** A message with its ends: `Prepare(1) (proposer 0 to acceptor 2)`. */
@@ -15,7 +14,7 @@ export function processName(processes: readonly string[], process: number): stri
 /** What a row shows by lines and arrows, in words. */
 export function rowWords(processes: readonly string[], step: Step | undefined): string {
   if (step === undefined) return "";
-  const { scene, violates } = step;
+  const { scene } = step;
   const parts: string[] = [];
   if (scene.process !== null && processes.length > 0) parts.push(`at ${processName(processes, scene.process)}`);
   const verbs = [
@@ -28,7 +27,6 @@ export function rowWords(processes: readonly string[], step: Step | undefined): 
     const few = messages.slice(0, 3).map((message) => messageWords(processes, message));
     parts.push(`${verb} ${few.join("; ")}${messages.length > 3 ? ` and ${messages.length - 3} more` : ""}`);
   }
-  if (violates.length > 1) parts.push(`violates ${violates.map(({ claim }) => labelOf(claim)).join(", ")}`);
   return parts.join("; ");
 }
 

@@ -1,11 +1,12 @@
 /** The whole space-time diagram as a picture of its own: it needs no style sheet, and is in light colours. */
 
-import { labelOf } from "../labels";
 import type { Message, Step } from "../api";
 import { Arrows, counts, type Label } from "../diagram/arrows";
 import { cross, dotY, geometry, lineX, linePaths, loopPath, type Geometry } from "../diagram/geometry";
-import { layout, violations, type Layout } from "../diagram/layout";
+import { layout, type Layout } from "../diagram/layout";
 import { shortName } from "../diagram/words";
+import { violationTags, type Failure } from "../failure";
+import { wrap } from "../wrap";
 import { element, light, type Look, type Markup } from "./markup";
 
 export interface Diagram {
@@ -16,13 +17,14 @@ export interface Diagram {
   /** The messages in flight before the first step. */
   initial?: readonly Message[] | undefined;
   loop: number | null;
+  failure: Failure | null;
   marks: { [at: number]: string };
 }
 
-export function diagramSvg({ title, description, processes, steps, initial, loop, marks }: Diagram): string {
-  const plan = layout(processes, steps, initial);
-  const tagged = new Set([...Object.keys(marks).map(Number), ...violations(plan)]);
-  const g = geometry(plan, WIDTH, loop !== null, tagged);
+export function diagramSvg(diagram: Diagram): string {
+  const { title, description, processes, steps, initial, loop, failure } = diagram;
+  const plan = layout(processes, steps, initial, failure?.at);
+  const g = geometry(plan, WIDTH, loop !== null, (row, width) => textLines(diagram, row, width).length * LINE);
   const last = plan.rows.length - 1;
   const height = HEAD + (g.tops.at(-1) ?? 0) + 12;
   const body = element("g", { transform: `translate(0 ${HEAD})` }, [
@@ -31,7 +33,7 @@ export function diagramSvg({ title, description, processes, steps, initial, loop
     ...new Arrows(plan, g).within(0, last, last).map(({ look, d }) => path(d, arrowLook(look))),
     ...counts(plan, g, 0, last).map((label) => text(label, { fill: light.soft })),
     ...plan.rows.map((_, row) => dot(g, plan, row)),
-    ...plan.rows.map((_, row) => words(g, row, steps[row - 1], marks[row])),
+    ...plan.rows.map((_, row) => words(diagram, g, row)),
   ]);
   const heading = [
     text({ x: 12, y: 22, text: title, anchor: "start" }, { fill: light.ink, "font-size": 15, "font-weight": 600 }),
@@ -69,7 +71,8 @@ export function diagramSvg({ title, description, processes, steps, initial, loop
 
 const WIDTH = 1080;
 const HEAD = 80;
-const LETTER = 6.4;
+const LETTER = 7;
+const LINE = 18;
 
 function lines(g: Geometry, plan: Layout): (Markup | null)[] {
   const bottom = dotY(g, plan.rows.length - 1) + 10;
@@ -104,33 +107,35 @@ function dot(g: Geometry, plan: Layout, row: number): Markup | null {
     return path(across, { stroke: light.edge, "stroke-dasharray": "2 3" });
   }
   const x = lineX(g, of.line);
-  if (of.fault === "crash") return path(cross(x, y, 5), { stroke: light.bad, "stroke-width": 2.2 });
+  if (of.fault === "crash") return path(cross(x, y, 5), { stroke: light.open, "stroke-width": 2.2 });
   if (of.fault === "restart") return element("rect", { x: x - 4.5, y: y - 4.5, width: 9, height: 9, fill: light.ink });
   if (of.violated) return element("path", { d: `M${x} ${y - 6.5}l6.5 6.5l-6.5 6.5l-6.5-6.5Z`, fill: light.bad });
   return element("circle", { cx: x, cy: y, r: 4, fill: light.ink });
 }
 
-/** The number of a row, its action, and what is to be said besides. */
-function words(g: Geometry, row: number, step: Step | undefined, mark: string | undefined): Markup {
-  const y = dotY(g, row) + 4;
-  const besides = [
-    ...(step?.violates.map(({ claim }) => `violates ${labelOf(claim)}`) ?? []),
-    ...(mark === undefined ? [] : [mark]),
-  ].join(", ");
-  const room = Math.floor(g.wordsWidth / LETTER);
-  const most = besides === "" ? room : Math.max(12, room - besides.length - 3);
-  const action = step?.action ?? "initial state";
-  const shown = action.length > most ? `${action.slice(0, most - 1)}…` : action;
-  const parts: Markup[] = [
-    text({ x: 26, y, text: String(row), anchor: "end" }, { fill: light.soft, "font-size": 11 }),
-    text({ x: g.words, y, text: shown, anchor: "start" }, { fill: light.ink }),
+/** Returns the action of a row, its violations and its mark, broken into lines. */
+function textLines({ steps, marks, failure }: Diagram, row: number, width: number): { line: string; fill: string }[] {
+  const step = steps[row - 1];
+  const mark = marks[row];
+  const parts = [
+    { text: step?.action ?? "initial state", fill: light.ink },
+    ...violationTags(row, step, failure).map(({ text, bad }) => ({ text, fill: bad ? light.bad : light.soft })),
+    ...(mark === undefined ? [] : [{ text: mark, fill: light.soft }]),
   ];
-  if (besides !== "") {
-    const fill = (step?.violates.length ?? 0) > 0 ? light.bad : light.soft;
-    parts.push(text({ x: WIDTH - 10, y, text: besides, anchor: "end" }, { fill, "font-size": 11 }));
-  }
-  // What is cut here is told whole to those who point at it.
-  return element("g", {}, [element("title", {}, action), ...parts]);
+  return parts.flatMap(({ text, fill }) =>
+    wrap(text, width, (word) => word.length * LETTER).map((line) => ({ line, fill })),
+  );
+}
+
+/** Draws the number of a row and its text. */
+function words(diagram: Diagram, g: Geometry, row: number): Markup {
+  const y = dotY(g, row) + 4;
+  return element("g", {}, [
+    text({ x: 26, y, text: String(row), anchor: "end" }, { fill: light.soft, "font-size": 11 }),
+    ...textLines(diagram, row, g.wordsWidth).map(({ line, fill }, index) =>
+      text({ x: g.words, y: y + index * LINE, text: line, anchor: "start" }, { fill }),
+    ),
+  ]);
 }
 
 function path(d: string, look: Look): Markup | null {

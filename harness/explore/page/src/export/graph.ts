@@ -9,7 +9,7 @@ export function graphSvg(drawn: SVGSVGElement): string {
   const all = drawn.querySelector<SVGGElement>("g.all");
   const box = all?.getBBox() ?? { x: 0, y: 0, width: drawn.clientWidth, height: drawn.clientHeight };
   copy.querySelector("g.all")?.removeAttribute("transform");
-  copy.querySelectorAll(".ring, .lit, .words").forEach((one) => one.remove());
+  copy.querySelectorAll(".ring, .lit").forEach((one) => one.remove());
   for (const one of [copy, ...copy.querySelectorAll("*")]) {
     for (const { name } of [...one.attributes]) {
       if (/^(class|id|role|tabindex|style|data-.*|aria-.*)$/.test(name)) one.removeAttribute(name);

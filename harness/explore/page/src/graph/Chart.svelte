@@ -32,8 +32,8 @@
     svg = $bindable(),
   }: Props = $props();
 
-  /** How many edges of a node are drawn with their words; the list below the drawing has them all. */
-  const WITH_WORDS = 14;
+  /** How many edges of a node are listed while it is pointed at; the list below the drawing has them all. */
+  const WITH_WORDS = 5;
   const id = $props.id();
   const view = new View();
   let focused = $state<number | null>(null);
@@ -43,7 +43,8 @@
 
   const asked = $derived(hovered ?? focused);
   const lit = $derived(asked === null ? [] : edges.filter(({ from, to }) => from === asked || to === asked));
-  const worded = $derived(lit.filter(({ from, words }) => from === asked && words !== "").slice(0, WITH_WORDS));
+  const leaving = $derived(lit.filter(({ from }) => from === asked));
+  const outside = $derived(nodes.filter(({ x, y }) => !view.shows(x, y)).length);
 
   // A new drawing is shown as a whole or around the reader's place; later moves are the reader's own.
   let fitted: N[] | null = null;
@@ -58,7 +59,7 @@
   });
 
   function show() {
-    view.fit(width, height, readable ? 0.9 : 0);
+    view.fit(width, height, readable ? 0.75 : 0);
     const place = current === null ? undefined : nodes[current];
     if (place !== undefined) view.centre(place.x, place.y, width, height);
     else view.centre(0, height / 2, width, height);
@@ -169,8 +170,9 @@
     onblur={() => (focused = null)}
   >
     <g class="all" transform={view.transform}>
-      {#each edges as { d, look, weight, title }, index (index)}
+      {#each edges as { d, head, look, weight, title }, index (index)}
         <path class="edge {look}" {d} stroke-width={weight}><title>{title}</title></path>
+        <path class="head {look}" d={head} />
       {/each}
       {#each lit as { d }, index (index)}<path class="edge lit" {d} />{/each}
       {#each nodes as node, index (node.key)}
@@ -195,11 +197,17 @@
           {/if}
         </g>
       {/each}
-      {#each worded as { x, y, words }, index (index)}<text class="words" {x} {y}>{words}</text>{/each}
     </g>
   </svg>
-  {#if asked !== null && nodes[asked] !== undefined}<p class="asked" aria-hidden="true">{nodes[asked].words}</p>{/if}
+  {#if asked !== null && nodes[asked] !== undefined}
+    <div class="asked" aria-hidden="true">
+      <p>{nodes[asked].words}</p>
+      {#each leaving.slice(0, WITH_WORDS) as { title }, index (index)}<p class="soft">→ {title}</p>{/each}
+      {#if leaving.length > WITH_WORDS}<p class="soft">and {leaving.length - WITH_WORDS} more</p>{/if}
+    </div>
+  {/if}
   <div class="tools">
+    {#if outside > 0}<span class="tag">{outside} out of view</span>{/if}
     <button class="button sign" type="button" aria-label="+ zoom in" onclick={() => view.zoom(1.25)}>+</button>
     <button class="button sign" type="button" aria-label="− zoom out" onclick={() => view.zoom(0.8)}>−</button>
     <button class="button" type="button" onclick={() => view.fit(width, height)}>all</button>
@@ -257,15 +265,14 @@
     stroke: var(--accent);
     stroke-width: 2;
   }
-  .words {
-    fill: var(--ink);
-    font-size: 11px;
-    text-anchor: end;
-    paint-order: stroke;
-    stroke: var(--card);
-    stroke-width: 4px;
-    stroke-linejoin: round;
-    pointer-events: none;
+  .head {
+    fill: var(--edge);
+  }
+  .head.trail {
+    fill: var(--accent);
+  }
+  .head.bad {
+    fill: var(--bad);
   }
   .asked {
     position: absolute;
@@ -284,6 +291,7 @@
     right: var(--s2);
     bottom: var(--s2);
     display: flex;
+    align-items: center;
     gap: var(--s1);
   }
 </style>

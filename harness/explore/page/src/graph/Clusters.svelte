@@ -86,18 +86,14 @@
       const back = (levels[from] ?? 0) >= (levels[to] ?? 0);
       const title = `${count(steps, "step")} from ${a.of.key} to ${b.of.key}`;
       const weight = from === to ? 1 : 1 + Math.log10(Math.max(1, steps));
-      const [x, y] = [b.x - b.radius - 6, b.y - 4];
       return [
         {
           from,
           to,
-          d: edgeCurve(a, b),
+          ...edgeCurve(a, b),
           look: back ? "back" : "",
           weight,
           title,
-          words: from === to ? "" : steps.toLocaleString("en"),
-          x,
-          y,
         },
       ];
     });

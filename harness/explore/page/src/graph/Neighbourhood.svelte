@@ -3,9 +3,10 @@
   import { onDestroy, untrack } from "svelte";
   import type { Case, Neighbourhood, StateId } from "../api";
   import type { Server } from "../server";
+  import { measurer, wrap } from "../wrap";
   import { Asking } from "./asking.svelte";
   import Chart from "./Chart.svelte";
-  import { count, elided, type ChartEdge, type ChartNode } from "./chart";
+  import { count, type ChartEdge, type ChartNode } from "./chart";
   import { edgeCurve, Layers, sides } from "./layers";
 
   interface Props {
@@ -20,9 +21,11 @@
 
   interface Node extends ChartNode {
     of: Neighbourhood["nodes"][number];
+    label: string[];
   }
   interface Shown {
     around: StateId;
+    layers: number;
     told: Neighbourhood;
     nodes: Node[];
     edges: ChartEdge[];
@@ -31,8 +34,11 @@
   }
 
   const MOST = 200;
-  const WIDTH = 196;
-  const HEIGHT = 22;
+  const WIDTH = 180;
+  const LINE = 13;
+  /** The number of states that fit on the screen and can still be read. */
+  const READABLE = 24;
+  const measure = measurer(11);
   const work = new Layers();
   const asking = new Asking<Shown>();
   onDestroy(() => {
@@ -40,12 +46,14 @@
     work.close();
   });
 
-  let layers = $state(2);
+  /** The number of layers that the reader chose. Until then there are two, or one if two would not fit. */
+  let chosen = $state<number | null>(null);
   let most = $state(80);
   let listed = $state(false);
   let asked = "";
 
   const shown = $derived(asking.shown);
+  const layers = $derived(chosen ?? shown?.layers ?? 2);
   const current = $derived(shown?.nodes.findIndex(({ of }) => of.id === at) ?? -1);
   const onTrail = $derived(new Set(trail));
   const steps = $derived(new Set(trail.slice(1).map((to, index) => `${trail[index]} ${to}`)));
@@ -54,7 +62,7 @@
 
   // The picture stays while the reader moves within it, and is drawn anew where its outermost layer is reached.
   $effect(() => {
-    const wanted = { around: at, what: `${model.case} ${layers} ${most}` };
+    const wanted = { around: at, what: `${model.case} ${chosen} ${most}` };
     untrack(() => {
       if (asked !== wanted.what || !inside(wanted.around)) void load(wanted.around);
     });
@@ -67,15 +75,20 @@
   }
 
   function load(around: StateId): Promise<void> {
-    asked = `${model.case} ${layers} ${most}`;
+    asked = `${model.case} ${chosen} ${most}`;
     return asking.ask(async (signal) => {
-      const told = await server.neighbourhood(model.case, around, layers, most);
+      let layers = chosen ?? 2;
+      let told = await server.neighbourhood(model.case, around, layers, most);
+      if (chosen === null && told.nodes.length > READABLE) {
+        layers = 1;
+        told = await server.neighbourhood(model.case, around, layers, most);
+      }
       signal.throwIfAborted();
-      return draw(around, told);
+      return draw(around, layers, told);
     });
   }
 
-  async function draw(around: StateId, told: Neighbourhood): Promise<Shown> {
+  async function draw(around: StateId, layers: number, told: Neighbourhood): Promise<Shown> {
     const indices = new Map(told.nodes.map(({ id }, index) => [id, index]));
     // Several steps between the same two states are one line.
     const between = new Map<string, { from: number; to: number; actions: string[]; violates: string[] }>();
@@ -93,38 +106,45 @@
       levels,
       lines.map(({ from, to }) => [from, to]),
     );
+    const labels = told.nodes.map(({ id, label, initial }) =>
+      wrap(label || (initial ? "initial state" : id), WIDTH - 24, measure),
+    );
+    const heightOf = (index: number) => (labels[index]?.length ?? 1) * LINE + 9;
     const placed = await work.place({
-      nodes: levels.map((layer) => ({ layer, across: HEIGHT, along: WIDTH })),
+      nodes: levels.map((layer, index) => ({ layer, across: heightOf(index), along: WIDTH })),
       edges: forward,
-      gap: [6, 110],
+      gap: [6, 56],
     });
     const nodes = told.nodes.map((of, index): Node => {
       const [x, y] = placed.at[index] ?? [0, 0];
-      return { key: of.id, words: words(of), x, y, width: WIDTH, height: HEIGHT, of };
+      return {
+        key: of.id,
+        words: words(of),
+        x,
+        y,
+        width: WIDTH,
+        height: heightOf(index),
+        of,
+        label: labels[index] ?? [],
+      };
     });
     const curves = lines.flatMap(({ from, to, actions, violates }): ChartEdge[] => {
       const [a, b] = [nodes[from], nodes[to]];
       if (a === undefined || b === undefined) return [];
       const back = a.of.layer >= b.of.layer;
       const title = actions.join("; ") + (violates.length > 0 ? `: violates ${[...new Set(violates)].join(", ")}` : "");
-      // Where the box says the same already, or the line has no room, the title alone tells it.
-      const told = from === to || (actions.length === 1 && actions[0] === b.of.label);
-      const more = actions.length > 1 ? ` +${actions.length - 1}` : "";
       return [
         {
           from,
           to,
-          d: edgeCurve(a, b),
+          ...edgeCurve(a, b),
           look: violates.length > 0 ? "bad" : back ? "back" : "",
           weight: 1,
           title,
-          words: told ? "" : elided(actions[0] ?? "", 18) + more,
-          x: b.x - WIDTH / 2 - 5,
-          y: b.y - 3,
         },
       ];
     });
-    return { around, told, nodes, edges: curves, width: placed.width, height: placed.height };
+    return { around, layers, told, nodes, edges: curves, width: placed.width, height: placed.height };
   }
 
   function marked({ edges, nodes }: Shown): ChartEdge[] {
@@ -161,7 +181,7 @@
 <div class="bar">
   <label>
     layers
-    <select class="field" bind:value={layers}>
+    <select class="field" bind:value={() => layers, (value) => (chosen = value)}>
       {#each [1, 2, 3, 4, 5, 6, 8, 10] as n (n)}<option value={n}>{n}</option>{/each}
     </select>
   </label>
@@ -192,21 +212,21 @@
     readable={true}
     onselect={({ of }) => onselect(of.id)}
   >
-    {#snippet node({ of }, here)}
+    {#snippet node({ of, label, height }, here)}
       <rect
         class="node"
         class:here
         class:trail={onTrail.has(of.id)}
         class:deadlock={of.deadlock}
         x={-WIDTH / 2}
-        y={-HEIGHT / 2}
+        y={-height / 2}
         width={WIDTH}
-        height={HEIGHT}
+        {height}
         rx={of.deadlock ? 0 : 4}
       />
-      <text class="label" class:here x={-WIDTH / 2 + 8} y="4"
-        >{elided(of.label || (of.initial ? "initial state" : of.id), of.violates.length > 0 ? 30 : 32)}</text
-      >
+      {#each label as line, index (index)}
+        <text class="label" class:here x={-WIDTH / 2 + 8} y={-height / 2 + 2 + (index + 1) * LINE}>{line}</text>
+      {/each}
       {#if of.initial}<path class="initial" d="M{-WIDTH / 2 - 9} -5L{-WIDTH / 2 - 2} 0L{-WIDTH / 2 - 9} 5Z" />{/if}
       {#if of.violates.length > 0}<path class="violates" d="M{WIDTH / 2 - 10} -5l5 5l-5 5l-5 -5Z" />{/if}
     {/snippet}

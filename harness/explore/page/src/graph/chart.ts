@@ -14,14 +14,12 @@ export interface ChartEdge {
   from: number;
   to: number;
   d: string;
+  /** The path of its arrowhead. */
+  head: string;
   /** Of `back`, `trail` and `bad`. */
   look: string;
   weight: number;
   title: string;
-  /** What is written beside it while its node is asked for, and where that ends. */
-  words: string;
-  x: number;
-  y: number;
 }
 
 /** The nearest node in the direction of an arrow key; the same where there is none. */

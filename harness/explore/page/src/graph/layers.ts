@@ -96,25 +96,37 @@ export function distances(nodes: number, edges: [number, number][], first: numbe
 }
 
 /** An edge as a curve between two boxes: from the right side of one to the left of the next, or around. */
-export function edgeCurve(from: Box, to: Box): string {
+export function edgeCurve(from: Box, to: Box): { d: string; head: string } {
   const [x0, y0, x1, y1] = [from.x + from.width / 2, from.y, to.x - to.width / 2, to.y];
   if (from.x === to.x && from.y === to.y) {
     const [y, w] = [from.y - from.height / 2, Math.min(10, from.width / 3)];
-    return `M${n(from.x - w)} ${n(y)}c-6 -16 ${n(2 * w + 6)} -16 ${n(2 * w)} 0`;
+    const d = `M${n(from.x - w)} ${n(y)}c-6 -16 ${n(2 * w + 6)} -16 ${n(2 * w)} 0`;
+    return { d, head: head(from.x + w, y, 0, 1) };
   }
   if (x1 > x0) {
-    const middle = (x0 + x1) / 2;
-    return `M${n(x0)} ${n(y0)}C${n(middle)} ${n(y0)} ${n(middle)} ${n(y1)} ${n(x1)} ${n(y1)}`;
+    const middle = (x0 + x1 - HEAD) / 2;
+    const d = `M${n(x0)} ${n(y0)}C${n(middle)} ${n(y0)} ${n(middle)} ${n(y1)} ${n(x1 - HEAD)} ${n(y1)}`;
+    return { d, head: head(x1, y1, 1, 0) };
   }
   // Backwards, or within a layer: it leaves to the right and comes in from the left only where there is a way.
   if (Math.abs(from.x - to.x) < 1) {
     const out = 18 + Math.min(40, Math.abs(y1 - y0) / 8);
     const right = to.x + to.width / 2;
-    return `M${n(x0)} ${n(y0)}C${n(x0 + out)} ${n(y0)} ${n(right + out)} ${n(y1)} ${n(right)} ${n(y1)}`;
+    const d = `M${n(x0)} ${n(y0)}C${n(x0 + out)} ${n(y0)} ${n(right + out)} ${n(y1)} ${n(right + HEAD)} ${n(y1)}`;
+    return { d, head: head(right, y1, -1, 0) };
   }
   const lift = Math.min(90, 20 + (from.x - to.x) / 8);
   const [top, end] = [from.y - from.height / 2, to.y - to.height / 2];
-  return `M${n(from.x)} ${n(top)}C${n(from.x)} ${n(top - lift)} ${n(to.x)} ${n(end - lift)} ${n(to.x)} ${n(end)}`;
+  const d = `M${n(from.x)} ${n(top)}C${n(from.x)} ${n(top - lift)} ${n(to.x)} ${n(end - lift)} ${n(to.x)} ${n(end - HEAD)}`;
+  return { d, head: head(to.x, end, 0, 1) };
+}
+
+const HEAD = 7;
+
+/** Returns an arrowhead with its tip at a point, in the direction of a unit vector. */
+function head(x: number, y: number, dx: number, dy: number): string {
+  const corner = (side: number) => `${n(x - HEAD * (dx + side * dy))} ${n(y - HEAD * (dy - side * dx))}`;
+  return `M${n(x)} ${n(y)}L${corner(0.6)}L${corner(-0.6)}Z`;
 }
 
 export interface Box {

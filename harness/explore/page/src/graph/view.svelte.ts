@@ -24,6 +24,13 @@ export class View {
     this.y = along(this.height, height * this.scale, y * this.scale);
   }
 
+  /** Returns whether a place of the drawing is in view. */
+  shows(x: number, y: number): boolean {
+    const left = x * this.scale + this.x;
+    const top = y * this.scale + this.y;
+    return left >= 0 && left <= this.width && top >= 0 && top <= this.height;
+  }
+
   /** Moves as little as is needed for a place to be in view. */
   reveal(x: number, y: number, margin = 60): void {
     const [sx, sy] = [x * this.scale + this.x, y * this.scale + this.y];

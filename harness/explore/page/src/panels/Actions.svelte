@@ -116,7 +116,7 @@
       {#if name}
         <h3 class="group">
           {#if faults}<Icon name="crash" />{/if}
-          {name} <span class="soft">{all}</span>
+          {name} <span class="soft">({all})</span>
         </h3>
       {/if}
       <ul>

@@ -1,5 +1,6 @@
 <!-- What must be known before the rest is read: a link that no longer fits, an error, a counterexample. -->
 <script lang="ts">
+  import type { Truth as StateTruth } from "../api";
   import { labelOf } from "../labels";
   import { useSession } from "../session.svelte";
   import Icon from "../ui/Icon.svelte";
@@ -9,9 +10,15 @@
 
   const session = useSession();
   const shown = $derived(session.counterexample);
-  const clauses = $derived(
-    session.here?.truths.filter((t) => t.claim === shown?.property).flatMap((t) => t.clauses) ?? [],
-  );
+  const clausesOf = (truths: readonly StateTruth[] = []) =>
+    truths.filter((t) => t.claim === shown?.property).flatMap((t) => t.clauses);
+  /** The clauses that are false where the property fails, with their truth in this state. */
+  const clauses = $derived.by(() => {
+    const failing = session.trail[session.failure?.at ?? -1];
+    const broken = clausesOf(session.truths.get(failing?.state ?? "")).filter(({ holds }) => !holds);
+    const here = clausesOf(session.here?.truths);
+    return broken.length === 0 ? here : here.filter(({ name }) => broken.some((clause) => clause.name === name));
+  });
   const looks: { [verdict: string]: string } = { reproduced: "void", allowed: "good" };
 
   function ending(loop: number | null, last: number): string {
@@ -47,7 +54,8 @@
       <p class="small"><span class="tag">{shown.verdict}</span> <Words text={shown.words} /></p>
       {#if clauses.length > 0}
         <p class="small clauses">
-          {#each clauses as clause, i (i)}<span class="clause"><Truth holds={clause.holds} quiet />{clause.name}</span
+          {#each clauses as clause, i (i)}<span class="clause"
+              ><Truth holds={clause.holds} words={clause.holds ? "true here:" : "false here:"} />{clause.name}</span
             >{/each}
         </p>
       {/if}

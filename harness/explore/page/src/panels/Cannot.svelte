@@ -37,7 +37,7 @@
     {#if name}
       <h4 class="group">
         {#if faults}<Icon name="crash" />{/if}
-        {name} <span class="soft">{all}</span>
+        {name} <span class="soft">({all})</span>
       </h4>
     {/if}
     <ul>
@@ -50,7 +50,7 @@
           {#if kind && kind !== name}<span class="tag">{kind}</span>{/if}
           <span class="why">
             {#if guard}because <em>{guard.replaceAll("-", " ")}</em> is false{:else}the model names no guard{/if}
-            {#if guard_says}<span class="says soft"><Words text={guard_says} /></span>{/if}
+            {#if guard_says}<span class="says soft">It requires: <Words text={guard_says} /></span>{/if}
           </span>
         </li>
       {/each}

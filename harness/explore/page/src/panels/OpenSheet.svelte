@@ -76,16 +76,6 @@
         {#if at}<p class="soft small">
             {at.about}{at.profile === "deep" ? "; the check takes long" : ""}
           </p>{/if}
-        {#each chosen.constants as { name, about, domain } (name)}
-          <label
-            ><span><code>{name}</code> <span class="soft small">{about}: {domain}</span></span>
-            <input
-              class="field mono"
-              value={set[name] ?? writtenOf(name)}
-              oninput={(event) => (set[name] = event.currentTarget.value)}
-            />
-          </label>
-        {/each}
         {#if chosen.mutants.length > 0}
           <label
             >mutant
@@ -97,6 +87,17 @@
         {/if}
         {#if problem}<p class="bad" role="alert">{problem}</p>{/if}
         <button class="button main">open {chosen.name}</button>
+        {#if chosen.constants.length > 0}<h3>constants</h3>{/if}
+        {#each chosen.constants as { name, about, domain } (name)}
+          <label
+            ><span><code>{name}</code> <span class="soft small">{about}: {domain}</span></span>
+            <input
+              class="field mono"
+              value={set[name] ?? writtenOf(name)}
+              oninput={(event) => (set[name] = event.currentTarget.value)}
+            />
+          </label>
+        {/each}
       </form>
     {/if}
   </div>
@@ -140,9 +141,12 @@
     gap: var(--s1);
   }
   @media (min-width: 700px) {
+    /* Each column scrolls by itself, so that the form starts in view for the last model too. */
+    .models,
     form {
-      position: sticky;
-      inset-block-start: 0;
+      max-height: min(40rem, 100dvh - 10rem);
+      padding: var(--s1);
+      overflow: auto;
     }
   }
 </style>

@@ -144,8 +144,10 @@
   }
   summary {
     display: flex;
+    flex-wrap: wrap;
     align-items: center;
-    gap: var(--s2);
+    justify-content: flex-end;
+    gap: 0 var(--s2);
     min-height: var(--control);
     padding: 0.15rem var(--s3);
     cursor: pointer;
@@ -159,6 +161,9 @@
   }
   summary:focus-visible {
     outline-offset: -2px;
+  }
+  .name {
+    min-width: 6.5rem;
   }
   .truths {
     display: inline-flex;

@@ -40,6 +40,7 @@
           steps: path.steps,
           initial: session.initialMessages,
           loop,
+          failure: session.failure,
           marks: session.marks,
         });
       const save = (what: string, extension: string, content: string | Blob) =>

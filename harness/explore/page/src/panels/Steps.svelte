@@ -1,5 +1,6 @@
 <!-- The steps of the trail, one a line, and all of the current one. -->
 <script lang="ts">
+  import { violationTags } from "../failure";
   import { labelOf } from "../labels";
   import { useSession } from "../session.svelte";
   import type { Node } from "../tree";
@@ -51,10 +52,10 @@
       {#if node.step?.scene.fault}<span class="open"
           ><Icon name={node.step.scene.fault} label={node.step.scene.fault} /></span
         >{/if}
-      <span class="cut words" class:ahead={index > session.at}>{node.step?.action ?? "initial state"}</span>
-      {#if node.step?.violates.length}<span class="bad row small"
-          ><Icon name="warning" />violates {node.step.violates.map((v) => labelOf(v.claim)).join(", ")}</span
-        >{/if}
+      <span class="words" class:ahead={index > session.at}>{node.step?.action ?? "initial state"}</span>
+      {#each violationTags(index, node.step, session.failure).slice(0, 1) as { text, bad } (text)}
+        <span class="row small {bad ? 'bad' : 'soft'}"><Icon name="warning" /><span class="words">{text}</span></span>
+      {/each}
       {#if session.loop !== null && index === session.trail.length - 1}
         <span class="tag row">
           <Icon name="loop" />{session.loop === index ? "stays here for ever" : `back to state ${session.loop}`}
@@ -106,6 +107,8 @@
 
 <style>
   .steps {
+    /* The height of a row: two lines of text. */
+    --control: 2.25rem;
     position: relative;
     display: flex;
     flex: 1;
@@ -118,6 +121,12 @@
     text-align: end;
   }
   .words {
+    display: -webkit-box;
+    -webkit-box-orient: vertical;
+    -webkit-line-clamp: 2;
+    line-clamp: 2;
+    overflow: hidden;
+    line-height: 1.2;
     flex: 0 1 auto;
     min-width: min(9rem, 60%);
   }

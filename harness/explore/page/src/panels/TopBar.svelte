@@ -4,7 +4,7 @@
   import { useSession } from "../session.svelte";
   import { useUi } from "../ui.svelte";
   import Icon from "../ui/Icon.svelte";
-  import { inline } from "../value";
+  import { equal, inline } from "../value";
   import CheckChip from "./CheckChip.svelte";
   import ShareMenu from "./ShareMenu.svelte";
   import ThemeMenu from "./ThemeMenu.svelte";
@@ -14,11 +14,19 @@
   const ui = useUi();
 
   const model = $derived(session.model);
-  const constants = $derived(
-    Object.entries(model?.constants ?? {})
-      .map(([name, value]) => `${name}=${inline(value)}`)
-      .join(" "),
+  /** The header has room for this many constants. Of more, it shows those that differ from the bound. */
+  const FEW_CONSTANTS = 3;
+  const all = $derived(Object.entries(model?.constants ?? {}));
+  const bound = $derived(
+    ui.models?.models.find((m) => m.name === model?.model)?.bounds.find((b) => b.name === model?.bound),
   );
+  const constants = $derived(
+    written(all.filter(([name, value]) => all.length <= FEW_CONSTANTS || !equal(value, bound?.constants[name]))),
+  );
+
+  function written(some: typeof all): string {
+    return some.map(([name, value]) => `${name}=${inline(value)}`).join(" ");
+  }
 </script>
 
 <header class="bar">
@@ -26,7 +34,7 @@
     <span class="logo"><Icon name="logo" /></span><span class="wordmark">proofmark</span>
   </h1>
   {#if session.server.recorded}
-    <span class="row what"
+    <span class="row what" title={written(all)}
       ><strong class="cut">{model?.model}</strong><span class="soft cut">{model?.bound} {constants}</span></span
     >
     <span class="tag">exported: no server</span>

@@ -85,7 +85,7 @@
     </div>
   </header>
   <Banner />
-  {#if session.tab === "graph"}<p class="now cut"><span class="soft">{session.at}</span> {words}</p>{/if}
+  {#if session.tab === "graph"}<p class="now"><span class="soft">{session.at}</span> {words}</p>{/if}
   <div id="view" class="view" role="tabpanel" aria-labelledby="tab-{session.tab}">
     {#if session.model && session.here}
       {#if session.tab === "diagram"}
@@ -97,6 +97,7 @@
           loop={session.loop}
           hovered={ui.hovered}
           marks={session.marks}
+          failure={session.failure}
           onselect={select}
           onhover={(at) => (ui.hovered = at)}
           onfault={showFaults}

@@ -19,7 +19,7 @@
 </script>
 
 <span class="truth {holds ? 'good' : mild ? 'soft' : 'bad'}">
-  <Icon name={holds ? "check" : "cross"} />
+  <Icon name={holds ? "check" : mild ? "dash" : "cross"} />
   <span class:unseen={quiet}>{said}</span>
 </span>
 

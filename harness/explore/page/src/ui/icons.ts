@@ -27,6 +27,7 @@ export const icons = {
   warning: "M8 2 14.5 13.5h-13ZM8 6.5v3M8 11.5v.1",
   check: "M3 8.5 6.5 12 13 4.5",
   cross: "M4 4l8 8M12 4l-8 8",
+  dash: "M5 8h6",
   dot: "M8 9a1 1 0 1 0 0-2 1 1 0 0 0 0 2Z",
   ring: "M8 12.5a4.5 4.5 0 1 0 0-9 4.5 4.5 0 0 0 0 9Z",
   beyond: "M3 2v12M6 8h7M10 5l3 3-3 3",
