@@ -1,6 +1,6 @@
 /** The server over HTTP. A token that came with the page's address goes along with every request. */
 
-import type { CheckStatus, Refusal } from "./api";
+import type { CheckStatus, Path, Refusal } from "./api";
 import { readJson, writeJson } from "./json";
 import type { Server } from "./server";
 
@@ -46,6 +46,10 @@ export function httpServer(token: string | null): Server {
     disabled: (model, id) => within(model, `states/${id}/disabled`),
     // By this the server is told again, so that it is not repeated itself.
     path: (model, asked) => ask(`${of(model)}/path`, { body: asked }),
+    sample: async (model, from) => {
+      const walks = [1, 2, 3].map((seed) => ask<Path>(`${of(model)}/walk`, { body: { from, steps: 50, seed } }));
+      return (await Promise.allSettled(walks)).flatMap((walk) => (walk.status === "fulfilled" ? walk.value.steps : []));
+    },
     walk: (model, asked) => within(model, "walk", { body: asked }),
     find: (model, asked, signal) => within(model, "find", { body: asked, signal }),
 

@@ -58,6 +58,7 @@ export function recordedServer(recorded: Recorded): Server {
       const start = asked.start ?? recorded.case.initial[0];
       return start === undefined ? refuse() : follow(recorded, start, asked.steps);
     },
+    sample: async () => Object.values(recorded.states).flatMap(({ steps }) => steps),
     walk: refuse,
     find: refuse,
     neighbourhood: refuse,

@@ -24,6 +24,7 @@ import type {
   Run,
   State,
   StateId,
+  Step,
 } from "./api";
 
 export type Steering = "pause" | "resume" | "stop";
@@ -51,6 +52,8 @@ export interface Server {
   state(model: string, id: StateId): Promise<State>;
   disabled(model: string, id: StateId): Promise<DisabledSteps>;
   path(model: string, asked: AskedPath): Promise<Path>;
+  /** Returns some steps that are reachable from a state, the same each time. Never fails, but may return none. */
+  sample(model: string, from: StateId): Promise<Step[]>;
   walk(model: string, asked: AskedWalk): Promise<Path>;
   find(model: string, asked: AskedFind, signal?: AbortSignal): Promise<Found>;
 

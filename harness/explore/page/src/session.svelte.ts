@@ -50,6 +50,10 @@ export class Session {
   here = $state.raw<State | null>(null);
   /** The state before this one on the trail. */
   before = $state.raw<State | null>(null);
+  /** The first state of the model that was opened; null while it is being opened. */
+  start = $state.raw<State | null>(null);
+  /** Some steps of the model, from which the picture learns which process changes which variable. */
+  sample = $state.raw<readonly Step[]>([]);
   pin = $state<number | null>(null);
   pinned = $state.raw<State | null>(null);
   bookmarks = $state.raw<readonly { name: string; node: number }[]>([]);
@@ -349,6 +353,8 @@ export class Session {
     this.#initialMessages = (await this.server.initialMessages(model.case)).messages;
     this.#states.clear();
     this.truths = new Map();
+    this.start = null;
+    this.sample = [];
     this.model = model;
     this.asked = { ...asked, model: model.model, bound: model.bound, mutant: model.mutant };
     this.counterexample = null;
@@ -359,7 +365,15 @@ export class Session {
     this.tree = tree;
     this.#moves = [cursor];
     this.#move = 0;
-    await this.#show(cursor);
+    const first = tree[0]?.state ?? "";
+    const [start] = await Promise.all([this.load(first), this.#show(cursor)]);
+    if (this.model !== model) return;
+    this.start = start;
+    if (model.processes.length === 0) return;
+
+    void this.server.sample(model.case, first).then((steps) => {
+      if (this.model === model) this.sample = steps;
+    });
   }
 
   /** Opens the case again where the server has forgotten it, and goes all the ways of the tree, so that their states are met. */

@@ -21,6 +21,8 @@ export class Ui {
   faults = $state(false);
   /** What the state is compared with. */
   against = $state<"before" | "pinned">("before");
+  /** Whether the picture of the state is shown. */
+  picture = $state(true);
   changesOnly = $state(false);
   /** The predicate that was looked for last. */
   predicate = $state("");

@@ -79,6 +79,7 @@ test("a page that needs no server is stepped in from its file", async ({ page, s
   await standsAt(stranger, "1/5");
   await stranger.keyboard.press("End");
   await standsAt(stranger, "5/5");
+  await expect(stranger.getByRole("region", { name: "picture" }).getByText("holding")).toHaveCount(2);
   await stranger.keyboard.press("Home");
   await offered(stranger).and(stranger.locator(":enabled")).first().click();
   await standsAt(stranger, /^1\//);

@@ -1,5 +1,6 @@
 import { readFileSync } from "node:fs";
 import { createRequire } from "node:module";
+import { gzipSync } from "node:zlib";
 import { counterexampleOf, expect, open, standsAt, test, type Page } from "./page";
 
 const axe = readFileSync(createRequire(import.meta.url).resolve("axe-core/axe.min.js"), "utf8");
@@ -192,12 +193,12 @@ test("who asks for less motion gets none", async ({ page }) => {
 });
 
 test("the first load is small, and asks no other host", async ({ page }) => {
-  const sizes: Promise<{ responseBodySize: number }>[] = [];
+  const bodies: Promise<Buffer>[] = [];
   page.on("response", (response) => {
-    if (!response.url().includes("/api/")) sizes.push(response.request().sizes());
+    if (!response.url().includes("/api/")) bodies.push(response.body());
   });
   await open(page);
-  const bytes = (await Promise.all(sizes)).reduce((sum, size) => sum + size.responseBodySize, 0);
+  const bytes = (await Promise.all(bodies)).reduce((sum, body) => sum + gzipSync(body).length, 0);
   expect(bytes).toBeGreaterThan(0);
-  expect(bytes).toBeLessThan(700_000);
+  expect(bytes).toBeLessThan(150_000);
 });

@@ -83,7 +83,7 @@ test("what cannot happen is listed on demand, with the guard that is false", asy
 test("faults happen by click on a process, and leave their sign", async ({ page }) => {
   await open(page, "model=two-phase-commit&bound=ci");
   const trace = page.getByRole("region", { name: "trace" });
-  await trace.getByRole("button", { name: /participant 1/ }).click();
+  await trace.getByRole("button", { name: /faults of participant 1/ }).click();
   await expect(offered(page)).toHaveCount(1);
   await take(page, "participant 1 crashes");
   await standsAt(page, "1/1");

@@ -71,6 +71,7 @@
 <style>
   .banner {
     display: flex;
+    flex: none;
     gap: var(--s2);
     align-items: flex-start;
     max-height: 12rem;

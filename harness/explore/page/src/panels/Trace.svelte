@@ -8,6 +8,7 @@
   import Branches from "./Branches.svelte";
   import CodeView from "./CodeView.svelte";
   import GraphView from "./GraphView.svelte";
+  import PictureView from "./PictureView.svelte";
   import Steps from "./Steps.svelte";
 
   const session = useSession();
@@ -85,6 +86,9 @@
     </div>
   </header>
   <Banner />
+  {#if session.model && session.here && session.start && (session.tab === "diagram" || session.tab === "steps")}
+    {#key session.start}<PictureView model={session.model} here={session.here} start={session.start} />{/key}
+  {/if}
   {#if session.tab === "graph"}<p class="now"><span class="soft">{session.at}</span> {words}</p>{/if}
   <div id="view" class="view" role="tabpanel" aria-labelledby="tab-{session.tab}">
     {#if session.model && session.here}
@@ -181,7 +185,7 @@
     display: flex;
     flex: 1;
     flex-direction: column;
-    min-height: 0;
+    min-height: 28%;
     overflow: auto;
   }
 </style>

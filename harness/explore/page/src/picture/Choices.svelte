@@ -1,0 +1,71 @@
+<!-- The actions of a process or a message, below the button that was clicked. -->
+<script lang="ts">
+  import type { Step } from "../api";
+  import ActionRow from "../panels/ActionRow.svelte";
+
+  interface Props {
+    title: string;
+    steps: Step[];
+    button: HTMLElement;
+    onclose: () => void;
+  }
+  let { title, steps, button, onclose }: Props = $props();
+
+  const MARGIN = 8;
+
+  function show(popover: HTMLElement) {
+    popover.showPopover();
+    const { left, bottom } = button.getBoundingClientRect();
+    popover.style.left = `${Math.max(MARGIN, Math.min(left, innerWidth - popover.offsetWidth - MARGIN))}px`;
+    popover.style.top = `${Math.max(MARGIN, Math.min(bottom, innerHeight - popover.offsetHeight - MARGIN))}px`;
+    (popover.querySelector<HTMLElement>("button:enabled") ?? popover).focus();
+  }
+
+  function press(event: KeyboardEvent & { currentTarget: HTMLElement }) {
+    // The page's keys would take other actions than these.
+    event.stopPropagation();
+    if (event.key !== "ArrowDown" && event.key !== "ArrowUp") return;
+    event.preventDefault();
+    const buttons = [...event.currentTarget.querySelectorAll<HTMLElement>("button.take:enabled")];
+    const at = buttons.findIndex((one) => one === document.activeElement);
+    buttons.at((at + (event.key === "ArrowDown" ? 1 : -1)) % buttons.length)?.focus();
+  }
+</script>
+
+<div
+  popover="auto"
+  role="dialog"
+  aria-label={title}
+  tabindex="-1"
+  {@attach show}
+  onkeydown={press}
+  ontoggle={(event) => event.newState === "closed" && onclose()}
+>
+  <h3 class="group">{title}</h3>
+  <ul>
+    {#each steps as step}
+      <ActionRow {step} kind={false} number={null} />
+    {:else}
+      <li class="note soft">no action is enabled</li>
+    {/each}
+  </ul>
+</div>
+
+<style>
+  div {
+    inset: auto;
+    width: min(24rem, 100vw - 1rem);
+    max-height: 50dvh;
+    margin: 0;
+    padding: 0 0 var(--s1);
+    border: 1px solid var(--edge);
+    border-radius: var(--radius);
+    background: var(--card);
+    color: var(--ink);
+    box-shadow: var(--shadow);
+  }
+  /* Its place depends on its height, so rows cannot wait to be laid out. */
+  ul > :global(li:nth-child(-n + 20)) {
+    content-visibility: visible;
+  }
+</style>

@@ -1,0 +1,60 @@
+<!-- Rows of cells, such as logs, whose columns line up. Of long rows, the ends are shown. -->
+<script lang="ts">
+  import { palette } from "./palette";
+  import type { Row } from "./picture";
+
+  let { rows, before, limit }: { rows: Row[]; before: Row[]; limit: number } = $props();
+
+  const colourOf = palette();
+  const length = $derived(Math.max(...rows.map(({ cells }) => cells.length)));
+  const skipped = $derived(Math.max(0, length - limit));
+</script>
+
+<table>
+  <tbody>
+    {#each rows as { name, cells }}
+      {@const old = before.find((row) => row.name === name)?.cells ?? []}
+      <tr>
+        <th scope="row" class="soft">{name}</th>
+        {#if cells.length === 0}
+          <td class="soft">empty</td>
+        {:else if skipped > 0}
+          <td class="soft">{Math.min(skipped, cells.length)} earlier</td>
+        {/if}
+        {#each cells.slice(skipped) as { text, index, colour, mark }, at}
+          {@const was = index === undefined ? old[skipped + at] : old.find((cell) => cell.index === index)}
+          <td class="cell" style:--colour={colour === undefined ? null : colourOf(colour)}>
+            {#if index !== undefined}<b>{index}:</b>{/if}
+            {#if was?.text === text}{text}{:else}<ins>{text}</ins>{/if}
+            {#if mark !== undefined}<svelte:element this={was?.mark === mark ? "b" : "ins"}>✓ {mark}</svelte:element
+              >{/if}
+          </td>
+        {/each}
+        {#if old.length > cells.length}<td><ins>{old.length - cells.length} removed</ins></td>{/if}
+      </tr>
+    {/each}
+  </tbody>
+</table>
+
+<style>
+  table {
+    justify-self: start;
+    border-spacing: 2px;
+    overflow-wrap: normal;
+  }
+  th {
+    padding: 1px var(--s2) 1px 0;
+    font-weight: 400;
+    text-align: start;
+    white-space: nowrap;
+  }
+  td {
+    padding: 0 var(--s2);
+  }
+  .cell {
+    --colour: var(--edge);
+    border: 1px solid var(--colour);
+    border-radius: 3px;
+    background: color-mix(in srgb, var(--colour) 26%, var(--card));
+  }
+</style>

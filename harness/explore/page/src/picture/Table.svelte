@@ -1,0 +1,68 @@
+<!-- A table of like records. Of many rows, those that changed are shown before the others. -->
+<script lang="ts">
+  import { rowKey } from "./compare";
+  import type { Row, Table } from "./picture";
+
+  let { table, before, limit }: { table: Table; before: Table | undefined; limit: number } = $props();
+
+  const old = $derived(new Map(before?.rows.map((row) => [rowKey(row), row])));
+  const named = $derived(table.rows.some(({ name }) => name !== ""));
+  const removed = $derived((before?.rows.length ?? 0) - table.rows.length);
+  const rows = $derived.by(() => {
+    const changed = table.rows.filter((row) => row.cells.some((_, column) => isChanged(row, column)));
+    const kept = new Set([...new Set([...changed, ...table.rows])].slice(0, limit));
+    return table.rows.filter((row) => kept.has(row));
+  });
+
+  function isChanged(row: Row, column: number): boolean {
+    const oldColumn = before?.columns.indexOf(table.columns[column] ?? "") ?? -1;
+    return (old.get(rowKey(row))?.cells[oldColumn]?.text ?? "") !== row.cells[column]?.text;
+  }
+</script>
+
+<table>
+  <caption>
+    <b>{table.name}</b>
+    {#if rows.length < table.rows.length}<span class="soft">({rows.length} of {table.rows.length})</span>{/if}
+    {#if removed > 0}<ins>{removed} removed</ins>{/if}
+  </caption>
+  <thead>
+    <tr>
+      {#if named}<td></td>{/if}
+      {#each table.columns as column}<th scope="col">{column}</th>{/each}
+    </tr>
+  </thead>
+  <tbody>
+    {#each rows as row}
+      <tr>
+        {#if named}<th scope="row">{row.name}</th>{/if}
+        {#each row.cells as { text }, column}
+          <td
+            >{#if isChanged(row, column)}<ins>{text}</ins>{:else}{text}{/if}</td
+          >
+        {/each}
+      </tr>
+    {/each}
+  </tbody>
+</table>
+
+<style>
+  table {
+    border-collapse: collapse;
+    overflow-wrap: normal;
+  }
+  caption {
+    text-align: start;
+  }
+  th,
+  td {
+    padding: 0 0.35rem;
+    border: 1px solid var(--line);
+    background: var(--card);
+    text-align: start;
+  }
+  th {
+    color: var(--soft);
+    font-weight: 400;
+  }
+</style>

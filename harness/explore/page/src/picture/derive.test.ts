@@ -1,0 +1,73 @@
+import { expect, test } from "@playwright/test";
+import type { Step, Value } from "../api";
+import { compareFields, mostTelling } from "./compare";
+import { readDebug } from "./debug";
+import { derive, schemaOf } from "./derive";
+import { namedIn } from "./owners";
+
+const nodes = ["node 0", "node 1"];
+
+function pictureOf(processes: string[], state: Value, steps: Step[] = []) {
+  return derive(schemaOf(processes, state, steps), state);
+}
+
+function write(process: number, ...paths: string[]): Step {
+  const scene = { process, sent: [], received: [], lost: [], fault: null };
+  return { action: "", kind: null, to: "", changes: paths.map((path) => ({ path })), violates: [], scene };
+}
+
+test("a list that is named after processes gives their roles, values and logs", () => {
+  const log = [
+    { index: 1, term: 1 },
+    { index: 2, term: 3 },
+  ];
+  const { processes, rows } = pictureOf(nodes, { nodes: [{ role: "leader", commit_index: 1, log }, "idle"] });
+  expect(processes.map(({ role }) => role)).toEqual(["leader", "idle"]);
+  expect(processes[0]?.values).toEqual([{ name: "commit_index", text: "1" }]);
+  expect(rows[0]?.cells).toEqual([
+    { index: 1, text: "term: 1", colour: "1", mark: "committed" },
+    { index: 2, text: "term: 3", colour: "3" },
+  ]);
+});
+
+test("another list belongs to processes only if each changes its own item", () => {
+  const steps = [write(0, "promised[0]", "slots[0]", "rare[0]"), write(1, "promised[1]", "slots[1]", "slots[0]")];
+  const { processes, tables } = pictureOf(nodes, { promised: [4, 5], slots: [0, 0], rare: [0, 0] }, steps);
+  expect(processes[1]?.values).toEqual([{ name: "promised", text: "5" }]);
+  expect(tables.map(({ columns }) => columns)).toEqual([["slots", "rare"]]);
+});
+
+test("a variable belongs to its only writer, unless that has peers", () => {
+  const steps = [write(0, "chosen"), write(2, "tm_state")];
+  const { processes, values } = pictureOf([...nodes, "manager"], { chosen: 1, tm_state: "init" }, steps);
+  expect(processes[2]?.role).toBe("init");
+  expect(values).toEqual([{ name: "chosen", text: "1" }]);
+});
+
+test("actors become processes, with their timers", () => {
+  const state = { actor0: { tag: "Server", value: { n: 2 } }, actor1: 7, timers: [["Ping"], []] };
+  const [server, client] = pictureOf(["actor 0", "actor 1"], state).processes;
+  expect(server).toMatchObject({ role: "Server", values: [{ name: "n", text: "2" }, { text: "[Ping]" }] });
+  expect(client).toMatchObject({ role: null, values: [{ text: "7" }, { text: "[]" }] });
+});
+
+test("the Debug text of a plain model gives values and tables", () => {
+  const text =
+    'Bank { note: "a, }", open: {1, 2}, accounts: {7: Account { owner: Some(1) }, 9: Account { owner: None }} }';
+  const { values, tables } = pictureOf([], text);
+  expect(values.map(({ text }) => text)).toEqual(['"a, }"', "{1, 2}"]);
+  expect(tables[0]?.rows.map(({ name, cells }) => `${name} ${cells.at(-1)?.text}`)).toEqual(["7 Some(1)", "9 None"]);
+  for (const other of ["", "two words", "A { b: [1 }", "((("]) expect(readDebug(other)).toBe(other);
+});
+
+test("changed values are the last to be left out", () => {
+  const fields = (texts: string) => [...texts].map((text, index) => ({ name: `${index}`, text }));
+  const compared = compareFields(fields("011"), fields("010"), fields("000"));
+  expect(mostTelling(compared, 1)).toMatchObject([{ name: "2", was: "0" }]);
+  expect(mostTelling(compared, 2)).toMatchObject([{ name: "1" }, { name: "2" }]);
+});
+
+test("a clause names processes by their kind and number", () => {
+  expect(namedIn("nodes 0 and 1 agree", nodes)).toEqual([0, 1]);
+  expect(namedIn("node 10 leads term 1", nodes)).toEqual([]);
+});
