@@ -44,6 +44,7 @@ export const keys: { title: string; keys: Key[] }[] = [
     keys: [
       { keys: ["ArrowLeft", "k"], shown: "← or k", what: "previous step", do: ({ session }) => void session.along(-1) },
       { keys: ["ArrowRight", "j"], shown: "→ or j", what: "next step", do: ({ session }) => void session.along(1) },
+      { keys: ["P"], shown: "shift p", what: "play or pause", do: ({ session }) => void session.playOrPause() },
       { keys: ["Home"], shown: "home", what: "start of the trace", do: ({ session }) => void session.along(-Infinity) },
       { keys: ["End"], shown: "end", what: "end of the trace", do: ({ session }) => void session.along(Infinity) },
       {

@@ -65,6 +65,8 @@ export class Session {
   notice = $state.raw<Notice | null>(null);
   /** What a screen reader says after a step. */
   said = $state("");
+  /** Whether the cursor moves along the trail by itself. */
+  playing = $state(false);
   /** Whether an answer is awaited. */
   busy = $state(false);
   /** How often something else was opened, which the browser's way back leads away from. */
@@ -233,6 +235,12 @@ export class Session {
     });
   }
 
+  /** Starts or stops playing the trail. At its end, playing begins again from the start. */
+  async playOrPause(): Promise<void> {
+    if (!this.playing && this.at === this.steps.length) await this.along(-Infinity);
+    this.playing = !this.playing;
+  }
+
   /** Back to where the cursor was before, or forth again. */
   undo(by: 1 | -1 = 1): Promise<void> {
     return this.next(async () => {
@@ -353,6 +361,7 @@ export class Session {
     this.#initialMessages = (await this.server.initialMessages(model.case)).messages;
     this.#states.clear();
     this.truths = new Map();
+    this.playing = false;
     this.start = null;
     this.sample = [];
     this.model = model;

@@ -54,6 +54,28 @@ test("a random walk has as many steps as are asked for, and is one undo", async 
   await standsAt(page, "0/4");
 });
 
+test("the trail plays from its start, pauses, and stops at its end", async ({ page }) => {
+  await page.clock.install({ time: 0 });
+  await open(page);
+  for (const key of ["1", "3"]) await page.keyboard.press(key);
+  await standsAt(page, "2/2");
+  await page.clock.pauseAt(3_600_000);
+
+  const pause = page.getByRole("button", { name: "pause" });
+  await page.keyboard.press("Shift+P");
+  await expect(pause).toBeVisible();
+  await page.clock.runFor(1000);
+  await standsAt(page, "1/2");
+  await pause.click();
+  await page.clock.runFor(5000);
+  await standsAt(page, "1/2");
+
+  await page.getByRole("button", { name: "play" }).click();
+  await page.clock.runFor(1000);
+  await standsAt(page, "2/2");
+  await expect(pause).toHaveCount(0);
+});
+
 test("steps are grouped by process, and each tells what it would change", async ({ page }) => {
   await open(page, "model=two-phase-commit&bound=ci");
   const actions = page.getByRole("region", { name: "actions" });

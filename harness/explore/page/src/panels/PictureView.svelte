@@ -73,6 +73,7 @@
   }
 
   function pick(what: number | Message, button: HTMLElement) {
+    session.playing = false;
     if (typeof what === "number") {
       const steps = here.steps.filter(({ scene }) => scene.process === what);
       picked = { title: processName(model.processes, what), steps, button };

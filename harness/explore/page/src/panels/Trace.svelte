@@ -9,6 +9,7 @@
   import CodeView from "./CodeView.svelte";
   import GraphView from "./GraphView.svelte";
   import PictureView from "./PictureView.svelte";
+  import Play from "./Play.svelte";
   import Steps from "./Steps.svelte";
 
   const session = useSession();
@@ -64,6 +65,7 @@
         {/each}
       </div>
       <span class="grow"></span>
+      <Play />
       <button class="button quiet sign far" title="to the start (home)" onclick={() => session.along(-Infinity)}>
         <Icon name="start" label="to the start" />
       </button>
