@@ -173,6 +173,7 @@ function answer(url, body) {
     return { program: "proofmark", version: "0", models: [row], systems: [], start };
   }
   if (place === "cases") return model;
+  if (place.endsWith("/initial-messages")) return { messages: {} };
   if (place.endsWith("/disabled")) return { disabled: [], looked_at: 1, exhaustive: true };
   if (state !== undefined) return stateOf(number(state));
   if (place.endsWith("/walk")) return pathFrom(number(body.from), body.steps);

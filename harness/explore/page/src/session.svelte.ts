@@ -199,7 +199,8 @@ export class Session {
       this.counterexample = { ...rest, id, nodes };
       if (rest.kind === "driver" && id !== null) this.tab = "code";
       this.watched = model.claims.some((c) => c.name === rest.property) ? rest.property : null;
-      if (rest.kind === "always" && id === null) await this.needTruths(path.states);
+      // These tell where a script first fails. Without them, its last step is marked.
+      if (rest.kind === "always" && id === null) this.needTruths(path.states).catch(() => undefined);
     });
   }
 
@@ -358,7 +359,12 @@ export class Session {
   }
 
   async #begin(model: Case, asked: Asked, tree: Tree, cursor: number): Promise<void> {
-    this.#initialMessages = (await this.server.initialMessages(model.case)).messages;
+    const first = tree[0]?.state ?? "";
+    const [start, { messages }] = await Promise.all([
+      this.server.state(model.case, first),
+      this.server.initialMessages(model.case),
+    ]);
+    this.#initialMessages = messages;
     this.#states.clear();
     this.truths = new Map();
     this.playing = false;
@@ -374,8 +380,7 @@ export class Session {
     this.tree = tree;
     this.#moves = [cursor];
     this.#move = 0;
-    const first = tree[0]?.state ?? "";
-    const [start] = await Promise.all([this.load(first), this.#show(cursor)]);
+    await this.#show(cursor);
     if (this.model !== model) return;
     this.start = start;
     if (model.processes.length === 0) return;

@@ -19,10 +19,12 @@ test("no text of a model breaks out of the picture", () => {
     processes: ["<p>"],
     steps: [step],
     loop: 0,
+    failure: null,
     marks: { 1: '"' },
   });
   expect(svg).not.toContain("<script");
   expect(svg).not.toContain("\u0000");
   expect(svg).toContain("&lt;script&gt;");
-  expect(svg).toContain("violates &lt;b&gt;&amp;, &quot;");
+  expect(svg).toContain("violates “&lt;b&gt;&amp;”");
+  expect(svg).toContain(">&quot;</text>");
 });

@@ -88,7 +88,7 @@
     </div>
   </header>
   <Banner />
-  {#if session.model && session.here && session.start && (session.tab === "diagram" || session.tab === "steps")}
+  {#if session.model && session.here && session.start && session.tab === "diagram"}
     {#key session.start}<PictureView model={session.model} here={session.here} start={session.start} />{/key}
   {/if}
   {#if session.tab === "graph"}<p class="now"><span class="soft">{session.at}</span> {words}</p>{/if}

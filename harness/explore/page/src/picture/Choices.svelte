@@ -12,6 +12,10 @@
   let { title, steps, button, onclose }: Props = $props();
 
   const MARGIN = 8;
+  const faultsLast = $derived([
+    ...steps.filter(({ scene }) => !scene.fault),
+    ...steps.filter(({ scene }) => scene.fault),
+  ]);
 
   function show(popover: HTMLElement) {
     popover.showPopover();
@@ -43,7 +47,7 @@
 >
   <h3 class="group">{title}</h3>
   <ul>
-    {#each steps as step}
+    {#each faultsLast as step}
       <ActionRow {step} kind={false} number={null} />
     {:else}
       <li class="note soft">no action is enabled</li>

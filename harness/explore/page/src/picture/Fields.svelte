@@ -18,7 +18,9 @@
   {#each fields as { name, text, changed, was }}
     {@const involved = changed && (words.has(name) || words.has(name.replace(/s$/, "")))}
     <div class:involved>
-      <dt class="soft">{name}</dt>
+      <dt class="soft">
+        {#each name.split(/(?<=[._])/) as part}{part}<wbr />{/each}
+      </dt>
       <dd>
         {#if was !== undefined && was.length <= SHORT}<del class="soft">{was}</del>{/if}
         {#if changed}<ins>{text}</ins>{:else}{text}{/if}

@@ -37,7 +37,8 @@
   const values = $derived(compareFields(picture.values, before.values, initial.values));
   // Beside the state of processes, variables that have their initial values are clutter.
   const brief = $derived(!whole && picture.processes.some(({ role, values }) => role !== null || values.length > 0));
-  const shownValues = $derived(mostTelling(brief ? values.filter(({ untouched }) => !untouched) : values, 3 * limit));
+  const shared = $derived(brief ? values.filter(({ untouched }) => !untouched) : values);
+  const shownValues = $derived(mostTelling(shared, 3 * limit));
 </script>
 
 <div class="picture small" bind:clientWidth={width}>
@@ -51,7 +52,7 @@
           role === null || role === first?.role || down ? undefined : colourOf(role.replace(/[,(].*/, ""))}
         <li class:down class:coloured={colour} class:involved={involved.includes(index)} style:--colour={colour}>
           <button aria-haspopup="dialog" onclick={(event) => onpick(index, event.currentTarget)}>
-            <b>{name}</b><Icon name="down" />
+            <strong>{name}</strong><Icon name="down" />
           </button>
           <p class="roles">
             {#if old?.role && old.role !== role}<del class="soft">{old.role}</del>{/if}
@@ -76,7 +77,8 @@
     />
   {/if}
   {#if picture.rows.length > 0}<Rows rows={picture.rows} before={before.rows} {limit} />{/if}
-  {#if shownValues.length > 0}<Fields fields={shownValues} inline {broken} />{/if}
+  {#if shownValues.length > 0}<Fields fields={shownValues} inline broken={involved.length > 0 ? [] : broken} />{/if}
+  {#if shared.length > shownValues.length}<p class="soft">and {shared.length - shownValues.length} more</p>{/if}
   {#if picture.tables.length > 0}
     <div class="tables">
       {#each picture.tables as table}

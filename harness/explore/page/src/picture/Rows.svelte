@@ -24,9 +24,10 @@
         {#each cells.slice(skipped) as { text, index, colour, mark }, at}
           {@const was = index === undefined ? old[skipped + at] : old.find((cell) => cell.index === index)}
           <td class="cell" style:--colour={colour === undefined ? null : colourOf(colour)}>
-            {#if index !== undefined}<b>{index}:</b>{/if}
+            {#if index !== undefined}<strong>{index}:</strong>{/if}
             {#if was?.text === text}{text}{:else}<ins>{text}</ins>{/if}
-            {#if mark !== undefined}<svelte:element this={was?.mark === mark ? "b" : "ins"}>✓ {mark}</svelte:element
+            {#if mark !== undefined}<svelte:element this={was?.mark === mark ? "strong" : "ins"}
+                >✓ {mark}</svelte:element
               >{/if}
           </td>
         {/each}

@@ -22,7 +22,7 @@
 
 <table>
   <caption>
-    <b>{table.name}</b>
+    <strong>{table.name}</strong>
     {#if rows.length < table.rows.length}<span class="soft">({rows.length} of {table.rows.length})</span>{/if}
     {#if removed > 0}<ins>{removed} removed</ins>{/if}
   </caption>

@@ -29,10 +29,10 @@ export function compareFields(now: Field[], before: Field[], initial: Field[]): 
   });
 }
 
-/** Returns at most `limit` fields in their order, preferring those that this step or an earlier one changed. */
+/** Returns at most `limit` fields in their order, preferring those that this step or an earlier one changed, then short names. */
 export function mostTelling(fields: Compared[], limit: number): Compared[] {
   const rank = ({ changed, untouched }: Compared) => Number(untouched) - Number(changed);
-  const kept = new Set([...fields].sort((a, b) => rank(a) - rank(b)).slice(0, limit));
+  const kept = new Set([...fields].sort((a, b) => rank(a) - rank(b) || a.name.length - b.name.length).slice(0, limit));
   return fields.filter((field) => kept.has(field));
 }
 

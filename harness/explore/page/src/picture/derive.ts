@@ -1,7 +1,7 @@
 /** Derives a picture from the state of any model, by the shapes of its values and a few customary names. */
 
 import type { Message, Step, Value } from "../api";
-import { entriesOf, shapeOf, tokensOf } from "../value";
+import { entriesOf, fits, shapeOf, tokensOf } from "../value";
 import { readDebug } from "./debug";
 import { ownersOf, type Owner } from "./owners";
 import type { Cell, Picture, Process, Table } from "./picture";
@@ -13,6 +13,8 @@ const NETWORK = /^(network|msgs|messages|last_delivered)$/;
 const TERM = /\b(?:term|ballot|epoch|view):? (\d+)/;
 /** Longer values are shortened. The tree of the state has them whole. */
 const MAX_LETTERS = 160;
+/** Longer collections of records leave the box of their process, and become tables. */
+const BOX_LETTERS = 60;
 
 type Named = [name: string, value: Value];
 
@@ -80,7 +82,10 @@ function addProcess(picture: Picture, process: Process, variables: readonly Name
         cells: value.map((entry) => cellOf(entry, commitIndex)),
       });
     } else {
-      process.values.push({ name: name || "state", text: plain(value) });
+      const label = name || "state";
+      const table = fits(value, BOX_LETTERS) ? null : tableOf([`${label} of ${process.name}`, value]);
+      if (table) picture.tables.push(table);
+      else process.values.push({ name: label, text: plain(value) });
     }
   }
   picture.processes.push(process);
