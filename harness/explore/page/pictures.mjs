@@ -55,7 +55,7 @@ const scenes = {
   },
 
   async diagram(page) {
-    await page.setViewportSize({ width: 1440, height: 560 });
+    await page.setViewportSize({ width: 1440, height: 720 });
     await open(page, "model=two-phase-commit&bound=ci");
     await find(page, `"committed" in rm_state && kind == "TMRestart"`);
     // It tells how long it took, which differs each time.
@@ -121,10 +121,10 @@ const scenes = {
   },
 
   async counterexample(page) {
-    await page.setViewportSize({ width: 1440, height: 800 });
-    await open(page, "model=single-decree-paxos&bound=ci&mutant=paxos-stale-promise-counted");
-    await check(page);
-    await page.getByRole("button", { name: "open the counterexample" }).first().click();
+    await page.setViewportSize({ width: 1440, height: 900 });
+    await open(page, "model=raft&bound=ci");
+    await page.keyboard.press("x");
+    await page.locator("dialog input[type=file]").setInputFiles("../../../models/behaviours/raft-figure-8.behaviour");
     await page.getByRole("dialog").waitFor({ state: "detached" });
     await page.keyboard.press("End");
     await page
@@ -304,7 +304,7 @@ try {
     page.setDefaultTimeout(20_000);
     const part = (await scene(page)) ?? page;
     // The pointer rests where nothing answers to it, and what loads late has come.
-    await page.mouse.move(640, 799);
+    await page.mouse.move(0, 0);
     await page.waitForTimeout(700);
     const path = join(pictures, `${name}.png`);
     const picture = smaller(await part.screenshot({ animations: "disabled", caret: "hide" }));
