@@ -65,7 +65,7 @@ const RULE: &[Row] = &[
     Row { name: "proofmark-ptrace", ours: &[], stateright: false },
     Row {
         name: "proofmark-faults",
-        ours: &["proofmark-history", "proofmark-input", "proofmark-ptrace", "proofmark-scenario"],
+        ours: &["proofmark-disk", "proofmark-history", "proofmark-input", "proofmark-ptrace", "proofmark-scenario"],
         stateright: false,
     },
     Row {

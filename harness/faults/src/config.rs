@@ -4,10 +4,10 @@ mod faults;
 mod item;
 
 use crate::Error;
-use crate::machine::Durability;
 use crate::steps::Pattern;
 use crate::template::{Argument, List, Names, Template};
 use item::{Item, Table};
+use proofmark_disk::{Durability, Settings};
 use proofmark_input::excerpt::Wrong;
 use proofmark_input::names::InputError;
 use proofmark_scenario::run::{Observers, client_name};
@@ -38,7 +38,7 @@ pub struct Test {
     /// The lines of the nodes' logs at which faults may start. Without any, rare lines count.
     pub(crate) steps: Vec<Pattern>,
     pub(crate) own_faults: Vec<OwnFault>,
-    pub(crate) durability: Durability,
+    pub(crate) disk: Settings,
     /// The most nodes whose data a run damages, if those are a minority.
     pub(crate) most_damaged: usize,
     pub(crate) recovery: Duration,
@@ -263,7 +263,7 @@ impl Test {
             fixed_plan: None,
             steps: Vec::new(),
             own_faults: Vec::new(),
-            durability: Durability::default(),
+            disk: Settings { durability: Durability::Ext4, atomic_sectors: true },
             most_damaged: MOST_NODES,
             recovery: Duration::from_mins(1),
             quiet: Duration::from_secs(1),
@@ -274,6 +274,7 @@ impl Test {
         test.nemesis.abilities.knows_leader = test.nodes.each.iter().any(|node| node.role.is_some());
         test.nemesis.abilities.sees_steps = true;
         test.nemesis.abilities.runs_processes = true;
+        test.nemesis.abilities.has_disk_model = true;
         test.nemesis.abilities.has_locks = test.workload.build().holds_lock(0).is_some();
         for item in root.entries("fault")? {
             test.add_own_fault(&item, names)?;

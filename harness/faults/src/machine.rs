@@ -9,24 +9,27 @@
 mod clock;
 mod damage;
 mod disk;
+mod faults;
 mod file;
 mod names;
+mod space;
 #[cfg(all(test, target_os = "linux"))]
 mod tests;
 #[cfg(all(target_os = "linux", target_arch = "x86_64"))]
 mod tracer;
 
-pub(crate) use disk::Durability;
 #[cfg(all(target_os = "linux", target_arch = "x86_64"))]
 pub(crate) use tracer::{execute, trace};
 
 use crate::lock;
 use crate::process::Launch;
 use clock::Clock;
-use disk::Disk;
+use disk::{Disk, Scope};
+use faults::{Active, Faults};
+use proofmark_disk::{CrashStates, Settings};
 use proofmark_scenario::run::Moment;
-use proofmark_scenario::{Fault, FaultKind, Rng};
-use std::collections::{BTreeMap, BTreeSet};
+use proofmark_scenario::{Fault, FaultKind, Plan, Rng};
+use std::collections::BTreeSet;
 use std::path::PathBuf;
 use std::sync::{Arc, Mutex};
 use std::time::{Duration, Instant};
@@ -62,8 +65,8 @@ struct State {
     /// The files that belong to the test, and have no faults.
     spared: Vec<PathBuf>,
     clock: Clock,
-    /// The active faults, by the caller's numbers.
-    faults: BTreeMap<usize, Active>,
+    faults: Faults,
+    behaviour: Behaviour,
     /// The moment at which the disk is to freeze.
     trap: Option<Moment>,
     /// Whether each call that changes or syncs a file hangs, until the crash that follows.
@@ -75,9 +78,12 @@ struct State {
     rng: Rng,
 }
 
-struct Active {
-    fault: Fault,
-    had_effect: bool,
+/// The properties that a plan gives to the disks for the whole run.
+#[derive(Clone, Copy)]
+struct Behaviour {
+    tears: bool,
+    reorders: bool,
+    discards_on_failed_sync: bool,
 }
 
 impl Parts {
@@ -107,12 +113,18 @@ impl Parts {
 
 impl Machine {
     /// Takes the node's directory, which must have no symbolic links in its path.
-    pub(crate) fn new(parts: Parts, root: PathBuf, durability: Durability, spared: Vec<PathBuf>, rng: Rng) -> Self {
+    pub(crate) fn new(plan: &Plan, root: PathBuf, settings: Settings, spared: Vec<PathBuf>, rng: Rng) -> Self {
+        let has = |kind| plan.faults.iter().any(|fault| fault.kind == kind);
         let state = State {
-            disk: Disk::new(root, durability),
+            disk: Disk::new(root, settings),
             spared,
             clock: Clock::default(),
-            faults: BTreeMap::new(),
+            faults: Faults::default(),
+            behaviour: Behaviour {
+                tears: has(FaultKind::TornWrite),
+                reorders: plan.reordering,
+                discards_on_failed_sync: has(FaultKind::DiscardingSync),
+            },
             trap: None,
             is_frozen: false,
             has_failed: false,
@@ -120,7 +132,7 @@ impl Machine {
             remarks: Remarks::default(),
             rng,
         };
-        Self { parts, state: Arc::new(Mutex::new(state)) }
+        Self { parts: Parts::of(&plan.faults), state: Arc::new(Mutex::new(state)) }
     }
 
     /// Runs an empty command, and returns the reason if this system does not let it be traced.
@@ -137,20 +149,23 @@ impl Machine {
     pub(crate) fn begin(&self, number: usize, fault: &Fault) {
         let mut state = lock(&self.state);
         state.clock.begin(fault);
-        state.faults.insert(number, Active { fault: fault.clone(), had_effect: CLOCK_KINDS.contains(&fault.kind) });
+        state.faults.begin(number, fault);
     }
 
-    /// Ends a fault, and returns whether it has had an effect.
-    pub(crate) fn end(&self, number: usize) -> bool {
+    /// Ends a fault, and returns it if this machine had it.
+    pub(crate) fn end(&self, number: usize) -> Option<Active> {
         let mut state = lock(&self.state);
-        let Some(Active { fault, had_effect }) = state.faults.remove(&number) else { return false };
-        state.clock.end(&fault);
-        had_effect
+        let active = state.faults.end(number)?;
+        state.clock.end(&active.fault);
+        Some(active)
     }
 
-    /// Lets clocks that run fast gain on the real ones. It must be called every few milliseconds.
-    pub(crate) fn drift(&self) {
-        lock(&self.state).clock.drift();
+    /// Lets fast clocks gain on the real ones, and stores to mapped files age. It must be called every few milliseconds.
+    pub(crate) fn tick(&self) {
+        let mut state = lock(&self.state);
+        state.clock.drift();
+        let result = state.disk.tick();
+        state.note(result);
     }
 
     /// Lets the disk freeze at the next such moment. A [`crash`](Self::crash) must follow.
@@ -162,12 +177,11 @@ impl Machine {
         lock(&self.state).is_frozen
     }
 
-    /// Loses the unsynced changes of a node that is down. With `may_tear`, half of the crashes lose only a part of
-    /// them. Returns a phrase for each loss.
-    pub(crate) fn crash(&self, may_tear: bool) -> Vec<String> {
+    /// Loses unsynced changes of a node that is down. Returns a phrase for each loss.
+    pub(crate) fn crash(&self) -> Vec<String> {
         let state = &mut *lock(&self.state);
         (state.trap, state.is_frozen) = (None, false);
-        let losses = state.disk.crash(may_tear && state.rng.one_in(2), &mut state.rng);
+        let losses = state.disk.crash(|states| state.behaviour.choose(states, &mut state.rng));
         state.note(losses).unwrap_or_default()
     }
 
@@ -183,7 +197,7 @@ impl Machine {
     /// Makes all changes durable, so that a program which is not traced can change the directory.
     pub(crate) fn sync(&self) {
         let mut state = lock(&self.state);
-        let result = state.disk.sync_all(Instant::now());
+        let result = state.disk.sync(&[Scope::All]);
         state.note(result);
     }
 
@@ -198,12 +212,24 @@ impl Machine {
 
     /// Returns whether a fault makes calls fail now.
     pub(crate) fn is_failing(&self) -> bool {
-        let is_failing = |active: &Active| matches!(active.fault.kind, FaultKind::FailingDisk | FaultKind::FullDisk);
-        lock(&self.state).faults.values().any(is_failing)
+        let faults = &lock(&self.state).faults;
+        faults.has(FaultKind::FailingDisk) || faults.has(FaultKind::FullDisk)
     }
 
     pub(crate) fn remarks(&self) -> Remarks {
         lock(&self.state).remarks.clone()
+    }
+}
+
+impl Behaviour {
+    /// Draws the state that a crash leaves.
+    fn choose(self, states: &CrashStates, rng: &mut Rng) -> proofmark_disk::State {
+        let total_loss_percent = if self.reorders { TOTAL_LOSS_PERCENT } else { FORMER_TOTAL_LOSS_PERCENT };
+        if !self.tears || rng.percent(total_loss_percent) {
+            return states.all_lost();
+        }
+        let below = &mut |limit| rng.below(limit);
+        if self.reorders { states.random(below) } else { states.former_faults(below) }
     }
 }
 
@@ -230,13 +256,18 @@ pub(crate) fn execute() -> io::Result<()> {
     Err(io::Error::other("it needs Linux on x86-64"))
 }
 
-pub(crate) const DISK_KINDS: [FaultKind; 6] = [
+pub(crate) const DISK_KINDS: [FaultKind; 7] = [
     FaultKind::Crash,
     FaultKind::TornWrite,
     FaultKind::SlowDisk,
     FaultKind::FailingDisk,
     FaultKind::FullDisk,
     FaultKind::Corruption,
+    FaultKind::DiscardingSync,
 ];
 pub(crate) const CLOCK_KINDS: [FaultKind; 3] = [FaultKind::ClockJump, FaultKind::ClockDrift, FaultKind::WallClockJump];
+/// Probability that a crash with torn writes loses all unsynced changes, which shows a missing sync best.
+const TOTAL_LOSS_PERCENT: u64 = 25;
+/// The same probability in a plan without `reordering`.
+const FORMER_TOTAL_LOSS_PERCENT: u64 = 50;
 const LONGEST_PROBE: Duration = Duration::from_mins(1);

@@ -272,7 +272,7 @@ impl Runner<'_> {
             }
             None => {}
         }
-        self.site.machines.iter().for_each(Machine::drift);
+        self.site.machines.iter().for_each(Machine::tick);
         self.restart_repaired()?;
         self.advance_stops()?;
         self.advance_jobs()?;

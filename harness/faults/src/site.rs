@@ -65,7 +65,7 @@ impl<'a> Site<'a> {
         let traces: Vec<_> = self.test.trace.iter().flat_map(|(_, file)| self.paths(file)).map(without_links).collect();
         let machine = |node| {
             let rng = Rng::of(plan.seed, &[MACHINE, node as u64]);
-            Machine::new(parts, real.join(self.name(node)), self.test.durability, traces.clone(), rng)
+            Machine::new(plan, real.join(self.name(node)), self.test.disk, traces.clone(), rng)
         };
         let machines: Vec<_> = (0..self.test.nodes.each.len()).map(machine).collect();
         // MariaDB takes this file system for persistent memory, and makes no syncs there.

@@ -40,6 +40,7 @@ fn a_mistake_is_shown_with_its_line_and_its_cause() {
         (r#"timeout = "100ms""#, r#"kinds = ["corruption"]"#, "use at least three nodes"),
         (r#"timeout = "100ms""#, r#"kinds = ["torn-write"]"#, "torn only in a crash"),
         (r#"timeout = "100ms""#, r#"durability = "ext3""#, "did you mean `ext4`?"),
+        (r#"timeout = "100ms""#, r#"kinds = ["discarding-sync"]"#, r#"add "failing-disk""#),
         (r#"timeout = "100ms""#, r#"kinds = "kill""#, r#"or "all""#),
         (r#"timeout = "100ms""#, r#"steps = [" "]"#, "cannot be empty"),
         (r#"quiet = "{quiet}""#, r#"progress = "50ms""#, "between 100ms and a day"),

@@ -1,6 +1,7 @@
 //! Faults of disks and clocks, for nodes that make all kinds of system call.
 
 use proofmark_faults::{Plan, Report, Test, Verdict};
+use proofmark_scenario::FaultKind;
 use std::collections::BTreeMap;
 use std::fs;
 use std::path::Path;
@@ -15,6 +16,11 @@ struct Outcome {
 impl Outcome {
     /// Takes faults without their hosts, which are all nodes.
     fn of(nodes: &[&str], faults: &[&str]) -> Self {
+        Self::with(r#"durability = "strict""#, nodes, faults)
+    }
+
+    /// Also takes a line of the table `[faults]`.
+    fn with(setting: &str, nodes: &[&str], faults: &[&str]) -> Self {
         let file = format!(
             r#"
             [nodes]
@@ -28,15 +34,21 @@ impl Outcome {
             [workload]
             name = "unique-ids"
             [faults]
-            durability = "strict"
+            {setting}
+            quiet = "10ms"
             timeout = "20s"
             "#
         );
         let test = Test::parse(&file, Path::new(DIRECTORY).join("calls.toml").as_path(), &[]).unwrap();
-        let faults: Vec<_> = faults.iter().map(|fault| format!(r#"{{{fault},"hosts":{nodes:?}}}"#)).collect();
+        let with_hosts = |fault: &&str| {
+            let hosts = if [TORN_WRITE, DISCARDING_SYNC].contains(fault) { &[] } else { nodes };
+            format!(r#"{{{fault},"hosts":{hosts:?}}}"#)
+        };
+        let faults: Vec<_> = faults.iter().map(with_hosts).collect();
         let mut plan =
-            Plan::from_json(&format!(r#"{{"version":3,"seed":1,"duration_ms":1,"faults":[{}]}}"#, faults.join(",")))
+            Plan::from_json(&format!(r#"{{"version":5,"seed":1,"duration_ms":1,"faults":[{}]}}"#, faults.join(",")))
                 .unwrap();
+        plan.reordering = plan.faults.iter().any(|fault| fault.kind == FaultKind::TornWrite);
         plan.duration_ms = plan.faults.iter().map(|fault| fault.end_ms).max().unwrap() + 500;
         let (run, saved) = (test.run(&plan, &()).unwrap(), TempDir::new().unwrap());
         run.save_directories(&run.save(saved.path(), "run").unwrap()).unwrap();
@@ -85,9 +97,77 @@ fn a_crash_undoes_every_kind_of_change_and_keeps_what_any_kind_of_sync_has_cover
 }
 
 #[test]
+fn a_sync_covers_no_more_than_it_promises() {
+    needs_python_and_ptrace!();
+    let expected = [
+        ("dsync_elsewhere", "f=oldnew"),
+        ("msync_elsewhere", "f=oldnew"),
+        ("msync_private", "f=old"),
+        ("syncfs_elsewhere", "f=old"),
+        ("rename_from_outside", "f=old"),
+    ];
+    let outcome = Outcome::of(&expected.map(|(node, _)| node), &[CRASH]);
+    for (node, files) in expected {
+        assert_eq!(outcome.files(node).replace('\0', ""), files, "{node}");
+    }
+}
+
+/// The nodes repeat their calls until the crash stops them, since ext4 would commit them after some seconds.
+#[test]
+fn ext4_keeps_a_rename_only_after_a_commit_and_without_the_unsynced_data() {
+    needs_python_and_ptrace!();
+    let crash = r#""kind":"crash","start_ms":0,"end_ms":1,"step":"after a sync""#;
+    assert_eq!(Outcome::with("", &["rename_unsynced"], &[crash]).files("rename_unsynced"), "f=\0\0\0");
+    for (node, is_lost) in [("rename_and_fdatasync", true), ("rename_and_fsync", false)] {
+        let losses = Outcome::with("", &[node], &[crash]).report.json()["faults"][0]["losses"].to_string();
+        assert_eq!(losses.contains("the rename of"), is_lost, "{node}: {losses}");
+    }
+}
+
+#[test]
+fn a_crash_tears_a_sector_only_if_sectors_are_not_atomic() {
+    needs_python_and_ptrace!();
+    let nodes = ["sector1", "sector2", "sector3", "sector4", "sector5", "sector6"];
+    for (setting, tears) in [("", false), ("atomic_sectors = false", true)] {
+        let outcome = Outcome::with(setting, &nodes, &[TORN_WRITE, CRASH]);
+        let files = nodes.map(|node| outcome.files(node));
+        assert_eq!(files.iter().any(|text| text != "f=old" && text != "f=new"), tears, "{files:?}");
+    }
+}
+
+#[test]
+fn a_full_disk_refuses_only_what_needs_more_space_than_is_free() {
+    needs_python_and_ptrace!();
+    let outcome = Outcome::of(&["fills"], &[r#""kind":"full-disk","start_ms":0,"end_ms":2000,"free_bytes":10"#]);
+    let expected = [
+        "create ok",
+        "append 10",
+        "append ENOSPC",
+        "create ENOSPC",
+        "hole ENOSPC",
+        "reserved 3",
+        "overwrite 3",
+        "freed 3",
+    ];
+    assert_eq!(outcome.lines("fills", "attempt"), expected);
+}
+
+#[test]
+fn one_sync_fails_and_discards_its_data_on_request() {
+    needs_python_and_ptrace!();
+    let failure = r#""kind":"failing-disk","start_ms":0,"end_ms":1500,"failing_call":2"#;
+    for (faults, result) in [(&[failure][..], "kept"), (&[DISCARDING_SYNC, failure], "lost")] {
+        let outcome = Outcome::of(&["retries"], faults);
+        assert_eq!(outcome.lines("retries", "the retry has"), [result]);
+        let losses = outcome.report.json()["faults"][0]["losses"].to_string();
+        assert_eq!(losses.contains("lost the bytes 0..3 of f in a failed sync"), result == "lost", "{losses}");
+    }
+}
+
+#[test]
 fn a_write_is_seen_through_any_descriptor() {
     needs_python_and_ptrace!();
-    let files = Outcome::of(&["copies"], &[r#""kind":"crash","start_ms":0,"end_ms":1"#]).files("copies");
+    let files = Outcome::of(&["copies"], &[CRASH]).files("copies");
     assert!(files.starts_with("f=old n0= ") && files.ends_with(" n99=") && !files.contains('x'), "{files}");
 }
 
@@ -154,4 +234,7 @@ fn clocks_jump_for_a_node_and_its_children_and_deadlines_move_with_them() {
     assert!(["1 1 1 1 1 1", "1 -2 -2 -2 -2 -2"].iter().all(|line| hours.iter().any(|it| it == line)), "{hours:?}");
 }
 
+const CRASH: &str = r#""kind":"crash","start_ms":0,"end_ms":1"#;
+const TORN_WRITE: &str = r#""kind":"torn-write","start_ms":0,"end_ms":0"#;
+const DISCARDING_SYNC: &str = r#""kind":"discarding-sync","start_ms":0,"end_ms":0"#;
 const DIRECTORY: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/system");

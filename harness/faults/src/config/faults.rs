@@ -2,9 +2,10 @@
 
 use super::item::Item;
 use super::{MOST_NODES, OwnFault, SHORTEST_DURATION, Test};
-use crate::machine::{CLOCK_KINDS, DISK_KINDS, Durability};
+use crate::machine::{CLOCK_KINDS, DISK_KINDS};
 use crate::steps::Pattern;
 use crate::template::Names;
+use proofmark_disk::Durability;
 use proofmark_input::excerpt::Wrong;
 use proofmark_scenario::FaultKind;
 use proofmark_scenario::run::kind_name;
@@ -63,7 +64,10 @@ impl Test {
         self.quiet = time("quiet", Duration::ZERO)?.unwrap_or(timeout);
         self.nemesis.abilities.progress_ms = time("progress", timeout)?.map(|limit| limit.as_millis() as u64);
         if table.read("durability", |item| item.choice(names, "durability", &["ext4", "strict"]))? == Some(1) {
-            self.durability = Durability::Strict;
+            self.disk.durability = Durability::Strict;
+        }
+        if let Some(is_atomic) = table.read("atomic_sectors", |item| item.flag(names))? {
+            self.disk.atomic_sectors = is_atomic;
         }
         self.most_damaged =
             table.read("most_damaged", |item| item.number(names, 1..=MOST_NODES))?.unwrap_or(MOST_NODES);
@@ -107,6 +111,9 @@ impl Test {
         if wanted.contains(&FaultKind::TornWrite) && !wanted.contains(&FaultKind::Crash) {
             return Err(item.wrong("writes are torn only in a crash", r#"add "crash""#));
         }
+        if wanted.contains(&FaultKind::DiscardingSync) && !wanted.contains(&FaultKind::FailingDisk) {
+            return Err(item.wrong("only a failed sync discards data", r#"add "failing-disk""#));
+        }
         Ok(kinds().filter(|kind| wanted.contains(kind)).collect())
     }
 }
@@ -126,8 +133,19 @@ fn read_step(item: &Item<'_>, names: &Names) -> Result<Pattern, Wrong> {
     Ok(Pattern::new(&text))
 }
 
-const KEYS: &[&str] =
-    &["kinds", "timeout", "duration", "plan", "recovery", "quiet", "progress", "steps", "durability", "most_damaged"];
+const KEYS: &[&str] = &[
+    "kinds",
+    "timeout",
+    "duration",
+    "plan",
+    "recovery",
+    "quiet",
+    "progress",
+    "steps",
+    "durability",
+    "atomic_sectors",
+    "most_damaged",
+];
 /// The kinds that a file need not ask for.
 const USUAL_KINDS: [FaultKind; 7] = [
     FaultKind::Kill,

@@ -1,12 +1,10 @@
 //! Damages a file of a node that is down.
 
-use super::disk::Disk;
-use super::file::open_for_writing;
-use super::names::Id;
+use super::disk::{Disk, Scope};
+use super::file::{id_of, open_for_writing};
 use proofmark_scenario::Rng;
 use std::os::unix::fs::FileExt;
 use std::path::{Path, PathBuf};
-use std::time::Instant;
 use std::{fs, io};
 
 impl Disk {
@@ -14,7 +12,7 @@ impl Disk {
     /// phrase for the damage, or `None` if there is no such file.
     pub(super) fn damage(&mut self, wanted: &str, rng: &mut Rng) -> io::Result<Option<String>> {
         // A later crash must not repair it.
-        self.sync_all(Instant::now())?;
+        self.sync(&[Scope::All])?;
         let mut files = Vec::new();
         self.list_written(Path::new(""), &mut files)?;
         files.retain(|(name, _)| name.to_string_lossy().contains(wanted));
@@ -39,7 +37,7 @@ impl Disk {
         for entry in fs::read_dir(self.root.join(directory))? {
             let entry = entry?;
             let (name, metadata) = (directory.join(entry.file_name()), entry.metadata()?);
-            let extent = self.extents.get(&Id::of(&metadata)).map_or(0, |&extent| extent.min(metadata.len()));
+            let extent = self.extents.get(&id_of(&metadata)).map_or(0, |&extent| extent.min(metadata.len()));
             if metadata.is_dir() {
                 self.list_written(&name, files)?;
             } else if metadata.is_file() && extent > 0 {

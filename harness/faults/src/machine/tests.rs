@@ -1,20 +1,22 @@
-//! The rules of the disk, without a tracer. `tests/machine.rs` has the system calls.
+//! Recording and undoing on real files, without a tracer. `proofmark-disk` tests the rules, and `tests/machine.rs` the
+//! system calls.
 
-use super::disk::{Disk, Durability};
-use super::file::SECTOR;
-use super::names::{Entry, Id};
+use super::disk::{Disk, Edit, Scope};
+use super::file::id_of;
+use super::names::Entry;
+use proofmark_disk::{Durability, Id, SECTOR, Settings};
 use proofmark_scenario::Rng;
 use std::collections::{BTreeMap, BTreeSet};
-use std::os::unix::fs::{FileExt, symlink};
+use std::os::unix::fs::{FileExt, MetadataExt, PermissionsExt, chown, symlink};
 use std::path::{Path, PathBuf};
-use std::time::Instant;
+use std::time::SystemTime;
 use std::{fs, io};
 use tempfile::TempDir;
 
 /// Changes a directory, and tells its disk as the tracer does.
 struct Node {
     disk: Disk,
-    directory: TempDir,
+    _parent: TempDir,
 }
 
 /// The contents of each file and the target of each link. A directory has `None`.
@@ -23,18 +25,25 @@ type Tree = BTreeMap<PathBuf, Option<Vec<u8>>>;
 impl Node {
     fn new(durability: Durability) -> Self {
         let directory = TempDir::new().unwrap();
-        Self { disk: Disk::new(directory.path().canonicalize().unwrap(), durability), directory }
+        let root = directory.path().canonicalize().unwrap().join("node");
+        fs::create_dir(&root).unwrap();
+        Self { disk: Disk::new(root, Settings { durability, atomic_sectors: true }), _parent: directory }
     }
 
     fn path(&self, name: &str) -> PathBuf {
-        self.disk.root.join(name)
+        match name.strip_prefix("../") {
+            Some(outside) => self.disk.root.with_file_name(outside),
+            None => self.disk.root.join(name),
+        }
     }
 
     fn change<T>(&mut self, names: &[&str], call: impl FnOnce(&[PathBuf]) -> io::Result<T>) {
         let paths: Vec<_> = names.iter().map(|name| self.path(name)).collect();
         let entries: Option<_> = paths.iter().map(|path| Entry::look_up(path.clone()).unwrap()).collect();
         _ = call(&paths);
-        entries.map(|entries| self.disk.change_names(entries)).transpose().unwrap();
+        if let Some(entries) = entries {
+            self.disk.change_names(entries);
+        }
     }
 
     fn create(&mut self, name: &str) {
@@ -47,28 +56,29 @@ impl Node {
 
     fn open(&mut self, name: &str) -> Option<(Id, fs::File)> {
         let path = self.path(name);
-        let id = Id::of(&fs::symlink_metadata(&path).ok().filter(fs::Metadata::is_file)?);
+        let id = id_of(&fs::symlink_metadata(&path).ok().filter(fs::Metadata::is_file)?);
         self.disk.open(id, &path).unwrap();
         Some((id, fs::File::options().write(true).open(path).unwrap()))
     }
 
     fn write(&mut self, name: &str, offset: u64, bytes: &[u8]) {
         if let Some((id, file)) = self.open(name) {
-            self.disk.write(id, offset..offset + bytes.len() as u64).unwrap();
+            self.disk.edit(id, Edit::Write(offset..offset + bytes.len() as u64)).unwrap();
             file.write_all_at(bytes, offset).unwrap();
         }
     }
 
     fn truncate(&mut self, name: &str, size: u64) {
         if let Some((id, file)) = self.open(name) {
-            self.disk.resize(id, size..u64::MAX).unwrap();
+            self.disk.edit(id, Edit::Resize(size)).unwrap();
             file.set_len(size).unwrap();
         }
     }
 
     fn sync(&mut self, name: &str) {
         if let Ok(metadata) = fs::symlink_metadata(self.path(name)) {
-            self.disk.sync(Id::of(&metadata), Instant::now()).unwrap();
+            let scope = if metadata.is_dir() { Scope::Directory } else { Scope::File };
+            self.disk.sync(&[scope(id_of(&metadata))]).unwrap();
         }
     }
 
@@ -78,7 +88,7 @@ impl Node {
             self.create(name);
             self.write(name, 0, text.as_bytes());
         }
-        self.disk.sync_all(Instant::now()).unwrap();
+        self.disk.sync(&[Scope::All]).unwrap();
         self
     }
 
@@ -101,18 +111,20 @@ impl Node {
     }
 
     fn crash(&mut self, tears: bool, seed: u64) -> Vec<String> {
-        self.disk.crash(tears, &mut Rng::of(seed, &[])).unwrap()
+        let mut rng = Rng::of(seed, &[]);
+        let below = &mut |limit| rng.below(limit);
+        self.disk.crash(|states| if tears { states.random(below) } else { states.all_lost() }).unwrap()
     }
 
     fn tree(&self) -> Tree {
         let mut tree = Tree::new();
-        let mut directories = vec![self.directory.path().to_owned()];
+        let mut directories = vec![self.disk.root.clone()];
         while let Some(directory) = directories.pop() {
             for entry in fs::read_dir(directory).unwrap().map(Result::unwrap) {
                 let target = fs::read_link(entry.path()).map(|it| it.into_os_string().into_encoded_bytes());
                 let contents = target.or_else(|_| fs::read(entry.path())).ok();
                 directories.extend(contents.is_none().then(|| entry.path()));
-                tree.insert(entry.path().strip_prefix(self.directory.path()).unwrap().to_owned(), contents);
+                tree.insert(entry.path().strip_prefix(&self.disk.root).unwrap().to_owned(), contents);
             }
         }
         tree
@@ -155,46 +167,60 @@ fn only_ext4_keeps_the_name_of_a_new_file_that_was_synced() {
 }
 
 #[test]
-fn only_ext4_writes_a_file_before_it_replaces_another() {
-    let replace = |node: &mut Node, target| {
-        node.create("t");
-        node.write("t", 0, b"new");
-        node.rename("t", target);
+fn a_rename_across_the_border_of_the_directory_is_undone() {
+    let mut node = Node::new(Durability::Ext4).with(&[("a", "old"), ("b", "moved"), ("c", "deleted")]);
+    for text in ["first", "second"] {
+        fs::write(node.path("../new"), text).unwrap();
+        node.rename("../new", "a");
+    }
+    node.rename("b", "../b");
+    node.rename("c", "../c");
+    fs::remove_file(node.path("../c")).unwrap();
+
+    node.crash(false, 0);
+    assert_eq!(node.text(), "a=old b=moved c=deleted");
+    assert_eq!(fs::read_to_string(node.path("../new")).unwrap(), "second");
+    assert!(!node.path("../b").exists());
+}
+
+#[test]
+fn a_name_is_lost_in_a_directory_whose_later_rename_survives() {
+    let steps = |node: &mut Node| {
+        node.change(&["d"], |paths| fs::create_dir(&paths[0]));
+        node.create("d/f");
+        node.rename("d", "e");
         node.sync("");
     };
-    assert_eq!(after(|node| replace(node, "a")), ["a=new z=", "a= z="]);
-    assert_eq!(after(|node| replace(node, "b")), ["a=old b= z="; 2]);
-    let rewrite = |node: &mut Node| {
-        node.truncate("a", 0);
-        node.write("a", 0, b"new");
-        node.disk.close(None);
-        node.write("a", 3, b"er");
-        node.sync("z");
-    };
-    assert_eq!(after(rewrite), ["a=new z=", "a=old z="]);
+    assert_eq!(after(steps), ["a=old e= e/f= z=", "a=old e= z="]);
 }
 
 #[test]
-fn any_sync_commits_the_journal_of_ext4_but_not_the_data_of_other_files() {
-    let steps = |node: &mut Node| {
-        node.truncate("a", 2);
-        node.write("a", 2, b"more");
-        node.rename("a", "b");
-        node.sync("z");
-        node.change(&["z"], |paths| fs::remove_file(&paths[0]));
+fn an_undone_change_keeps_the_metadata() {
+    let mut node = Node::new(Durability::Strict);
+    fs::create_dir(node.path("d")).unwrap();
+    node = node.with(&[("written", "old"), ("d/removed", "old")]);
+    let paths = ["written", "d/removed", "d"].map(|name| node.path(name));
+    for path in &paths {
+        // These two need root and a file system with extended attributes.
+        _ = chown(path, Some(1), Some(2));
+        _ = rustix::fs::setxattr(path, "user.tag", b"tag", rustix::fs::XattrFlags::empty());
+        fs::set_permissions(path, fs::Permissions::from_mode(0o741)).unwrap();
+        fs::File::open(path).unwrap().set_modified(SystemTime::UNIX_EPOCH).unwrap();
+    }
+    let metadata_of = |path: &PathBuf| {
+        let metadata = fs::metadata(path).unwrap();
+        let mut tag = [0_u8; 3];
+        _ = rustix::fs::getxattr(path, "user.tag", &mut tag);
+        (metadata.uid(), metadata.gid(), metadata.mode(), metadata.mtime(), tag)
     };
-    assert_eq!(after(steps), ["b=ol z=", "a=old z="]);
-}
+    let before = paths.each_ref().map(metadata_of);
 
-#[test]
-fn the_data_that_a_rename_writes_is_durable_only_with_the_rename() {
-    let steps = |node: &mut Node| {
-        node.rename("a", "t");
-        node.truncate("t", 0);
-        node.write("t", 0, b"new");
-        node.rename("t", "z");
-    };
-    assert_eq!(after(steps), ["a=old z="; 2]);
+    node.write("written", 0, b"new");
+    node.write("d/removed", 0, b"new");
+    node.change(&["d/removed"], |paths| fs::remove_file(&paths[0]));
+    node.change(&["d"], |paths| fs::remove_dir(&paths[0]));
+    node.crash(false, 0);
+    assert_eq!(paths.each_ref().map(metadata_of), before);
 }
 
 #[test]
@@ -223,10 +249,10 @@ fn hard_links_come_back_as_one_file() {
 fn a_sync_covers_only_the_writes_before_its_start() {
     let steps = |node: &mut Node| {
         node.write("a", 3, b"1");
-        let (start, (id, _)) = (Instant::now(), node.open("a").unwrap());
-        std::thread::sleep(std::time::Duration::from_millis(1));
+        let scopes = [Scope::File(node.open("a").unwrap().0)];
+        let until = node.disk.begin_sync(&scopes).unwrap();
         node.write("a", 4, b"2");
-        node.disk.sync(id, start).unwrap();
+        node.disk.end_sync(&scopes, until);
     };
     assert_eq!(after(steps), ["a=old1 z="; 2]);
 }
@@ -250,7 +276,7 @@ fn a_crash_undoes_any_calls_since_the_last_sync_of_everything() {
     for seed in 0..300 {
         let (mut node, rng) = (Node::new(Durability::Strict), &mut Rng::of(seed, &[]));
         (0..30).for_each(|_| node.act(rng));
-        node.disk.sync_all(Instant::now()).unwrap();
+        node.disk.sync(&[Scope::All]).unwrap();
         let synced = node.tree();
         (0..30).for_each(|_| node.act(rng));
         node.crash(false, seed);
@@ -302,10 +328,10 @@ fn the_names_on_ext4_are_those_of_some_time_since_the_last_sync() {
 }
 
 #[test]
-fn a_torn_write_keeps_whole_sectors_in_any_order_and_a_prefix_of_an_append() {
+fn a_torn_write_keeps_whole_sectors_in_any_order_and_may_leave_zeros() {
     let mut outcomes = BTreeSet::new();
     for seed in 0..500 {
-        let mut node = Node::new(Durability::Ext4).with(&[("a", &"o".repeat(2 * SECTOR as usize))]);
+        let mut node = Node::new(Durability::Strict).with(&[("a", &"o".repeat(2 * SECTOR as usize))]);
         node.write("a", 0, &[b'n'; 2 * SECTOR as usize]);
         node.write("a", 2 * SECTOR, &[b'n'; 2 * SECTOR as usize]);
         node.crash(true, seed);
@@ -314,7 +340,10 @@ fn a_torn_write_keeps_whole_sectors_in_any_order_and_a_prefix_of_an_append() {
         assert!(sectors.clone().all(|sector| sector == [sector[0]; SECTOR as usize]), "seed {seed}");
         outcomes.insert(sectors.map(|sector| char::from(sector[0])).collect::<String>());
     }
-    assert_eq!(Vec::from_iter(outcomes), ["nn", "nnn", "nnnn", "no", "on", "oo"]);
+    for expected in ["nn", "nnnn", "nonn", "onnn", "oo"] {
+        assert!(outcomes.contains(expected), "{outcomes:?}");
+    }
+    assert!(outcomes.iter().any(|outcome| outcome.ends_with('\0')), "{outcomes:?}");
 }
 
 #[test]

@@ -96,7 +96,9 @@ impl Tracer {
                 _ = thread.resume();
             }
         }
-        lock(&self.machine.state).disk.unmap_all();
+        let mut state = lock(&self.machine.state);
+        let result = state.disk.unmap_all();
+        state.note(result);
     }
 
     /// Returns the next event, and whether a slow disk may still delay it. Fails if no thread is left.
@@ -236,7 +238,8 @@ impl Tracer {
             let result = state.finish(effect, false);
             state.note(result);
         }
-        state.disk.close(None);
+        let result = state.disk.close_all();
+        state.note(result);
     }
 }
 

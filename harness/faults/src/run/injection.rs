@@ -87,8 +87,8 @@ impl Runner<'_> {
 
     fn begin(&mut self, index: usize) -> Result<(), Stop> {
         let planned = self.plan.faults[index].clone();
-        // Torn writes are a property of the crashes.
-        if self.site.lacks(&planned) || planned.kind == FaultKind::TornWrite {
+        // These two kinds are properties of the crashes and of the failing disks.
+        if self.site.lacks(&planned) || matches!(planned.kind, FaultKind::TornWrite | FaultKind::DiscardingSync) {
             return Ok(());
         }
         let fault = self.aim(&planned)?;

@@ -38,18 +38,21 @@ impl<'a> Runner<'a> {
 
     /// Ends the fault with this number on the machines that have it.
     pub(super) fn end_on_machines(&mut self, number: usize) {
-        for machine in &self.site.machines {
-            self.faults[number].had_effect |= machine.end(number);
+        for (name, machine) in self.machines(&self.test.nemesis.servers) {
+            if let Some(ended) = machine.end(number) {
+                let fault = &mut self.faults[number];
+                fault.had_effect |= ended.had_effect;
+                fault.losses.extend(ended.losses.iter().map(|loss| format!("{name} lost {loss} in a failed sync")));
+            }
         }
     }
 
     /// Undoes the unsynced changes of the victims of the crash with this number, which have just been killed.
     pub(super) fn lose_unsynced(&mut self, number: usize) {
-        let may_tear = self.plan.faults.iter().any(|fault| fault.kind == FaultKind::TornWrite);
         let machines = self.machines(&self.faults[number].fault.hosts);
         let crash = &mut self.faults[number];
         for (name, machine) in machines {
-            crash.losses.extend(machine.crash(may_tear).iter().map(|loss| format!("{name} lost {loss}")));
+            crash.losses.extend(machine.crash().iter().map(|loss| format!("{name} lost {loss}")));
         }
         crash.had_effect |= !crash.losses.is_empty();
     }

@@ -1,10 +1,12 @@
 """A node that makes some system calls at its first start, and then waits: calls.py CASE DIRECTORY SHARED
 
 Each case is a function. It starts with a durable file `f` that contains `old`, and may return a text for the test.
+A number may follow its name, so that several nodes can run it.
 """
 
 import ctypes
 import errno
+import itertools
 import mmap
 import os
 import select
@@ -14,6 +16,7 @@ import subprocess
 import sys
 import threading
 import time
+from collections.abc import Callable
 
 case, directory, shared = sys.argv[1:]
 libc = ctypes.CDLL(None, use_errno=True)
@@ -138,6 +141,107 @@ def unnamed() -> None:
     os.fsync(os.open(".", os.O_RDONLY))
 
 
+def dsync_elsewhere() -> None:
+    os.write(opened(), b"bad")
+    os.pwrite(opened(flags=os.O_DSYNC), b"new", mmap.PAGESIZE)
+
+
+def msync_elsewhere() -> None:
+    os.truncate("f", mmap.PAGESIZE + 3)
+    memory = mmap.mmap(opened(), 0)
+    memory[:3] = b"bad"
+    memory[-3:] = b"new"
+    memory.flush(mmap.PAGESIZE, 3)
+
+
+def msync_private() -> None:
+    os.write(opened(), b"new")
+    mmap.mmap(opened(), 3, mmap.MAP_PRIVATE).flush()
+
+
+def syncfs_elsewhere() -> None:
+    os.write(opened(), b"new")
+    assert libc.syncfs(os.memfd_create("other")) == 0
+
+
+def rename_from_outside() -> None:
+    path = os.path.join(shared, "new")
+    os.write(opened(path, os.O_CREAT), b"new")
+    os.rename(path, "f")
+
+
+def rename_unsynced() -> None:
+    parent = os.open(".", os.O_RDONLY)
+    announce("")
+    while True:
+        with open("t", "x") as file:
+            file.write("new")
+        os.rename("t", "f")
+        os.fsync(parent)
+
+
+def rename_and_fdatasync() -> None:
+    rename_and(os.fdatasync)
+
+
+def rename_and_fsync() -> None:
+    rename_and(os.fsync)
+
+
+def rename_and(sync: Callable[[int], None]) -> None:
+    """Renames a clean file and syncs it, again and again."""
+    file = opened()
+    announce("")
+    for old, new in itertools.cycle(["fg", "gf"]):
+        os.rename(old, new)
+        sync(file)
+
+
+def sector() -> None:
+    os.write(opened(), b"new")
+
+
+def fills() -> None:
+    """Waits until the disk is almost full, and then tries several ways to use space."""
+    probe, reserved, sparse = (opened(name, os.O_CREAT) for name in ["probe", "reserved", "sparse"])
+    assert libc.fallocate(reserved, 1, ctypes.c_long(0), ctypes.c_long(3)) == 0  # FALLOC_FL_KEEP_SIZE
+    os.ftruncate(sparse, 1 << 16)
+    announce("")
+    while libc.fallocate(probe, 0, ctypes.c_long(os.path.getsize("probe")), ctypes.c_long(100)) == 0:
+        time.sleep(0.005)
+
+    attempt("create", lambda: os.mknod("g"))
+    attempt("append", lambda: os.write(opened("g"), bytes(100)))
+    attempt("append", lambda: os.write(opened("g", os.O_APPEND), b"new"))
+    attempt("create", lambda: os.mknod("h"))
+    attempt("hole", lambda: os.write(sparse, b"new"))
+    attempt("reserved", lambda: os.write(reserved, b"new"))
+    attempt("overwrite", lambda: os.write(opened(), b"new"))
+    os.truncate("g", 0)
+    attempt("freed", lambda: os.write(sparse, b"new"))
+
+
+def retries() -> None:
+    """Syncs a store again after an error. A store is no call, so only the syncs can fail."""
+    file = opened()
+    memory = mmap.mmap(file, 3)
+    announce("")
+    for written in itertools.cycle([b"new", b"old"]):
+        memory[:] = written
+        if libc.fsync(file) != 0:
+            os.fsync(file)
+            print("the retry has", "kept" if memory[:] == written else "lost", flush=True)
+        time.sleep(0.005)
+
+
+def attempt(name: str, call: Callable[[], object]) -> None:
+    try:
+        result = call() or "ok"
+    except OSError as error:
+        result = errno.errorcode[error.errno]
+    print("attempt", name, result, flush=True)
+
+
 def uring() -> str:
     libc.syscall(425, 1, ctypes.create_string_buffer(120))
     return errno.errorcode[ctypes.get_errno()]
@@ -219,5 +323,5 @@ def announce(result: str) -> None:
 
 
 if not os.path.exists(os.path.join(shared, case)):
-    announce(globals()[case]() or "")
+    announce(globals()[case.rstrip("0123456789")]() or "")
 time.sleep(600)

@@ -1,19 +1,24 @@
 //! The system calls that change or sync files, and the faults of a running disk.
 
+mod syncs;
+mod writes;
+
 use super::filter::{Condition, Rule};
 use super::{Answer, proc, read_words};
 use crate::machine::State;
-use crate::machine::names::{Entry, Id};
+use crate::machine::disk::Scope;
+use crate::machine::file::id_of;
+use crate::machine::names::Entry;
 use nix::libc;
+use proofmark_disk::{Id, Stamp};
 use proofmark_ptrace::Thread;
-use proofmark_scenario::FaultKind;
 use proofmark_scenario::run::Moment;
 use std::ffi::OsString;
-use std::ops::Range;
 use std::os::unix::ffi::OsStringExt;
 use std::path::{Path, PathBuf};
-use std::time::{Duration, Instant};
+use std::time::Duration;
 use std::{fs, io};
+use writes::{Data, SyncedWrite};
 
 /// A system call that has not been made yet.
 pub(super) struct Call<'a> {
@@ -25,11 +30,9 @@ pub(super) struct Call<'a> {
 
 /// The effect that a call has when it returns.
 pub(super) enum Effect {
-    /// The changes of these files and directories up to this time are durable.
-    Sync(Vec<Id>, Instant),
-    SyncAll(Instant),
-    /// A write with `O_SYNC` or the like is durable.
-    SyncedWrite(Id),
+    /// The changes in these scopes up to this stamp are durable.
+    Sync(Vec<Scope>, Stamp),
+    SyncedWrite(SyncedWrite),
     /// These names may have changed.
     Names(Vec<Entry>),
 }
@@ -38,16 +41,6 @@ pub(super) enum Effect {
 pub(super) struct Status {
     pub(super) flags: i32,
     position: u64,
-}
-
-/// The data of a write.
-#[derive(Clone, Copy)]
-enum Length {
-    /// The third argument is its length.
-    Buffer,
-    /// The second and the third argument are a list of buffers.
-    Vector,
-    AtMost(u64),
 }
 
 /// The calls that matter only for [some descriptors](super::descriptors), each with the index of that argument.
@@ -59,6 +52,25 @@ pub(super) const WITH_DESCRIPTOR: [(i64, u8); 6] = [
     (libc::SYS_splice, 2),
     (libc::SYS_close, 0),
 ];
+
+/// The calls that change attributes of a file that a descriptor names.
+const ATTRIBUTES_BY_DESCRIPTOR: [i64; 4] =
+    [libc::SYS_fchmod, libc::SYS_fchown, libc::SYS_fsetxattr, libc::SYS_fremovexattr];
+/// The calls that change attributes of a file that a path names.
+const ATTRIBUTES_BY_PATH: [i64; 9] = [
+    libc::SYS_chmod,
+    libc::SYS_chown,
+    libc::SYS_lchown,
+    libc::SYS_utime,
+    libc::SYS_utimes,
+    libc::SYS_setxattr,
+    libc::SYS_lsetxattr,
+    libc::SYS_removexattr,
+    libc::SYS_lremovexattr,
+];
+/// The calls that change attributes of a file that a descriptor and an optional path from there name.
+const ATTRIBUTES_AT: [i64; 5] =
+    [libc::SYS_fchmodat, libc::SYS_fchmodat2, libc::SYS_fchownat, libc::SYS_futimesat, libc::SYS_utimensat];
 
 /// Returns whether a call that the filter reports may return a descriptor through which a file is written.
 pub(super) fn returns_descriptor(call: i64) -> bool {
@@ -90,7 +102,8 @@ pub(super) fn rules() -> Vec<Rule> {
     let removals = [SYS_unlink, SYS_unlinkat, SYS_rmdir, SYS_rename, SYS_renameat, SYS_renameat2];
     let syncs = [SYS_fsync, SYS_fdatasync, SYS_sync, SYS_syncfs];
     let unseen = [SYS_io_uring_setup, SYS_io_setup];
-    let calls = [&writes[..], &copies, &sizes, &creations, &links, &removals, &syncs, &unseen].concat();
+    let attributes = [&ATTRIBUTES_BY_DESCRIPTOR[..], &ATTRIBUTES_BY_PATH, &ATTRIBUTES_AT].concat();
+    let calls = [&writes[..], &copies, &sizes, &attributes, &creations, &links, &removals, &syncs, &unseen].concat();
     let mut rules: Vec<_> = calls.into_iter().map(Rule::always).collect();
     for flag in [O_WRONLY, O_RDWR, O_CREAT, O_TRUNC] {
         rules.extend([Rule::with_flags(SYS_open, 1, flag), Rule::with_flags(SYS_openat, 2, flag)]);
@@ -112,21 +125,23 @@ impl Call<'_> {
         let [first, second, third, fourth, fifth, sixth] = self.arguments;
         let here = i64::from(libc::AT_FDCWD).cast_unsigned();
         match number {
-            libc::SYS_write => self.write(first, None, Length::Buffer, 0),
-            libc::SYS_pwrite64 => self.write(first, Some(fourth), Length::Buffer, 0),
-            libc::SYS_writev => self.write(first, None, Length::Vector, 0),
-            libc::SYS_pwritev => self.write(first, Some(fourth), Length::Vector, 0),
+            libc::SYS_write => self.write(first, None, Data::Buffer, 0),
+            libc::SYS_pwrite64 => self.write(first, Some(fourth), Data::Buffer, 0),
+            libc::SYS_writev => self.write(first, None, Data::Vector, 0),
+            libc::SYS_pwritev => self.write(first, Some(fourth), Data::Vector, 0),
             libc::SYS_pwritev2 => {
-                self.write(first, Some(fourth).filter(|&offset| offset != u64::MAX), Length::Vector, sixth as i32)
+                self.write(first, Some(fourth).filter(|&offset| offset != u64::MAX), Data::Vector, sixth as i32)
             }
-            libc::SYS_sendfile => self.write(first, None, Length::AtMost(fourth), 0),
+            libc::SYS_sendfile => {
+                self.write(first, None, Data::Copy { source: second, offset_address: third, limit: 3 }, 0)
+            }
             libc::SYS_copy_file_range | libc::SYS_splice => {
-                let offset = (fourth != 0).then(|| read_words(self.thread, fourth)).transpose()?;
-                self.write(third, offset.map(|[offset]| offset), Length::AtMost(fifth), 0)
+                let data = Data::Copy { source: first, offset_address: second, limit: 4 };
+                self.write(third, self.offset_at(fourth)?, data, 0)
             }
-            libc::SYS_ioctl => self.write(first, Some(0), Length::AtMost(u64::MAX), 0),
-            libc::SYS_ftruncate => self.resize(&self.descriptor(first), second..u64::MAX, false),
-            libc::SYS_truncate => self.resize(&self.path(here, first)?, second..u64::MAX, false),
+            libc::SYS_ioctl => self.clone_blocks(first, second, third),
+            libc::SYS_ftruncate => self.resize(&self.descriptor(first), second),
+            libc::SYS_truncate => self.resize(&self.path(here, first)?, second),
             libc::SYS_fallocate => self.allocate(first, second as i32, third..third.saturating_add(fourth)),
             libc::SYS_open => self.open(here, first, second as i32),
             libc::SYS_creat => self.open(here, first, libc::O_CREAT | libc::O_TRUNC),
@@ -144,121 +159,72 @@ impl Call<'_> {
                 self.rename(&self.path(first, second)?, &self.path(third, fourth)?)
             }
             libc::SYS_mmap => self.map(fifth),
-            libc::SYS_fsync | libc::SYS_fdatasync => {
-                let id = self.synced(&self.descriptor(first))?;
-                Ok(self.sync(Vec::from_iter(id)))
-            }
-            libc::SYS_msync => self.mapped_files(first..first.saturating_add(second)).map(|ids| self.sync(ids)),
+            libc::SYS_fsync => self.sync_descriptor(first, Scope::File),
+            libc::SYS_fdatasync => self.sync_descriptor(first, Scope::Data),
+            libc::SYS_msync => self.sync_memory(first..first.saturating_add(second)),
+            libc::SYS_sync => self.sync_all(),
+            libc::SYS_syncfs if self.is_on_disk(&self.descriptor(first))? => self.sync_all(),
             libc::SYS_close if self.state.disk.awaits_close() => {
-                self.state.disk.close(Some(Id::of(&fs::metadata(self.descriptor(first))?)));
+                self.state.disk.close(id_of(&fs::metadata(self.descriptor(first))?))?;
                 Ok(Answer::Pass)
             }
-            libc::SYS_sync | libc::SYS_syncfs => Ok(self.follow(Effect::SyncAll(Instant::now()))),
             libc::SYS_sendmsg => self.send(second),
             libc::SYS_io_uring_setup => Ok(self.refuse("io_uring_setup")),
             libc::SYS_io_setup => Ok(self.refuse("io_setup")),
+            _ if ATTRIBUTES_BY_DESCRIPTOR.contains(&number) => self.touch(&self.descriptor(first)),
+            _ if ATTRIBUTES_BY_PATH.contains(&number) => self.touch(&self.path(here, first)?),
+            _ if ATTRIBUTES_AT.contains(&number) && second == 0 => self.touch(&self.descriptor(first)),
+            // An empty path leaves a slash at the end, which `components` drops.
+            _ if ATTRIBUTES_AT.contains(&number) => self.touch(self.path(first, second)?.components().as_path()),
             // The program may also have a filter of its own.
             _ => Ok(Answer::Pass),
         }
     }
 
-    fn write(&mut self, descriptor: u64, offset: Option<u64>, length: Length, options: i32) -> io::Result<Answer> {
-        let path = self.descriptor(descriptor);
-        let metadata = fs::metadata(&path)?;
-        if !metadata.is_file() {
-            return Ok(Answer::Pass);
+    fn touch(&mut self, path: &Path) -> io::Result<Answer> {
+        if let Ok(metadata) = fs::metadata(path)
+            && self.is_own_file(path, &metadata)?
+        {
+            self.state.disk.touch(id_of(&metadata));
         }
-        let Status { flags, position } = status_of(self.thread, descriptor as i32)?;
-        let is_synced = flags & libc::O_DSYNC != 0 || options & (libc::RWF_DSYNC | libc::RWF_SYNC) != 0;
-        let Some(id) = self.file(&path, &metadata)? else {
-            is_synced.then(|| self.synced(&path)).transpose()?;
-            return Ok(Answer::Pass);
-        };
-        let size = metadata.len();
-        // Linux appends even if the call has an offset.
-        let appends = flags & libc::O_APPEND != 0 && options & RWF_NOAPPEND == 0 || options & libc::RWF_APPEND != 0;
-        let start = if appends { size } else { offset.unwrap_or(position) };
-        let mut count = self.count(length)?;
-        if let Some(answer) = self.obstacle(is_synced.then_some(Moment::BeforeSync)).or_else(|| self.failure()) {
-            return Ok(answer);
-        }
-        let mut arguments = self.arguments;
-        if start.saturating_add(count) > size && self.state.strike(FaultKind::FullDisk).is_some() {
-            if !matches!(length, Length::Buffer) || count < 2 || self.state.rng.one_in(2) {
-                return Ok(self.fail(libc::ENOSPC));
-            }
-            count = 1 + self.state.rng.below(count - 1);
-            arguments[2] = count;
-            self.state.has_failed = true;
-        }
-        self.state.remarks.has_written = true;
-        self.state.disk.write(id, start..start.saturating_add(count))?;
-        if flags & libc::O_DIRECT != 0 {
-            self.state.disk.order(id, Instant::now());
-        }
-        let effect = is_synced.then_some(Effect::SyncedWrite(id));
-        Ok(if effect.is_none() && arguments == self.arguments {
-            Answer::Pass
-        } else {
-            Answer::Follow(arguments, effect)
-        })
-    }
-
-    fn count(&self, length: Length) -> io::Result<u64> {
-        let [_, address, count, ..] = self.arguments;
-        match length {
-            Length::Buffer => Ok(count),
-            Length::AtMost(most) => Ok(most),
-            Length::Vector => {
-                let mut words = vec![[0; 8]; 2 * count.min(libc::UIO_MAXIOV.unsigned_abs().into()) as usize];
-                self.thread.read(address, words.as_flattened_mut())?;
-                Ok(words.into_iter().skip(1).step_by(2).map(u64::from_ne_bytes).fold(0, u64::saturating_add))
-            }
-        }
-    }
-
-    fn allocate(&mut self, descriptor: u64, mode: i32, range: Range<u64>) -> io::Result<Answer> {
-        let moves_data = mode & (libc::FALLOC_FL_COLLAPSE_RANGE | libc::FALLOC_FL_INSERT_RANGE) != 0;
-        let clears_data = mode & (libc::FALLOC_FL_PUNCH_HOLE | libc::FALLOC_FL_ZERO_RANGE) != 0;
-        let end = if clears_data { range.end } else { range.start };
-        let replaced = range.start..if moves_data { u64::MAX } else { end };
-        self.resize(&self.descriptor(descriptor), replaced, !moves_data && !clears_data)
-    }
-
-    fn resize(&mut self, path: &Path, replaced: Range<u64>, needs_space: bool) -> io::Result<Answer> {
-        let Some(id) = self.file(path, &fs::metadata(path)?)? else { return Ok(Answer::Pass) };
-        if let Some(answer) = self.obstacle(None).or_else(|| self.lack_of_space(needs_space)) {
-            return Ok(answer);
-        }
-        self.state.disk.resize(id, replaced)?;
         Ok(Answer::Pass)
     }
 
     fn open(&mut self, directory: u64, name: u64, flags: i32) -> io::Result<Answer> {
         let path = self.path(directory, name)?;
         match fs::metadata(&path) {
-            Ok(_) if flags & (libc::O_TRUNC | libc::O_EXCL) == libc::O_TRUNC => self.resize(&path, 0..u64::MAX, false),
+            Ok(_) if flags & (libc::O_TRUNC | libc::O_EXCL) == libc::O_TRUNC => self.resize(&path, 0),
             Err(_) if flags & libc::O_CREAT != 0 => self.change_name(&path, true),
             _ => Ok(Answer::Pass),
         }
     }
 
     fn change_name(&mut self, path: &Path, creates: bool) -> io::Result<Answer> {
-        let entry = self.entry(path)?;
-        let Some(entry) = entry.filter(|entry| entry.id().is_none() == creates) else { return Ok(Answer::Pass) };
-        let obstacle = self.obstacle(None).or_else(|| self.lack_of_space(creates));
-        Ok(obstacle.unwrap_or_else(|| self.follow(Effect::Names(vec![entry]))))
+        let Some(path) = real_name(path).filter(|path| self.state.owns(path)) else { return Ok(Answer::Pass) };
+        let entry = Entry::look_up(path)?;
+        let Some(entry) = entry.filter(|entry| entry.metadata().is_none() == creates) else { return Ok(Answer::Pass) };
+        if let Some(answer) = self.obstacle(None) {
+            return Ok(answer);
+        }
+        if creates && !self.state.faults.fit_name(&mut self.state.rng) {
+            return Ok(self.fail(libc::ENOSPC));
+        }
+        Ok(self.follow(Effect::Names(vec![entry])))
     }
 
     fn rename(&mut self, from: &Path, to: &Path) -> io::Result<Answer> {
-        match (self.entry(from)?, self.entry(to)?) {
-            (Some(from), Some(to)) => Ok(self
-                .obstacle(Some(Moment::BeforeRename))
-                .unwrap_or_else(|| self.follow(Effect::Names(vec![from, to])))),
-            (None, None) => Ok(Answer::Pass),
-            // A change outside the directory cannot be undone, and so neither can the earlier ones.
-            _ => self.state.disk.sync_all(Instant::now()).map(|()| Answer::Pass),
+        let (Some(from), Some(to)) = (real_name(from), real_name(to)) else { return Ok(Answer::Pass) };
+        if !self.state.owns(&from) && !self.state.owns(&to) {
+            return Ok(Answer::Pass);
         }
+        // A change of a trace must not be undone, and so neither can the earlier ones.
+        if self.state.spared.contains(&from) || self.state.spared.contains(&to) {
+            self.state.disk.sync(&[Scope::All])?;
+            return Ok(Answer::Pass);
+        }
+
+        let (Some(from), Some(to)) = (Entry::look_up(from)?, Entry::look_up(to)?) else { return Ok(Answer::Pass) };
+        Ok(self.obstacle(Some(Moment::BeforeRename)).unwrap_or_else(|| self.follow(Effect::Names(vec![from, to]))))
     }
 
     fn map(&mut self, descriptor: u64) -> io::Result<Answer> {
@@ -268,33 +234,6 @@ impl Call<'_> {
             self.state.disk.map(id)?;
         }
         Ok(Answer::Pass)
-    }
-
-    fn sync(&mut self, ids: Vec<Id>) -> Answer {
-        if ids.is_empty() {
-            return Answer::Pass;
-        }
-        let obstacle = self.obstacle(Some(Moment::BeforeSync)).or_else(|| self.failure());
-        obstacle.unwrap_or_else(|| self.follow(Effect::Sync(ids, Instant::now())))
-    }
-
-    /// Returns a file or a directory that is to be synced, if that matters to the node's directory.
-    fn synced(&mut self, path: &Path) -> io::Result<Option<Id>> {
-        let metadata = fs::metadata(path)?;
-        let id = Id::of(&metadata);
-        // The sync of a directory above the node's commits the same journal.
-        if self.state.disk.has(id) || metadata.is_dir() {
-            return Ok(Some(id));
-        }
-        let real = real_path(path)?;
-        if self.state.owns(&real) {
-            return Ok(Some(id));
-        }
-        if metadata.is_file() && !self.state.spared.contains(&real) {
-            let text = format!("it has synced {}, which is not in its directory", real.display());
-            self.state.remarks.unfollowed.get_or_insert(text);
-        }
-        Ok(None)
     }
 
     /// Fails if a message passes descriptors on. Its process has opened a file whose writes are synced.
@@ -317,18 +256,11 @@ impl Call<'_> {
         if self.state.freezes_at(moment) || self.state.is_frozen {
             return Some(Answer::Hang);
         }
-        let is_slow = self.may_delay && moment == Some(Moment::BeforeSync);
-        let longest_ms = is_slow.then(|| self.state.strike(FaultKind::SlowDisk))??;
+        if !self.may_delay || moment != Some(Moment::BeforeSync) {
+            return None;
+        }
+        let longest_ms = self.state.faults.delay_sync()?;
         Some(Answer::Delay(Duration::from_micros(1 + self.state.rng.below(longest_ms * 1_000))))
-    }
-
-    /// Returns an error for half of the writes and syncs of a failing disk.
-    fn failure(&mut self) -> Option<Answer> {
-        (self.state.rng.one_in(2) && self.state.strike(FaultKind::FailingDisk).is_some()).then(|| self.fail(libc::EIO))
-    }
-
-    fn lack_of_space(&mut self, needs_space: bool) -> Option<Answer> {
-        (needs_space && self.state.strike(FaultKind::FullDisk).is_some()).then(|| self.fail(libc::ENOSPC))
     }
 
     fn fail(&mut self, error: i32) -> Answer {
@@ -342,30 +274,18 @@ impl Call<'_> {
 
     /// Opens a regular file if it lies in the node's directory.
     fn file(&mut self, path: &Path, metadata: &fs::Metadata) -> io::Result<Option<Id>> {
-        let id = Id::of(metadata);
-        if !metadata.is_file() || !self.state.disk.has(id) && !self.state.owns(&real_path(path)?) {
+        if !self.is_own_file(path, metadata)? {
             return Ok(None);
         }
+        let id = id_of(metadata);
         self.state.disk.open(id, path)?;
         Ok(Some(id))
     }
 
-    /// Looks at a name, if it lies in the node's directory.
-    fn entry(&self, path: &Path) -> io::Result<Option<Entry>> {
-        let real = path.parent().and_then(|parent| Some(fs::canonicalize(parent).ok()?.join(path.file_name()?)));
-        let real = real.filter(|real| self.state.owns(real) && *real != self.state.disk.root);
-        real.map_or(Ok(None), Entry::look_up)
-    }
-
-    /// Returns the node's files that are mapped in a range of addresses.
-    fn mapped_files(&mut self, range: Range<u64>) -> io::Result<Vec<Id>> {
-        let mut ids = Vec::new();
-        for (inode, path) in proc::Maps::read(self.thread)?.files_in(range)? {
-            // The name under which it was mapped may be gone. On some file systems, the device differs from its own.
-            let id = if path.is_file() { self.synced(&path)? } else { self.state.disk.with_inode(inode) };
-            ids.extend(id);
-        }
-        Ok(ids)
+    /// Returns whether a path leads to a regular file in the node's directory.
+    fn is_own_file(&self, path: &Path, metadata: &fs::Metadata) -> io::Result<bool> {
+        let is_known = self.state.disk.file(id_of(metadata)).is_some();
+        Ok(is_known || metadata.is_file() && self.state.owns(&real_path(path)?))
     }
 
     fn descriptor(&self, descriptor: u64) -> PathBuf {
@@ -400,21 +320,20 @@ impl State {
         let moment = match effect {
             Effect::Names(entries) => {
                 let moment = (has_succeeded && entries.len() == 2).then_some(Moment::AfterRename);
-                self.disk.change_names(entries)?;
+                self.faults.release(entries.iter().map(Entry::freed_bytes).sum());
+                self.disk.change_names(entries);
                 moment
             }
-            // Linux syncs what it has written even if the thread is killed meanwhile. Another change may have been
-            // recorded before this write was made, and undoing that would lose the write, so the sync covers it too.
-            Effect::SyncedWrite(id) => {
-                self.disk.sync(id, Instant::now())?;
+            // Linux syncs what it has written even if the thread is killed meanwhile.
+            Effect::SyncedWrite(write) => {
+                write.finish(&mut self.disk)?;
                 has_succeeded.then_some(Moment::AfterSync)
             }
-            _ if !has_succeeded => None,
-            Effect::Sync(ids, start) => {
-                ids.into_iter().try_for_each(|id| self.disk.sync(id, start))?;
+            Effect::Sync(scopes, until) if has_succeeded => {
+                self.disk.end_sync(&scopes, until);
                 Some(Moment::AfterSync)
             }
-            Effect::SyncAll(start) => self.disk.sync_all(start).map(|()| Some(Moment::AfterSync))?,
+            Effect::Sync(..) => None,
         };
         Ok(self.freezes_at(moment))
     }
@@ -425,18 +344,8 @@ impl State {
         is_due
     }
 
-    /// Notes that the active faults of a kind have had an effect, and returns their largest amount if there are any.
-    fn strike(&mut self, kind: FaultKind) -> Option<u64> {
-        let mut amount_ms = None;
-        for active in self.faults.values_mut().filter(|active| active.fault.kind == kind) {
-            active.had_effect = true;
-            amount_ms = amount_ms.max(Some(active.fault.amount_ms));
-        }
-        amount_ms
-    }
-
     fn owns(&self, path: &Path) -> bool {
-        path.starts_with(&self.disk.root) && !self.spared.iter().any(|spared| spared == path)
+        path.starts_with(&self.disk.root) && path != self.disk.root && !self.spared.iter().any(|spared| spared == path)
     }
 }
 
@@ -445,7 +354,10 @@ fn real_path(path: &Path) -> io::Result<PathBuf> {
     fs::canonicalize(path).or_else(|_| fs::read_link(path))
 }
 
+/// Returns the path of a name without links to directories, or `None` if its directory does not exist.
+fn real_name(path: &Path) -> Option<PathBuf> {
+    Some(fs::canonicalize(path.parent()?).ok()?.join(path.file_name()?))
+}
+
 /// A divisor of the size of a page.
 const PATH_PART: u64 = 256;
-/// The flag of `pwritev2` since Linux 6.9, which the crate libc lacks.
-const RWF_NOAPPEND: i32 = 0x20;

@@ -5,7 +5,7 @@
 //! codes, by which the tracer recognises a thread that has ended.
 
 use procfs::FromBufRead;
-use procfs::process::{MMapPath, MemoryMap, MemoryMaps, Status};
+use procfs::process::{MMPermissions, MMapPath, MemoryMap, MemoryMaps, Status};
 use proofmark_ptrace::Thread;
 use std::ffi::OsStr;
 use std::ops::Range;
@@ -16,6 +16,15 @@ use std::{fs, io};
 /// The contents of `/proc/PID/maps`. A process can have thousands of mappings, and it is stopped while the tracer looks
 /// one up, so only the necessary lines are parsed.
 pub(super) struct Maps(Vec<u8>);
+
+/// A part of a file that is mapped.
+#[derive(Debug, PartialEq, Eq)]
+pub(super) struct MappedPart {
+    pub(super) inode: u64,
+    /// The path as the kernel prints it: a newline is `\012`, and ` (deleted)` follows a name that was removed.
+    pub(super) path: PathBuf,
+    pub(super) offsets: Range<u64>,
+}
 
 impl Maps {
     pub(super) fn read(thread: Thread) -> io::Result<Self> {
@@ -33,9 +42,8 @@ impl Maps {
         Ok(None)
     }
 
-    /// Returns the inode and the path of each file that is mapped in a range of addresses. The paths are as the kernel
-    /// prints them: a newline is `\012`, and ` (deleted)` follows a name that was removed.
-    pub(super) fn files_in(&self, range: Range<u64>) -> io::Result<Vec<(u64, PathBuf)>> {
+    /// Returns the parts of files that shared mappings have in a range of addresses.
+    pub(super) fn shared_files_in(&self, range: Range<u64>) -> io::Result<Vec<MappedPart>> {
         // The kernel lists mappings in the order of their addresses.
         let lines: Vec<_> = self.lines().collect();
         let first =
@@ -49,8 +57,12 @@ impl Maps {
             }
             if let MMapPath::Path(path) = mapping.pathname
                 && path.is_absolute()
+                && mapping.perms.contains(MMPermissions::SHARED)
             {
-                files.push((mapping.inode, path));
+                let (start, end) = mapping.address;
+                let offset_of = |address: u64| mapping.offset + (address.clamp(start, end) - start);
+                let offsets = offset_of(range.start)..offset_of(range.end);
+                files.push(MappedPart { inode: mapping.inode, path, offsets });
             }
         }
         Ok(files)
@@ -103,19 +115,21 @@ mod tests {
         for path in [&b"/\xff"[..], b"/a (b) c ", b"/a\\012b", b"/a (deleted)", b"/SYSVOL", b"/a [vdso]"] {
             let before = b"1000-2000 r-xp 00000000 00:00 0     [vdso]\n2000-3000 rw-s 00000000 fe:01 7     ";
             let maps = Maps([before, path, b"\n"].concat());
-            assert_eq!(maps.files_in(0..u64::MAX).unwrap(), [(7, OsStr::from_bytes(path).into())]);
+            let part = MappedPart { inode: 7, path: OsStr::from_bytes(path).into(), offsets: 0..0x1000 };
+            assert_eq!(maps.shared_files_in(0..u64::MAX).unwrap(), [part]);
             assert_eq!(maps.vdso().unwrap(), Some(0x1000..0x2000));
         }
     }
 
     #[test]
-    fn only_files_that_overlap_the_range_are_listed() {
+    fn only_shared_files_that_overlap_the_range_are_listed() {
         let text = "1000-2000 rw-s 00000000 fe:01 1     /a\n\
                     2000-3000 rw-s 00000000 fe:01 2     /b\n\
                     3000-4000 rw-p 00000000 00:00 0 \n\
                     4000-5000 rw-p 00000000 00:00 0     [anon:not /a]\n\
                     5000-6000 rw-s 00000000 00:0e 9     anon_inode:[perf_event]\n\
-                    7000-8000 rw-s 00000000 fe:01 3     /c\n";
+                    6000-7000 rw-p 00000000 fe:01 4     /private\n\
+                    7000-8000 rw-s 00020000 fe:01 3     /c\n";
         let maps = Maps(text.into());
         for (range, expected) in [
             (0..0x1000, &[][..]),
@@ -124,9 +138,10 @@ mod tests {
             (0x1fff..0x7001, &[1, 2, 3]),
             (0x8000..0x9000, &[]),
         ] {
-            let inodes: Vec<_> = maps.files_in(range.clone()).unwrap().iter().map(|(inode, _)| *inode).collect();
+            let inodes: Vec<_> = maps.shared_files_in(range.clone()).unwrap().iter().map(|part| part.inode).collect();
             assert_eq!(inodes, expected, "{range:x?}");
         }
+        assert_eq!(maps.shared_files_in(0x7100..0x9000).unwrap()[0].offsets, 0x20100..0x21000);
         assert_eq!(maps.vdso().unwrap(), None);
     }
 }
