@@ -16,11 +16,15 @@ struct Outcome {
 impl Outcome {
     /// Takes faults without their hosts, which are all nodes.
     fn of(nodes: &[&str], faults: &[&str]) -> Self {
-        Self::with(r#"durability = "strict""#, nodes, faults)
+        Self::run(STRICT, nodes, faults, 500)
     }
 
-    /// Also takes a line of the table `[faults]`.
-    fn with(setting: &str, nodes: &[&str], faults: &[&str]) -> Self {
+    /// Also takes lines of the table `[faults]`. The run ends with its last fault, so it may be vacuous.
+    fn brief(settings: &str, nodes: &[&str], faults: &[&str]) -> Self {
+        Self::run(settings, nodes, faults, 0)
+    }
+
+    fn run(settings: &str, nodes: &[&str], faults: &[&str], after_faults_ms: u64) -> Self {
         let file = format!(
             r#"
             [nodes]
@@ -34,8 +38,7 @@ impl Outcome {
             [workload]
             name = "unique-ids"
             [faults]
-            {setting}
-            quiet = "10ms"
+            {settings}
             timeout = "20s"
             "#
         );
@@ -49,7 +52,7 @@ impl Outcome {
             Plan::from_json(&format!(r#"{{"version":5,"seed":1,"duration_ms":1,"faults":[{}]}}"#, faults.join(",")))
                 .unwrap();
         plan.reordering = plan.faults.iter().any(|fault| fault.kind == FaultKind::TornWrite);
-        plan.duration_ms = plan.faults.iter().map(|fault| fault.end_ms).max().unwrap() + 500;
+        plan.duration_ms = plan.faults.iter().map(|fault| fault.end_ms).max().unwrap() + after_faults_ms;
         let (run, saved) = (test.run(&plan, &()).unwrap(), TempDir::new().unwrap());
         run.save_directories(&run.save(saved.path(), "run").unwrap()).unwrap();
         Self { report: run.report, saved }
@@ -106,7 +109,7 @@ fn a_sync_covers_no_more_than_it_promises() {
         ("syncfs_elsewhere", "f=old"),
         ("rename_from_outside", "f=old"),
     ];
-    let outcome = Outcome::of(&expected.map(|(node, _)| node), &[CRASH]);
+    let outcome = Outcome::brief(STRICT, &expected.map(|(node, _)| node), &[CRASH]);
     for (node, files) in expected {
         assert_eq!(outcome.files(node).replace('\0', ""), files, "{node}");
     }
@@ -117,9 +120,9 @@ fn a_sync_covers_no_more_than_it_promises() {
 fn ext4_keeps_a_rename_only_after_a_commit_and_without_the_unsynced_data() {
     needs_python_and_ptrace!();
     let crash = r#""kind":"crash","start_ms":0,"end_ms":1,"step":"after a sync""#;
-    assert_eq!(Outcome::with("", &["rename_unsynced"], &[crash]).files("rename_unsynced"), "f=\0\0\0");
+    assert_eq!(Outcome::brief("", &["rename_unsynced"], &[crash]).files("rename_unsynced"), "f=\0\0\0");
     for (node, is_lost) in [("rename_and_fdatasync", true), ("rename_and_fsync", false)] {
-        let losses = Outcome::with("", &[node], &[crash]).report.json()["faults"][0]["losses"].to_string();
+        let losses = Outcome::brief("", &[node], &[crash]).report.json()["faults"][0]["losses"].to_string();
         assert_eq!(losses.contains("the rename of"), is_lost, "{node}: {losses}");
     }
 }
@@ -129,7 +132,7 @@ fn a_crash_tears_a_sector_only_if_sectors_are_not_atomic() {
     needs_python_and_ptrace!();
     let nodes = ["sector1", "sector2", "sector3", "sector4", "sector5", "sector6"];
     for (setting, tears) in [("", false), ("atomic_sectors = false", true)] {
-        let outcome = Outcome::with(setting, &nodes, &[TORN_WRITE, CRASH]);
+        let outcome = Outcome::brief(&format!("{STRICT}\n{setting}"), &nodes, &[TORN_WRITE, CRASH]);
         let files = nodes.map(|node| outcome.files(node));
         assert_eq!(files.iter().any(|text| text != "f=old" && text != "f=new"), tears, "{files:?}");
     }
@@ -138,7 +141,8 @@ fn a_crash_tears_a_sector_only_if_sectors_are_not_atomic() {
 #[test]
 fn a_full_disk_refuses_only_what_needs_more_space_than_is_free() {
     needs_python_and_ptrace!();
-    let outcome = Outcome::of(&["fills"], &[r#""kind":"full-disk","start_ms":0,"end_ms":2000,"free_bytes":10"#]);
+    let outcome =
+        Outcome::brief(STRICT, &["fills"], &[r#""kind":"full-disk","start_ms":0,"end_ms":2000,"free_bytes":10"#]);
     let expected = [
         "create ok",
         "append 10",
@@ -157,7 +161,7 @@ fn one_sync_fails_and_discards_its_data_on_request() {
     needs_python_and_ptrace!();
     let failure = r#""kind":"failing-disk","start_ms":0,"end_ms":1500,"failing_call":2"#;
     for (faults, result) in [(&[failure][..], "kept"), (&[DISCARDING_SYNC, failure], "lost")] {
-        let outcome = Outcome::of(&["retries"], faults);
+        let outcome = Outcome::brief(STRICT, &["retries"], faults);
         assert_eq!(outcome.lines("retries", "the retry has"), [result]);
         let losses = outcome.report.json()["faults"][0]["losses"].to_string();
         assert_eq!(losses.contains("lost the bytes 0..3 of f in a failed sync"), result == "lost", "{losses}");
@@ -167,7 +171,7 @@ fn one_sync_fails_and_discards_its_data_on_request() {
 #[test]
 fn a_write_is_seen_through_any_descriptor() {
     needs_python_and_ptrace!();
-    let files = Outcome::of(&["copies"], &[CRASH]).files("copies");
+    let files = Outcome::brief(STRICT, &["copies"], &[CRASH]).files("copies");
     assert!(files.starts_with("f=old n0= ") && files.ends_with(" n99=") && !files.contains('x'), "{files}");
 }
 
@@ -194,7 +198,7 @@ fn a_crash_hits_just_before_or_after_a_sync_or_a_rename() {
         ("after a rename", "synced", 1),
     ] {
         let fault = format!(r#""kind":"crash","start_ms":300,"end_ms":301,"step":"{step}""#);
-        let outcome = Outcome::of(&["replaces"], &[&fault]);
+        let outcome = Outcome::brief(STRICT, &["replaces"], &[&fault]);
         let fault = &outcome.report.json()["faults"][0];
         assert_eq!(fault["step"], step);
         let [synced, renamed] = ["synced", "renamed"].map(|word| outcome.lines("replaces", word).len());
@@ -213,7 +217,7 @@ fn a_disk_fails_fills_up_and_is_slow() {
         r#""kind":"full-disk","start_ms":1000,"end_ms":1500"#,
         r#""kind":"slow-disk","start_ms":1500,"end_ms":2000,"amount_ms":50"#,
     ];
-    let outcome = Outcome::of(&["errors"], &faults);
+    let outcome = Outcome::brief(STRICT, &["errors"], &faults);
     assert!(outcome.report.to_string().contains("faults: 3, of which 3 had an effect"), "{}", outcome.report);
     for (call, expected) in [("write", &["EIO", "ENOSPC"][..]), ("sync", &["EIO"])] {
         let mut errors = outcome.lines("errors", call);
@@ -234,6 +238,7 @@ fn clocks_jump_for_a_node_and_its_children_and_deadlines_move_with_them() {
     assert!(["1 1 1 1 1 1", "1 -2 -2 -2 -2 -2"].iter().all(|line| hours.iter().any(|it| it == line)), "{hours:?}");
 }
 
+const STRICT: &str = r#"durability = "strict""#;
 const CRASH: &str = r#""kind":"crash","start_ms":0,"end_ms":1"#;
 const TORN_WRITE: &str = r#""kind":"torn-write","start_ms":0,"end_ms":0"#;
 const DISCARDING_SYNC: &str = r#""kind":"discarding-sync","start_ms":0,"end_ms":0"#;

@@ -466,8 +466,8 @@ fn mapped_length(file: &File) -> io::Result<u64> {
 
 /// Returns the sorted ranges of patches and of a changed tail. Those with less than a sector between them are joined.
 fn lost_ranges(patches: &[Patch], tail: Range<u64>) -> Vec<Range<u64>> {
-    let patched = patches.iter().map(|patch| patch.offset..patch.offset + patch.bytes.len() as u64);
-    let mut ranges: Vec<_> = patched.chain([tail]).filter(|range| !range.is_empty()).collect();
+    let rewritten = patches.iter().map(|patch| patch.offset..patch.offset + patch.bytes.len() as u64);
+    let mut ranges: Vec<_> = rewritten.chain([tail]).filter(|range| !range.is_empty()).collect();
     ranges.sort_by_key(|range| range.start);
     ranges.dedup_by(|next, previous| {
         let is_near = next.start < previous.end + SECTOR;
