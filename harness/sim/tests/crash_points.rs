@@ -50,7 +50,7 @@ fn a_correct_log_passes_with_the_same_counts_on_any_number_of_threads() {
 fn a_sample_of_states_is_reported() {
     let coverage = driver(None).reopen(|| Ok(Log::open(None)?)).states_per_point(2).run();
     assert!(coverage.sampled_points > 0);
-    assert!(coverage.to_string().contains("had more than 2 states, and got each single loss and a sample"));
+    assert!(coverage.to_string().contains("had more than 2 states, so single losses and samples were tried"));
 }
 
 #[test]
@@ -91,7 +91,7 @@ fn the_recovery_crashes_too() {
 fn each_call_fails_once() {
     fails(with_bug(Bug::SyncErrorIgnored), &["after a failed call and a crash", "fdatasync /log: fails with EIO"]);
     fails(with_bug(Bug::ShortWriteIgnored), &["of /log: writes only 1 byte"]);
-    fails(with_bug(Bug::ReadErrorIgnored), &["  `reopen`", "read", "fails with EIO"]);
+    fails(with_bug(Bug::ReadErrorIgnored), &["  `reopen`", "open /log: fails with EIO"]);
     let coverage = with_bug(Bug::SyncErrorIgnored).without([FaultKind::FailingDisk, FaultKind::FullDisk]).run();
     assert_eq!(coverage.failed_calls, 0);
 }
@@ -143,7 +143,11 @@ fn a_known_failure_is_counted_and_hides_no_other() {
 #[test]
 fn a_test_that_would_not_notice_a_loss_is_vacuous() {
     fails(with_bug(Bug::NoSync).durable(|_| false), &["is vacuous: it would also pass if a crash lost all"]);
-    fails(with_bug(Bug::NoSync).restart(|_| false), &["is vacuous", "at which the model cannot restart"]);
+}
+
+#[test]
+fn a_model_that_cannot_restart_everywhere_is_incomplete() {
+    fails(with_bug(Bug::NoSync).restart(|_| false), &["is incomplete", "at which the model cannot restart"]);
 }
 
 #[test]
@@ -193,6 +197,14 @@ fn the_calls_of_a_background_thread_are_crash_points() {
         .agree(|(log, _), model| model.equals("value", log.value, |value| *value))
         .reopen(open);
     fails(test, &["Compact", "or a thread of the code", "The power fails"]);
+}
+
+#[test]
+fn a_runtime_that_waits_in_epoll_lets_its_blocking_threads_run() {
+    let test = driver(Some(Bug::NoSync))
+        .runtime(|run| tokio::runtime::Builder::new_current_thread().enable_all().build().unwrap().block_on(run))
+        .reopen_async(async || Ok(tokio::task::spawn_blocking(|| Log::open(None)).await??));
+    fails(test, &["after a crash, `value` disagrees"]);
 }
 
 #[test]

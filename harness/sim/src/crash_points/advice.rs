@@ -2,7 +2,7 @@
 
 use super::failure::{Crash, Failure};
 use super::host::Recording;
-use super::recorder::{Orders, Place};
+use super::recorder::{Place, RecorderOptions};
 use super::report::{Numbers, stage_name};
 use super::search::Search;
 use super::shrink::Shrunk;
@@ -108,7 +108,7 @@ fn callers(search: &Search<'_>, recording: &Recording, call: usize, number: usiz
         return Vec::new();
     }
     let mut trial = recording.trial.clone();
-    trial.orders = Orders { records_points: false, records_backtraces: true, ..trial.orders };
+    trial.options = RecorderOptions { records_points: false, records_backtraces: true, ..trial.options };
     let repeated = search.hosts.record(&search.link, &trial);
 
     let same =

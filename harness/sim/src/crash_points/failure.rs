@@ -32,12 +32,31 @@ pub(super) struct Crash {
 pub(super) enum Next {
     /// Nothing else.
     Compare,
-    /// A few steps, with a crash after them, and one before their first sync.
-    KeepWorking,
-    /// A crash at each point of the recovery, with or without each single loss.
-    CrashAgain { has_single_losses: bool },
+    /// A few steps, and crashes in and after them.
+    KeepWorking(Depth),
+    /// A crash at each point of the recovery.
+    CrashAgain(Depth),
     /// A failure of each call of the recovery.
     FailCalls,
+}
+
+/// The number of second crashes that follow a first one.
+#[derive(Clone, Copy, PartialEq, Eq, Hash)]
+pub(super) enum Depth {
+    /// Many, after a first crash that loses all or nothing.
+    Thorough,
+    /// A few, after any other. Those are many, and most lead to the same calls in the recovery.
+    Brief,
+}
+
+impl Next {
+    pub(super) fn brief(self) -> Self {
+        match self {
+            Self::KeepWorking(_) => Self::KeepWorking(Depth::Brief),
+            Self::CrashAgain(_) => Self::CrashAgain(Depth::Brief),
+            Self::Compare | Self::FailCalls => self,
+        }
+    }
 }
 
 impl Failure {

@@ -3,7 +3,7 @@
 //! The host has no runtime but the user's, and time passes only while all its threads wait.
 
 use super::Options;
-use super::recorder::{Log, Orders, Place, Recorder};
+use super::recorder::{Log, Place, Recorder, RecorderOptions};
 use crate::fs::disk::Disk;
 use crate::guard::{self, Disturbed};
 use crate::leader::Leader;
@@ -31,7 +31,7 @@ pub(super) struct Trial {
     /// `None` for an empty disk.
     pub(super) disk: Option<Arc<Disk>>,
     pub(super) clock_ms: u64,
-    pub(super) orders: Orders,
+    pub(super) options: RecorderOptions,
 }
 
 /// A trial that has ended or hangs.
@@ -72,7 +72,7 @@ impl Hosts {
         let shared = shared(trial.incarnation.seed);
         let log = Arc::default();
         let work = {
-            let recorder = Recorder::new(Arc::clone(&log), trial.orders);
+            let recorder = Recorder::new(Arc::clone(&log), trial.options);
             let hosts = Arc::clone(self);
             let shared = Arc::clone(&shared);
             let link = Arc::clone(link);
@@ -130,7 +130,7 @@ impl Machine for Hosts {
     fn run(&self, run: &mut (dyn FnMut() + Send)) {
         let shared = shared(self.seed);
         let work = || {
-            let recorder = Recorder::new(Arc::new(Mutex::default()), Orders::default());
+            let recorder = Recorder::new(Arc::new(Mutex::default()), RecorderOptions::default());
             self.install(Arc::clone(&shared), recorder, None, 0);
             run_as_host(run);
         };
@@ -151,13 +151,15 @@ impl Machine for Hosts {
             is_idle && world.rng(HOST).one_in(2)
         });
         if lets_threads_run {
+            with_recorder(|recorder| recorder.is_in_background = true);
             fs::complete_writes(HOST);
             threads::run_until_blocked(HOST);
+            with_recorder(|recorder| recorder.is_in_background = false);
         }
     }
 
     fn has_failed(&self) -> bool {
-        world::with(|world| world.recorder.as_ref().is_some_and(|recorder| recorder.has_failed))
+        with_recorder(|recorder| recorder.has_failed)
     }
 }
 
@@ -183,12 +185,13 @@ fn run_as_host<R>(function: impl FnOnce() -> R) -> (R, bool) {
 
 /// Passes the panic of a thread that the code has started to the recorder. The driver sees only those of its own.
 fn note_panic_of_thread() {
-    let Some((_, failure)) = guard::replace_panic(None) else { return };
-    world::with(|world| {
-        if let Some(recorder) = &world.recorder {
-            recorder.note_panic(format!("A thread{}", failure.explanation[0]));
-        }
-    });
+    if let Some((_, failure)) = guard::replace_panic(None) {
+        with_recorder(|recorder| recorder.note_panic(format!("A thread{}", failure.explanation[0])));
+    }
+}
+
+fn with_recorder<R>(function: impl FnOnce(&mut Recorder) -> R) -> R {
+    world::with(|world| function(world.recorder.as_mut().expect("the host has a recorder")))
 }
 
 fn shared(seed: u64) -> Arc<Shared> {

@@ -13,16 +13,18 @@ use std::sync::{Arc, Mutex};
 pub(crate) struct Recorder {
     /// It is shared with the thread that reports a hang.
     log: Arc<Mutex<Log>>,
-    orders: Orders,
+    options: RecorderOptions,
     /// Whether a write was short, so that the next one finds no space.
     is_full: bool,
     /// Whether a call has returned an injected error.
     pub(super) has_failed: bool,
+    /// Whether the code's threads run between two actions.
+    pub(super) is_in_background: bool,
 }
 
 /// The things that a recorder is to do.
 #[derive(Clone, Copy, Default)]
-pub(super) struct Orders {
+pub(super) struct RecorderOptions {
     pub(super) records_points: bool,
     pub(super) records_backtraces: bool,
     /// Whether the first stage has no crash points, and is followed by a sync of everything.
@@ -56,6 +58,8 @@ pub(super) struct LoggedCall {
     /// The stamp of the disk's last change before it.
     pub(super) stamp_before: u64,
     pub(super) fault: Option<CallFault>,
+    /// Whether `agree` has made it, and not a thread of the code.
+    pub(super) is_of_comparison: bool,
     pub(super) backtrace: Option<Backtrace>,
 }
 
@@ -80,8 +84,8 @@ pub(super) enum Place {
 }
 
 impl Recorder {
-    pub(super) fn new(log: Arc<Mutex<Log>>, orders: Orders) -> Self {
-        Self { log, orders, is_full: false, has_failed: false }
+    pub(super) fn new(log: Arc<Mutex<Log>>, options: RecorderOptions) -> Self {
+        Self { log, options, is_full: false, has_failed: false, is_in_background: false }
     }
 
     /// Notes a call that has not taken effect yet, and returns its fault.
@@ -89,13 +93,13 @@ impl Recorder {
         // The user's runtime may use files before the code is opened.
         let stage = lock(&self.log).stages.len().checked_sub(1)?;
         match call.kind {
-            CallKind::Read(_) => {}
+            _ if only_reads(call) => {}
             CallKind::Sync(_) | CallKind::SyncAll => self.add_point(Place::BeforeSync, disk, clock_ms),
             _ => self.add_point(Place::BeforeChange, disk, clock_ms),
         }
 
         let mut log = lock(&self.log);
-        let fault = match self.orders.fault {
+        let fault = match self.options.fault {
             Some(fault) if fault.call == log.calls.len() && applies(fault.kind, call) => {
                 disk.caches_discards = fault.is_cached;
                 Some(effect(fault.kind, call, disk))
@@ -110,13 +114,14 @@ impl Recorder {
 
         // The file may have been renamed since it was opened. Reports omit the many reads that succeed.
         let mut call = call.clone();
-        if (fault.is_some() || !matches!(call.kind, CallKind::Read(_)))
+        if (fault.is_some() || !only_reads(&call))
             && let Some(path) = call.number.and_then(|number| disk.path_of(number))
         {
             call.path = path.into();
         }
-        let backtrace = if self.orders.records_backtraces { Some(Backtrace::force_capture()) } else { None };
-        log.calls.push(LoggedCall { call, stage, stamp_before: disk.stamp(), fault, backtrace });
+        let backtrace = if self.options.records_backtraces { Some(Backtrace::force_capture()) } else { None };
+        let is_of_comparison = matches!(log.stages[stage], Stage::Agree) && !self.is_in_background;
+        log.calls.push(LoggedCall { call, stage, stamp_before: disk.stamp(), fault, is_of_comparison, backtrace });
         fault
     }
 
@@ -142,7 +147,7 @@ impl Recorder {
 
     pub(super) fn add_point(&self, place: Place, disk: &mut Disk, clock_ms: u64) {
         disk.advance(clock_ms);
-        if !self.orders.records_points || self.is_skipping() {
+        if !self.options.records_points || self.is_skipping() {
             return;
         }
         let mut log = lock(&self.log);
@@ -162,7 +167,7 @@ impl Recorder {
     }
 
     fn is_skipping(&self) -> bool {
-        self.orders.skips_open && lock(&self.log).stages.len() == 1
+        self.options.skips_open && lock(&self.log).stages.len() == 1
     }
 }
 
@@ -176,6 +181,10 @@ pub(super) fn faults_of(kinds: &[FaultKind], index: usize, call: &Call) -> Vec<F
         }
     }
     faults
+}
+
+pub(super) fn only_reads(call: &Call) -> bool {
+    matches!(call.kind, CallKind::Open | CallKind::Read(_))
 }
 
 fn applies(kind: FaultKind, call: &Call) -> bool {

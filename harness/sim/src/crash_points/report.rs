@@ -2,8 +2,8 @@
 
 use super::failure::{Crash, Failure};
 use super::host::Recording;
-use super::recorder::{LoggedCall, Place};
-use crate::fs::call::{CallFault, CallKind};
+use super::recorder::{LoggedCall, Place, only_reads};
+use crate::fs::call::CallFault;
 use proofmark_check::internal::debug_line;
 use proofmark_check::text::{abridge, plural};
 use proofmark_testing::internal::link::{Rule, Stage, Start};
@@ -162,7 +162,7 @@ fn add_crash(lines: &mut Vec<String>, crash: &Crash, number: impl Fn(usize) -> u
 }
 
 fn is_listed(logged: &LoggedCall) -> bool {
-    !matches!(logged.call.kind, CallKind::Read(_)) || logged.fault.is_some()
+    !only_reads(&logged.call) || logged.fault.is_some()
 }
 
 const CALLS_AT_EACH_END: usize = 6;

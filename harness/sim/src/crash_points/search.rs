@@ -3,9 +3,9 @@
 //! Each test of a state has a key, from which its seed follows, and is remembered once it has passed. So the counts and
 //! the first failure do not depend on which thread reaches a state first.
 
-use super::failure::{Crash, Failure, Next};
+use super::failure::{Crash, Depth, Failure, Next};
 use super::host::{Hosts, Recording, Trial};
-use super::recorder::{Orders, Place, Point, faults_of};
+use super::recorder::{Place, Point, RecorderOptions, faults_of};
 use super::states::Effort;
 use super::{Coverage, Options};
 use crate::parallel::lock;
@@ -24,7 +24,7 @@ pub(super) struct Search<'a> {
     pub(super) deadline: Option<Instant>,
     pub(super) pass: Pass,
     /// Whether every crash point gets a sample, so that a failure shows at the earliest point.
-    pub(super) is_exact: bool,
+    pub(super) samples_each_point: bool,
     pub(super) tally: Mutex<Tally>,
 }
 
@@ -43,8 +43,8 @@ pub(super) enum Pass {
 pub(super) struct Tally {
     keys: HashSet<u64>,
     pub(super) coverage: Coverage,
-    /// Number of crash points for which the model does not say what may be recovered.
-    pub(super) undecided_points: usize,
+    /// The passes with a crash point for which the model does not say what may be recovered.
+    pub(super) undecided_passes: HashSet<Pass>,
     /// Number of failed calls that the code has answered with a panic.
     pub(super) panics: usize,
     /// Number of runs that have ended with each known failure.
@@ -68,8 +68,12 @@ impl Search<'_> {
             keeps_working: false,
             seed: self.link.link().options.seed,
         };
-        let orders = Orders { records_points: true, skips_open: self.options.skips_creation, ..Orders::default() };
-        self.record(&Trial { incarnation, disk: None, clock_ms: 0, orders })
+        let options = RecorderOptions {
+            records_points: true,
+            skips_open: self.options.skips_creation,
+            ..RecorderOptions::default()
+        };
+        self.record(&Trial { incarnation, disk: None, clock_ms: 0, options })
     }
 
     /// Applies the current pass to a run of the tour, from a stage on.
@@ -101,31 +105,29 @@ impl Search<'_> {
 
     /// Tries a crash point of the tour, unless an earlier run has begun with the same stages.
     fn try_first_point(&self, run: &Arc<Recording>, point: usize, prefix: u64) -> Result<(), Stop> {
-        let key = hash(&("point", self.pass, self.is_exact, prefix, point));
+        let key = hash(&("point", self.pass, self.samples_each_point, prefix, point));
         let place = run.log.points[point].place;
-        if self.has_passed(key) || place == Place::BeforeReturn && !self.is_exact {
+        if self.has_passed(key) || place == Place::BeforeReturn && !self.samples_each_point {
             return Ok(());
         }
 
         // A change only adds states, so those of an earlier point are still possible before the next sync.
         let limit = self.options.states_per_point;
-        let sample = if place == Place::BeforeChange && !self.is_exact { 0 } else { limit };
+        let sample = if place == Place::BeforeChange && !self.samples_each_point { 0 } else { limit };
         let effort = Effort { limit, has_single_losses: true, sample };
         let is_complete = match self.pass {
             Pass::Crashes => self.try_point(run, point, effort, Next::Compare)?,
-            Pass::LaterSteps => self.try_point(run, point, effort, Next::KeepWorking)?,
-            Pass::SecondCrashes => self.try_point(run, point, effort, Next::CrashAgain { has_single_losses: true })?,
+            Pass::LaterSteps => self.try_point(run, point, effort, Next::KeepWorking(Depth::Thorough))?,
+            Pass::SecondCrashes => self.try_point(run, point, effort, Next::CrashAgain(Depth::Thorough))?,
             Pass::FailedCalls if place == Place::Idle => self.try_point(run, point, Effort::NONE, Next::FailCalls)?,
             Pass::CleanRestarts | Pass::FailedCalls => return Ok(()),
         };
 
-        self.note_passed(key, |tally| match self.pass {
-            Pass::Crashes if allowed(run, point).is_none() => tally.undecided_points += 1,
-            Pass::Crashes => {
+        self.note_passed(key, |tally| {
+            if self.pass == Pass::Crashes && allowed(run, point).is_some() {
                 tally.coverage.points += 1;
                 tally.coverage.sampled_points += usize::from(!is_complete);
             }
-            _ => {}
         });
         Ok(())
     }
@@ -148,17 +150,14 @@ impl Search<'_> {
         if self.options.kinds.contains(&FaultKind::TornWrite) {
             let mut rng = Rng::of(recording.trial.incarnation.seed, &[hash(&disk.fingerprint())]);
             let selection = effort.select(&space, &mut rng);
-            // These states are many, and most lead to the same calls in the recovery.
-            let next =
-                if let Next::CrashAgain { .. } = next { Next::CrashAgain { has_single_losses: false } } else { next };
             for state in selection.states {
-                try_state(Some(state), next)?;
+                try_state(Some(state), next.brief())?;
             }
             is_complete = selection.is_complete;
         }
 
         // A kill differs from a crash that loses nothing only if a further crash follows.
-        if matches!(next, Next::KeepWorking | Next::CrashAgain { .. }) {
+        if matches!(next, Next::KeepWorking(_) | Next::CrashAgain(_)) {
             try_state(None, next)?;
         }
         Ok(is_complete)
@@ -166,14 +165,17 @@ impl Search<'_> {
 
     /// Opens the code after a crash and tests it, unless that has passed before.
     pub(super) fn try_crash(&self, crash: Crash) -> Result<(), Stop> {
-        let Some(allowed) = allowed(&crash.recording, crash.point) else { return Ok(()) };
+        let Some(allowed) = allowed(&crash.recording, crash.point) else {
+            lock(&self.tally).undecided_passes.insert(self.pass);
+            return Ok(());
+        };
         let point = crash.point();
         let after = |state| point.disk.after_crash(&crash.space, state);
         let disk = crash.state.as_ref().map_or_else(|| point.disk.fork(), after);
         let durable = if crash.state.is_none() { Some(after(&crash.space.all_lost()).fingerprint()) } else { None };
 
         let of_model = allowed.iter().map(hash).fold(0, u64::wrapping_add);
-        let seed = hash(&(self.link.link().options.seed, disk.fingerprint(), durable, of_model));
+        let seed = hash(&(self.link.link().options.seed, disk.fingerprint(), durable, of_model, point.clock_ms));
         let key = hash(&(seed, self.pass, crash.next));
         if self.has_passed(key) {
             return Ok(());
@@ -183,12 +185,12 @@ impl Search<'_> {
             incarnation: Incarnation {
                 start: Start::Reopen(Arc::clone(allowed)),
                 actions: Vec::new(),
-                keeps_working: crash.next == Next::KeepWorking,
+                keeps_working: matches!(crash.next, Next::KeepWorking(_)),
                 seed,
             },
             disk: Some(Arc::new(disk)),
             clock_ms: point.clock_ms + DOWNTIME_MS,
-            orders: Orders { records_points: crash.next != Next::Compare, ..Orders::default() },
+            options: RecorderOptions { records_points: crash.next != Next::Compare, ..RecorderOptions::default() },
         };
         if let Err(mut stop) = self.try_recovery(&trial, crash.next) {
             if self.skips_as_known(key, &stop) {
@@ -203,7 +205,7 @@ impl Search<'_> {
         self.note_passed(key, |Tally { coverage, .. }| match (self.pass, crash.next) {
             (Pass::Crashes, _) => coverage.states += 1,
             (Pass::SecondCrashes, Next::Compare) => coverage.second_crash_states += 1,
-            (Pass::FailedCalls, Next::KeepWorking) => coverage.failed_call_states += 1,
+            (Pass::FailedCalls, Next::KeepWorking(_)) => coverage.failed_call_states += 1,
             _ => {}
         });
         Ok(())
@@ -217,7 +219,13 @@ impl Search<'_> {
 
         match next {
             Next::Compare => {}
-            Next::KeepWorking => {
+            Next::KeepWorking(Depth::Thorough) => {
+                // The first two stages are the recovery and its comparison.
+                for point in points.filter(|&point| log.points[point].stage > 1) {
+                    self.try_second_point(&recovery, point, Depth::Brief)?;
+                }
+            }
+            Next::KeepWorking(Depth::Brief) => {
                 if let Some(last) = points.next_back() {
                     self.try_point(&recovery, last, Effort::NONE, Next::Compare)?;
                 }
@@ -229,20 +237,14 @@ impl Search<'_> {
                 if self.pass == Pass::LaterSteps
                     && let Some(point) = points.find(is_sync_of_action)
                 {
-                    self.try_point(&recovery, point, Effort { sample: 1, ..Effort::NONE }, Next::Compare)?;
+                    self.try_second_point(&recovery, point, Depth::Brief)?;
                 }
             }
-            Next::CrashAgain { has_single_losses } => {
+            Next::CrashAgain(depth) => {
                 // Before the first change, a second crash leaves nothing new.
                 let is_changed = |&point: &usize| log.points[point].disk.stamp() > log.points[0].disk.stamp();
                 for point in points.filter(is_changed) {
-                    let share = if has_single_losses { self.options.states_per_point / 4 } else { 1 };
-                    let effort = match log.points[point].place {
-                        Place::BeforeSync | Place::Idle => Effort { limit: share, has_single_losses, sample: share },
-                        Place::BeforeChange => Effort::NONE,
-                        Place::BeforeReturn => continue,
-                    };
-                    self.try_point(&recovery, point, effort, Next::Compare)?;
+                    self.try_second_point(&recovery, point, depth)?;
                 }
             }
             Next::FailCalls => {
@@ -254,11 +256,23 @@ impl Search<'_> {
         Ok(())
     }
 
-    /// Repeats an incarnation with each fault of one call, and crashes after each step that follows. `prefix` is a hash
+    /// Tries a crash point that follows another fault.
+    fn try_second_point(&self, recording: &Arc<Recording>, point: usize, depth: Depth) -> Result<(), Stop> {
+        let share = self.options.states_per_point / 4;
+        let effort = match (recording.log.points[point].place, depth) {
+            (Place::BeforeReturn, _) => return Ok(()),
+            (Place::BeforeChange, _) => Effort::NONE,
+            (_, Depth::Brief) => Effort { sample: 1, ..Effort::NONE },
+            (_, Depth::Thorough) => Effort { limit: share, has_single_losses: true, sample: share },
+        };
+        self.try_point(recording, point, effort, Next::Compare).map(drop)
+    }
+
+    /// Repeats an incarnation with each fault of one call, and crashes at each later point. `prefix` is a hash
     /// of all that has led to the call's stage.
     fn fail_call(&self, original: &Recording, call: usize, prefix: u64) -> Result<(), Stop> {
         let logged = &original.log.calls[call];
-        if logged.stage == 0 && original.trial.orders.skips_open {
+        if logged.is_of_comparison || logged.stage == 0 && original.trial.options.skips_open {
             return Ok(());
         }
 
@@ -271,15 +285,17 @@ impl Search<'_> {
             let mut trial = original.trial.clone();
             trial.incarnation.actions = original.actions_until(logged.stage);
             trial.incarnation.keeps_working = !matches!(original.log.stages[logged.stage], Stage::Drop);
-            trial.orders.fault = Some(fault);
+            trial.options.fault = Some(fault);
             let failed = match self.record(&trial) {
                 Err(stop) if self.skips_as_known(key, &stop) => continue,
                 result => result?,
             };
 
-            for (index, point) in failed.log.points.iter().enumerate() {
-                if point.calls > call && point.place == Place::Idle {
-                    self.try_point(&failed, index, Effort::NONE, Next::KeepWorking)?;
+            for (index, point) in failed.log.points.iter().enumerate().filter(|(_, point)| point.calls > call) {
+                match point.place {
+                    Place::BeforeReturn => {}
+                    Place::Idle => _ = self.try_point(&failed, index, Effort::NONE, Next::KeepWorking(Depth::Brief))?,
+                    _ => _ = self.try_point(&failed, index, Effort::NONE, Next::Compare)?,
                 }
             }
             self.note_passed(key, |tally| {
@@ -302,7 +318,8 @@ impl Search<'_> {
             let start = Start::Reopen(Arc::clone(allowed));
             let incarnation = Incarnation { start, actions: Vec::new(), keeps_working: false, seed: 0 };
             let disk = Some(Arc::clone(&created));
-            match self.record(&Trial { incarnation, disk, clock_ms: DOWNTIME_MS, orders: Orders::default() }) {
+            match self.record(&Trial { incarnation, disk, clock_ms: DOWNTIME_MS, options: RecorderOptions::default() })
+            {
                 Ok(_) => {}
                 Err(Stop::Failed(_)) => return Ok(true),
                 Err(stop) => return Err(stop),

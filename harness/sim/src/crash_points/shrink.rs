@@ -33,7 +33,7 @@ pub(super) fn shrink(search: &mut Search<'_>, failure: Failure) -> Shrunk {
 
     search.deadline = Some(Instant::now() + TIME_FOR_EACH_PART);
     if matches!(search.pass, Pass::Crashes | Pass::LaterSteps) {
-        search.is_exact = true;
+        search.samples_each_point = true;
         let result = search.record_path(&shrunk.failure.path()).and_then(|run| search.try_run(&run, 0));
         if let Err(Stop::Failed(earliest)) = result {
             shrunk.failure = earliest;

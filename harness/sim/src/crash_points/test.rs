@@ -45,7 +45,15 @@ pub(super) fn run(mut link: Link, recovery: Recovery, options: &Options) -> Cove
     let verdict = in_turn(name, || {
         let deadline = timeout.and_then(|timeout| Instant::now().checked_add(timeout));
         let tally = Mutex::default();
-        let search = Search { link: recovering, hosts, options, deadline, pass: Pass::Crashes, is_exact: false, tally };
+        let search = Search {
+            link: recovering,
+            hosts,
+            options,
+            deadline,
+            pass: Pass::Crashes,
+            samples_each_point: false,
+            tally,
+        };
         let test = Test {
             search,
             start: Instant::now(),
@@ -91,25 +99,31 @@ impl Test<'_> {
         let options = &self.search.link.link().options;
         let mut cut = None;
         match ended {
+            Ok(()) if lock(&self.search.tally).undecided_passes.iter().any(|&pass| pass != Pass::FailedCalls) => {
+                cut = Some((UNDECIDED.to_owned(), UNDECIDED_ADVICE));
+            }
             Ok(()) if self.changed_runs > 0 => {
                 let runs = plural(self.changed_runs, "run", "runs");
-                cut = Some(format!("the code made other choices when {runs} of the tour were repeated"));
+                cut = Some((
+                    format!("the code made other choices when {runs} of the tour were repeated"),
+                    "Make its choices deterministic",
+                ));
             }
             Ok(()) => {}
             Err(Stop::Failed(failure)) => return Err(self.explain(failure)),
             Err(Stop::Escape(escape)) => return Err(format!("is incomplete: {escape}")),
             Err(Stop::Timeout) => {
                 let limit = duration(options.timeout.unwrap_or_default().as_secs_f64());
-                cut = Some(format!(
-                    "it reached its `timeout` of {limit}, after {} of {} runs",
-                    self.finished_runs, self.runs
+                cut = Some((
+                    format!("it reached its `timeout` of {limit}, after {} of {} runs", self.finished_runs, self.runs),
+                    "Choose smaller constants or fewer `states_per_point`",
                 ));
             }
         }
 
-        if let Some(reason) = cut {
+        if let Some((reason, advice)) = cut {
             if options.sample.is_none() || !self.notices_loss {
-                return Err(format!("is incomplete: {reason}\n{INCOMPLETE_ADVICE}\n{coverage}"));
+                return Err(format!("is incomplete: {reason}\n{advice}, or ask for a `sample`.\n{coverage}"));
             }
             coverage.reservations.insert(0, reason);
         }
@@ -165,15 +179,18 @@ impl Test<'_> {
         }
         if tally.coverage.sampled_points > 0 {
             reservations.push(format!(
-                "{} had more than {} states, and got each single loss and a sample",
+                "{} had more than {} states, so single losses and samples were tried",
                 points(tally.coverage.sampled_points),
                 count(options.states_per_point as u64)
             ));
         }
-        if tally.undecided_points > 0 {
-            let skipped = points(tally.undecided_points);
-            reservations
-                .push(format!("it skipped {skipped} at which the model cannot restart, or leaves its boundary"));
+        if tally.undecided_passes.contains(&Pass::FailedCalls) {
+            reservations.push(
+                "after some failed calls, the model's state was in doubt and later steps were not judged".to_owned(),
+            );
+        }
+        if tally.coverage.failed_calls > 0 && !options.kinds.contains(&FaultKind::DiscardingSync) {
+            reservations.push("no failed sync discarded its data; `all_faults()` adds that".to_owned());
         }
         if tally.panics > 0 {
             reservations
@@ -229,7 +246,8 @@ fn label(pass: Pass) -> &'static str {
     }
 }
 
-const INCOMPLETE_ADVICE: &str = "Choose smaller constants or fewer `states_per_point`, or ask for a `sample`.";
+const UNDECIDED: &str = "it skipped crash points at which the model cannot restart, or has left its boundary";
+const UNDECIDED_ADVICE: &str = "Enable a restart in every state, also after a restart";
 const BLIND: &str = "it would also pass if a crash lost all changes since `create`\n\
     Compare the stored data in `agree`, and let `reopen` read it from files. `durable` and `restart` must select \
     actions of the model.";

@@ -172,6 +172,10 @@ impl OpenOptions {
     pub(crate) fn open_unchecked(&self, path: &Path) -> io::Result<File> {
         if self.create_new || self.create && !exists(path)? {
             change_name(CallKind::Create, path, with_disk(|disk| disk.prepare_creation(path, false))?)?;
+        } else {
+            find(path)?;
+            let call = Call { kind: CallKind::Open, path: path.into(), number: None };
+            with_host(|world, host| world.admit_call(host, &call))??;
         }
         let inode = find(path)?;
         if self.writes() {

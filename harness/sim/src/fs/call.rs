@@ -24,6 +24,8 @@ pub(crate) struct Call {
 
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) enum CallKind {
+    /// The opening of an existing file or directory. No plan lets it fail.
+    Open,
     Read(Range<u64>),
     Write(Range<u64>),
     Resize(u64),
@@ -89,6 +91,9 @@ impl World {
         if let (clock_ms, Some(recorder)) = (self.clock_ms(host), &mut self.recorder) {
             return recorder.begin_call(call, &mut self.hosts[host].disk, clock_ms);
         }
+        if call.kind == CallKind::Open {
+            return None;
+        }
         self.hosts[host].disk.advance(self.now_ms);
         self.failing_disk(host, call).or_else(|| self.full_disk(host, call))
     }
@@ -108,7 +113,7 @@ impl World {
             crashes.note_call(host, &call.kind);
         }
         let (action, path) = match &call.kind {
-            CallKind::Read(_) => return,
+            CallKind::Open | CallKind::Read(_) => return,
             CallKind::Write(_) => ("writes to", &call.path),
             CallKind::Resize(_) => ("resizes", &call.path),
             CallKind::Truncate => ("truncates", &call.path),
@@ -127,6 +132,7 @@ impl World {
     pub(super) fn fail_call(&mut self, host: usize, call: &Call, fault: CallFault) -> io::Error {
         let action = match call.kind {
             _ if fault == CallFault::NoSpace => "has no space for",
+            CallKind::Open => "cannot open",
             CallKind::Read(_) => "cannot read",
             CallKind::Write(_) => "cannot write to",
             CallKind::Resize(_) | CallKind::Truncate => "cannot resize",
@@ -217,6 +223,7 @@ impl fmt::Display for Call {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let path = self.path.display();
         match &self.kind {
+            CallKind::Open => write!(f, "open {path}"),
             CallKind::Read(range) => write!(f, "read {range:?} of {path}"),
             CallKind::Write(range) => write!(f, "write {range:?} of {path}"),
             CallKind::Resize(length) => write!(f, "resize {path} to {length} bytes"),

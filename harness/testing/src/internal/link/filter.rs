@@ -29,7 +29,7 @@ pub(super) struct Findings {
     /// The names and values of the comparisons, if they are recorded.
     pub(super) observed: Option<Vec<(Option<String>, String)>>,
     /// Whether comparisons are skipped, since the code has returned an injected error.
-    pub(super) accepts_all: bool,
+    pub(super) skips_comparisons: bool,
     /// Whether `perform` has asked for the state before its action.
     pub(super) has_read_state: AtomicBool,
 }
@@ -97,7 +97,7 @@ impl<'a> Filter<'a> {
         passes: &dyn Fn(&Candidate) -> bool,
         expected: &dyn Fn(&Candidate) -> Option<String>,
     ) -> Result {
-        if self.findings.accepts_all {
+        if self.findings.skips_comparisons {
             return Ok(());
         }
         if self.findings.mismatch.is_none() {

@@ -194,10 +194,10 @@ impl Runner<'_> {
         let mut known = self.window.clone();
         for _ in 0..FURTHER_STEPS {
             let now = self.window_of_candidates();
-            let mut outlooks = self.outlooks();
-            rng.shuffle(&mut outlooks);
+            let mut choices = self.choices();
+            rng.shuffle(&mut choices);
             // Only a state that the run has not had shows that the step is lost.
-            let best = outlooks.into_iter().max_by_key(|(_, after)| (known.union(after) != known, *after != now));
+            let best = choices.into_iter().max_by_key(|(_, after)| (known.union(after) != known, *after != now));
             let Some((request, after)) = best else { return Ok(()) };
             known = known.union(&after);
             self.step(code, request).await?;
@@ -205,12 +205,12 @@ impl Runner<'_> {
 
         if self.window.size() > 1 {
             let now = self.window_of_candidates();
-            let outlooks = self.outlooks();
+            let choices = self.choices();
             let narrows = |(request, after): &(ActionId, Window)| {
                 after.size() < self.window.size()
                     && self.recovery.is_durable(self.run.graph.action(*request), *after != now)
             };
-            if let Some((request, _)) = rng.choice(outlooks.into_iter().filter(narrows).collect::<Vec<_>>()) {
+            if let Some((request, _)) = rng.choice(choices.into_iter().filter(narrows).collect::<Vec<_>>()) {
                 self.step(code, request).await?;
             }
         }
@@ -218,18 +218,18 @@ impl Runner<'_> {
     }
 
     /// Returns the requests other than restarts, each with the states that a crash after it would lead to.
-    fn outlooks(&mut self) -> Vec<(ActionId, Window)> {
+    fn choices(&mut self) -> Vec<(ActionId, Window)> {
         let states = self.states();
-        let mut outlooks = Vec::new();
+        let mut choices = Vec::new();
         for request in self.requests() {
             let graph = &mut self.run.graph;
             if !self.recovery.is_restart(graph.action(request)) {
                 let next = |&state: &StateId| graph.edge_of(state, request).map_or(state, |edge| edge.to);
                 let after: Vec<_> = states.iter().map(next).collect();
-                outlooks.push((request, self.recovery.window(graph, after)));
+                choices.push((request, self.recovery.window(graph, after)));
             }
         }
-        outlooks
+        choices
     }
 
     fn requests(&mut self) -> Vec<ActionId> {
@@ -240,7 +240,7 @@ impl Runner<'_> {
         }
 
         candidates.requests(graph, &mut requests);
-        if findings.accepts_all {
+        if findings.skips_comparisons {
             // A refusal could not be told from a further error.
             let is_forbidden =
                 |state, request| graph.edge_of(state, request).is_some_and(|edge| edge.status == Status::Forbidden);
@@ -259,7 +259,7 @@ impl Runner<'_> {
         self.window = settled.union(&self.window_of_candidates());
         let result = self.run.perform(code, request).await;
         let has_read_state = std::mem::take(self.run.findings.has_read_state.get_mut());
-        if has_read_state && self.run.findings.accepts_all && earlier.len() > 1 {
+        if has_read_state && self.run.findings.skips_comparisons && earlier.len() > 1 {
             // The arguments of the call came from one of several states, so the others cannot follow it.
             self.window = Window(None);
             self.add_stage();
@@ -283,7 +283,8 @@ impl Runner<'_> {
         let returned = self.states();
         self.agree(code).await?;
         let after = self.window_of_confirmed(returned);
-        let may_be_repeated = self.run.findings.accepts_all && possible.iter().any(|next| next.state == next.before);
+        let may_be_repeated =
+            self.run.findings.skips_comparisons && possible.iter().any(|next| next.state == next.before);
         let is_change = after != before && !may_be_repeated;
         let is_durable = !is_refused && self.recovery.is_durable(self.run.graph.action(request), is_change);
         self.window = if is_durable { after } else { settled.union(&after) };
@@ -341,7 +342,7 @@ impl Runner<'_> {
     /// that failed, so only the next recovery is compared with the model.
     fn note_error(&mut self) {
         self.ended.errors.push(self.ended.allowed.len() - 1);
-        self.run.findings.accepts_all = true;
+        self.run.findings.skips_comparisons = true;
         self.is_stopped |= !self.recovery.continues_after_errors;
     }
 

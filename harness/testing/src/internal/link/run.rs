@@ -242,7 +242,7 @@ impl<'a> Run<'a> {
 
         let decoys = &self.decoys();
         self.begin(Call::Agree);
-        if self.findings.accepts_all {
+        if self.findings.skips_comparisons {
             return Ok(());
         }
         let filter =
