@@ -7,6 +7,7 @@ mod counter;
 #[cfg(all(feature = "crash-points", target_os = "linux", target_env = "gnu"))]
 mod crash_points;
 mod determinism;
+mod disks;
 mod faults;
 mod files;
 #[cfg(all(feature = "hooks", target_os = "linux", target_env = "gnu"))]
@@ -49,7 +50,7 @@ fn plan(seed: u64, faults: &[(&str, u64, u64, &str)]) -> Plan {
         format!(r#"{{"kind":"{kind}","start_ms":{start},"end_ms":{end}{comma}{rest}}}"#)
     });
     let faults = faults.collect::<Vec<_>>().join(",");
-    Plan::from_json(&format!(r#"{{"version":4,"seed":{seed},"duration_ms":200,"faults":[{faults}]}}"#)).unwrap()
+    Plan::from_json(&format!(r#"{{"version":5,"seed":{seed},"duration_ms":200,"faults":[{faults}]}}"#)).unwrap()
 }
 
 async fn sleep(millis: u64) {

@@ -171,7 +171,7 @@ fn a_crash_falls_between_a_blocking_write_and_its_sync() {
         let reports: Vec<_> = (0..12).map(replay).filter(|report| report.verdict() != Verdict::Ok).collect();
         for report in &reports {
             assert_eq!(report.rule(), Some("promises are kept"), "{report}");
-            assert!(report.to_string().contains("50 ms  a has unsynced writes to log"), "{report}");
+            assert!(report.to_string().contains("50 ms  a loses the bytes 48..49 of /log"), "{report}");
         }
         reports.len()
     };

@@ -105,7 +105,7 @@ pub fn create_dir(path: impl AsRef<Path>) -> io::Result<()> {
 /// Creates a directory and those above it, unless they exist.
 pub fn create_dir_all(path: impl AsRef<Path>) -> io::Result<()> {
     let ancestors: Vec<_> = path.as_ref().ancestors().collect();
-    let is_missing = |directory: &&Path| !find_visible(directory).is_ok_and(|inode| inode.is_directory());
+    let is_missing = |directory: &&Path| !find_visible(directory).is_ok_and(Inode::is_directory);
     ancestors.into_iter().rev().filter(is_missing).try_for_each(create_dir)
 }
 
