@@ -202,7 +202,7 @@ mod tests {
         let mut nemesis = Nemesis::new(&["a"], &["client"]);
         nemesis.abilities.has_disk_model = true;
         let has_budget = |plan: &Plan, bytes| plan.faults.iter().any(|fault| fault.free_bytes >= Some(bytes));
-        let mut plan = (0..).map(|seed| nemesis.plan(seed)).find(|it| it.reordering && has_budget(it, 999)).unwrap();
+        let mut plan = (0..999).map(|seed| nemesis.plan(seed)).find(|it| it.reordering && has_budget(it, 999)).unwrap();
         plan.shrink(|plan| has_budget(plan, 100));
         assert!(plan.faults.len() == 1 && !has_budget(&plan, 200) && !plan.reordering, "{plan}");
     }
