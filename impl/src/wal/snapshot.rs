@@ -49,7 +49,7 @@ impl SnapshotWriter {
         let (data_checksum, file_bytes) = (summary.checksum.finalize(), FILE_HEADER_BYTES + summary.bytes);
         // While the old snapshot is open, the rename does not free its space.
         let mut old = self.directory.file_system.open(&self.directory.path(Name::Snapshot)).ok();
-        mutate!(self.directory, OldSnapshotFreedEarly => old.take().map(super::File::close_deleted));
+        mutate!(self.directory, OldSnapshotFreedEarly => self.free_now(old.take()));
         self.directory.create(
             Name::Snapshot,
             &FileHeader { data_checksum, file_bytes, start: self.start },
@@ -61,6 +61,17 @@ impl SnapshotWriter {
             old.close_deleted();
         }
         Ok(summary.bytes as u64)
+    }
+}
+
+/// Code that only planted bugs call.
+impl SnapshotWriter {
+    /// Frees the space of the snapshot that is still in use.
+    fn free_now(&self, old: Option<Box<dyn super::File>>) {
+        let Some(old) = old else { return };
+        old.close_deleted();
+        // The real file system spares a file that has a name, so truncate it.
+        let _ = self.directory.file_system.create(&self.directory.path(Name::Snapshot));
     }
 }
 
