@@ -1,6 +1,7 @@
 //! Tests of crash points, with the standard library's files.
 
 mod log;
+mod sqlite;
 
 use log::{Action, Bug, Log, Register};
 use proofmark_sim::crash_points::{CrashTest, Reopen};

@@ -1,0 +1,101 @@
+//! `SQLite` with its rollback journal, as a map.
+
+use super::fails;
+use proofmark_sim::crash_points::{CrashTest, Reopen};
+use proofmark_testing::drive;
+use proofmark_testing::driver::Result;
+use proofmark_testing::stateright::Model;
+use rusqlite::Connection;
+use std::collections::BTreeMap;
+use std::env;
+
+#[test]
+fn sqlite_survives_crashes() {
+    let coverage = test("EXTRA").run();
+    assert!(coverage.states > 100 && coverage.second_crash_states > 0 && coverage.failed_calls > 100, "{coverage}");
+}
+
+#[test]
+fn sqlite_without_syncs_does_not() {
+    fails(test("OFF"), &["diverges: after a crash", "The disk loses:", "A sync of /"]);
+}
+
+fn test(synchronous: &'static str) -> CrashTest<Map, Connection> {
+    let open = move || -> Result<Connection> {
+        let database = Connection::open("/map.db")?;
+        database.pragma_update(None, "synchronous", synchronous)?;
+        database.execute("CREATE TABLE IF NOT EXISTS map (key INTEGER PRIMARY KEY, value BLOB)", ())?;
+        Ok(database)
+    };
+
+    // The long value needs an overflow page.
+    let is_deep = env::var_os("PROOFMARK_DEEP").is_some();
+    let map = if is_deep { Map { keys: 2, lengths: &[10, 10_000] } } else { Map { keys: 1, lengths: &[5_000] } };
+    let test = drive!(map)
+        .create(move |_| open())
+        .perform(|database, action, _| perform(database, *action))
+        .agree(|database, model| model.equals("lengths", lengths(database)?, BTreeMap::clone))
+        .walk_steps(0)
+        .reopen(open)
+        // If the sync after the journal's removal fails, the commit is visible but not durable. A retry then changes
+        // nothing, and succeeds without a sync.
+        .stop_after_errors();
+    if is_deep { test } else { test.skip_creation().states_per_point(4) }
+}
+
+fn perform(database: &Connection, action: Action) -> Result {
+    match action {
+        Action::Put(key, length) => {
+            _ = database.execute("REPLACE INTO map VALUES (?, ?)", (key, vec![!key; length]))?;
+        }
+        Action::Remove(key) => _ = database.execute("DELETE FROM map WHERE key = ?", [key])?,
+    }
+    Ok(())
+}
+
+fn lengths(database: &Connection) -> Result<BTreeMap<u8, usize>> {
+    let mut lengths = BTreeMap::new();
+    for row in database.prepare("SELECT key, value FROM map")?.query_map((), |row| row.try_into())? {
+        let (key, value): (u8, Vec<u8>) = row?;
+        assert!(value == vec![!key; value.len()], "a value is damaged");
+        lengths.insert(key, value.len());
+    }
+    Ok(lengths)
+}
+
+/// A map from keys to the lengths of their values.
+struct Map {
+    keys: u8,
+    lengths: &'static [usize],
+}
+
+#[derive(Clone, Copy, Debug, PartialEq)]
+enum Action {
+    Put(u8, usize),
+    Remove(u8),
+}
+
+impl Model for Map {
+    type State = BTreeMap<u8, usize>;
+    type Action = Action;
+
+    fn init_states(&self) -> Vec<Self::State> {
+        vec![BTreeMap::new()]
+    }
+
+    fn actions(&self, _: &Self::State, actions: &mut Vec<Action>) {
+        for key in 0..self.keys {
+            actions.extend(self.lengths.iter().map(|&length| Action::Put(key, length)));
+            actions.push(Action::Remove(key));
+        }
+    }
+
+    fn next_state(&self, map: &Self::State, action: Action) -> Option<Self::State> {
+        let mut next = map.clone();
+        match action {
+            Action::Put(key, length) => next.insert(key, length),
+            Action::Remove(key) => next.remove(&key),
+        };
+        Some(next)
+    }
+}
