@@ -2,7 +2,7 @@
 //!
 //! Messages have consecutive IDs, and are stored in *segments*. A segment is a file that is named after its first ID.
 //! It has a line `+TEXT` for each of its messages, and a line `-ID` for each of them that is acknowledged. Recovery
-//! removes an unfinished last line. There are no checksums, so other damage may go unnoticed.
+//! removes a last line that a crash has torn. There are no checksums, so other damage may go unnoticed.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::io::{Error, ErrorKind, Result};
@@ -39,8 +39,8 @@ impl Outbox {
 
     /// Stores a message of one line, and returns its ID.
     pub async fn push(&mut self, text: &str) -> Result<u64> {
-        if text.contains('\n') {
-            return Err(Error::new(ErrorKind::InvalidInput, "a message must not contain a line break"));
+        if text.contains(['\n', '\0']) {
+            return Err(Error::new(ErrorKind::InvalidInput, "a message must not contain a line break or NUL"));
         }
 
         let id = self.next_id;
@@ -95,7 +95,7 @@ impl Outbox {
         let path = self.path(first_id);
         let damaged = || Error::new(ErrorKind::InvalidData, format!("{} is damaged", path.display()));
         let bytes = fs::read(&path).await?;
-        let length = bytes.iter().rposition(|&byte| byte == b'\n').map_or(0, |last| last + 1);
+        let length = bytes.len() - torn_line(&bytes).len();
         let lines = str::from_utf8(&bytes[..length]).map_err(|_| damaged())?;
 
         self.next_id = first_id;
@@ -178,6 +178,12 @@ impl Default for Options {
 struct Message {
     text: String,
     due: Instant,
+}
+
+/// Returns the last line if it is unfinished or has a hole. Its end can reach the disk while earlier bytes stay zero.
+fn torn_line(segment: &[u8]) -> &[u8] {
+    let line = segment.split_inclusive(|&byte| byte == b'\n').next_back().unwrap_or_default();
+    if line.ends_with(b"\n") && !line.contains(&0) { &[] } else { line }
 }
 
 async fn list_segments(directory: &Path) -> Result<BTreeSet<u64>> {
