@@ -299,14 +299,14 @@ const RULE: &[Row] = &[
     },
     Row {
         name: "proofmark-simulation-tests",
-        ours: &["proofmark-core", "proofmark-impl", "proofmark-sim"],
+        ours: &["proofmark-core", "proofmark-impl", "proofmark-sim", "proofmark-testing"],
         stateright: false,
     },
     Row { name: "released-*", ours: &["proofmark-sim"], stateright: false },
     Row { name: "quorum", ours: &["proofmark-sim"], stateright: false },
-    Row { name: "outbox", ours: &["proofmark-testing"], stateright: true },
+    Row { name: "outbox", ours: &["proofmark-sim", "proofmark-testing"], stateright: true },
     Row { name: "spsc", ours: &["proofmark-testing"], stateright: false },
-    Row { name: "tutorials", ours: &["outbox", "proofmark-testing"], stateright: true },
+    Row { name: "tutorials", ours: &["outbox", "proofmark-sim", "proofmark-testing"], stateright: true },
     Row { name: "counter", ours: &["proofmark-raft-rs"], stateright: false },
     Row { name: "tally", ours: &["proofmark-openraft"], stateright: false },
 ];

@@ -41,7 +41,8 @@ fn quoted_code_is_in_its_source() {
         ("docs/tutorials/check-code.md", format!("{project} harness/tests/protocol.rs").as_str()),
         (
             "docs/tutorials/ordinary-code.md",
-            "examples/ordinary-code/tests/conformance.rs examples/ordinary-code/tests/model/mod.rs",
+            "examples/ordinary-code/tests/conformance.rs examples/ordinary-code/tests/crashes.rs \
+             examples/ordinary-code/tests/model/mod.rs",
         ),
         ("docs/tutorials/replicated-log.md", "examples/key-value/src/lib.rs"),
         ("docs/tutorials/threads.md", "examples/threads/src/lib.rs examples/threads/src/tests.rs"),

@@ -9,9 +9,11 @@ fn main() {
 }
 
 fn ordinary_code() {
-    let [bug, production_size, pin] = &diffs("docs/tutorials/ordinary-code.md");
+    let [bug, production_size, pin, no_sync] = &diffs("docs/tutorials/ordinary-code.md");
     let code = read("examples/ordinary-code/src/lib.rs");
     let test = read("examples/ordinary-code/tests/conformance.rs");
+    let crashes = read("examples/ordinary-code/tests/crashes.rs");
+    let crashes = replace_once(&crashes, "#[test]\nfn the_outbox_survives_crashes()", "pub fn run()");
 
     let modules = [
         ("faulty_outbox", apply(bug, &code)),
@@ -20,6 +22,8 @@ fn ordinary_code() {
         ("faulty_with_production_size", callable(&apply(production_size, &test), "crate::faulty_outbox")),
         ("faulty_with_pin", callable(&apply(pin, &test), "crate::faulty_outbox")),
         ("correct_with_pin", callable(&apply(pin, &test), "::outbox")),
+        ("unsynced_outbox", format!("#![allow(dead_code)]\n{}", apply(no_sync, &code))),
+        ("unsynced", with_outbox(&crashes, "crate::unsynced_outbox")),
     ];
     write("ordinary_code.rs", &modules);
 }
@@ -78,8 +82,12 @@ fn as_function(test: &str, name: &str, module: &str) -> String {
 
 /// Turns the outbox's test into a function that tests the given version of the outbox.
 fn callable(test: &str, outbox: &str) -> String {
-    let test = as_function(test, "the_outbox_follows_its_model", "driver");
-    let test = replace_once(&test, "mod model;", "use crate::model;");
+    with_outbox(&as_function(test, "the_outbox_follows_its_model", "driver"), outbox)
+}
+
+/// Makes a test import the shared model and the given version of the outbox.
+fn with_outbox(test: &str, outbox: &str) -> String {
+    let test = replace_once(test, "mod model;", "use crate::model;");
     replace_once(&test, "use outbox::", &format!("use {outbox}::"))
 }
 

@@ -1,5 +1,5 @@
 //! Runs `kv::serve` with its driver and write-ahead log, `kv::Client` and the lock client under `proofmark-sim`.
-//! docs/internals/store-tests.md is the manual.
+//! docs/internals/store-tests.md is the manual. The module `wal` tests the log alone, at every crash point.
 
 #![cfg(test)]
 
@@ -10,6 +10,8 @@ mod locks;
 mod nodes;
 mod relay;
 mod store;
+#[cfg(all(target_os = "linux", target_env = "gnu"))]
+mod wal;
 
 use proofmark_sim::{Simulation, Verdict};
 use std::cell::Cell;

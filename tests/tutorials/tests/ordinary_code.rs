@@ -20,7 +20,6 @@ fn the_tutorial_shows_the_real_output() {
     let coverage = correct::run();
     let directory = env::current_dir().unwrap();
     let report = failure(faulty::run).replace(directory.to_str().unwrap(), "...");
-    tutorial.compare_output(&[&format!("OutboxModel conforms: {coverage}"), &report]);
 
     assert_eq!(faulty_with_production_size::run(), coverage);
 
@@ -30,4 +29,22 @@ fn the_tutorial_shows_the_real_output() {
     assert_eq!(pinned.lines().next(), report.lines().next());
     assert!(pinned.ends_with("pinned in: tests/renumbered.json"), "{pinned}");
     assert!(correct_with_pin::run().is_complete);
+
+    tutorial.compare_output(&[&format!("OutboxModel conforms: {coverage}"), &report, &crash_report(&tutorial)]);
+}
+
+/// Returns the report of the missing sync, up to its advice. The names of functions after that depend on the build.
+#[cfg(all(target_os = "linux", target_env = "gnu"))]
+fn crash_report(_: &Tutorial) -> String {
+    let report = failure(unsynced::run);
+    let lines: Vec<_> = report.lines().collect();
+    let advice = lines.iter().position(|line| line.starts_with("A sync of")).expect(&report);
+    lines[..=advice].join("\n")
+}
+
+/// Returns the report that the tutorial shows, since this system cannot produce it.
+#[cfg(not(all(target_os = "linux", target_env = "gnu")))]
+fn crash_report(tutorial: &Tutorial) -> String {
+    println!("not tested: crash points need Linux with glibc");
+    tutorial.blocks("text\n").pop().unwrap().trim_end().to_owned()
 }

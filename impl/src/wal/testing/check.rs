@@ -98,7 +98,7 @@ impl<'a> Checker<'a> {
         for call in calls {
             let result = run.apply(call);
             if disk.failed_operation().is_some() {
-                if run.wal.sync().is_ok() || run.wal.append(&[]).is_ok() {
+                if run.wal.sync().is_ok() || run.wal.append(&[]).is_ok() || run.wal.begin_snapshot().is_ok() {
                     return Err(Property::FailStop.violated("the log still accepts writes"));
                 }
                 break;

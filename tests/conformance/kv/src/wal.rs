@@ -1,8 +1,5 @@
 //! The crash test of the write-ahead log, as a suite.
 
-#[cfg(all(test, unix))]
-mod tests;
-
 use crate::mutants;
 use crate::recording::violation;
 use proofmark_conform::links::Link;

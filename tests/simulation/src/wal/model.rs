@@ -1,11 +1,14 @@
-//! The guarantees of `docs/reference/wal.md`, as a model. It omits full disks and damage to synced data.
+//! The guarantees of `docs/reference/wal.md`, as a model.
 //!
 //! Frames have consecutive numbers, and a snapshot holds the number of the first frame after it. The numbers wrap
 //! around, so the model is finite although a run can fill any number of segments.
 
 use proofmark_testing::stateright::{Model, Property};
 
-pub(super) struct Log;
+pub(super) struct Log {
+    /// Whether the log starts with a snapshot, and in reused segments.
+    pub is_used: bool,
+}
 
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
 pub(super) struct State {
@@ -14,8 +17,7 @@ pub(super) struct State {
     /// Number of frames that are known to be durable.
     synced: usize,
     /// Number of frames that the snapshot in progress covers.
-    pub mark: Option<usize>,
-    pub is_poisoned: bool,
+    mark: Option<usize>,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq)]
@@ -24,32 +26,18 @@ pub(super) enum Action {
         bytes: usize,
     },
     Sync,
-    FailSync(Loss),
+    /// Also abandons the snapshot in progress.
     BeginSnapshot,
     WriteSnapshot,
-    FailSnapshot,
-    AbandonSnapshot,
+    /// The log is synced, closed and opened again.
+    Reopen,
     /// The power fails, and recovery finds this many frames.
     Restart {
         kept: usize,
     },
-    /// The log is opened while it is in use. This is never enabled.
-    OpenTwice,
-}
-
-/// The part of a write that does not reach the disk.
-#[derive(Clone, Copy, Debug, PartialEq)]
-pub(super) enum Loss {
-    Nothing,
-    FirstSector,
-    LastSector,
 }
 
 impl State {
-    pub(super) fn next_frame(&self) -> u8 {
-        self.frames.last().map_or(self.snapshot.unwrap_or(0), |last| (last + 1) % NUMBERS)
-    }
-
     fn number_at(&self, index: usize) -> u8 {
         (self.snapshot.unwrap_or(0) + index as u8) % NUMBERS
     }
@@ -60,14 +48,12 @@ impl Model for Log {
     type Action = Action;
 
     fn init_states(&self) -> Vec<State> {
-        vec![State::default()]
+        vec![State { snapshot: self.is_used.then_some(0), ..State::default() }]
     }
 
     fn actions(&self, state: &State, actions: &mut Vec<Action>) {
         actions.extend(SIZES.map(|bytes| Action::Append { bytes }));
-        actions.push(Action::Sync);
-        actions.extend([Loss::Nothing, Loss::FirstSector, Loss::LastSector].map(Action::FailSync));
-        actions.extend([Action::BeginSnapshot, Action::WriteSnapshot, Action::FailSnapshot, Action::AbandonSnapshot]);
+        actions.extend([Action::Sync, Action::BeginSnapshot, Action::WriteSnapshot, Action::Reopen]);
         actions.extend((state.synced..=state.frames.len()).map(|kept| Action::Restart { kept }));
     }
 
@@ -76,18 +62,14 @@ impl Model for Log {
         match action {
             Action::Restart { kept } => {
                 next.frames.truncate(kept);
-                next = State { synced: kept, mark: None, is_poisoned: false, ..next };
+                next = State { synced: kept, mark: None, ..next };
             }
-            _ if state.is_poisoned => return None,
-            Action::Append { .. } => next.frames.push(state.next_frame()),
+            Action::Reopen => next = State { synced: state.frames.len(), mark: None, ..next },
+            Action::Append { .. } => next.frames.push(state.number_at(state.frames.len())),
             Action::Sync => next.synced = state.frames.len(),
-            Action::FailSync(_) if state.synced < state.frames.len() => {
-                next = State { mark: None, is_poisoned: true, ..next }
-            }
-            // A second writer is refused, but only after the sync.
             Action::BeginSnapshot => {
                 next.synced = state.frames.len();
-                next.mark.get_or_insert(next.synced);
+                next.mark = Some(next.synced);
             }
             Action::WriteSnapshot => {
                 let covered = next.mark.take()?;
@@ -95,9 +77,6 @@ impl Model for Log {
                 next.frames.drain(..covered);
                 next.synced -= covered;
             }
-            Action::FailSnapshot if state.mark.is_some() => next = State { mark: None, is_poisoned: true, ..next },
-            Action::AbandonSnapshot if state.mark.is_some() => next.mark = None,
-            _ => return None,
         }
         Some(next)
     }
@@ -126,8 +105,8 @@ impl Model for Log {
     }
 }
 
-/// Three sectors.
-pub(super) const SEGMENT_BYTES: usize = 1_536;
-/// Sizes of payloads: a part of a sector, almost half a segment, and too much for one.
-pub(super) const SIZES: [usize; 3] = [40, 650, SEGMENT_BYTES];
-const NUMBERS: u8 = 4;
+/// Two sectors.
+pub(super) const SEGMENT_BYTES: usize = 1_024;
+/// Sizes of payloads: a part of a sector, exactly the rest of a segment's first sector, and too much for a segment.
+pub(super) const SIZES: [usize; 3] = [40, 440, SEGMENT_BYTES];
+pub(super) const NUMBERS: u8 = 4;
