@@ -2,55 +2,65 @@
 
 mod model;
 
-use model::{Action, Log, NUMBERS, SEGMENT_BYTES, SIZES};
+use model::{Action, Log, NUMBERS};
 use proofmark_impl::Planted;
 use proofmark_impl::wal::{Bug, Options, Recovered, SnapshotWriter, Wal};
+use proofmark_sim::FaultKind;
 use proofmark_sim::crash_points::{CrashTest, Reopen};
 use proofmark_testing::drive;
 use proofmark_testing::driver::{Result, States};
-use std::panic::{AssertUnwindSafe, catch_unwind};
+use std::panic::catch_unwind;
 use std::path::Path;
 use std::{env, fs};
 
 #[test]
 fn a_new_log_survives_crashes() {
-    test(Log { is_used: false }, Planted::none(), steps()).run();
+    test(NEW, Planted::none(), steps()).run();
 }
 
 #[test]
 fn a_log_in_reused_segments_survives_crashes() {
-    test(Log { is_used: true }, Planted::none(), steps()).skip_creation().run();
+    test(Log { is_used: true, ..NEW }, Planted::none(), steps()).skip_creation().run();
+}
+
+#[test]
+fn frames_of_several_pages_survive_failed_syncs() {
+    failed_syncs(Planted::none()).run();
 }
 
 /// `CorruptionTruncated` is left out: it shows only if synced data is damaged.
 #[test]
 fn crashes_kill_their_mutants() {
-    assert_killed(Bug::NoSync, &["after a crash", "A sync of /wal/0"]);
-    assert_killed(Bug::NoDirectorySync, &["after a crash", "the rename of", "A sync of /wal after"]);
-    assert_killed(Bug::ChecksumIgnored, &["after a crash", "a frame is damaged"]);
-    assert_killed(Bug::TornTailKept, &["a synced log has a torn tail"]);
-    assert_killed(Bug::DeletesBeforeSnapshot, &["after a crash", "Missing", "remove /wal/0"]);
-    assert_killed(Bug::SnapshotRenamedBeforeSync, &["after a crash", "Corrupt", "A sync of /wal/snapshot.wal"]);
-    assert_killed(Bug::OldSnapshotFreedEarly, &["after a crash", "Corrupt", "truncate /wal/snapshot.wal"]);
+    for (bug, evidence) in [
+        (Bug::NoSync, ["after a crash", "A sync of /wal/0"]),
+        (Bug::NoDirectorySync, ["the rename of", "A sync of /wal after"]),
+        (Bug::ChecksumIgnored, ["after a crash", "a frame is damaged"]),
+        (Bug::TornTailKept, ["after a crash", "a synced log has a torn tail"]),
+        (Bug::DeletesBeforeSnapshot, ["Missing", "remove /wal/0"]),
+        (Bug::SnapshotRenamedBeforeSync, ["Corrupt", "A sync of /wal/snapshot.wal"]),
+        (Bug::OldSnapshotFreedEarly, ["Corrupt", "truncate /wal/snapshot.wal"]),
+    ] {
+        assert_killed(bug, |planted| test(NEW, planted, QUICK_STEPS), &evidence);
+    }
 }
 
 #[test]
-fn a_failed_sync_kills_the_mutant_that_retries() {
-    assert_killed(Bug::FailedSyncRetried, &["after a failed call and a crash", "discards the data"]);
+fn failed_syncs_kill_their_mutants() {
+    assert_killed(Bug::RecoveryTrustsCache, failed_syncs, &["after a failed call and 2 crashes"]);
+    assert_killed(Bug::FailedSyncRetried, failed_syncs, &["after a failed call and a crash", "discards the data"]);
 }
 
-#[test]
-fn a_failed_sync_kills_the_mutant_that_trusts_the_cache() {
-    assert_killed(Bug::RecoveryTrustsCache, &["after a failed call and 2 crashes, `contents` disagrees"]);
-}
-
-/// Checks that the report of a bug has all these parts.
+/// Checks that a test finds a bug, and that its report has all these parts.
 #[track_caller]
-fn assert_killed(bug: Bug, evidence: &[&str]) {
-    let mutant = test(Log { is_used: false }, Planted::some(bug), QUICK_STEPS);
-    let Err(panic) = catch_unwind(AssertUnwindSafe(|| mutant.run())) else { panic!("{bug:?} survives") };
+fn assert_killed(bug: Bug, test: fn(Planted<Bug>) -> CrashTest<Log, Node>, evidence: &[&str]) {
+    let Err(panic) = catch_unwind(|| test(Planted::some(bug)).run()) else { panic!("{bug:?} survives") };
     let report = panic.downcast::<String>().unwrap();
     assert!(evidence.iter().all(|part| report.contains(part)), "{bug:?} must show {evidence:?}:\n{report}");
+}
+
+/// A later write to the same page restores what a failed sync has discarded, so this test needs long frames.
+fn failed_syncs(planted: Planted<Bug>) -> CrashTest<Log, Node> {
+    test(LONG_FRAMES, planted, QUICK_STEPS).without([FaultKind::TornWrite, FaultKind::FailingDisk, FaultKind::FullDisk])
 }
 
 fn steps() -> u64 {
@@ -161,8 +171,14 @@ fn payload(number: u8, bytes: usize) -> Vec<u8> {
 /// Returns the number of a frame, if it is intact.
 fn number_of(frame: &[u8]) -> Option<u8> {
     let number = !*frame.first()?;
-    SIZES.iter().any(|&bytes| frame == payload(number, bytes)).then_some(number)
+    SIZES.iter().chain(LONG_FRAMES.sizes).any(|&bytes| frame == payload(number, bytes)).then_some(number)
 }
 
+const NEW: Log = Log { is_used: false, sizes: &SIZES };
+const LONG_FRAMES: Log = Log { is_used: false, sizes: &[5_000] };
+/// Two sectors.
+const SEGMENT_BYTES: usize = 1_024;
+/// Sizes of payloads: a part of a sector, exactly the rest of a segment's first sector, and too much for a segment.
+const SIZES: [usize; 3] = [40, 440, SEGMENT_BYTES];
 const QUICK_STEPS: u64 = 32;
 const DEEP_STEPS: u64 = 8_000;

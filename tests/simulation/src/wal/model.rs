@@ -8,6 +8,8 @@ use proofmark_testing::stateright::{Model, Property};
 pub(super) struct Log {
     /// Whether the log starts with a snapshot, and in reused segments.
     pub is_used: bool,
+    /// Sizes of payloads.
+    pub sizes: &'static [usize],
 }
 
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
@@ -52,7 +54,7 @@ impl Model for Log {
     }
 
     fn actions(&self, state: &State, actions: &mut Vec<Action>) {
-        actions.extend(SIZES.map(|bytes| Action::Append { bytes }));
+        actions.extend(self.sizes.iter().map(|&bytes| Action::Append { bytes }));
         actions.extend([Action::Sync, Action::BeginSnapshot, Action::WriteSnapshot, Action::Reopen]);
         actions.extend((state.synced..=state.frames.len()).map(|kept| Action::Restart { kept }));
     }
@@ -105,8 +107,4 @@ impl Model for Log {
     }
 }
 
-/// Two sectors.
-pub(super) const SEGMENT_BYTES: usize = 1_024;
-/// Sizes of payloads: a part of a sector, exactly the rest of a segment's first sector, and too much for a segment.
-pub(super) const SIZES: [usize; 3] = [40, 440, SEGMENT_BYTES];
 pub(super) const NUMBERS: u8 = 4;
