@@ -196,7 +196,7 @@ in_workspace() {
 # Tests the whole workspace `recorders` in one build. Its example enables the feature `storage-v2` of openraft 0.9.
 test_recorders() {
     in_workspace recorders test --workspace --features proofmark-sim/trace,proofmark-sim/axum,proofmark-sim/tonic \
-        --features proofmark-sim/crash-points,quorum/guide "$@"
+        --features quorum/guide "$@"
 }
 
 # The features of openraft change it for the whole build, so clippy runs with none and with all of them.

@@ -98,7 +98,7 @@ pub(super) fn events(failure: &Failure, numbers: &Numbers) -> Vec<String> {
 
 pub(super) fn stage_name(recording: &Recording, stage: usize) -> String {
     match (recording.log.stages.get(stage), &recording.trial.incarnation.start) {
-        (Some(Stage::Perform(action)), _) => abridge(&debug_line(action), MAX_CHARACTERS).to_string(),
+        (Some(Stage::Perform(action)), _) => abridge(&debug_line(action), MAX_CHARACTERS),
         (Some(Stage::Agree), _) => "`agree`, or a thread of the code".to_owned(),
         (Some(Stage::Drop), _) => "`drop`".to_owned(),
         (Some(Stage::Open) | None, Start::Create(_)) => "`create`".to_owned(),

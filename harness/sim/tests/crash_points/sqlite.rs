@@ -36,10 +36,7 @@ fn test(synchronous: &'static str) -> CrashTest<Map, Connection> {
         .perform(|database, action, _| perform(database, *action))
         .agree(|database, model| model.equals("lengths", lengths(database)?, BTreeMap::clone))
         .walk_steps(0)
-        .reopen(open)
-        // If the sync after the journal's removal fails, the commit is visible but not durable. A retry then changes
-        // nothing, and succeeds without a sync.
-        .stop_after_errors();
+        .reopen(open);
     if is_deep { test } else { test.skip_creation().states_per_point(4) }
 }
 

@@ -1,5 +1,7 @@
 //! Copies a disk, and applies and describes the states that a crash may leave of it.
 
+#![cfg_attr(not(feature = "crash-points"), allow(dead_code, reason = "only crash points compare disks"))]
+
 use super::{Disk, Inode, ROOT};
 use crate::Rng;
 use crate::fs::call::SyncScope;
@@ -234,7 +236,7 @@ mod tests {
         assert_eq!(phrases, ["the bytes 0..1 of /b", "the rename of /a to /b"]);
         for loss in losses {
             assert!(!disk.is_synced());
-            disk.sync_inode(loss.number);
+            disk.sync(loss.number, &SyncScope::File, disk.stamp());
         }
         assert!(disk.is_synced());
     }

@@ -34,7 +34,7 @@ impl Symptom {
         let new = |rule, summary: &str, details: &str| Self {
             rule,
             summary: summary.to_owned(),
-            details: details.lines().map(|line| abridge(line, MAX_CHARACTERS).to_string()).collect(),
+            details: details.lines().map(|line| abridge(line, MAX_CHARACTERS)).collect(),
         };
         match cause {
             Cause::Differs(mismatch) => {

@@ -1,3 +1,0 @@
-//! Scratch.
-#[path = "../tests"] mod t { mod crash_points; }
-fn main() {}
