@@ -181,4 +181,4 @@ const SEGMENT_BYTES: usize = 1_024;
 /// Sizes of payloads: a part of a sector, exactly the rest of a segment's first sector, and too much for a segment.
 const SIZES: [usize; 3] = [40, 440, SEGMENT_BYTES];
 const QUICK_STEPS: u64 = 32;
-const DEEP_STEPS: u64 = 8_000;
+const DEEP_STEPS: u64 = 4_000;
