@@ -274,7 +274,7 @@ impl Test {
         test.nemesis.abilities.knows_leader = test.nodes.each.iter().any(|node| node.role.is_some());
         test.nemesis.abilities.sees_steps = true;
         test.nemesis.abilities.runs_processes = true;
-        test.nemesis.abilities.has_disk_model = true;
+        test.nemesis.has_disk_model = true;
         test.nemesis.abilities.has_locks = test.workload.build().holds_lock(0).is_some();
         for item in root.entries("fault")? {
             test.add_own_fault(&item, names)?;

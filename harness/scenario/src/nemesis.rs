@@ -44,6 +44,9 @@ pub struct Nemesis {
     pub commands: Vec<(String, Vec<String>)>,
     #[doc(hidden)]
     pub abilities: Abilities,
+    /// Whether the test's disks support the fields of version 5: `reordering`, `free_bytes` and `failing_call`.
+    #[doc(hidden)]
+    pub has_disk_model: bool,
 }
 
 /// The further things that a test can do with its faults. By default it can do none.
@@ -60,8 +63,6 @@ pub struct Abilities {
     pub runs_processes: bool,
     /// Whether its clients hold locks and wait for them.
     pub has_locks: bool,
-    /// Whether its disks support the fields of version 5: `reordering`, `free_bytes` and `failing_call`.
-    pub has_disk_model: bool,
     /// The time within which a majority must complete an update, if it checks that.
     pub progress_ms: Option<u64>,
     /// Names of the commands that other faults may overlap.
@@ -79,6 +80,7 @@ impl Nemesis {
             duration_ms: 10_000,
             commands: Vec::new(),
             abilities: Abilities::default(),
+            has_disk_model: false,
         }
     }
 
@@ -144,7 +146,7 @@ impl Nemesis {
         // Each client of a process may have one server, and only one of those may accept writes.
         let writers = if self.abilities.runs_processes { self.servers.len() } else { 0 };
         plan.traffic = Traffic::draw(&plan, &self.clients, writers, self.timeout_ms, rng);
-        if self.abilities.has_disk_model {
+        if self.has_disk_model {
             self.refine_disks(&mut plan);
         }
         plan

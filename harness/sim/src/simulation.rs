@@ -354,7 +354,7 @@ impl Simulation {
         let mut nemesis = Nemesis::new(&cluster.server_names, &cluster.client_names);
         nemesis.kinds.clone_from(&self.kinds);
         nemesis.abilities.knows_leader = true;
-        nemesis.abilities.has_disk_model = true;
+        nemesis.has_disk_model = true;
         nemesis.timeout_ms = self.timeout_ms;
         nemesis.duration_ms = self.duration_ms.unwrap_or(10 * self.timeout_ms);
         let run = Run::of_seed(self, &nemesis, seed);

@@ -22,7 +22,7 @@ impl Nemesis {
     /// Gives most full disks a budget, and lets some failing disks fail only one call.
     #[doc(hidden)]
     pub fn refine_disk_fault(&self, fault: &mut Fault, rng: &mut Rng) {
-        if !self.abilities.has_disk_model {
+        if !self.has_disk_model {
             return;
         }
         match fault.kind {

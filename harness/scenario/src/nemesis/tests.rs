@@ -17,12 +17,12 @@ fn processes(servers: usize) -> Nemesis {
     let mut nemesis = simulator(servers);
     nemesis.kinds.extend([Pause, PauseClient, Command, GracefulStop, Upgrade, Corruption, WallClockJump]);
     nemesis.commands = ["promote", "leave"].map(|name| (name.to_owned(), vec!["a".to_owned()])).into();
+    nemesis.has_disk_model = true;
     nemesis.abilities = Abilities {
         knows_leader: true,
         sees_steps: true,
         runs_processes: true,
         has_locks: true,
-        has_disk_model: true,
         progress_ms: Some(5_000),
         overlapping_commands: vec!["leave".to_owned()],
     };
@@ -115,7 +115,7 @@ fn each_kind_is_in_a_quarter_of_the_plans_or_more_with_short_and_long_faults() {
 fn the_disk_model_adds_the_fields_of_version_5_and_changes_nothing_else() {
     let without = simulator(3);
     let mut with = simulator(3);
-    with.abilities.has_disk_model = true;
+    with.has_disk_model = true;
 
     let plans: Vec<_> = (0..200).map(|seed| with.plan(seed)).collect();
     assert!((160..195).contains(&plans.iter().filter(|plan| plan.reordering).count()));

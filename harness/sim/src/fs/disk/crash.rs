@@ -193,6 +193,7 @@ const SHOWN_RANGES: usize = 3;
 #[cfg(test)]
 mod tests {
     use super::Disk;
+    use crate::fs::call::SyncScope;
     use std::path::Path;
 
     /// Returns a disk with these unsynced files.
