@@ -26,7 +26,8 @@ fn main() -> io::Result<()> {
         .reopen(|| Ok(Log::open()?))
         .stop_after_errors()
         .run();
-    let states = coverage.states + coverage.second_crash_states + coverage.failed_call_states;
+    let states =
+        coverage.states + coverage.later_crash_states + coverage.second_crash_states + coverage.failed_call_states;
     let ours = states as f64 / start.elapsed().as_secs_f64();
 
     let start = Instant::now();

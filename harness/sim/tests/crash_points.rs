@@ -117,6 +117,27 @@ fn any_state_since_the_last_durable_action_is_allowed() {
 }
 
 #[test]
+fn code_may_choose_refuse_and_take_internal_steps() {
+    let test = |bug| {
+        driver(bug)
+            .perform(|log, action, _| match *action {
+                Action::Set(value) if value > log.value => {
+                    log.perform(&Action::Compact)?;
+                    Ok(log.perform(&Action::Set(value.max(2)))?)
+                }
+                _ => Err("the value must rise".into()),
+            })
+            .may_choose(|requested, other| *requested == Action::Set(1) && *other == Action::Set(2))
+            .internal(|action| *action == Action::Compact)
+            .try_forbidden(|_| [Action::Set(2)])
+            .reopen(move || Ok(Log::open(bug)?))
+    };
+    assert!(test(None).run().tour.refused > 0);
+    fails(test(Some(Bug::NoSync)), &["after a crash", "before Set("]);
+    fails(test(Some(Bug::SyncErrorIgnored)), &["after a failed call and a crash"]);
+}
+
+#[test]
 fn the_creation_crashes_unless_it_is_skipped() {
     let needs_file = || driver(None).reopen(|| Ok(fs::metadata("/log").and_then(|_| Log::open(None))?));
     fails(needs_file(), &["the code returns an error in `reopen`", "NotFound", "`skip_creation()`"]);

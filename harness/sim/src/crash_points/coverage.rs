@@ -15,6 +15,8 @@ pub struct Coverage {
     pub sampled_points: usize,
     /// Number of states from which the code has recovered after a crash at one of the points.
     pub states: usize,
+    /// Number of states from which it has recovered after a second crash, in the steps that followed its recovery.
+    pub later_crash_states: usize,
     /// Number of states from which it has recovered after a second crash, in its recovery.
     pub second_crash_states: usize,
     /// Number of runs in which one call has failed.
@@ -35,12 +37,11 @@ impl Display for Coverage {
             states(self.states),
             plural(self.points, "crash point", "crash points")
         )?;
-        if self.second_crash_states > 0 {
-            write!(
-                f,
-                "\n  and from a sample of {} after a second crash, in the recovery",
-                states(self.second_crash_states)
-            )?;
+        for (number, place) in [(self.later_crash_states, "a further step"), (self.second_crash_states, "the recovery")]
+        {
+            if number > 0 {
+                write!(f, "\n  and from a sample of {} after a second crash, in {place}", states(number))?;
+            }
         }
         if self.failed_calls > 0 {
             let calls = plural(self.failed_calls, "failed call", "failed calls");

@@ -204,6 +204,7 @@ impl Search<'_> {
 
         self.note_passed(key, |Tally { coverage, .. }| match (self.pass, crash.next) {
             (Pass::Crashes, _) => coverage.states += 1,
+            (Pass::LaterSteps, Next::Compare) => coverage.later_crash_states += 1,
             (Pass::SecondCrashes, Next::Compare) => coverage.second_crash_states += 1,
             (Pass::FailedCalls, Next::KeepWorking(_)) => coverage.failed_call_states += 1,
             _ => {}

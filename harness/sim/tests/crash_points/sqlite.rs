@@ -1,4 +1,4 @@
-//! `SQLite` with its rollback journal, as a map.
+//! `SQLite` as a map.
 
 use super::fails;
 use proofmark_sim::crash_points::{CrashTest, Reopen};
@@ -10,20 +10,32 @@ use std::collections::BTreeMap;
 use std::env;
 
 #[test]
-fn sqlite_survives_crashes() {
-    let coverage = test("EXTRA").run();
+fn sqlite_with_its_log_survives_crashes_and_failed_calls() {
+    let coverage = test("wal", "FULL").run();
     assert!(coverage.states > 100 && coverage.second_crash_states > 0 && coverage.failed_calls > 100, "{coverage}");
 }
 
+/// Failed calls are tried last, so it has survived all crashes. docs/reference/defects.md describes the failure.
 #[test]
-fn sqlite_without_syncs_does_not() {
-    fails(test("OFF"), &["diverges: after a crash", "The disk loses:", "A sync of /"]);
+fn sqlite_with_its_journal_fails_only_if_it_cannot_open_its_directory() {
+    fails(test("delete", "EXTRA"), &["after a failed call and a crash", "open /: fails with EIO"]);
 }
 
-fn test(synchronous: &'static str) -> CrashTest<Map, Connection> {
+#[test]
+fn sqlite_without_syncs_fails() {
+    fails(test("delete", "OFF"), &["diverges: after a crash", "The disk loses:", "A sync of /"]);
+}
+
+fn test(mode: &'static str, synchronous: &'static str) -> CrashTest<Map, Connection> {
     let open = move || -> Result<Connection> {
         let database = Connection::open("/map.db")?;
-        database.pragma_update(None, "synchronous", synchronous)?;
+        database.execute(&format!("PRAGMA synchronous = {synchronous}"), ())?;
+        // The change commits after its only row, so `pragma_update` would miss an error.
+        for row in
+            database.prepare(&format!("PRAGMA journal_mode = {mode}"))?.query_map((), |row| row.get::<_, String>(0))?
+        {
+            assert_eq!(row?, mode);
+        }
         database.execute("CREATE TABLE IF NOT EXISTS map (key INTEGER PRIMARY KEY, value BLOB)", ())?;
         Ok(database)
     };
