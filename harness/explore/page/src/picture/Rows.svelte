@@ -1,26 +1,42 @@
 <!-- Rows of cells, such as logs, whose columns line up. Of long rows, the ends are shown. -->
 <script lang="ts">
   import { palette } from "./palette";
-  import type { Row } from "./picture";
+  import type { Cell, Row } from "./picture";
 
   let { rows, before, limit }: { rows: Row[]; before: Row[]; limit: number } = $props();
 
   const colourOf = palette();
-  const length = $derived(Math.max(...rows.map(({ cells }) => cells.length)));
-  const skipped = $derived(Math.max(0, length - limit));
+  const firstIndex = $derived(Math.min(...rows.map(({ cells }) => cells[0]?.index ?? Infinity)));
+  const length = $derived(Math.max(...rows.map(({ cells }) => startOf(cells) + cells.length)));
+  const firstColumn = $derived(Math.max(0, length - limit));
+
+  /** Returns the column of a row's first cell. A compacted log starts later than the others. */
+  function startOf(cells: Cell[]): number {
+    const index = cells[0]?.index;
+    return index === undefined ? 0 : index - firstIndex;
+  }
+
+  function countRemoved(old: Cell[], cells: Cell[]): number {
+    const kept = new Set(cells.map(({ index }, position) => index ?? position));
+    return old.filter(({ index }, position) => !kept.has(index ?? position)).length;
+  }
 </script>
 
 <table>
   <tbody>
     {#each rows as { name, cells }}
       {@const old = before.find((row) => row.name === name)?.cells ?? []}
+      {@const gap = startOf(cells) - firstColumn}
+      {@const skipped = Math.max(0, -gap)}
+      {@const removed = countRemoved(old, cells)}
       <tr>
         <th scope="row" class="soft">{name}</th>
         {#if cells.length === 0}
           <td class="soft">empty</td>
-        {:else if skipped > 0}
+        {:else if firstColumn > 0}
           <td class="soft">{Math.min(skipped, cells.length)} earlier</td>
         {/if}
+        {#if gap > 0}<td colspan={gap}></td>{/if}
         {#each cells.slice(skipped) as { text, index, colour, mark }, at}
           {@const was = index === undefined ? old[skipped + at] : old.find((cell) => cell.index === index)}
           <td class="cell" style:--colour={colour === undefined ? null : colourOf(colour)}>
@@ -31,7 +47,7 @@
               >{/if}
           </td>
         {/each}
-        {#if old.length > cells.length}<td><ins>{old.length - cells.length} removed</ins></td>{/if}
+        {#if removed > 0}<td><ins>{removed} removed</ins></td>{/if}
       </tr>
     {/each}
   </tbody>

@@ -7,7 +7,8 @@
 
   const old = $derived(new Map(before?.rows.map((row) => [rowKey(row), row])));
   const named = $derived(table.rows.some(({ name }) => name !== ""));
-  const removed = $derived((before?.rows.length ?? 0) - table.rows.length);
+  const keys = $derived(new Set(table.rows.map(rowKey)));
+  const removed = $derived([...old.keys()].filter((key) => !keys.has(key)).length);
   const rows = $derived.by(() => {
     const changed = table.rows.filter((row) => row.cells.some((_, column) => isChanged(row, column)));
     const kept = new Set([...new Set([...changed, ...table.rows])].slice(0, limit));

@@ -55,7 +55,7 @@ test("the Debug text of a plain model gives values and tables", () => {
   const text =
     'Bank { note: "a, }", open: {1, 2}, accounts: {7: Account { owner: Some(1) }, 9: Account { owner: None }} }';
   const { values, tables } = pictureOf([], text);
-  expect(values.map(({ text }) => text)).toEqual(['"a, }"', "{1, 2}"]);
+  expect(values.map(({ text }) => text)).toEqual(["Bank", '"a, }"', "{1, 2}"]);
   expect(tables[0]?.rows.map(({ name, cells }) => `${name} ${cells.at(-1)?.text}`)).toEqual(["7 Some(1)", "9 None"]);
   for (const other of ["", "two words", "A { b: [1 }", "((("]) expect(readDebug(other)).toBe(other);
 });
@@ -70,4 +70,15 @@ test("changed values are the last to be left out", () => {
 test("a clause names processes by their kind and number", () => {
   expect(namedIn("nodes 0 and 1 agree", nodes)).toEqual([0, 1]);
   expect(namedIn("node 10 leads term 1", nodes)).toEqual([]);
+});
+
+test("states that differ only in a tag, or late in a long value, have different pictures", () => {
+  const long = "x".repeat(500);
+  for (const template of ["@ { term: 1 }", "State { node: Some(@ { term: 1 }) }", `State { text: "${long}@" }`]) {
+    expect(pictureOf([], template.replace("@", "Leader"))).not.toEqual(pictureOf([], template.replace("@", "Voter")));
+  }
+});
+
+test("a process whose name ends in an s is found in a clause", () => {
+  expect(namedIn("process 1 holds the lock", ["process 0", "process 1"])).toEqual([1]);
 });

@@ -15,6 +15,8 @@ const TERM = /\b(?:term|ballot|epoch|view):? (\d+)/;
 const MAX_LETTERS = 160;
 /** Longer collections of records leave the box of their process, and become tables. */
 const BOX_LETTERS = 60;
+/** The largest prime with four hexadecimal digits. */
+const HASH_MODULUS = 65_521;
 
 type Named = [name: string, value: Value];
 
@@ -169,7 +171,17 @@ function indexOf(entry: Value | undefined): number | undefined {
 
 function variablesOf(state: Value): Named[] {
   const value = typeof state === "string" ? readDebug(state) : state;
-  return fieldsOf(value) ?? [["state", value]];
+  const fields = fieldsOf(value);
+  if (fields === null) return [["state", value]];
+  // The outermost name in a `Debug` text may be that of a variant or only of the type, which cannot be told apart.
+  const tags = tagsOf(value);
+  return tags.length > 0 ? [["(tag)", tags.join(" ")], ...fields] : fields;
+}
+
+/** Returns the tags of nested variants, the outermost first. */
+function tagsOf(value: Value): string[] {
+  const shape = shapeOf(value);
+  return shape.kind === "variant" ? [shape.tag, ...tagsOf(shape.value)] : [];
 }
 
 /** Returns the fields of a record or a variant. A record whose keys are numbers is a map, and has none. */
@@ -185,13 +197,18 @@ function fieldsOf(value: Value): Named[] | null {
 function flatten([name, value]: Named): Named[] {
   const fields = fieldsOf(value);
   if (fields === null) return [[name, value]];
-  const shape = shapeOf(value);
+  const tags = tagsOf(value);
   const inner = fields.flatMap(([field, held]) => flatten([name === "" ? field : `${name}.${field}`, held]));
-  return shape.kind === "variant" ? [[name, shape.tag], ...inner] : inner;
+  return tags.length > 0 ? [[name, tags.join(" ")], ...inner] : inner;
 }
 
-/** Returns a value in one line, without quotes around texts. */
+/** Returns a value in one line, without quotes around texts. A shortened one ends with a hash, so that a change shows. */
 function plain(value: Value): string {
   const tokens = tokensOf(value, value, MAX_LETTERS);
-  return tokens.map(({ text, kind }) => (kind === "text" ? text.replace(/^"|"$/g, "") : text)).join("");
+  const line = tokens.map(({ text, kind }) => (kind === "text" ? text.replace(/^"|"$/g, "") : text)).join("");
+  if (fits(value, MAX_LETTERS)) return line;
+
+  let hash = 0;
+  for (const letter of JSON.stringify(value)) hash = (hash * 31 + letter.charCodeAt(0)) % HASH_MODULUS;
+  return `${line} #${hash.toString(16)}`;
 }

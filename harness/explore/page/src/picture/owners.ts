@@ -61,7 +61,7 @@ export function ownersOf(
 /** Returns the processes that a clause names, as in `server 4 has …` or `clients 0 and 1 do not …`. */
 export function namedIn(clause: string, processes: readonly string[]): number[] {
   const names = [...clause.matchAll(/(\w+?)s? (\d+(?:(?:, | and )\d+)*)/g)].flatMap(([, kind, numbers = ""]) =>
-    numbers.split(/\D+/).map((number) => `${kind} ${number}`),
+    numbers.split(/\D+/).flatMap((number) => [`${kind} ${number}`, `${kind}s ${number}`]),
   );
   return names.map((name) => processes.indexOf(name)).filter((process) => process >= 0);
 }
