@@ -2,7 +2,7 @@
 
 use super::failure::{Crash, Failure};
 use super::host::Recording;
-use super::recorder::{Place, RecorderOptions};
+use super::recorder::{FIRST_ACTION, Place, RecorderOptions};
 use super::report::{Numbers, stage_name};
 use super::search::Search;
 use super::shrink::Shrunk;
@@ -65,7 +65,7 @@ fn about_loss(search: &Search<'_>, shrunk: &Shrunk, index: usize, numbers: &Numb
 fn settings(search: &Search<'_>, failure: &Failure) -> Vec<&'static str> {
     let mut lines = Vec::new();
     let first = failure.crashes.first();
-    if !search.options.skips_creation && first.is_some_and(|crash| crash.point().stage <= 1) {
+    if !search.options.skips_creation && first.is_some_and(|crash| crash.point().stage < FIRST_ACTION) {
         lines.push("If the code may assume that its creation is complete and synced, add `skip_creation()`.");
     }
 

@@ -84,7 +84,7 @@ impl Hosts {
         };
 
         let timeout = link.link().options.step_timeout;
-        let result = guard::watch(2 * timeout, &shared.heartbeat, work);
+        let result = guard::watch(timeout.saturating_mul(2), &shared.heartbeat, work);
         self.note_escape(&shared);
         let log: Log = mem::take(&mut *lock(&log));
         let last_stage = log.stages.len().saturating_sub(1);
@@ -126,7 +126,7 @@ impl Hosts {
 }
 
 impl Machine for Hosts {
-    /// What the host notices is left to the search, which repeats each run of the tour.
+    /// Ignores the panics of the code's threads. The search reports them when it repeats the run.
     fn run(&self, run: &mut (dyn FnMut() + Send)) {
         let shared = shared(self.seed);
         let work = || {

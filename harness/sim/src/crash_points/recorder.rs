@@ -11,12 +11,12 @@ use std::sync::{Arc, Mutex};
 
 /// The observer of a host's disk.
 pub(crate) struct Recorder {
-    /// It is shared with the thread that reports a hang.
+    /// The events, shared with the thread that reports a hang.
     log: Arc<Mutex<Log>>,
     options: RecorderOptions,
     /// Whether a write was short, so that the next one finds no space.
     is_full: bool,
-    /// Whether a call has returned an injected error.
+    /// Whether a call has had a fault.
     pub(super) has_failed: bool,
     /// Whether the code's threads run between two actions.
     pub(super) is_in_background: bool,
@@ -109,7 +109,7 @@ impl Recorder {
         };
         if let Some(fault) = fault {
             self.is_full = matches!(fault, CallFault::ShortWrite(_));
-            self.has_failed |= !self.is_full;
+            self.has_failed = true;
         }
 
         // The file may have been renamed since it was opened. Reports omit the many reads that succeed.
@@ -212,3 +212,6 @@ fn effect(kind: FaultKind, call: &Call, disk: &Disk) -> CallFault {
         _ => CallFault::Io,
     }
 }
+
+/// Index of the stage that follows the opening of the code and its comparison.
+pub(super) const FIRST_ACTION: usize = 2;

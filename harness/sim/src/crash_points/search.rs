@@ -5,7 +5,7 @@
 
 use super::failure::{Crash, Depth, Failure, Next};
 use super::host::{Hosts, Recording, Trial};
-use super::recorder::{Place, Point, RecorderOptions, faults_of};
+use super::recorder::{FIRST_ACTION, Place, Point, RecorderOptions, faults_of};
 use super::states::Effort;
 use super::{Coverage, Options};
 use crate::parallel::lock;
@@ -42,6 +42,8 @@ pub(super) enum Pass {
 #[derive(Default)]
 pub(super) struct Tally {
     keys: HashSet<u64>,
+    /// The distinct stages so far. Keys have their indices, since actions need not implement `Hash`.
+    stages: Vec<Stage>,
     pub(super) coverage: Coverage,
     /// The passes with a crash point for which the model does not say what may be recovered.
     pub(super) undecided_passes: HashSet<Pass>,
@@ -85,7 +87,7 @@ impl Search<'_> {
             return self.try_crash(Crash { recording: Arc::clone(run), point, space, state, next: Next::Compare });
         }
 
-        let prefixes = prefixes(run);
+        let prefixes = self.prefixes(run);
         let threads = self.link.link().options.threads;
         let each = |count: usize, test: &(dyn Fn(usize) -> Result<(), Stop> + Sync)| {
             parallel::find_first(threads, count as u64, |index| test(index as usize).err()).map_or(Ok(()), Err)
@@ -221,8 +223,7 @@ impl Search<'_> {
         match next {
             Next::Compare => {}
             Next::KeepWorking(Depth::Thorough) => {
-                // The first two stages are the recovery and its comparison.
-                for point in points.filter(|&point| log.points[point].stage > 1) {
+                for point in points.filter(|&point| log.points[point].stage >= FIRST_ACTION) {
                     self.try_second_point(&recovery, point, Depth::Brief)?;
                 }
             }
@@ -322,6 +323,7 @@ impl Search<'_> {
             match self.record(&Trial { incarnation, disk, clock_ms: DOWNTIME_MS, options: RecorderOptions::default() })
             {
                 Ok(_) => {}
+                Err(stop) if self.known_failure(&stop).is_some() => {}
                 Err(Stop::Failed(_)) => return Ok(true),
                 Err(stop) => return Err(stop),
             }
@@ -348,16 +350,37 @@ impl Search<'_> {
 
     /// Returns whether a test has ended with one of the user's known failures, and counts it if so.
     fn skips_as_known(&self, key: u64, stop: &Stop) -> bool {
-        let Stop::Failed(failure) = stop else { return false };
-        let symptom = failure.symptom();
-        let is_in_message = |text: &&String| symptom.details.iter().any(|line| line.contains(*text));
-        let Some(known) = self.options.known_failures.iter().find(is_in_message) else { return false };
-        if !matches!(symptom.rule, Rule::NoError | Rule::NoPanic) {
-            return false;
-        }
-
+        let Some(known) = self.known_failure(stop) else { return false };
         self.note_passed(key, |tally| *tally.known_failures.entry(known.clone()).or_default() += 1);
         true
+    }
+
+    fn known_failure(&self, stop: &Stop) -> Option<&String> {
+        let Stop::Failed(failure) = stop else { return None };
+        let symptom = failure.symptom();
+        if !matches!(symptom.rule, Rule::NoError | Rule::NoPanic) {
+            return None;
+        }
+        self.options.known_failures.iter().find(|text| symptom.details.iter().any(|line| line.contains(*text)))
+    }
+
+    /// Returns for each stage of a run of the tour a hash of it and all earlier ones.
+    fn prefixes(&self, run: &Recording) -> Vec<u64> {
+        let mut hasher = DefaultHasher::new();
+        if let Start::Create(initial) = &run.trial.incarnation.start {
+            initial.hash(&mut hasher);
+        }
+
+        let known = &mut lock(&self.tally).stages;
+        let add = |stage: &Stage| {
+            let number = known.iter().position(|other| other == stage).unwrap_or(known.len());
+            if number == known.len() {
+                known.push(stage.clone());
+            }
+            number.hash(&mut hasher);
+            hasher.finish()
+        };
+        run.log.stages.iter().map(add).collect()
     }
 
     fn has_passed(&self, key: u64) -> bool {
@@ -376,20 +399,6 @@ impl Search<'_> {
 /// Returns the states that the model allows after a crash at a point, if it says.
 fn allowed(recording: &Recording, point: usize) -> Option<&Arc<[AnyState]>> {
     recording.ended.allowed[recording.log.points[point].stage].as_ref()
-}
-
-/// Returns for each stage of a run of the tour a hash of it and all earlier ones.
-fn prefixes(run: &Recording) -> Vec<u64> {
-    let mut hasher = DefaultHasher::new();
-    if let Start::Create(initial) = &run.trial.incarnation.start {
-        initial.hash(&mut hasher);
-    }
-    let add = |stage: &Stage| {
-        // Actions need not implement `Hash`.
-        format!("{stage:?}").hash(&mut hasher);
-        hasher.finish()
-    };
-    run.log.stages.iter().map(add).collect()
 }
 
 fn hash(value: &impl Hash) -> u64 {

@@ -7,9 +7,9 @@ use super::search::{Pass, Search, Stop};
 use super::{Coverage, Options, advice, shrink};
 use crate::FaultKind;
 use crate::parallel::{Progress, lock};
-use proofmark_check::text::{count, duration, plural};
+use proofmark_check::text::{abridge, count, duration, plural};
 use proofmark_scenario::saved;
-use proofmark_testing::internal::link::{Link, Path, RecoveringLink, Recovery, Rule, test};
+use proofmark_testing::internal::link::{Link, Path, RecoveringLink, Recovery, Rule, Symptom, test};
 use proofmark_testing::internal::search::in_turn;
 use proofmark_testing::internal::steps::plain_lines;
 use std::convert::Infallible;
@@ -97,35 +97,31 @@ impl Test<'_> {
 
         let mut coverage = self.coverage();
         let options = &self.search.link.link().options;
-        let mut cut = None;
+        let mut gaps = Vec::new();
         match ended {
-            Ok(()) if lock(&self.search.tally).undecided_passes.iter().any(|&pass| pass != Pass::FailedCalls) => {
-                cut = Some((UNDECIDED.to_owned(), UNDECIDED_ADVICE));
-            }
-            Ok(()) if self.changed_runs > 0 => {
-                let runs = plural(self.changed_runs, "run", "runs");
-                cut = Some((
-                    format!("the code made other choices when {runs} of the tour were repeated"),
-                    "Make its choices deterministic",
-                ));
-            }
             Ok(()) => {}
             Err(Stop::Failed(failure)) => return Err(self.explain(failure)),
             Err(Stop::Escape(escape)) => return Err(format!("is incomplete: {escape}")),
             Err(Stop::Timeout) => {
                 let limit = duration(options.timeout.unwrap_or_default().as_secs_f64());
-                cut = Some((
-                    format!("it reached its `timeout` of {limit}, after {} of {} runs", self.finished_runs, self.runs),
-                    "Choose smaller constants or fewer `states_per_point`",
-                ));
+                let reason =
+                    format!("it reached its `timeout` of {limit}, after {} of {} runs", self.finished_runs, self.runs);
+                gaps.push((reason, "Choose smaller constants or fewer `states_per_point`"));
             }
         }
+        if lock(&self.search.tally).undecided_passes.iter().any(|&pass| pass != Pass::FailedCalls) {
+            gaps.push((UNDECIDED.to_owned(), UNDECIDED_ADVICE));
+        }
+        if self.changed_runs > 0 {
+            let runs = plural(self.changed_runs, "repeated run", "repeated runs");
+            gaps.push((format!("the code made other choices in {runs}"), "Make its choices deterministic"));
+        }
 
-        if let Some((reason, advice)) = cut {
+        for (reason, advice) in gaps {
             if options.sample.is_none() || !self.notices_loss {
                 return Err(format!("is incomplete: {reason}\n{advice}, or ask for a `sample`.\n{coverage}"));
             }
-            coverage.reservations.insert(0, reason);
+            coverage.reservations.push(reason);
         }
         if !self.notices_loss {
             return Err(format!("is vacuous: {BLIND}\n{coverage}"));
@@ -217,7 +213,7 @@ impl Test<'_> {
 
         let verdict = if symptom.rule == Rule::Undecided { "is incomplete" } else { "diverges" };
         let mut lines = vec![format!("{verdict}: {headline}")];
-        lines.extend(symptom.details.iter().map(|line| format!("  {line}")));
+        lines.extend(symptom.details.iter().map(|line| format!("  {}", abridge(line, Symptom::MAX_CHARACTERS))));
         lines.push("The actions, with their calls of files:".to_owned());
         lines.extend(report::events(failure, &numbers));
         if symptom.rule == Rule::Undecided {

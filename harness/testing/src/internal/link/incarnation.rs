@@ -281,7 +281,7 @@ impl Runner<'_> {
         }
 
         let returned = self.states();
-        self.agree(code).await?;
+        let agreed = self.agree(code).await;
         let after = self.window_of_confirmed(returned);
         let may_be_repeated =
             self.run.findings.skips_comparisons && possible.iter().any(|next| next.state == next.before);
@@ -292,7 +292,7 @@ impl Runner<'_> {
         // The window of the stage after the action is known only now.
         self.ended.allowed.pop();
         self.add_stage();
-        Ok(())
+        agreed
     }
 
     async fn agree(&mut self, code: &mut dyn Any) -> Result<(), Cause> {

@@ -17,7 +17,7 @@ pub trait Machine: Send + Sync {
 }
 
 /// A part of a run.
-#[derive(Clone, Debug)]
+#[derive(Clone, PartialEq)]
 pub enum Stage {
     /// `create` or `reopen`.
     Open,

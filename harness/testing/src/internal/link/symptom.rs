@@ -4,7 +4,7 @@ use super::record::{Cause, Mismatch};
 use super::transcript::{Rule, differences, name_of, on_one_line};
 use proofmark_check::AnyState;
 use proofmark_check::internal::debug_line;
-use proofmark_check::text::{abridge, duration, plural};
+use proofmark_check::text::{duration, plural};
 use std::time::Duration;
 
 /// The way in which an incarnation has failed.
@@ -19,6 +19,9 @@ pub struct Symptom {
 }
 
 impl Symptom {
+    /// Length to which a report abridges each line of the details.
+    pub const MAX_CHARACTERS: usize = 400;
+
     /// Returns the symptom of a call that has not returned in time.
     pub fn hang(timeout: Duration) -> Self {
         Self::new(&Cause::Hang(timeout), &[])
@@ -34,7 +37,7 @@ impl Symptom {
         let new = |rule, summary: &str, details: &str| Self {
             rule,
             summary: summary.to_owned(),
-            details: details.lines().map(|line| abridge(line, MAX_CHARACTERS)).collect(),
+            details: details.lines().map(str::to_owned).collect(),
         };
         match cause {
             Cause::Differs(mismatch) => {
@@ -81,7 +84,7 @@ fn compare(mismatch: &Mismatch, states: &[&AnyState]) -> String {
     if allowed.len() > MAX_ALLOWED {
         lines.push(format!("or {}", plural(allowed.len() - MAX_ALLOWED, "other", "others")));
     }
-    if code.len() > MAX_CHARACTERS
+    if code.len() > Symptom::MAX_CHARACTERS
         && let Some(nearest) = values.first()
     {
         lines.push(format!("The first difference is at {}.", differences_from(nearest)[0].path));
@@ -90,4 +93,3 @@ fn compare(mismatch: &Mismatch, states: &[&AnyState]) -> String {
 }
 
 const MAX_ALLOWED: usize = 4;
-const MAX_CHARACTERS: usize = 400;
