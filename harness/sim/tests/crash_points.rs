@@ -38,13 +38,16 @@ fn fails<M, C>(test: CrashTest<M, C>, parts: &[&str]) -> String {
 }
 
 #[test]
-fn a_correct_log_passes_with_the_same_counts_on_any_number_of_threads() {
+fn a_correct_log_passes_with_the_same_first_crashes_on_any_number_of_threads() {
     let run = |threads| driver(None).threads(threads).reopen(|| Ok(Log::open(None)?)).all_faults().run();
     let coverage = run(1);
     assert!(coverage.tour.is_complete);
     assert_eq!(coverage.sampled_points, 0);
     assert!(coverage.states > 20 && coverage.second_crash_states > 0 && coverage.failed_calls > 50, "{coverage}");
-    assert_eq!(run(3), coverage);
+    assert_eq!(run(1), coverage);
+
+    let parallel = run(3);
+    assert_eq!((parallel.points, parallel.states), (coverage.points, coverage.states));
 }
 
 #[test]

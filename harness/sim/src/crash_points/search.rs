@@ -1,7 +1,8 @@
 //! Tries the crash points and the calls of a run.
 //!
-//! Each test of a state has a key, from which its seed follows, and is remembered once it has passed. So the counts and
-//! the first failure do not depend on which thread reaches a state first.
+//! Each test of a state has a key, from which its seed follows, and is remembered once it has passed. So the first
+//! crashes do not depend on which thread reaches a state first. The sample of second crashes can: disks with equal
+//! files may differ in the order of their inodes and their unsynced changes.
 
 use super::failure::{Crash, Depth, Failure, Next};
 use super::host::{Hosts, Recording, Trial};
