@@ -257,7 +257,8 @@ impl File {
     /// Returns the stamp of the first write whose writeback may already have put this length on the disk.
     fn first_write_ending_at(&self, length: u64, until: Stamp) -> Option<Stamp> {
         let ends_there = |write: &&Change| write.end == length || write.end > length && length.is_multiple_of(PAGE);
-        self.until(until).find(ends_there).map(|write| write.stamp).filter(|_| self.is_shorter_than(length))
+        let stamp = self.until(until).find(ends_there)?.stamp;
+        if self.is_shorter_than(length) { Some(stamp) } else { None }
     }
 
     fn find_metadata(&mut self) {

@@ -45,7 +45,7 @@ fn about_loss(search: &Search<'_>, shrunk: &Shrunk, index: usize, numbers: &Numb
     // Unless the earlier points have passed, a crash before the new sync might fail in the same way.
     let is_earliest = shrunk.is_earliest && index == 0;
     let sync = format!("sync of {target} after call {number}");
-    let sentence = if has_just_returned(crash) && (is_earliest || crash.loses_all_of(loss)) {
+    let sentence = if has_just_returned(crash) && (is_earliest || loss.is_whole) {
         let action = stage_name(&crash.recording, point.stage - 1);
         format!("A {sync}, before {action} returns, would prevent this loss.")
     } else if last_call == number {

@@ -106,12 +106,6 @@ impl Crash {
         self.state.as_ref().map_or_else(Vec::new, |state| self.point().disk.losses(&self.space, state))
     }
 
-    /// Returns whether nothing is left of a lost change.
-    pub(super) fn loses_all_of(&self, loss: &Loss) -> bool {
-        let mut losses = self.state.iter().flat_map(|state| self.space.losses(state));
-        losses.any(|other| other.stamp == loss.stamp && other.is_whole)
-    }
-
     /// Returns the index of the call that has made a lost change, unless an earlier incarnation has made it.
     pub(super) fn call_of(&self, loss: &Loss) -> Option<usize> {
         self.recording.log.calls[..self.point().calls].iter().rposition(|call| call.stamp_before < loss.stamp)

@@ -153,7 +153,7 @@ fn add_crash(lines: &mut Vec<String>, crash: &Crash, number: impl Fn(usize) -> u
     for loss in losses.iter().take(MAX_LOSSES) {
         let origin =
             crash.call_of(loss).map_or("a call before the kill".to_owned(), |call| format!("call {}", number(call)));
-        let share = if crash.loses_all_of(loss) { "all" } else { "a part" };
+        let share = if loss.is_whole { "all" } else { "a part" };
         lines.push(format!("       - {share} of {origin}: {}", loss.phrase));
     }
     if losses.len() > MAX_LOSSES {

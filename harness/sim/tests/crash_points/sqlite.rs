@@ -49,6 +49,7 @@ fn test(mode: &'static str, synchronous: &'static str) -> CrashTest<Map, Connect
         .agree(|database, model| model.equals("lengths", lengths(database)?, BTreeMap::clone))
         .walk_steps(0)
         .reopen(open);
+    // The default settings take minutes, so only deep runs have them.
     if is_deep { test } else { test.skip_creation().states_per_point(4) }
 }
 

@@ -25,6 +25,8 @@ pub(crate) struct Loss {
     pub(crate) path: PathBuf,
     /// Whether it is a change of a name.
     pub(crate) is_name: bool,
+    /// Whether nothing is left of the change.
+    pub(crate) is_whole: bool,
 }
 
 impl Disk {
@@ -127,7 +129,7 @@ impl Disk {
                     format!("the {change} of {} from {kept} to {written} bytes", path.display())
                 }
             };
-            Loss { stamp: loss.stamp, phrase, number: loss.file, path, is_name: false }
+            Loss { stamp: loss.stamp, phrase, number: loss.file, path, is_name: false, is_whole: loss.is_whole }
         };
         states.losses(state).into_iter().map(describe).collect()
     }
@@ -142,7 +144,14 @@ impl Disk {
                 (to, format!("the rename of {} to {}", path(from), path(to)))
             }
         };
-        Loss { stamp, phrase, number: name.directory, path: self.latest_path(name.directory), is_name: true }
+        Loss {
+            stamp,
+            phrase,
+            number: name.directory,
+            path: self.latest_path(name.directory),
+            is_name: true,
+            is_whole: true,
+        }
     }
 
     /// Undoes the changes of names with these stamps, which must be in ascending order.

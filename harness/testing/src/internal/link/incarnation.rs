@@ -1,7 +1,7 @@
 //! An *incarnation* of the code: a run from its creation or its recovery to its drop.
 //!
-//! It knows nothing of disks. It tells the machine when each stage begins, and returns the states that the model allows
-//! after a crash in that stage.
+//! An incarnation tells the machine when each stage begins, and returns the states that the model allows after a crash
+//! in that stage. Disks are left to the machine.
 
 use super::candidates::Candidates;
 use super::divergence::Divergence;

@@ -19,10 +19,10 @@ pub(super) enum Data {
     Buffer,
     /// The second and the third argument are a list of buffers.
     Vector,
-    /// It comes from another descriptor, at the offset that an address may hold. The argument with the index `limit`
+    /// Data from another descriptor, at the offset that an address may hold. The argument with the index `limit`
     /// limits its length.
     Copy { source: u64, offset_address: u64, limit: usize },
-    /// It shares this many bytes with another file.
+    /// A range of this many bytes that is shared with another file.
     Clone(u64),
 }
 
