@@ -69,6 +69,7 @@ pub mod internal {
 
     pub use crate::model::{action_of, erase_action, state_of};
     pub use crate::paths::cover::{Path, cover, cover_lazily};
+    pub use stateright::Path as StaterightPath;
 
     /// Returns the `Debug` text of a value on one line, with the members of sets and maps sorted.
     pub fn debug_line(value: &dyn std::fmt::Debug) -> String {

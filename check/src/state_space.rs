@@ -1,12 +1,17 @@
 //! States that are explored on demand, numbered in the order in which they are reached.
 
+mod breadth;
+
+pub use breadth::Breadth;
+
 use crate::collections::distinct::equal;
 use crate::collections::distinct::index::Index;
 use crate::control::Fingerprint;
 use crate::display::state_text::{digest, value_changes};
 use crate::identity::Fingerprinter;
-use proofmark_vocabulary::{Change, Clause, Describe, Formula, Message, Scene, Temporal, Value};
-use std::collections::{BTreeMap, HashMap, VecDeque};
+use proofmark_vocabulary::{Change, Clause, Describe, Formula, Message, Picture, Scene, Temporal, Value};
+use stateright::Path;
+use std::collections::{BTreeMap, HashMap};
 use std::sync::Arc;
 
 /// Number of a state in the order in which they were reached, below [`Walk::met`]. The first initial state is 0. Only
@@ -40,6 +45,18 @@ pub trait Walk: Send {
 
     /// The fields of a state.
     fn value(&self, id: StateId) -> Value;
+
+    /// Returns the model's own picture of a state, if it has one.
+    fn picture(&self, id: StateId) -> Option<Picture> {
+        let _ = id;
+        None
+    }
+
+    /// Returns Stateright's `as_svg` of a path from an initial state. Each edge comes with the state that it leaves.
+    fn drawing(&self, initial: StateId, way: &[(StateId, Edge)]) -> Option<String> {
+        let _ = (initial, way);
+        None
+    }
 
     /// Values of the properties that concern a single state.
     fn truths(&self, id: StateId) -> Vec<Truth>;
@@ -327,6 +344,15 @@ impl<D: Describe> Walk for Space<D> {
         self.model.value(&self.states[id])
     }
 
+    fn picture(&self, id: StateId) -> Option<Picture> {
+        self.model.picture(&self.states[id])
+    }
+
+    fn drawing(&self, initial: StateId, way: &[(StateId, Edge)]) -> Option<String> {
+        let actions = way.iter().map(|&(id, edge)| &self.candidates(id)[edge.action as usize]);
+        self.model.as_svg(Path::from_actions(&*self.model, self.states[initial].clone(), actions)?)
+    }
+
     fn truths(&self, id: StateId) -> Vec<Truth> {
         let model = &*self.model;
         let state = &self.states[id];
@@ -513,85 +539,4 @@ fn violated<D: Describe>(
         _ => None,
     });
     judged.collect()
-}
-
-/// The order in which a search visits states: breadth first, each with the way there.
-pub struct Breadth {
-    /// The states in the order in which they were met, each with the place of the one before it and the edge between.
-    met: Vec<(StateId, Option<(usize, Edge)>)>,
-    /// Distance of each state from a start state.
-    depths: Vec<u32>,
-    seen: Vec<bool>,
-    next: usize,
-}
-
-impl Breadth {
-    /// A search from some states.
-    pub fn from(walk: &dyn Walk, start: &[StateId]) -> Self {
-        let mut breadth = Self { met: Vec::new(), depths: Vec::new(), seen: vec![false; walk.met()], next: 0 };
-        for &id in start {
-            breadth.offer(id, None);
-        }
-        breadth
-    }
-
-    /// Adds a state to the queue unless it was reached before. Returns whether it is new.
-    pub fn offer(&mut self, id: StateId, from: Option<(usize, Edge)>) -> bool {
-        if self.seen.len() <= id {
-            self.seen.resize((id + 1).next_power_of_two(), false);
-        }
-        let is_new = !std::mem::replace(&mut self.seen[id], true);
-        if is_new {
-            self.met.push((id, from));
-            self.depths.push(from.map_or(0, |(before, _)| self.depths[before] + 1));
-        }
-        is_new
-    }
-
-    /// The next state to be expanded, by its place in the order.
-    pub fn take(&mut self) -> Option<(usize, StateId)> {
-        let (id, _) = *self.met.get(self.next)?;
-        self.next += 1;
-        Some((self.next - 1, id))
-    }
-
-    /// Adds the successors of the state at a place of the order.
-    pub fn expand(&mut self, walk: &mut dyn Walk, place: usize) {
-        for &edge in walk.edges(self.met[place].0).iter() {
-            if let Some(to) = edge.to() {
-                self.offer(to, Some((place, edge)));
-            }
-        }
-    }
-
-    /// Number of steps from a start to the state at a place.
-    pub fn depth(&self, place: usize) -> u32 {
-        self.depths[place]
-    }
-
-    /// Number of states reached.
-    pub fn len(&self) -> usize {
-        self.met.len()
-    }
-
-    /// Returns whether no state was reached.
-    pub fn is_empty(&self) -> bool {
-        self.met.is_empty()
-    }
-
-    /// The state at a place, and how it was reached.
-    pub fn at(&self, place: usize) -> (StateId, Option<(usize, Edge)>) {
-        self.met[place]
-    }
-
-    /// The edges that lead from a start to the state at a place, each with the state that it leaves.
-    pub fn way(&self, place: usize) -> (StateId, VecDeque<(StateId, Edge)>) {
-        let mut at = place;
-        let mut way = VecDeque::new();
-        while let (_, Some((before, edge))) = self.met[at] {
-            way.push_front((self.met[before].0, edge));
-            at = before;
-        }
-        (self.met[at].0, way)
-    }
 }

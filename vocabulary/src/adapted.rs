@@ -1,7 +1,7 @@
 //! A plain Stateright model with options for its check.
 
 use crate::{ActionFairness, Checkable, ClassIds, Describe, Plain, Strength, Temporal, Value};
-use stateright::{Model, Representative};
+use stateright::{Model, Path, Representative};
 use std::hash::Hash;
 
 /// An unchanged Stateright model with fairness, symmetry or a partial `Hash`. It is otherwise checked like a [`Plain`]
@@ -122,6 +122,10 @@ impl<M: Model> Model for Adapted<M> {
 
     fn next_state(&self, last_state: &Self::State, action: Self::Action) -> Option<Self::State> {
         self.plain.next_state(last_state, action)
+    }
+
+    fn as_svg(&self, path: Path<Self::State, Self::Action>) -> Option<String> {
+        self.plain.as_svg(path)
     }
 
     fn within_boundary(&self, state: &Self::State) -> bool {

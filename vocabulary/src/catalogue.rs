@@ -13,6 +13,9 @@ pub trait Catalogued: Describe + Sized {
     const ABOUT: &'static str;
     /// The bugs, each with the property that must notice it.
     const MUTANTS: &'static [Mutant<Self::Bug>];
+    /// Changes to the first bound with which the explorer opens the model, such as `"crashes=2 messages=4"`. Stepping by
+    /// hand needs no small state space.
+    const STEPPING: &'static str = "";
 
     /// The constants that it has.
     fn constants() -> Vec<Constant>;

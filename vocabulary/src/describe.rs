@@ -1,7 +1,7 @@
 //! Descriptions of a model for people and for the checker, beyond Stateright's `Model`.
 
-use crate::{ActionFairness, Clause, Message, Scene, Strength, Temporal, Value};
-use stateright::Model;
+use crate::{ActionFairness, Clause, Message, Picture, Scene, Strength, Temporal, Value};
+use stateright::{Model, Path};
 use std::fmt::Debug;
 use std::hash::Hash;
 
@@ -88,6 +88,12 @@ pub trait Describe: Checkable {
     fn initial_messages(&self, initial: &Self::State) -> Vec<Message> {
         let _ = initial;
         Vec::new()
+    }
+
+    /// Returns the picture of a state for the explorer. Without one, the explorer derives it from [`Self::value`].
+    fn picture(&self, state: &Self::State) -> Option<Picture> {
+        let _ = state;
+        None
     }
 
     /// The parts of a property's predicate in `state`, by the property's name. The predicate holds if all parts do.
@@ -200,6 +206,10 @@ impl<M: Model> Model for Plain<M> {
 
     fn next_state(&self, last_state: &Self::State, action: Self::Action) -> Option<Self::State> {
         self.0.next_state(last_state, action)
+    }
+
+    fn as_svg(&self, path: Path<Self::State, Self::Action>) -> Option<String> {
+        self.0.as_svg(path)
     }
 
     fn within_boundary(&self, state: &Self::State) -> bool {

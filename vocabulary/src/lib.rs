@@ -17,6 +17,7 @@ mod constants;
 mod describe;
 mod fairness;
 mod link;
+pub mod picture;
 mod property;
 mod refinement;
 mod scene;
@@ -29,6 +30,7 @@ pub use constants::{Constant, ConstantError, Constants, Domain};
 pub use describe::{Checkable, Describe, Plain};
 pub use fairness::{ActionFairness, ClassIds};
 pub use link::Link;
+pub use picture::Picture;
 pub use property::{
     ActionPredicate, Fairness, Formula, RunPredicate, StatePredicate, StepPredicate, Strength, Temporal,
 };

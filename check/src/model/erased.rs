@@ -6,8 +6,9 @@ use crate::display::state_text::digest;
 use crate::results::Compared;
 use proofmark_vocabulary::{
     ActionFairness, ActionPredicate, AnyRefinement, Checkable, Clause, Describe, Divergence, Fairness, Formula,
-    Message, Model, RunPredicate, Scene, StatePredicate, StepPredicate, Temporal, Value,
+    Message, Model, Picture, RunPredicate, Scene, StatePredicate, StepPredicate, Temporal, Value,
 };
+use stateright::Path;
 use std::any::Any;
 use std::cell::LazyCell;
 use std::fmt::{self, Debug};
@@ -150,6 +151,11 @@ impl Model for AnyModel {
         self.erased.next_state(state, &action)
     }
 
+    fn as_svg(&self, path: Path<AnyState, AnyAction>) -> Option<String> {
+        let states = path.clone().into_states();
+        self.erased.as_svg(states.first()?, &path.into_actions())
+    }
+
     fn within_boundary(&self, state: &AnyState) -> bool {
         self.erased.within_boundary(state)
     }
@@ -202,6 +208,10 @@ impl Describe for AnyModel {
 
     fn initial_messages(&self, initial: &AnyState) -> Vec<Message> {
         self.erased.initial_messages(initial)
+    }
+
+    fn picture(&self, state: &AnyState) -> Option<Picture> {
+        self.erased.picture(state)
     }
 
     fn clauses(&self, claim: &str, state: &AnyState) -> Vec<Clause> {
@@ -257,6 +267,7 @@ trait ErasedModel: Any + Send + Sync {
     fn init_states(&self) -> Vec<AnyState>;
     fn actions(&self, state: &AnyState, actions: &mut Vec<AnyAction>);
     fn next_state(&self, state: &AnyState, action: &AnyAction) -> Option<AnyState>;
+    fn as_svg(&self, initial: &AnyState, actions: &[AnyAction]) -> Option<String>;
     fn within_boundary(&self, state: &AnyState) -> bool;
     fn action_kinds(&self) -> &'static [&'static str];
     fn action_kind(&self, action: &AnyAction) -> usize;
@@ -270,6 +281,7 @@ trait ErasedModel: Any + Send + Sync {
     fn processes(&self) -> Vec<String>;
     fn scene(&self, before: &AnyState, action: &AnyAction, after: &AnyState) -> Scene;
     fn initial_messages(&self, initial: &AnyState) -> Vec<Message>;
+    fn picture(&self, state: &AnyState) -> Option<Picture>;
     fn clauses(&self, claim: &str, state: &AnyState) -> Vec<Clause>;
     fn file(&self) -> Option<&'static str>;
     fn claims(&self) -> Vec<Temporal<AnyModel>>;
@@ -304,6 +316,11 @@ impl<D: Describe> ErasedModel for D {
 
     fn next_state(&self, before: &AnyState, action: &AnyAction) -> Option<AnyState> {
         Model::next_state(self, before.get(), action.get::<D::Action>().clone()).map(AnyState::new)
+    }
+
+    fn as_svg(&self, initial: &AnyState, actions: &[AnyAction]) -> Option<String> {
+        let path = Path::from_actions(self, initial.get::<D::State>().clone(), actions.iter().map(AnyAction::get))?;
+        Model::as_svg(self, path)
     }
 
     fn within_boundary(&self, state: &AnyState) -> bool {
@@ -356,6 +373,10 @@ impl<D: Describe> ErasedModel for D {
 
     fn initial_messages(&self, initial: &AnyState) -> Vec<Message> {
         Describe::initial_messages(self, initial.get())
+    }
+
+    fn picture(&self, state: &AnyState) -> Option<Picture> {
+        Describe::picture(self, state.get())
     }
 
     fn clauses(&self, claim: &str, state: &AnyState) -> Vec<Clause> {

@@ -2,6 +2,7 @@
 
 use super::bound;
 use crate::action_name::variant_of;
+use proofmark_check::internal::StaterightPath;
 use proofmark_check::state_text::structured;
 use proofmark_core::{Never, NodeId};
 use proofmark_vocabulary::{
@@ -56,6 +57,10 @@ impl<M: Model> Model for Described<M> {
 
     fn next_state(&self, state: &M::State, action: M::Action) -> Option<M::State> {
         self.0.next_state(state, action)
+    }
+
+    fn as_svg(&self, path: StaterightPath<M::State, M::Action>) -> Option<String> {
+        self.0.as_svg(path)
     }
 
     fn within_boundary(&self, state: &M::State) -> bool {
