@@ -14,7 +14,11 @@ use proofmark_models::{
 /// Returns every model and every system of this repository.
 pub fn registry() -> Registry {
     labels::add(crate::labels::LABELS);
-    Registry::new()
+    let mut registry = Registry::new();
+    for (title, script) in proofmark_models::STORIES {
+        registry = registry.story(title, script);
+    }
+    registry
         .model_entry(consensus::row())
         .model_entry(voting::row())
         .model_entry(single_decree_paxos::row())

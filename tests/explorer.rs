@@ -1,5 +1,7 @@
 //! The explorer's server shows the same states as the checker and Stateright's explorer, and refuses foreign requests.
 
+mod stepping;
+
 use proofmark::registry;
 use proofmark_harness::explore::ExplorerState;
 use proofmark_harness::explore::server::{Access, Server};
@@ -598,7 +600,7 @@ fn the_description_is_of_what_answers() {
             assert!(status != 404 && status != 405, "{path}: {answer}");
         }
     }
-    assert_eq!(paths.len(), 21);
+    assert_eq!(paths.len(), 25);
 }
 
 /// The whole graph is summarised without losing a state, and says what it leaves out.

@@ -2,8 +2,8 @@
 
 use super::loaded::LoadedModel;
 use super::view::{
-    CaseView, CounterexampleView, DisabledView, InitialMessagesView, ModelsView, PathView, StateName, StateView,
-    fingerprint_in, name_of,
+    AskedPath, AskedStep, CaseView, CounterexampleView, DisabledView, InitialMessagesView, ModelsView, PathView,
+    PicturedState, StateName, fingerprint_in, name_of,
 };
 use proofmark_check::state_space::{Breadth, StateId, Walk};
 use proofmark_registry::labels::{self, label};
@@ -16,7 +16,9 @@ struct Recorded {
     models: ModelsView,
     case: CaseView,
     initial_messages: InitialMessagesView,
-    states: BTreeMap<StateName, StateView>,
+    states: BTreeMap<StateName, PicturedState>,
+    /// Stateright's `as_svg` of the path up to each position.
+    drawings: BTreeMap<usize, String>,
     disabled: BTreeMap<StateName, DisabledView>,
     path: PathView,
     counterexample: Option<CounterexampleView>,
@@ -85,7 +87,7 @@ fn record(models: ModelsView, open: &LoadedModel, shown: PageContent) -> Recorde
     let disabled = disabled.collect();
     let names: Vec<_> = kept.into_iter().map(|id| name_of(walk.fingerprint(id))).collect();
     drop(walk);
-    let states = names.into_iter().filter_map(|name| Some((name.clone(), open.state(&name).ok()?))).collect();
+    let states = names.into_iter().filter_map(|name| Some((name.clone(), open.pictured_state(&name).ok()?))).collect();
     // The page has no server, and can open nothing else.
     let models = ModelsView {
         models: models.models.into_iter().filter(|model| model.name == open.view.model).collect(),
@@ -93,7 +95,22 @@ fn record(models: ModelsView, open: &LoadedModel, shown: PageContent) -> Recorde
         ..models
     };
     let initial_messages = open.initial_messages();
-    Recorded { models, case: open.view.clone(), initial_messages, states, disabled, path, counterexample, back_to }
+    let drawings = drawings(open, &path);
+    let case = open.view.clone();
+    Recorded { models, case, initial_messages, states, drawings, disabled, path, counterexample, back_to }
+}
+
+/// Returns the drawings of a path's last positions, back to the first that has none.
+fn drawings(open: &LoadedModel, path: &PathView) -> BTreeMap<usize, String> {
+    let steps = path.steps.iter().map(|step| AskedStep { action: step.action.clone(), to: step.to.clone() });
+    let mut prefix = AskedPath { start: path.states.first().cloned(), steps: steps.collect() };
+    let mut drawings = BTreeMap::new();
+    for position in (0..path.states.len()).rev().take(MAX_DRAWINGS) {
+        prefix.steps.truncate(position);
+        let Ok(Some(svg)) = open.drawing(&prefix) else { break };
+        drawings.insert(position, svg);
+    }
+    drawings
 }
 
 /// Returns the states of a path and those within `steps` of it, up to the limit of a page.
@@ -111,6 +128,8 @@ fn near(walk: &mut dyn Walk, path: &[StateId], steps: u32) -> BTreeSet<StateId> 
 
 /// States of a page.
 const MAX_STATES: usize = 300;
+/// Maximum number of drawings in a page.
+const MAX_DRAWINGS: usize = 100;
 /// Maximum number of states for which a page lists the disabled actions.
 const MAX_DISABLED: usize = 60;
 /// States whose actions are learnt for that.

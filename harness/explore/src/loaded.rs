@@ -1,18 +1,20 @@
 //! A loaded model: its explored states, and the paths through them.
 
 #[cfg(feature = "server")]
+mod progress;
+#[cfg(feature = "server")]
 mod search;
+mod walks;
 
 #[cfg(feature = "server")]
 use super::live::LiveCheck;
 use super::view::{
-    AskedExport, AskedPath, AskedWalk, CaseView, ChangedView, DisabledView, InitialMessagesView, PathView, StateView,
-    StepView, TruthView, name_of,
+    AskedExport, AskedPath, AskedWalk, CaseView, ChangedView, DisabledView, InitialMessagesView, PathView, PictureView,
+    PicturedState, StateView, StepView, TruthView, name_of,
 };
 use super::{RequestError, WalkGuard, known};
 use proofmark_check as check;
 use proofmark_check::state_space::{Edge, StateId, Walk};
-use proofmark_conform::sim::SimRng;
 use proofmark_registry::internal::driver;
 use proofmark_registry::itf;
 use proofmark_registry::labels;
@@ -67,6 +69,24 @@ impl LoadedModel {
         })
     }
 
+    /// Returns a state with the data for its picture.
+    pub(crate) fn pictured_state(&self, name: &str) -> Result<PicturedState, RequestError> {
+        let state = self.state(name)?;
+        let fields = match &state.value {
+            Value::Text(text) => Some(check::state_text::with_names(text)),
+            _ => None,
+        };
+        let walk = self.walk();
+        let picture = walk.picture(known(&**walk, name)?);
+        Ok(PicturedState { state, picture: PictureView { picture, fields } })
+    }
+
+    /// Returns Stateright's `as_svg` of a path. Fails unless the model allows all of it.
+    pub(crate) fn drawing(&self, request: &AskedPath) -> Result<Option<String>, RequestError> {
+        let path = self.follow_whole(request)?;
+        Ok(self.walk().drawing(path.start, &path.way))
+    }
+
     /// Returns the messages that are in flight in the initial states.
     pub fn initial_messages(&self) -> InitialMessagesView {
         let walk = self.walk();
@@ -94,6 +114,22 @@ impl LoadedModel {
     /// # Errors
     /// If the path is too long, or the model has no initial state.
     pub fn path(&self, request: &AskedPath) -> Result<PathView, RequestError> {
+        let (partial, changed) = self.follow(request)?;
+        Ok(PathView { changed, ..partial.view(&mut **self.walk()) })
+    }
+
+    /// Follows a path, and fails unless the model allows all of it.
+    pub(super) fn follow_whole(&self, request: &AskedPath) -> Result<PartialPath, RequestError> {
+        match self.follow(request)? {
+            (path, None) => Ok(path),
+            (_, Some(ChangedView { at, why })) => {
+                Err(RequestError::Wrong(format!("model changed at step {at}: {why}")))
+            }
+        }
+    }
+
+    /// Returns the part of a path that the model allows, and the first step that it does not.
+    fn follow(&self, request: &AskedPath) -> Result<(PartialPath, Option<ChangedView>), RequestError> {
         if request.steps.len() > MAX_STEPS {
             return Err(RequestError::Wrong(format!("a path has at most {MAX_STEPS} steps")));
         }
@@ -110,7 +146,7 @@ impl LoadedModel {
         };
         let Some(start) = initial.into_iter().find(|&id| is(&**walk, id, &request.start)) else {
             let why = "no initial state matches the link".to_owned();
-            return Ok(PathView { changed: Some(ChangedView { at: 0, why }), ..path_view(&mut **walk, first, &[]) });
+            return Ok((PartialPath::from(first), Some(ChangedView { at: 0, why })));
         };
         let (mut partial, mut changed) = (PartialPath::from(start), None);
         for (step, request) in (1..).zip(&request.steps) {
@@ -136,7 +172,7 @@ impl LoadedModel {
             changed = Some(ChangedView { at: step, why });
             break;
         }
-        Ok(PathView { changed, ..partial.view(&mut **walk) })
+        Ok((partial, changed))
     }
 
     /// Follows the steps of a stored counterexample, as far as the model allows.
@@ -176,32 +212,9 @@ impl LoadedModel {
         partial.view(&mut **walk)
     }
 
-    /// Takes a random walk, in which all enabled steps are equally likely.
-    ///
-    /// # Errors
-    /// If the state has not been visited, or too many steps are asked for.
-    pub fn random_walk(&self, request: &AskedWalk) -> Result<PathView, RequestError> {
-        if request.steps > MAX_STEPS {
-            return Err(RequestError::Wrong(format!("a walk has at most {MAX_STEPS} steps")));
-        }
-        let mut walk = self.walk();
-        let start = known(&**walk, &request.from)?;
-        let mut rng = SimRng::of(request.seed, "walk");
-        let mut partial = PartialPath::from(start);
-        while partial.way.len() < request.steps {
-            let possible: Vec<_> = walk.edges(partial.at).iter().copied().filter(|edge| edge.to().is_some()).collect();
-            let Some(place) = rng.index(possible.len()) else { break };
-            partial.go(possible[place]);
-        }
-        Ok(partial.view(&mut **walk))
-    }
-
     /// Returns the path to export. Fails unless the model allows all of it.
     pub(super) fn whole_path(&self, request: &AskedExport) -> Result<PathView, RequestError> {
-        let path = self.path(&request.path)?;
-        if let Some(changed) = path.changed {
-            return Err(RequestError::Wrong(format!("model changed at step {}: {}", changed.at, changed.why)));
-        }
+        let path = self.follow_whole(&request.path)?.view(&mut **self.walk());
         let last = path.states.len() - 1;
         match request.back_to {
             // It stays in its last state, or is back in an earlier one.
@@ -257,11 +270,11 @@ impl LoadedModel {
 }
 
 /// A path under construction.
-struct PartialPath {
+pub(super) struct PartialPath {
     start: StateId,
     way: Vec<(StateId, Edge)>,
     /// The last state.
-    at: StateId,
+    pub(super) at: StateId,
 }
 
 impl PartialPath {

@@ -6,6 +6,8 @@
 
 mod access;
 mod assets;
+mod compression;
+mod requests;
 mod routes;
 
 pub use access::Access;
@@ -120,7 +122,13 @@ async fn serve(listener: TcpListener, router: Router) -> io::Result<()> {
 /// Returns the routes of the API and of the page.
 fn router(site: Arc<ServerState>) -> Router {
     let guarded = axum::middleware::from_fn_with_state(Arc::clone(&site), access::guard);
-    Router::new().nest("/api/v1", routes::api()).fallback(assets::file).layer(guarded).with_state(site)
+    let compressed = axum::middleware::from_fn(compression::gzip);
+    Router::new()
+        .nest("/api/v1", routes::api())
+        .fallback(assets::file)
+        .layer(compressed)
+        .layer(guarded)
+        .with_state(site)
 }
 
 /// A refusal, as every answer with a status of 4xx or 5xx is.

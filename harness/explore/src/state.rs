@@ -4,7 +4,11 @@
 mod checks;
 mod counterexamples;
 mod drivers;
+#[cfg(feature = "server")]
+mod ruled_out;
 mod runs;
+#[cfg(feature = "server")]
+mod stories;
 
 use super::compare::compare;
 use super::export::{self, PageContent};

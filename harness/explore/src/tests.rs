@@ -2,6 +2,7 @@
 
 use super::view::{AskedCase, AskedExport, AskedFind, AskedPath, AskedStep, Goal, StartView};
 use super::{Budget, ExplorerState};
+use proofmark_check::internal::StaterightPath;
 use proofmark_registry::Registry;
 use proofmark_registry::store::Store;
 use proofmark_vocabulary::{
@@ -32,6 +33,10 @@ impl Model for Clock {
 
     fn next_state(&self, _: &usize, next: usize) -> Option<usize> {
         Some(next)
+    }
+
+    fn as_svg(&self, path: StaterightPath<usize, usize>) -> Option<String> {
+        Some(format!("<svg>{:?}</svg>", path.into_states()))
     }
 
     fn properties(&self) -> Vec<Property<Self>> {
@@ -89,8 +94,9 @@ impl Catalogued for Clock {
 fn explorer(asked: &AskedCase, directory: &Path) -> ExplorerState {
     let AskedCase { model, bound, set, mutant } = asked.clone();
     let start = StartView { model, bound, set, mutant, counterexample: None };
-    let registry = Arc::new(Registry::new().model::<Clock>());
-    ExplorerState::new(registry, Store::within(directory), "proofmark".into(), start)
+    let registry = Registry::new().model::<Clock>().story("Ticks", STORY);
+    let registry = registry.plain("plain", "", || Clock { start: 7 });
+    ExplorerState::new(Arc::new(registry), Store::within(directory), "proofmark".into(), start)
 }
 
 /// A script opens as a path, and one with a step that is not enabled is refused with those that are.
@@ -148,4 +154,44 @@ fn large_integers_are_exact() {
     assert_eq!((read.case.case, read.path.steps.len(), read.path.changed.is_none()), (open.view.case.clone(), 3, true));
     let page = explorer.page(&asked, None).unwrap();
     assert!(page.contains(&format!("\"value\":{{\"now\":{START}}}")));
+}
+
+const STORY: &str = "\u{feff}# A clock\r\n#\r\n# ticks.\r\nmodel: clock\r\n\r\n# First.\r\nthe clock ...\r\nthe clock ...\r\n\
+    # Third.\r\nthe clock ...\r\n# Too late.\r\nviolated: early\r\n";
+
+#[test]
+fn the_comments_of_a_story_are_its_description_and_captions() {
+    let directory = tempfile::tempdir().unwrap();
+    let explorer = explorer(&AskedCase::default(), directory.path());
+    let row = &explorer.stories("clock").unwrap().stories[0];
+    assert_eq!((row.title.as_str(), row.about.as_str()), ("Ticks", "A clock ticks."));
+    assert!(explorer.stories("plain").unwrap().stories.is_empty());
+
+    let story = explorer.story("clock", &row.id, &Budget::new(0, Duration::ZERO, Arc::default())).unwrap();
+    assert_eq!(story.captions, BTreeMap::from([(1, "First.".into()), (3, "Third. Too late.".into())]));
+}
+
+#[test]
+fn a_story_needs_a_model_and_a_title_of_its_own() {
+    let error = |script| {
+        let registry = Registry::new().model::<Clock>().story("Ticks", STORY).story("Ticks", script);
+        registry.validate().unwrap_err().to_string()
+    };
+    assert!(error("ticks.behaviour").contains("`model: NAME`"));
+    assert!(error("model: watch").contains("watch"));
+    assert!(error(STORY).contains("two with this title"));
+}
+
+#[test]
+fn a_plain_model_has_fields_and_staterights_drawing() {
+    let asked = AskedCase { model: "plain".into(), ..AskedCase::default() };
+    let directory = tempfile::tempdir().unwrap();
+    let explorer = explorer(&asked, directory.path());
+    let open = explorer.open(&asked).unwrap();
+    assert_eq!(open.pictured_state(&open.view.initial[0]).unwrap().picture.fields, Some(Value::Integer(7)));
+
+    let path = AskedPath { start: None, steps: vec![AskedStep { action: "8".into(), to: None }] };
+    assert_eq!(open.drawing(&path).unwrap().unwrap(), "<svg>[7, 8]</svg>");
+    let page = explorer.export(&open, &AskedExport { path, back_to: None, property: None }, "html").unwrap();
+    assert!(page.contains(r#""drawings":{"0":"\u003csvg>[7]\u003c/svg>","1":"\u003csvg>[7, 8]\u003c/svg>"}"#));
 }

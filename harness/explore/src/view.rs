@@ -10,6 +10,8 @@ mod models;
 mod paths;
 mod runs;
 mod states;
+#[cfg(feature = "server")]
+pub(crate) mod stepping;
 
 pub use check::*;
 #[cfg(feature = "server")]

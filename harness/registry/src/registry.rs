@@ -9,6 +9,7 @@ use proofmark_conform::external_trace::{Event, Format, GeneralFormat, Line, Trac
 use proofmark_conform::interleave::{self, Interleavings};
 use proofmark_conform::links::{CodeMutant, Link, Linked, Links, links_of};
 use proofmark_conform::steps::{self, Protocol};
+use proofmark_row::internal::Story;
 use proofmark_row::{BuildResult, ModelEntry, MutantEntry};
 use proofmark_testing::driver::Driver;
 use proofmark_testing::internal::link;
@@ -26,6 +27,7 @@ pub struct Registry {
     systems: Vec<SystemEntry>,
     services: Vec<ServiceEntry>,
     pub(crate) drivers: Vec<DriverEntry>,
+    pub(crate) stories: Vec<Story>,
     traces: Vec<(&'static str, Box<dyn Traces>)>,
 }
 
@@ -115,6 +117,14 @@ impl Registry {
     #[must_use]
     pub fn service_entry(mut self, entry: ServiceEntry) -> Self {
         self.services.push(entry);
+        self
+    }
+
+    /// Adds the text of a script, which the explorer offers as a story of the model that the script names. Its opening
+    /// comment describes the story, and each later comment is a caption for the steps after it.
+    #[must_use]
+    pub fn story(mut self, title: &'static str, script: &'static str) -> Self {
+        self.stories.push(Story { title, script });
         self
     }
 
@@ -329,7 +339,25 @@ impl Registry {
         if let Some(name) = services.find(|name| !is_valid_name(name) || !seen.insert(name)) {
             return Err(InputError::new(format!("registry: duplicate or invalid name `{name}` of a service")));
         }
+        self.validate_stories()?;
         self.systems.iter().try_for_each(SystemEntry::validate_cases)
+    }
+
+    /// Checks that each story belongs to a model, and has a title of its own there.
+    fn validate_stories(&self) -> Result<(), InputError> {
+        let mut seen = BTreeSet::new();
+        for story in &self.stories {
+            let invalid = |why: String| InputError::new(format!("registry: the story `{}`: {why}", story.title));
+            let model = story.model().map_err(|error| invalid(error.to_string()))?;
+            if model.is_empty() {
+                return Err(invalid("pass the text of a script, with a line `model: NAME`".to_owned()));
+            }
+            self.find(model).map_err(|error| invalid(error.to_string()))?;
+            if !seen.insert((model, story.title)) {
+                return Err(invalid(format!("{model} has two with this title; rename one")));
+            }
+        }
+        Ok(())
     }
 }
 

@@ -26,6 +26,8 @@ pub struct ModelEntry {
     pub mutants: Vec<MutantEntry>,
     /// The model or system that is checked, and the link; `model` stands for the check of a model itself.
     pub target: (&'static str, Link),
+    /// See [`Catalogued::STEPPING`].
+    stepping: &'static str,
     /// The source file that creates the entry.
     added_in: &'static str,
     build: Box<Build>,
@@ -64,6 +66,7 @@ impl ModelEntry {
             bounds: Vec::new(),
             mutants: Vec::new(),
             target: (name, Link::Model),
+            stepping: "",
             added_in: Location::caller().file(),
             build: Box::new(build),
         }
@@ -82,7 +85,13 @@ impl ModelEntry {
             let bug = M::MUTANTS.iter().find(|planted| Some(planted.name) == mutant).map(|planted| planted.bug);
             Ok(Box::new(Arc::new(M::new(constants, bug)?)))
         });
-        Self { constants: M::constants(), bounds: M::bounds(), mutants: planted.collect(), ..entry }
+        Self {
+            constants: M::constants(),
+            bounds: M::bounds(),
+            mutants: planted.collect(),
+            stepping: M::STEPPING,
+            ..entry
+        }
     }
 
     /// Returns an entry like [`ModelEntry::new`] for an actor model.
@@ -104,6 +113,16 @@ impl ModelEntry {
         let what = format!("bound of {}", self.name);
         let names = self.bounds.iter().map(|bound| bound.name);
         self.bounds.iter().find(|bound| bound.name == name).ok_or_else(|| InputError::unknown(&what, name, names))
+    }
+
+    /// Returns the changes to the first bound with which the explorer opens the model, as [`Self::case`] takes them.
+    pub fn stepping(&self) -> Vec<(String, String)> {
+        let mut set = Vec::new();
+        for assignment in self.stepping.split_whitespace() {
+            let (name, value) = assignment.split_once('=').unwrap_or((assignment, ""));
+            set.push((name.to_owned(), value.to_owned()));
+        }
+        set
     }
 
     /// The mutant of that name.

@@ -14,6 +14,12 @@ pub use case::Case;
 pub use entry::{BuildResult, ModelEntry, MutantEntry};
 pub use subject::{Claim, Subject};
 
+/// Parts for the other crates of proofmark. They are not public API.
+#[doc(hidden)]
+pub mod internal {
+    pub use crate::replay::story::Story;
+}
+
 // Former names, which released programs use.
 #[doc(hidden)]
 pub use self::{BuildResult as Made, ModelEntry as Row, MutantEntry as MutantRow};

@@ -5,6 +5,7 @@
 
 mod play;
 mod script;
+pub(crate) mod story;
 
 pub(crate) use play::play;
 pub use play::{ScriptMismatch, ScriptOutcome, ScriptVerdict, Violation};

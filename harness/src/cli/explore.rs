@@ -12,6 +12,7 @@ use proofmark_registry::replay::load;
 use proofmark_registry::store::Saved;
 use proofmark_report::write_atomically;
 use serde_json::json;
+use std::collections::BTreeMap;
 use std::path::Path;
 use std::sync::Arc;
 
@@ -49,13 +50,12 @@ pub(super) fn run(session: &mut Session<'_>, args: &Explore) -> CommandResult {
 /// Returns the start view of a page without a link, and its counterexample.
 fn start(session: &Session<'_>, args: &Explore) -> Result<(StartView, Option<Saved>), Failure> {
     let Some(named) = &args.at else {
-        let model = match &args.model {
-            Some(name) => session.registry.find(name)?.name,
-            None => session.registry.models_and_clusters().next().map_or("", |row| row.name),
-        };
+        let first = session.registry.models_and_clusters().next().map_or("", |entry| entry.name);
+        let entry = session.registry.find(args.model.as_deref().unwrap_or(first))?;
         let Variant { bound, set, mutant } = args.variant.clone();
-        let set = set.into_iter().collect();
-        return Ok((StartView { model: model.to_owned(), bound, set, mutant, counterexample: None }, None));
+        let is_plain = bound.is_none() && set.is_empty() && mutant.is_none() && args.export.is_none();
+        let set = BTreeMap::from_iter(if is_plain { entry.stepping() } else { set });
+        return Ok((StartView { model: entry.name.to_owned(), bound, set, mutant, counterexample: None }, None));
     };
     let path = replay::find(session, named)?;
     let (saved, _) = load(session.registry, &path).map_err(|error| Failure::Usage(error.to_string()))?;

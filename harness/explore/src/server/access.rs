@@ -1,6 +1,6 @@
 //! Access control.
 
-use super::routes::MAX_BODY_BYTES;
+use super::requests::MAX_BODY_BYTES;
 use super::{ServerState, refuse, secure};
 use axum::body::Body;
 use axum::extract::State;

@@ -1,16 +1,20 @@
 //! Routes and handlers of the HTTP API, version 1.
 
-use super::{SEARCH_STATES, SEARCH_TIME, ServerState, has_room, refuse};
+use super::requests::{
+    BODY_TIMEOUT, JsonBody, MAX_BODY_BYTES, QueryParameters, Queue, budget, refuse_body, respond, respond_for_case,
+    run_blocking, too_slow,
+};
+use super::{ServerState, refuse};
 use crate::loaded::LoadedModel;
 use crate::state;
+use crate::view::stepping::{DrawingView, RuledOutView, StoriesView, StoryView};
 use crate::view::{
     AskedCase, AskedCheck, AskedCompare, AskedExport, AskedFind, AskedPath, AskedRun, AskedWalk, CaseView, CheckView,
     ClustersView, ComparedView, CounterexampleView, DisabledView, FoundView, InitialMessagesView, KeptView, ModelsView,
-    NeighbourhoodView, PathView, PointsView, RefusalView, RunView, StateView,
+    NeighbourhoodView, PathView, PictureView, PointsView, RefusalView, RunView, StateView,
 };
-use crate::{Budget, ExplorerState, RequestError};
 use axum::body::Bytes;
-use axum::extract::{DefaultBodyLimit, FromRequest, Path, Query, Request, State};
+use axum::extract::{DefaultBodyLimit, FromRequest, Path, Request, State};
 use axum::http::{StatusCode, header};
 use axum::response::sse::{Event, KeepAlive, Sse};
 use axum::response::{IntoResponse, Response};
@@ -19,12 +23,11 @@ use axum::{Json, Router};
 use proofmark_check::Options;
 use proofmark_input as input;
 use serde::Deserialize;
-use serde::de::DeserializeOwned;
 use std::convert::Infallible;
 use std::sync::Arc;
-use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
-use utoipa::{IntoParams, OpenApi};
+use utoipa::openapi::{RefOr, Schema};
+use utoipa::{IntoParams, OpenApi, PartialSchema};
 
 /// The `OpenAPI` 3.1 description of the API.
 #[derive(OpenApi)]
@@ -38,11 +41,15 @@ use utoipa::{IntoParams, OpenApi};
     ),
     paths(
         models,
+        stories,
+        story,
         open,
         initial_messages,
         state,
         disabled,
         path,
+        drawing,
+        ruled_out,
         wander,
         find,
         neighbourhood,
@@ -66,18 +73,30 @@ struct Document;
 
 /// The description of the API, as JSON.
 pub fn document() -> String {
-    Document::openapi().to_pretty_json().unwrap_or_default() + "\n"
+    let mut document = Document::openapi();
+    // Clients that were generated from an earlier description expect all fields of a state in `StateView`.
+    if let Some(components) = &mut document.components
+        && let Some(RefOr::T(Schema::Object(state))) = components.schemas.get_mut("StateView")
+        && let RefOr::T(Schema::Object(picture)) = PictureView::schema()
+    {
+        state.properties.extend(picture.properties);
+    }
+    document.to_pretty_json().unwrap_or_default() + "\n"
 }
 
 pub(super) fn api() -> Router<Arc<ServerState>> {
     Router::new()
         .route("/openapi.json", get(async || ([(header::CONTENT_TYPE, "application/json")], document())))
         .route("/models", get(models))
+        .route("/models/{model}/stories", get(stories))
+        .route("/models/{model}/stories/{id}", get(story))
         .route("/cases", post(open))
         .route("/cases/{case}/initial-messages", get(initial_messages))
         .route("/cases/{case}/states/{state}", get(state))
         .route("/cases/{case}/states/{state}/disabled", get(disabled))
         .route("/cases/{case}/path", post(path))
+        .route("/cases/{case}/drawing", post(drawing))
+        .route("/cases/{case}/ruled-out", post(ruled_out))
         .route("/cases/{case}/walk", post(wander))
         .route("/cases/{case}/find", post(find))
         .route("/cases/{case}/neighbourhood", get(neighbourhood))
@@ -106,6 +125,20 @@ async fn models(State(site): State<Arc<ServerState>>) -> Response {
     Json(site.explorer.models()).into_response()
 }
 
+/// Lists the stories of a model, and its constants for stepping.
+#[utoipa::path(get, path = "/api/v1/models/{model}/stories",
+    responses((status = 200, body = StoriesView), (status = 400, body = RefusalView)))]
+async fn stories(State(site): State<Arc<ServerState>>, Path(model): Path<String>) -> Response {
+    respond(site, Queue::Look, move |explorer, _| explorer.stories(&model)).await
+}
+
+/// Returns a story as a path through its model. Unless it is a script, this takes a search.
+#[utoipa::path(get, path = "/api/v1/models/{model}/stories/{id}",
+    responses((status = 200, body = StoryView), (status = 404, body = RefusalView)))]
+async fn story(State(site): State<Arc<ServerState>>, Path((model, id)): Path<(String, String)>) -> Response {
+    respond(site, Queue::Search, move |explorer, cancelled| explorer.story(&model, &id, &budget(None, cancelled))).await
+}
+
 /// Opens a model at a bound, perhaps with changed constants or a bug planted.
 #[utoipa::path(post, path = "/api/v1/cases", request_body = AskedCase,
     responses((status = 200, body = CaseView), (status = 400, body = RefusalView)))]
@@ -124,7 +157,7 @@ async fn initial_messages(State(site): State<Arc<ServerState>>, Path(case): Path
 #[utoipa::path(get, path = "/api/v1/cases/{case}/states/{state}",
     responses((status = 200, body = StateView), (status = 404, body = RefusalView)))]
 async fn state(State(site): State<Arc<ServerState>>, Path((case, state)): Path<(String, String)>) -> Response {
-    respond_for_case(site, Queue::Look, case, move |_, open, _| open.state(&state)).await
+    respond_for_case(site, Queue::Look, case, move |_, open, _| open.pictured_state(&state)).await
 }
 
 /// Lists the actions that are enabled in other states but not in this one, each with the guard that is false.
@@ -145,15 +178,53 @@ async fn path(
     respond_for_case(site, Queue::Look, case, move |_, open, _| open.path(&request)).await
 }
 
+/// Returns the drawing of a path by Stateright's `Model::as_svg`.
+#[utoipa::path(post, path = "/api/v1/cases/{case}/drawing", request_body = AskedPath,
+    responses((status = 200, body = DrawingView), (status = 400, body = RefusalView)))]
+async fn drawing(
+    State(site): State<Arc<ServerState>>,
+    Path(case): Path<String>,
+    JsonBody(request): JsonBody<AskedPath>,
+) -> Response {
+    respond_for_case(site, Queue::Look, case, move |_, open, _| Ok(DrawingView { svg: open.drawing(&request)? })).await
+}
+
+/// Lists the changes of a single constant that enable further actions at the end of a path.
+#[utoipa::path(post, path = "/api/v1/cases/{case}/ruled-out", request_body = AskedPath,
+    responses((status = 200, body = RuledOutView), (status = 400, body = RefusalView)))]
+async fn ruled_out(
+    State(site): State<Arc<ServerState>>,
+    Path(case): Path<String>,
+    JsonBody(request): JsonBody<AskedPath>,
+) -> Response {
+    respond_for_case(site, Queue::Search, case, move |explorer, open, cancelled| {
+        explorer.ruled_out(&open, &request, &budget(None, cancelled))
+    })
+    .await
+}
+
+/// Query parameters for a walk.
+#[derive(Deserialize, IntoParams)]
+#[into_params(parameter_in = Query)]
+struct Choice {
+    /// Whether to skip steps that change nothing, and to prefer progress. By default, all steps are equally likely.
+    #[serde(default)]
+    progress: bool,
+}
+
 /// Takes a random walk.
-#[utoipa::path(post, path = "/api/v1/cases/{case}/walk", request_body = AskedWalk,
+#[utoipa::path(post, path = "/api/v1/cases/{case}/walk", params(Choice), request_body = AskedWalk,
     responses((status = 200, body = PathView), (status = 400, body = RefusalView)))]
 async fn wander(
     State(site): State<Arc<ServerState>>,
     Path(case): Path<String>,
+    QueryParameters(choice): QueryParameters<Choice>,
     JsonBody(request): JsonBody<AskedWalk>,
 ) -> Response {
-    respond_for_case(site, Queue::Look, case, move |_, open, _| open.random_walk(&request)).await
+    respond_for_case(site, Queue::Look, case, move |_, open, _| {
+        if choice.progress { open.progressing_walk(&request) } else { open.random_walk(&request) }
+    })
+    .await
 }
 
 /// Finds the shortest path to a goal.
@@ -421,143 +492,5 @@ fn control_check(site: &ServerState, case: &str, command: impl FnOnce(&LoadedMod
     }
 }
 
-/// The queue in which a request waits. Look-ups have their own, so they never wait for searches.
-#[derive(Clone, Copy)]
-enum Queue {
-    Look,
-    Search,
-    Case,
-}
-
-/// Does something with an open case on a thread of its own.
-async fn respond_for_case<T: serde::Serialize + Send + 'static>(
-    site: Arc<ServerState>,
-    turn: Queue,
-    case: String,
-    handler: impl FnOnce(&ExplorerState, Arc<LoadedModel>, Arc<AtomicBool>) -> Result<T, RequestError> + Send + 'static,
-) -> Response {
-    respond(site, turn, move |explorer, cancelled| handler(explorer, explorer.case(&case)?, cancelled)).await
-}
-
-/// Runs a handler on a blocking thread, and responds with its result as JSON.
-async fn respond<T: serde::Serialize + Send + 'static>(
-    site: Arc<ServerState>,
-    turn: Queue,
-    handler: impl FnOnce(&ExplorerState, Arc<AtomicBool>) -> Result<T, RequestError> + Send + 'static,
-) -> Response {
-    // It is written there too: a large answer takes a while.
-    let written = run_blocking(site, turn, |explorer, cancelled| {
-        let answer = handler(explorer, cancelled)?;
-        serde_json::to_vec(&answer).map_err(|error| RequestError::Busy(format!("cannot write the response: {error}")))
-    });
-    written.await.map_or_else(IntoResponse::into_response, |json| {
-        ([(header::CONTENT_TYPE, "application/json")], json).into_response()
-    })
-}
-
-/// Waits for a turn in the queue, and runs a handler on a blocking thread. The handler's flag is set if the client
-/// disconnects.
-async fn run_blocking<T: Send + 'static>(
-    site: Arc<ServerState>,
-    turn: Queue,
-    handler: impl FnOnce(&ExplorerState, Arc<AtomicBool>) -> Result<T, RequestError> + Send + 'static,
-) -> Result<T, RequestError> {
-    let turns = match turn {
-        Queue::Look => &site.looks,
-        Queue::Search => &site.searches,
-        Queue::Case => &site.cases,
-    };
-    let waiting = tokio::time::timeout(QUEUE_TIMEOUT, Arc::clone(turns).acquire_owned());
-    let Ok(Ok(turn)) = waiting.await else {
-        return Err(RequestError::Busy("too many requests are running; try again in a moment".to_owned()));
-    };
-    if !has_room() {
-        return Err(RequestError::Busy("out of memory: restart the explorer, or choose a smaller bound".to_owned()));
-    }
-    let cancelled = CancelOnDrop(Arc::new(AtomicBool::new(false)));
-    let shared = Arc::clone(&cancelled.0);
-    let request = Arc::clone(&site);
-    let working = tokio::task::spawn_blocking(move || {
-        // The turn is over when the work is, also where nobody waits for it any more.
-        let _turn = turn;
-        proofmark_check::panics::catch(|| handler(&request.explorer, shared))
-    });
-    match working.await {
-        Ok(Ok(answer)) => answer,
-        Ok(Err(said)) => Err(RequestError::Broken(format!("internal error in the model: {said}"))),
-        Err(error) => Err(RequestError::Broken(format!("internal error: {error}"))),
-    }
-}
-
-/// Cancels a search when its request is dropped.
-struct CancelOnDrop(Arc<AtomicBool>);
-
-impl Drop for CancelOnDrop {
-    fn drop(&mut self) {
-        self.0.store(true, Ordering::Relaxed);
-    }
-}
-
-fn budget(states: Option<usize>, cancelled: Arc<AtomicBool>) -> Budget {
-    Budget::new(states.unwrap_or(SEARCH_STATES).min(SEARCH_STATES), SEARCH_TIME, cancelled)
-}
-
-impl IntoResponse for RequestError {
-    fn into_response(self) -> Response {
-        let status = match &self {
-            RequestError::Wrong(_) => StatusCode::BAD_REQUEST,
-            RequestError::Missing(_) => StatusCode::NOT_FOUND,
-            RequestError::Busy(_) => StatusCode::SERVICE_UNAVAILABLE,
-            RequestError::Broken(_) => StatusCode::INTERNAL_SERVER_ERROR,
-        };
-        refuse(status, self.to_string())
-    }
-}
-
-/// Extracts a JSON body, and reports errors in the API's format.
-struct JsonBody<T>(T);
-
-impl<T: DeserializeOwned, S: Send + Sync> FromRequest<S> for JsonBody<T> {
-    type Rejection = Response;
-
-    async fn from_request(request: Request, state: &S) -> Result<Self, Response> {
-        match tokio::time::timeout(BODY_TIMEOUT, Json::<T>::from_request(request, state)).await {
-            Ok(Ok(Json(request))) => Ok(Self(request)),
-            Ok(Err(wrong)) => Err(refuse_body(wrong.status(), wrong.body_text())),
-            Err(_) => Err(too_slow()),
-        }
-    }
-}
-
-/// Rejects a body. If it is too large, the message names the limit.
-fn refuse_body(status: StatusCode, why: String) -> Response {
-    let is_too_large = status == StatusCode::PAYLOAD_TOO_LARGE;
-    refuse(status, if is_too_large { format!("cannot read the request: {}", input::too_large()) } else { why })
-}
-
-fn too_slow() -> Response {
-    refuse(StatusCode::REQUEST_TIMEOUT, "timeout while reading the request")
-}
-
-/// Extracts query parameters, and reports errors in the API's format.
-struct QueryParameters<T>(T);
-
-impl<T: DeserializeOwned, S: Send + Sync> axum::extract::FromRequestParts<S> for QueryParameters<T> {
-    type Rejection = Response;
-
-    async fn from_request_parts(parts: &mut axum::http::request::Parts, state: &S) -> Result<Self, Response> {
-        match Query::<T>::from_request_parts(parts, state).await {
-            Ok(Query(request)) => Ok(Self(request)),
-            Err(wrong) => Err(refuse(wrong.status(), wrong.body_text())),
-        }
-    }
-}
-
-/// Time limit for reading a body.
-const BODY_TIMEOUT: Duration = Duration::from_secs(30);
-/// Bytes of a request: as large as a counterexample's file may be.
-pub(super) const MAX_BODY_BYTES: usize = input::LARGEST as usize;
 /// Maximum number of points in a response.
 const MAX_POINTS: usize = 100_000;
-/// Maximum time that a request waits for its turn.
-const QUEUE_TIMEOUT: Duration = Duration::from_mins(1);

@@ -82,7 +82,7 @@ impl ExplorerState {
         self.show(saved, &case)
     }
 
-    fn show(&self, saved: Saved, case: &Case) -> Result<CounterexampleView, RequestError> {
+    pub(super) fn show(&self, saved: Saved, case: &Case) -> Result<CounterexampleView, RequestError> {
         if saved.kind == driver::KIND {
             return self.driver_path(saved);
         }

@@ -160,11 +160,9 @@ fn wrong(text: &str, what: String, label: &str, part: &str) -> Wrong {
 }
 
 /// Splits a script into its header and its behaviour.
-fn split(text: &str) -> Result<(Header<'_>, Vec<Line>), Wrong> {
+pub(super) fn split(text: &str) -> Result<(Header<'_>, Vec<Line>), Wrong> {
     let (mut header, mut lines) = (Header::new(), Vec::new());
-    // Some editors begin a file with a mark of its byte order.
-    let trimmed = text.lines().map(|line| line.trim_start_matches('\u{feff}').trim());
-    for line in trimmed.filter(|line| !line.is_empty() && !line.starts_with('#')) {
+    for line in text.lines().map(trim).filter(|line| !line.is_empty() && !line.starts_with('#')) {
         let parts = line.split_once(':').map(|(key, value)| (key, value.trim()));
         match parts.filter(|(key, _)| KEYS.contains(key)) {
             Some((key, _)) if !lines.is_empty() => {
@@ -183,6 +181,11 @@ fn split(text: &str) -> Result<(Header<'_>, Vec<Line>), Wrong> {
         }
     }
     Ok((header, lines))
+}
+
+/// Removes the spaces around a line, and the byte order mark with which some editors begin a file.
+pub(super) fn trim(line: &str) -> &str {
+    line.trim_start_matches('\u{feff}').trim()
 }
 
 /// Reads the text, and makes the model that it names, without and with the bug.

@@ -1,0 +1,68 @@
+//! Random walks that prefer progress, without knowing the protocol.
+//!
+//! An action that has just become enabled continues what the last steps began. One that has been enabled all along, such
+//! as a timeout, usually interrupts it. So an action loses weight with each state that offers it.
+
+use super::LoadedModel;
+use crate::view::{AskedWalk, PathView};
+use crate::{Edge, RequestError, StateId, Walk};
+use proofmark_conform::sim::SimRng;
+use proofmark_vocabulary::{Fault, Scene};
+use std::collections::{HashMap, HashSet};
+
+impl LoadedModel {
+    /// Takes a random walk that skips the steps which change nothing, and prefers progress.
+    pub(crate) fn progressing_walk(&self, request: &AskedWalk) -> Result<PathView, RequestError> {
+        let mut past = Past::default();
+        self.walk_by(request, |walk, state, rng| past.choose(walk, state, rng))
+    }
+}
+
+/// The earlier part of a walk.
+#[derive(Default)]
+struct Past {
+    visited: HashSet<StateId>,
+    /// Number of times that each action was enabled, by its words.
+    offers: HashMap<String, u64>,
+}
+
+impl Past {
+    fn choose(&mut self, walk: &mut dyn Walk, state: StateId, rng: &mut SimRng) -> Option<Edge> {
+        self.visited.insert(state);
+
+        let mut chosen = None;
+        let mut total = 0;
+        for &edge in walk.edges(state).iter() {
+            let Some(next) = edge.to().filter(|&next| next != state) else { continue };
+            let offers = self.offers.entry(walk.action(state, edge).0).or_default();
+            *offers += 1;
+
+            let mut weight = initial_weight(&walk.scene(state, edge)) / offers.pow(2);
+            if self.visited.contains(&next) {
+                weight /= REVISIT_DIVISOR;
+            }
+            weight = weight.max(1);
+
+            // This is reservoir sampling with weights.
+            total += weight;
+            if rng.below(total) < weight {
+                chosen = Some(edge);
+            }
+        }
+        chosen
+    }
+}
+
+fn initial_weight(scene: &Scene) -> u64 {
+    match scene.fault {
+        Some(Fault::Crash | Fault::Drop | Fault::Duplicate | Fault::Partition) => FAULT_WEIGHT,
+        None if !scene.received.is_empty() => DELIVERY_WEIGHT,
+        None | Some(Fault::Restart | Fault::Heal) => STEP_WEIGHT,
+    }
+}
+
+const STEP_WEIGHT: u64 = 1 << 40;
+const DELIVERY_WEIGHT: u64 = STEP_WEIGHT * 4;
+const FAULT_WEIGHT: u64 = STEP_WEIGHT / 4;
+/// Divides the weight of a step that returns to an earlier state of the walk.
+const REVISIT_DIVISOR: u64 = 16;

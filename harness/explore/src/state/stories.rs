@@ -1,0 +1,176 @@
+//! Stories: behaviours that are worth watching. Scripts are replayed, and the others are searched for on demand.
+
+use super::{ExplorerState, options};
+use crate::view::stepping::{StoriesView, StoryRow, StoryView};
+use crate::view::{AskedCase, AskedFind, CounterexampleView, Goal};
+use crate::{Budget, RequestError};
+use proofmark_check::{Options, Progress, Watch};
+use proofmark_registry::internal::{Story, stories};
+use proofmark_registry::labels::label;
+use proofmark_registry::{Case, ModelEntry, MutantEntry, store};
+use proofmark_vocabulary::{Bound, Profile};
+use std::collections::BTreeMap;
+use std::sync::atomic::{AtomicBool, Ordering};
+use std::time::Instant;
+
+/// The source of a story.
+enum Source<'a> {
+    Script(&'a Story),
+    /// A property that a bound expects to fail.
+    Failure(&'a Bound, &'static str),
+    Mutant(&'a MutantEntry),
+    /// A `can` property of the first bound.
+    Can(&'static str),
+}
+
+impl ExplorerState {
+    /// Lists the stories of a model.
+    pub(crate) fn stories(&self, model: &str) -> Result<StoriesView, RequestError> {
+        let entry = self.registry.find(model)?;
+        let stories = self.sources(entry)?.iter().map(Source::row).collect();
+        Ok(StoriesView { stepping: entry.stepping().into_iter().collect(), stories })
+    }
+
+    /// Returns a story as a path.
+    pub(crate) fn story(&self, model: &str, id: &str, budget: &Budget) -> Result<StoryView, RequestError> {
+        let entry = self.registry.find(model)?;
+        let Some(source) = self.sources(entry)?.into_iter().find(|source| source.row().id == id) else {
+            return Err(RequestError::Missing(format!("{model} has no story `{id}`")));
+        };
+
+        let mut captions = BTreeMap::new();
+        let behaviour = match source {
+            Source::Script(story) => {
+                let behaviour = self.read_counterexample(story.title, story.script)?;
+                let actions: Vec<_> = behaviour.path.steps.iter().map(|step| step.action.as_str()).collect();
+                captions = story.captions(&actions);
+                behaviour
+            }
+            Source::Failure(bound, property) => {
+                self.find_violation(entry.case(Some(bound.name), &[], None)?, &[property], budget)?
+            }
+            Source::Mutant(mutant) => {
+                let case = entry.case(None, &[], Some(mutant.name))?;
+                self.find_violation(case, &mutant.evidence(entry.target.1), budget)?
+            }
+            Source::Can(property) => self.find_example(model, property, budget)?,
+        };
+        Ok(StoryView { behaviour, captions })
+    }
+
+    /// Returns the sources of a model's stories. Deep bounds are left out, since nobody would wait for their searches.
+    fn sources<'a>(&'a self, entry: &'a ModelEntry) -> Result<Vec<Source<'a>>, RequestError> {
+        let mut sources: Vec<_> = stories(&self.registry, entry.name).into_iter().map(Source::Script).collect();
+
+        for bound in entry.bounds.iter().filter(|bound| bound.profile == Profile::Ci && !bound.expected.is_empty()) {
+            let case = entry.case(Some(bound.name), &[], None)?;
+            sources.extend(violable(&case, bound.expected).map(|property| Source::Failure(bound, property)));
+        }
+
+        for mutant in &entry.mutants {
+            let evidence = mutant.evidence(entry.target.1);
+            if !evidence.is_empty()
+                && let Ok(case) = entry.case(None, &[], Some(mutant.name))
+                && case.bound.profile == Profile::Ci
+                && violable(&case, &evidence).next().is_some()
+            {
+                sources.push(Source::Mutant(mutant));
+            }
+        }
+
+        let first = entry.case(None, &[], None)?;
+        for claim in first.claims() {
+            if claim.kind == "can" && !first.bound.expected.contains(&claim.name) {
+                sources.push(Source::Can(claim.name));
+            }
+        }
+        Ok(sources)
+    }
+
+    /// Checks only these properties, and returns the first counterexample.
+    fn find_violation(
+        &self,
+        mut case: Case,
+        properties: &[&str],
+        budget: &Budget,
+    ) -> Result<CounterexampleView, RequestError> {
+        let selected: Vec<_> = violable(&case, properties).map(ToOwned::to_owned).collect();
+        case.select(&selected, &[])?;
+        // A search would go on after a failure that the bound expects.
+        case.bound.expected = &[];
+
+        let timeout = Some(budget.until.saturating_duration_since(Instant::now()));
+        let options = Options { timeout, fail_fast: true, ..options() };
+        let judgement = case.check(&options, &Cancellation(&budget.cancelled)).map_err(RequestError::Wrong)?;
+        let Some((_, saved)) = store::counterexamples(&judgement).next() else {
+            let command = format!("{} check {}", self.program, super::words(&case));
+            return Err(RequestError::Missing(format!("a short search found no counterexample; run `{command}`")));
+        };
+        self.show(saved, &case)
+    }
+
+    /// Returns a path to the goal of a `can` property, which is the shortest from its initial state.
+    fn find_example(&self, model: &str, property: &str, budget: &Budget) -> Result<CounterexampleView, RequestError> {
+        let open = self.open(&AskedCase { model: model.to_owned(), ..AskedCase::default() })?;
+        let goal = Goal::Claim { claim: property.to_owned(), predicate: "state".to_owned(), holds: true };
+        let label = label(property);
+
+        for initial in &open.view.initial {
+            let found = open.find(&AskedFind { from: initial.clone(), goal: goal.clone(), states: None }, budget)?;
+            if let Some(path) = found.path {
+                return Ok(CounterexampleView {
+                    case: open.view.clone(),
+                    property: String::new(),
+                    kind: String::new(),
+                    path,
+                    back_to: None,
+                    explanation: None,
+                    verdict: "allowed",
+                    words: format!("the last state satisfies `{label}`"),
+                });
+            }
+            if !found.exhaustive {
+                let command = &open.view.commands.check;
+                return Err(RequestError::Missing(format!("a short search did not reach `{label}`; run `{command}`")));
+            }
+        }
+        Err(RequestError::Missing(format!("no reachable state satisfies `{label}`")))
+    }
+}
+
+impl Source<'_> {
+    fn row(&self) -> StoryRow {
+        let row = |kind, name: &str, title: &str, about: &str| StoryRow {
+            id: format!("{kind}:{name}"),
+            kind,
+            title: title.to_owned(),
+            about: about.to_owned(),
+        };
+        match self {
+            Source::Script(story) => row("script", story.title, story.title, &story.about()),
+            Source::Failure(bound, property) => {
+                let title = format!("{}: “{}” fails", bound.name, label(property));
+                row("failure", &format!("{}:{property}", bound.name), &title, bound.about)
+            }
+            Source::Mutant(mutant) => row("mutant", mutant.name, mutant.name, mutant.lesson),
+            Source::Can(property) => row("can", property, label(property), ""),
+        }
+    }
+}
+
+/// Returns those of the properties that the case checks, and that a behaviour can violate.
+fn violable(case: &Case, properties: &[&str]) -> impl Iterator<Item = &'static str> {
+    let claims = case.claims().into_iter();
+    claims.filter(|claim| claim.kind != "can" && properties.contains(&claim.name)).map(|claim| claim.name)
+}
+
+/// Stops a check when its request is cancelled.
+struct Cancellation<'a>(&'a AtomicBool);
+
+impl Watch for Cancellation<'_> {
+    fn progress(&self, _: &Progress) {}
+
+    fn interrupted(&self) -> bool {
+        self.0.load(Ordering::Relaxed)
+    }
+}

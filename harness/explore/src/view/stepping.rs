@@ -1,0 +1,75 @@
+//! Views that help with stepping through a model: stories, drawings, and the constants that rule actions out.
+
+use super::CounterexampleView;
+use serde::Serialize;
+use std::collections::BTreeMap;
+use utoipa::ToSchema;
+
+/// The offers on the first screen of a model.
+#[derive(Serialize, ToSchema)]
+pub(crate) struct StoriesView {
+    /// Changes to the first bound that suit stepping by hand, as `--set KEY=VALUE` takes them.
+    pub(crate) stepping: BTreeMap<String, String>,
+    /// The stories, scripts first.
+    pub(crate) stories: Vec<StoryRow>,
+}
+
+/// A behaviour that is worth watching.
+#[derive(Serialize, ToSchema)]
+pub(crate) struct StoryRow {
+    /// Identifies the story among those of its model.
+    pub(crate) id: String,
+    /// `script`; `failure`, which a bound expects; `mutant`; or `can`, for a path to the goal of such a property.
+    pub(crate) kind: &'static str,
+    /// The title.
+    pub(crate) title: String,
+    /// The description, which may be empty.
+    pub(crate) about: String,
+}
+
+/// A story as a path through its model.
+#[derive(Serialize, ToSchema)]
+pub(crate) struct StoryView {
+    #[serde(flatten)]
+    pub(crate) behaviour: CounterexampleView,
+    /// The comments of a script, each by the number of the first step that it describes.
+    pub(crate) captions: BTreeMap<usize, String>,
+}
+
+/// The drawing of a path by Stateright's `Model::as_svg`.
+#[derive(Serialize, ToSchema)]
+pub(crate) struct DrawingView {
+    /// The model's SVG, unchanged; null if it has none. It may contain scripts, so show it only as an image.
+    pub(crate) svg: Option<String>,
+}
+
+/// The actions that a single constant rules out at the end of a path.
+#[derive(Serialize, ToSchema)]
+pub(crate) struct RuledOutView {
+    /// The changes with which the path remains possible, and further actions are enabled.
+    pub(crate) constants: Vec<ConstantChangeView>,
+}
+
+/// Another value of a constant.
+#[derive(Serialize, ToSchema)]
+pub(crate) struct ConstantChangeView {
+    /// The constant.
+    pub(crate) name: &'static str,
+    /// The value, as `--set` takes it.
+    pub(crate) value: String,
+    /// The actions that this value enables.
+    pub(crate) actions: Vec<RuledOutActionView>,
+}
+
+/// An action that another value of a constant enables.
+#[derive(Serialize, ToSchema)]
+pub(crate) struct RuledOutActionView {
+    /// The action in words.
+    pub(crate) action: String,
+    /// Its kind, where the model names kinds.
+    pub(crate) kind: Option<&'static str>,
+    /// The process that would act.
+    pub(crate) process: Option<usize>,
+    /// The fault that it would be, if it is one.
+    pub(crate) fault: Option<&'static str>,
+}
