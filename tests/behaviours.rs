@@ -1,9 +1,10 @@
 //! Scripted behaviours: a model is checked step by step against scenarios from papers, or too deep for a search.
 
 use proofmark_harness::replay::{ReplayedScript, ScriptVerdict, run};
+use proofmark_models::STORIES;
 use std::path::{Path, PathBuf};
 
-fn scripts() -> Vec<PathBuf> {
+pub(crate) fn scripts() -> Vec<PathBuf> {
     let directory = Path::new(env!("CARGO_MANIFEST_DIR")).join("models/behaviours");
     let files = std::fs::read_dir(directory).expect("there are scripts").flatten().map(|entry| entry.path());
     let mut scripts: Vec<_> = files.filter(|file| file.extension().is_some_and(|ext| ext == "behaviour")).collect();
@@ -11,7 +12,7 @@ fn scripts() -> Vec<PathBuf> {
     scripts
 }
 
-fn stepped(script: &Path) -> ReplayedScript {
+pub(crate) fn stepped(script: &Path) -> ReplayedScript {
     run(&proofmark::registry(), script).unwrap_or_else(|error| panic!("{error}"))
 }
 
@@ -22,12 +23,20 @@ fn violated(ending: &ScriptVerdict) -> Vec<&str> {
     }
 }
 
+#[test]
+fn every_script_is_a_story_with_a_description_and_captions() {
+    assert_eq!(scripts().len(), STORIES.len());
+    for file in scripts() {
+        let text = std::fs::read_to_string(&file).unwrap();
+        assert!(STORIES.iter().any(|(_, script)| *script == text), "add {} to STORIES", file.display());
+        assert!(text.split("\n\n").all(|part| part.starts_with("# ")), "{} lacks a comment", file.display());
+    }
+}
+
 /// A mutant's script ends in the violation that the mutant names, and without the bug in none.
 #[test]
 fn every_script_is_as_it_says() {
-    let scripts = scripts();
-    assert!(scripts.len() >= 15, "scripts were lost: {scripts:?}");
-    for file in scripts {
+    for file in scripts() {
         let scripted = stepped(&file);
         let (case, told) = scripted.main_run();
         assert!(scripted.is_as_expected(), "{}: {:?}, {:?}", file.display(), scripted.played.ending, told.ending);
@@ -60,7 +69,7 @@ fn a_script_that_is_not_so_is_noticed() {
         ("acceptor 0 promises ballot 0 and reports what it accepted last", "acceptor ...", "write more of the action"),
         ("violated: agreement\n", "violated: agreement\n\nvalue 7 is chosen\n", "no such action is enabled here"),
         ("violated: agreement", "violated: agrement", "did you mean `agreement`"),
-        ("mutant: drop-highest-accepted\n\nballot 0", "\nnot enabled: ballot 0", "needs a mutant"),
+        ("mutant: drop-highest-accepted", "\nnot enabled: ballot 0 begins ...", "needs a mutant"),
         ("mutant: drop-highest-accepted", "mutant: drop-highest", "did you mean `drop-highest-accepted`"),
         ("model: single-decree-paxos\n", "", "neither a counterexample file nor a script"),
         ("bound: ci", "bound: cy", "available: ci, textbook"),

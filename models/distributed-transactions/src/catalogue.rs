@@ -13,6 +13,7 @@ impl Catalogued for Transactions {
     const ABOUT: &'static str = "Two-phase commit as it is shipped (Mohan, Lindsay and Obermarck, section 3; Gray and \
                                  Lamport, Consensus on Transaction Commit, section 3): transactions over shared locks, \
                                  presumed abort, and a coordinator that may be replicated on a log.";
+    const STEPPING: &'static str = "transactions=2 crashes=2";
     const MUTANTS: &'static [Mutant<Bug>] = MUTANTS;
 
     fn constants() -> Vec<Constant> {

@@ -47,6 +47,7 @@ impl Catalogued for Failover {
     const ABOUT: &'static str = "Failover of a lock's master and of a transaction's coordinator on suspicion, right \
                                  or wrong, over a replicated log (Burrows, Chubby, sections 2.4 and 2.9; Gray and \
                                  Lamport, section 4): no wrong suspicion breaks either.";
+    const STEPPING: &'static str = "clients=2 participants=2 requests=2 wrong=2 crashes=1";
     const MUTANTS: &'static [Mutant<Bug>] = &[
         Mutant::new("lock-async-failover-loses-lock", Bug::AsyncFailover)
             .killed_by(AT_RESOURCE)

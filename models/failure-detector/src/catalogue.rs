@@ -10,6 +10,7 @@ impl Catalogued for FailureDetector {
     const NAME: &'static str = "failure-detector";
     const ABOUT: &'static str = "SWIM (Das, Gupta and Motivala, DSN 2002) as memberlist ships it: pings, helpers, \
                                  suspicions of incarnations and their refutation, on a network that becomes timely.";
+    const STEPPING: &'static str = "wrong-timeouts=2 crashes=2 restarts=2 late=1";
     const MUTANTS: &'static [Mutant<Bug>] = MUTANTS;
 
     fn constants() -> Vec<Constant> {

@@ -11,6 +11,7 @@ impl Catalogued for LeaseLock {
     const ABOUT: &'static str = "A lock with a lease, on one server or on a majority of several (Redlock), after the \
                                  Redis documentation and Kleppmann, How to do distributed locking (2016): a paused \
                                  holder outlives its lease, and the resource must tell.";
+    const STEPPING: &'static str = "ttl=3 requests=5 watchdog=true pauses=2";
     const MUTANTS: &'static [Mutant<Bug>] = MUTANTS;
 
     fn constants() -> Vec<Constant> {

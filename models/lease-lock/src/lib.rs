@@ -27,6 +27,7 @@ mod bounds;
 mod catalogue;
 mod clients;
 mod mutants;
+mod picture;
 mod properties;
 mod refinement;
 mod scene;

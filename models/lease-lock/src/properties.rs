@@ -1,10 +1,10 @@
 //! Properties of the lease lock.
 
 use super::refinement::HoldsAtTheResource;
-use super::{Action, By, Client, Key, LeaseLock, Operation, Phase, State, scene};
+use super::{Action, By, Client, Key, LeaseLock, Operation, Phase, State, picture, scene};
 use crate::Guard;
 use proofmark_model_parts::{drawn, guarded, worded};
-use proofmark_vocabulary::{Describe, Fairness, Property, Temporal};
+use proofmark_vocabulary::{Describe, Fairness, Picture, Property, Temporal};
 
 /// At most one client has a lease that is valid by its own clock, however many servers grant it.
 pub(super) const EXCLUSION: &str = "mutual exclusion at the server";
@@ -81,7 +81,7 @@ impl LeaseLock {
 
     /// Whether a majority of the servers will not grant the lock that the client has a valid lease of to another: they
     /// have its key, or are down.
-    fn has_its_keys(&self, s: &State, c: usize) -> bool {
+    pub(super) fn has_its_keys(&self, s: &State, c: usize) -> bool {
         let keeps = |&i: &usize| s.keys[i].request == s.clients[c].request || s.down.contains(i);
         !self.holders(s).any(|holder| holder == c) || (0..self.servers).filter(keeps).count() >= self.majority()
     }
@@ -319,6 +319,10 @@ impl LeaseLock {
 }
 
 impl Describe for LeaseLock {
+    fn picture(&self, s: &State) -> Option<Picture> {
+        Some(picture::of(self, s))
+    }
+
     fn temporal(&self) -> Vec<Temporal<Self>> {
         let is_crashed = |m: &Self, s: &State| crashed(m, s).next().is_some();
         let is_released = |m: &Self, s: &State| released(m, s).next().is_some();

@@ -88,6 +88,7 @@ impl Catalogued for LockService {
     const ABOUT: &'static str = "A lock service over a replicated log (Burrows, Chubby, sections 2.4, 2.8 and 2.9): \
                                  sessions with leases, jeopardy and grace period, sequencers, lock-delay, fair \
                                  queueing and failover of the master.";
+    const STEPPING: &'static str = "clients=3 attempts=2 lease=2 losses=2 failovers=2";
     const MUTANTS: &'static [Mutant<Bug>] = mutants::MUTANTS;
 
     fn constants() -> Vec<Constant> {

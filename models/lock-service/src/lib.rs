@@ -55,6 +55,7 @@ mod enabled;
 mod liveness;
 mod lock;
 mod mutants;
+mod picture;
 mod properties;
 mod refinement;
 mod scene;

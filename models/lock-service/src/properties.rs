@@ -1,10 +1,12 @@
 //! Properties of the lock service.
 
 use super::refinement::{ExcludesMutually, MastersCommit};
-use super::{Action, Call, Guard, LockService, Phase, Resource, Session, State, Watch, Wire, answers, liveness, scene};
+use super::{
+    Action, Call, Guard, LockService, Phase, Resource, Session, State, Watch, Wire, answers, liveness, picture, scene,
+};
 use proofmark_model_parts::{drawn, guarded, worded};
 use proofmark_model_problems::mutual_exclusion::Mode;
-use proofmark_vocabulary::{Describe, Property, Temporal};
+use proofmark_vocabulary::{Describe, Picture, Property, Temporal};
 
 pub(super) const AT_SERVER: &str = "mutual exclusion at the server";
 pub(super) const AT_RESOURCE: &str = "mutual exclusion at the resource";
@@ -244,6 +246,10 @@ impl Describe for LockService {
     worded!();
     guarded!();
     drawn!();
+
+    fn picture(&self, s: &State) -> Option<Picture> {
+        Some(picture::of(self, s))
+    }
 
     fn temporal(&self) -> Vec<Temporal<Self>> {
         let mut claims = vec![

@@ -6,7 +6,7 @@ mod catalogue;
 
 use super::properties::{self, Table};
 use super::{Action, LockTable, Mode, State, Waiters, scene};
-use proofmark_vocabulary::{Clause, Describe, Model, Property, Scene, Temporal, Value};
+use proofmark_vocabulary::{Clause, Describe, Model, Picture, Property, Scene, Temporal, Value};
 use std::fmt;
 
 /// The constants of [`LockTable`], and the order of grants.
@@ -231,6 +231,10 @@ impl Describe for FairTable {
 
     fn clauses(&self, claim: &str, s: &State) -> Vec<Clause> {
         self.rules.clauses(claim, s)
+    }
+
+    fn picture(&self, s: &State) -> Option<Picture> {
+        self.rules.picture(s)
     }
 
     fn temporal(&self) -> Vec<Temporal<Self>> {

@@ -19,6 +19,7 @@
 mod catalogue;
 mod fair;
 mod mode;
+mod picture;
 mod properties;
 mod refinement;
 mod scene;

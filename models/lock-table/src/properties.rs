@@ -3,10 +3,11 @@
 use super::fair::{FairTable, woken_in_vain};
 use super::refinement::ExcludesMutually;
 use super::{
-    Action, Grant, Guard, LockTable, MOST_KEYS, MOST_OWNERS, Mode, Policy, State, Step, Waiters, of_mode, place, scene,
+    Action, Grant, Guard, LockTable, MOST_KEYS, MOST_OWNERS, Mode, Policy, State, Step, Waiters, of_mode, picture,
+    place, scene,
 };
 use proofmark_model_parts::{drawn, guarded};
-use proofmark_vocabulary::{Describe, Fairness, Property, Temporal, Value};
+use proofmark_vocabulary::{Describe, Fairness, Picture, Property, Temporal, Value};
 
 /// A model with the rules of the lock table. The properties are stated once for both such models.
 pub(super) trait Table: Describe<State = State, Action: Copy + Into<Step>> {
@@ -142,7 +143,7 @@ fn head_incompatible(m: &LockTable, s: &State) -> bool {
 }
 
 /// Or an upgrader would wait for one that waits for it.
-fn upgraders_first(m: &LockTable, s: &State) -> bool {
+pub(super) fn upgraders_first(m: &LockTable, s: &State) -> bool {
     m.lines(s)
         .all(|(k, waiters)| waiters.iter().skip_while(|w| s.mode(w.0, k).is_some()).all(|w| s.mode(w.0, k).is_none()))
 }
@@ -160,7 +161,7 @@ fn known_is_held(_: &LockTable, s: &State) -> bool {
 }
 
 /// An owner with a request is in exactly one queue or has a grant in flight; other owners have neither.
-fn no_lost_wakeup(m: &LockTable, s: &State) -> bool {
+pub(super) fn no_lost_wakeup(m: &LockTable, s: &State) -> bool {
     (0..m.owners).all(|o| {
         let places = m.lines(s).flat_map(|(_, waiters)| waiters.iter()).filter(|(other, _)| *other == o).count();
         places + usize::from(s.grant.get(o).is_some()) == usize::from(s.asking.contains(o))
@@ -176,7 +177,7 @@ fn cycle_has_wounded(m: &LockTable, s: &State) -> bool {
     !m.has_cycle(s) || (0..m.owners).any(|o| s.wounded.contains(o) && s.waits(o).is_some())
 }
 
-fn through_is_healed(m: &LockTable, s: &State) -> bool {
+pub(super) fn through_is_healed(m: &LockTable, s: &State) -> bool {
     s.wounded.iter().all(|o| (0..m.keys).any(|k| m.parties(s, k).contains(o)))
 }
 
@@ -526,6 +527,10 @@ impl Describe for LockTable {
 
     guarded!();
     drawn!();
+
+    fn picture(&self, s: &State) -> Option<Picture> {
+        Some(picture::of(self, s))
+    }
 
     fn temporal(&self) -> Vec<Temporal<Self>> {
         temporal(self)

@@ -9,6 +9,7 @@ impl Catalogued for MultiPaxos {
     const NAME: &'static str = "multi-paxos";
     const ABOUT: &'static str = "Multi-Paxos with flexible quorums, snapshots and reconfiguration by stop signs. The \
                                  code of the system `paxos` is checked against it.";
+    const STEPPING: &'static str = "proposers=3 ballots=6 slots=4 commands=5 crashes=3";
     const MUTANTS: &'static [Mutant<Bug>] = mutants::MUTANTS;
 
     fn constants() -> Vec<Constant> {

@@ -47,7 +47,7 @@ pub(super) fn validity(_: &MultiPaxos, s: &State) -> bool {
 }
 
 /// Returns whether an accept quorum of the slot's voters has this vote on disk.
-fn is_chosen(m: &MultiPaxos, s: &State, slot: Slot, vote: Vote) -> bool {
+pub(super) fn is_chosen(m: &MultiPaxos, s: &State, slot: Slot, vote: Vote) -> bool {
     if vote == Vote::default() {
         return false;
     }

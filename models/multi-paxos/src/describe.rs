@@ -2,9 +2,9 @@
 
 use super::{
     Action, Ballot, Body, Budget, Configuration, Count, Guard, Message, Messages, MultiPaxos, Record, Role, Server,
-    State, Step, Value, Vote, actions, properties,
+    State, Step, Value, Vote, actions, picture, properties,
 };
-use proofmark_vocabulary::{Clause, Describe, Fault, Message as Arrow, Scene, Temporal, Value as Shown};
+use proofmark_vocabulary::{Clause, Describe, Fault, Message as Arrow, Picture, Scene, Temporal, Value as Shown};
 use std::fmt;
 
 impl Describe for MultiPaxos {
@@ -153,6 +153,10 @@ impl Describe for MultiPaxos {
 
     fn clauses(&self, claim: &str, s: &State) -> Vec<Clause> {
         properties::clauses(self, claim, s)
+    }
+
+    fn picture(&self, s: &State) -> Option<Picture> {
+        Some(picture::of(self, s))
     }
 
     fn temporal(&self) -> Vec<Temporal<Self>> {

@@ -20,6 +20,7 @@ mod chosen;
 mod describe;
 mod messages;
 mod mutants;
+mod picture;
 mod properties;
 mod server;
 

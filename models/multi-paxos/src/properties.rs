@@ -71,20 +71,20 @@ fn all_pairs(s: &State, holds: impl Fn(&State, usize, usize) -> bool) -> bool {
 }
 
 /// Server `j` knows no value to be chosen, now or before a crash, that differs from one that `i` has learned.
-fn agree(s: &State, i: usize, j: usize) -> bool {
+pub(super) fn agree(s: &State, i: usize, j: usize) -> bool {
     let (one, other, server) = (s.history.learned[i], s.history.learned[j], &s.servers[j]);
     (one.is_prefix_of(&other) || other.is_prefix_of(&one))
         && server.memory.slots().all(|(slot, vote)| slot > server.chosen || !s.has_learned_other(i, slot, vote.value))
 }
 
-fn have_one_value(s: &State, i: usize, j: usize) -> bool {
+pub(super) fn have_one_value(s: &State, i: usize, j: usize) -> bool {
     let other = &s.servers[j].memory;
     s.servers[i].memory.slots().all(|(slot, vote)| other.vote(slot).ballot != vote.ballot || other.vote(slot) == vote)
 }
 
 /// P2b of *Paxos Made Simple*; a leader votes for what it proposes. All that server `i` knows was chosen in the ballot
 /// that it has promised, or in an earlier one.
-fn votes_safely(s: &State, i: usize, j: usize) -> bool {
+pub(super) fn votes_safely(s: &State, i: usize, j: usize) -> bool {
     let Server { chosen, memory, .. } = &*s.servers[i];
     let mut votes = s.servers[j].memory.slots();
     votes.all(|(slot, vote)| {
@@ -93,7 +93,7 @@ fn votes_safely(s: &State, i: usize, j: usize) -> bool {
 }
 
 /// The stop signs that a server has learned have the numbers 1, 2 and so on, and it acts by the last one.
-fn knows_voters(m: &MultiPaxos, s: &State, i: usize) -> bool {
+pub(super) fn knows_voters(m: &MultiPaxos, s: &State, i: usize) -> bool {
     let (server, learned) = (&s.servers[i], s.history.learned[i]);
     let stops = || learned.iter().take(server.chosen.into()).filter(|&code| code > m.budget.commands);
     let current = server.configuration();

@@ -14,6 +14,7 @@
 
 #![forbid(unsafe_code)]
 
+mod picture;
 mod refinement;
 
 use self::refinement::ExcludesMutually;
@@ -21,7 +22,7 @@ use proofmark_model_parts::{Map, each, each_two, guarded, guards, small};
 use proofmark_row::ModelEntry;
 use proofmark_vocabulary::{
     Bound, BoundRow, Catalogued, Clause, Constant, ConstantError, Constants, Counts, Describe, Domain, Fairness, Fault,
-    Model, Mutant, Property, Scene, Temporal, Value,
+    Model, Mutant, Picture, Property, Scene, Temporal, Value,
 };
 
 /// The constants, and the bug planted in the model, if any.
@@ -378,6 +379,10 @@ impl Describe for NaiveLock {
 
     guarded!();
 
+    fn picture(&self, s: &State) -> Option<Picture> {
+        Some(picture::of(self, s))
+    }
+
     fn temporal(&self) -> Vec<Temporal<Self>> {
         vec![
             Temporal::step(OWNER_RELEASES, only_the_owner),
@@ -413,6 +418,7 @@ impl Catalogued for NaiveLock {
     const NAME: &'static str = "naive-lock";
     const ABOUT: &'static str = "The two locks that articles teach, set-if-absent with no owner and no expiry and a \
                                  holder table on the client's side: both fail, and the bounds say how.";
+    const STEPPING: &'static str = "clients=3";
     const MUTANTS: &'static [Mutant<Bug>] = &[
         Mutant::new("lock-release-not-owner", Bug::ReleaseUnchecked).killed_by(OWNER_RELEASES).at("calm").lesson(
             "a client that gives up deletes the holder's key; lease-lock shows the same after an expiry \

@@ -8,6 +8,8 @@ mod few;
 mod guard;
 mod map;
 mod quorum;
+#[doc(hidden)]
+pub mod words;
 
 pub use clauses::{each, each_two};
 pub use few::Few;

@@ -46,6 +46,7 @@ impl Catalogued for PaxosCommit {
     const ABOUT: &'static str = "Paxos Commit (Gray and Lamport, Consensus on Transaction Commit, section 4): each \
                                  resource manager's vote is the value of a Paxos instance, so no crash of a leader \
                                  blocks.";
+    const STEPPING: &'static str = "managers=2 ballots=3 crashes=2";
     const MUTANTS: &'static [Mutant<Bug>] = &[
         Mutant::new("presumes-abort", Bug::PresumesAbort)
             .killed_by("agreement")

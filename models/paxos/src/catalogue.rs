@@ -12,6 +12,7 @@ impl Catalogued for Paxos {
     const ABOUT: &'static str = "Multi-decree Paxos (Lamport, Paxos Made Simple, section 3; van Renesse and \
                                  Altinbuken, Paxos Made Moderately Complex): a distinguished proposer has a log of \
                                  commands chosen, on servers that crash and restart.";
+    const STEPPING: &'static str = "replicas=3 ballots=4 slots=3 commands=3 crashes=2";
     const MUTANTS: &'static [Mutant<Bug>] = MUTANTS;
 
     fn constants() -> Vec<Constant> {

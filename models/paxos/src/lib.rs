@@ -20,6 +20,7 @@ mod catalogue;
 mod clients;
 mod faults;
 mod mutants;
+mod picture;
 mod properties;
 mod proposers;
 mod record;

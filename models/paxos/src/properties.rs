@@ -1,9 +1,9 @@
 //! Properties of multi-decree Paxos, and descriptions of its steps and states.
 
 use super::refinement::ReplicasCommit;
-use super::{Action, Disk, Few, Guard, Log, NO_OP, Paxos, Phase, State, Vote, scene};
+use super::{Action, Disk, Few, Guard, Log, NO_OP, Paxos, Phase, State, Vote, picture, scene};
 use proofmark_model_parts::{drawn, guarded};
-use proofmark_vocabulary::{Describe, Fairness, Property, Temporal, Value};
+use proofmark_vocabulary::{Describe, Fairness, Picture, Property, Temporal, Value};
 
 pub(super) fn of_states(m: &Paxos) -> Vec<Property<Paxos>> {
     let mut properties: Vec<Property<Paxos>> = vec![
@@ -64,7 +64,7 @@ impl Paxos {
     }
 
     /// Whether a quorum has promised ballot `b`, and no other.
-    fn has_quorum(&self, s: &State, b: u8) -> bool {
+    pub(super) fn has_quorum(&self, s: &State, b: u8) -> bool {
         self.promised(s, b).len() >= self.prepare_quorum
     }
 
@@ -548,6 +548,10 @@ impl Describe for Paxos {
 
     guarded!();
     drawn!();
+
+    fn picture(&self, s: &State) -> Option<Picture> {
+        Some(picture::of(self, s))
+    }
 
     fn temporal(&self) -> Vec<Temporal<Self>> {
         let mut claims = vec![

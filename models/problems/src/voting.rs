@@ -121,7 +121,8 @@ impl Voting {
     }
 
     /// `SafeAt`: nothing but `v` has been chosen, or can still be, in any ballot below `b`.
-    fn safe_at(&self, s: &State, b: u8, v: usize) -> bool {
+    #[doc(hidden)]
+    pub fn safe_at(&self, s: &State, b: u8, v: usize) -> bool {
         let only_for = |a, c: u8| {
             let cannot_vote = s.max_bal.get(a) > Some(c) && self.did_not_vote(s, a, c);
             self.voted_for(s, a, c, v) || cannot_vote

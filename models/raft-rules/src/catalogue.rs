@@ -19,6 +19,7 @@ impl Catalogued for RaftRules {
     const NAME: &'static str = "raft-rules";
     const ABOUT: &'static str = "The rules that keep Raft safe (Ongaro and Ousterhout, Figure 2), for any number of \
                                  servers, terms and entries. Traces of Raft implementations are checked against them.";
+    const STEPPING: &'static str = "terms=5 entries=4";
     const MUTANTS: &'static [Mutant<Bug>] = &[
         Mutant::new("drop-vote-in-current-term", Bug::Drop(Guard::VoteInCurrentTerm))
             .killed_by(TERMS)

@@ -17,6 +17,7 @@
 
 mod catalogue;
 mod log;
+mod picture;
 mod properties;
 mod rules;
 mod scene;

@@ -1,8 +1,8 @@
 //! The properties that the rules ensure (Figure 3), and how the model refines the replicated log.
 
-use super::{Action, Guard, RaftRules, Role, Server, State, rules, scene};
+use super::{Action, Guard, RaftRules, Role, Server, State, picture, rules, scene};
 use proofmark_model_problems::replicated_log::{self, MOST_SERVERS, MOST_VALUES, Prefix, ReplicatedLog};
-use proofmark_vocabulary::{Clause, Describe, Property, Refinement, Scene, Temporal, Value};
+use proofmark_vocabulary::{Clause, Describe, Picture, Property, Refinement, Scene, Temporal, Value};
 use std::sync::Arc;
 
 pub(super) const ELECTION_SAFETY: &str = "election safety";
@@ -172,6 +172,10 @@ impl Describe for RaftRules {
 
     fn clauses(&self, claim: &str, state: &State) -> Vec<Clause> {
         scene::clauses(self, claim, state)
+    }
+
+    fn picture(&self, s: &State) -> Option<Picture> {
+        Some(picture::of(self, s))
     }
 
     fn temporal(&self) -> Vec<Temporal<Self>> {

@@ -12,6 +12,7 @@ impl Catalogued for Raft {
     const NAME: &'static str = "raft";
     const ABOUT: &'static str = "Raft (Ongaro and Ousterhout, Figure 2; Ongaro's thesis): leaders replicate a log to \
                                  servers that crash, over a network that loses, repeats and reorders.";
+    const STEPPING: &'static str = "terms=4 requests=4 messages=5 duplicates=2 crashes=3";
     const MUTANTS: &'static [Mutant<Bug>] = MUTANTS;
 
     fn constants() -> Vec<Constant> {

@@ -28,6 +28,7 @@ mod log;
 mod membership;
 mod message;
 mod mutants;
+mod picture;
 mod properties;
 mod reads;
 mod refinement;

@@ -3,10 +3,10 @@
 use super::clients::{Answer, answers_truly};
 use super::refinement::{CommitsOneLog, ReadsOneRegister};
 use super::{
-    Action, Change, Command, Entry, Guard, Kind, Message, Raft, Role, Servers, State, enabled, liveness, scene,
+    Action, Change, Command, Entry, Guard, Kind, Message, Raft, Role, Servers, State, enabled, liveness, picture, scene,
 };
 use proofmark_model_parts::{drawn, worded};
-use proofmark_vocabulary::{Describe, Property, Temporal};
+use proofmark_vocabulary::{Describe, Picture, Property, Temporal};
 
 pub(super) fn of_states(m: &Raft) -> Vec<Property<Raft>> {
     let mut properties: Vec<Property<Raft>> = vec![
@@ -162,7 +162,7 @@ fn terms_never_fall(m: &Raft, s: &State) -> bool {
 }
 
 /// Compares with the committed log, since the server's own may be compacted.
-fn snapshots_configuration(m: &Raft, s: &State) -> bool {
+pub(super) fn snapshots_configuration(m: &Raft, s: &State) -> bool {
     m.all().all(|i| {
         let latest = s.committed.configuration(0, s.log[i].snapshot_index());
         s.snapshot_configuration.get(i) == latest.map_or(0, |(_, number)| number)
@@ -262,7 +262,7 @@ fn removed_is_elected(m: &Raft, s: &State) -> bool {
     })
 }
 
-fn rejected_is_not_committed(m: &Raft, s: &State) -> bool {
+pub(super) fn rejected_is_not_committed(m: &Raft, s: &State) -> bool {
     let mut rejected = m.all().map(|i| s.proposals.get(i)).filter(|proposal| proposal.answer == Answer::Rejected);
     rejected.all(|proposal| s.committed.iter().all(|(_, entry)| entry.command() != Command::Request(proposal.request)))
 }
@@ -347,7 +347,7 @@ pub(super) fn holds_lease(m: &Raft, s: &State, i: usize) -> bool {
 }
 
 /// etcd raft's `Inflights.Add` panics where this is not so. Everything in flight is in the leader's log.
-fn in_flight_fits(m: &Raft, s: &State) -> bool {
+pub(super) fn in_flight_fits(m: &Raft, s: &State) -> bool {
     let mut leaders = m.all().filter(|&i| s.role.get(i) == Role::Leader);
     leaders.all(|i| {
         let (last, progress) = (s.log[i].last_index(), s.progress[i]);
@@ -503,7 +503,7 @@ impl Raft {
     }
 
     /// Whether a server has an entry, or a snapshot in its place.
-    fn has(s: &State, i: usize, index: u8, entry: u8) -> bool {
+    pub(super) fn has(s: &State, i: usize, index: u8, entry: u8) -> bool {
         s.log[i].get(index).map_or(index < s.log[i].snapshot_index(), |own| own.bits() == entry)
     }
 
@@ -545,6 +545,10 @@ impl Describe for Raft {
 
     fn canonical(&self, s: &State) -> Option<State> {
         self.is_symmetric().then(|| self.representative(s))
+    }
+
+    fn picture(&self, s: &State) -> Option<Picture> {
+        Some(picture::of(self, s))
     }
 
     fn temporal(&self) -> Vec<Temporal<Self>> {

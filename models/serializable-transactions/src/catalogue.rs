@@ -11,6 +11,7 @@ impl Catalogued for SerializableTransactions {
     const ABOUT: &'static str = "Two-phase locking and two-phase commit over replicated shards (Corbett et al., \
                                  Spanner, section 4.2): transactions are strictly serializable. The code of the \
                                  system `distributed-transactions` is checked against it.";
+    const STEPPING: &'static str = "retries=1 timeouts=1 crashes=1";
     const MUTANTS: &'static [Mutant<Bug>] = mutants::MUTANTS;
 
     fn constants() -> Vec<Constant> {

@@ -12,6 +12,7 @@ impl Catalogued for Sharding {
     const ABOUT: &'static str = "Sharding (MongoDB's chunk migration; Adya et al., Slicer): arcs of keys are \
                                  handed from owner to owner, view by view, with requests in flight, crashes and stale \
                                  routers.";
+    const STEPPING: &'static str = "nodes=3 arcs=2 keys=2 views=4 writes=3 crashes=2 clean-up=true";
     const MUTANTS: &'static [Mutant<Bug>] = MUTANTS;
 
     fn constants() -> Vec<Constant> {

@@ -26,6 +26,7 @@ mod bounds;
 mod catalogue;
 mod handoff;
 mod mutants;
+mod picture;
 mod properties;
 mod reads;
 mod refinement;

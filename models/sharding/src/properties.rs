@@ -1,9 +1,9 @@
 //! Properties of sharding.
 
 use super::refinement::ServesKeys;
-use super::{ARCS, Action, Guard, NODES, Phase, Role, Sharding, State, scene};
+use super::{ARCS, Action, Guard, NODES, Phase, Role, Sharding, State, picture, scene};
 use proofmark_model_parts::{Few, drawn, guarded};
-use proofmark_vocabulary::{Describe, Fairness, Property, Temporal, Value};
+use proofmark_vocabulary::{Describe, Fairness, Picture, Property, Temporal, Value};
 
 pub(super) const ONE_SERVES: &str = "at most one node serves a key";
 pub(super) const ONE_VIEW: &str = "one view per number";
@@ -454,6 +454,10 @@ impl Describe for Sharding {
 
     guarded!();
     drawn!();
+
+    fn picture(&self, s: &State) -> Option<Picture> {
+        Some(picture::of(self, s))
+    }
 
     fn temporal(&self) -> Vec<Temporal<Self>> {
         of_behaviours(self)

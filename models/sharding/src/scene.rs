@@ -111,10 +111,10 @@ pub(super) fn processes(m: &Sharding) -> Vec<String> {
     ["configuration".into(), "routers".into()].into_iter().chain(nodes).collect()
 }
 
-const CONFIGURATION: usize = 0;
-const ROUTERS: usize = 1;
+pub(super) const CONFIGURATION: usize = 0;
+pub(super) const ROUTERS: usize = 1;
 
-const fn line(node: usize) -> usize {
+pub(super) const fn line(node: usize) -> usize {
     node + 2
 }
 

@@ -38,6 +38,7 @@ impl Catalogued for SingleDecreePaxos {
     const NAME: &'static str = "single-decree-paxos";
     const ABOUT: &'static str = "Paxos (Lamport, Paxos.tla; Paxos Made Simple, section 2.2): one value is chosen by \
                                  acceptors that exchange messages.";
+    const STEPPING: &'static str = "ballots=3";
     const MUTANTS: &'static [Mutant<Bug>] = &[
         Mutant::new("paxos-stale-promise-counted", Bug::StalePromiseCounted)
             .killed_by("agreement")

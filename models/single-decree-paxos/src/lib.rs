@@ -13,6 +13,7 @@
 
 mod catalogue;
 mod message;
+mod picture;
 mod scene;
 
 pub use catalogue::Bug;
@@ -21,7 +22,7 @@ pub use message::{Message, Messages};
 use proofmark_model_parts::{Map, drawn, guarded, guards};
 use proofmark_model_problems::voting::{self, Voting};
 use proofmark_row::ModelEntry;
-use proofmark_vocabulary::{BitSet, Describe, Fairness, Model, Property, Refinement, Temporal, Value};
+use proofmark_vocabulary::{BitSet, Describe, Fairness, Model, Picture, Property, Refinement, Temporal, Value};
 
 /// The constants, and the bug planted in the model, if any.
 #[derive(Clone, Debug)]
@@ -428,6 +429,10 @@ impl Describe for SingleDecreePaxos {
 
     guarded!();
     drawn!();
+
+    fn picture(&self, s: &State) -> Option<Picture> {
+        Some(picture::of(self, s))
+    }
 
     fn temporal(&self) -> Vec<Temporal<Self>> {
         vec![

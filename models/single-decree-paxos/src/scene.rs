@@ -27,11 +27,11 @@ pub(super) fn of(m: &SingleDecreePaxos, before: &State, action: Action, after: &
     }
 }
 
-fn proposer(b: u8) -> usize {
+pub(super) fn proposer(b: u8) -> usize {
     b.into()
 }
 
-fn acceptor(m: &SingleDecreePaxos, a: usize) -> usize {
+pub(super) fn acceptor(m: &SingleDecreePaxos, a: usize) -> usize {
     m.ballots + a
 }
 

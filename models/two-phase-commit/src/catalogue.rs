@@ -42,6 +42,7 @@ impl Catalogued for TwoPhase {
     const NAME: &'static str = "two-phase-commit";
     const ABOUT: &'static str = "Two-phase commit (Gray and Lamport, Consensus on Transaction Commit, section 3): one \
                                  coordinator commits when every participant has voted yes.";
+    const STEPPING: &'static str = "participants=3";
     const MUTANTS: &'static [Mutant<Bug>] = &[
         Mutant::new("2pc-heuristic-decision", Bug::HeuristicDecision)
             .killed_by("AC1 agreement")

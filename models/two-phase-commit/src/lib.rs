@@ -18,6 +18,7 @@
 #![forbid(unsafe_code)]
 
 mod catalogue;
+mod picture;
 mod scene;
 
 pub use catalogue::Bug;
@@ -25,7 +26,7 @@ pub use catalogue::Bug;
 use proofmark_model_parts::{Map, drawn, guarded, guards, worded};
 use proofmark_model_problems::transaction_commit::{self, Phase, TransactionCommit};
 use proofmark_row::ModelEntry;
-use proofmark_vocabulary::{BitSet, Describe, Fairness, Model, Property, Refinement, Temporal};
+use proofmark_vocabulary::{BitSet, Describe, Fairness, Model, Picture, Property, Refinement, Temporal};
 
 /// The constants, and the bug planted in the model, if any.
 #[derive(Clone, Debug)]
@@ -527,6 +528,10 @@ impl Describe for TwoPhase {
     worded!();
     guarded!();
     drawn!();
+
+    fn picture(&self, s: &State) -> Option<Picture> {
+        Some(picture::of(self, s))
+    }
 
     fn temporal(&self) -> Vec<Temporal<Self>> {
         let problem = TransactionCommit { participants: self.participants, bug: None };

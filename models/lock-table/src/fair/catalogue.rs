@@ -10,6 +10,7 @@ impl Catalogued for FairTable {
 
     const NAME: &'static str = LockTable::NAME;
     const ABOUT: &'static str = LockTable::ABOUT;
+    const STEPPING: &'static str = LockTable::STEPPING;
     const MUTANTS: &'static [Mutant<Bug>] = &{
         let mut all = [MUTANTS[0]; LockTable::MUTANTS.len() + MUTANTS.len()];
         let (strict, eventual) = all.split_at_mut(LockTable::MUTANTS.len());
