@@ -22,6 +22,7 @@ mod links;
 mod models;
 mod own_crate;
 mod pages;
+mod pictures;
 mod project;
 mod readme;
 mod released;
