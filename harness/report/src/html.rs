@@ -1,6 +1,8 @@
 //! HTML pages, readable without network, scripts or colour.
+//!
+//! The picture of a state is the exception: it embeds the exported page of a counterexample, whose script draws it.
 
-use super::view::{Mark, PageView, Part, drawings};
+use super::view::{Mark, PageView, Part, Section, Summary, drawings};
 use super::{Report, Reservations, WriteError, write_atomically};
 use askama::Template;
 use proofmark_vocabulary::{Message, Scene};
@@ -26,7 +28,7 @@ pub type Diagrams = BTreeMap<String, Diagram>;
 /// # Panics
 /// Never: the template is compiled in and formats only what is already text.
 pub fn page(report: &Report) -> String {
-    render(report, PageView::new(report, &Reservations::default()), &[], None)
+    render_results(report, PageView::new(report, &Reservations::default()), None)
 }
 
 /// Returns the names and contents of the pages, the index first. A report on one model or system is a single page.
@@ -36,27 +38,42 @@ pub(super) fn pages(
     diagrams: &Diagrams,
     reservations: &Reservations,
 ) -> Vec<(String, String)> {
-    let view =
-        |report: &Report, reservations: &Reservations| PageView::new(report, reservations).with_diagrams(diagrams);
     let parts = Part::all(report, models);
     if parts.len() <= 1 {
-        return vec![(INDEX.to_owned(), render(report, view(report, reservations), &[], None))];
+        let view = PageView::new(report, reservations).with_diagrams(diagrams);
+        return vec![(INDEX.to_owned(), render_results(report, view, None))];
     }
-    let index = PageView::of_index(report, reservations);
-    let mut pages = vec![(INDEX.to_owned(), render(report, index, &parts, None))];
+
+    let mut pages = Vec::new();
+    let mut summary = Summary::default();
     for part in &parts {
-        let view = view(&part.report, &reservations.about(&[&part.system, &part.model]));
-        pages.push((part.file.clone(), render(&part.report, view, &[], Some(part.name()))));
+        let reservations = reservations.about(&[&part.system, &part.model]);
+        let view = PageView::new(&part.report, &reservations).with_diagrams(diagrams);
+        summary.add_counterexamples(&view, &part.file);
+        pages.push((part.file.clone(), render_results(&part.report, view, Some(part.name()))));
     }
+
+    let index = render(report, PageView::of_index(report, reservations), summary, &parts, None);
+    pages.insert(0, (INDEX.to_owned(), index));
     pages
 }
 
+/// Renders a page that has the results themselves, below their summary.
+fn render_results(report: &Report, view: PageView, subject: Option<&str>) -> String {
+    let summary = Summary::new(report, &view);
+    render(report, view.with_failures_first(), summary, &[], subject)
+}
+
 /// Renders a page: the index if it has `rows`, or the page of a part if it has a `subject`.
-fn render(report: &Report, view: PageView, rows: &[Part], subject: Option<&str>) -> String {
+fn render(report: &Report, mut view: PageView, summary: Summary, rows: &[Part], subject: Option<&str>) -> String {
+    // The table below the headline has these.
+    view.remarks.retain(|remark| remark.tone != "good");
+
     let run = &report.run;
     let (systems, models) = rows.iter().partition(|part| part.system.is_some());
     let page = Page {
         view,
+        summary,
         systems,
         models,
         subject,
@@ -141,6 +158,7 @@ pub fn write_with_reservations(
 #[template(path = "page.html")]
 struct Page<'a> {
     view: PageView,
+    summary: Summary,
     /// Rows of the index; empty on other pages.
     systems: Vec<&'a Part>,
     models: Vec<&'a Part>,
@@ -162,4 +180,6 @@ struct Page<'a> {
     unforeseen: Mark,
 }
 
+/// Maximum length of a list without failures that starts unfolded.
+const MAX_UNFOLDED: usize = 12;
 const INDEX: &str = "index.html";

@@ -54,6 +54,54 @@ fn the_index_links_to_pages_that_have_every_result() {
     }
 }
 
+/// Returns the values of an attribute, given with the text before them.
+fn values<'a>(page: &'a str, start: &str) -> Vec<&'a str> {
+    page.split(start).skip(1).map(|rest| rest.split_once('"').unwrap().0).collect()
+}
+
+#[test]
+fn the_index_links_each_counterexample_and_its_page_embeds_the_picture() {
+    let mut report = mixed();
+    let of_checks = report.properties().filter_map(|(_, property)| Some(property.counterexample.as_ref()?.id.clone()));
+    let of_links = report.conformances.iter().filter_map(|found| Some(found.divergence.as_ref()?.id.clone()));
+    let ids: Vec<_> = of_checks.chain(of_links).collect();
+    report.pages = ids.iter().filter(|id| !id.is_empty()).map(|id| (id.clone(), String::new())).collect();
+    let pages = html::pages(&report, MODELS, &html::Diagrams::new(), &Reservations::default());
+    let ((_, index), parts) = pages.split_first().unwrap();
+
+    let mut linked = 0;
+    for (file, page) in parts {
+        for anchor in values(index, &format!("href=\"{file}#")) {
+            assert_eq!(page.matches(&format!(" id=\"{anchor}\"")).count(), 1, "{file}#{anchor}");
+            linked += 1;
+        }
+    }
+    assert_eq!(linked, ids.len());
+
+    for file in report.pages.keys().map(|id| html::file(id)) {
+        assert!(index.contains(&format!("href=\"{file}\"")), "{file}");
+        assert!(parts.iter().any(|(_, page)| page.contains(&format!("data=\"{file}#picture\""))), "{file}");
+    }
+}
+
+#[test]
+fn failures_come_first_and_only_they_are_unfolded() {
+    let mut report = sound();
+    report.checks = vec![report.checks[0].clone(); 20];
+    report.checks[2].judgement.distinct += 1;
+    let page = html::page(&report);
+    assert_eq!(values(&page, "<section class=\"check\" id=\"")[..3], ["check-3", "check-1", "check-2"]);
+    assert_eq!(page.matches("<details class=\"bound\" open>").count(), 1);
+    let (_, folded) = page.split_once("<details>\n<summary>Bounds that pass: 19").unwrap();
+    assert_eq!(folded.matches("<section class=\"check\"").count(), 19);
+    assert_eq!(page.matches("<details").count(), page.matches("</details>").count());
+
+    let mut report = sound();
+    report.mutants.last_mut().unwrap().foreseen = false;
+    let page = html::page(&report);
+    assert_eq!(values(&page, "<h2 id=\""), ["overview", "counterexamples", "mutants", "models", "code", "how"]);
+}
+
 #[test]
 fn the_index_stays_small_and_names_cannot_leave_its_directory() {
     let mut report = sound();
@@ -137,12 +185,12 @@ fn the_summary_of_a_job() {
     assert_data_eq!(github::summary(&mixed()), file!["samples/summary.md"].raw());
 }
 
-/// The page loads nothing, from the network or from other files, and runs no scripts.
+/// A page without pictures loads nothing, from the network or from other files, and runs no scripts.
 #[test]
 fn the_page_stands_alone() {
     for page in [html::page(&sound()), html::page(&mixed()), html::page(&nothing())] {
         for forbidden in
-            ["http:", "https:", "src=", "url(", "@import", "<link", "<script", "<iframe", "srcset", "//cdn"]
+            ["http:", "https:", "src=", "url(", "@import", "<link", "<script", "<iframe", "<object", "srcset", "//cdn"]
         {
             assert!(!page.contains(forbidden), "the page contains {forbidden}");
         }

@@ -6,12 +6,14 @@ mod diagram;
 mod divergence;
 mod index;
 mod matrix;
+mod summary;
 
 pub(super) use behaviour::BehaviourView;
 pub(super) use code::{LinkView, SystemView};
 pub(super) use divergence::drawings;
 pub(super) use index::Part;
 pub(super) use matrix::{expectation, outcome};
+pub(super) use summary::{Section, Summary};
 
 use super::{Checked, Conclusion, Report, Reservations, format};
 use matrix::{MatrixView, reported};
@@ -40,6 +42,7 @@ pub(super) struct PageView {
 }
 
 /// A verdict in words, with the tone that determines its colour and symbol.
+#[derive(Clone)]
 pub(super) struct Mark {
     pub(super) tone: &'static str,
     pub(super) words: String,
@@ -160,9 +163,15 @@ impl PageView {
             reservations.clauses().map(|clause| Mark::new("open", format!("{}.", format::capitalised(clause)))),
         );
 
-        let failures = self.remarks.iter().take_while(|remark| ["bad", "open", "void"].contains(&remark.tone)).count();
+        let failures = self.remarks.iter().take_while(|remark| remark.is_failure()).count();
         self.remarks.splice(failures..failures, added);
         self
+    }
+}
+
+impl ModelView {
+    pub(super) fn passing_checks(&self) -> usize {
+        self.checks.iter().filter(|check| check.worst_tone() == "good").count()
     }
 }
 
@@ -201,11 +210,20 @@ impl CheckView {
             anchor,
         }
     }
+
+    /// Returns the tone of the verdict, or that of a failure if a count differs from the recorded one.
+    pub(super) fn worst_tone(&self) -> &'static str {
+        if self.figures.iter().any(|figure| figure.differs) { "bad" } else { self.mark.tone }
+    }
 }
 
 impl Mark {
     fn new(tone: &'static str, words: impl Into<String>) -> Self {
         Self { tone, words: words.into() }
+    }
+
+    pub(super) fn is_failure(&self) -> bool {
+        FAILURES.contains(&self.tone)
     }
 }
 
@@ -217,17 +235,10 @@ impl Entry {
 
 impl PropertyView {
     fn new(property: &JudgedProperty, anchor: &str) -> Self {
-        let tone = match property.verdict {
-            PropertyVerdict::Holds => "good",
-            PropertyVerdict::Violated => "bad",
-            PropertyVerdict::Expected => "expected",
-            PropertyVerdict::Unmet => "void",
-            PropertyVerdict::Unknown => "open",
-        };
         Self {
             name: label(&property.name).to_owned(),
             kind: property.kind,
-            mark: Mark::new(tone, format::property(property.verdict)),
+            mark: property_mark(property),
             anchor: if property.counterexample.is_some() { anchor.to_owned() } else { String::new() },
         }
     }
@@ -270,6 +281,27 @@ const fn tone(conclusion: Conclusion) -> &'static str {
         Conclusion::Violated | Conclusion::Diverged | Conclusion::Survived => "bad",
         Conclusion::Incomplete => "open",
         Conclusion::Vacuous | Conclusion::Nothing => "void",
+    }
+}
+
+/// The tones of results that are not ok, the worst first.
+const FAILURES: [&str; 3] = ["bad", "open", "void"];
+
+/// Returns the worst of some tones, or `good` if none is that of a failure.
+fn worst(tones: impl Iterator<Item = &'static str>) -> &'static str {
+    let tones: Vec<_> = tones.collect();
+    FAILURES.into_iter().find(|tone| tones.contains(tone)).unwrap_or("good")
+}
+
+/// Moves failures to the front, the worst first, and otherwise keeps the order. This compiles to far less code than
+/// a sort for each type.
+fn worst_first<T>(items: &mut [T], tone_of: fn(&T) -> &'static str) {
+    let mut placed = 0;
+    for tone in FAILURES {
+        while let Some(offset) = items[placed..].iter().position(|item| tone_of(item) == tone) {
+            items[placed..=placed + offset].rotate_right(1);
+            placed += 1;
+        }
     }
 }
 
@@ -381,7 +413,7 @@ fn remarks(report: &Report, systems: &[SystemView], matrices: &[MatrixView]) -> 
     let of_matrix =
         |matrix: &MatrixView| Mark::new(matrix.lead.tone, format!("{}: {}", matrix.title, matrix.lead.words));
     remarks.extend(matrices.iter().map(of_matrix));
-    remarks.sort_by_key(|remark| ["bad", "open", "void"].iter().position(|tone| *tone == remark.tone).unwrap_or(3));
+    worst_first(&mut remarks, |remark| remark.tone);
     remarks
 }
 
@@ -395,6 +427,17 @@ fn mutants_lead(report: &Report) -> String {
         parts.extend((number > 0).then(|| format!("{number} {words}")));
     }
     parts.join("; ") + "."
+}
+
+fn property_mark(property: &JudgedProperty) -> Mark {
+    let tone = match property.verdict {
+        PropertyVerdict::Holds => "good",
+        PropertyVerdict::Violated => "bad",
+        PropertyVerdict::Expected => "expected",
+        PropertyVerdict::Unmet => "void",
+        PropertyVerdict::Unknown => "open",
+    };
+    Mark::new(tone, format::property(property.verdict))
 }
 
 fn check_mark(judgement: &Judgement) -> Mark {

@@ -1,6 +1,6 @@
 //! Counterexamples, step by step: each action and what it changed.
 
-use super::Entry;
+use super::{Entry, Mark, property_mark};
 use crate::{Checked, Report, format};
 use proofmark_check::verdict::{JudgedProperty, PropertyVerdict};
 use proofmark_check::{Counterexample, Step, state_text};
@@ -14,6 +14,8 @@ pub(crate) struct BehaviourView {
     pub(crate) id: String,
     pub(crate) anchor: String,
     pub(crate) title: String,
+    pub(crate) property: String,
+    pub(crate) mark: Mark,
     pub(crate) explanation: String,
     pub(crate) steps: Vec<StepView>,
     /// The space-time diagram, as SVG.
@@ -64,6 +66,8 @@ impl BehaviourView {
             id: kept.id.clone(),
             anchor: anchor.to_owned(),
             title: format!("Counterexample to “{}”{expected}: {steps_in_words}", label(&property.name)),
+            property: label(&property.name).to_owned(),
+            mark: property_mark(property),
             explanation: explanation.as_deref().map(format::explanation).unwrap_or_default(),
             steps: (0..steps.len()).map(|at| step(steps, at, *back_to)).collect(),
             diagram: None,

@@ -13,6 +13,9 @@ use std::fmt;
 pub(crate) struct DivergenceView {
     pub(crate) anchor: String,
     pub(crate) title: String,
+    pub(crate) property: String,
+    /// Number of events; 0 if unknown.
+    pub(crate) events: usize,
     /// Property, difference and length.
     pub(crate) facts: Vec<Entry>,
     /// Model, then code; empty for a driver.
@@ -53,6 +56,8 @@ impl DivergenceView {
         Some(Self {
             anchor: anchor.to_owned(),
             title: format!("{}{planted} {verb} in {}, {at} {}", found.system, format::link(found.link), divergence.at),
+            property: label(&divergence.property).to_owned(),
+            events: divergence.events,
             facts: facts(found.link, divergence),
             sides: sides(found.link, divergence).into(),
             text: String::new(),

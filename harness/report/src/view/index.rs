@@ -1,6 +1,6 @@
 //! The index of a report: a row for each system and each other model, which links to a page of its own.
 
-use super::{Mark, PageView, matrix, tone};
+use super::{Mark, PageView, matrix, tone, worst, worst_first};
 use crate::{Checked, Conclusion, Report, Reservations, format};
 use proofmark_check::verdict::Verdict;
 use proofmark_conform::links::Link;
@@ -20,7 +20,7 @@ pub(crate) struct Part {
 }
 
 impl Part {
-    /// Splits a report, systems first. `models` has pairs of a system and its model.
+    /// Splits a report, failures first. `models` has pairs of a system and its model.
     pub(crate) fn all(report: &Report, models: &[(&str, &str)]) -> Vec<Self> {
         let of_code = report.mutants.iter().filter(|mutant| mutant.link != Link::Model).map(|mutant| &mutant.target);
         let systems = report.conformances.iter().map(|found| &found.system).chain(of_code);
@@ -37,6 +37,7 @@ impl Part {
                 parts.push(Self::new(report, None, Some(model), &parts));
             }
         }
+        worst_first(&mut parts, |part| worst(part.cells().iter().flatten().map(|mark| mark.tone)));
         parts
     }
 
@@ -71,44 +72,8 @@ impl Part {
 
     /// Returns the results in its row; `None` stands for checks that were not run.
     pub(crate) fn cells(&self) -> Vec<Option<Mark>> {
-        let links = self.system.is_some().then(|| self.links());
-        [Some(self.checks()), links, Some(self.mutants())].into_iter().flatten().collect()
-    }
-
-    /// Summarises the checks of the model.
-    fn checks(&self) -> Option<Mark> {
-        let checks = &self.report.checks;
-        let bounds = format::plural(checks.len(), "bound", "bounds");
-        let states = format::count(checks.iter().map(|check| check.judgement.distinct).sum());
-        let count = |verdict| checks.iter().filter(|check| check.judgement.verdict == verdict).count();
-        let worst = [
-            (Conclusion::Violated, "violated", count(Verdict::Violated)),
-            (Conclusion::Violated, "other counts", checks.iter().filter_map(Checked::other_recorded_counts).count()),
-            (Conclusion::Incomplete, "incomplete", count(Verdict::Incomplete)),
-            (Conclusion::Vacuous, "vacuous", count(Verdict::Vacuous)),
-        ];
-        Some(match worst.into_iter().find(|&(.., number)| number > 0) {
-            Some((conclusion, word, number)) => Mark::new(tone(conclusion), format!("{word} at {number} of {bounds}")),
-            None if checks.is_empty() => return None,
-            None => Mark::new("good", format!("ok: {bounds}, {states} states")),
-        })
-    }
-
-    /// Summarises the checks of the code: the worst verdict, and the links that have it.
-    fn links(&self) -> Option<Mark> {
-        let worst_first = [
-            (ConformVerdict::Violated, "bad"),
-            (ConformVerdict::Diverged, "bad"),
-            (ConformVerdict::Incomplete, "open"),
-            (ConformVerdict::Vacuous, "void"),
-            (ConformVerdict::Ok, "good"),
-        ];
-        worst_first.into_iter().find_map(|(verdict, tone)| {
-            let results = self.report.conformances.iter().filter(|found| found.verdict == verdict);
-            let links: BTreeSet<_> = results.map(|found| found.link.name()).collect();
-            let links = Vec::from_iter(links).join(", ");
-            (!links.is_empty()).then(|| Mark::new(tone, format!("{}: {links}", format::conformance(verdict))))
-        })
+        let links = self.system.is_some().then(|| mark_of_links(&self.report));
+        [Some(mark_of_checks(&self.report)), links, Some(self.mutants())].into_iter().flatten().collect()
     }
 
     /// Summarises the mutants of the model and of the code.
@@ -131,7 +96,6 @@ impl PageView {
     /// Returns the view of the index: the conclusion and all that went wrong. Its table replaces the other details.
     pub(crate) fn of_index(report: &Report, reservations: &Reservations) -> Self {
         let mut view = Self::new(report, reservations);
-        view.remarks.retain(|remark| remark.tone != "good");
         view.models.clear();
         view.systems.clear();
         view.mutants.clear();
@@ -140,6 +104,42 @@ impl PageView {
         view.kinds.clear();
         view
     }
+}
+
+/// Summarises the checks of the model.
+pub(super) fn mark_of_checks(report: &Report) -> Option<Mark> {
+    let checks = &report.checks;
+    let bounds = format::plural(checks.len(), "bound", "bounds");
+    let states = format::count(checks.iter().map(|check| check.judgement.distinct).sum());
+    let count = |verdict| checks.iter().filter(|check| check.judgement.verdict == verdict).count();
+    let failures = [
+        (Conclusion::Violated, "violated", count(Verdict::Violated)),
+        (Conclusion::Violated, "other counts", checks.iter().filter_map(Checked::other_recorded_counts).count()),
+        (Conclusion::Incomplete, "incomplete", count(Verdict::Incomplete)),
+        (Conclusion::Vacuous, "vacuous", count(Verdict::Vacuous)),
+    ];
+    Some(match failures.into_iter().find(|&(.., number)| number > 0) {
+        Some((conclusion, word, number)) => Mark::new(tone(conclusion), format!("{word} at {number} of {bounds}")),
+        None if checks.is_empty() => return None,
+        None => Mark::new("good", format!("ok: {bounds}, {states} states")),
+    })
+}
+
+/// Summarises the checks of the code: the worst verdict, and the links that have it.
+pub(super) fn mark_of_links(report: &Report) -> Option<Mark> {
+    let verdicts = [
+        (ConformVerdict::Violated, "bad"),
+        (ConformVerdict::Diverged, "bad"),
+        (ConformVerdict::Incomplete, "open"),
+        (ConformVerdict::Vacuous, "void"),
+        (ConformVerdict::Ok, "good"),
+    ];
+    verdicts.into_iter().find_map(|(verdict, tone)| {
+        let results = report.conformances.iter().filter(|found| found.verdict == verdict);
+        let links: BTreeSet<_> = results.map(|found| found.link.name()).collect();
+        let links = Vec::from_iter(links).join(", ");
+        (!links.is_empty()).then(|| Mark::new(tone, format!("{}: {links}", format::conformance(verdict))))
+    })
 }
 
 /// Maximum number of characters of a name in a file name.

@@ -1,6 +1,6 @@
 //! Kill matrix: the result of each link for each mutant of a system.
 
-use super::Mark;
+use super::{Mark, worst};
 use crate::{Report, format, is_in_guard};
 use proofmark_conform::links::Link;
 use proofmark_registry::labels::{self, label};
@@ -201,8 +201,7 @@ pub(crate) fn reported(mutant: &MutantResult) -> Option<String> {
 
 /// Returns the tone of the worst unexpected result.
 pub(super) fn worst_tone<'a>(mutants: impl Iterator<Item = &'a MutantResult>) -> &'static str {
-    let tones: Vec<_> = mutants.filter(|mutant| !mutant.foreseen).map(|mutant| outcome(mutant).tone).collect();
-    ["bad", "open"].into_iter().find(|tone| tones.contains(tone)).unwrap_or("good")
+    worst(mutants.filter(|mutant| !mutant.foreseen).map(|mutant| outcome(mutant).tone))
 }
 
 /// Counts the mutants that a link killed, and the unexpected results.
