@@ -3,6 +3,7 @@
 //! The script is in `harness/explore/page/src/history`, and `data.ts` there has the types of the data.
 
 use crate::recorded::Clock;
+use crate::step::Step;
 use crate::{Anomaly, CheckResult, Fault, Operation, Place, RecordedHistory, Value};
 use serde_json::json;
 use std::collections::BTreeSet;
@@ -43,7 +44,7 @@ pub fn html(title: &str, history: &RecordedHistory, result: &CheckResult) -> Str
         "verdict": result.validity().name(),
         "summary": sentences.map(String::as_str).collect::<Vec<_>>().join(" "),
         "total": operations.len(),
-        "violations": result.anomalies.iter().map(violation).collect::<Vec<_>>(),
+        "violations": result.anomalies.iter().map(|anomaly| violation(history, anomaly)).collect::<Vec<_>>(),
     });
     // Only `<` can begin markup inside a script element.
     let escaped = |data: serde_json::Value| data.to_string().replace('<', "\\u003c");
@@ -71,29 +72,64 @@ fn time(ticks: i64, clock: Clock) -> serde_json::Value {
     }
 }
 
-fn violation(Anomaly { name, sentences, operations, cycle, .. }: &Anomaly) -> serde_json::Value {
+fn violation(history: &RecordedHistory, anomaly: &Anomaly) -> serde_json::Value {
+    let Anomaly { name, sentences, operations, cycle, .. } = anomaly;
     let sentences: Vec<_> = sentences.iter().map(|s| json!({"text": s.text, "operations": s.operations})).collect();
-    let cycle: Vec<_> =
-        cycle.iter().map(|e| json!({"from": e.from, "to": e.to, "kind": e.kind, "reason": e.reason})).collect();
-    json!({"name": name, "operations": operations, "sentences": sentences, "cycle": cycle})
+
+    let mut edges = Vec::new();
+    for (previous, edge) in cycle.last().into_iter().chain(cycle).zip(cycle) {
+        let operation = history.operations().get(edge.from);
+        let steps = operation.map(|it| marked_steps(it, previous.to_step, edge.from_step)).unwrap_or_default();
+        edges.push(json!({"from": edge.from, "to": edge.to, "kind": edge.kind, "reason": edge.reason, "steps": steps}));
+    }
+    json!({"name": name, "operations": operations, "sentences": sentences, "cycle": edges})
+}
+
+/// Returns the steps of a transaction in a cycle. Those at which the cycle enters and leaves it are never omitted.
+fn marked_steps(operation: &Operation, enters: Option<usize>, leaves: Option<usize>) -> Vec<serde_json::Value> {
+    let mut steps = Vec::new();
+    let mut is_in_gap = false;
+    for (index, step) in Step::all(operation.value()).enumerate() {
+        let enters = enters == Some(index);
+        let leaves = leaves == Some(index);
+        let is_shown = index < MAX_STEPS_IN_CYCLE || enters || leaves;
+        if is_shown {
+            steps.push(json!({"text": step_text(&step), "enters": enters, "leaves": leaves}));
+        } else if !is_in_gap {
+            steps.push(json!({"text": "…"}));
+        }
+        is_in_gap = !is_shown;
+    }
+    steps
 }
 
 /// Returns the text of an operation. Each step of a transaction is shortened by itself, so that it hides no other.
 fn text(operation: &Operation) -> String {
-    let steps: Vec<_> = steps(operation).map(|[f, key, value]| format!("[{f} {key} {}]", value.brief())).collect();
+    let steps: Vec<_> = steps(operation).map(|step| step_text(&step)).collect();
     let is_cut = operation.value().as_mixed_list().is_some_and(|all| all.len() > MAX_STEPS);
     if steps.is_empty() { operation.to_string() } else { steps.join(" ") + if is_cut { " …" } else { "" } }
 }
 
+/// Returns the text of a step. A long list keeps its end, which identifies the version that was read.
+fn step_text(Step { function, key, value }: &Step) -> String {
+    let length = value.as_ints().map(<[_]>::len).or(value.as_mixed_list().map(<[_]>::len));
+    let omitted = length.unwrap_or(0).saturating_sub(MAX_ELEMENTS);
+    let end: Vec<_> = match (value.as_ints(), value.as_mixed_list()) {
+        (Some(ints), _) if omitted > 0 => ints[omitted..].iter().map(i64::to_string).collect(),
+        (_, Some(values)) if omitted > 0 => values[omitted..].iter().map(Value::brief).collect(),
+        _ => return format!("[{function} {key} {}]", value.brief()),
+    };
+    format!("[{function} {key} [… {}]]", end.join(" "))
+}
+
 fn keys(operation: &Operation) -> BTreeSet<String> {
-    let keys = steps(operation).map(|[_, key, _]| key).chain([operation.key().clone()]);
+    let keys = steps(operation).map(|step| step.key).chain([operation.key()]);
     keys.filter(|key| !key.is_nil()).map(|key| key.as_text().map_or_else(|| key.to_string(), str::to_owned)).collect()
 }
 
 /// Returns the reads and writes of a transaction, such as `[r 1 nil]`.
-fn steps(operation: &Operation) -> impl Iterator<Item = [Value; 3]> {
-    let steps = operation.value().as_mixed_list().unwrap_or_default();
-    steps.iter().take(MAX_STEPS).filter_map(Value::as_tuple).filter(|[function, _, _]| function.as_text().is_some())
+fn steps(operation: &Operation) -> impl Iterator<Item = Step<'_>> {
+    Step::all(operation.value()).take(MAX_STEPS)
 }
 
 /// Returns the operations of the anomalies, and `size` operations around the one that shows the first anomaly.
@@ -130,6 +166,10 @@ fn bands(events: &[Fault]) -> Vec<(&Fault, &Fault)> {
 const TEMPLATE: &str = include_str!("../dist/page.html");
 /// Number of steps of a transaction that are shown.
 const MAX_STEPS: usize = 1_000;
+/// The same in a cycle, apart from the steps that form its edges.
+const MAX_STEPS_IN_CYCLE: usize = 40;
+/// Number of elements of a list that a step shows.
+const MAX_ELEMENTS: usize = 16;
 const WINDOW: usize = 200_000;
 
 #[cfg(test)]
@@ -179,6 +219,23 @@ mod tests {
         let page = html("", &history, &result.unwrap());
         assert!(
             page.contains("T2 read key 1") && page.contains(r#"[[0,"T2","#) && page.contains("T2 completes at line 3")
+        );
+    }
+
+    #[test]
+    fn a_long_transaction_keeps_the_steps_of_its_cycle() {
+        let steps = format!("[{} [:append 2 7] [:r 3] [:r 4] [:r 5 [{} 9]]]", "[:r 1] ".repeat(50), "8 ".repeat(99));
+        let history = RecordedHistory::parse(&format!("0 :invoke :txn {steps}\n0 :ok :txn {steps}")).unwrap();
+        let shown = marked_steps(&history.operations()[0], Some(53), Some(50));
+        let read = format!("[r 5 [… {}9]]", "8 ".repeat(MAX_ELEMENTS - 1));
+        assert_eq!(
+            shown[MAX_STEPS_IN_CYCLE..],
+            [
+                json!({"text": "…"}),
+                json!({"text": "[append 2 7]", "enters": false, "leaves": true}),
+                json!({"text": "…"}),
+                json!({"text": read, "enters": true, "leaves": false}),
+            ]
         );
     }
 

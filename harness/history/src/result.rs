@@ -75,6 +75,10 @@ pub struct Edge {
     pub kind: &'static str,
     /// A sentence that says why.
     pub reason: String,
+    /// Index of the read or write in the transaction `from` that forms the edge. An order of time has none.
+    pub(crate) from_step: Option<usize>,
+    /// The same for the transaction `to`.
+    pub(crate) to_step: Option<usize>,
 }
 
 /// Error for a history that cannot be read, or has an operation that the model does not understand.
@@ -188,7 +192,7 @@ impl Anomaly {
     /// Appends an edge to the cycle. Its operations become involved.
     #[must_use]
     pub fn edge(mut self, from: usize, to: usize, kind: &'static str, reason: impl Into<String>) -> Self {
-        self.cycle.push(Edge { from, to, kind, reason: reason.into() });
+        self.cycle.push(Edge { from, to, kind, reason: reason.into(), from_step: None, to_step: None });
         self.involving(&[from, to])
     }
 

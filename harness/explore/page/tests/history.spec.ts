@@ -1,6 +1,7 @@
 import { mkdirSync, readFileSync, writeFileSync } from "node:fs";
 import { pathToFileURL } from "node:url";
 import { read, type Data, type Entry, type Outcome } from "../src/history/data";
+import { run } from "./program";
 import { expect, test, type Page } from "./page";
 
 const template = readFileSync(new URL("../../../history/dist/page.html", import.meta.url), "utf8");
@@ -65,12 +66,31 @@ test("dates and backticks are shown as they are, and failed operations can be hi
 
 test("a cycle has the reason for each edge", async ({ page }) => {
   const entries = [entry(0, 0, "ok", "[:r 1 nil] [:w 2 1]", 0, 2), entry(1, 1, "ok", "[:r 2 nil] [:w 1 1]", 1, 3)];
-  const cycle = [0, 1].map((from) => ({ from, to: 1 - from, kind: "rw", reason: `It misses key ${from + 1}.` }));
+  const cycle = [0, 1].map((from) => ({
+    from,
+    to: 1 - from,
+    kind: "rw",
+    reason: `It misses key ${from + 1}.`,
+    steps: [],
+  }));
   await show(page, violated(entries, { name: "G2-item", operations: [0, 1], cycle }));
   const edges = page.getByRole("list", { name: "Cycle" }).getByRole("listitem");
-  await expect(edges).toHaveText([/line 1.*rw It misses key 1/, /line 2.*rw It misses key 2/]);
+  await expect(edges).toHaveText([/line 1.*rw\s+It misses key 1/, /line 2.*rw\s+It misses key 2/]);
   await edges.first().getByRole("button", { name: "rw" }).click();
   await expect(selection(page).locator("pre")).toHaveCount(2);
+});
+
+test("the reads and writes that form a cycle are marked", async ({ page }) => {
+  const transactions = ["[[:r 3] [:r 1 nil] [:w 2 7]]", "[[:w 1 8] [:w 4 9] [:r 2 nil]]"];
+  const lines = ["invoke", "ok"].flatMap((type) => transactions.map((steps, at) => `${at} :${type} :txn ${steps}\n`));
+  writeFileSync(test.info().outputPath("skew.log"), lines.join(""));
+  await page.goto(run("history rw-register skew.log --page skew.html", "skew.html"));
+
+  const edges = page.getByRole("list", { name: "Cycle" }).getByRole("listitem");
+  const first = edges.filter({ hasText: "[r 3 nil]" });
+  await expect(first.locator("mark")).toHaveText(["[r 1 nil] rw to T2", "rw from T2 [w 2 7]"]);
+  await expect(first).toContainText("[r 1 nil] → [w 1 8]");
+  await expect(edges.locator("mark")).toHaveCount(4);
 });
 
 test("100,000 operations can be shown, filtered and selected", async ({ page }) => {
@@ -87,9 +107,10 @@ test("100,000 operations can be shown, filtered and selected", async ({ page }) 
 
 test("markup in a history stays text", async ({ page }) => {
   const text = "</script><!--<img src=x onerror=alert(1)>";
-  const violation = { name: text, operations: [0], sentences: [{ text, operations: [0] }] };
+  const cycle = [{ from: 0, to: 0, kind: text, reason: text, steps: [{ text, enters: true, leaves: true }] }];
+  const violation = { name: text, operations: [0], sentences: [{ text, operations: [0] }], cycle };
   await show(page, { ...violated([entry(0, 0, "ok", text, 0, 1)], violation), title: text });
-  await page.getByRole("button", { name: "line 1" }).click();
+  await page.getByRole("button", { name: "line 1", exact: true }).click();
   await expect(selection(page).locator("pre")).toHaveText(text);
   await expect(page).toHaveTitle(`violated: ${text}`);
   await expect(page.locator("img")).toHaveCount(0);

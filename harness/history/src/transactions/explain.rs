@@ -108,7 +108,7 @@ impl Explainer<'_> {
             self.name(cycle[0].to),
             self.path(&cycle)
         );
-        let edges = steps.iter().map(|step| (step.edge, self.inferred_reason(step))).collect();
+        let edges = steps.iter().map(|step| self.explained(&step.edge, self.inferred_reason(step))).collect();
         let mut found = finding(anomaly, summary, transactions, edges);
         for premise in &premises {
             let Edge { from: reader, to: writer, earlier: returned, later: seen, .. } = premise[0];
@@ -132,7 +132,7 @@ impl Explainer<'_> {
     }
 
     pub(super) fn cycle(&self, anomaly: Anomaly, edges: &[Edge]) -> Finding {
-        let cycle = edges.iter().map(|edge| (*edge, format!("{}.", self.reason(edge)))).collect();
+        let cycle = edges.iter().map(|edge| self.explained(edge, format!("{}.", self.reason(edge)))).collect();
         let timed = edges.iter().filter(|edge| edge.kind == Kind::KeyOrder);
         let timed = timed.flat_map(|edge| self.key_order.evidence(edge.earlier, edge.later));
         let witnesses = edges.iter().filter_map(|edge| self.witness(edge)).chain(timed.map(|used| used.transaction));
@@ -180,7 +180,7 @@ impl Explainer<'_> {
             Anomaly::Cycle { cycle: Cycle::G0 | Cycle::G1c, .. } => Anomaly::NoVersionOrder,
             anomaly => anomaly,
         };
-        let cycle = steps.iter().map(|step| (step.edge, self.inferred_reason(step))).collect();
+        let cycle = steps.iter().map(|step| self.explained(&step.edge, self.inferred_reason(step))).collect();
         finding(anomaly, self.summary(&edges(&steps)), Vec::from_iter(transactions), cycle)
     }
 
@@ -208,6 +208,47 @@ impl Explainer<'_> {
         arrival.to = update.writer;
         steps[0].edge = Edge { from: update.writer, kind: Kind::ReadWrite, earlier: update.previous, ..closing };
         Some(steps)
+    }
+
+    /// Returns an edge with its reason, and with the read or write at each of its ends.
+    fn explained(&self, edge: &Edge, reason: String) -> crate::Edge {
+        let Edge { from, to, kind, earlier, later } = *edge;
+        let (from_step, to_step) = match kind {
+            Kind::WriteRead | Kind::ToReader => (self.find_write(from, earlier), self.find_read(to, earlier)),
+            Kind::WriteWrite | Kind::KeyOrder => (self.find_write(from, earlier), self.find_write(to, later)),
+            Kind::ReadWrite | Kind::ToWriter => (self.find_read(from, earlier), self.find_write(to, later)),
+            Kind::RealTime | Kind::ToLater | Kind::Process | Kind::ToNext => (None, None),
+        };
+        crate::Edge { from: from as usize, to: to as usize, kind: kind.abbreviation(), reason, from_step, to_step }
+    }
+
+    /// Returns the index in a transaction of the step that wrote a version.
+    fn find_write(&self, writer: Id, version: Id) -> Option<usize> {
+        let Version { key, value, .. } = *self.versions.get(version);
+        let mut steps = self.table.steps_of(writer);
+        steps.position(|(_, step)| step.key == key && matches!(step.access, Access::Write(it) if it == value))
+    }
+
+    /// Returns the index in a transaction of the first read of a version, or else of a list that has it as a prefix.
+    fn find_read(&self, reader: Id, version: Id) -> Option<usize> {
+        let Version { key, value, writer, .. } = *self.versions.get(version);
+        let wanted = if writer == NONE { None } else { Some(&value) };
+        let mut own_appends = 0;
+        let mut longer = None;
+        for (index, (id, step)) in self.table.steps_of(reader).enumerate().filter(|(_, (_, step))| step.key == key) {
+            if matches!(step.access, Access::Write(_)) {
+                own_appends += usize::from(self.workload == Workload::ListAppend);
+                continue;
+            }
+            let values = self.table.values_read(id);
+            if values.iter().nth_back(own_appends) == wanted {
+                return Some(index);
+            }
+            if longer.is_none() && values.contains(&value) {
+                longer = Some(index);
+            }
+        }
+        longer
     }
 
     fn inferred_reason(&self, Step { edge, basis }: &Step) -> String {
@@ -337,12 +378,13 @@ impl Explainer<'_> {
     }
 }
 
-fn finding(kind: Anomaly, summary: String, transactions: Vec<Id>, cycle: Vec<(Edge, String)>) -> Finding {
+fn finding(kind: Anomaly, summary: String, transactions: Vec<Id>, cycle: Vec<crate::Edge>) -> Finding {
     let mut operations: Vec<usize> = transactions.into_iter().map(|id| id as usize).collect();
     operations.dedup();
     let mut anomaly = crate::Anomaly::new(kind.name()).sentence(summary, &operations);
-    for (edge, reason) in cycle {
-        anomaly = anomaly.edge(edge.from as usize, edge.to as usize, edge.kind.abbreviation(), reason);
+    for edge in cycle {
+        anomaly = anomaly.involving(&[edge.from, edge.to]);
+        anomaly.cycle.push(edge);
     }
     Finding { kind, explained: anomaly }
 }

@@ -105,6 +105,25 @@ fn each_edge_has_a_reason() {
 }
 
 #[test]
+fn each_edge_names_the_steps_that_form_it() {
+    let steps = |text, workload, level| {
+        let cycle = check_text(text, workload, level).remove(0).cycle;
+        let mut edges: Vec<_> = cycle.iter().map(|edge| (edge.kind, edge.from_step, edge.to_step)).collect();
+        edges.sort_unstable();
+        edges
+    };
+    assert_eq!(
+        steps("wy=1 wx=1 wx=2 ; rz= rx=2 | wz=9 ; ra= rz=", RwRegister, StrictSerializable),
+        [("rt", None, None), ("rw", Some(1), Some(0))]
+    );
+    // Only the second read of x has the other transaction's appends.
+    assert_eq!(
+        steps("wx=1 wx=2 wy=4 | rx= wy=3 rx=1,2 | ry=3,4", ListAppend, ReadCommitted),
+        [("wr", Some(1), Some(2)), ("ww", Some(1), Some(2))]
+    );
+}
+
+#[test]
 fn a_repeated_write_or_an_unknown_step_is_refused_with_its_line() {
     for (step, problem) in [("[:w 1 2]", "2 was already written to key 1 by T1"), ("[:append 1 3]", "[w KEY VALUE]")] {
         let line = |process, step| format!("{{:process {process}, :type :invoke, :value [{step}]}}\n");
@@ -182,6 +201,11 @@ fn assert_is_simple_cycle(finding: &Finding) {
     assert!(pairs.all(|(edge, next)| edge.to == next.from && edge.from != edge.to), "{finding:?}");
     let members: BTreeSet<_> = finding.cycle.iter().map(|edge| edge.from).collect();
     assert!(members.len() == finding.cycle.len() && members.iter().all(|id| finding.operations.contains(id)));
+
+    for edge in &finding.cycle {
+        let has_steps = !["rt", "po"].contains(&edge.kind);
+        assert_eq!([edge.from_step.is_some(), edge.to_step.is_some()], [has_steps; 2], "{finding:?}");
+    }
 }
 
 /// Encodes formulas as histories, so that the search must guess and backtrack, which simulated runs rarely need.

@@ -1,4 +1,4 @@
-<!-- A cycle of transactions from top to bottom, with the reason beside each edge. The last edge returns to the top. -->
+<!-- A cycle of transactions from top to bottom, with the steps and the reason of each edge. -->
 <script lang="ts">
   import { type History, type Violation } from "./data";
   import Sentence from "./Sentence.svelte";
@@ -9,16 +9,37 @@
     select: (ids: number[]) => void;
   }
   const { history, cycle, select }: Props = $props();
+
+  const nameOf = (id: number) => history.byId.get(id)?.name ?? `operation ${id}`;
 </script>
 
 <ol aria-label="Cycle">
-  {#each cycle as { from, to, kind, reason }}
-    {@const operation = history.byId.get(from)}
+  {#each cycle as { from, to, kind, reason, steps }, index}
+    {@const previous = cycle.at(index - 1)}
+    {@const source = steps.find(({ leaves }) => leaves)}
+    {@const target = cycle[(index + 1) % cycle.length]?.steps.find(({ enters }) => enters)}
     <li>
       <button class="node" onclick={() => select([from])}>
-        {#if operation}<b>{operation.name}</b> <code>{operation.text}</code>{:else}operation {from}{/if}
+        <b>{nameOf(from)}</b>
+        {#each steps as { text, enters, leaves }}
+          {#if enters || leaves}
+            <mark>
+              {#if enters && previous}<small>{previous.kind} from {nameOf(previous.from)}</small>{/if}
+              <code>{text}</code>
+              {#if leaves}<small>{kind} to {nameOf(to)}</small>{/if}
+            </mark>
+          {:else}
+            <code class="soft">{text}</code>
+          {/if}{" "}
+        {:else}
+          <code>{history.byId.get(from)?.text}</code>
+        {/each}
       </button>
-      <p><button class="button" onclick={() => select([from, to])}>{kind}</button> <Sentence text={reason} /></p>
+      <p>
+        <button class="button" onclick={() => select([from, to])}>{kind}</button>
+        {#if source && target}<code class="ends">{source.text} → {target.text}</code>{/if}
+        <Sentence text={reason} />
+      </p>
     </li>
   {/each}
 </ol>
@@ -38,12 +59,34 @@
   }
   .node {
     position: relative;
+    display: flex;
+    flex-wrap: wrap;
+    align-items: baseline;
+    gap: var(--s1) var(--s2);
     min-width: 6rem;
     padding: var(--s1) var(--s2);
     border: 1px solid var(--edge);
     border-radius: var(--radius);
     background: var(--card);
     text-align: left;
+  }
+  mark {
+    padding: 0 var(--s1);
+    border: 2px solid var(--bad);
+    border-radius: var(--radius);
+    background: var(--bad-wash);
+    color: var(--ink);
+  }
+  small {
+    color: var(--bad);
+    font-size: var(--small);
+  }
+  mark code,
+  .ends {
+    font-weight: 700;
+  }
+  .ends {
+    margin-inline: var(--s1);
   }
   /* The head of the arrow that enters a transaction. */
   .node::before {

@@ -41,7 +41,7 @@
   });
   const layout = $derived(layOut(shown));
   const count = (operations: Operation[]) => operations.filter(({ outcome }) => outcome !== "fault").length;
-  const listed = (ids: number[]) => ids.slice(0, LISTED).flatMap((id) => history.byId.get(id) ?? []);
+  const listed = (ids: number[]) => [...new Set(ids)].slice(0, LISTED).flatMap((id) => history.byId.get(id) ?? []);
 
   async function select(ids: number[]): Promise<void> {
     selected = ids;

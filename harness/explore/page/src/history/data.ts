@@ -19,11 +19,19 @@ export type Entry = [
   Moment | null,
 ];
 
+/** A read or write of a transaction, and whether the cycle enters or leaves the transaction there. */
+export interface Step {
+  text: string;
+  enters?: boolean;
+  leaves?: boolean;
+}
+
 export interface Violation {
   name: string;
   operations: number[];
   sentences: { text: string; operations: number[] }[];
-  cycle: { from: number; to: number; kind: string; reason: string }[];
+  /** The edges in order, each with the steps of its transaction `from`. Other operations have no steps. */
+  cycle: { from: number; to: number; kind: string; reason: string; steps: Step[] }[];
 }
 
 export interface Data {
