@@ -40,6 +40,9 @@ impl Raft {
                 format!("already voted for server {other} in term {term}")
             }
             _ if !self.is_up_to_date(s, request) => format!("the log of server {candidate} is behind"),
+            _ if self.leases && s.fresh.contains(i) && !request.says_yes() => {
+                format!("server {i} has promised not to vote while a lease lasts")
+            }
             _ => {
                 debug_assert!(self.bug.is_some(), "no rule refuses {request:?} in {s:?}");
                 format!("server {i} is not a voter")
