@@ -172,6 +172,9 @@ function answer(url, body) {
     const start = { model: "made-up", bound: null, set: {}, mutant: null, counterexample: null };
     return { program: "proofmark", version: "0", models: [row], systems: [], start };
   }
+  if (place.endsWith("/stories")) return { stepping: {}, stories: [] };
+  if (place.endsWith("/drawing")) return { svg: null };
+  if (place.endsWith("/ruled-out")) return { constants: [] };
   if (place === "cases") return model;
   if (place.endsWith("/initial-messages")) return { messages: {} };
   if (place.endsWith("/disabled")) return { disabled: [], looked_at: 1, exhaustive: true };

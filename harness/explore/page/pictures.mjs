@@ -29,12 +29,19 @@ const story = [
 ];
 
 const scenes = {
+  async stories(page) {
+    await page.setViewportSize({ width: 1440, height: 900 });
+    await open(page, "model=raft");
+    return region(page, "trace");
+  },
+
   async "why-not"(page) {
     await open(page, "model=single-decree-paxos&bound=ci");
     for (const words of story) await take(page, words);
     await page.keyboard.press("/");
     await page.keyboard.type("why can't acceptor 2 vote here?");
     await page.getByText("because not below promise is false").first().waitFor();
+    await page.getByText("trying other constants").waitFor({ state: "detached" });
   },
 
   async step(page) {
@@ -123,9 +130,8 @@ const scenes = {
   async counterexample(page) {
     await page.setViewportSize({ width: 1440, height: 900 });
     await open(page, "model=raft&bound=ci");
-    await page.keyboard.press("x");
-    await page.locator("dialog input[type=file]").setInputFiles("../../../models/behaviours/raft-figure-8.behaviour");
-    await page.getByRole("dialog").waitFor({ state: "detached" });
+    await page.getByRole("button", { name: "Figure 8: a committed entry is lost" }).click();
+    await page.getByRole("button", { name: "pause", exact: true }).click();
     await page.keyboard.press("End");
     await page
       .locator(".stand")

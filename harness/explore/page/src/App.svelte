@@ -20,7 +20,9 @@
   import type { Recorded } from "./recorded";
   import type { Server } from "./server";
   import { provideSession, Session } from "./session.svelte";
+  import Stories from "./stories/Stories.svelte";
   import { provideUi, Ui } from "./ui.svelte";
+  import Sheet from "./ui/Sheet.svelte";
 
   let { server, recorded = null }: { server: Server; recorded?: Recorded | null } = $props();
 
@@ -77,6 +79,8 @@
 
 {#if ui.sheet === "open"}
   <OpenSheet />
+{:else if ui.sheet === "stories"}
+  <Sheet title="stories" wide onclose={() => ui.show(null)}><Stories /></Sheet>
 {:else if ui.sheet === "find"}
   <FindSheet />
 {:else if ui.sheet === "check"}

@@ -5,6 +5,8 @@
  * answers for states that it has met; after a restart a page meets its own again by `POST …/path`.
  */
 
+import type { Picture } from "./picture/picture";
+
 /**
  * A value as ITF writes it: a set is `{"#set": […]}`, a variant `{"tag": …, "value": …}`, all else is JSON's own. An
  * integer beyond 2^53 is a number in the server's JSON and `{"#bigint": "…"}` here: see `json.ts`.
@@ -102,6 +104,10 @@ export interface Claim {
 export interface State {
   id: StateId;
   value: Value;
+  /** The fields of a plain model, whose `value` is its `Debug` text. */
+  fields?: Value;
+  /** The model's own picture. */
+  picture?: Picture;
   truths: Truth[];
   /** Whether it is one of the initial ones. */
   initial: boolean;
@@ -173,6 +179,16 @@ export interface DisabledSteps {
   /** How many states were looked at to know which actions there are, and whether those are all. */
   looked_at: number;
   exhaustive: boolean;
+}
+
+/** `POST /api/v1/cases/{case}/ruled-out`: the actions that another value of a constant would enable after a path. */
+export interface RuledOut {
+  constants: { name: string; value: string; actions: { action: string; kind: string | null; process: number | null; fault: Scene["fault"] }[] }[];
+}
+
+/** `POST /api/v1/cases/{case}/drawing`: Stateright's `as_svg` of a path. */
+export interface Drawing {
+  svg: string | null;
 }
 
 /** `POST /api/v1/cases/{case}/path`: follows a link. */
@@ -312,6 +328,27 @@ export interface Counterexample {
   /** `reproduced`, `harmless`, `undecided`, `changed` or, for a script, `allowed`; and in words. */
   verdict: string;
   words: string;
+}
+
+/** `GET /api/v1/models/{model}/stories`. */
+export interface Stories {
+  /** Changes to the first bound that suit stepping, as `--set` takes them. */
+  stepping: { [name: string]: string };
+  stories: Story[];
+}
+
+export interface Story {
+  id: string;
+  /** A `failure` is a violation that a bound expects. All kinds but `script` need a search. */
+  kind: "script" | "failure" | "mutant" | "can";
+  title: string;
+  about: string;
+}
+
+/** `GET /api/v1/models/{model}/stories/{id}`. */
+export interface StoryPath extends Counterexample {
+  /** Each caption, by the first position in the path to which it applies. */
+  captions?: { [at: number]: string };
 }
 
 /** `POST /api/v1/cases/{case}/compare`: a mutant beside the model. */

@@ -13,16 +13,19 @@ export class Check {
   gone = $state(false);
 
   #model: string | null = null;
+  /** The request for the first status of that case. */
+  #first: Promise<void> = Promise.resolve();
   #watch: AbortController | null = null;
 
   constructor(readonly server: Server) {}
 
   /** Tells of another case from now on. */
   async of(model: string): Promise<void> {
-    if (this.#model === model || this.server.recorded) return;
+    if (this.#model === model || this.server.recorded) return this.#first;
     this.leave();
     this.#model = model;
-    await this.#take(() => this.server.check(model));
+    this.#first = this.#take(() => this.server.check(model));
+    await this.#first;
   }
 
   start(limits: Limits = {}): Promise<void> {

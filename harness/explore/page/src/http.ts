@@ -40,17 +40,22 @@ export function httpServer(token: string | null): Server {
     shows: () => true,
 
     models: () => ask("models"),
+    stories: (model) => ask(`models/${encodeURIComponent(model)}/stories`),
+    story: (model, id, signal) =>
+      ask(`models/${encodeURIComponent(model)}/stories/${encodeURIComponent(id)}`, { signal }),
     open: (asked) => ask("cases", { body: asked }),
     initialMessages: (model) => within(model, "initial-messages"),
     state: (model, id) => within(model, `states/${id}`),
     disabled: (model, id) => within(model, `states/${id}/disabled`),
+    ruledOut: (model, asked, signal) => within(model, "ruled-out", { body: asked, signal }),
+    drawing: (model, asked, signal) => within(model, "drawing", { body: asked, signal }),
     // By this the server is told again, so that it is not repeated itself.
     path: (model, asked) => ask(`${of(model)}/path`, { body: asked }),
     sample: async (model, from) => {
       const walks = [1, 2, 3].map((seed) => ask<Path>(`${of(model)}/walk`, { body: { from, steps: 50, seed } }));
       return (await Promise.allSettled(walks)).flatMap((walk) => (walk.status === "fulfilled" ? walk.value.steps : []));
     },
-    walk: (model, asked) => within(model, "walk", { body: asked }),
+    walk: (model, asked) => within(model, "walk?progress=true", { body: asked }),
     find: (model, asked, signal) => within(model, "find", { body: asked, signal }),
 
     neighbourhood: (model, around, layers, nodes) =>

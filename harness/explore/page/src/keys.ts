@@ -73,12 +73,13 @@ export const keys: { title: string; keys: Key[] }[] = [
     title: "page",
     keys: [
       { keys: ["o"], shown: "o", what: "open a model", asks: true, do: ({ ui }) => ui.show("open") },
+      { keys: ["s"], shown: "s", what: "stories", asks: true, do: ({ ui }) => ui.show("stories") },
       { keys: ["f"], shown: "f", what: "find a state", asks: true, do: ({ ui }) => ui.show("find") },
       { keys: ["c"], shown: "c", what: "check", asks: true, do: ({ ui }) => ui.show("check") },
       { keys: ["x"], shown: "x", what: "counterexamples", asks: true, do: ({ ui }) => ui.show("counterexamples") },
       { keys: ["m"], shown: "m", what: "compare with a mutant", asks: true, do: ({ ui }) => ui.show("compare") },
       { keys: ["?"], shown: "?", what: "help", do: ({ ui }) => ui.show("help") },
-      { keys: ["Escape"], shown: "escape", what: "close, or clear the search", do: ({ ui }) => (ui.filter = "") },
+      { keys: ["Escape"], shown: "escape", what: "close, cancel, or clear the search", do: cancel },
     ],
   },
 ];
@@ -97,6 +98,11 @@ export function press(event: KeyboardEvent, reach: Reach): void {
   if (!key || (key.asks && reach.session.server.recorded)) return;
   event.preventDefault();
   key.do(reach, event.key);
+}
+
+function cancel({ session, ui }: Reach): void {
+  session.search.cancel();
+  ui.filter = "";
 }
 
 function takeNth({ session, offer }: Reach, key: string): void {

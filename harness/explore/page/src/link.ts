@@ -19,6 +19,7 @@ export interface Link {
   /** The claim whose truth is shown at each step. */
   watched: string | null;
   counterexample: string | null;
+  story: string | null;
 }
 
 export interface LinkedNode {
@@ -53,6 +54,7 @@ export async function encode(link: Link): Promise<string> {
   put("tab", link.tab);
   put("watch", link.watched);
   put("counterexample", link.counterexample);
+  put("story", link.story);
   if (link.tree.length > 0) {
     put("at", link.cursor);
     if (link.end !== link.cursor) put("end", link.end);
@@ -101,6 +103,7 @@ export async function decode(hash: string): Promise<Link | null> {
     tab: fields.get("tab"),
     watched: fields.get("watch"),
     counterexample: fields.get("counterexample"),
+    story: fields.get("story"),
   };
 }
 

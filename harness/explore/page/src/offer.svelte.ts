@@ -1,13 +1,17 @@
 /** What can happen where the reader stands, and what cannot, as it is filtered and grouped. */
 
 import { createContext } from "svelte";
-import type { Case, DisabledSteps, Scene, StateId, Step } from "./api";
+import type { Case, DisabledSteps, RuledOut, Scene, State, Step } from "./api";
 import { search, tellingWords, type Searched } from "./search";
 import { wordsOf } from "./server";
 import type { Session } from "./session.svelte";
 import type { Ui } from "./ui.svelte";
 
 export type Disabled = DisabledSteps["disabled"][number];
+
+/** An action that would be enabled if a constant had this value. */
+export type RuledOutAction = RuledOut["constants"][number]["actions"][number] & { constant: string; value: string };
+type Item = Step | Disabled | RuledOutAction;
 
 export interface Group<T> {
   name: string;
@@ -22,9 +26,9 @@ export class Offer {
   readonly ui: Ui;
 
   /** What can happen and what cannot, searched together: the best match of all is what was meant. */
-  #searched: Searched<Step | Disabled> = $derived.by(() => {
+  #searched: Searched<Item> = $derived.by(() => {
     const { session, ui } = this;
-    const items = [...(session.here?.steps ?? []), ...(this.#known?.disabled ?? [])];
+    const items = [...(session.here?.steps ?? []), ...(this.#known?.disabled ?? []), ...(this.allRuledOut ?? [])];
     const some = ui.faults ? items.filter((i) => faultOf(i) !== null) : items;
     const names = session.model?.processes ?? [];
     return search(
@@ -34,7 +38,8 @@ export class Offer {
     );
   });
   #can: Step[] = $derived.by(() => this.#searched.found.filter((i): i is Step => "scene" in i));
-  #cannot: Disabled[] = $derived.by(() => this.#searched.found.filter((i): i is Disabled => !("scene" in i)));
+  #cannot: Disabled[] = $derived.by(() => this.#searched.found.filter((i): i is Disabled => "guard" in i));
+  ruledOut: RuledOutAction[] = $derived.by(() => this.#searched.found.filter((i) => "constant" in i));
   enabled: Group<Step>[] = $derived.by(() => this.#grouped(this.#can));
   disabled: Group<Disabled>[] = $derived.by(() => this.#grouped(this.#cannot));
   /** What can happen, in the order in which it is listed. */
@@ -57,14 +62,20 @@ export class Offer {
   wanted: boolean = $derived.by(() => this.ui.disabled || this.ui.filter.trim() !== "");
 
   problem = $state<string | null>(null);
-  #answer = $state.raw<{ id: StateId; steps: DisabledSteps } | null>(null);
+  #answer = $state.raw<{ state: State; steps: DisabledSteps } | null>(null);
   #known: DisabledSteps | null = $derived.by(() =>
-    this.wanted && this.#answer && this.#answer.id === this.session.here?.id ? this.#answer.steps : null,
+    this.wanted && this.#answer && this.#answer.state === this.session.here ? this.#answer.steps : null,
   );
   /** What is known of what cannot happen; null until it was told. */
   get known(): DisabledSteps | null {
     return this.#known;
   }
+
+  #ruledOut = $state.raw<{ state: State; actions: RuledOutAction[] } | null>(null);
+  /** The actions that constants rule out here, unfiltered; null until the server has answered. */
+  allRuledOut: RuledOutAction[] | null = $derived.by(() =>
+    this.#ruledOut?.state === this.session.here ? this.#ruledOut.actions : null,
+  );
 
   constructor(session: Session, ui: Ui) {
     this.session = session;
@@ -76,14 +87,30 @@ export class Offer {
     const { model, here, server } = this.session;
     if (!model || !here) return;
     this.problem = null;
-    if (this.#answer?.id === here.id) return;
+    if (this.#answer?.state === here) return;
     try {
       const steps = await server.disabled(model.case, here.id);
       if (this.session.here !== here) return;
-      this.#answer = { id: here.id, steps };
+      this.#answer = { state: here, steps };
     } catch (error) {
       if (this.session.here === here) this.problem = wordsOf(error);
     }
+  }
+
+  /** Asks which actions the constants rule out in the state that is shown. */
+  async askRuledOut(signal: AbortSignal): Promise<void> {
+    const { model, here, path, server } = this.session;
+    if (!model || !here || this.allRuledOut !== null) return;
+    const { constants } = await server.ruledOut(model.case, path, signal);
+
+    // Of several constants that would enable an action, the model's first is named.
+    const byWords = new Map<string, RuledOutAction>();
+    for (const { name, value, actions } of constants) {
+      for (const one of actions) {
+        if (!byWords.has(one.action)) byWords.set(one.action, { ...one, constant: name, value });
+      }
+    }
+    this.#ruledOut = { state: here, actions: [...byWords.values()] };
   }
 
   /** By process, in their order; what happens elsewhere and faults come last. Without processes, by kind. */
@@ -105,10 +132,10 @@ export class Offer {
   }
 }
 
-function faultOf(item: Step | Disabled): Scene["fault"] {
+function faultOf(item: Item): Scene["fault"] {
   return "scene" in item ? item.scene.fault : item.fault;
 }
 
-function processOf(item: Step | Disabled): number | null {
+function processOf(item: Item): number | null {
   return "scene" in item ? item.scene.process : item.process;
 }

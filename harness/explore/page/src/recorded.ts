@@ -29,6 +29,8 @@ export interface Recorded {
   /** What cannot happen, of some of the states. */
   disabled: { [id: StateId]: DisabledSteps };
   path: Path;
+  /** Stateright's `as_svg`, by position in the path. */
+  drawings?: { [at: number]: string };
   counterexample: Counterexample | null;
   /** The index of the state to which a lasso returns. */
   loop: number | null;
@@ -50,10 +52,20 @@ export function recordedServer(recorded: Recorded): Server {
     shows: (id) => Object.hasOwn(recorded.states, id),
 
     models: async () => recorded.models,
+    stories: async () => ({ stepping: {}, stories: [] }),
+    story: refuse,
     open: async () => recorded.case,
     initialMessages: async () => recorded.initial_messages,
     state,
     disabled: async (_model, id) => recorded.disabled[id] ?? refuse(),
+    ruledOut: async () => ({ constants: [] }),
+    drawing: async (_model, { start, steps }) => {
+      const { path, drawings } = recorded;
+      const follows = steps.every(
+        ({ action, to }, at) => action === path.steps[at]?.action && to === path.states[at + 1],
+      );
+      return { svg: start === path.states[0] && follows ? (drawings?.[steps.length] ?? null) : null };
+    },
     path: async (_model, asked) => {
       const start = asked.start ?? recorded.case.initial[0];
       return start === undefined ? refuse() : follow(recorded, start, asked.steps);

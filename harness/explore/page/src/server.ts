@@ -14,6 +14,7 @@ import type {
   Compared,
   Counterexample,
   DisabledSteps,
+  Drawing,
   Found,
   InitialMessages,
   Kept,
@@ -21,10 +22,13 @@ import type {
   Neighbourhood,
   Path,
   Points,
+  RuledOut,
   Run,
   State,
   StateId,
   Step,
+  Stories,
+  StoryPath,
 } from "./api";
 
 export type Steering = "pause" | "resume" | "stop";
@@ -47,10 +51,14 @@ export interface Server {
   meetAgain: ((model: string) => Promise<boolean>) | null;
 
   models(): Promise<Models>;
+  stories(model: string): Promise<Stories>;
+  story(model: string, id: string, signal: AbortSignal): Promise<StoryPath>;
   open(asked: Asked): Promise<Case>;
   initialMessages(model: string): Promise<InitialMessages>;
   state(model: string, id: StateId): Promise<State>;
   disabled(model: string, id: StateId): Promise<DisabledSteps>;
+  ruledOut(model: string, asked: AskedPath, signal: AbortSignal): Promise<RuledOut>;
+  drawing(model: string, asked: AskedPath, signal: AbortSignal): Promise<Drawing>;
   path(model: string, asked: AskedPath): Promise<Path>;
   /** Returns some steps that are reachable from a state, the same each time. Never fails, but may return none. */
   sample(model: string, from: StateId): Promise<Step[]>;

@@ -4,8 +4,8 @@ import { createContext } from "svelte";
 import type {
   Asked,
   AskedFind,
+  AskedPath,
   Case,
-  Counterexample,
   Found,
   InitialMessages,
   Message,
@@ -13,14 +13,29 @@ import type {
   State,
   StateId,
   Step,
+  Stories,
+  Story,
+  StoryPath,
   Truth,
 } from "./api";
+import { settings } from "./constants";
 import type { Failure } from "./failure";
-import { writeJson } from "./json";
 import { decode, encode, linkedTree, type Link } from "./link";
 import { resolve } from "./resolve";
 import { wordsOf, type Server } from "./server";
-import { asPath, pathTo, trailThrough, treeOf, withPath, withRoot, withVisit, type Node, type Tree } from "./tree";
+import { StorySearch } from "./stories/search.svelte";
+import {
+  askedPath,
+  asPath,
+  pathTo,
+  trailThrough,
+  treeOf,
+  withPath,
+  withRoot,
+  withVisit,
+  type Node,
+  type Tree,
+} from "./tree";
 
 export const tabs = ["diagram", "steps", "graph", "branches", "code"] as const;
 export type Tab = (typeof tabs)[number];
@@ -30,8 +45,9 @@ export interface Notice {
   text: string;
 }
 
-/** A counterexample that is open, along the nodes that it visits. */
-export interface OpenCounterexample extends Omit<Counterexample, "case" | "path"> {
+/** A counterexample or a story that is open, along the nodes that it visits. */
+export interface OpenCounterexample extends Omit<StoryPath, "case" | "path"> {
+  story?: Story;
   id: string | null;
   nodes: readonly number[];
 }
@@ -45,6 +61,9 @@ export class Session {
   /** What was asked for, as a link names it. */
   asked = $state.raw<Asked>({ model: "" });
   model = $state.raw<Case | null>(null);
+  /** The stories of the open model, and its constants for stepping. */
+  stories = $state.raw<Stories>({ stepping: {}, stories: [] });
+  readonly search: StorySearch;
   tree = $state.raw<Tree>([]);
   cursor = $state(0);
   here = $state.raw<State | null>(null);
@@ -78,6 +97,8 @@ export class Session {
   trail: readonly Node[] = $derived(trailThrough(this.tree, this.cursor));
   at: number = $derived(this.trail.findIndex((n) => n.key === this.cursor));
   steps: readonly Step[] = $derived(asPath(this.trail).steps);
+  /** The trail up to the current state. */
+  path: AskedPath = $derived(askedPath(this.trail.slice(0, this.at + 1)));
   /** The messages in flight at the start of the trail. */
   initialMessages: readonly Message[] | undefined = $derived(this.#initialMessages[this.trail[0]?.state ?? ""]);
   /** The index on the trail to which a lasso returns, while the trail is the lasso's. */
@@ -104,6 +125,19 @@ export class Session {
     return trail[at]?.key === nodes[at] ? { at, property, loop } : null;
   });
 
+  /** The text of the open story for the current step, and the step at which it appears. Null on another branch. */
+  caption: { text: string; since: number } | null = $derived.by(() => {
+    const { story, captions = {}, nodes } = this.counterexample ?? {};
+    if (!story || nodes?.[this.at] !== this.cursor) return null;
+    const since = Math.max(
+      0,
+      ...Object.keys(captions)
+        .map(Number)
+        .filter((at) => at <= this.at),
+    );
+    return { text: captions[since] ?? story.about, since };
+  });
+
   /** What is written beside the states of the trail: their bookmarks, and which one is pinned. */
   marks: { [at: number]: string } = $derived.by(() => {
     const marks: { [at: number]: string } = {};
@@ -128,6 +162,7 @@ export class Session {
   #meeting: Promise<boolean> | null = null;
 
   constructor(readonly server: Server) {
+    this.search = new StorySearch(server);
     server.meetAgain = (model) =>
       // Many requests may be refused at once, and one reminder is enough for them all.
       (this.#meeting ??= this.#meetAgain(model).finally(() => (this.#meeting = null)));
@@ -152,6 +187,37 @@ export class Session {
     });
   }
 
+  /** Opens the model with another value of a constant, and takes the same actions up to the current step. */
+  async setConstant(name: string, value: string): Promise<boolean> {
+    const { model: old, path: taken } = this;
+    if (!old) return false;
+    // The link to a stored counterexample leaves out the constants.
+    const set = this.counterexample?.id ? settings(old) : this.asked.set;
+    const asked = { ...this.asked, set: { ...set, [name]: value } };
+
+    return this.#guarded(async () => {
+      const model = await this.server.open(asked);
+      // Fingerprints tell equal actions apart, but they may depend on the constant.
+      let path = await this.server.path(model.case, taken);
+      if (path.changed)
+        path = await this.server.path(model.case, { steps: taken.steps.map(({ action }) => ({ action })) });
+
+      await this.#beginAlong(model, asked, path, "end");
+      this.say(`${name} is now ${value}`);
+    });
+  }
+
+  /** Opens a story at its start. Returns false if it fails or is cancelled. */
+  async openStory(model: string, id: string): Promise<boolean> {
+    let opened = false;
+    await this.#guarded(async () => {
+      const found = await this.search.find(model, id);
+      if (found) opened = await this.openCounterexample(async () => found, null, "start");
+    });
+    if (opened) this.tab = "diagram";
+    return opened;
+  }
+
   /** Opens what a link names, as far as the model still goes along. */
   async follow(link: Link): Promise<boolean> {
     return this.#guarded(async () => {
@@ -163,7 +229,12 @@ export class Session {
       this.watched = model.claims.some((c) => c.name === link.watched) ? link.watched : null;
       this.tab = tabs.find((t) => t === link.tab) ?? this.tab;
       if (found.pin !== null) await this.setPin(found.pin);
-      if (link.counterexample && !found.changed) await this.#recall(link.counterexample);
+      if (found.changed) return;
+
+      const { counterexample: id, story } = link;
+      if (id) this.#recall(await this.server.counterexample(id), id);
+      // The steps are in the link, so they stay open even if the story is gone.
+      else if (story) await this.#guarded(async () => this.#recall(await this.search.recall(model.model, story), null));
     });
   }
 
@@ -172,7 +243,13 @@ export class Session {
     try {
       const link = await decode(hash);
       if (link === null) return false;
-      const { counterexample: id } = link;
+      const { counterexample: id, story } = link;
+      if (story !== null && link.tree.length === 0) {
+        // The model is shown during the search, and stays if that is cancelled.
+        const followed = await this.follow({ ...link, story: null });
+        if (followed) await this.openStory(link.asked.model, story);
+        return followed;
+      }
       if (id === null || link.tree.length > 0) return await this.follow(link);
       const opened = await this.openCounterexample(() => this.server.counterexample(id), id);
       if (opened) this.tab = tabs.find((t) => t === link.tab) ?? this.tab;
@@ -183,24 +260,19 @@ export class Session {
     }
   }
 
-  async openCounterexample(ask: () => Promise<Counterexample>, id: string | null): Promise<boolean> {
+  /** Opens a counterexample, by default at its end, where it fails. */
+  async openCounterexample(
+    ask: () => Promise<StoryPath>,
+    id: string | null,
+    at: "start" | "end" = "end",
+  ): Promise<boolean> {
     return this.#guarded(async () => {
       const { case: model, path, ...rest } = await ask();
-      const first = path.states[0] ?? model.initial[0];
-      if (first === undefined) throw new Error("this counterexample has no states");
-      const [tree, nodes] = withPath(treeOf(first), 0, path.steps);
-      this.notice = path.changed
-        ? { kind: "open", text: `model changed at step ${path.changed.at}: ${path.changed.why}` }
-        : null;
       const asked = { model: model.model, bound: model.bound, set: settings(model), mutant: model.mutant };
-      this.opened += 1;
-      // It is read from its end, where it fails.
-      await this.#begin(model, id === null ? asked : { ...asked, set: {} }, tree, nodes.at(-1) ?? 0);
-      this.counterexample = { ...rest, id, nodes };
+      const nodes = await this.#beginAlong(model, id === null ? asked : { ...asked, set: {} }, path, at);
+      this.#setCounterexample({ ...rest, id, nodes }, path);
       if (rest.kind === "driver" && id !== null) this.tab = "code";
       this.watched = model.claims.some((c) => c.name === rest.property) ? rest.property : null;
-      // These tell where a script first fails. Without them, its last step is marked.
-      if (rest.kind === "always" && id === null) this.needTruths(path.states).catch(() => undefined);
     });
   }
 
@@ -230,6 +302,7 @@ export class Session {
 
   /** Goes so many steps along the trail. */
   along(by: number): Promise<boolean> {
+    if (by < 0) this.playing = false;
     return this.next(() => {
       const to = this.trail[Math.max(0, Math.min(this.trail.length - 1, this.at + by))];
       return to ? this.go(to.key) : false;
@@ -256,7 +329,7 @@ export class Session {
     const seed = Math.floor(Math.random() * 2 ** 31);
     return this.#guarded(async () => {
       const path = await this.server.walk(model.case, { from: here.id, steps, seed });
-      if (path.steps.length === 0) this.say("no action is enabled");
+      if (path.steps.length === 0) this.notice = { kind: "open", text: "no enabled action changes the state" };
       else await this.append(path);
     });
   }
@@ -351,6 +424,7 @@ export class Session {
       tab: this.tab === "diagram" ? null : this.tab,
       watched: this.watched,
       counterexample: this.counterexample?.id ?? null,
+      story: this.counterexample?.story?.id ?? null,
     });
   }
 
@@ -358,12 +432,35 @@ export class Session {
     this.said = words;
   }
 
+  /** Opens a case with a path, and returns the nodes along it. */
+  async #beginAlong(model: Case, asked: Asked, path: Path, at: "start" | "end"): Promise<number[]> {
+    const first = path.states[0] ?? model.initial[0];
+    if (first === undefined) throw new Error(`${model.model} has no initial state at ${model.bound}`);
+    const [tree, nodes] = withPath(treeOf(first), 0, path.steps);
+
+    this.notice = path.changed
+      ? { kind: "open", text: `model changed at step ${path.changed.at}: ${path.changed.why}` }
+      : null;
+    this.opened += 1;
+    await this.#begin(model, asked, tree, at === "start" ? 0 : (nodes.at(-1) ?? 0));
+    return nodes;
+  }
+
+  #setCounterexample(shown: OpenCounterexample, { states }: Path): void {
+    this.counterexample = shown;
+    // These tell where a script first fails. Without them, its last step is marked.
+    if (shown.kind === "always" && shown.id === null) this.needTruths(states).catch(() => undefined);
+  }
+
   async #begin(model: Case, asked: Asked, tree: Tree, cursor: number): Promise<void> {
+    this.search.cancel();
     const first = tree[0]?.state ?? "";
-    const [start, { messages }] = await Promise.all([
+    const [start, { messages }, stories] = await Promise.all([
       this.server.state(model.case, first),
       this.server.initialMessages(model.case),
+      model.model === this.model?.model ? this.stories : this.server.stories(model.model),
     ]);
+    this.stories = stories;
     this.#initialMessages = messages;
     this.#states.clear();
     this.truths = new Map();
@@ -383,7 +480,7 @@ export class Session {
     await this.#show(cursor);
     if (this.model !== model) return;
     this.start = start;
-    if (model.processes.length === 0) return;
+    if (model.processes.length === 0 || start.picture) return;
 
     void this.server.sample(model.case, first).then((steps) => {
       if (this.model === model) this.sample = steps;
@@ -399,20 +496,17 @@ export class Session {
     const leaves = tree
       .filter((n) => n.children.length === 0 && n.key !== trail.at(-1)?.key)
       .map((n) => pathTo(tree, n.key));
-    for (const [first, ...nodes] of [trail, ...leaves]) {
-      if (!first) continue;
-      const steps = nodes.map((n) => ({ action: n.step?.action ?? "", to: n.state }));
-      await server.path(name, { start: first.state, steps });
-    }
+    for (const nodes of [trail, ...leaves]) await server.path(name, askedPath(nodes));
     return true;
   }
 
-  /** The counterexample that a link names, if it still goes the way that the link goes. */
-  async #recall(id: string): Promise<void> {
-    const { case: model, path, ...rest } = await this.server.counterexample(id);
+  /** Shows the counterexample or story that a link names, if the link's tree still has its path. */
+  #recall(found: StoryPath | null, id: string | null): void {
+    if (found === null) return;
+    const { case: model, path, ...rest } = found;
     if (model.case !== this.model?.case) return;
     const [tree, nodes] = withPath(this.tree, 0, path.steps);
-    if (tree.length === this.tree.length) this.counterexample = { ...rest, id, nodes };
+    if (tree.length === this.tree.length) this.#setCounterexample({ ...rest, id, nodes }, path);
   }
 
   /** The cursor moves when the state is there, so that what is shown is always of one state. */
@@ -448,9 +542,4 @@ export class Session {
       this.busy = false;
     }
   }
-}
-
-/** The constants of a case as `--set` takes them. */
-function settings({ constants }: Case): { [name: string]: string } {
-  return Object.fromEntries(Object.entries(constants).map(([k, v]) => [k, typeof v === "string" ? v : writeJson(v)]));
 }

@@ -25,7 +25,7 @@ export async function begin(session: Session, ui: Ui, recorded: Recorded | null)
     session.notice = { kind: "bad", text: wordsOf(error) };
     return;
   }
-  if (recorded) return show(session, recorded);
+  if (recorded) return showRecorded(session, recorded);
   window.addEventListener("hashchange", () => {
     if (hasNewLink()) void open(session, ui);
   });
@@ -38,7 +38,7 @@ function hasNewLink(): boolean {
 }
 
 /** An export opens with what was recorded, at its start. */
-async function show(session: Session, { counterexample, case: model, path }: Recorded): Promise<void> {
+export async function showRecorded(session: Session, { counterexample, case: model, path }: Recorded): Promise<void> {
   if (counterexample) {
     await session.openCounterexample(() => Promise.resolve(counterexample), null);
     return;
@@ -50,6 +50,7 @@ async function show(session: Session, { counterexample, case: model, path }: Rec
 
 async function open(session: Session, ui: Ui): Promise<void> {
   refused = null;
+  session.search.cancel();
   const hash = location.hash.slice(1);
   written = hash;
   following += 1;

@@ -1,6 +1,6 @@
 /** The tree of what was visited: every branch is kept, also those that were left. */
 
-import type { Path, StateId, Step } from "./api";
+import type { AskedPath, Path, StateId, Step } from "./api";
 
 /** A visit of a state. Its key is its index in the tree. */
 export interface Node {
@@ -74,6 +74,11 @@ export function trailThrough(tree: Tree, key: number): Node[] {
     trail.push(node);
   }
   return trail;
+}
+
+/** Returns the request that makes the server follow these nodes. */
+export function askedPath([first, ...nodes]: readonly Node[]): AskedPath {
+  return { start: first?.state ?? null, steps: nodes.map((n) => ({ action: n.step?.action ?? "", to: n.state })) };
 }
 
 /** A path as the server answers with it, of nodes one after the other. */

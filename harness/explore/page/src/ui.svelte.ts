@@ -4,7 +4,7 @@ import { createContext } from "svelte";
 import type { Models } from "./api";
 
 export type Theme = "auto" | "light" | "dark";
-export type SheetName = "open" | "find" | "check" | "counterexamples" | "compare" | "help" | "more";
+export type SheetName = "open" | "stories" | "find" | "check" | "counterexamples" | "compare" | "help" | "more";
 /** The panel that a narrow page shows. */
 export type Panel = "actions" | "state" | "trace" | "properties" | "more";
 
@@ -14,7 +14,7 @@ export class Ui {
   theme = $state<Theme>(kept("theme") === "light" ? "light" : kept("theme") === "dark" ? "dark" : "auto");
   models = $state.raw<Models | null>(null);
   sheet = $state<SheetName | null>(null);
-  panel = $state<Panel>("actions");
+  panel = $state<Panel>("trace");
   /** What to look for among the actions, and whether those that cannot happen are listed too. */
   filter = $state("");
   disabled = $state(false);

@@ -1,31 +1,8 @@
-import { readFileSync } from "node:fs";
-import { createRequire } from "node:module";
-import { gzipSync } from "node:zlib";
+import { wrong } from "./accessibility";
 import { counterexampleOf, expect, open, standsAt, test, type Page } from "./page";
 
-const axe = readFileSync(createRequire(import.meta.url).resolve("axe-core/axe.min.js"), "utf8");
-
-interface Axe {
-  run(options: object): Promise<{ violations: { id: string; nodes: { html: string; failureSummary: string }[] }[] }>;
-}
-
-/** What is wrong for those who do not see the page, or see it otherwise. */
-async function wrong(page: Page, where: string): Promise<string[]> {
-  // What is told by the protocol of the browser is no script of the page, so its policy stays as it is.
-  if (!(await page.evaluate(() => "axe" in window))) await page.evaluate(axe);
-  return page.evaluate(async (where) => {
-    const { violations } = await (window as unknown as { axe: Axe }).axe.run({
-      resultTypes: ["violations"],
-      rules: { "label-content-name-mismatch": { enabled: true } },
-    });
-    return violations.flatMap(({ id, nodes }) =>
-      nodes.slice(0, 3).map(({ html, failureSummary }) => `${where}: ${id}: ${html.slice(0, 200)} ${failureSummary}`),
-    );
-  }, where);
-}
-
 const tabs = { D: "diagram", S: "steps", G: "graph", B: "branches", C: "code" };
-const sheets = { o: "open", f: "find", c: "check", x: "counterexamples", m: "compare", "?": "help" };
+const sheets = { o: "open", s: "stories", f: "find", c: "check", x: "counterexamples", m: "compare", "?": "help" };
 
 async function everywhere(page: Page): Promise<string[]> {
   const found: string[] = [];
@@ -106,14 +83,16 @@ test("everything is done by keyboard", async ({ page }) => {
   await keys.press("Escape");
   await expect(page.getByRole("searchbox", { name: /search enabled/ })).toHaveValue("");
   // The walk, the pin, the comparison.
+  await page.getByRole("spinbutton", { name: "steps of a random walk" }).fill("3");
+  await keys.press("Escape");
   await keys.press("r");
-  await standsAt(page, "12/12");
+  await standsAt(page, "5/5");
   await keys.press("Home");
-  await standsAt(page, "0/12");
+  await standsAt(page, "0/5");
   await keys.press("p");
   await keys.press("ArrowRight");
   await keys.press("j");
-  await standsAt(page, "2/12");
+  await standsAt(page, "2/5");
   await keys.press("v");
   await expect(page.getByRole("button", { name: "pinned: 0" })).toHaveAttribute("aria-pressed", "true");
   await keys.press("e");
@@ -128,9 +107,9 @@ test("everything is done by keyboard", async ({ page }) => {
   const diagram = page.getByRole("listbox", { name: "steps", exact: true });
   await diagram.focus();
   await keys.press("ArrowDown");
-  await standsAt(page, "3/12");
+  await standsAt(page, "3/5");
   await keys.press("End");
-  await standsAt(page, "12/12");
+  await standsAt(page, "5/5");
   await keys.press("b");
   await keys.type("far");
   await keys.press("Enter");
@@ -192,13 +171,12 @@ test("who asks for less motion gets none", async ({ page }) => {
   expect(moving).toBe(false);
 });
 
-test("the first load is small, and asks no other host", async ({ page }) => {
-  const bodies: Promise<Buffer>[] = [];
-  page.on("response", (response) => {
-    if (!response.url().includes("/api/")) bodies.push(response.body());
-  });
-  await open(page);
-  const bytes = (await Promise.all(bodies)).reduce((sum, body) => sum + gzipSync(body).length, 0);
-  expect(bytes).toBeGreaterThan(0);
-  expect(bytes).toBeLessThan(150_000);
+test("the first load transfers less than 150 KB, with the answers of the API", async ({ page }) => {
+  await open(page, "model=raft");
+  await page.waitForLoadState("networkidle");
+  const sizes = await page.evaluate(() =>
+    performance.getEntries().flatMap((entry) => (entry instanceof PerformanceResourceTiming ? entry.transferSize : [])),
+  );
+  expect(Math.min(...sizes)).toBeGreaterThan(0);
+  expect(sizes.reduce((sum, size) => sum + size)).toBeLessThan(150_000);
 });

@@ -27,7 +27,7 @@ test("a link keeps every branch, the pin, the bookmarks and the tab", async ({ p
 });
 
 test("a long trail fits into a link", async ({ page, context }) => {
-  await open(page);
+  await open(page, "model=two-phase-commit&bound=ci");
   await page.getByRole("spinbutton", { name: "steps of a random walk" }).fill("200");
   await page.getByRole("button", { name: "walk" }).click();
   await standsAt(page, "200/200");

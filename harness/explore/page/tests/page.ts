@@ -61,6 +61,10 @@ export function stateTree(page: Page) {
   return page.getByRole("tree", { name: "the state's fields" });
 }
 
+export function picture(page: Page) {
+  return page.getByRole("region", { name: "picture" });
+}
+
 /** The steps that are offered. */
 export function offered(page: Page) {
   return page.getByRole("region", { name: "actions" }).locator("button.take");

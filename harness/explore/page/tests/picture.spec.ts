@@ -1,10 +1,14 @@
 import type { State } from "../src/api";
-import { expect, open, openTwoLeaders, standsAt, test, type Page } from "./page";
+import { expect, open, openTwoLeaders, picture, standsAt, test, type Page } from "./page";
 
 test.use({ viewport: { width: 1440, height: 900 } });
 
-function picture(page: Page) {
-  return page.getByRole("region", { name: "picture" });
+/** Changes the states that the server sends, to stand for a user's model. */
+async function changeStates(page: Page, changes: Partial<State>): Promise<void> {
+  await page.route(/\/states\/\w+$/, async (route) => {
+    const state = (await (await route.fetch()).json()) as State;
+    await route.fulfill({ json: { ...state, ...changes } });
+  });
 }
 
 test("two leaders are in view at once, and the last change is marked", async ({ page, request }) => {
@@ -13,7 +17,8 @@ test("two leaders are in view at once, and the last change is marked", async ({ 
   await expect(roles).toHaveText(["leader", "follower", "leader"]);
   for (const role of await roles.all()) await expect(role).toBeInViewport();
   await expect(picture(page).locator(".roles del")).toHaveText("candidate");
-  await expect(picture(page).locator(".involved")).toContainText("leaders");
+  await expect(picture(page).locator(".processes .highlighted")).toHaveText([/server 0/, /server 2/]);
+  await expect(picture(page).getByRole("list", { name: "violation" })).toContainText("servers 0 and 2");
 });
 
 test("processes and messages offer their actions, by keyboard and by click", async ({ page }) => {
@@ -37,17 +42,71 @@ test("processes and messages offer their actions, by keyboard and by click", asy
   await participant.click();
   await page.keyboard.press("ArrowUp");
   await page.keyboard.press("Enter");
-  await expect(picture(page).locator(".role")).toHaveText(["init", "prepared", "down", "working"]);
+  await expect(picture(page).locator(".role")).toHaveText(["undecided", "in doubt", "down", "working"]);
 });
 
-test("markup in a state stays text", async ({ page }) => {
-  const markup = "<i>a</i>";
-  await page.route(/\/states\/\w+$/, async (route) => {
-    const state = (await (await route.fetch()).json()) as State;
-    const value = { coordinator: { role: markup, log: [markup], [markup]: markup }, rows: [{ [markup]: markup }] };
-    await route.fulfill({ json: { ...state, value } });
-  });
-  await open(page, "model=two-phase-commit&bound=ci");
+const markup = "<i>a</i>";
+
+test("markup in the fields of a plain model stays text", async ({ page }) => {
+  const fields = { coordinator: { role: markup, log: [markup], [markup]: markup }, rows: [{ [markup]: markup }] };
+  await changeStates(page, { picture: undefined, value: markup, fields });
+  await page.goto("./#model=two-phase-commit");
   await expect(picture(page).getByText(markup)).toHaveCount(6);
   await expect(page.locator("i")).toHaveCount(0);
+});
+
+test("markup in a model's picture stays text", async ({ page }) => {
+  const values = [{ name: markup, text: markup }];
+  const rows = [{ name: markup, cells: [{ text: markup, mark: markup }] }];
+  const own = {
+    processes: [{ role: markup, down: false, values }],
+    values,
+    rows,
+    rings: rows,
+    tables: [{ name: markup, columns: [markup], rows }],
+    arrows: [0, 1, 2, 99].map((to) => ({ from: 1, to, text: markup })),
+    notes: [markup],
+  };
+  await changeStates(page, { picture: own });
+  await open(page, "model=two-phase-commit");
+  const occurrences = (text: string) => text.split(markup).length - 1;
+  await expect.poll(async () => occurrences(await picture(page).innerText())).toBe(occurrences(JSON.stringify(own)));
+  await expect(page.locator("i")).toHaveCount(0);
+});
+
+test("as_svg is an image that keeps its styles and labels, and runs no script", async ({ page }) => {
+  // This is HTML, as Stateright's page reads it, and no valid XML.
+  const svg = `<svg width=20 height=20 viewbox='0 0 1 1' onload='alert(1)'><script>alert(2)</script>
+    <text class='svg-event-label'>Put("${markup}&")</text>
+    <rect width='1' height='1' style='fill: blue' /></svg>`;
+  await changeStates(page, { picture: undefined });
+  await page.route("**/drawing", (route) => route.fulfill({ json: { svg } }));
+  await open(page);
+
+  const image = picture(page).getByRole("img", { name: "the model's drawing" });
+  const pixel = await image.evaluate(async (element: HTMLImageElement) => {
+    await element.decode();
+    const canvas = new OffscreenCanvas(20, 20).getContext("2d")!;
+    canvas.drawImage(element, 0, 0);
+    return [...canvas.getImageData(10, 10, 1, 1).data];
+  });
+  expect(pixel).toEqual([0, 0, 255, 255]);
+  expect(decodeURIComponent((await image.getAttribute("src")) ?? "")).toContain("&lt;i&gt;a&lt;/i&gt;&amp;");
+  await expect(picture(page).locator("script, i, [onload]")).toHaveCount(0);
+});
+
+test("a model without as_svg is not asked for it at each step", async ({ page }) => {
+  await changeStates(page, { picture: undefined });
+  await open(page);
+  const answer = page.waitForResponse(
+    (one) => one.url().endsWith("/drawing") && one.request().postDataJSON().steps.length > 0,
+  );
+  await page.keyboard.press("1");
+  await (await answer).finished();
+
+  const asked: string[] = [];
+  page.on("request", (request) => asked.push(request.url()));
+  for (const key of ["3", "3"]) await page.keyboard.press(key);
+  await standsAt(page, "3/3");
+  expect(asked.filter((url) => url.endsWith("/drawing"))).toEqual([]);
 });

@@ -105,6 +105,11 @@ test("what cannot happen is listed on demand, with the guard that is false", asy
 test("faults happen by click on a process, and leave their sign", async ({ page }) => {
   await open(page, "model=two-phase-commit&bound=ci");
   const trace = page.getByRole("region", { name: "trace" });
+  // The diagram replaces the stories after the first step.
+  await take(page, "participant 0 votes yes");
+  await standsAt(page, "1/1");
+  await page.keyboard.press("u");
+  await standsAt(page, "0/1");
   await trace.getByRole("button", { name: /faults of participant 1/ }).click();
   await expect(offered(page)).toHaveCount(1);
   await take(page, "participant 1 crashes");

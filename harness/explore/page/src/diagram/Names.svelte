@@ -1,7 +1,7 @@
 <!-- The names of the processes, which stay at the top while the rows scroll. -->
 <script lang="ts">
   import { lineX, type Geometry } from "./geometry";
-  import { shortName } from "./words";
+  import { nameInLines } from "./words";
 
   interface Props {
     processes: readonly string[];
@@ -18,7 +18,7 @@
     {@const place = lineX(g, process) - g.spacing / 2}
     {#if onfault === undefined}
       <span class:active={process === active} title={name} style:left="{place}px" style:width="{g.spacing}px">
-        {shortName(name, g.spacing - 8)}
+        {nameInLines(name, g.spacing)}
       </span>
     {:else}
       <button
@@ -29,7 +29,7 @@
         style:width="{g.spacing}px"
         onclick={() => onfault(process)}
       >
-        {shortName(name, g.spacing - 8)}<span class="unseen">: faults of {name}</span>
+        {nameInLines(name, g.spacing)}<span class="unseen">: faults of {name}</span>
       </button>
     {/if}
   {/each}
@@ -44,19 +44,19 @@
     background: var(--card);
     border-bottom: 1px solid var(--line);
   }
-  span,
+  .names > span,
   button {
     position: absolute;
-    top: 4px;
-    height: 22px;
-    padding: 0 2px;
-    overflow: hidden;
+    top: 2px;
+    display: grid;
+    place-content: center;
+    height: 26px;
+    padding: 0;
     font: inherit;
-    font-size: var(--small);
-    line-height: 22px;
+    font-size: 11px;
+    line-height: 13px;
     text-align: center;
-    text-overflow: ellipsis;
-    white-space: nowrap;
+    white-space: pre;
     color: var(--soft);
     background: none;
     border: 0;
@@ -70,6 +70,6 @@
   }
   .active {
     color: var(--ink);
-    font-weight: 600;
+    text-decoration: underline;
   }
 </style>

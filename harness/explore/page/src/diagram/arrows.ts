@@ -1,6 +1,6 @@
 /** Which arrows a window of rows shows, gathered into few paths, so that ten thousand of them stay few elements. */
 
-import { arrowPath, dotY, flightEnd, GUTTER, lineX, passingPath, type Geometry } from "./geometry";
+import { arrowPath, dotY, flightEnd, GUTTER, lineX, rowAt, passingPath, type Geometry } from "./geometry";
 import type { Arrow, Layout } from "./layout";
 
 export interface Drawn {
@@ -71,7 +71,7 @@ export function pathOfRow(layout: Layout, g: Geometry, row: number): string {
     .join("");
 }
 
-/** Returns the texts of a row's arrows that fit whole, each once, clear of each other and of the labels `taken`. */
+/** Returns the texts of a row's arrows that fit whole, each once, clear of dots, of each other and of `taken`. */
 export function labelsOfRow(layout: Layout, g: Geometry, row: number, taken: readonly Label[]): Label[] {
   const placed: Label[] = [];
   for (const arrow of ownArrows(layout, row)) {
@@ -80,10 +80,12 @@ export function labelsOfRow(layout: Layout, g: Geometry, row: number, taken: rea
 
     const wanted = labelOf(g, arrow, row);
     const x = Math.max(GUTTER, Math.min(leftOf(wanted), g.words - 4 - widthOf(wanted)));
-    const label: Label = { ...wanted, x, anchor: "start" };
+    const y = Math.min(wanted.y, (g.tops.at(-1) ?? 0) - 3);
+    const label: Label = { ...wanted, x, y, anchor: "start" };
     // Move towards the middle of the drawing, so that the label stays inside.
     const shift = label.y > (g.tops.at(-1) ?? 0) / 2 ? -4 : 4;
-    while ([...taken, ...placed].some((other) => overlap(label, other))) label.y += shift;
+    while (coversDot(layout, g, label) || [...taken, ...placed].some((other) => overlap(label, other)))
+      label.y += shift;
     placed.push(label);
   }
   return placed;
@@ -96,6 +98,8 @@ export function labelRoom(g: Geometry): number {
 
 const LETTER = 7.3;
 const LINE = 15;
+/** The radius of a step's dot. */
+const DOT = 5;
 
 function widthOf({ text }: Label): number {
   return text.length * LETTER;
@@ -103,6 +107,16 @@ function widthOf({ text }: Label): number {
 
 function leftOf(label: Label): number {
   return label.x - widthOf(label) * { start: 0, middle: 0.5, end: 1 }[label.anchor];
+}
+
+function coversDot(layout: Layout, g: Geometry, label: Label): boolean {
+  const middle = label.y - 4;
+  const row = rowAt(g, middle);
+  const line = layout.rows[row]?.line ?? null;
+  if (line === null || Math.abs(middle - dotY(g, row)) >= DOT + LINE / 2) return false;
+
+  const x = lineX(g, line);
+  return leftOf(label) < x + DOT && x - DOT < leftOf(label) + widthOf(label);
 }
 
 function overlap(a: Label, b: Label): boolean {

@@ -30,6 +30,20 @@ export function rowWords(processes: readonly string[], step: Step | undefined): 
   return parts.join("; ");
 }
 
+/** Returns a name in one or two lines of small letters, or else its short form. */
+export function nameInLines(name: string, room: number): string {
+  const letters = Math.floor((room - 4) / 5.9);
+  if (name.length <= letters) return name;
+
+  const space = name.lastIndexOf(" ", letters);
+  const half = Math.ceil(name.length / 2);
+  const lines =
+    space > 0
+      ? [name.slice(0, space), name.slice(space + 1).replace(/^of /, "")]
+      : [`${name.slice(0, half)}-`, name.slice(half)];
+  return lines.every((line) => line.length <= letters) ? lines.join("\n") : shortName(name, room - 8);
+}
+
 /** A name that fits: as it is, or its initials with its numbers, such as `p2` of `participant 2`. */
 export function shortName(name: string, room: number): string {
   const letter = 6.6;

@@ -23,14 +23,16 @@
 <li>
   <button class="take" disabled={!open} onclick={() => session.next(() => session.take(step))}>
     <span class="number" aria-hidden="true">{number ?? ""}</span>
-    <span class="words">
-      {#if step.scene.fault}<span class="fault"><Icon name={step.scene.fault} label={step.scene.fault} /></span>{/if}
-      {step.action}
-      {#if taken}<span class="seen" title="taken before"><Icon name="dot" label="taken before" /></span>{/if}
-    </span>
-    {#if kind && step.kind}<span class="tag">{step.kind}</span>{/if}
+    <span
+      ><span class="words">
+        {#if step.scene.fault}<span class="fault"><Icon name={step.scene.fault} label={step.scene.fault} /></span>{/if}
+        {step.action}
+        {#if taken}<span class="seen" title="taken before"><Icon name="dot" label="taken before" /></span>{/if}
+      </span>
+      {#if kind && step.kind}<span class="tag">{step.kind}</span>{/if}</span
+    >
     <span class="preview">
-      {#if step.note}<span class="note mark">{step.note}</span>{/if}
+      {#if step.note}<span class="soft mark">{step.note}</span>{/if}
       {#each step.violates as { claim, why } (claim)}
         <span class="bad mark"><Icon name="warning" /> violates {labelOf(claim)}{why ? `: ${why}` : ""}</span>
       {/each}
@@ -57,7 +59,7 @@
   }
   .take {
     display: grid;
-    grid-template-columns: 1rem 1fr auto;
+    grid-template-columns: 1rem 1fr;
     gap: 0 var(--s2);
     width: 100%;
     padding: 0.3rem var(--s3);
@@ -82,7 +84,7 @@
     text-align: end;
   }
   .tag {
-    align-self: start;
+    float: inline-end;
   }
   .preview {
     grid-column: 2 / -1;
@@ -92,9 +94,6 @@
     align-items: center;
     gap: var(--s1);
     font-size: var(--small);
-  }
-  .note {
-    color: var(--soft);
   }
   .fault {
     color: var(--open);

@@ -9,6 +9,7 @@
   import ActionRow from "./ActionRow.svelte";
   import { whole } from "../words";
   import Cannot from "./Cannot.svelte";
+  import RuledOut from "./RuledOut.svelte";
   import Walk from "./Walk.svelte";
 
   const session = useSession();
@@ -98,7 +99,10 @@
     {/if}
     {#if offer.missed.length > 0}
       <p class="note small soft">
-        no action contains {offer.missed.map((w) => `“${w}”`).join(" or ")}{offer.listed.length + offer.cannot > 0
+        no action contains {offer.missed.map((w) => `“${w}”`).join(" or ")}{offer.listed.length +
+          offer.cannot +
+          offer.ruledOut.length >
+        0
           ? "; closest matches:"
           : ""}
       </p>
@@ -134,6 +138,7 @@
       {/if}
     {/each}
     <More left={offer.listed.length - room} onmore={() => (room += CHUNK)} />
+    {#if session.start && (offer.wanted || ui.faults || count === 0)}<RuledOut actions={offer.ruledOut} />{/if}
     {#if offer.wanted && !offer.unheard}<Cannot />{/if}
   </div>
 </section>

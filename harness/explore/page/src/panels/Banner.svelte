@@ -3,6 +3,7 @@
   import type { Truth as StateTruth } from "../api";
   import { labelOf } from "../labels";
   import { useSession } from "../session.svelte";
+  import Searching from "../stories/Searching.svelte";
   import Icon from "../ui/Icon.svelte";
   import Truth from "../ui/Truth.svelte";
   import Words from "../ui/Words.svelte";
@@ -19,15 +20,23 @@
     const here = clausesOf(session.here?.truths);
     return broken.length === 0 ? here : here.filter(({ name }) => broken.some((clause) => clause.name === name));
   });
+  /** Whether to show the outcome. A story keeps it for the step that fails, or else for its end. */
+  const decided = $derived.by(() => {
+    if (!shown?.story) return true;
+    return session.caption !== null && session.at >= (session.failure?.at ?? shown.nodes.length - 1);
+  });
+  /** Whether to show the checker's reasons. In a script, the caption and the picture's notes say the same more plainly. */
+  const detailed = $derived(decided && !(shown?.story?.kind === "script" && session.here?.picture?.notes.length));
   const looks: { [verdict: string]: string } = { reproduced: "void", allowed: "good" };
 
-  function ending(loop: number | null, last: number): string {
+  function ending(loop: number | null, last: number, subject: string): string {
     if (loop === null) return "";
-    return loop === last ? `, which stays in state ${last} for ever` : `, which loops back to state ${loop}`;
+    return loop === last ? `${subject} stays in state ${last} for ever` : `${subject} loops back to state ${loop}`;
   }
 </script>
 
 <div aria-live="polite">
+  {#if session.search.running}<Searching story={session.search.running} oncancel={() => session.search.cancel()} />{/if}
   {#if session.notice}
     <div class="banner {session.notice.kind}">
       <Icon name={session.notice.kind === "good" ? "check" : "warning"} />
@@ -39,20 +48,42 @@
   {/if}
 </div>
 {#if shown}
-  <div class="banner {looks[shown.verdict] ?? 'open'}">
-    <Icon name={shown.verdict === "allowed" ? "check" : "warning"} />
+  <!-- It scrolls by itself, so that the keyboard must reach it. -->
+  <!-- svelte-ignore a11y_no_noninteractive_tabindex -->
+  <div class="banner {shown.story ? 'story' : (looks[shown.verdict] ?? 'open')}" tabindex="0">
+    {#if !shown.story}<Icon name={shown.verdict === "allowed" ? "check" : "warning"} />{/if}
     <div class="grow">
-      <p>
-        {#if shown.property === ""}
-          script of {count(shown.nodes.length - 1, "step")}
-        {:else}
-          <strong>{labelOf(shown.property)}</strong>: counterexample of {count(shown.nodes.length - 1, "step")}
-        {/if}{ending(shown.loop, shown.nodes.length - 1)}
-        {#if shown.id}<code class="soft">{shown.id}</code>{/if}
-      </p>
-      {#if shown.explanation}<p class="small"><Words text={shown.explanation} /></p>{/if}
-      <p class="small"><span class="tag">{shown.verdict}</span> <Words text={shown.words} /></p>
-      {#if clauses.length > 0}
+      {#if shown.story}
+        <h3>{shown.story.title}</h3>
+        <p class="caption" class:changing={shown.story.kind === "script" && !decided} aria-live="polite">
+          {#if session.caption && shown.story.kind === "mutant"}Lesson:{/if}
+          <Words text={session.caption?.text ?? "You have left the story. Its steps are in the tab “branches”."} />
+        </p>
+        {#if decided && shown.verdict === "reproduced"}
+          <p class="bad">
+            {session.model?.mutant ? "With the planted bug, this" : "This"} run violates
+            <strong>“{labelOf(shown.property)}”</strong>{ending(shown.loop, shown.nodes.length - 1, ": it")}.
+          </p>
+        {:else if decided && (shown.verdict !== "allowed" || shown.story.kind === "can")}
+          <p><Words text={shown.words} /></p>
+        {/if}
+      {:else}
+        <p>
+          {#if shown.property === ""}
+            script of {count(shown.nodes.length - 1, "step")}
+          {:else}
+            <strong>{labelOf(shown.property)}</strong>: counterexample of {count(shown.nodes.length - 1, "step")}
+          {/if}{ending(shown.loop, shown.nodes.length - 1, ", which")}
+          {#if shown.id}<code class="soft">{shown.id}</code>{/if}
+        </p>
+        <p class="small"><span class="tag">{shown.verdict}</span> <Words text={shown.words} /></p>
+        {#if session.model?.lesson}<p class="small">
+            <span class="tag">the planted bug's lesson</span>
+            <Words text={session.model.lesson} />
+          </p>{/if}
+      {/if}
+      {#if detailed && shown.explanation}<p class="small"><Words text={shown.explanation} /></p>{/if}
+      {#if detailed && clauses.length > 0}
         <p class="small clauses">
           {#each clauses as clause, i (i)}<span class="clause"
               ><Truth holds={clause.holds} words={clause.holds ? "true here:" : "false here:"} />{clause.name}</span
@@ -62,7 +93,7 @@
     </div>
     <button
       class="button quiet sign"
-      aria-label={shown.property === "" ? "close the script" : "close the counterexample"}
+      aria-label="close the {shown.story ? 'story' : shown.property === '' ? 'script' : 'counterexample'}"
       onclick={() => (session.counterexample = null)}><Icon name="close" /></button
     >
   </div>
@@ -78,12 +109,23 @@
     padding: var(--s2) var(--s3);
     border-bottom: 1px solid var(--line);
     color: var(--ink);
+    outline-offset: -2px;
     overflow: auto;
   }
   .banner > :global(svg) {
     margin-block-start: 0.15rem;
   }
-  .bad {
+  .story {
+    background: var(--accent-wash);
+  }
+  h3 {
+    font-size: var(--large);
+  }
+  /* Most captions fit, so the picture below keeps its place. */
+  .changing {
+    min-height: 2lh;
+  }
+  .banner.bad {
     background: var(--bad-wash);
   }
   .bad > :global(svg) {
@@ -95,7 +137,7 @@
   .good > :global(svg) {
     color: var(--good);
   }
-  .open {
+  .banner.open {
     background: var(--open-wash);
   }
   .open > :global(svg) {

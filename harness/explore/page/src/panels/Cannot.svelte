@@ -75,9 +75,6 @@
     margin: 0;
   }
   li {
-    display: grid;
-    grid-template-columns: 1fr auto;
-    gap: 0 var(--s2);
     padding: 0.3rem var(--s3) 0.3rem 2.25rem;
     content-visibility: auto;
     contain-intrinsic-size: auto 2.5rem;
@@ -89,14 +86,15 @@
     vertical-align: -0.2em;
   }
   .tag {
-    align-self: start;
+    float: inline-end;
   }
   .says {
     display: block;
   }
 
   .why {
-    grid-column: 1 / -1;
+    display: block;
+    clear: both;
     font-size: var(--small);
   }
   em {

@@ -2,6 +2,7 @@
 <script lang="ts">
   import { labelOf } from "../labels";
   import { useCheck } from "../check.svelte";
+  import { boundOf, isForStepping, settings, settingsInWords } from "../constants";
   import { useSession } from "../session.svelte";
   import { useUi } from "../ui.svelte";
   import { bytesInWords, timeInWords, whole } from "../words";
@@ -9,12 +10,16 @@
   import Sheet from "../ui/Sheet.svelte";
   import Verdict from "../ui/Verdict.svelte";
   import Words from "../ui/Words.svelte";
+  import CheckBound from "./CheckBound.svelte";
 
   const session = useSession();
   const check = useCheck();
   const ui = useUi();
 
   let seconds = $state<number | null>(null);
+  const model = $derived(session.model);
+  const changed = $derived(model ? settingsInWords(settings(model, boundOf(ui.models, model))) : "");
+  const stepping = $derived(model !== null && isForStepping(ui.models, model, session.stories.stepping));
   const status = $derived(check.status);
   const progress = $derived(status?.progress);
   const goes = $derived(check.gone ? "gone" : (status?.state ?? "none"));
@@ -33,6 +38,7 @@
 </script>
 
 <Sheet title="check" wide onclose={() => ui.show(null)}>
+  {#if model && changed && !decided && goes !== "running" && goes !== "paused"}<CheckBound {model} {stepping} />{/if}
   <form class="row wrap head" onsubmit={start}>
     {#if goes === "running"}
       <button class="button" type="button" onclick={() => check.steer("pause")}><Icon name="pause" />pause</button>
@@ -44,15 +50,15 @@
     {:else if goes !== "gone"}
       <!-- Enter starts the check. Once it is done, Enter closes the dialog and the verdict stays. -->
       <!-- svelte-ignore a11y_autofocus -->
-      <button class="button main" autofocus={goes !== "done"}
-        ><Icon name="play" />{goes === "none" ? "check" : "check again"}</button
+      <button class="button" class:main={!stepping} autofocus={goes !== "done"}
+        ><Icon name="play" />{goes !== "none" ? "check again" : stepping ? "check these constants" : "check"}</button
       >
       <label class="row soft"
         >time limit <input class="field" type="number" min="1" bind:value={seconds} placeholder="none" /> seconds</label
       >
     {/if}
     <p class="grow">
-      {session.model?.model} at {session.model?.bound}{session.model?.mutant ? `, mutant ${session.model.mutant}` : ""}
+      {model?.model} at {model?.bound}{changed && ` with ${changed}`}{model?.mutant ? `, mutant ${model.mutant}` : ""}
     </p>
   </form>
 

@@ -15,6 +15,7 @@
     ? [["help", "help", "help"]]
     : [
         ["open", "logo", "open a model"],
+        ["stories", "book", "stories"],
         ["find", "search", "find a state"],
         ["check", "play", "check"],
         ["counterexamples", "folder", "counterexamples"],

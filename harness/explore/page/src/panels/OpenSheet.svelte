@@ -1,6 +1,7 @@
 <!-- Which model to open: at which bound, with which constants, and with which bug planted. -->
 <script lang="ts">
-  import { untrack } from "svelte";
+  import { isForStepping, settingsInWords, type Settings } from "../constants";
+  import { wordsOf } from "../server";
   import { useSession } from "../session.svelte";
   import { useUi } from "../ui.svelte";
   import Sheet from "../ui/Sheet.svelte";
@@ -9,11 +10,18 @@
   const session = useSession();
   const ui = useUi();
 
+  /** The choice of the first bound with the constants for stepping. */
+  const STEPPING = "";
+  const wasStepping = session.model !== null && isForStepping(ui.models, session.model, session.stories.stepping);
+
+  let stepping = $state.raw(session.stories.stepping);
+  /** Resolves when the chosen model's constants for stepping are known. */
+  let loaded = Promise.resolve();
   let filter = $state("");
   let name = $state(session.model?.model ?? ui.models?.start.model ?? "");
-  let bound = $state(session.model?.bound ?? "");
+  let bound = $state(wasStepping ? STEPPING : (session.model?.bound ?? STEPPING));
   let mutant = $state(session.model?.mutant ?? "");
-  let set = $state<{ [constant: string]: string }>({ ...session.asked.set });
+  let set = $state<Settings>({ ...session.asked.set });
   let problem = $state<string | null>(null);
 
   const models = $derived(
@@ -21,6 +29,7 @@
   );
   const chosen = $derived(ui.models?.models.find((m) => m.name === name));
   const at = $derived(chosen?.bounds.find((b) => b.name === bound) ?? chosen?.bounds[0]);
+  const preset = $derived(bound === STEPPING ? stepping : {});
 
   /** A mutant comes with the smallest bound that shows it. */
   function plant() {
@@ -32,11 +41,26 @@
     name = model;
     mutant = "";
     set = {};
-    bound = untrack(() => ui.models?.models.find((m) => m.name === model)?.bounds[0]?.name ?? "");
+    bound = STEPPING;
+    stepping = {};
+    loaded = loadStepping(model);
+  }
+  async function loadStepping(model: string) {
+    try {
+      const answer = await session.server.stories(model);
+      if (name !== model) return;
+      stepping = answer.stepping;
+      if (Object.keys(stepping).length === 0) bound = at?.name ?? bound;
+    } catch (error) {
+      problem = wordsOf(error);
+    }
   }
   async function open(event: SubmitEvent) {
     event.preventDefault();
-    const changed = Object.entries(set).filter(([key, value]) => value !== "" && value !== writtenOf(key));
+    await loaded;
+    const changed = Object.entries({ ...preset, ...set }).filter(
+      ([key, value]) => value !== "" && value !== writtenOf(key),
+    );
     const asked = { model: name, bound: at?.name ?? null, set: Object.fromEntries(changed), mutant: mutant || null };
     if (await session.open(asked)) ui.show(null);
     else problem = session.notice?.text ?? null;
@@ -68,12 +92,15 @@
         <label
           >bound
           <select class="field" bind:value={bound} onchange={() => (set = {})}>
+            {#if bound === STEPPING || Object.keys(stepping).length > 0}<option value={STEPPING}>for stepping</option
+              >{/if}
             {#each chosen.bounds as { name, distinct } (name)}
               <option value={name}>{name}{distinct === null ? "" : `: ${distinct.toLocaleString("en")} states`}</option>
             {/each}
           </select>
         </label>
-        {#if at}<p class="soft small">
+        {#if at && bound === STEPPING}<p class="soft small">{at.name} with <code>{settingsInWords(stepping)}</code></p>
+        {:else if at}<p class="soft small">
             {at.about}{at.profile === "deep" ? "; the check takes long" : ""}
           </p>{/if}
         {#if chosen.mutants.length > 0}
@@ -93,7 +120,7 @@
             ><span><code>{name}</code> <span class="soft small">{about}: {domain}</span></span>
             <input
               class="field mono"
-              value={set[name] ?? writtenOf(name)}
+              value={set[name] ?? preset[name] ?? writtenOf(name)}
               oninput={(event) => (set[name] = event.currentTarget.value)}
             />
           </label>

@@ -4,6 +4,9 @@
   import Icon from "../ui/Icon.svelte";
 
   const STEP_MILLISECONDS = 1000;
+  /** Time to read a new caption, by its length. */
+  const LETTER_MILLISECONDS = 35;
+  const MAX_CAPTION_MILLISECONDS = 4000;
   const session = useSession();
   const name = $derived(session.playing ? "pause" : "play");
 
@@ -14,14 +17,17 @@
       return;
     }
 
+    const letters = session.caption?.since === session.at ? session.caption.text.length : 0;
+    const wait = Math.max(STEP_MILLISECONDS, Math.min(letters * LETTER_MILLISECONDS, MAX_CAPTION_MILLISECONDS));
     const timer = setTimeout(async () => {
       if (!(await session.along(1))) session.playing = false;
-    }, STEP_MILLISECONDS);
+    }, wait);
     return () => clearTimeout(timer);
   });
 </script>
 
 <button
+  id="play"
   class="button quiet"
   title="{name} (shift p)"
   aria-label={name}

@@ -1,10 +1,10 @@
 <!-- What is open, what its check says, and the way to everything else. -->
 <script lang="ts">
   import { useCheck } from "../check.svelte";
+  import { boundOf, isForStepping, settings, settingsInWords } from "../constants";
   import { useSession } from "../session.svelte";
   import { useUi } from "../ui.svelte";
   import Icon from "../ui/Icon.svelte";
-  import { equal, inline } from "../value";
   import CheckChip from "./CheckChip.svelte";
   import ShareMenu from "./ShareMenu.svelte";
   import ThemeMenu from "./ThemeMenu.svelte";
@@ -14,19 +14,23 @@
   const ui = useUi();
 
   const model = $derived(session.model);
-  /** The header has room for this many constants. Of more, it shows those that differ from the bound. */
+  /** The header has room for this many constants. */
   const FEW_CONSTANTS = 3;
-  const all = $derived(Object.entries(model?.constants ?? {}));
-  const bound = $derived(
-    ui.models?.models.find((m) => m.name === model?.model)?.bounds.find((b) => b.name === model?.bound),
-  );
-  const constants = $derived(
-    written(all.filter(([name, value]) => all.length <= FEW_CONSTANTS || !equal(value, bound?.constants[name]))),
-  );
+  const all = $derived(model ? settings(model) : {});
+  const changed = $derived(model ? settings(model, boundOf(ui.models, model)) : {});
+  const stepping = $derived(model !== null && isForStepping(ui.models, model, session.stories.stepping));
+  const bound = $derived(stepping && Object.keys(changed).length > FEW_CONSTANTS ? "for stepping" : model?.bound);
+  /** All constants if they fit, or else those that differ from the bound, or else from the constants for stepping. */
+  const constants = $derived.by(() => {
+    const fitting = [all, changed].find((set) => Object.keys(set).length <= FEW_CONSTANTS);
+    if (fitting || !stepping) return settingsInWords(fitting ?? changed);
 
-  function written(some: typeof all): string {
-    return some.map(([name, value]) => `${name}=${inline(value)}`).join(" ");
-  }
+    const usual = session.stories.stepping;
+    const own = Object.entries(all).filter(([name, value]) =>
+      name in usual ? value !== usual[name] : name in changed,
+    );
+    return settingsInWords(Object.fromEntries(own));
+  });
 </script>
 
 <header class="bar">
@@ -34,14 +38,18 @@
     <span class="logo"><Icon name="logo" /></span><span class="wordmark">proofmark</span>
   </h1>
   {#if session.server.recorded}
-    <span class="row what" title={written(all)}
+    <span class="row what" title={settingsInWords(all)}
       ><strong class="cut">{model?.model}</strong><span class="soft cut">{model?.bound} {constants}</span></span
     >
     <span class="tag">exported: no server</span>
   {:else}
-    <button class="button what" onclick={() => ui.show("open")} title="open another model, bound or mutant (o)">
+    <button
+      class="button what"
+      onclick={() => ui.show("open")}
+      title={`${model?.bound ?? ""} ${settingsInWords(changed)}\nopen another model, bound or mutant (o)`}
+    >
       <strong class="cut name">{model?.model ?? "open a model"}</strong>
-      <span class="soft cut bound">{model?.bound} <span class="wide">{constants}</span></span>
+      <span class="soft cut bound">{bound} <span class="wide">{constants}</span></span>
       <Icon name="down" />
     </button>
   {/if}
@@ -70,6 +78,9 @@
       /></span
     >
     <span class="row wide">
+      <button class="button quiet" onclick={() => ui.show("stories")} title="stories (s)"
+        ><Icon name="book" /><span class="label">stories</span></button
+      >
       <button class="button quiet" onclick={() => ui.show("find")} title="find a state (f)"
         ><Icon name="search" />find</button
       >

@@ -2,8 +2,10 @@
 <script lang="ts">
   import SpaceTime from "../diagram/SpaceTime.svelte";
   import { useSession, type Tab } from "../session.svelte";
+  import Stories from "../stories/Stories.svelte";
   import { useUi } from "../ui.svelte";
   import Icon from "../ui/Icon.svelte";
+  import Words from "../ui/Words.svelte";
   import Banner from "./Banner.svelte";
   import Branches from "./Branches.svelte";
   import CodeView from "./CodeView.svelte";
@@ -17,6 +19,8 @@
 
   const names: Tab[] = EXPORTED ? ["diagram", "steps", "branches"] : ["diagram", "steps", "graph", "branches", "code"];
   const words = $derived(session.trail[session.at]?.step?.action ?? "initial state");
+  /** Whether this is the first screen, which introduces the model. */
+  const isFresh = $derived(session.tab === "diagram" && session.steps.length === 0 && !session.counterexample);
   // A run of the code stays while other views are looked at.
   let codeOpened = $state(false);
   $effect(() => {
@@ -88,13 +92,19 @@
     </div>
   </header>
   <Banner />
+  {#if isFresh && session.model?.about}<p class="about"><Words text={session.model.about} /></p>{/if}
   {#if session.model && session.here && session.start && session.tab === "diagram"}
     {#key session.start}<PictureView model={session.model} here={session.here} start={session.start} />{/key}
   {/if}
   {#if session.tab === "graph"}<p class="now"><span class="soft">{session.at}</span> {words}</p>{/if}
   <div id="view" class="view" role="tabpanel" aria-labelledby="tab-{session.tab}">
     {#if session.model && session.here}
-      {#if session.tab === "diagram"}
+      {#if !EXPORTED && isFresh && session.stories.stories.length > 0}
+        <div class="note" role="group" aria-labelledby="stories-title">
+          <h3 id="stories-title">Play a story</h3>
+          <Stories />
+        </div>
+      {:else if session.tab === "diagram"}
         <SpaceTime
           processes={session.model.processes}
           steps={session.steps}
@@ -157,6 +167,15 @@
     min-width: 3.5rem;
     text-align: center;
   }
+  .about {
+    padding: var(--s3);
+    border-bottom: 1px solid var(--line);
+    font-size: var(--large);
+  }
+  h3 {
+    margin-bottom: var(--s2);
+    font-size: var(--large);
+  }
   .kept {
     display: flex;
     flex: 1;
@@ -187,7 +206,7 @@
     display: flex;
     flex: 1;
     flex-direction: column;
-    min-height: 28%;
+    min-height: 24%;
     overflow: auto;
   }
 </style>

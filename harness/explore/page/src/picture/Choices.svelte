@@ -1,28 +1,47 @@
 <!-- The actions of a process or a message, below the button that was clicked. -->
 <script lang="ts">
-  import type { Step } from "../api";
+  import type { Message, Step } from "../api";
+  import { useOffer } from "../offer.svelte";
   import ActionRow from "../panels/ActionRow.svelte";
+  import RuledOut from "../panels/RuledOut.svelte";
 
   interface Props {
     title: string;
     steps: Step[];
+    /** The index of the process, or the message. */
+    about: number | Message;
     button: HTMLElement;
     onclose: () => void;
   }
-  let { title, steps, button, onclose }: Props = $props();
+  let { title, steps, about, button, onclose }: Props = $props();
+  const offer = useOffer();
 
   const MARGIN = 8;
   const faultsLast = $derived([
     ...steps.filter(({ scene }) => !scene.fault),
     ...steps.filter(({ scene }) => scene.fault),
   ]);
+  const ruledOut = $derived(
+    (offer.allRuledOut ?? []).filter(({ process, fault }) =>
+      typeof about === "number" ? process === about : fault === "drop" || fault === "duplicate",
+    ),
+  );
 
   function show(popover: HTMLElement) {
     popover.showPopover();
+    place(popover);
+    (popover.querySelector<HTMLElement>("button:enabled") ?? popover).focus();
+
+    // It grows when the server has tried other constants.
+    const observer = new ResizeObserver(() => place(popover));
+    observer.observe(popover);
+    return () => observer.disconnect();
+  }
+
+  function place(popover: HTMLElement) {
     const { left, bottom } = button.getBoundingClientRect();
     popover.style.left = `${Math.max(MARGIN, Math.min(left, innerWidth - popover.offsetWidth - MARGIN))}px`;
     popover.style.top = `${Math.max(MARGIN, Math.min(bottom, innerHeight - popover.offsetHeight - MARGIN))}px`;
-    (popover.querySelector<HTMLElement>("button:enabled") ?? popover).focus();
   }
 
   function press(event: KeyboardEvent & { currentTarget: HTMLElement }) {
@@ -53,6 +72,7 @@
       <li class="note soft">no action is enabled</li>
     {/each}
   </ul>
+  <RuledOut actions={ruledOut} />
 </div>
 
 <style>

@@ -49,5 +49,6 @@
   }
   dd {
     margin-inline-start: auto;
+    text-wrap: balance;
   }
 </style>

@@ -1,11 +1,11 @@
 <!-- Rows of cells, such as logs, whose columns line up. Of long rows, the ends are shown. -->
 <script lang="ts">
-  import { palette } from "./palette";
+  import CellView from "./Cell.svelte";
+  import type { Palette } from "./palette";
   import type { Cell, Row } from "./picture";
 
-  let { rows, before, limit }: { rows: Row[]; before: Row[]; limit: number } = $props();
+  let { rows, before, limit, colourOf }: { rows: Row[]; before: Row[]; limit: number; colourOf: Palette } = $props();
 
-  const colourOf = palette();
   const firstIndex = $derived(Math.min(...rows.map(({ cells }) => cells[0]?.index ?? Infinity)));
   const length = $derived(Math.max(...rows.map(({ cells }) => startOf(cells) + cells.length)));
   const firstColumn = $derived(Math.max(0, length - limit));
@@ -37,15 +37,9 @@
           <td class="soft">{Math.min(skipped, cells.length)} earlier</td>
         {/if}
         {#if gap > 0}<td colspan={gap}></td>{/if}
-        {#each cells.slice(skipped) as { text, index, colour, mark }, at}
-          {@const was = index === undefined ? old[skipped + at] : old.find((cell) => cell.index === index)}
-          <td class="cell" style:--colour={colour === undefined ? null : colourOf(colour)}>
-            {#if index !== undefined}<strong>{index}:</strong>{/if}
-            {#if was?.text === text}{text}{:else}<ins>{text}</ins>{/if}
-            {#if mark !== undefined}<svelte:element this={was?.mark === mark ? "strong" : "ins"}
-                >✓ {mark}</svelte:element
-              >{/if}
-          </td>
+        {#each cells.slice(skipped) as cell, at}
+          {@const was = cell.index === undefined ? old[skipped + at] : old.find(({ index }) => index === cell.index)}
+          <CellView {cell} {was} {colourOf} />
         {/each}
         {#if removed > 0}<td><ins>{removed} removed</ins></td>{/if}
       </tr>
@@ -55,7 +49,6 @@
 
 <style>
   table {
-    justify-self: start;
     border-spacing: 2px;
     overflow-wrap: normal;
   }
@@ -67,11 +60,5 @@
   }
   td {
     padding: 0 var(--s2);
-  }
-  .cell {
-    --colour: var(--edge);
-    border: 1px solid var(--colour);
-    border-radius: 3px;
-    background: color-mix(in srgb, var(--colour) 26%, var(--card));
   }
 </style>

@@ -1,23 +1,33 @@
 <!-- A table of like records. Of many rows, those that changed are shown before the others. -->
 <script lang="ts">
+  import Cell from "./Cell.svelte";
   import { rowKey } from "./compare";
+  import type { Palette } from "./palette";
   import type { Row, Table } from "./picture";
 
-  let { table, before, limit }: { table: Table; before: Table | undefined; limit: number } = $props();
+  interface Props {
+    table: Table;
+    before: Table | undefined;
+    limit: number;
+    colourOf: Palette;
+  }
+  let { table, before, limit, colourOf }: Props = $props();
 
   const old = $derived(new Map(before?.rows.map((row) => [rowKey(row), row])));
   const named = $derived(table.rows.some(({ name }) => name !== ""));
   const keys = $derived(new Set(table.rows.map(rowKey)));
   const removed = $derived([...old.keys()].filter((key) => !keys.has(key)).length);
   const rows = $derived.by(() => {
-    const changed = table.rows.filter((row) => row.cells.some((_, column) => isChanged(row, column)));
+    const changed = table.rows.filter((row) =>
+      row.cells.some(({ text }, column) => text !== (oldCell(row, column)?.text ?? "")),
+    );
     const kept = new Set([...new Set([...changed, ...table.rows])].slice(0, limit));
     return table.rows.filter((row) => kept.has(row));
   });
 
-  function isChanged(row: Row, column: number): boolean {
+  function oldCell(row: Row, column: number) {
     const oldColumn = before?.columns.indexOf(table.columns[column] ?? "") ?? -1;
-    return (old.get(rowKey(row))?.cells[oldColumn]?.text ?? "") !== row.cells[column]?.text;
+    return old.get(rowKey(row))?.cells[oldColumn];
   }
 </script>
 
@@ -37,11 +47,7 @@
     {#each rows as row}
       <tr>
         {#if named}<th scope="row">{row.name}</th>{/if}
-        {#each row.cells as { text }, column}
-          <td
-            >{#if isChanged(row, column)}<ins>{text}</ins>{:else}{text}{/if}</td
-          >
-        {/each}
+        {#each row.cells as cell, column}<Cell {cell} was={oldCell(row, column)} {colourOf} />{/each}
       </tr>
     {/each}
   </tbody>
@@ -49,7 +55,7 @@
 
 <style>
   table {
-    border-collapse: collapse;
+    border-spacing: 1px;
     overflow-wrap: normal;
   }
   caption {
@@ -57,9 +63,7 @@
   }
   th,
   td {
-    padding: 0 0.35rem;
-    border: 1px solid var(--line);
-    background: var(--card);
+    padding: 0 var(--s2);
     text-align: start;
   }
   th {

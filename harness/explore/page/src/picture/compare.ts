@@ -1,6 +1,6 @@
 /** Compares the parts of pictures, to mark what a step changed and to choose what to show in little room. */
 
-import type { Message } from "../api";
+import type { Message, Step } from "../api";
 import type { Field, Row } from "./picture";
 
 export interface Compared extends Field {
@@ -38,11 +38,17 @@ export function mostTelling(fields: Compared[], limit: number): Compared[] {
 
 /** Identifies a row of a table: by its name or, in a set, by its cells. */
 export function rowKey({ name, cells }: Row): string {
-  return name || JSON.stringify(cells);
+  return name || JSON.stringify(cells.map(({ text }) => text));
 }
 
 export function messageKey({ from, to, text }: Message): string {
   return `${from} ${to} ${text}`;
+}
+
+/** Returns the messages that a step takes from the network, without those that it hands over within itself. */
+export function messagesTaken({ scene }: Step): Message[] {
+  const own = scene.sent.map(messageKey);
+  return [...scene.received, ...scene.lost].filter((message) => !own.includes(messageKey(message)));
 }
 
 /** Returns the distinct messages by their keys, with the number of copies. */

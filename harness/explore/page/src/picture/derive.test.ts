@@ -1,7 +1,6 @@
 import { expect, test } from "@playwright/test";
 import type { Step, Value } from "../api";
 import { compareFields, mostTelling } from "./compare";
-import { readDebug } from "./debug";
 import { derive, schemaOf } from "./derive";
 import { namedIn } from "./owners";
 
@@ -51,13 +50,12 @@ test("actors become processes, with their timers", () => {
   expect(client).toMatchObject({ role: null, values: [{ text: "7" }, { text: "[]" }] });
 });
 
-test("the Debug text of a plain model gives values and tables", () => {
-  const text =
-    'Bank { note: "a, }", open: {1, 2}, accounts: {7: Account { owner: Some(1) }, 9: Account { owner: None }} }';
-  const { values, tables } = pictureOf([], text);
-  expect(values.map(({ text }) => text)).toEqual(["Bank", '"a, }"', "{1, 2}"]);
+test("the fields of a plain model give values and tables", () => {
+  const account = (owner: Value) => ({ tag: "Account", value: { owner } });
+  const accounts = { 7: account({ tag: "Some", value: 1 }), 9: account("None") };
+  const { values, tables } = pictureOf([], { tag: "Bank", value: { open: { "#set": [1, 2] }, accounts } });
+  expect(values.map(({ text }) => text)).toEqual(["Bank", "{1, 2}"]);
   expect(tables[0]?.rows.map(({ name, cells }) => `${name} ${cells.at(-1)?.text}`)).toEqual(["7 Some(1)", "9 None"]);
-  for (const other of ["", "two words", "A { b: [1 }", "((("]) expect(readDebug(other)).toBe(other);
 });
 
 test("changed values are the last to be left out", () => {
@@ -74,8 +72,10 @@ test("a clause names processes by their kind and number", () => {
 
 test("states that differ only in a tag, or late in a long value, have different pictures", () => {
   const long = "x".repeat(500);
-  for (const template of ["@ { term: 1 }", "State { node: Some(@ { term: 1 }) }", `State { text: "${long}@" }`]) {
-    expect(pictureOf([], template.replace("@", "Leader"))).not.toEqual(pictureOf([], template.replace("@", "Voter")));
+  const variant = (tag: string) => ({ tag, value: { term: 1 } });
+  const nested = (tag: string) => ({ node: { tag: "Some", value: variant(tag) } });
+  for (const state of [variant, nested, (tag: string) => ({ text: long + tag })]) {
+    expect(pictureOf([], state("Leader"))).not.toEqual(pictureOf([], state("Voter")));
   }
 });
 

@@ -1,8 +1,7 @@
 /** Derives a picture from the state of any model, by the shapes of its values and a few customary names. */
 
-import type { Message, Step, Value } from "../api";
+import type { Step, Value } from "../api";
 import { entriesOf, fits, shapeOf, tokensOf } from "../value";
-import { readDebug } from "./debug";
 import { ownersOf, type Owner } from "./owners";
 import type { Cell, Picture, Process, Table } from "./picture";
 
@@ -40,8 +39,8 @@ export function schemaOf(processes: readonly string[], initial: Value, steps: re
   };
 }
 
-/** Returns the picture of a state. The messages in flight and the crashed processes are known from the steps to it. */
-export function derive(schema: Schema, state: Value, arrows: Message[] = [], down: number[] = []): Picture {
+/** Returns the picture of a state. The crashed processes are known from the steps to it. */
+export function derive(schema: Schema, state: Value, down: number[] = []): Picture {
   const owned = schema.processes.map((): Named[] => []);
   const shared: Named[] = [];
   for (const [name, value] of variablesOf(state)) {
@@ -57,15 +56,15 @@ export function derive(schema: Schema, state: Value, arrows: Message[] = [], dow
     }
   }
 
-  const picture: Picture = { processes: [], arrows, rows: [], values: [], tables: [] };
+  const picture: Picture = { processes: [], arrows: [], rows: [], values: [], tables: [], rings: [], notes: [] };
   for (const [index, name] of schema.processes.entries()) {
-    addProcess(picture, { name, role: null, down: down.includes(index), values: [] }, owned[index] ?? []);
+    addProcess(picture, name, { role: null, down: down.includes(index), values: [] }, owned[index] ?? []);
   }
   for (const variable of addParallelLists(picture, schema, shared)) addShared(picture, variable);
   return picture;
 }
 
-function addProcess(picture: Picture, process: Process, variables: readonly Named[]): void {
+function addProcess(picture: Picture, owner: string, process: Process, variables: readonly Named[]): void {
   const fields = variables.flatMap(flatten);
   const words = fields.filter(([, value]) => typeof value === "string" || shapeOf(value).kind === "variant");
   // Without such a field, the role is the process's whole state if that is a word, or else the tag of a variant.
@@ -80,12 +79,12 @@ function addProcess(picture: Picture, process: Process, variables: readonly Name
       process.role = plain(value);
     } else if (LOG.test(name) && Array.isArray(value)) {
       picture.rows.push({
-        name: `${name} of ${process.name}`,
+        name: `${name} of ${owner}`,
         cells: value.map((entry) => cellOf(entry, commitIndex)),
       });
     } else {
       const label = name || "state";
-      const table = fits(value, BOX_LETTERS) ? null : tableOf([`${label} of ${process.name}`, value]);
+      const table = fits(value, BOX_LETTERS) ? null : tableOf([`${label} of ${owner}`, value]);
       if (table) picture.tables.push(table);
       else process.values.push({ name: label, text: plain(value) });
     }
@@ -169,8 +168,7 @@ function indexOf(entry: Value | undefined): number | undefined {
   return typeof index === "number" ? index : undefined;
 }
 
-function variablesOf(state: Value): Named[] {
-  const value = typeof state === "string" ? readDebug(state) : state;
+function variablesOf(value: Value): Named[] {
   const fields = fieldsOf(value);
   if (fields === null) return [["state", value]];
   // The outermost name in a `Debug` text may be that of a variant or only of the type, which cannot be told apart.

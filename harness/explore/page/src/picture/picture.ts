@@ -1,27 +1,37 @@
 /**
  * The picture of one state, as plain JSON. It has no positions, no colours and no markup, and says nothing of other
  * states: the renderer finds what a step changed by comparing two pictures, matching their parts by name.
+ * `vocabulary/src/picture.rs` writes it, or else `derive.ts`.
  */
 
-import type { Message } from "../api";
-
 export interface Picture {
-  /** In the order of `Case.processes`. */
+  /** In the order of `Case.processes`. The last ones may be missing. */
   processes: Process[];
-  /** The messages in flight. */
-  arrows: Message[];
+  /** Relations between processes, such as "waits for". Messages are not part of a picture. */
+  arrows: Arrow[];
   /** Sequences such as logs. They are drawn one below the other, so that their cells line up. */
   rows: Row[];
   /** The values that belong to no process. */
   values: Field[];
   tables: Table[];
+  /** The cells are equal arcs, clockwise from the top. A mark labels the end of its arc. */
+  rings: Row[];
+  /** Sentences on what is remarkable in the state. The parts that they concern are `highlighted`. */
+  notes: string[];
+}
+
+export interface Arrow {
+  from: number;
+  to: number;
+  text: string;
+  highlighted?: boolean;
 }
 
 export interface Process {
-  name: string;
   role: string | null;
   down: boolean;
   values: Field[];
+  highlighted?: boolean;
 }
 
 export interface Field {
@@ -42,6 +52,7 @@ export interface Cell {
   colour?: string;
   /** A word such as `committed`. */
   mark?: string;
+  highlighted?: boolean;
 }
 
 export interface Table {

@@ -1,35 +1,41 @@
-<!-- Messages in flight: arrows between the columns of their processes, or a list if those are not side by side. -->
+<!-- Messages in flight: arrows between the columns of their processes, or a list. -->
 <script lang="ts">
   import type { Message } from "../api";
   import { processName } from "../diagram/words";
   import { countMessages } from "./compare";
 
   interface Props {
-    arrows: Message[];
+    messages: Message[];
     before: Message[];
     processes: string[];
-    sideBySide: boolean;
+    asArrows: boolean;
     limit: number;
-    onpick: (message: Message, button: HTMLElement) => void;
+    onpick?: (message: Message, button: HTMLElement) => void;
   }
-  let { arrows, before, processes, sideBySide, limit, onpick }: Props = $props();
+  let { messages, before, processes, asArrows, limit, onpick }: Props = $props();
 
-  const all = $derived([...countMessages(arrows)]);
+  const all = $derived([...countMessages(messages)]);
   const old = $derived(countMessages(before));
 </script>
 
-<ul class:listed={!sideBySide} aria-label="messages in flight" style:--columns={sideBySide ? processes.length : 1}>
+<ul class:listed={!asArrows} aria-label="messages in flight" style:--columns={processes.length}>
+  {#if !asArrows}<li class="soft">messages</li>{/if}
   {#each all.slice(-limit) as [key, { message, copies }] (key)}
     {@const { from, to, text } = message}
-    {@const span = sideBySide ? Math.abs((to ?? from) - from) + 1 : 1}
-    {@const leftmost = sideBySide ? Math.min(from, to ?? from) : 0}
+    {@const span = Math.abs((to ?? from) - from) + 1}
+    {@const leftmost = Math.min(from, to ?? from)}
     <li class="message" style:grid-column="{leftmost + 1} / span {span}">
-      <button class:boxed={span === 1} aria-haspopup="dialog" onclick={(event) => onpick(message, event.currentTarget)}>
-        <span class="soft" class:unseen={sideBySide}>{processName(processes, from)}</span>
-        <span class="soft" class:unseen={span > 1}>→ {to === null ? "all" : processName(processes, to)}:</span>
+      <button
+        class:boxed={!asArrows}
+        aria-haspopup="dialog"
+        disabled={!onpick}
+        onclick={(event) => onpick?.(message, event.currentTarget)}
+      >
+        <span class="soft" class:unseen={asArrows}>{processName(processes, from)}</span>
+        <span class="soft" class:unseen={asArrows}>→ {to === null ? "all" : processName(processes, to)}:</span>
         {#if copies > (old.get(key)?.copies ?? 0)}<ins>{text}</ins>{:else}{text}{/if}
         {#if copies > 1}×{copies}{/if}
-        {#if span > 1}<span class="shaft" class:back={leftmost !== from} style:margin-inline="{50 / span}%"></span>{/if}
+        {#if asArrows}<span class="shaft" class:back={leftmost !== from} style:margin-inline="{50 / span}%"></span>{/if}
       </button>
     </li>
   {/each}
@@ -46,6 +52,7 @@
   .listed {
     display: flex;
     flex-wrap: wrap;
+    align-items: baseline;
   }
   button {
     position: relative;
@@ -58,11 +65,14 @@
   }
   .boxed {
     margin-bottom: 2px;
-    padding-inline: var(--s1);
+    padding-inline: var(--s2);
     border: 1px solid var(--line);
     border-radius: 0.75rem;
   }
-  button:hover {
+  button:disabled {
+    opacity: 1;
+  }
+  button:enabled:hover {
     background: var(--hover);
   }
   .shaft {
