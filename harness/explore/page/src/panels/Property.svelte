@@ -16,7 +16,8 @@
   const truths = $derived(session.here?.truths.filter((t) => t.claim === claim.name) ?? []);
   const violated = $derived(session.trail[session.at]?.step?.violates.find((v) => v.claim === claim.name));
   const strict = $derived(isStrict(claim.kind));
-  const clauses = $derived(truths.flatMap((t) => t.clauses));
+  /** The false ones come first. */
+  const clauses = $derived(truths.flatMap((t) => t.clauses).sort((a, b) => Number(a.holds) - Number(b.holds)));
   const failing = $derived(violated !== undefined || (strict && truths.some((t) => !t.holds)));
   const watched = $derived(session.watched === claim.name);
 

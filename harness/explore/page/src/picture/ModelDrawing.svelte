@@ -3,7 +3,7 @@
   import type { AskedPath, Case } from "../api";
   import { wordsOf } from "../server";
   import { useSession } from "../session.svelte";
-  import { imageOf, isOfActors } from "./svg";
+  import { imageOf } from "./svg";
 
   let { model }: { model: Case } = $props();
   const session = useSession();
@@ -32,8 +32,6 @@
 
       if (svg !== null) {
         draws = true;
-        // The page's own diagram of actors shows the same.
-        open = !isOfActors(svg) || model.processes.length === 0;
       } else if (path.steps.length > 0 && !session.server.recorded) {
         // A model may have nothing to draw before its first step, so only a later answer counts.
         draws = false;

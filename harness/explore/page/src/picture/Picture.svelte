@@ -39,6 +39,8 @@
   const MIN_PROCESS_WIDTH = 112;
   /** The number of a process's values, of messages, of cells and of a table's rows that are shown at first. */
   const FEW = 6;
+  /** A role that only says that the process is down. */
+  const DOWN = /^(down|crashed)$/i;
   const roleColour = palette();
   const colourOf = palette();
 
@@ -116,7 +118,8 @@
             </button>
             <p class="roles">
               {#if old?.role && old.role !== role}<del class="soft">{old.role}</del>{/if}
-              {#if role !== null && !(down && /^(down|crashed)$/i.test(role))}<span class="role">{role}</span>{/if}
+              {#if old?.down && !down && !DOWN.test(old.role ?? "")}<del class="soft">down</del>{/if}
+              {#if role !== null && !(down && DOWN.test(role))}<span class="role">{role}</span>{/if}
               {#if down}<span class="role open"><Icon name="crash" /> down</span>{/if}
             </p>
             <Fields fields={mostTelling(fields, limit)} />

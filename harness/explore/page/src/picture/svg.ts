@@ -12,10 +12,6 @@ const ACTOR_LABEL = /(class='svg-(?:actor|event)-label'>)(.*)(?=<\/text>$)/gm;
 /** Stands for `style` during parsing, since the page's content security policy refuses inline styles even there. */
 const INERT_STYLE = "proofmark-inert-css";
 
-export function isOfActors(svg: string): boolean {
-  return svg.includes("class='svg-actor-timeline'");
-}
-
 /** Returns a `data:` URL of the drawing, or null if the text has no `svg` element. */
 export function imageOf(svg: string): string | null {
   const escaped = svg.replace(
