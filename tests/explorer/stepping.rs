@@ -51,6 +51,32 @@ fn mutants_expected_failures_and_can_properties_are_stories() {
 }
 
 #[test]
+fn the_counterexample_of_a_mutant_names_the_step_that_needs_the_bug() {
+    let site = Site::of(registry());
+    let (_, played) = story(&site, "raft", "mutant:drop-committed-in-own-term");
+    let expected =
+        "Without the bug, step 6 (server 0 begins a change to configuration 1) is not enabled. It requires: ";
+    assert!(text(&played["explanation"]).starts_with(expected), "{}", played["explanation"]);
+}
+
+#[test]
+fn a_walk_ends_at_a_violation() {
+    let site = Site::of(registry());
+    let opened = site.ask("/cases", &json!({ "model": "raft", "mutant": "drop-committed-in-own-term" }));
+    let mut violations = 0;
+    for seed in 0..10 {
+        let request = json!({ "from": opened["initial"][0], "steps": 30, "seed": seed });
+        let walk = site.ask(&format!("/cases/{}/walk?progress=true", text(&opened["case"])), &request);
+        let steps = list(&walk["steps"]);
+        if let Some(position) = steps.iter().position(|step| !list(&step["violates"]).is_empty()) {
+            assert_eq!(position + 1, steps.len());
+            violations += 1;
+        }
+    }
+    assert!(violations > 0);
+}
+
+#[test]
 fn walks_that_prefer_progress_elect_a_leader_and_never_stand_still() {
     let site = Site::of(registry());
     let walk = |model: &str, seed: u64| {
@@ -85,6 +111,10 @@ fn the_constant_that_rules_an_action_out_is_named() {
     assert!(remedies(2, "server 0 times out").contains(&"terms=3".to_owned()));
     assert!(remedies(1, "server 0 times out").is_empty(), "the action is enabled");
     assert!(remedies(1, "server 3 times out").is_empty(), "there is no such server");
+
+    // With pre-votes, the same words would send another message.
+    let steps = json!([{ "action": "server 0 times out" }, { "action": "server 0 asks server 1 for its vote" }]);
+    assert!(!site.ask(&route, &json!({ "steps": steps })).to_string().contains("pre-vote"));
     assert_eq!(site.post(&route, &json!({ "steps": [{ "action": "server 0 crashes" }] })).0, 400);
 }
 

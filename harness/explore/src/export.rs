@@ -5,6 +5,7 @@ use super::view::{
     AskedPath, AskedStep, CaseView, CounterexampleView, DisabledView, InitialMessagesView, ModelsView, PathView,
     PicturedState, StateName, fingerprint_in, name_of,
 };
+use proofmark_check::panics;
 use proofmark_check::state_space::{Breadth, StateId, Walk};
 use proofmark_registry::labels::{self, label};
 use serde::Serialize;
@@ -107,7 +108,9 @@ fn drawings(open: &LoadedModel, path: &PathView) -> BTreeMap<usize, String> {
     let mut drawings = BTreeMap::new();
     for position in (0..path.states.len()).rev().take(MAX_DRAWINGS) {
         prefix.steps.truncate(position);
-        let Ok(Some(svg)) = open.drawing(&prefix) else { break };
+        // A model that panics while it draws still gets its page.
+        let Ok(drawn) = panics::catch(|| open.drawing(&prefix)) else { continue };
+        let Ok(Some(svg)) = drawn else { break };
         drawings.insert(position, svg);
     }
     drawings

@@ -4,6 +4,7 @@
 mod checks;
 mod counterexamples;
 mod drivers;
+mod mutants;
 #[cfg(feature = "server")]
 mod ruled_out;
 mod runs;

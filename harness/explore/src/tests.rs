@@ -36,6 +36,7 @@ impl Model for Clock {
     }
 
     fn as_svg(&self, path: StaterightPath<usize, usize>) -> Option<String> {
+        assert_ne!(*path.last_state(), 9, "a drawing may fail");
         Some(format!("<svg>{:?}</svg>", path.into_states()))
     }
 
@@ -157,7 +158,7 @@ fn large_integers_are_exact() {
 }
 
 const STORY: &str = "\u{feff}# A clock\r\n#\r\n# ticks.\r\nmodel: clock\r\n\r\n# First.\r\nthe clock ...\r\nthe clock ...\r\n\
-    # Third.\r\nthe clock ...\r\n# Too late.\r\nviolated: early\r\n";
+    # Third.\r\nthe clock ...\r\n# Too late.\r\nviolated: early\r\n# End.";
 
 #[test]
 fn the_comments_of_a_story_are_its_description_and_captions() {
@@ -168,7 +169,7 @@ fn the_comments_of_a_story_are_its_description_and_captions() {
     assert!(explorer.stories("plain").unwrap().stories.is_empty());
 
     let story = explorer.story("clock", &row.id, &Budget::new(0, Duration::ZERO, Arc::default())).unwrap();
-    assert_eq!(story.captions, BTreeMap::from([(1, "First.".into()), (3, "Third. Too late.".into())]));
+    assert_eq!(story.captions, BTreeMap::from([(1, "First.".into()), (3, "Third. Too late. End.".into())]));
 }
 
 #[test]
@@ -190,8 +191,11 @@ fn a_plain_model_has_fields_and_staterights_drawing() {
     let open = explorer.open(&asked).unwrap();
     assert_eq!(open.pictured_state(&open.view.initial[0]).unwrap().picture.fields, Some(Value::Integer(7)));
 
-    let path = AskedPath { start: None, steps: vec![AskedStep { action: "8".into(), to: None }] };
+    let mut path = AskedPath { start: None, steps: vec![AskedStep { action: "8".into(), to: None }] };
     assert_eq!(open.drawing(&path).unwrap().unwrap(), "<svg>[7, 8]</svg>");
+
+    // A page leaves out a drawing that panics.
+    path.steps.push(AskedStep { action: "9".into(), to: None });
     let page = explorer.export(&open, &AskedExport { path, back_to: None, property: None }, "html").unwrap();
     assert!(page.contains(r#""drawings":{"0":"\u003csvg>[7]\u003c/svg>","1":"\u003csvg>[7, 8]\u003c/svg>"}"#));
 }

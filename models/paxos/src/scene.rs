@@ -134,7 +134,7 @@ fn accepted(b: u8, slot: usize, v: u8) -> String {
 }
 
 fn checkpoint(slots: u8) -> String {
-    format!("checkpoint of {slots} slots")
+    format!("checkpoint of {slots} {}", if slots == 1 { "slot" } else { "slots" })
 }
 
 /// Returns the state as named fields, without those that the constants disable.

@@ -90,8 +90,8 @@ fn draw_log(m: &Raft, s: &State, i: usize, highlighted: Option<u8>, row: &mut Ro
     let log = s.log[i];
     for index in 1..=log.last_index().max(highlighted.unwrap_or(0)) {
         let cell = match log.get(index) {
+            _ if index <= log.snapshot_index() => row.cell(&"in the snapshot"),
             Some(entry) => draw_entry(m, index, entry, row),
-            None if index < log.snapshot_index() => row.cell(&"snapshot"),
             None => row.cell(&"missing"),
         };
         cell.index(index.into()).highlight_if(highlighted == Some(index));

@@ -11,10 +11,23 @@ use proofmark_vocabulary::{Fault, Scene};
 use std::collections::{HashMap, HashSet};
 
 impl LoadedModel {
-    /// Takes a random walk that skips the steps which change nothing, and prefers progress.
+    /// Takes a random walk that skips the steps which change nothing, and prefers progress. It ends after a step that
+    /// breaks a safety property of the bound.
     pub(crate) fn progressing_walk(&self, request: &AskedWalk) -> Result<PathView, RequestError> {
         let mut past = Past::default();
-        self.walk_by(request, |walk, state, rng| past.choose(walk, state, rng))
+        let mut has_ended = false;
+        self.walk_by(request, |walk, state, rng| {
+            if has_ended {
+                return None;
+            }
+            let edge = past.choose(walk, state, rng)?;
+
+            let broken_before = walk.broken(state);
+            let mut broken = walk.broken(edge.to()?);
+            broken.extend(walk.violated(state, edge).into_iter().map(|(name, _)| name));
+            has_ended = broken.iter().any(|name| self.case.checks(name) && !broken_before.contains(name));
+            Some(edge)
+        })
     }
 }
 

@@ -7,7 +7,7 @@ use crate::view::{AskedPath, AskedStep};
 use crate::{Budget, RequestError, StateId, Walk};
 use proofmark_check::panics;
 use proofmark_export::fault_name;
-use proofmark_vocabulary::{Domain, Value};
+use proofmark_vocabulary::{Domain, Scene, Value};
 use std::collections::BTreeSet;
 
 impl ExplorerState {
@@ -21,9 +21,9 @@ impl ExplorerState {
         let last = open.follow_whole(path)?.at;
         let mut constants = Vec::new();
         // States have other names with other constants, so the actions alone must identify the path.
-        if follow(&mut **open.walk(), &path.steps) != Some(last) {
+        let Some((_, scenes)) = follow(&mut **open.walk(), &path.steps).filter(|(state, _)| *state == last) else {
             return Ok(RuledOutView { constants });
-        }
+        };
         let enabled: BTreeSet<_> = enabled(&mut **open.walk(), last).into_iter().map(|step| step.action).collect();
 
         for constant in &self.registry.find(open.case.model)?.constants {
@@ -33,7 +33,7 @@ impl ExplorerState {
                     return Err(RequestError::Busy("the path is too long to try other constants on it".to_owned()));
                 }
                 // A model may panic with constants that its author never tried.
-                let tried = panics::catch(|| self.enabled_with(open, constant.name, &value, &path.steps));
+                let tried = panics::catch(|| self.enabled_with(open, constant.name, &value, &path.steps, &scenes));
                 let Ok(Some(mut actions)) = tried else { continue };
                 actions.retain(|step| listed.insert(step.action.clone()));
                 if !actions.is_empty() {
@@ -45,13 +45,14 @@ impl ExplorerState {
     }
 
     /// Returns the actions that are enabled after these steps if a constant has another value. Returns `None` if the
-    /// model then refuses the steps, or has other processes.
+    /// model then refuses the steps, has other processes, or sends other messages.
     fn enabled_with(
         &self,
         open: &LoadedModel,
         constant: &str,
         value: &str,
         steps: &[AskedStep],
+        scenes: &[Scene],
     ) -> Option<Vec<RuledOutActionView>> {
         let others = open.case.constants.iter().filter(|(name, _)| *name != constant);
         let mut set: Vec<_> = others.map(|(name, value)| (name.to_owned(), value.to_string())).collect();
@@ -62,7 +63,7 @@ impl ExplorerState {
         if walk.processes() != open.view.processes {
             return None;
         }
-        let last = follow(&mut *walk, steps)?;
+        let (last, _) = follow(&mut *walk, steps).filter(|(_, followed)| followed == scenes)?;
         Some(enabled(&mut *walk, last))
     }
 }
@@ -79,14 +80,17 @@ fn alternatives(domain: &Domain, current: &Value) -> Vec<String> {
     }
 }
 
-/// Follows steps by their words alone from the first initial state, and returns the last state.
-fn follow(walk: &mut dyn Walk, steps: &[AskedStep]) -> Option<StateId> {
+/// Follows steps by their words alone from the first initial state. Returns the last state and the steps' scenes.
+fn follow(walk: &mut dyn Walk, steps: &[AskedStep]) -> Option<(StateId, Vec<Scene>)> {
     let mut state = *walk.initial().first()?;
+    let mut scenes = Vec::new();
     for step in steps {
         let edges = walk.edges(state);
-        state = edges.iter().filter(|&&edge| walk.action(state, edge).0 == step.action).find_map(|edge| edge.to())?;
+        let edge = *edges.iter().find(|&&edge| edge.to().is_some() && walk.action(state, edge).0 == step.action)?;
+        scenes.push(walk.scene(state, edge));
+        state = edge.to()?;
     }
-    Some(state)
+    Some((state, scenes))
 }
 
 /// Returns the enabled actions that stay within the model's boundary.

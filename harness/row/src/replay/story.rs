@@ -37,7 +37,7 @@ impl Story {
             let position = match &line.statement {
                 Statement::Step(pattern) | Statement::Refused(_, pattern) => {
                     // A script with a mutant ends at its last violation.
-                    let Some(action) = actions.get(taken) else { break };
+                    let Some(action) = actions.get(taken) else { return captions };
                     // Only a mutant takes a refused action.
                     taken += usize::from(pattern.matches(action));
                     taken
@@ -51,6 +51,11 @@ impl Story {
             if !comment.is_empty() {
                 append(captions.entry(position).or_default(), &comment);
             }
+        }
+
+        let closing = comments(&self.script[offset..]);
+        if !closing.is_empty() {
+            append(captions.entry(taken).or_default(), &closing);
         }
         captions
     }
