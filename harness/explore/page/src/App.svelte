@@ -16,7 +16,7 @@
   import State from "./panels/State.svelte";
   import TopBar from "./panels/TopBar.svelte";
   import Trace from "./panels/Trace.svelte";
-  import { begin, keepLink } from "./start";
+  import { begin, keepLink, loadAllModels } from "./start";
   import type { Recorded } from "./recorded";
   import type { Server } from "./server";
   import { provideSession, Session } from "./session.svelte";
@@ -38,6 +38,12 @@
   $effect(() => keepLink(session));
   $effect(() => {
     if (session.model) void check.of(session.model.case);
+  });
+  $effect(() => {
+    const { model, tab } = session;
+    if (ui.models === null) return;
+    const isUnlisted = model !== null && !ui.models.models.some(({ name }) => name === model.model);
+    if (isUnlisted || tab === "code" || ui.sheet === "open") void loadAllModels(session, ui);
   });
   // A narrow page shows one panel, and this one has the counterexample and the errors.
   $effect(() => {
@@ -77,7 +83,7 @@
 </div>
 <p class="unseen" aria-live="polite">{session.said}</p>
 
-{#if ui.sheet === "open"}
+{#if ui.sheet === "open" && ui.hasAllModels}
   <OpenSheet />
 {:else if ui.sheet === "stories"}
   <Sheet title="stories" wide onclose={() => ui.show(null)}><Stories /></Sheet>

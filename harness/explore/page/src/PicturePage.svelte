@@ -2,6 +2,7 @@
 <script lang="ts">
   import { labelOf } from "./labels";
   import CurrentPicture from "./picture/CurrentPicture.svelte";
+  import ModelDrawing from "./picture/ModelDrawing.svelte";
   import { recordedServer, type Recorded } from "./recorded";
   import { provideSession, Session } from "./session.svelte";
   import { showRecorded } from "./start";
@@ -34,6 +35,7 @@
       {#if failure}<span class="bad">✕ violated: {labelOf(failure.property)}</span>{/if}
     </h1>
     <CurrentPicture {model} {here} {start} whole={false} />
+    {#if !start.picture}<ModelDrawing {model} />{/if}
   {/if}
 </main>
 

@@ -17,7 +17,13 @@ export function settings({ constants }: Case, bound?: BoundRow): Settings {
   return Object.fromEntries(changed.map(([name, value]) => [name, settingOf(value)]));
 }
 
-export function boundOf(models: Models | null, { model, bound }: Case): BoundRow | undefined {
+/** Returns the constants that differ from the case's bound; none while that is not listed. */
+export function changedSettings(models: Models | null, model: Case | null): Settings {
+  const bound = model && boundOf(models, model);
+  return bound ? settings(model, bound) : {};
+}
+
+function boundOf(models: Models | null, { model, bound }: Case): BoundRow | undefined {
   return models?.models.find(({ name }) => name === model)?.bounds.find(({ name }) => name === bound);
 }
 

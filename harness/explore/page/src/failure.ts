@@ -1,6 +1,6 @@
 /** The step that breaks the property of a counterexample, as opposed to steps that violate other properties. */
 
-import type { Step } from "./api";
+import type { Claim, Step, Truth } from "./api";
 import { labelOf } from "./labels";
 
 export interface Failure {
@@ -14,6 +14,22 @@ export interface Failure {
 export interface Tag {
   text: string;
   bad: boolean;
+}
+
+/** Returns the latest step that is known to break a checked invariant. `truths` are those of the trail's loaded states. */
+export function brokenInvariant(
+  claims: readonly Claim[],
+  truths: readonly (readonly Truth[] | undefined)[],
+): Failure | null {
+  const invariants = new Set(
+    claims.filter(({ kind, checked }) => kind === "always" && checked).map(({ name }) => name),
+  );
+  for (let at = truths.length - 1; at >= 0; at -= 1) {
+    const held = (name: string) => at === 0 || truths[at - 1]?.some(({ claim, holds }) => claim === name && holds);
+    const broken = truths[at]?.find(({ claim, holds }) => !holds && invariants.has(claim) && held(claim));
+    if (broken) return { at, property: broken.claim, loop: null };
+  }
+  return null;
 }
 
 /** Returns the violations to write beside a row. In a counterexample, only that of its own property is `bad`. */

@@ -39,7 +39,7 @@ export function httpServer(token: string | null): Server {
     meetAgain: null,
     shows: () => true,
 
-    models: () => ask("models"),
+    models: (only) => ask(only === undefined ? "models" : `models?${new URLSearchParams({ only })}`),
     stories: (model) => ask(`models/${encodeURIComponent(model)}/stories`),
     story: (model, id, signal) =>
       ask(`models/${encodeURIComponent(model)}/stories/${encodeURIComponent(id)}`, { signal }),

@@ -50,7 +50,8 @@ export interface Server {
   /** Tells a server of a case that it has forgotten, and of the states that were met; false where that cannot be done. */
   meetAgain: ((model: string) => Promise<boolean>) | null;
 
-  models(): Promise<Models>;
+  /** With `only`, lists no system and one model: that one, or the one to start with if the name is empty. */
+  models(only?: string): Promise<Models>;
   stories(model: string): Promise<Stories>;
   story(model: string, id: string, signal: AbortSignal): Promise<StoryPath>;
   open(asked: Asked): Promise<Case>;

@@ -19,7 +19,7 @@ import type {
   Truth,
 } from "./api";
 import { settings } from "./constants";
-import type { Failure } from "./failure";
+import { brokenInvariant, type Failure } from "./failure";
 import { decode, encode, linkedTree, type Link } from "./link";
 import { resolve } from "./resolve";
 import { wordsOf, type Server } from "./server";
@@ -110,7 +110,7 @@ export class Session {
   });
 
   /** The step that breaks the property of the open counterexample, while the trail leads through it. */
-  failure: Failure | null = $derived.by(() => {
+  #counterexampleFailure: Failure | null = $derived.by(() => {
     const { counterexample, trail, tree, truths } = this;
     if (counterexample?.verdict !== "reproduced") return null;
     const { nodes, property, kind, loop } = counterexample;
@@ -123,6 +123,18 @@ export class Session {
     });
     const at = first < 0 ? nodes.length - 1 : first;
     return trail[at]?.key === nodes[at] ? { at, property, loop } : null;
+  });
+
+  /** The step to mark: that of the counterexample, or else one that breaks an invariant. */
+  failure: Failure | null = $derived.by(() => {
+    const { model, trail, truths } = this;
+    return (
+      this.#counterexampleFailure ??
+      brokenInvariant(
+        model?.claims ?? [],
+        trail.map(({ state }) => truths.get(state)),
+      )
+    );
   });
 
   /** The text of the open story for the current step, and the step at which it appears. Null on another branch. */

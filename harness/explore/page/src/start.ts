@@ -20,7 +20,7 @@ let refused: readonly unknown[] | null = null;
 export async function begin(session: Session, ui: Ui, recorded: Recorded | null): Promise<void> {
   written = location.hash.slice(1);
   try {
-    ui.models = await session.server.models();
+    ui.models = await session.server.models(new URLSearchParams(written).get("model") ?? "");
   } catch (error) {
     session.notice = { kind: "bad", text: wordsOf(error) };
     return;
@@ -30,6 +30,18 @@ export async function begin(session: Session, ui: Ui, recorded: Recorded | null)
     if (hasNewLink()) void open(session, ui);
   });
   await open(session, ui);
+}
+
+/** Fetches the list of all models and systems, unless the page has it. */
+export async function loadAllModels(session: Session, ui: Ui): Promise<void> {
+  if (ui.hasAllModels) return;
+  try {
+    ui.models = await session.server.models();
+    ui.hasAllModels = true;
+  } catch (error) {
+    session.notice = { kind: "bad", text: wordsOf(error) };
+    ui.show(null);
+  }
 }
 
 /** Whether the address holds a link that the page has neither written nor begun to follow. */
@@ -68,6 +80,7 @@ async function followOrStart(session: Session, ui: Ui, hash: string): Promise<vo
   if (!start) return;
   const { counterexample, ...asked } = start;
   const named = new URLSearchParams(hash).get("model");
+  if (named !== null) await loadAllModels(session, ui);
   const known = ui.models?.models.some((m) => m.name === named);
   if (named !== null && known && refusal) await session.open({ model: named });
   else if (counterexample === null) await session.open(asked);

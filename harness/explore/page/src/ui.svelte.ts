@@ -12,7 +12,9 @@ export const [useUi, provideUi] = createContext<Ui>();
 
 export class Ui {
   theme = $state<Theme>(kept("theme") === "light" ? "light" : kept("theme") === "dark" ? "dark" : "auto");
+  /** At first only one model, since the list of all would be a third of the first load. */
   models = $state.raw<Models | null>(null);
+  hasAllModels = $state(false);
   sheet = $state<SheetName | null>(null);
   panel = $state<Panel>("trace");
   /** What to look for among the actions, and whether those that cannot happen are listed too. */

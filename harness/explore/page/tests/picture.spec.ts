@@ -1,5 +1,5 @@
 import type { State } from "../src/api";
-import { expect, open, openTwoLeaders, picture, standsAt, test, type Page } from "./page";
+import { expect, open, openTwoLeaders, picture, standsAt, take, test, type Page } from "./page";
 
 test.use({ viewport: { width: 1440, height: 900 } });
 
@@ -45,6 +45,24 @@ test("processes and messages offer their actions, by keyboard and by click", asy
   await expect(picture(page).locator(".role")).toHaveText(["undecided", "in doubt", "down", "working"]);
 });
 
+test("a step by hand that breaks an invariant is marked, and its property is listed first", async ({ page }) => {
+  await open(page, "model=two-phase-commit&mutant=commit-on-majority");
+  const steps = [/0 votes yes/, /1 votes yes/, /yes of participant 0/, /yes of participant 1/, /decides to commit/];
+  for (const [at, words] of steps.entries()) {
+    await take(page, words);
+    await standsAt(page, `${at + 1}/${at + 1}`);
+  }
+  await expect(page.locator(".step.violated .tag.bad")).toContainText("AC3");
+  await expect(page.getByRole("region", { name: "properties" }).getByRole("listitem").first()).toContainText("AC3");
+});
+
+test("a step that violates a property of steps marks its process", async ({ page, request }) => {
+  await openTwoLeaders(page, request);
+  await page.getByRole("option", { name: "server 1 crashes" }).click();
+  await expect(picture(page).getByRole("list", { name: "violation" })).toContainText("term never decreases");
+  await expect(picture(page).locator(".processes .highlighted")).toHaveText([/server 1/]);
+});
+
 const markup = "<i>a</i>";
 
 test("markup in the fields of a plain model stays text", async ({ page }) => {
@@ -83,7 +101,7 @@ test("as_svg is an image that keeps its styles and labels, and runs no script", 
   await page.route("**/drawing", (route) => route.fulfill({ json: { svg } }));
   await open(page);
 
-  const image = picture(page).getByRole("img", { name: "the model's drawing" });
+  const image = page.getByRole("img", { name: "the model's drawing" });
   const pixel = await image.evaluate(async (element: HTMLImageElement) => {
     await element.decode();
     const canvas = new OffscreenCanvas(20, 20).getContext("2d")!;
@@ -92,7 +110,7 @@ test("as_svg is an image that keeps its styles and labels, and runs no script", 
   });
   expect(pixel).toEqual([0, 0, 255, 255]);
   expect(decodeURIComponent((await image.getAttribute("src")) ?? "")).toContain("&lt;i&gt;a&lt;/i&gt;&amp;");
-  await expect(picture(page).locator("script, i, [onload]")).toHaveCount(0);
+  await expect(page.getByRole("main").locator("script, i, [onload]")).toHaveCount(0);
 });
 
 test("a model without as_svg is not asked for it at each step", async ({ page }) => {

@@ -292,7 +292,8 @@
   .number {
     position: absolute;
     left: 0;
-    width: 26px;
+    min-width: 26px;
+    white-space: nowrap;
     text-align: right;
     color: var(--soft);
     font-variant-numeric: tabular-nums;

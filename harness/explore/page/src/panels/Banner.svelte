@@ -25,8 +25,8 @@
     if (!shown?.story) return true;
     return session.caption !== null && session.at >= (session.failure?.at ?? shown.nodes.length - 1);
   });
-  /** Whether to show the checker's reasons. In a script, the caption and the picture's notes say the same more plainly. */
-  const detailed = $derived(decided && !(shown?.story?.kind === "script" && session.here?.picture?.notes.length));
+  /** Whether to show the checker's reasons. A caption and the picture's notes say the same more plainly. */
+  const detailed = $derived(decided && !(session.caption?.since && session.here?.picture?.notes.length));
   const looks: { [verdict: string]: string } = { reproduced: "void", allowed: "good" };
 
   function ending(loop: number | null, last: number, subject: string): string {

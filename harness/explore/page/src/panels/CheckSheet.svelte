@@ -2,7 +2,7 @@
 <script lang="ts">
   import { labelOf } from "../labels";
   import { useCheck } from "../check.svelte";
-  import { boundOf, isForStepping, settings, settingsInWords } from "../constants";
+  import { changedSettings, isForStepping, settingsInWords } from "../constants";
   import { useSession } from "../session.svelte";
   import { useUi } from "../ui.svelte";
   import { bytesInWords, timeInWords, whole } from "../words";
@@ -18,7 +18,7 @@
 
   let seconds = $state<number | null>(null);
   const model = $derived(session.model);
-  const changed = $derived(model ? settingsInWords(settings(model, boundOf(ui.models, model))) : "");
+  const changed = $derived(settingsInWords(changedSettings(ui.models, model)));
   const stepping = $derived(model !== null && isForStepping(ui.models, model, session.stories.stepping));
   const status = $derived(check.status);
   const progress = $derived(status?.progress);

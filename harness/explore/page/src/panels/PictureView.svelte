@@ -16,7 +16,7 @@
 
   let region: HTMLElement;
   let whole = $state(false);
-  let picked = $state.raw<{ title: string; steps: Step[]; about: number | Message; button: HTMLElement } | null>(null);
+  let picked = $state.raw<{ title: string; steps: Step[]; process: number | null; button: HTMLElement } | null>(null);
 
   // Steps only add to the height, so that the rows below do not jump up and down.
   let tallest = $state(0);
@@ -38,7 +38,7 @@
     session.playing = false;
     if (typeof what === "number") {
       const steps = here.steps.filter(({ scene }) => scene.process === what);
-      picked = { title: processName(model.processes, what), steps, about: what, button };
+      picked = { title: processName(model.processes, what), steps, process: what, button };
       return;
     }
 
@@ -46,7 +46,7 @@
       const copied = scene.fault === "duplicate" ? scene.sent : [];
       return [...scene.received, ...scene.lost, ...copied].map(messageKey).includes(messageKey(what));
     });
-    picked = { title: messageWords(model.processes, what), steps, about: what, button };
+    picked = { title: messageWords(model.processes, what), steps, process: null, button };
   }
 
   function close() {

@@ -8,7 +8,11 @@
   const session = useSession();
   const check = useCheck();
 
-  const claims = $derived(session.model?.claims ?? []);
+  /** The property that the trail violates comes first. */
+  const claims = $derived.by(() => {
+    const violated = session.failure?.property ?? session.steps.at(-1)?.violates[0]?.claim;
+    return [...(session.model?.claims ?? [])].sort((a, b) => Number(b.name === violated) - Number(a.name === violated));
+  });
   const found = $derived(new Map(check.status?.properties.map((p) => [p.name, p])));
 </script>
 

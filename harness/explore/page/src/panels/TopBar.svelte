@@ -1,7 +1,7 @@
 <!-- What is open, what its check says, and the way to everything else. -->
 <script lang="ts">
   import { useCheck } from "../check.svelte";
-  import { boundOf, isForStepping, settings, settingsInWords } from "../constants";
+  import { changedSettings, isForStepping, settings, settingsInWords } from "../constants";
   import { useSession } from "../session.svelte";
   import { useUi } from "../ui.svelte";
   import Icon from "../ui/Icon.svelte";
@@ -17,7 +17,7 @@
   /** The header has room for this many constants. */
   const FEW_CONSTANTS = 3;
   const all = $derived(model ? settings(model) : {});
-  const changed = $derived(model ? settings(model, boundOf(ui.models, model)) : {});
+  const changed = $derived(changedSettings(ui.models, model));
   const stepping = $derived(model !== null && isForStepping(ui.models, model, session.stories.stepping));
   const bound = $derived(stepping && Object.keys(changed).length > FEW_CONSTANTS ? "for stepping" : model?.bound);
   /** All constants if they fit, or else those that differ from the bound, or else from the constants for stepping. */
@@ -54,7 +54,8 @@
     </button>
   {/if}
   {#if model?.mutant}
-    <span class="tag mutant cut" title={model.lesson ?? undefined}>mutant {model.mutant}</span>
+    <span class="tag mutant cut" title={model.lesson ?? undefined}>mutant <span class="wide">{model.mutant}</span></span
+    >
   {/if}
   <span class="row tools">
     <button class="button quiet sign" title="undo (u)" disabled={!session.canUndo} onclick={() => session.undo()}
@@ -158,7 +159,6 @@
       padding-inline: var(--s2);
     }
     .wide,
-    .mutant,
     .room {
       display: none;
     }

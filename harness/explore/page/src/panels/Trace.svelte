@@ -1,6 +1,7 @@
 <!-- The trail through the model, in several views. -->
 <script lang="ts">
   import SpaceTime from "../diagram/SpaceTime.svelte";
+  import ModelDrawing from "../picture/ModelDrawing.svelte";
   import { useSession, type Tab } from "../session.svelte";
   import Stories from "../stories/Stories.svelte";
   import { useUi } from "../ui.svelte";
@@ -24,7 +25,7 @@
   // A run of the code stays while other views are looked at.
   let codeOpened = $state(false);
   $effect(() => {
-    if (session.tab === "code") codeOpened = true;
+    if (session.tab === "code" && ui.hasAllModels) codeOpened = true;
   });
 
   function select(at: number) {
@@ -97,36 +98,41 @@
     {#key session.start}<PictureView model={session.model} here={session.here} start={session.start} />{/key}
   {/if}
   {#if session.tab === "graph"}<p class="now"><span class="soft">{session.at}</span> {words}</p>{/if}
-  <div id="view" class="view" role="tabpanel" aria-labelledby="tab-{session.tab}">
-    {#if session.model && session.here}
-      {#if !EXPORTED && isFresh && session.stories.stories.length > 0}
-        <div class="note" role="group" aria-labelledby="stories-title">
-          <h3 id="stories-title">Play a story</h3>
-          <Stories />
-        </div>
-      {:else if session.tab === "diagram"}
-        <SpaceTime
-          processes={session.model.processes}
-          steps={session.steps}
-          initial={session.initialMessages}
-          at={session.at}
-          loop={session.loop}
-          hovered={ui.hovered}
-          marks={session.marks}
-          failure={session.failure}
-          onselect={select}
-          onhover={(at) => (ui.hovered = at)}
-          onfault={showFaults}
-        />
-      {:else if session.tab === "steps"}
-        <Steps />
-      {:else if session.tab === "branches"}
-        <Branches />
-      {:else if session.tab === "graph"}
-        <GraphView />
+  <div class="views">
+    <div id="view" class="view" role="tabpanel" aria-labelledby="tab-{session.tab}">
+      {#if session.model && session.here}
+        {#if !EXPORTED && isFresh && session.stories.stories.length > 0}
+          <div class="note" role="group" aria-labelledby="stories-title">
+            <h3 id="stories-title">Play a story</h3>
+            <Stories />
+          </div>
+        {:else if session.tab === "diagram"}
+          <SpaceTime
+            processes={session.model.processes}
+            steps={session.steps}
+            initial={session.initialMessages}
+            at={session.at}
+            loop={session.loop}
+            hovered={ui.hovered}
+            marks={session.marks}
+            failure={session.failure}
+            onselect={select}
+            onhover={(at) => (ui.hovered = at)}
+            onfault={showFaults}
+          />
+        {:else if session.tab === "steps"}
+          <Steps />
+        {:else if session.tab === "branches"}
+          <Branches />
+        {:else if session.tab === "graph"}
+          <GraphView />
+        {/if}
       {/if}
+      {#if codeOpened}<div class="kept" hidden={session.tab !== "code"}><CodeView /></div>{/if}
+    </div>
+    {#if session.model && session.start && !session.start.picture && session.tab === "diagram"}
+      {#key session.start}<div class="drawing"><ModelDrawing model={session.model} /></div>{/key}
     {/if}
-    {#if codeOpened}<div class="kept" hidden={session.tab !== "code"}><CodeView /></div>{/if}
   </div>
 </section>
 
@@ -201,12 +207,19 @@
     display: inline-block;
     min-width: 1.5rem;
   }
+  .views {
+    display: grid;
+    flex: 1;
+    grid-template: minmax(0, 1fr) fit-content(75%) / minmax(0, 1fr);
+    min-height: 24%;
+  }
+  .drawing {
+    min-height: 0;
+  }
   .view {
     position: relative;
     display: flex;
-    flex: 1;
     flex-direction: column;
-    min-height: 24%;
     overflow: auto;
   }
 </style>

@@ -1,6 +1,6 @@
 <!-- The actions of a process or a message, below the button that was clicked. -->
 <script lang="ts">
-  import type { Message, Step } from "../api";
+  import type { Step } from "../api";
   import { useOffer } from "../offer.svelte";
   import ActionRow from "../panels/ActionRow.svelte";
   import RuledOut from "../panels/RuledOut.svelte";
@@ -8,12 +8,12 @@
   interface Props {
     title: string;
     steps: Step[];
-    /** The index of the process, or the message. */
-    about: number | Message;
+    /** Null in the menu of a message. */
+    process: number | null;
     button: HTMLElement;
     onclose: () => void;
   }
-  let { title, steps, about, button, onclose }: Props = $props();
+  let { title, steps, process, button, onclose }: Props = $props();
   const offer = useOffer();
 
   const MARGIN = 8;
@@ -21,11 +21,7 @@
     ...steps.filter(({ scene }) => !scene.fault),
     ...steps.filter(({ scene }) => scene.fault),
   ]);
-  const ruledOut = $derived(
-    (offer.allRuledOut ?? []).filter(({ process, fault }) =>
-      typeof about === "number" ? process === about : fault === "drop" || fault === "duplicate",
-    ),
-  );
+  const ruledOut = $derived(offer.allRuledOut?.filter((action) => action.process === process) ?? []);
 
   function show(popover: HTMLElement) {
     popover.showPopover();
@@ -72,7 +68,7 @@
       <li class="note soft">no action is enabled</li>
     {/each}
   </ul>
-  <RuledOut actions={ruledOut} />
+  {#if process !== null}<RuledOut actions={ruledOut} />{/if}
 </div>
 
 <style>

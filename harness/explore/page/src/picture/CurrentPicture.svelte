@@ -2,11 +2,12 @@
 <script lang="ts">
   import type { Case, Message, State } from "../api";
   import { flightsAt, layout, type Outage } from "../diagram/layout";
+  import { labelOf } from "../labels";
   import { useSession } from "../session.svelte";
   import { isStrict } from "../words";
+  import { actorsOf } from "./actors";
   import { countMessages, messageKey, messagesTaken } from "./compare";
   import { derive, schemaOf } from "./derive";
-  import ModelDrawing from "./ModelDrawing.svelte";
   import Picture from "./Picture.svelte";
 
   interface Props {
@@ -19,13 +20,32 @@
   let { model, here, start, whole, onpick }: Props = $props();
   const session = useSession();
 
+  const actors = $derived(actorsOf(start.fields));
+  const names = $derived(actors?.names ?? model.processes);
   const schema = $derived(
-    schemaOf(model.processes, start.fields ?? start.value, [...start.steps, ...session.sample, ...session.steps]),
+    schemaOf(names, actors?.variables ?? start.fields ?? start.value, [
+      ...start.steps,
+      ...session.sample,
+      ...session.steps,
+    ]),
   );
   const plan = $derived(layout(model.processes, session.steps, session.initialMessages));
-  const picture = $derived(pictureOf(here, session.at));
+  /** If the step violates a property of steps and the model has no note on that, the picture points to the step. */
+  const picture = $derived.by(() => {
+    const { failure, at, steps } = session;
+    const plain = pictureOf(here, at);
+    const step = steps[at - 1];
+    const violation = step?.violates.find(({ claim }) => failure?.at !== at || claim === failure.property);
+    if (!step || !violation || plain.notes.length > 0) return plain;
+
+    const processes = names.map((_, index) => ({
+      ...(plain.processes[index] ?? { role: null, down: false, values: [] }),
+      highlighted: index === step.scene.process,
+    }));
+    return { ...plain, processes, notes: [`This step violates “${labelOf(violation.claim)}”: ${step.action}.`] };
+  });
   const before = $derived(session.before ? pictureOf(session.before, session.at - 1) : picture);
-  const initial = $derived(start.picture ?? derive(schema, start.fields ?? start.value));
+  const initial = $derived(pictureOf(start, 0));
   const messages = $derived(messagesIn(here, session.at));
   const messagesBefore = $derived(session.before ? messagesIn(session.before, session.at - 1) : messages);
 
@@ -51,6 +71,8 @@
 
   function pictureOf(state: State, at: number) {
     if (state.picture) return state.picture;
+    const actors = actorsOf(state.fields);
+    if (actors) return derive(schema, actors.variables, actors.crashed);
 
     // In some models a process is back at once after a crash, without a step that restarts it.
     const goesOn = ({ line, since }: Outage) =>
@@ -70,7 +92,7 @@
 </script>
 
 <Picture
-  names={model.processes}
+  {names}
   {picture}
   {before}
   {initial}
@@ -80,6 +102,5 @@
   {violated}
   {broken}
   {whole}
-  {onpick}
+  onpick={actors ? undefined : onpick}
 />
-{#if !start.picture}<ModelDrawing {model} />{/if}

@@ -13,6 +13,8 @@
   let open = $state(true);
   let image = $state<string | null>(null);
   let problem = $state<string | null>(null);
+  let frame = $state<HTMLElement>();
+  let height = Infinity;
   const wanted = $derived(open && draws !== false);
 
   $effect(() => {
@@ -40,16 +42,24 @@
       if (!signal.aborted) problem = wordsOf(error);
     }
   }
+
+  /** Follows a drawing that grows with each step, as a sequence diagram does. */
+  function showNewest() {
+    if (!frame) return;
+    if (frame.scrollHeight > height) frame.scrollTop = frame.scrollHeight;
+    height = frame.scrollHeight;
+  }
 </script>
 
 {#if draws}
-  <details class="small" bind:open>
+  <details class="small" bind:open bind:this={frame}>
     <summary>the model's drawing</summary>
     {#if problem}
       <p class="bad">{problem}</p>
     {:else if image}
       <img
         src={image}
+        onload={showNewest}
         alt="the model's drawing up to step {session.at}"
         onerror={() => (problem = "as_svg returned no valid SVG")}
       />
@@ -60,6 +70,12 @@
 {/if}
 
 <style>
+  details {
+    max-height: 100%;
+    padding-inline: var(--s2);
+    border-top: 1px solid var(--line);
+    overflow: auto;
+  }
   summary {
     padding-block: var(--s1);
     cursor: pointer;

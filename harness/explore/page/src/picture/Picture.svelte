@@ -4,6 +4,7 @@
   import Icon from "../ui/Icon.svelte";
   import Words from "../ui/Words.svelte";
   import { compareFields, mostTelling } from "./compare";
+  import { TAG } from "./derive";
   import Fields from "./Fields.svelte";
   import Messages from "./Messages.svelte";
   import { namedIn } from "./owners";
@@ -52,11 +53,11 @@
   const columns = $derived(Math.ceil(names.length / lines));
   const sideBySide = $derived(names.length > 0 && columns === names.length);
   const values = $derived(compareFields(picture.values, before.values, initial.values));
-  // Beside the state of processes, variables that have their initial values are clutter.
+  // Beside the state of processes, variables that have their initial values are clutter. So is the name of a struct.
   const brief = $derived(
     isDerived && !whole && picture.processes.some(({ role, values }) => role !== null || values.length > 0),
   );
-  const shared = $derived(brief ? values.filter(({ untouched }) => !untouched) : values);
+  const shared = $derived(values.filter(({ name, untouched }) => !untouched || !(brief || name === TAG)));
   const shownValues = $derived(mostTelling(shared, 3 * limit));
   const addressed = $derived(messages.filter(isArrow));
 

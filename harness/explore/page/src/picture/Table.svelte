@@ -34,6 +34,7 @@
 <table>
   <caption>
     <strong>{table.name}</strong>
+    {#if table.tag}<span class="soft">of {table.tag}</span>{/if}
     {#if rows.length < table.rows.length}<span class="soft">({rows.length} of {table.rows.length})</span>{/if}
     {#if removed > 0}<ins>{removed} removed</ins>{/if}
   </caption>

@@ -1,5 +1,6 @@
 import { expect, test } from "@playwright/test";
 import type { Step, Value } from "../api";
+import { actorsOf } from "./actors";
 import { compareFields, mostTelling } from "./compare";
 import { derive, schemaOf } from "./derive";
 import { namedIn } from "./owners";
@@ -50,11 +51,22 @@ test("actors become processes, with their timers", () => {
   expect(client).toMatchObject({ role: null, values: [{ text: "7" }, { text: "[]" }] });
 });
 
+test("an ActorModel that is registered as a plain model has actors too, without its empty lists", () => {
+  const timers = { tag: "Timers", value: { "#set": [] } };
+  const value = { actor_states: [4, 5], crashed: [false, true], storages: ["None", 1], timers_set: [timers, timers] };
+  expect(actorsOf({ tag: "ActorModelState", value })).toEqual({
+    names: ["actor 0", "actor 1"],
+    variables: { actor0: 4, actor1: 5, storage: ["None", 1] },
+    crashed: [1],
+  });
+});
+
 test("the fields of a plain model give values and tables", () => {
   const account = (owner: Value) => ({ tag: "Account", value: { owner } });
   const accounts = { 7: account({ tag: "Some", value: 1 }), 9: account("None") };
   const { values, tables } = pictureOf([], { tag: "Bank", value: { open: { "#set": [1, 2] }, accounts } });
   expect(values.map(({ text }) => text)).toEqual(["Bank", "{1, 2}"]);
+  expect(tables[0]).toMatchObject({ tag: "Account", columns: ["owner"] });
   expect(tables[0]?.rows.map(({ name, cells }) => `${name} ${cells.at(-1)?.text}`)).toEqual(["7 Some(1)", "9 None"]);
 });
 

@@ -17,6 +17,9 @@ const BOX_LETTERS = 60;
 /** The largest prime with four hexadecimal digits. */
 const HASH_MODULUS = 65_521;
 
+/** The name of the value that holds the outermost name in a `Debug` text. */
+export const TAG = "(tag)";
+
 type Named = [name: string, value: Value];
 
 /** The decisions that hold for all states of a model, so that a variable keeps its place from step to step. */
@@ -135,13 +138,17 @@ function tableOf([name, value]: Named): Table | null {
     records.push({ name: label ?? "", fields: new Map(flatten(["", now])) });
   }
 
+  const tags = new Set(records.map(({ fields }) => plain(fields.get("") ?? "")));
+  const [tag] = tags.size === 1 ? tags : [];
+  if (tag) for (const { fields } of records) fields.delete("");
+
   const columns = [...new Set(records.flatMap(({ fields }) => [...fields.keys()]))];
   if (!columns.some((column) => column !== "" && records.every(({ fields }) => fields.has(column)))) return null;
   const rows = records.map(({ name, fields }) => ({
     name,
     cells: columns.map((column) => ({ text: plain(fields.get(column) ?? "") })),
   }));
-  return { name, columns: columns.map((column) => column || "tag"), rows };
+  return { name, tag, columns: columns.map((column) => column || "tag"), rows };
 }
 
 function cellOf(entry: Value, commitIndex?: Value): Cell {
@@ -173,7 +180,7 @@ function variablesOf(value: Value): Named[] {
   if (fields === null) return [["state", value]];
   // The outermost name in a `Debug` text may be that of a variant or only of the type, which cannot be told apart.
   const tags = tagsOf(value);
-  return tags.length > 0 ? [["(tag)", tags.join(" ")], ...fields] : fields;
+  return tags.length > 0 ? [[TAG, tags.join(" ")], ...fields] : fields;
 }
 
 /** Returns the tags of nested variants, the outermost first. */

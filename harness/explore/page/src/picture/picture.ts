@@ -57,6 +57,8 @@ export interface Cell {
 
 export interface Table {
   name: string;
+  /** The name of the struct or variant that all rows of a derived table have. */
+  tag?: string;
   columns: string[];
   /** Each has a cell for each column. The members of a set have empty names. */
   rows: Row[];
