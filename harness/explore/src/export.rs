@@ -90,11 +90,7 @@ fn record(models: ModelsView, open: &LoadedModel, shown: PageContent) -> Recorde
     drop(walk);
     let states = names.into_iter().filter_map(|name| Some((name.clone(), open.pictured_state(&name).ok()?))).collect();
     // The page has no server, and can open nothing else.
-    let models = ModelsView {
-        models: models.models.into_iter().filter(|model| model.name == open.view.model).collect(),
-        systems: Vec::new(),
-        ..models
-    };
+    let models = models.only(&open.view.model);
     let initial_messages = open.initial_messages();
     let drawings = drawings(open, &path);
     let case = open.view.clone();

@@ -119,10 +119,26 @@ pub(super) fn api() -> Router<Arc<ServerState>> {
         .layer(DefaultBodyLimit::max(MAX_BODY_BYTES))
 }
 
+/// Query parameters for the list of models.
+#[derive(Deserialize, IntoParams)]
+#[into_params(parameter_in = Query)]
+struct Selection {
+    /// Lists only the model of this name, and no systems. An empty name stands for the model of `start`.
+    only: Option<String>,
+}
+
 /// Lists the models and systems.
-#[utoipa::path(get, path = "/api/v1/models", responses((status = 200, body = ModelsView)))]
-async fn models(State(site): State<Arc<ServerState>>) -> Response {
-    Json(site.explorer.models()).into_response()
+#[utoipa::path(get, path = "/api/v1/models", params(Selection), responses((status = 200, body = ModelsView)))]
+async fn models(
+    State(site): State<Arc<ServerState>>,
+    QueryParameters(selection): QueryParameters<Selection>,
+) -> Response {
+    let mut models = site.explorer.models();
+    if let Some(name) = selection.only {
+        let name = if name.is_empty() { models.start.model.clone() } else { name };
+        models = models.only(&name);
+    }
+    Json(models).into_response()
 }
 
 /// Lists the stories of a model, and its constants for stepping.

@@ -129,6 +129,15 @@ pub struct RunCaseView {
     pub threads: usize,
 }
 
+impl ModelsView {
+    /// Keeps only the model of this name, and no systems.
+    pub(crate) fn only(mut self, name: &str) -> Self {
+        self.models.retain(|model| model.name == name);
+        self.systems.clear();
+        self
+    }
+}
+
 impl ModelView {
     /// A model of the registry, or the cluster of a system.
     pub fn of(entry: &ModelEntry) -> Self {
