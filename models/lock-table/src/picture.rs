@@ -1,6 +1,6 @@
 //! The picture of a state: the holders and the queue of each key, and the waits-for graph.
 
-use super::properties::{no_lost_wakeup, through_is_healed, upgraders_first};
+use super::properties::{holds_or_waits, no_lost_wakeup, upgraders_first};
 use super::{LockTable, Mode, State, place};
 use proofmark_model_parts::Few;
 use proofmark_model_parts::words::listed;
@@ -23,8 +23,10 @@ pub(super) fn of(m: &LockTable, s: &State) -> Picture {
     if !upgraders_first(m, s) {
         picture.note(&"An upgrading holder is queued behind an owner that does not hold the key.");
     }
-    if !through_is_healed(m, s) {
-        picture.note(&"An owner is still wounded, although it neither holds nor waits.");
+    for o in s.wounded.iter() {
+        if !holds_or_waits(m, s, o) {
+            note_owner(o, "is still wounded, although it neither holds nor waits", &mut picture);
+        }
     }
     picture
 }
@@ -66,9 +68,10 @@ fn draw_key(m: &LockTable, s: &State, k: usize, picture: &mut Picture) {
     for (o, mode) in m.holders(s, k) {
         let cell = row.cell(&format_args!("owner {o} ({})", long_name(mode))).colour(&o);
         cell.highlight_if(conflicting_holder(m, s, o, k).is_some());
+        let status = if s.known.contains(place(o, k)) { "holds" } else { "granted" };
         match s.sequencer.get(place(o, k)) {
-            Some(sequencer) => cell.mark(&format_args!("holds, sequencer {sequencer}")),
-            None => cell.mark(&"holds"),
+            Some(sequencer) => cell.mark(&format_args!("{status}, sequencer {sequencer}")),
+            None => cell.mark(&status),
         };
     }
 

@@ -177,8 +177,12 @@ fn cycle_has_wounded(m: &LockTable, s: &State) -> bool {
     !m.has_cycle(s) || (0..m.owners).any(|o| s.wounded.contains(o) && s.waits(o).is_some())
 }
 
-pub(super) fn through_is_healed(m: &LockTable, s: &State) -> bool {
-    s.wounded.iter().all(|o| (0..m.keys).any(|k| m.parties(s, k).contains(o)))
+fn through_is_healed(m: &LockTable, s: &State) -> bool {
+    s.wounded.iter().all(|o| holds_or_waits(m, s, o))
+}
+
+pub(super) fn holds_or_waits(m: &LockTable, s: &State, o: usize) -> bool {
+    (0..m.keys).any(|k| m.parties(s, k).contains(o))
 }
 
 fn intend(m: &LockTable, s: &State) -> bool {

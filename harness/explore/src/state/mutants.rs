@@ -66,6 +66,6 @@ fn difference(correct: &Value, planted: &Value) -> String {
 }
 
 /// Maximum number of variables in a sentence.
-const MAX_CHANGES: usize = 3;
+const MAX_CHANGES: usize = 6;
 /// Maximum length of the two values of a variable.
 const MAX_VALUES_BYTES: usize = 100;

@@ -1,5 +1,6 @@
 <!-- Rows of cells, such as logs, whose columns line up. Of long rows, the ends are shown. -->
 <script lang="ts">
+  import { count } from "../words";
   import CellView from "./Cell.svelte";
   import type { Palette } from "./palette";
   import type { Cell, Row } from "./picture";
@@ -41,7 +42,7 @@
           {@const was = cell.index === undefined ? old[skipped + at] : old.find(({ index }) => index === cell.index)}
           <CellView {cell} {was} {colourOf} />
         {/each}
-        {#if removed > 0}<td><ins>{removed} removed</ins></td>{/if}
+        {#if removed > 0}<td><ins>{count(removed, "entry", "entries")} removed</ins></td>{/if}
       </tr>
     {/each}
   </tbody>
