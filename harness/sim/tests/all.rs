@@ -12,6 +12,8 @@ mod faults;
 mod files;
 #[cfg(all(feature = "hooks", target_os = "linux", target_env = "gnu"))]
 mod hooks;
+#[path = "../../../check/tests/imports.rs"]
+mod imports;
 mod pins;
 mod sockets;
 mod stops;

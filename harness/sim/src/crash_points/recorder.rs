@@ -1,16 +1,16 @@
 //! Records the calls and the crash points of an incarnation, and lets one call fail.
 
-use crate::FaultKind;
-use crate::fs::call::{Call, CallFault, CallKind};
-use crate::fs::disk::Disk;
-use crate::parallel::lock;
+use crate::kernel::fs::call::{Call, CallFault, CallKind, DiskObserver};
+use crate::kernel::fs::disk::Disk;
+use crate::util::lock;
 use proofmark_disk::{Contents, PAGE};
+use proofmark_scenario::FaultKind;
 use proofmark_testing::internal::link::Stage;
 use std::backtrace::Backtrace;
 use std::sync::{Arc, Mutex};
 
 /// The observer of a host's disk.
-pub(crate) struct Recorder {
+pub(super) struct Recorder {
     /// The events, shared with the thread that reports a hang.
     log: Arc<Mutex<Log>>,
     options: RecorderOptions,
@@ -88,43 +88,6 @@ impl Recorder {
         Self { log, options, is_full: false, has_failed: false, is_in_background: false }
     }
 
-    /// Notes a call that has not taken effect yet, and returns its fault.
-    pub(crate) fn begin_call(&mut self, call: &Call, disk: &mut Disk, clock_ms: u64) -> Option<CallFault> {
-        // The user's runtime may use files before the code is opened.
-        let stage = lock(&self.log).stages.len().checked_sub(1)?;
-        match call.kind {
-            _ if only_reads(call) => {}
-            CallKind::Sync(_) | CallKind::SyncAll => self.add_point(Place::BeforeSync, disk, clock_ms),
-            _ => self.add_point(Place::BeforeChange, disk, clock_ms),
-        }
-
-        let mut log = lock(&self.log);
-        let fault = match self.options.fault {
-            Some(fault) if fault.call == log.calls.len() && applies(fault.kind, call) => {
-                disk.caches_discards = fault.is_cached;
-                Some(effect(fault.kind, call, disk))
-            }
-            _ if self.is_full && applies(FaultKind::FullDisk, call) => Some(CallFault::NoSpace),
-            _ => None,
-        };
-        if let Some(fault) = fault {
-            self.is_full = matches!(fault, CallFault::ShortWrite(_));
-            self.has_failed = true;
-        }
-
-        // The file may have been renamed since it was opened. Reports omit the many reads that succeed.
-        let mut call = call.clone();
-        if (fault.is_some() || !only_reads(&call))
-            && let Some(path) = call.number.and_then(|number| disk.path_of(number))
-        {
-            call.path = path.into();
-        }
-        let backtrace = if self.options.records_backtraces { Some(Backtrace::force_capture()) } else { None };
-        let is_of_comparison = matches!(log.stages[stage], Stage::Agree) && !self.is_in_background;
-        log.calls.push(LoggedCall { call, stage, stamp_before: disk.stamp(), fault, is_of_comparison, backtrace });
-        fault
-    }
-
     /// Ends the current stage and begins the next. Returns the number of stages.
     pub(super) fn begin_stage(&mut self, stage: Stage, disk: &mut Disk, clock_ms: u64) -> usize {
         let has_returned = matches!(stage, Stage::Agree);
@@ -168,6 +131,44 @@ impl Recorder {
 
     fn is_skipping(&self) -> bool {
         self.options.skips_open && lock(&self.log).stages.len() == 1
+    }
+}
+
+impl DiskObserver for Recorder {
+    fn begin_call(&mut self, call: &Call, disk: &mut Disk, clock_ms: u64) -> Option<CallFault> {
+        // The user's runtime may use files before the code is opened.
+        let stage = lock(&self.log).stages.len().checked_sub(1)?;
+        match call.kind {
+            _ if only_reads(call) => {}
+            CallKind::Sync(_) | CallKind::SyncAll => self.add_point(Place::BeforeSync, disk, clock_ms),
+            _ => self.add_point(Place::BeforeChange, disk, clock_ms),
+        }
+
+        let mut log = lock(&self.log);
+        let fault = match self.options.fault {
+            Some(fault) if fault.call == log.calls.len() && applies(fault.kind, call) => {
+                disk.caches_discards = fault.is_cached;
+                Some(effect(fault.kind, call, disk))
+            }
+            _ if self.is_full && applies(FaultKind::FullDisk, call) => Some(CallFault::NoSpace),
+            _ => None,
+        };
+        if let Some(fault) = fault {
+            self.is_full = matches!(fault, CallFault::ShortWrite(_));
+            self.has_failed = true;
+        }
+
+        // The file may have been renamed since it was opened. Reports omit the many reads that succeed.
+        let mut call = call.clone();
+        if (fault.is_some() || !only_reads(&call))
+            && let Some(path) = call.number.and_then(|number| disk.path_of(number))
+        {
+            call.path = path.into();
+        }
+        let backtrace = if self.options.records_backtraces { Some(Backtrace::force_capture()) } else { None };
+        let is_of_comparison = matches!(log.stages[stage], Stage::Agree) && !self.is_in_background;
+        log.calls.push(LoggedCall { call, stage, stamp_before: disk.stamp(), fault, is_of_comparison, backtrace });
+        fault
     }
 }
 
