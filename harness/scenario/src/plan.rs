@@ -9,6 +9,7 @@ use std::fmt;
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(from = "File", into = "File")]
 #[non_exhaustive]
+#[expect(clippy::struct_excessive_bools, reason = "each flag is a field of the file format")]
 pub struct Plan {
     /// The seed of latencies and requests.
     pub seed: u64,
@@ -20,6 +21,11 @@ pub struct Plan {
     pub traffic: Traffic,
     /// Whether the simulator interrupts tasks and threads that could go on. The seed decides where.
     pub preemption: bool,
+    /// Whether threads also switch at sockets and after starting or waking a thread, and can interrupt tasks. It has an
+    /// effect only with `preemption`.
+    pub fine_preemption: bool,
+    /// Whether successive readings of a simulated monotonic clock differ.
+    pub distinct_instants: bool,
     /// Whether unsynced writes, pages and lengths survive a crash independently of each other. It has an effect only
     /// with [`FaultKind::TornWrite`].
     pub reordering: bool,
@@ -28,6 +34,7 @@ pub struct Plan {
 /// A plan as it is stored.
 #[derive(Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
+#[expect(clippy::struct_excessive_bools, reason = "each flag is a field of the file format")]
 struct File {
     version: u64,
     seed: u64,
@@ -36,6 +43,10 @@ struct File {
     traffic: Traffic,
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     preemption: bool,
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    fine_preemption: bool,
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    distinct_instants: bool,
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     reordering: bool,
     faults: Vec<Fault>,
@@ -48,18 +59,32 @@ pub struct PlanError(String);
 impl Plan {
     /// Returns a plan with these faults. [`validate`](Self::validate) tells whether it can be run.
     pub fn new(seed: u64, duration_ms: u64, faults: Vec<Fault>) -> Self {
-        Self { seed, duration_ms, faults, traffic: Traffic::default(), preemption: false, reordering: false }
+        Self {
+            seed,
+            duration_ms,
+            faults,
+            traffic: Traffic::default(),
+            preemption: false,
+            fine_preemption: false,
+            distinct_instants: false,
+            reordering: false,
+        }
     }
 
     /// Returns the plan as JSON, with a line for each fault.
     pub fn to_json(&self) -> String {
-        let Self { seed, duration_ms, faults, traffic, preemption, reordering } = self;
+        let Self { seed, duration_ms, faults, traffic, preemption, fine_preemption, distinct_instants, reordering } =
+            self;
         let mut head = format!("\"version\":{},\"seed\":{seed},\"duration_ms\":{duration_ms}", self.version());
-        if *preemption {
-            head += ",\"preemption\":true";
-        }
-        if *reordering {
-            head += ",\"reordering\":true";
+        for (name, is_set) in [
+            ("preemption", preemption),
+            ("fine_preemption", fine_preemption),
+            ("distinct_instants", distinct_instants),
+            ("reordering", reordering),
+        ] {
+            if *is_set {
+                head = format!("{head},\"{name}\":true");
+            }
         }
         if !traffic.is_default() {
             head = format!("{head},\n \"traffic\":{}", serde_json::to_string(traffic).unwrap_or_default());
@@ -167,6 +192,7 @@ impl Plan {
             if self.traffic.is_default() { 1 } else { 2 },
             if self.preemption { 4 } else { 1 },
             if self.needs_disk_model() { 5 } else { 1 },
+            if self.fine_preemption || self.distinct_instants { 6 } else { 1 },
         ];
         self.faults.iter().map(of_fault).chain(of_fields).fold(1, u64::max)
     }
@@ -220,16 +246,19 @@ impl Plan {
 }
 
 impl From<File> for Plan {
-    fn from(File { seed, duration_ms, traffic, preemption, reordering, faults, .. }: File) -> Self {
-        Self { seed, duration_ms, faults, traffic, preemption, reordering }
+    fn from(
+        File { seed, duration_ms, traffic, preemption, fine_preemption, distinct_instants, reordering, faults, .. }: File,
+    ) -> Self {
+        Self { seed, duration_ms, faults, traffic, preemption, fine_preemption, distinct_instants, reordering }
     }
 }
 
 impl From<Plan> for File {
     fn from(plan: Plan) -> Self {
         let version = plan.version();
-        let Plan { seed, duration_ms, faults, traffic, preemption, reordering } = plan;
-        Self { version, seed, duration_ms, traffic, preemption, reordering, faults }
+        let Plan { seed, duration_ms, faults, traffic, preemption, fine_preemption, distinct_instants, reordering } =
+            plan;
+        Self { version, seed, duration_ms, traffic, preemption, fine_preemption, distinct_instants, reordering, faults }
     }
 }
 
@@ -260,7 +289,7 @@ impl fmt::Display for PlanError {
 
 impl std::error::Error for PlanError {}
 
-const VERSION: u64 = 5;
+const VERSION: u64 = 6;
 pub(crate) const LONGEST_MS: u64 = 24 * 60 * 60 * 1_000;
 
 #[cfg(test)]
@@ -403,9 +432,19 @@ mod tests {
     }
 
     #[test]
+    fn fine_preemption_and_distinct_instants_need_version_6() {
+        for field in ["fine_preemption", "distinct_instants"] {
+            let text = FOURTH.replace("preemption", field);
+            assert!(read(&text).unwrap_err().contains("uses kinds or fields of version 6"));
+            let text = text.replace(r#""version":4"#, r#""version":6"#);
+            assert_eq!(read(&text).unwrap().to_json(), text);
+        }
+    }
+
+    #[test]
     fn an_error_names_its_cause() {
         for (old, new, cause) in [
-            ("\"version\":1", "\"version\":6,\"more\":0", "has version 6"),
+            ("\"version\":1", "\"version\":7,\"more\":0", "has version 7"),
             ("\"crash\"", "\"upgrade\"", "uses kinds or fields of version 2"),
             ("\"crash\"", "\"crash\",\"step\":\"*\"", "uses kinds or fields of version 2"),
             ("\"crash\"", "\"Crash\"", "unknown variant `Crash`"),

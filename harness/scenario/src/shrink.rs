@@ -14,7 +14,7 @@ impl Plan {
             let before = shrinker.plan.clone();
             // This comes first since it makes the other attempts faster.
             shrinker.reduce(earlier_ends);
-            shrinker.reduce(|plan| vec![Plan { preemption: false, ..plan.clone() }]);
+            shrinker.reduce(|plan| vec![Plan { preemption: false, fine_preemption: false, ..plan.clone() }]);
             shrinker.delete_faults();
             if shrinker.plan.faults.len() > FEW_FAULTS {
                 // Making each fault milder would use up the attempts.

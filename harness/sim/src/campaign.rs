@@ -9,5 +9,6 @@ pub(crate) mod report;
 mod run;
 mod servers;
 pub(crate) mod simulation;
+mod statics;
 #[cfg(feature = "trace")]
 mod trace;

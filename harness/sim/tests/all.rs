@@ -16,6 +16,7 @@ mod hooks;
 mod imports;
 mod pins;
 mod sockets;
+mod statics;
 mod stops;
 #[cfg(feature = "trace")]
 mod trace;

@@ -29,7 +29,7 @@ pub fn now() -> Duration {
 /// # Panics
 /// Outside of a simulated server or client.
 pub fn system_time() -> SystemTime {
-    UNIX_EPOCH + with_host(|world, host| world.wall_clock(host))
+    UNIX_EPOCH + with_host(|world, host| world.hosts[host].clock.wall_time(world.now_ms, &world.faults, host))
 }
 
 /// Returns the plan of the run, for a rule that depends on the faults.

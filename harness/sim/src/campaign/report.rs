@@ -2,6 +2,7 @@
 
 use crate::campaign::page;
 use crate::campaign::run::Run;
+use crate::campaign::statics::FirstRuns;
 use crate::kernel::event::{Event, EventKind, Status};
 use crate::kernel::failure::Failure;
 use proofmark_scenario::run::{Counts, Coverage, Finding, ReportText, Rule, history_lines};
@@ -64,6 +65,9 @@ pub(crate) struct Tally {
     assumed_steps: BTreeMap<String, u64>,
     /// Whether any process has listened for the signal of a graceful stop.
     has_listened: bool,
+    /// Whether any server has started a thread.
+    has_threads: bool,
+    pub(crate) first_runs: FirstRuns,
     /// Real files that hosts have used as logs. Each run may have its own, so the report names only the first.
     real_logs: BTreeSet<PathBuf>,
     /// The lowest seed whose history or trace is undecided.
@@ -177,7 +181,7 @@ impl ShownRun {
         if let Some(escape) = &run.escape {
             let subject = format!("the run of seed {} leaves the simulation", run.plan.seed);
             let mut text = ReportText::new("incomplete", None, &subject);
-            text.add_lines([escape]);
+            text.add_lines(escape.lines());
             return text;
         }
         let mut text = match &run.failure {
@@ -240,6 +244,8 @@ impl Tally {
             *self.fired.entry(fault.kind).or_default() += u64::from(has_fired);
         }
         self.has_listened |= run.events.iter().any(|event| event.kind == EventKind::Server(Status::Stopping));
+        self.has_threads |= run.has_threads;
+        self.first_runs.add(run);
         self.real_logs.extend(run.real_log.clone());
         for (action, count) in &run.trace.assumed_steps {
             *self.assumed_steps.entry(action.clone()).or_default() += count;
@@ -300,6 +306,9 @@ impl Tally {
         if !self.has_listened && self.fired.get(&FaultKind::GracefulStop) > Some(&0) {
             lines.push(format!("note: {NO_LISTENER}"));
         }
+        if self.has_threads {
+            lines.push(format!("note: {UNEXPLORED_RACES}"));
+        }
         if !proofmark_hooks::IS_AVAILABLE {
             lines.push(format!("note: {NO_HOOKS}"));
         } else if !crate::kernel::system::sees_raw_calls() {
@@ -358,6 +367,9 @@ const UNSYNCED_NAMES: &str = "A name is durable only after a sync of its directo
                               call `Simulation::durability(Durability::Ext4)`.";
 const REAL_LOG: &str = "which no fault affects. If it is only a log, name it in `Simulation::real_files`.";
 const NO_LISTENER: &str = "each graceful stop was a kill, since no server has listened with `proofmark_sim::signal`.";
+const UNEXPLORED_RACES: &str = "a server has several threads, which never switch at a free lock or an atomic. Races \
+                                and deadlocks that need this were not explored. Check such code with loom: see \
+                                docs/how-to/threads.md.";
 const NO_HOOKS: &str = "this build has no hooks, so any use of real clocks, files, sockets or threads went unnoticed.";
 const NO_RAW_CALLS: &str = "this system cannot redirect the calls of rustix and tempfile. If the program uses those, \
                             build with RUSTFLAGS='--cfg rustix_use_libc'.";

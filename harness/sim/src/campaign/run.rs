@@ -25,6 +25,7 @@ use std::sync::atomic::Ordering;
 use std::time::Duration;
 
 /// A finished run.
+#[expect(clippy::struct_excessive_bools, reason = "these facts are independent")]
 pub(crate) struct Run {
     pub(crate) plan: Plan,
     pub(crate) hosts: Vec<String>,
@@ -43,6 +44,8 @@ pub(crate) struct Run {
     pub(crate) real_log: Option<PathBuf>,
     /// Whether a crash has lost names that the rules of ext4 might have kept.
     pub(crate) needs_synced_names: bool,
+    /// Whether a server has started a thread.
+    pub(crate) has_threads: bool,
     /// Whether a thread outside of the run has decided its order.
     is_disturbed: bool,
     may_be_disturbed: bool,
@@ -145,6 +148,7 @@ impl Run {
             escape: None,
             real_log: None,
             needs_synced_names: false,
+            has_threads: false,
             is_disturbed: false,
             may_be_disturbed: false,
             fired: Vec::new(),
@@ -176,6 +180,7 @@ impl Run {
             run.plan.clone_from(&world.faults.plan);
             run.fired = world.faults.injections.iter().map(|fault| fault.has_fired).collect();
             run.escape = shared.escape.get().cloned();
+            run.has_threads = world.threading.has_threaded_server;
             run.real_log = world.real_logs.first().cloned();
             let has_lost_name = run.events.iter().any(|it| matches!(it.kind, EventKind::Loss { is_name: true, .. }));
             run.needs_synced_names =

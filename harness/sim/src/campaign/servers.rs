@@ -3,7 +3,7 @@
 use crate::campaign::cluster::Main;
 use crate::faults::schedule::Injection;
 use crate::kernel::event::{EventKind, Status};
-use crate::kernel::failure::Failure;
+use crate::kernel::failure::{Failure, Moment};
 use crate::kernel::network::Network;
 use crate::kernel::process::Process;
 use crate::kernel::world::{self, World};
@@ -38,7 +38,7 @@ impl Server {
         if status != self.status {
             self.change(status, network);
         } else if self.process.is_some() {
-            world::with(|world| world.skew_clock(self.host));
+            world::with(|world| world.hosts[self.host].clock.skew(world.now_ms, &mut world.faults, self.host));
         }
     }
 
@@ -62,7 +62,8 @@ impl Server {
         } else if !world::with(|world| world.hosts[self.host].has_disk_error) {
             let name = world::with(|world| world.roster.names[self.host].clone());
             let failure = Failure::new(Rule::Exit, format!("{name} exited although its disk works: {reason}"));
-            return Err(Failure { origin: reason.replace(char::is_numeric, "").into(), ..failure });
+            let moment = Some(Moment::now(self.host).into());
+            return Err(Failure { moment, origin: reason.replace(char::is_numeric, "").into(), ..failure });
         }
         self.change(Status::Exited, network);
         Ok(())

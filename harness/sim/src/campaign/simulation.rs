@@ -3,6 +3,7 @@
 use crate::campaign::cluster::Cluster;
 use crate::campaign::report::{Report, ShownRun, Tally, Verdict};
 use crate::campaign::run::Run;
+use crate::campaign::statics;
 use crate::kernel::fs::disk::{DEFAULT_SETTINGS, Durability};
 use crate::kernel::world::Options;
 use crate::util::{self, Progress, lock};
@@ -260,7 +261,7 @@ impl Simulation {
     pub fn run(&self) -> Report {
         let tally = Mutex::new(Tally::new(&self.kinds));
         let shown = self.pinned.iter().find_map(|pin| self.run_pin(pin, &tally)).or_else(|| self.run_seeds(&tally));
-        Report::new(tally.into_inner().unwrap_or_else(PoisonError::into_inner), shown)
+        self.report(tally.into_inner().unwrap_or_else(PoisonError::into_inner), shown)
     }
 
     /// Runs one plan twice, and does not shrink it. The report has its run even if that passes.
@@ -270,7 +271,7 @@ impl Simulation {
     pub fn replay(&self, plan: &Plan) -> Result<Report, PlanError> {
         self.validate(plan)?;
         let run = Run::of(self, plan);
-        Ok(Report::new(Tally::of(&run, true), Some(self.run_again(run))))
+        Ok(self.report(Tally::of(&run, true), Some(self.run_again(run))))
     }
 
     pub(crate) fn options(&self) -> Options {
@@ -278,7 +279,7 @@ impl Simulation {
             syncs_may_fail: self.kinds.contains(&FaultKind::FailingDisk),
             disk: self.disk,
             socket_buffer: self.socket_buffer,
-            is_alone: false,
+            sync_ms: 1..4,
             grace_ms: 4 * self.timeout_ms,
             real_files: self.real_files.clone(),
         }
@@ -302,10 +303,17 @@ impl Simulation {
             }
             Requested::Seed(seed) => {
                 let (run, _) = self.run_seed(seed);
-                Ok(Report::new(Tally::of(&run, false), Some(self.shrink(self.run_again(run)))))
+                Ok(self.report(Tally::of(&run, false), Some(self.shrink(self.run_again(run)))))
             }
             Requested::Seeds(seeds) => Ok(self.clone().seeds(seeds).run()),
         }
+    }
+
+    fn report(&self, tally: Tally, mut shown: Option<ShownRun>) -> Report {
+        if let Some(shown) = &mut shown {
+            statics::diagnose(self, &tally.first_runs, &mut shown.run);
+        }
+        Report::new(tally, shown)
     }
 
     fn validate(&self, plan: &Plan) -> Result<(), PlanError> {

@@ -51,7 +51,7 @@ impl Hosts {
             .durability(options.durability)
             .atomic_sectors(options.atomic_sectors)
             .real_files(&options.real_files);
-        Self { options: world::Options { is_alone: true, ..simulation.options() }, seed, escape: OnceLock::new() }
+        Self { options: world::Options { sync_ms: 0..1, ..simulation.options() }, seed, escape: OnceLock::new() }
     }
 
     pub(super) fn are_available() -> bool {
@@ -124,7 +124,7 @@ impl Hosts {
 
     fn note_escape(&self, shared: &Shared) {
         if let Some(escape) = shared.escape.get() {
-            _ = self.escape.set(escape.replace("`Simulation::", "`CrashTest::"));
+            _ = self.escape.set(escape.clone());
         }
     }
 }
@@ -203,7 +203,9 @@ fn as_recorder(observer: &mut dyn DiskObserver) -> &mut Recorder {
 }
 
 fn shared(seed: u64) -> Arc<Shared> {
-    Arc::new(Shared::new(Plan::new(seed, 0, Vec::new())))
+    let mut plan = Plan::new(seed, 0, Vec::new());
+    plan.distinct_instants = true;
+    Arc::new(Shared::new(plan))
 }
 
 const HOST: usize = 0;

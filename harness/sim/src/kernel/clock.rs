@@ -1,10 +1,11 @@
 //! The clocks of a host.
 
-use crate::kernel::world::World;
+use super::random::Counter;
+use crate::faults::schedule::{Injection, Schedule};
 use proofmark_scenario::FaultKind;
 use std::time::Duration;
 
-/// The ways in which a host's time differs from the true one.
+/// The ways in which a host's time differs from the true one, which the methods take as `now_ms`.
 #[derive(Clone, Copy, Default)]
 pub(crate) struct Clock {
     /// The time that faults have added since the start of the run.
@@ -12,80 +13,76 @@ pub(crate) struct Clock {
     /// The true time that the host has reached by blocking its main thread. Other hosts cannot run meanwhile, so it
     /// runs ahead, and then stands still until they have caught up.
     busy_until_ms: u64,
-    /// The time of the latest reading, and the numbers of readings of the monotonic and the wall clock at that time.
-    readings: (u64, [u64; 2]),
+    /// The time that readings have added to the monotonic clock. It never decreases, or a sleep would seem too short.
+    reading_ns: u64,
+    monotonic_readings: Counter,
+    wall_readings: Counter,
 }
 
-impl World {
-    /// Returns the true time that a host has reached.
-    pub(crate) fn reached_ms(&self, host: usize) -> u64 {
-        self.now_ms.max(self.hosts[host].clock.busy_until_ms)
+impl Clock {
+    /// Returns the true time that the host has reached.
+    pub(super) fn reached_ms(&self, now_ms: u64) -> u64 {
+        now_ms.max(self.busy_until_ms)
     }
 
-    /// Returns the time that a host's monotonic clock has measured since the start of the run.
-    pub(crate) fn clock_ms(&self, host: usize) -> u64 {
-        self.reached_ms(host) + self.hosts[host].clock.lead_ms
+    /// Returns the time that the monotonic clock has measured since the start of the run.
+    pub(super) fn elapsed_ms(&self, now_ms: u64) -> u64 {
+        self.reached_ms(now_ms) + self.lead_ms
     }
 
-    /// Returns the time since 1970 on a host's wall clock.
-    pub(crate) fn wall_clock(&self, host: usize) -> Duration {
-        let jumps = self
-            .faults
-            .server_faults(FaultKind::WallClockJump, host)
-            .map(|fault| &self.faults.plan.faults[fault.index]);
-        jumps.fold(START + Duration::from_millis(self.clock_ms(host)), |time, fault| {
-            let amount = Duration::from_millis(fault.amount_ms);
-            if fault.backward { time.saturating_sub(amount) } else { time + amount }
+    /// Returns the time since 1970 on the wall clock.
+    pub(crate) fn wall_time(&self, now_ms: u64, faults: &Schedule, host: usize) -> Duration {
+        let jumps = faults.server_faults(FaultKind::WallClockJump, host).map(|jump| &faults.plan.faults[jump.index]);
+        jumps.fold(START + Duration::from_millis(self.elapsed_ms(now_ms)), |time, jump| {
+            let amount = Duration::from_millis(jump.amount_ms);
+            if jump.backward { time.saturating_sub(amount) } else { time + amount }
         })
     }
 
-    /// Reads a clock of a host, or else that of the test.
-    ///
-    /// As on a real machine, two readings of the wall clock seldom are equal, and a loop that waits for a clock ends.
-    pub(crate) fn read_clock(&mut self, host: Option<usize>, is_wall_clock: bool) -> Duration {
-        let Some(host) = host else {
-            return Duration::from_millis(self.now_ms) + self.test.lead + if is_wall_clock { START } else { UPTIME };
-        };
-        let clock_ms = self.clock_ms(host);
-        let clock = &mut self.hosts[host].clock;
-        let mut counts = if clock.readings.0 == clock_ms { clock.readings.1 } else { [0; 2] };
-        let earlier = counts[usize::from(is_wall_clock)];
-        counts[usize::from(is_wall_clock)] += 1;
-        clock.readings = (clock_ms, counts);
-        let time = if is_wall_clock {
-            self.wall_clock(host) + Duration::from_micros(earlier.min(999))
-        } else if self.options.is_alone {
-            // No time passes in its syncs, but code may order events by this clock.
-            UPTIME + Duration::from_millis(clock_ms) + Duration::from_nanos(earlier)
-        } else {
-            UPTIME + Duration::from_millis(clock_ms)
-        };
-        if earlier == READINGS_IN_A_MILLISECOND {
-            self.run_ahead(host, clock_ms + 1);
-        }
+    /// Reads the wall clock. As on a real machine, two readings are seldom equal.
+    pub(super) fn read_wall(&mut self, now_ms: u64, faults: &Schedule, host: usize) -> Duration {
+        let earlier = self.wall_readings.increment(self.elapsed_ms(now_ms));
+        let time = self.wall_time(now_ms, faults, host) + Duration::from_micros(earlier.min(999));
+        self.end_busy_wait(now_ms, earlier);
         time
     }
 
-    /// Lets a host's clock reach a time, before that of the other hosts.
-    pub(crate) fn run_ahead(&mut self, host: usize, clock_ms: u64) {
-        let clock = &mut self.hosts[host].clock;
-        clock.busy_until_ms = clock.busy_until_ms.max(clock_ms.saturating_sub(clock.lead_ms));
+    /// Reads the monotonic clock. With `is_distinct`, that takes a nanosecond, since code may order events by it.
+    pub(super) fn read_monotonic(&mut self, now_ms: u64, is_distinct: bool) -> Duration {
+        let elapsed_ms = self.elapsed_ms(now_ms);
+        let earlier = self.monotonic_readings.increment(elapsed_ms);
+        if is_distinct && earlier < MAX_DISTINCT_READINGS {
+            self.reading_ns += 1;
+        }
+        self.end_busy_wait(now_ms, earlier);
+        UPTIME + Duration::from_millis(elapsed_ms) + Duration::from_nanos(self.reading_ns)
     }
 
-    /// Applies the active faults to the clocks of a running server.
-    pub(crate) fn skew_clock(&mut self, host: usize) {
-        let now_ms = self.now_ms;
-        let mut gain_ms =
-            self.faults.server_fault(FaultKind::ClockJump, host).map_or(0, crate::faults::schedule::Injection::fire);
-        if let Some(fault) = self.faults.server_fault(FaultKind::ClockDrift, host)
-            && (now_ms - fault.start_ms + 1).is_multiple_of(100)
+    /// Lets the monotonic clock reach a time, before that of the other hosts.
+    pub(super) fn run_ahead(&mut self, elapsed_ms: u64) {
+        self.busy_until_ms = self.busy_until_ms.max(elapsed_ms.saturating_sub(self.lead_ms));
+    }
+
+    /// Applies the active faults of a running server.
+    pub(crate) fn skew(&mut self, now_ms: u64, faults: &mut Schedule, host: usize) {
+        self.lead_ms += faults.server_fault(FaultKind::ClockJump, host).map_or(0, Injection::fire);
+        if let Some(drift) = faults.server_fault(FaultKind::ClockDrift, host)
+            && (now_ms - drift.start_ms + 1).is_multiple_of(100)
         {
-            fault.has_fired = true;
-            gain_ms += 1;
+            drift.fire();
+            self.lead_ms += 1;
         }
-        self.hosts[host].clock.lead_ms += gain_ms;
-        for index in self.faults.server_faults(FaultKind::WallClockJump, host).map(|it| it.index).collect::<Vec<_>>() {
-            self.faults.injections[index].has_fired = true;
+
+        let jumps: Vec<_> = faults.server_faults(FaultKind::WallClockJump, host).map(|jump| jump.index).collect();
+        for index in jumps {
+            faults.injections[index].fire();
+        }
+    }
+
+    /// Lets a millisecond pass after many readings in it, so that a loop which waits for a clock ends.
+    fn end_busy_wait(&mut self, now_ms: u64, readings: u64) {
+        if readings == READINGS_IN_A_MILLISECOND {
+            self.run_ahead(self.elapsed_ms(now_ms) + 1);
         }
     }
 }
@@ -93,5 +90,7 @@ impl World {
 /// The wall clock at the start of a run: 1 January 2025.
 pub(crate) const START: Duration = Duration::from_hours(482_136);
 /// The monotonic clock at the start of a run.
-const UPTIME: Duration = Duration::from_hours(24);
+pub(super) const UPTIME: Duration = Duration::from_hours(24);
 const READINGS_IN_A_MILLISECOND: u64 = 100_000;
+/// Limit for each millisecond, so that a busy loop makes the clock at most 1 % fast.
+const MAX_DISTINCT_READINGS: u64 = 10_000;

@@ -8,12 +8,27 @@ pub(crate) struct Failure {
     pub(crate) rule: Rule,
     pub(crate) explanation: Vec<String>,
     /// The operations that show it.
-    pub(crate) operations: Vec<usize>,
+    pub(crate) operations: Box<[usize]>,
     /// The event that shows it.
     pub(crate) event: Option<usize>,
     /// The source line of a panic, or the reason of an exit. Shrinking keeps it.
     pub(crate) origin: Box<str>,
     pub(crate) backtrace: Option<Box<Backtrace>>,
+    /// The moment at which a host has panicked or exited.
+    pub(crate) moment: Option<Box<Moment>>,
+}
+
+/// The turn of a host in a millisecond. Earlier turns compare as less.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+pub(crate) struct Moment {
+    pub(crate) time_ms: u64,
+    host: usize,
+}
+
+impl Moment {
+    pub(crate) fn now(host: usize) -> Self {
+        Self { time_ms: super::world::with(|world| world.now_ms), host }
+    }
 }
 
 impl Failure {
@@ -24,6 +39,7 @@ impl Failure {
 
 impl From<run::Failure> for Failure {
     fn from(run::Failure { rule, explanation, operations }: run::Failure) -> Self {
-        Self { rule, explanation, operations, event: None, origin: Box::default(), backtrace: None }
+        let operations = operations.into();
+        Self { rule, explanation, operations, event: None, origin: Box::default(), backtrace: None, moment: None }
     }
 }

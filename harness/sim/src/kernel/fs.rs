@@ -42,12 +42,10 @@ use std::time::Duration;
 /// Returns the time that a sync of the current host takes, and the stamp of the last change that it covers.
 pub(crate) fn begin_sync() -> (Duration, u64) {
     world::with_host(|world, host| {
-        if world.options.is_alone {
-            return (Duration::ZERO, world.hosts[host].disk.stamp());
-        }
         world.aim_at_sync(host);
         let mut rng = world.rng(host);
-        let mut latency_ms = 1 + rng.below(LONGEST_SYNC_MS);
+        let usual_ms = &world.options.sync_ms;
+        let mut latency_ms = usual_ms.start + rng.below(usual_ms.end - usual_ms.start);
         if let Some(fault) = world.faults.server_fault(FaultKind::SlowDisk, host) {
             latency_ms += 1 + rng.below(fault.fire());
             // The stalls of a task add up.
@@ -56,5 +54,3 @@ pub(crate) fn begin_sync() -> (Duration, u64) {
         (Duration::from_millis(latency_ms), world.hosts[host].disk.stamp())
     })
 }
-
-const LONGEST_SYNC_MS: u64 = 3;

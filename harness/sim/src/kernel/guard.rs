@@ -1,6 +1,6 @@
 //! Notices panics and hangs, and repeats runs that other threads have disturbed.
 
-use crate::kernel::failure::Failure;
+use crate::kernel::failure::{Failure, Moment};
 use crate::kernel::world;
 use proofmark_scenario::run::Rule;
 use std::backtrace::Backtrace;
@@ -97,6 +97,7 @@ pub(crate) fn catch(hosts: &[String], function: impl FnOnce() -> Result<(), Fail
     let result = panic::catch_unwind(AssertUnwindSafe(function));
     IS_CATCHING.set(false);
     if let Some((host, mut failure)) = FIRST_PANIC.take() {
+        failure.moment = host.map(|host| Moment::now(host).into());
         failure.explanation[0].insert_str(0, host.map_or("The test", |host| &hosts[host]));
         if host.is_some_and(|host| world::with(|world| world.hosts[host].has_disk_error)) {
             failure.explanation.push(AFTER_DISK_ERROR.to_owned());

@@ -18,12 +18,31 @@ pub(crate) fn shorten_budget() {
 
 /// Sometimes lets the other threads of the process run before the current one goes on.
 pub(crate) fn switch_threads() {
-    if threads::is_secondary()
+    if (threads::is_secondary() || has_fine_preemption())
         && !proofmark_hooks::holds_real_lock()
         && let Some((host, _)) = draw()
     {
         threads::give_way(host);
     }
+}
+
+/// Like [`switch_threads`], at a point that only plans with `fine_preemption` have.
+///
+/// Whether a run reaches such a point must not depend on other runs. That rules out allocations, `sched_yield` and the
+/// monotonic clock, which locks use when they are contended.
+pub(crate) fn switch_threads_finely() {
+    if has_fine_preemption() {
+        switch_threads();
+    }
+}
+
+/// Returns whether the plan has `fine_preemption`, and the caller is a running process with several threads.
+fn has_fine_preemption() -> bool {
+    let Some(host) = world::current_host() else { return false };
+    world::with(|world| {
+        let state = &world.hosts[host];
+        world.faults.plan.fine_preemption && state.pace.is_some() && !state.threads.is_empty()
+    })
 }
 
 impl World {

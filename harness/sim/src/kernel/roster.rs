@@ -23,6 +23,11 @@ impl Roster {
         Self { names: names.to_vec(), addresses, servers }
     }
 
+    /// Returns whether there is only one host. Its main thread may then wait for sockets, since that stops no other.
+    pub(super) fn is_single(&self) -> bool {
+        self.names.len() == 1
+    }
+
     /// Returns the address of a host's name, or the one that a text spells.
     pub(crate) fn resolve(&self, name: &str) -> io::Result<IpAddr> {
         let host = self.names.iter().position(|known| known.eq_ignore_ascii_case(name));

@@ -103,7 +103,9 @@ impl Processes for Kernel {
                 escape::note(escape::MANY_THREADS);
                 Some(Err(io::ErrorKind::WouldBlock.into()))
             }
-            Caller::Process(host) | Caller::Ending(host) => Some(threads::spawn(host, create)),
+            Caller::Process(host) | Caller::Ending(host) => {
+                Some(threads::spawn(host, create).inspect(|()| preemption::switch_threads_finely()))
+            }
             Caller::Released => threads::stop(),
         }
     }
@@ -145,9 +147,11 @@ impl Processes for Kernel {
     }
 
     fn wake(&self, address: usize, count: usize) {
-        match futex::wake(address, count) {
+        let woken = futex::wake(address, count);
+        match woken.outsider {
             Some(Outsider::Released) => escape::note(escape::OLD_THREAD),
             Some(Outsider::OfSetup) => escape::note(escape::THREAD_OF_SETUP),
+            None if woken.own_threads > 0 => preemption::switch_threads_finely(),
             None => {}
         }
     }

@@ -24,6 +24,8 @@ pub(crate) struct Threading {
     pub(crate) disturbance: futex::Disturbance,
     /// Whether any host has started a thread.
     has_started_thread: bool,
+    /// Whether a server has done so.
+    pub(crate) has_threaded_server: bool,
     /// Whether a process has ended while a thread waited for a mutex. That is a disturbance, or a deadlock.
     pub(crate) may_be_disturbed: bool,
 }
@@ -79,7 +81,10 @@ pub(crate) fn spawn(host: usize, create: &mut dyn FnMut(Prologue) -> io::Result<
     let its_seat = Arc::clone(&seat);
     let id = create(Box::new(|| its_seat.take()))?;
     let wait = Wait { cause: Cause::Thread, is_ready: Arc::new(|_| true), deadline_ms: None, start_ms: None };
-    world::with(|world| world.hosts[host].threads.push(Thread { id, seat, wait: Some(wait) }));
+    world::with(|world| {
+        world.hosts[host].threads.push(Thread { id, seat, wait: Some(wait) });
+        world.threading.has_threaded_server |= host < world.roster.servers;
+    });
     Ok(())
 }
 
@@ -135,9 +140,11 @@ fn may_await_outside_lock(host: usize) -> bool {
     })
 }
 
-/// Lets the seed choose again among the threads that can go on, of which the current one is a further thread.
+/// Lets the seed choose again among the threads that can go on. The main thread continues when the chosen one blocks.
 pub(crate) fn give_way(host: usize) {
-    if world::with(|world| !ready(world, host).is_empty()) {
+    if !is_secondary() {
+        run_next(host, false);
+    } else if world::with(|world| !ready(world, host).is_empty()) {
         seat::pass(Wait { cause: Cause::Preemption, is_ready: Arc::new(|_| true), deadline_ms: None, start_ms: None });
     }
 }
@@ -254,7 +261,7 @@ fn run_ahead(host: usize, deadline_ms: Option<u64>) -> bool {
     let has_advanced = world::with(|world| {
         let local = world.hosts[host].threads.iter().filter(|thread| !thread.waits_for(Cause::Network));
         let next_ms = local.filter_map(|thread| thread.next_ms(world, host)).chain(deadline_ms).min();
-        next_ms.inspect(|&next_ms| world.run_ahead(host, next_ms)).is_some()
+        next_ms.inspect(|&next_ms| world.hosts[host].clock.run_ahead(next_ms)).is_some()
     });
     process::catch_up(host);
     has_advanced

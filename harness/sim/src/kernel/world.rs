@@ -1,7 +1,7 @@
 //! The state of a run that sockets and files can reach. Each run has a thread of its own, which lends the state to the
 //! [threads](super::threads) of its hosts.
 
-use super::clock::Clock;
+use super::clock::{self, Clock};
 use super::event::{Event, EventKind};
 use super::failure::Failure;
 use super::fs::Buffered;
@@ -23,6 +23,7 @@ use proofmark_scenario::Rng;
 use std::cell::RefCell;
 use std::collections::BTreeSet;
 use std::mem::take;
+use std::ops::Range;
 use std::path::PathBuf;
 use std::sync::Arc;
 use std::task::Waker;
@@ -76,8 +77,8 @@ pub(crate) struct Options {
     pub(crate) disk: proofmark_disk::Settings,
     /// The most bytes of a connection that are written and not read.
     pub(crate) socket_buffer: usize,
-    /// Whether the only host runs without a driver, so that nothing but its own threads can end a wait.
-    pub(crate) is_alone: bool,
+    /// The possible latencies of a sync without faults.
+    pub(crate) sync_ms: Range<u64>,
     /// The time that a process has to stop.
     pub(crate) grace_ms: u64,
     /// Absolute paths.
@@ -251,6 +252,28 @@ impl World {
         self.hosts[server].blocking_sync_ms = Some(self.now_ms);
         let crashes = self.faults.crashes_at(server, self.now_ms + 1);
         self.options.syncs_may_fail && crashes && self.rng(server).one_in(2)
+    }
+
+    /// Returns the true time that a host has reached.
+    pub(crate) fn reached_ms(&self, host: usize) -> u64 {
+        self.hosts[host].clock.reached_ms(self.now_ms)
+    }
+
+    /// Returns the time that a host's monotonic clock has measured since the start of the run.
+    pub(crate) fn clock_ms(&self, host: usize) -> u64 {
+        self.hosts[host].clock.elapsed_ms(self.now_ms)
+    }
+
+    /// Reads a clock of a host, or else that of the test.
+    pub(super) fn read_clock(&mut self, host: Option<usize>, is_wall_clock: bool) -> Duration {
+        match host {
+            Some(host) if is_wall_clock => self.hosts[host].clock.read_wall(self.now_ms, &self.faults, host),
+            Some(host) => self.hosts[host].clock.read_monotonic(self.now_ms, self.faults.plan.distinct_instants),
+            None => {
+                let start = if is_wall_clock { clock::START } else { clock::UPTIME };
+                start + Duration::from_millis(self.now_ms) + self.test.lead
+            }
+        }
     }
 
     /// Returns a new random stream. It does not depend on other hosts, nor on earlier milliseconds.

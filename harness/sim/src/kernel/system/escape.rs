@@ -76,15 +76,15 @@ fn is_harmless(path: &Path) -> bool {
 }
 
 const REAL_FILE: &str =
-    "Open the file for writing in the host. If it is only a log, name it in `Simulation::real_files`.";
+    "Open the file for writing in the host. If it is only a log, name it in the test's `real_files`.";
 const REAL_OTHER: &str = "Use TCP, UDP or a channel, and create sockets and runtimes in the host.";
 const UNSUPPORTED: &str = "That call is not simulated. Configure the program to do without it, or name a file that \
-                           needs no faults in `Simulation::real_files`.";
+                           needs no faults in the test's `real_files`.";
 pub(super) const OLD_THREAD: &str = "wakes a thread that an ended process has started, such as one of a global pool. \
                                      Let each server create its own pool.";
 pub(super) const OLD_DESCRIPTOR: &str = "uses a file or a socket that another process has opened, and that a `static` \
                                          or the test has kept. Open it in each process, or name a log in \
-                                         `Simulation::real_files`.";
+                                         the test's `real_files`.";
 pub(super) const BLOCKING_SOCKET: &str = "waits for a blocking socket in a task, which stops all hosts. Use tokio's \
                                           sockets, or `spawn_blocking`.";
 pub(super) const NO_NETWORK: &str = "waits for an event that none of its threads will cause. It has a deadlock, or needs \

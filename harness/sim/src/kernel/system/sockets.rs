@@ -2,6 +2,7 @@
 
 use super::descriptors::{Object, Shared, add, find};
 use super::{Kernel, escape, host};
+use crate::kernel::preemption;
 use crate::kernel::socket::{Socket, SocketId};
 use crate::kernel::threads::{self, Cause, Waited};
 use crate::kernel::world::{self, World};
@@ -80,7 +81,7 @@ pub(super) fn await_network(
     timeout: Option<Duration>,
     is_ready: impl Fn(&World) -> bool + Send + Sync + 'static,
 ) -> io::Result<bool> {
-    let is_alone = world::with(|world| world.options.is_alone);
+    let is_alone = world::with(|world| world.roster.is_single());
     let waited = threads::block(host, if is_alone { Cause::Thread } else { Cause::Network }, timeout, is_ready);
     // The process may have ended meanwhile.
     super::host().transpose()?;
@@ -98,6 +99,7 @@ fn repeat<R>(
     timeout: fn(&Socket) -> Option<Duration>,
     mut function: impl FnMut(&mut World, SocketId) -> io::Result<R>,
 ) -> io::Result<R> {
+    preemption::switch_threads_finely();
     loop {
         let (result, state) = world::with(|world| {
             let result = function(world, id);

@@ -41,6 +41,14 @@ pub(crate) enum Outsider {
     OfSetup,
 }
 
+/// The threads that a call has woken.
+#[derive(Default)]
+pub(crate) struct Woken {
+    /// The number of those that belong to the caller's run.
+    pub(crate) own_threads: usize,
+    pub(crate) outsider: Option<Outsider>,
+}
+
 type Waiters = BTreeMap<usize, Vec<Arc<Waiter>>>;
 
 /// The waiters at each address, the oldest first.
@@ -83,14 +91,14 @@ pub(crate) fn wait_really(
     await_wake(futex, &register(futex, expected, Owner::Real(outsider)).ok_or(ErrorKind::WouldBlock)?, timeout)
 }
 
-/// Wakes the oldest waiters of the current run, and all others. Returns an outsider if there is one among those.
-pub(crate) fn wake(address: usize, mut count: usize) -> Option<Outsider> {
+/// Wakes the oldest waiters of the current run, and all others.
+pub(crate) fn wake(address: usize, count: usize) -> Woken {
     // This is then the lock of the waiters, or that of an allocator.
     if HAS_WAITERS.get() {
-        return None;
+        return Woken::default();
     }
     let own = world::peek(|world| Arc::clone(&world.threading.disturbance));
-    let mut found = None;
+    let mut woken = Woken::default();
     with_waiters(|waiters| {
         for waiter in waiters.get(&address).into_iter().flatten().filter(|it| !it.is_woken.load(Ordering::Acquire)) {
             let outsider = match &waiter.owner {
@@ -99,20 +107,20 @@ pub(crate) fn wake(address: usize, mut count: usize) -> Option<Outsider> {
                 Owner::Run(run, _) => {
                     if own.as_ref().is_none_or(|own| !Arc::ptr_eq(own, run)) {
                         run.store(true, Ordering::Relaxed);
-                    } else if count == 0 {
+                    } else if woken.own_threads == count {
                         continue;
                     } else {
-                        count -= 1;
+                        woken.own_threads += 1;
                     }
                     None
                 }
             };
-            found = found.or(outsider.filter(|_| !waiter.is_for_mutex));
+            woken.outsider = woken.outsider.or(outsider.filter(|_| !waiter.is_for_mutex));
             waiter.is_woken.store(true, Ordering::Release);
             waiter.woken.notify_one();
         }
     });
-    found
+    woken
 }
 
 fn await_wake(futex: &AtomicU32, waiter: &Arc<Waiter>, timeout: Option<Duration>) -> io::Result<()> {
