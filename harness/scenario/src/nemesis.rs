@@ -22,7 +22,7 @@ pub use coverage::Coverage;
 use crate::fault::Moment;
 use crate::kind::Group;
 use crate::plan::LONGEST_MS;
-use crate::{Fault, FaultKind, Plan, Rng, Traffic};
+use crate::{Fault, FaultKind, Plan, Rng, Traffic, odds};
 use deck::Deck;
 
 /// A generator of fault plans.
@@ -129,8 +129,8 @@ impl Nemesis {
     /// Draws faults that take no server out, and so leave an episode its effect. They widen the windows of races.
     fn background(&self, rng: &mut Rng) -> Vec<Fault> {
         let mut kinds = self.kinds_of(Group::Disturbance);
-        kinds.retain(|_| rng.one_in(4));
-        kinds.extend(self.kinds.iter().filter(|kind| kind.lasts_whole_run() && rng.one_in(2)));
+        kinds.retain(|_| rng.chance(odds::BACKGROUND_KIND));
+        kinds.extend(self.kinds.iter().filter(|kind| kind.lasts_whole_run() && rng.chance(odds::LASTING_KIND)));
         self.independent_faults(&kinds, rng)
     }
 
@@ -157,7 +157,9 @@ impl Nemesis {
         use Moment::{AfterRename, AfterSync, BeforeRename, BeforeSync};
         match fault.kind {
             // A busy server syncs all the time, but it seldom renames.
-            FaultKind::Crash if self.abilities.runs_processes && fault.step.is_empty() && rng.one_in(2) => {
+            FaultKind::Crash
+                if self.abilities.runs_processes && fault.step.is_empty() && rng.chance(odds::CRASH_AT_MOMENT) =>
+            {
                 let moments = [BeforeSync, BeforeSync, BeforeSync, AfterSync, BeforeRename, AfterRename];
                 moments[rng.below(moments.len() as u64) as usize].step().clone_into(&mut fault.step);
             }
@@ -165,7 +167,7 @@ impl Nemesis {
             FaultKind::WallClockJump => {
                 let least_ms = (self.timeout_ms << rng.below(8)) / 4;
                 fault.amount_ms = (least_ms + rng.below(least_ms)).clamp(1, LONGEST_MS);
-                fault.backward = rng.one_in(2);
+                fault.backward = rng.chance(odds::BACKWARD_JUMP);
             }
             _ => {}
         }

@@ -1,6 +1,6 @@
 //! The variation of the clients' requests in one run.
 
-use crate::{Plan, Rng};
+use crate::{Plan, Rng, odds};
 use serde::{Deserialize, Serialize};
 use std::fmt;
 
@@ -26,8 +26,8 @@ pub struct Traffic {
 impl Traffic {
     /// Draws the traffic for the faults of a plan. The first `writers` clients do not become readers.
     pub(crate) fn draw(plan: &Plan, clients: &[String], writers: usize, timeout_ms: u64, rng: &mut Rng) -> Self {
-        let mut traffic = Self { one_key: rng.one_in(2), ..Self::default() };
-        if rng.one_in(2) {
+        let mut traffic = Self { one_key: rng.chance(odds::ONE_KEY), ..Self::default() };
+        if rng.chance(odds::READERS) {
             let mut readers = clients.get(writers..).unwrap_or_default().to_vec();
             rng.shuffle(&mut readers);
             let most = clients.len() as u64 / 2;
@@ -35,7 +35,7 @@ impl Traffic {
             readers.sort();
             traffic.readers = readers;
         }
-        if !rng.one_in(4) {
+        if rng.chance(odds::BURSTS) {
             traffic.bursts = bursts_around(plan, (timeout_ms / 16).clamp(SHORTEST_REACH_MS, LONGEST_REACH_MS));
         }
         traffic

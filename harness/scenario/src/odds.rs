@@ -1,0 +1,150 @@
+//! The probabilities with which plans are generated. Changing one changes the plans of all tools.
+//!
+//! The comment of each names the event whose probability it is. The items of an array are equally likely.
+
+use crate::Rng;
+use Odds::{AllButOneIn, OneIn, Percent};
+
+/// A probability. Equal probabilities in different forms hold for different seeds.
+#[derive(Clone, Copy, Debug)]
+pub(crate) enum Odds {
+    OneIn(u64),
+    AllButOneIn(u64),
+    Percent(u64),
+}
+
+impl Rng {
+    /// Returns true with a probability.
+    pub(crate) fn chance(&mut self, odds: Odds) -> bool {
+        match odds {
+            OneIn(times) => self.one_in(times),
+            AllButOneIn(times) => !self.one_in(times),
+            Percent(percent) => self.percent(percent),
+        }
+    }
+
+    /// Returns one of the items.
+    pub(crate) fn choose<T: Copy, const N: usize>(&mut self, items: [T; N]) -> T {
+        items[self.below(N as u64) as usize]
+    }
+}
+
+// Plans
+
+/// A kind of disturbance occurs in the background of the episodes.
+pub(crate) const BACKGROUND_KIND: Odds = OneIn(4);
+/// A plan with episodes has a kind that lasts for the whole run.
+pub(crate) const LASTING_KIND: Odds = OneIn(2);
+/// The crash of a process waits for a sync or a rename.
+pub(crate) const CRASH_AT_MOMENT: Odds = OneIn(2);
+/// A wall clock jumps back.
+pub(crate) const BACKWARD_JUMP: Odds = OneIn(2);
+
+// Episodes
+
+/// A later fault waits for a step of its victim.
+pub(crate) const WAIT_FOR_STEP: Odds = OneIn(3);
+/// A fault just after a restart comes at any time within a timeout.
+pub(crate) const LATE_IN_START: Odds = OneIn(2);
+/// A later isolation or pause is short.
+pub(crate) const SHORT_SEQUEL: Odds = OneIn(4);
+/// A fault of another server aims at the leader.
+pub(crate) const LEADER_AS_NEXT_VICTIM: Odds = AllButOneIn(4);
+/// An episode ends after two faults if the test checks progress.
+pub(crate) const TWO_FAULTS_BEFORE_PROGRESS: Odds = AllButOneIn(3);
+/// A rolling outage reaches each server, up to four.
+pub(crate) const WHOLE_ROLL: Odds = AllButOneIn(3);
+/// A third or fourth fault repeats the relation of the second to the first.
+pub(crate) const REPEATED_RELATION: Odds = AllButOneIn(3);
+/// The last fault also stays for the whole limit of the check of progress.
+pub(crate) const LONG_HOLD: Odds = OneIn(4);
+/// A partial partition of more than three servers is a ring.
+pub(crate) const RING: Odds = OneIn(2);
+/// A kind is drawn among the severe ones.
+pub(crate) const SEVERE_KIND: Odds = OneIn(2);
+/// All clients stay with the first victim of a handover.
+pub(crate) const CLIENTS_STAY_IN_HANDOVER: Odds = OneIn(2);
+/// A fault of the network also separates a client from its victims.
+pub(crate) const CLIENT_CUT_OFF: Odds = OneIn(2);
+/// A client that reaches only one side reaches the victims.
+pub(crate) const CLIENT_WITH_VICTIMS: Odds = OneIn(2);
+/// A partial partition cuts only one link.
+pub(crate) const SINGLE_CUT_LINK: Odds = OneIn(2);
+/// A one-way fault affects the messages to its victims, instead of those from them.
+pub(crate) const REVERSED_DIRECTION: Odds = OneIn(2);
+/// A command affects the victim of its episode.
+pub(crate) const COMMAND_ON_VICTIM: Odds = OneIn(2);
+/// The first fault aims at the leader.
+pub(crate) const LEADER_IN_SHORT_OUTAGE: Odds = AllButOneIn(4);
+/// The same for a long outage. The others keep working best without a follower, so that is the usual victim.
+pub(crate) const LEADER_IN_LONG_OUTAGE: Odds = OneIn(4);
+/// A server is back before a timeout has passed.
+pub(crate) const QUICK_RESTART: Odds = AllButOneIn(2);
+/// The same if there is no other server.
+pub(crate) const QUICK_RESTART_OF_ONLY_SERVER: Odds = AllButOneIn(8);
+/// Numbers of faults after the second.
+pub(crate) const FURTHER_FAULTS: [usize; 4] = [0, 0, 1, 2];
+/// Places of the clients during an isolation.
+pub(crate) const CLIENT_SIDES: [ClientSide; 8] = {
+    use ClientSide::{Both, Either, Others, Victims};
+    [Victims, Others, Either, Both, Both, Both, Both, Both]
+};
+
+/// The side of a partition that the clients reach.
+#[derive(Clone, Copy)]
+pub(crate) enum ClientSide {
+    Victims,
+    Others,
+    /// Each client reaches one random side.
+    Either,
+    Both,
+}
+
+// Independent faults
+
+/// A plan without episodes has a kind.
+pub(crate) const ENABLED_KIND: Odds = OneIn(2);
+/// A fault closely follows the start or the end of another.
+pub(crate) const NEAR_OTHER_FAULT: Odds = OneIn(3);
+/// Such a fault follows the start.
+pub(crate) const NEAR_START: Odds = OneIn(2);
+/// A fault of the network may spare some of the other servers.
+pub(crate) const PARTIAL_PEERS: Odds = OneIn(4);
+/// A fault of the network includes a host that it may spare.
+pub(crate) const OPTIONAL_PEER: Odds = OneIn(2);
+/// Probabilities, in quarters, that a fault hits each further server.
+pub(crate) const FURTHER_VICTIM_QUARTERS: [u64; 4] = [0, 0, 2, 4];
+
+// Rounds
+
+/// A fault that occurs alone aims at the leader.
+pub(crate) const LEADER_IN_TURN: Odds = AllButOneIn(4);
+
+// Faults at named steps
+
+/// A seed aims at no step.
+pub(crate) const NO_STEPS: Odds = OneIn(2);
+/// Any other seed ignores a step.
+pub(crate) const IGNORED_STEP: Odds = OneIn(3);
+/// The restarts at a step take only a few milliseconds.
+pub(crate) const INSTANT_RESTART_AT_STEP: Odds = OneIn(2);
+/// Probabilities that a step gets a fault when it is reached.
+pub(crate) const FAULT_AT_STEP: [Odds; 5] = [OneIn(1), OneIn(1), OneIn(2), OneIn(8), OneIn(64)];
+
+// Traffic
+
+/// All requests have the same key.
+pub(crate) const ONE_KEY: Odds = OneIn(2);
+/// Some clients only read.
+pub(crate) const READERS: Odds = OneIn(2);
+/// The clients do not rest around the starts and ends of faults.
+pub(crate) const BURSTS: Odds = AllButOneIn(4);
+
+// Disks
+
+/// A plan without torn writes gets them. A real crash seldom loses exactly all that is unsynced.
+pub(crate) const ADDED_TEARING: Odds = Percent(75);
+/// A full disk has a budget of free bytes.
+pub(crate) const BUDGET: Odds = Percent(75);
+/// A failing disk fails only one call. A second error often hides that the first was ignored.
+pub(crate) const SINGLE_CALL: Odds = Percent(40);
