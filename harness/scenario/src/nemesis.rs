@@ -12,12 +12,14 @@ mod disks;
 mod episode;
 mod rounds;
 mod shape;
+mod strike;
 #[cfg(test)]
 mod tests;
 mod unstructured;
 
 pub use aim::Aim;
 pub use coverage::Coverage;
+pub use strike::Window;
 
 use crate::fault::Moment;
 use crate::kind::Group;

@@ -2,7 +2,8 @@
 //!
 //! The comment of each names the event whose probability it is. The items of an array are equally likely.
 
-use crate::Rng;
+use crate::kind::Group;
+use crate::{FaultKind, Rng};
 use Odds::{AllButOneIn, OneIn, Percent};
 
 /// A probability. Equal probabilities in different forms hold for different seeds.
@@ -148,3 +149,143 @@ pub(crate) const ADDED_TEARING: Odds = Percent(75);
 pub(crate) const BUDGET: Odds = Percent(75);
 /// A failing disk fails only one call. A second error often hides that the first was ignored.
 pub(crate) const SINGLE_CALL: Odds = Percent(40);
+
+// Variations
+
+/// A window replaces an earlier one of the same situation in the corpus.
+pub(crate) const LATER_SAMPLE: Odds = OneIn(8);
+/// The target of a strike on a steady system is its leader.
+pub(crate) const STRIKE_AT_STEADY_LEADER: Odds = AllButOneIn(4);
+/// The target of any other strike is the last known leader.
+pub(crate) const STRIKE_AT_LAST_LEADER: Odds = OneIn(4);
+/// The clients do not rest after a strike.
+pub(crate) const EAGER_CLIENTS: Odds = OneIn(2);
+/// A strike on the partner follows the first one.
+pub(crate) const SECOND_STRIKE: Odds = OneIn(5);
+/// All servers crash after a strike.
+pub(crate) const FINAL_CRASH: Odds = OneIn(5);
+/// A hit comes later than the cut.
+pub(crate) const LATE_HIT: Odds = OneIn(3);
+/// A server restarts after one millisecond.
+pub(crate) const INSTANT_RESTART_IN_STRIKE: Odds = AllButOneIn(5);
+/// Any other restart or pause ends near a timer, instead of well after the timeout.
+pub(crate) const OUTAGE_NEAR_TIMER: Odds = OneIn(2);
+/// The timer is one that the server was seen to set, instead of the longest timeout.
+pub(crate) const OBSERVED_TIMER: Odds = OneIn(4);
+/// The kind of a hit is drawn among `SHARP_KINDS`.
+pub(crate) const SHARP_KIND: Odds = AllButOneIn(3);
+/// A nudge also moves all requests to one key.
+pub(crate) const NUDGE_TO_ONE_KEY: Odds = OneIn(3);
+/// Kinds that can change a server's data or timing much within one timeout.
+pub(crate) const SHARP_KINDS: [FaultKind; 7] = {
+    use FaultKind::{ClockJump, Crash, Delay, FailingDisk, Kill, SlowDisk, WallClockJump};
+    [Crash, Kill, Delay, SlowDisk, FailingDisk, ClockJump, WallClockJump]
+};
+/// Numbers of hits in a strike.
+pub(crate) const HITS: [usize; 5] = [0, 1, 1, 1, 2];
+pub(crate) const HIT_GROUPS: [Group; 6] = {
+    use Group::{Disturbance, Pause, Restart};
+    [Restart, Restart, Restart, Pause, Disturbance, Disturbance]
+};
+/// A nudge moves a fault by at most the timeout divided by one of these.
+pub(crate) const NUDGE_DIVISORS: [u64; 3] = [3, 8, 24];
+
+/// The part of the corpus from which a variation starts.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(crate) enum Source {
+    Steady,
+    Unsettled,
+    NearMiss,
+}
+
+pub(crate) const SOURCES: [Source; 5] =
+    [Source::Steady, Source::Steady, Source::Unsettled, Source::Unsettled, Source::NearMiss];
+
+/// The end of the faults that are active at the window of a strike.
+#[derive(Clone, Copy)]
+pub(crate) enum Fate {
+    Ends,
+    EndsSoon,
+    Lasts,
+}
+
+pub(crate) const FATES: [Fate; 4] = [Fate::Ends, Fate::Ends, Fate::EndsSoon, Fate::Lasts];
+
+/// A fault that prepares a strike on a steady system.
+#[derive(Clone, Copy)]
+pub(crate) enum Prelude {
+    Nothing,
+    /// The target loses a minority of the servers, which fall behind and time out.
+    BareMajority,
+    Disturbance,
+}
+
+pub(crate) const PRELUDES: [Prelude; 4] =
+    [Prelude::Nothing, Prelude::Nothing, Prelude::BareMajority, Prelude::Disturbance];
+
+/// The partition of a strike.
+#[derive(Clone, Copy)]
+pub(crate) enum Cut {
+    Nothing,
+    /// The target loses all other servers for more than a timeout.
+    Isolation,
+    /// An isolation that ends near a timer.
+    Brief,
+    /// The target loses only its partner.
+    Link,
+    /// An isolation in which the messages to the target arrive near a timer.
+    LateInbound,
+    /// The same for the messages from the target.
+    LateOutbound,
+}
+
+pub(crate) const CUTS: [Cut; 12] = {
+    use Cut::{Brief, Isolation, LateInbound, LateOutbound, Link, Nothing};
+    [
+        Nothing,
+        Nothing,
+        Isolation,
+        Isolation,
+        Isolation,
+        Isolation,
+        Brief,
+        Brief,
+        Link,
+        LateInbound,
+        LateInbound,
+        LateOutbound,
+    ]
+};
+
+/// The servers that a hit affects.
+#[derive(Clone, Copy)]
+pub(crate) enum Victims {
+    Target,
+    Partner,
+    /// All but the target.
+    Others,
+    /// A majority with the target and its partner.
+    Majority,
+    All,
+}
+
+pub(crate) const RESTARTED: [Victims; 7] = {
+    use Victims::{All, Majority, Others, Partner, Target};
+    [Target, Partner, Partner, Others, Others, Majority, All]
+};
+pub(crate) const DISTURBED: [Victims; 7] = {
+    use Victims::{All, Others, Partner, Target};
+    [Target, Target, Target, Partner, Others, Others, All]
+};
+
+/// A small change of the faults before a handover.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(crate) enum Nudge {
+    MoveAll,
+    MoveOne,
+    MoveStart,
+    MoveEnd,
+    AddHit,
+}
+
+pub(crate) const NUDGES: [Nudge; 5] = [Nudge::MoveAll, Nudge::MoveOne, Nudge::MoveStart, Nudge::MoveEnd, Nudge::AddHit];
