@@ -17,7 +17,9 @@ mod aliases;
 mod fault;
 mod kind;
 mod nemesis;
-mod odds;
+// Shared with the simulator, and no part of the public API.
+#[doc(hidden)]
+pub mod odds;
 mod plan;
 mod rng;
 // Shared by the simulator and the fault tests of processes, and no part of the public API.

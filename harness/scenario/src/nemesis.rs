@@ -49,6 +49,9 @@ pub struct Nemesis {
     /// Whether the test's disks support the fields of version 5: `reordering`, `free_bytes` and `failing_call`.
     #[doc(hidden)]
     pub has_disk_model: bool,
+    /// Whether the test has observers that can back off, which needs version 6.
+    #[doc(hidden)]
+    pub has_observers: bool,
 }
 
 /// The further things that a test can do with its faults. By default it can do none.
@@ -83,6 +86,7 @@ impl Nemesis {
             commands: Vec::new(),
             abilities: Abilities::default(),
             has_disk_model: false,
+            has_observers: false,
         }
     }
 
@@ -148,6 +152,9 @@ impl Nemesis {
         // Each client of a process may have one server, and only one of those may accept writes.
         let writers = if self.abilities.runs_processes { self.servers.len() } else { 0 };
         plan.traffic = Traffic::draw(&plan, &self.clients, writers, self.timeout_ms, rng);
+        if self.has_observers && rng.chance(odds::BACKOFF) {
+            plan.traffic.backoff_until_ms = duration_ms;
+        }
         if self.has_disk_model {
             self.refine_disks(&mut plan);
         }

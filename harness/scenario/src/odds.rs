@@ -8,15 +8,19 @@ use Odds::{AllButOneIn, OneIn, Percent};
 
 /// A probability. Equal probabilities in different forms hold for different seeds.
 #[derive(Clone, Copy, Debug)]
-pub(crate) enum Odds {
+pub enum Odds {
+    /// One in so many times.
     OneIn(u64),
+    /// The complement of `OneIn`.
     AllButOneIn(u64),
+    /// So many in a hundred times.
     Percent(u64),
 }
 
 impl Rng {
     /// Returns true with a probability.
-    pub(crate) fn chance(&mut self, odds: Odds) -> bool {
+    #[doc(hidden)]
+    pub fn chance(&mut self, odds: Odds) -> bool {
         match odds {
             OneIn(times) => self.one_in(times),
             AllButOneIn(times) => !self.one_in(times),
@@ -140,6 +144,8 @@ pub(crate) const ONE_KEY: Odds = OneIn(2);
 pub(crate) const READERS: Odds = OneIn(2);
 /// The clients do not rest around the starts and ends of faults.
 pub(crate) const BURSTS: Odds = AllButOneIn(4);
+/// Observers back off if their server keeps refusing them.
+pub(crate) const BACKOFF: Odds = AllButOneIn(8);
 
 // Disks
 
@@ -149,6 +155,44 @@ pub(crate) const ADDED_TEARING: Odds = Percent(75);
 pub(crate) const BUDGET: Odds = Percent(75);
 /// A failing disk fails only one call. A second error often hides that the first was ignored.
 pub(crate) const SINGLE_CALL: Odds = Percent(40);
+
+// Additions of the simulator for tokio programs
+
+/// A seed interrupts tasks and threads.
+pub const PREEMPTION: Odds = OneIn(2);
+/// A seed isolates one leader after another.
+pub const CHASE: Odds = OneIn(4);
+/// A plan ends with quick restarts of all servers.
+pub const LAST_RESTARTS: Odds = OneIn(3);
+/// A plan has failing disks around its restarts.
+pub const FAILING_DISKS_AT_RESTARTS: Odds = OneIn(2);
+/// A disk fails during a restart of such a plan.
+pub const FAILING_DISK_IN_RECOVERY: Odds = AllButOneIn(4);
+/// A disk fails just before a crash of such a plan.
+pub const FAILING_DISK_BEFORE_CRASH: Odds = OneIn(2);
+
+// Its crashes during syncs
+
+/// Share of the seeds that have these crashes, if there is one server.
+pub const SINGLE_SERVER_SEEDS_PERCENT: u64 = 50;
+/// The same for a cluster, which needs more seeds for the faults between its servers.
+pub const CLUSTER_SEEDS_PERCENT: u64 = 20;
+/// Least probability of a crash in the first sync after a change of a length or a name.
+pub const LAYOUT_PERCENT: u64 = 25;
+/// Probability that the recovery from a crash gets another one.
+pub const SECOND_CRASH_PERCENT: u64 = 85;
+/// The same after a crash of a recovery. It is lower, since only a server that serves can show a loss.
+pub const FURTHER_CRASH_PERCENT: u64 = 15;
+/// Probability that a recovery is killed instead. The next one then finds all that it has written so far.
+pub const KILL_PERCENT: u64 = 67;
+/// A run has one of these probabilities for the other syncs. The low one lets its files grow.
+pub const ORDINARY_PERCENTS: [u64; 2] = [5, 25];
+/// Share of a single server's runs with these crashes in which they replace other faults.
+pub const DENSE_SEEDS_PERCENT: u64 = 50;
+/// Probability of a crash in the other syncs of such a run.
+pub const DENSE_PERCENT: u64 = 50;
+/// The crash of a recovery comes at a sync, if it has not come at an earlier one.
+pub const CRASH_AT_NEXT_RECOVERY_SYNC: Odds = OneIn(2);
 
 // Variations
 

@@ -7,8 +7,10 @@ mod event_text;
 mod page;
 pub(crate) mod report;
 mod run;
+mod search;
 mod servers;
 pub(crate) mod simulation;
 mod statics;
 #[cfg(feature = "trace")]
 mod trace;
+mod windows;

@@ -1,32 +1,8 @@
-//! Locks, hashes and parallel searches.
+//! Locks, hashes and the pace of progress lines.
 
 use std::hash::{BuildHasher, BuildHasherDefault, DefaultHasher, Hash};
-use std::sync::atomic::{AtomicU64, Ordering};
 use std::sync::{Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
-use std::{panic, thread};
-
-/// Returns the result of the lowest index below `count` that has one. Higher indices may be skipped.
-pub(crate) fn find_first<T: Send>(threads: usize, count: u64, test: impl Fn(u64) -> Option<T> + Sync) -> Option<T> {
-    let next = AtomicU64::new(0);
-    let lowest = AtomicU64::new(count);
-    let work = || loop {
-        let index = next.fetch_add(1, Ordering::Relaxed);
-        if index >= lowest.load(Ordering::Relaxed) {
-            return None;
-        }
-        if let Some(result) = test(index) {
-            lowest.fetch_min(index, Ordering::Relaxed);
-            return Some((index, result));
-        }
-    };
-
-    thread::scope(|scope| {
-        let workers: Vec<_> = (0..threads).map(|_| scope.spawn(work)).collect();
-        let found = workers.into_iter().map(|worker| worker.join().unwrap_or_else(|panic| panic::resume_unwind(panic)));
-        found.flatten().min_by_key(|(index, _)| *index).map(|(_, result)| result)
-    })
-}
 
 /// Returns a hash that is the same in every run.
 pub(crate) fn hash(value: impl Hash) -> u64 {

@@ -19,6 +19,9 @@ pub(crate) struct Clients {
     /// The time after which a client gives up an operation.
     patience: Duration,
     longest_pause_ms: u64,
+    /// The index of the first observer among the clients.
+    first_observer: usize,
+    timeout_ms: u64,
     pub(crate) session: RefCell<Session<dyn Workload>>,
 }
 
@@ -30,7 +33,11 @@ pub(crate) async fn drive<C>(
     invoke: &impl AsyncFn(&mut C, &Request) -> Result<Reply, Error>,
 ) {
     let mut kept = None;
+    let mut failures = 0;
     loop {
+        if failures >= FAILURES_BEFORE_BACKOFF && index >= clients.first_observer {
+            clients.back_off(index).await;
+        }
         sleep(clients.pause(index)).await;
         let connection = match &mut kept {
             Some(connection) => connection,
@@ -38,12 +45,14 @@ pub(crate) async fn drive<C>(
                 Ok(connection) => kept.insert(connection),
                 Err(error) => {
                     clients.note_refusal(index, &error);
+                    failures += 1;
                     continue;
                 }
             },
         };
         let Some((operation, request)) = clients.invoke(index) else { continue };
         let reply = clients.within_timeout(invoke(connection, &request)).await;
+        failures = if matches!(reply, Ok(Reply(Ok(_)))) { 0 } else { failures + 1 };
         if reply.is_err() {
             kept = None;
         }
@@ -67,6 +76,8 @@ impl Clients {
             first_host: cluster.server_names.len(),
             patience: Duration::from_millis(simulation.operation_timeout_ms.unwrap_or(2 * timeout_ms)),
             longest_pause_ms,
+            first_observer: cluster.client_names.len() - cluster.observer_counts().count(),
+            timeout_ms,
             session: RefCell::new(session),
         }
     }
@@ -80,6 +91,20 @@ impl Clients {
         let usual_ms = self.rng(index).below(longest_ms);
         let until_burst_ms = world::with(|world| world.faults.plan.traffic.until_burst(world.now_ms));
         Duration::from_millis(1 + until_burst_ms.map_or(usual_ms, |until_ms| until_ms.min(usual_ms)))
+    }
+
+    /// Rests for about half a timeout, while the plan asks for that. Otherwise most requests of a run would be refused.
+    async fn back_off(&self, index: usize) {
+        let is_wanted = || world::with(|world| world.now_ms < world.faults.plan.traffic.backoff_until_ms);
+        if !is_wanted() {
+            return;
+        }
+        // The rest has several parts, so that the end of the backoff has no effect before its time.
+        for _ in 0..2 + self.rng(index).below(5) {
+            if is_wanted() {
+                sleep(Duration::from_millis(self.timeout_ms / 8)).await;
+            }
+        }
     }
 
     async fn within_timeout<T>(&self, call: impl Future<Output = Result<T, Error>>) -> Result<T, String> {
@@ -125,3 +150,6 @@ impl Clients {
         });
     }
 }
+
+/// Number of failures in a row after which an observer backs off.
+const FAILURES_BEFORE_BACKOFF: u64 = 3;

@@ -18,6 +18,7 @@ use std::{fs, io};
 pub struct Report {
     tally: Tally,
     shown: Option<ShownRun>,
+    others: Vec<Report>,
 }
 
 /// The verdict on a simulation.
@@ -43,7 +44,7 @@ pub(crate) struct ShownRun {
     pub(crate) other: Option<Run>,
     /// The number of faults before shrinking.
     pub(crate) shrunk_from: Option<usize>,
-    /// The line that relates the plan to a pinned one, if it is a variation of that.
+    /// The line that relates the plan to a pinned or an earlier one, if it is a variation of that.
     pub(crate) variation: Option<String>,
 }
 
@@ -52,6 +53,9 @@ pub(crate) struct ShownRun {
 pub(crate) struct Tally {
     runs: u64,
     vacuous: u64,
+    /// The number of runs that were variations, and of the situations that they could start from.
+    pub(crate) variations: u64,
+    pub(crate) situations: usize,
     /// The seeds of the pinned plans whose runs were all vacuous.
     pub(crate) vacuous_pins: Vec<u64>,
     operations: Counts,
@@ -84,8 +88,21 @@ struct Reservation {
 }
 
 impl Report {
-    pub(crate) fn new(tally: Tally, shown: Option<ShownRun>) -> Self {
-        Self { tally, shown }
+    pub(crate) fn new(tally: Tally, shown: impl IntoIterator<Item = ShownRun>) -> Self {
+        let mut runs: Vec<_> = shown.into_iter().collect();
+        // The first run decides the verdict, so a vacuous one must not hide a violation.
+        runs.sort_by_key(ShownRun::never_works);
+        let mut runs = runs.into_iter();
+        let shown = runs.next();
+        let others =
+            runs.map(|other| Self { tally: Tally::of(&other.run, true), shown: Some(other), others: Vec::new() });
+        Self { tally, shown, others: others.collect() }
+    }
+
+    /// Returns a report for each further distinct failure of a simulation that
+    /// [keeps going](crate::Simulation::keep_going). The last may be the run that has ended it early.
+    pub fn others(&self) -> &[Self] {
+        &self.others
     }
 
     /// Returns the verdict.
@@ -138,22 +155,36 @@ impl Report {
         fs::write(&history, proofmark_history::page::html(&title, &run.history, &run.checked))?;
         run.trace.files.iter().try_for_each(|(extension, text)| fs::write(file.with_extension(extension), text))?;
         let link = history.file_name().unwrap_or_default().to_string_lossy();
-        fs::write(file.with_extension("html"), page::html(run, &self.to_string(), &link).map_err(io::Error::other)?)
+        fs::write(
+            file.with_extension("html"),
+            page::html(run, &self.own_text().to_string(), &link).map_err(io::Error::other)?,
+        )
     }
-}
 
-impl fmt::Display for Report {
-    fn fmt(&self, f: &mut Formatter<'_>) -> fmt::Result {
+    /// Returns the text of this report and the others, each followed by its appendix.
+    pub(crate) fn text_with(&self, appendix: impl Fn(&Self) -> String) -> String {
+        let reports = std::iter::once(self).chain(&self.others);
+        let texts: Vec<_> = reports.map(|report| format!("{}{}", report.own_text(), appendix(report))).collect();
+        texts.join("\n\n")
+    }
+
+    fn own_text(&self) -> ReportText {
         match &self.shown {
             Some(shown) if shown.is_remarkable() => {
                 let mut text = shown.text();
                 if let Some(variation) = &shown.variation {
                     text.add_heading(variation);
                 }
-                text.fmt(f)
+                text
             }
-            _ => self.tally.text(self.verdict()).fmt(f),
+            _ => self.tally.text(self.verdict()),
         }
+    }
+}
+
+impl fmt::Display for Report {
+    fn fmt(&self, f: &mut Formatter<'_>) -> fmt::Result {
+        f.write_str(&self.text_with(|_| String::new()))
     }
 }
 
@@ -297,6 +328,9 @@ impl Tally {
             }
         }
         lines.extend((self.coverage.possible() > 0).then(|| self.coverage.to_string()));
+        if self.variations > 0 {
+            lines.push(format!("variations: {}, from {} situations", self.variations, self.situations));
+        }
         for seed in &self.vacuous_pins {
             lines.push(format!("note: the pinned plan of seed {seed} is vacuous, so it no longer tests anything."));
         }

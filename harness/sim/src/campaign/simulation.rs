@@ -1,20 +1,19 @@
-//! Runs many seeds, and shrinks the first failure.
+//! The settings of a test, and the ways to run, repeat and shrink a plan.
 
 use crate::campaign::cluster::Cluster;
 use crate::campaign::report::{Report, ShownRun, Tally, Verdict};
 use crate::campaign::run::Run;
-use crate::campaign::statics;
+use crate::campaign::{search, statics};
 use crate::kernel::fs::disk::{DEFAULT_SETTINGS, Durability};
 use crate::kernel::world::Options;
-use crate::util::{self, Progress, lock};
+use crate::util::{Progress, lock};
 use proofmark_scenario::run::{Coverage, Rule};
 use proofmark_scenario::saved::{self, Requested};
+use proofmark_scenario::search::{find_first, processors};
 use proofmark_scenario::{FaultKind, Nemesis, Plan, PlanError};
-use std::num::NonZero;
 use std::path::{Path, PathBuf};
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, Mutex, PoisonError};
-use std::thread;
 use std::time::{Duration, Instant};
 
 /// A test that runs a cluster with many plans of faults.
@@ -29,7 +28,10 @@ pub struct Simulation {
     duration_ms: Option<u64>,
     recovery_ms: Option<u64>,
     quiet_ms: Option<u64>,
-    seeds: u64,
+    pub(crate) seeds: u64,
+    /// Number of variations for each seed.
+    pub(crate) variations: u64,
+    pub(crate) keeps_going: bool,
     shrinks: bool,
     kinds: Vec<FaultKind>,
     socket_buffer: usize,
@@ -53,6 +55,8 @@ impl Simulation {
             recovery_ms: None,
             quiet_ms: None,
             seeds: 100,
+            variations: 0,
+            keeps_going: false,
             shrinks: true,
             kinds: FaultKind::ALL.to_vec(),
             socket_buffer: usize::MAX,
@@ -66,6 +70,20 @@ impl Simulation {
     /// Sets the number of seeds, which count from 0. The default is 100.
     pub fn seeds(self, seeds: u64) -> Self {
         Self { seeds, ..self }
+    }
+
+    /// Adds this number of variations for each seed. The default is 0, and 8 suits programs with leases or elections.
+    ///
+    /// A variation repeats an earlier run up to a moment such as a timer, a message in flight or a restart, and aims
+    /// new faults at that moment. It prefers the situations that few runs have reached.
+    pub fn variations(self, variations: u64) -> Self {
+        Self { variations, ..self }
+    }
+
+    /// Sets whether the seeds continue after a failure. The report then has each distinct failure once, the later ones
+    /// as its [`others`](Report::others). The default is false.
+    pub fn keep_going(self, keeps_going: bool) -> Self {
+        Self { keeps_going, ..self }
     }
 
     /// Names the longest timeout of the program. The default is 1 s. Most faults last up to four times as long.
@@ -239,28 +257,22 @@ impl Simulation {
     #[track_caller]
     pub fn assert_ok(&self) {
         let report = self.run_as_requested().unwrap_or_else(|error| panic!("{error}"));
-        let mut message = report.to_string();
-        if let Some(plan) = report.plan() {
-            // A run that passes after a fix must not replace the saved failure.
-            let file = saved::file_for(plan, if report.rule().is_some() { "" } else { "-other" });
-            let steps = match report.save(&file) {
-                Ok(()) => next_steps(&file, report.broken_rule() == Some(&Rule::Trace)),
-                Err(error) => format!("\ncannot save {}: {error}\nThe plan:\n{}", file.display(), plan.to_json()),
-            };
-            message += &steps;
-        }
+        let message = report.text_with(save_run);
         assert!(report.verdict() == Verdict::Ok, "{message}");
         println!("{message}");
     }
 
-    /// Runs the pinned plans, and then the seeds on all processors. The report has the lowest seed that fails, with its
-    /// plan shrunk.
+    /// Runs the pinned plans, and then the seeds on all processors. The report has the first seed or variation that
+    /// fails, with its plan shrunk.
     ///
     /// # Panics
     /// If the cluster has no server or no client, or `setup` or the workload's checker panics.
     pub fn run(&self) -> Report {
         let tally = Mutex::new(Tally::new(&self.kinds));
-        let shown = self.pinned.iter().find_map(|pin| self.run_pin(pin, &tally)).or_else(|| self.run_seeds(&tally));
+        let shown = match self.pinned.iter().find_map(|pin| self.run_pin(pin, &tally)) {
+            Some(shown) => vec![shown],
+            None => search::run(self, &tally).into_iter().map(|shown| self.shrink(shown)).collect(),
+        };
         self.report(tally.into_inner().unwrap_or_else(PoisonError::into_inner), shown)
     }
 
@@ -309,8 +321,9 @@ impl Simulation {
         }
     }
 
-    fn report(&self, tally: Tally, mut shown: Option<ShownRun>) -> Report {
-        if let Some(shown) = &mut shown {
+    fn report(&self, tally: Tally, shown: impl IntoIterator<Item = ShownRun>) -> Report {
+        let mut shown: Vec<_> = shown.into_iter().collect();
+        for shown in &mut shown {
             statics::diagnose(self, &tally.first_runs, &mut shown.run);
         }
         Report::new(tally, shown)
@@ -330,13 +343,18 @@ impl Simulation {
             let run = Run::of(self, plan);
             lock(tally).add(&run, true);
             all_vacuous.fetch_and(run.is_vacuous(true), Ordering::Relaxed);
-            self.examine(run, repeats)
+            Some(self.examine(run, repeats)).filter(ShownRun::is_remarkable)
         };
         if let Some(shown) = run_plan(pin, true) {
             return Some(shown);
         }
 
-        let shown = first_shown("a pin's further seed", self.pin_seeds, |index| {
+        let start = Instant::now();
+        let progress = Mutex::new(Progress::default());
+        let shown = find_first(processors(), self.pin_seeds, |index| {
+            if lock(&progress).is_due(start.elapsed()) {
+                saved::note(&format!("starting a pin's further seed {index} of {}", self.pin_seeds));
+            }
             let plan = saved::variation(pin, index, self.timeout_ms);
             let shown = run_plan(&plan, false)?;
             Some(ShownRun { variation: Some(saved::describe_variation(pin, &plan)), ..shown })
@@ -347,19 +365,8 @@ impl Simulation {
         shown
     }
 
-    /// Runs the seeds, and returns the shrunk run of the lowest that does not pass.
-    fn run_seeds(&self, tally: &Mutex<Tally>) -> Option<ShownRun> {
-        let shown = first_shown("seed", self.seeds, |seed| {
-            let (run, coverage) = self.run_seed(seed);
-            lock(tally).add(&run, false);
-            lock(tally).coverage.add(&coverage);
-            self.examine(run, seed < 3 || seed.is_multiple_of(32))
-        })?;
-        Some(self.shrink(shown))
-    }
-
-    /// Runs the plan of a seed, and returns it with the shapes of its episodes.
-    fn run_seed(&self, seed: u64) -> (Run, Coverage) {
+    /// Returns the generator of faults for the cluster of a seed.
+    pub(crate) fn nemesis(&self, seed: u64) -> Nemesis {
         let cluster = Cluster::new(seed, &*self.setup);
         let mut nemesis = Nemesis::new(&cluster.server_names, &cluster.client_names);
         nemesis.kinds.clone_from(&self.kinds);
@@ -367,16 +374,25 @@ impl Simulation {
         nemesis.has_disk_model = true;
         nemesis.timeout_ms = self.timeout_ms;
         nemesis.duration_ms = self.duration_ms.unwrap_or(10 * self.timeout_ms);
+        nemesis.has_observers = cluster.observer_counts().count() > 0;
+        nemesis
+    }
+
+    /// Runs the plan of a seed, and returns it with the shapes of its episodes.
+    pub(crate) fn run_seed(&self, seed: u64) -> (Run, Coverage) {
+        let nemesis = self.nemesis(seed);
         let run = Run::of_seed(self, &nemesis, seed);
         let fired = run.plan.faults.iter().zip(&run.fired).filter_map(|(fault, has_fired)| has_fired.then_some(fault));
         let coverage = Coverage::of(&nemesis, fired);
         (run, coverage)
     }
 
-    /// Returns the run if it has failed or escaped, or if it is to be repeated and differs then.
-    fn examine(&self, run: Run, repeats: bool) -> Option<ShownRun> {
-        let shown = (repeats || run.failure.is_some() || run.escape.is_some()).then(|| self.run_again(run))?;
-        shown.is_remarkable().then_some(shown)
+    /// Repeats a run if it has failed or escaped, or if `repeats` is set.
+    pub(crate) fn examine(&self, run: Run, repeats: bool) -> ShownRun {
+        if repeats || run.failure.is_some() || run.escape.is_some() {
+            return self.run_again(run);
+        }
+        ShownRun { run, other: None, shrunk_from: None, variation: None }
     }
 
     /// Runs a plan again. The first run of a test program may initialise statics, which changes the order of later hash
@@ -426,22 +442,8 @@ impl Simulation {
             }
             fails
         });
-        ShownRun { shrunk_from, ..self.run_again(smallest) }
+        ShownRun { shrunk_from, variation: shown.variation, ..self.run_again(smallest) }
     }
-}
-
-/// Calls `run` for the indices below `count` on all processors, and returns the result of the lowest that has one.
-/// `label` names an index in the lines of progress.
-fn first_shown(label: &str, count: u64, run: impl Fn(u64) -> Option<ShownRun> + Sync) -> Option<ShownRun> {
-    let start = Instant::now();
-    let progress = Mutex::new(Progress::default());
-    let processors = thread::available_parallelism().map_or(1, NonZero::get);
-    util::find_first(processors, count, |index| {
-        if lock(&progress).is_due(start.elapsed()) {
-            saved::note(&format!("starting {label} {index} of {count}"));
-        }
-        run(index)
-    })
 }
 
 /// Returns the kinds of fault that the simulator can inject.
@@ -455,6 +457,17 @@ fn millis(setting: &str, time: Duration, least: u64, most: u64) -> u64 {
     let millis = u64::try_from(time.as_millis()).unwrap_or(u64::MAX);
     assert!((least..=most).contains(&millis), "the {setting} is {time:?}, but must be {least} to {most} ms");
     millis
+}
+
+/// Saves the run of a report if it has one, and returns the lines that tell what to do with it.
+fn save_run(report: &Report) -> String {
+    let Some(plan) = report.plan() else { return String::new() };
+    // A run that passes after a fix must not replace the saved failure.
+    let file = saved::file_for(plan, if report.rule().is_some() { "" } else { "-other" });
+    match report.save(&file) {
+        Ok(()) => next_steps(&file, report.broken_rule() == Some(&Rule::Trace)),
+        Err(error) => format!("\ncannot save {}: {error}\nThe plan:\n{}", file.display(), plan.to_json()),
+    }
 }
 
 /// Returns the lines that name the pages of a saved run, and tell how to replay and pin it.

@@ -9,8 +9,9 @@ use super::host::{Hosts, Recording, Trial};
 use super::recorder::{FIRST_ACTION, Place, Point, RecorderOptions, faults_of};
 use super::states::Effort;
 use super::{Coverage, Options};
-use crate::util::{self, hash, lock};
+use crate::util::{hash, lock};
 use proofmark_check::AnyState;
+use proofmark_scenario::search::find_first;
 use proofmark_scenario::{FaultKind, Rng};
 use proofmark_testing::internal::link::{Incarnation, Path, RecoveringLink, Rule, Stage, Start};
 use std::collections::{BTreeMap, HashSet};
@@ -91,7 +92,7 @@ impl Search<'_> {
         let prefixes = self.prefixes(run);
         let threads = self.link.link().options.threads;
         let each = |count: usize, test: &(dyn Fn(usize) -> Result<(), Stop> + Sync)| {
-            util::find_first(threads, count as u64, |index| test(index as usize).err()).map_or(Ok(()), Err)
+            find_first(threads, count as u64, |index| test(index as usize).err()).map_or(Ok(()), Err)
         };
 
         if self.pass == Pass::FailedCalls {

@@ -8,7 +8,7 @@
 
 use crate::faults::leader::{LEAST_STREAK, Leader};
 use crate::faults::schedule::Schedule;
-use proofmark_scenario::{Fault, FaultKind, Nemesis, Rng};
+use proofmark_scenario::{Fault, FaultKind, Nemesis, Rng, odds};
 
 #[derive(Clone)]
 pub(crate) struct Chase {
@@ -36,7 +36,7 @@ impl Chase {
         let mut rng = Rng::of(seed, &[CHASE]);
         let is_possible = nemesis.servers.len() > 1 && nemesis.kinds.contains(&FaultKind::Partition);
         let streak = *rng.pick(&[1, 1, 2, LEAST_STREAK])?;
-        (is_possible && rng.one_in(4)).then_some(Self {
+        (is_possible && rng.chance(odds::CHASE)).then_some(Self {
             timeout_ms: nemesis.timeout_ms,
             streak,
             latest: None,

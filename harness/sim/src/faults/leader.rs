@@ -7,6 +7,7 @@
 use crate::faults::chase::Chase;
 use crate::faults::schedule::Schedule;
 use proofmark_scenario::Plan;
+use proofmark_scenario::run::Aliases;
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::mem::take;
 
@@ -65,20 +66,20 @@ impl Leader {
         while let Some((start_ms, named)) = self.aims.pop_front_if(|(start_ms, _)| *start_ms <= now_ms + 1) {
             let Some((leader, LEAST_STREAK..)) = self.streak else { continue };
             if start_ms > now_ms && leader < schedule.servers {
-                let pair = [named, schedule.names[leader].clone()];
-                self.swap_names(schedule, start_ms, &pair);
+                let mut aliases = Aliases::default();
+                aliases.assign(&named, &schedule.names[leader]);
+                self.rename(schedule, start_ms, &aliases);
             }
         }
     }
 
-    fn swap_names(&mut self, schedule: &mut Schedule, start_ms: u64, pair: &[String; 2]) {
+    fn rename(&mut self, schedule: &mut Schedule, start_ms: u64, aliases: &Aliases) {
         let first = schedule.plan.faults.partition_point(|fault| fault.start_ms < start_ms);
-        let faults = schedule.plan.faults[first..].iter_mut();
-        let names = faults.flat_map(|fault| fault.hosts.iter_mut().chain(&mut fault.peers));
-        for name in names.chain(self.aims.iter_mut().map(|(_, name)| name)) {
-            if let Some(position) = pair.iter().position(|it| it == name) {
-                name.clone_from(&pair[1 - position]);
-            }
+        for fault in &mut schedule.plan.faults[first..] {
+            aliases.apply(fault);
+        }
+        for (_, name) in &mut self.aims {
+            aliases.resolve(name);
         }
         schedule.inject_from(first);
     }

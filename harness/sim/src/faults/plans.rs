@@ -1,15 +1,16 @@
 //! Draws the plan of a seed: that of the shared generator, and what only this simulator adds to it.
 
-use proofmark_scenario::{Fault, FaultKind, Nemesis, Plan, Rng};
+use proofmark_scenario::{Fault, FaultKind, Nemesis, Plan, Rng, odds};
 use std::mem::take;
 
 /// Returns the plan of a seed. It may still aim at the leader.
 pub(crate) fn draw(nemesis: &Nemesis, seed: u64, allows_preemption: bool) -> Plan {
     let mut plan = nemesis.plan(seed);
+    plan.skips_idle_time = proofmark_hooks::IS_AVAILABLE;
     let mut rng = Rng::of(seed, &[ADDITIONS]);
-    plan.preemption = rng.one_in(2) && allows_preemption;
-    let fails_disks = rng.one_in(2) && nemesis.kinds.contains(&FaultKind::FailingDisk);
-    if rng.one_in(3) {
+    plan.preemption = rng.chance(odds::PREEMPTION) && allows_preemption;
+    let fails_disks = rng.chance(odds::FAILING_DISKS_AT_RESTARTS) && nemesis.kinds.contains(&FaultKind::FailingDisk);
+    if rng.chance(odds::LAST_RESTARTS) {
         plan.faults.extend(last_restarts(nemesis, &mut rng));
     }
     if fails_disks {
@@ -51,14 +52,14 @@ fn fail_disks_at_restarts(plan: &mut Plan, nemesis: &Nemesis, rng: &mut Rng) {
             fault.hosts.clone_from(&restart.hosts);
             fault
         };
-        if restart.end_ms < plan.duration_ms && !rng.one_in(4) {
+        if restart.end_ms < plan.duration_ms && rng.chance(odds::FAILING_DISK_IN_RECOVERY) {
             let end_ms = restart.end_ms + 1 + rng.below(timeout_ms / 8);
             let mut fault = failing_disk(restart.end_ms, end_ms.min(plan.duration_ms));
             // If half of all calls fail, a recovery never gets to its later ones.
             nemesis.refine_disk_fault(&mut fault, &mut Rng::of(plan.seed, &[ADDITIONS, restart.end_ms]));
             added.push(fault);
         }
-        if restart.kind == FaultKind::Crash && restart.start_ms > 0 && rng.one_in(2) {
+        if restart.kind == FaultKind::Crash && restart.start_ms > 0 && rng.chance(odds::FAILING_DISK_BEFORE_CRASH) {
             let start_ms = restart.start_ms.saturating_sub(1 + rng.below(timeout_ms / 2));
             let mut fault = failing_disk(start_ms, restart.start_ms);
             // The aim changes the victims of this fault and of all later ones.

@@ -6,7 +6,7 @@
 //! These crashes start in the next millisecond. So the finished plan repeats the run without aiming.
 
 use crate::faults::schedule::Schedule;
-use proofmark_scenario::{Fault, FaultKind, Nemesis, Rng};
+use proofmark_scenario::{Fault, FaultKind, Nemesis, Rng, odds};
 use std::collections::BTreeMap;
 use std::mem::take;
 
@@ -41,13 +41,13 @@ impl SyncCrashes {
     pub(crate) fn of(nemesis: &Nemesis, seed: u64) -> Option<Self> {
         let mut rng = Rng::of(seed, &[SYNC_CRASHES]);
         let seeds_percent =
-            if nemesis.servers.len() == 1 { SINGLE_SERVER_SEEDS_PERCENT } else { CLUSTER_SEEDS_PERCENT };
+            if nemesis.servers.len() == 1 { odds::SINGLE_SERVER_SEEDS_PERCENT } else { odds::CLUSTER_SEEDS_PERCENT };
         if !nemesis.kinds.contains(&FaultKind::Crash) || !rng.percent(seeds_percent) {
             return None;
         }
-        let is_dense = nemesis.servers.len() == 1 && rng.percent(DENSE_SEEDS_PERCENT);
+        let is_dense = nemesis.servers.len() == 1 && rng.percent(odds::DENSE_SEEDS_PERCENT);
         Some(Self {
-            ordinary_percent: if is_dense { DENSE_PERCENT } else { *rng.pick(&ORDINARY_PERCENTS)? },
+            ordinary_percent: if is_dense { odds::DENSE_PERCENT } else { *rng.pick(&odds::ORDINARY_PERCENTS)? },
             exclusive_ms: if is_dense { nemesis.timeout_ms } else { 0 },
             remaining: MAX_CRASHES,
             kinds: nemesis.kinds.clone(),
@@ -64,9 +64,9 @@ impl SyncCrashes {
         let activity = self.servers.entry(server).or_default();
         let was_recovering = take(activity).syncs <= RECOVERY_SYNCS;
         activity.has_crashed = true;
-        if self.rng.percent(if was_recovering { FURTHER_CRASH_PERCENT } else { SECOND_CRASH_PERCENT }) {
+        if self.rng.percent(if was_recovering { odds::FURTHER_CRASH_PERCENT } else { odds::SECOND_CRASH_PERCENT }) {
             // Each sync is half as likely as the one before, since the first ones repair the damage.
-            activity.recovery_crash = (1..=RECOVERY_SYNCS).find(|_| self.rng.one_in(2));
+            activity.recovery_crash = (1..=RECOVERY_SYNCS).find(|_| self.rng.chance(odds::CRASH_AT_NEXT_RECOVERY_SYNC));
         }
     }
 
@@ -75,7 +75,7 @@ impl SyncCrashes {
         let activity = self.servers.entry(server).or_default();
         activity.syncs += 1;
         let percent = if take(&mut activity.has_changed_layout) {
-            LAYOUT_PERCENT.max(self.ordinary_percent)
+            odds::LAYOUT_PERCENT.max(self.ordinary_percent)
         } else {
             self.ordinary_percent
         };
@@ -86,7 +86,7 @@ impl SyncCrashes {
         if activity.recovery_crash != Some(activity.syncs) {
             return None;
         }
-        let kills = self.kinds.contains(&FaultKind::Kill) && self.rng.percent(KILL_PERCENT);
+        let kills = self.kinds.contains(&FaultKind::Kill) && self.rng.percent(odds::KILL_PERCENT);
         Some(if kills { FaultKind::Kill } else { FaultKind::Crash })
     }
 
@@ -121,25 +121,8 @@ impl SyncCrashes {
     }
 }
 
-/// Share of the seeds that have these crashes. A cluster needs more seeds for the faults between its servers.
-const SINGLE_SERVER_SEEDS_PERCENT: u64 = 50;
-const CLUSTER_SEEDS_PERCENT: u64 = 20;
-/// Least probability of a crash in the first sync after a change of a length or a name.
-const LAYOUT_PERCENT: u64 = 25;
-/// Probability that the recovery from a crash gets another one.
-const SECOND_CRASH_PERCENT: u64 = 85;
-/// The same after a crash of a recovery. It is lower, since only a server that serves can show a loss.
-const FURTHER_CRASH_PERCENT: u64 = 15;
-/// Probability that a recovery is killed instead. The next one then finds all that it has written so far.
-const KILL_PERCENT: u64 = 67;
 /// The number of syncs after a crash that count as the recovery.
 const RECOVERY_SYNCS: u64 = 6;
-/// A run has one of these probabilities for the other syncs. The low one lets its files grow.
-const ORDINARY_PERCENTS: [u64; 2] = [5, 25];
-/// Share of a single server's runs with these crashes in which they replace other faults.
-const DENSE_SEEDS_PERCENT: u64 = 50;
-/// Probability of a crash in the other syncs of such a run.
-const DENSE_PERCENT: u64 = 50;
 /// Each crash leaves operations with unknown outcomes, which make the history harder to check.
 const MAX_CRASHES: u64 = 64;
 /// The key of the random stream.

@@ -1,7 +1,10 @@
 //! The tokio runtime of a server or a client, which runs for one millisecond at a time.
 
+mod idle;
+
 use crate::kernel::world::{self, World};
 use crate::kernel::{fs, guard, system, threads};
+use idle::Probe;
 use std::future::poll_fn;
 use std::mem::take;
 use std::pin::{Pin, pin};
@@ -29,6 +32,9 @@ pub(crate) struct Pace {
     /// Keeps the runtime from parking, which would advance its clock.
     waker: Waker,
     handle: Handle,
+    probe: Probe,
+    /// The time on the host's clock before which no timer expires.
+    idle_until_ms: u64,
 }
 
 impl Process {
@@ -37,7 +43,7 @@ impl Process {
             let mut builder = Builder::new_current_thread();
             builder.enable_time().start_paused(true).on_thread_park(move || before_park(host));
             if proofmark_hooks::IS_AVAILABLE {
-                builder.enable_all();
+                builder.enable_all().on_thread_unpark(move || idle::finish_probe(host));
             }
             #[cfg(tokio_unstable)]
             {
@@ -49,7 +55,8 @@ impl Process {
             let (now, waker) = runtime.block_on(poll_fn(|it| Poll::Ready((Instant::now(), it.waker().clone()))));
             world::with(|world| {
                 let (start, handle) = ((now, world.clock_ms(host)), runtime.handle().clone());
-                world.hosts[host].pace = Some(Pace { start, deadline: now, waker, handle });
+                world.hosts[host].pace =
+                    Some(Pace { start, deadline: now, waker, handle, probe: Probe::Off, idle_until_ms: 0 });
             });
             let local = LocalSet::new();
             local.spawn_local(main);
@@ -60,7 +67,7 @@ impl Process {
     /// Runs the tasks and the threads until they all wait.
     pub(crate) fn tick(&self) {
         let host = self.host;
-        if world::with(|world| world.reached_ms(host) > world.now_ms) {
+        if world::with(|world| world.reached_ms(host) > world.now_ms || world.is_idle(host)) {
             return;
         }
         world::as_host(host, || {
@@ -78,12 +85,13 @@ impl Process {
                 if due > now {
                     advance(due - now).await;
                 }
+                if idle::run_until_idle(host).await {
+                    return;
+                }
+
                 let mut end = pin!(sleep_until(deadline));
                 let poll = |context: &mut Context<'_>| {
-                    // tokio 1.50 to 1.52 does not look for events after a mere wake, but it does after a yield.
-                    if world::with(|world| system::has_events(world, host)) {
-                        _ = pin!(yield_now()).poll(context);
-                    }
+                    look_for_events(host, context);
                     end.as_mut().poll(context)
                 };
                 poll_fn(poll).await;
@@ -161,6 +169,7 @@ impl World {
 
 /// Advances tokio's clock after the main thread of a host has blocked.
 pub(crate) fn catch_up(host: usize) {
+    idle::cancel_probe(host);
     let due = world::with(|world| Some((world.tokio_time(host)?, world.hosts[host].pace.as_ref()?.handle.clone())));
     if let Some((time, handle)) = due {
         // The program may have entered another runtime.
@@ -172,8 +181,12 @@ pub(crate) fn catch_up(host: usize) {
 /// Runs the threads of a host whose tasks all wait, and ends the millisecond if that gives them nothing to do.
 fn before_park(host: usize) {
     let has_run = threads::run_all(host);
+    let is_busy = has_run || world::with(|world| system::has_events(world, host));
+    if !is_busy && idle::start_probe(host) {
+        return;
+    }
+
     let deadline = world::with(|world| {
-        let is_busy = has_run || system::has_events(world, host);
         let pace = world.hosts[host].pace.as_ref()?;
         if is_busy {
             world.wakers.push(pace.waker.clone());
@@ -183,6 +196,13 @@ fn before_park(host: usize) {
     });
     if let Some(deadline) = deadline {
         advance_to(deadline);
+    }
+}
+
+/// Makes the runtime handle the events of a host. tokio 1.50 to 1.52 does that after a yield, but not after a mere wake.
+fn look_for_events(host: usize, context: &mut Context<'_>) {
+    if world::with(|world| system::has_events(world, host)) {
+        _ = pin!(yield_now()).poll(context);
     }
 }
 

@@ -248,7 +248,7 @@ fn run_turn(host: usize, may_be_late: bool) -> bool {
 }
 
 /// Returns the indices of the waiting threads that can go on.
-fn ready(world: &World, host: usize) -> Vec<usize> {
+pub(crate) fn ready(world: &World, host: usize) -> Vec<usize> {
     let now_ms = world.clock_ms(host);
     let can_run = |thread: &Thread| thread.next_ms(world, host).is_some_and(|time_ms| time_ms <= now_ms);
     let threads = world.hosts[host].threads.iter().enumerate();

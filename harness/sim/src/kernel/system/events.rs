@@ -156,7 +156,10 @@ fn wait_for_events(epoll: i32, count: usize, timeout: Option<Duration>) -> io::R
         let is_gone = move |world: &World| !world.hosts[host].descriptors.epolls.contains_key(&number);
         await_network(host, timeout, move |world| is_gone(world) || events(world, host, number).next().is_some())?;
     }
-    Ok(world::with(|world| take_events(world, host, number, count)))
+    Ok(world::with(|world| {
+        world.note_wait_for_events(host, timeout);
+        take_events(world, host, number, count)
+    }))
 }
 
 fn take_events(world: &mut World, host: usize, number: i32, count: usize) -> Vec<(u64, Readiness)> {
