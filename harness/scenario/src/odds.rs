@@ -208,6 +208,10 @@ pub(crate) const EAGER_CLIENTS: Odds = OneIn(2);
 pub(crate) const SECOND_STRIKE: Odds = OneIn(5);
 /// All servers crash after a strike.
 pub(crate) const FINAL_CRASH: Odds = OneIn(5);
+/// A strike at a timer's message lets the answer arrive first.
+pub(crate) const AFTER_ANSWER: Odds = OneIn(2);
+/// The plan goes on after a strike, so that later variations can aim at the recovery from it.
+pub(crate) const LONG_TAIL: Odds = OneIn(4);
 /// A hit comes later than the cut.
 pub(crate) const LATE_HIT: Odds = OneIn(3);
 /// A server restarts after one millisecond.
@@ -238,12 +242,16 @@ pub(crate) const NUDGE_DIVISORS: [u64; 3] = [3, 8, 24];
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Source {
     Steady,
+    /// The windows of a steady system that follow a timer.
+    Timer,
     Unsettled,
     NearMiss,
 }
 
-pub(crate) const SOURCES: [Source; 5] =
-    [Source::Steady, Source::Steady, Source::Unsettled, Source::Unsettled, Source::NearMiss];
+pub(crate) const SOURCES: [Source; 9] = {
+    use Source::{NearMiss, Steady, Timer, Unsettled};
+    [Steady, Steady, Timer, Timer, Unsettled, Unsettled, Unsettled, NearMiss, NearMiss]
+};
 
 /// The end of the faults that are active at the window of a strike.
 #[derive(Clone, Copy)]

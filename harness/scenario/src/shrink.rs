@@ -29,7 +29,7 @@ impl Plan {
                 shrinker.delete_faults_with_shifts();
             }
             if *shrinker.plan == before {
-                // This comes last since it makes runs slower. Earlier versions can then read most plans.
+                // This comes last since it makes runs slower.
                 shrinker.accepts(Plan { skips_idle_time: false, ..before });
                 return;
             }

@@ -124,6 +124,7 @@ fn skipping_idle_time_delays_no_timer_and_no_wake_from_another_host() {
         0,
         &[("pause", 100, 120, r#""hosts":["a"]"#), ("clock-jump", 130, 130, r#""hosts":["a"],"amount_ms":20"#)],
     );
+    plan.distinct_instants = true;
     for skips in [false, true] {
         plan.skips_idle_time = skips;
         let report = simulation.replay(&plan).unwrap();

@@ -22,6 +22,8 @@ pub struct Window {
     pub leader: Option<usize>,
     /// Whether the system serves its clients, and no server is down or cut off.
     pub is_steady: bool,
+    /// Whether the server has just got a message that a timer has caused. Its answer may renew a lease.
+    pub is_timed: bool,
     /// The time for which a timer of the server has last waited.
     pub timer_ms: Option<u64>,
 }
@@ -52,12 +54,19 @@ impl Nemesis {
         }
 
         let mut strike = Strike::new(self, window, rng);
-        let start_ms = if window.is_steady { strike.prelude(time_ms) } else { time_ms };
+        let start_ms = if window.is_timed && strike.rng.chance(odds::AFTER_ANSWER) {
+            time_ms + ANSWER_MS
+        } else if window.is_steady && !window.is_timed {
+            strike.prelude(time_ms)
+        } else {
+            time_ms
+        };
         strike.cut_and_hit(start_ms);
         strike.follow_up(start_ms);
         plan.faults.extend(strike.faults);
 
-        let end_ms = end_of(&plan.faults).max(start_ms) + 1 + rng.below(self.timeout_ms);
+        let tail_ms = if rng.chance(odds::LONG_TAIL) { self.timeout_ms * 3 / 2 } else { 1 };
+        let end_ms = end_of(&plan.faults).max(start_ms) + tail_ms;
         if rng.chance(odds::EAGER_CLIENTS) {
             plan.traffic.hurry(start_ms, self.timeout_ms);
         } else if parent.traffic.backoff_until_ms >= time_ms {
@@ -107,7 +116,7 @@ impl Nemesis {
 
         plan.traffic.one_key |= rng.chance(odds::NUDGE_TO_ONE_KEY);
         plan.traffic.hurry(time_ms.saturating_sub(timeout_ms / 2), timeout_ms);
-        self.end_at(plan, time_ms + timeout_ms)
+        self.end_at(plan, time_ms + timeout_ms / 2)
     }
 
     /// Sorts the faults of a plan, and ends it at a time or at the end of the duration.
@@ -275,3 +284,6 @@ impl<'a> Strike<'a> {
         self.order.get(positions).unwrap_or_default().to_vec()
     }
 }
+
+/// The time within which an answer arrives if no fault delays it.
+const ANSWER_MS: u64 = 4;

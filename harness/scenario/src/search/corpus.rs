@@ -111,12 +111,19 @@ impl Corpus {
             return Some(Variation { plan: nemesis.nudge(plan, time_ms, rng), changed_ms });
         }
 
-        let is_steady = self.unsettled.is_empty() || source == Source::Steady && !self.steady.is_empty();
+        let is_steady =
+            self.unsettled.is_empty() || matches!(source, Source::Steady | Source::Timer) && !self.steady.is_empty();
         let situations = if is_steady { &mut self.steady } else { &mut self.unsettled };
-        let keys: Vec<_> = situations.keys().copied().collect();
+        let mut keys: Vec<_> = situations.keys().copied().collect();
+        let is_timed = |key: &u64| situations[key].samples[0].window.is_timed;
+        if source == Source::Timer && keys.iter().any(is_timed) {
+            keys.retain(is_timed);
+        }
+
         // Most rare situations of a steady system are coincidences, which only long runs have.
         let rank = |key: &&u64| if is_steady { u64::MAX - situations[key].visits } else { situations[key].visits };
-        let key = (0..CANDIDATES).filter_map(|_| rng.pick(&keys)).min_by_key(rank)?;
+        let candidates = if is_steady { CANDIDATES } else { CANDIDATES_FOR_RARITY };
+        let key = (0..candidates).filter_map(|_| rng.pick(&keys)).min_by_key(rank)?;
         let situation = situations.get_mut(key)?;
         situation.visits += 1;
 
@@ -166,7 +173,9 @@ impl NearMiss {
 }
 
 /// Number of random candidates of which the best is taken.
-const CANDIDATES: usize = 2;
+const CANDIDATES: usize = 4;
+/// The same for the rarest situation. With more, common ones such as elections would hardly be varied.
+const CANDIDATES_FOR_RARITY: usize = 2;
 const MAX_SAMPLES: usize = 8;
 const MAX_NEAR_MISSES: usize = 64;
 /// Number of futile attempts that count like a gap of one timeout.

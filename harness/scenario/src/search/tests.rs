@@ -5,7 +5,15 @@ use crate::{Fault, FaultKind, Nemesis, Plan};
 /// Returns a run with one window.
 fn observation(nemesis: &Nemesis, plan: Plan, time_ms: u64) -> Observation {
     let is_steady = time_ms.is_multiple_of(2);
-    let window = Window { time_ms, server: 0, peer: None, leader: Some(0), is_steady, timer_ms: Some(3) };
+    let window = Window {
+        time_ms,
+        server: 0,
+        peer: None,
+        leader: Some(0),
+        is_steady,
+        is_timed: time_ms.is_multiple_of(3),
+        timer_ms: Some(3),
+    };
     Observation { nemesis: nemesis.clone(), plan, windows: [(time_ms, window)].into(), handover: None }
 }
 

@@ -90,8 +90,8 @@ struct Reservation {
 impl Report {
     pub(crate) fn new(tally: Tally, shown: impl IntoIterator<Item = ShownRun>) -> Self {
         let mut runs: Vec<_> = shown.into_iter().collect();
-        // The first run decides the verdict, so a vacuous one must not hide a violation.
-        runs.sort_by_key(ShownRun::never_works);
+        // The first run decides the verdict, so a vacuous or incomplete one must not hide a violation.
+        runs.sort_by_key(|shown| shown.run.failure.is_none() || shown.never_works());
         let mut runs = runs.into_iter();
         let shown = runs.next();
         let others =

@@ -8,6 +8,7 @@ use crate::campaign::run::Run;
 use crate::campaign::simulation::Simulation;
 use crate::campaign::windows;
 use crate::util::{Progress, lock};
+use proofmark_scenario::run::Coverage;
 use proofmark_scenario::saved;
 use proofmark_scenario::search::{Corpus, Distinct, Observation, Signature, Variation, find_first, processors};
 use std::collections::BTreeMap;
@@ -17,9 +18,13 @@ use std::time::Instant;
 
 /// Returns the runs to report, which are not shrunk. There is at most one, unless the simulation keeps going.
 pub(crate) fn run(simulation: &Simulation, tally: &Mutex<Tally>) -> Vec<ShownRun> {
+    if simulation.seeds == 0 {
+        return Vec::new();
+    }
     let mut search = Search {
         simulation,
         tally,
+        first_run: Mutex::new(Some(simulation.run_seed(0))),
         corpus: Corpus::default(),
         failures: Distinct::default(),
         start: Instant::now(),
@@ -33,6 +38,8 @@ pub(crate) fn run(simulation: &Simulation, tally: &Mutex<Tally>) -> Vec<ShownRun
 struct Search<'a> {
     simulation: &'a Simulation,
     tally: &'a Mutex<Tally>,
+    /// The run of seed 0, until its job takes it. It is made alone, so that one run has fresh statics.
+    first_run: Mutex<Option<(Run, Coverage)>>,
     corpus: Corpus,
     failures: Distinct<ShownRun>,
     start: Instant,
@@ -109,7 +116,8 @@ impl Search<'_> {
                 if lock(&self.progress).is_due(self.start.elapsed()) {
                     saved::note(&format!("starting seed {seed} of {}", simulation.seeds));
                 }
-                let (run, coverage) = simulation.run_seed(seed);
+                let first_run = if seed == 0 { lock(&self.first_run).take() } else { None };
+                let (run, coverage) = first_run.unwrap_or_else(|| simulation.run_seed(seed));
                 lock(self.tally).add(&run, false);
                 lock(self.tally).coverage.add(&coverage);
                 let repeats = seed < REPEATED_SEEDS || seed.is_multiple_of(REPEAT_INTERVAL);

@@ -1,6 +1,6 @@
 //! Finds the moments of a finished run at which a fault would interrupt something.
 //!
-//! Each belongs to a *situation*: the last two activities of a server, its role, and the health of the cluster. The
+//! Each belongs to a *situation*: the activity of a server, its role, and the health of the cluster. The
 //! names of servers and the contents of messages do not count, so that runs have most of their situations in common.
 
 use crate::campaign::run::Run;
@@ -72,6 +72,8 @@ enum Activity {
     Timer,
     Sends,
     Receives,
+    /// It receives a message that a timer has caused, such as a heartbeat.
+    ReceivesTimed,
     AnswersClient,
     Disk(&'static str),
     Restarts,
@@ -110,7 +112,7 @@ impl Scan<'_> {
             EventKind::Send { message: Message::Fin | Message::Rst, .. } => return,
             EventKind::Send { to, .. } if to < count => {
                 server.peer = Some(to);
-                if now_ms > server.prompted_ms + 1 {
+                if now_ms > server.prompted_ms {
                     server.timer_ms = Some((now_ms - server.timer_fired_ms).min(self.timeout_ms));
                     server.timer_fired_ms = now_ms;
                     server.prompted_ms = now_ms;
@@ -121,12 +123,10 @@ impl Scan<'_> {
             }
             EventKind::Receive { send } => {
                 server.prompted_ms = now_ms;
-                if sender.is_none() {
-                    self.note_connection(send, now_ms);
-                    return;
-                }
-                server.peer = sender;
-                Activity::Receives
+                let Some(sender) = sender else { return self.note_connection(send, now_ms) };
+                server.peer = Some(sender);
+                let is_timed = self.run.events[send].time_ms == self.servers[sender].timer_fired_ms;
+                if is_timed { Activity::ReceivesTimed } else { Activity::Receives }
             }
             EventKind::Disk { action, .. } => {
                 server.prompted_ms = now_ms;
@@ -206,8 +206,14 @@ impl Scan<'_> {
         let Server { peer, timer_ms, restarted_ms, .. } = self.servers[host];
         let leader = self.answers.last().map(|answer| answer.server);
         let is_recovering = restarted_ms.is_some_and(|time_ms| now_ms < time_ms + self.timeout_ms);
-        let situation = hash((previous, activity, leader == Some(host), is_recovering, service, is_cut || is_down));
-        let window = Window { time_ms: now_ms + 1, server: host, peer, leader, is_steady, timer_ms };
+        // The activity before a message hints at its kind: a request, an answer, or a promise that had to be stored.
+        let cause = if activity == Activity::Sends { previous } else { None };
+        let situation = match service {
+            Service::NotStarted => hash(activity),
+            _ => hash((cause, activity, leader == Some(host), is_recovering, service, is_cut || is_down)),
+        };
+        let is_timed = activity == Activity::ReceivesTimed;
+        let window = Window { time_ms: now_ms + 1, server: host, peer, leader, is_steady, is_timed, timer_ms };
         self.windows.entry(situation).or_insert(window);
     }
 

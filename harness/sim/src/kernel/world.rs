@@ -268,7 +268,10 @@ impl World {
     pub(super) fn read_clock(&mut self, host: Option<usize>, is_wall_clock: bool) -> Duration {
         match host {
             Some(host) if is_wall_clock => self.hosts[host].clock.read_wall(self.now_ms, &self.faults, host),
-            Some(host) => self.hosts[host].clock.read_monotonic(self.now_ms, self.faults.plan.distinct_instants),
+            Some(host) => {
+                let is_distinct = self.faults.plan.distinct_instants && !self.is_probing(host);
+                self.hosts[host].clock.read_monotonic(self.now_ms, is_distinct)
+            }
             None => {
                 let start = if is_wall_clock { clock::START } else { clock::UPTIME };
                 start + Duration::from_millis(self.now_ms) + self.test.lead

@@ -38,6 +38,11 @@ impl World {
             && threads::ready(self, host).is_empty()
     }
 
+    /// Returns whether tokio's clock follows that of a host, which must then stand still.
+    pub(crate) fn is_probing(&self, host: usize) -> bool {
+        self.hosts[host].pace.as_ref().is_some_and(|pace| matches!(pace.probe, Probe::Parking { .. }))
+    }
+
     /// Takes note of the timeout with which a host waits for events.
     pub(crate) fn note_wait_for_events(&mut self, host: usize, timeout: Option<Duration>) {
         if let Some(pace) = &mut self.hosts[host].pace
@@ -50,7 +55,7 @@ impl World {
 
 /// Lets the tasks and threads run until they all wait. Returns whether that has ended the millisecond.
 pub(super) async fn run_until_idle(host: usize) -> bool {
-    let is_probing = world::with(|world| {
+    let is_wanted = world::with(|world| {
         let Some(pace) = &mut world.hosts[host].pace else { return false };
         if proofmark_hooks::IS_AVAILABLE && world.faults.plan.skips_idle_time {
             pace.idle_until_ms = 0;
@@ -58,7 +63,7 @@ pub(super) async fn run_until_idle(host: usize) -> bool {
         }
         pace.probe == Probe::Wanted
     });
-    if !is_probing {
+    if !is_wanted {
         return false;
     }
 
@@ -103,16 +108,18 @@ pub(super) fn start_probe(host: usize) -> bool {
 
 /// Ends the probe of a runtime that has parked, if it has one.
 pub(super) fn finish_probe(host: usize) {
-    let was_parking = world::with(|world| {
-        let Some(pace) = &mut world.hosts[host].pace else { return false };
-        let Probe::Parking { idle_ms } = pace.probe else { return false };
-        pace.probe = Probe::Done { idle_ms };
-        world.wakers.push(pace.waker.clone());
-        true
-    });
-    if was_parking {
-        tokio::time::pause();
+    if !world::with(|world| world.is_probing(host)) {
+        return;
     }
+    tokio::time::pause();
+    world::with(|world| {
+        if let Some(pace) = &mut world.hosts[host].pace
+            && let Probe::Parking { idle_ms } = pace.probe
+        {
+            pace.probe = Probe::Done { idle_ms };
+            world.wakers.push(pace.waker.clone());
+        }
+    });
 }
 
 /// Gives up the probe of a host whose main thread has blocked. Its millisecond is over, even if its tasks never wait.
