@@ -405,8 +405,8 @@ const UNEXPLORED_RACES: &str = "a server has several threads, which never switch
                                 and deadlocks that need this were not explored. Check such code with loom: see \
                                 docs/how-to/threads.md.";
 const NO_HOOKS: &str = "this build has no hooks, so any use of real clocks, files, sockets or threads went unnoticed.";
-const NO_RAW_CALLS: &str = "this system cannot redirect the calls of rustix and tempfile. If the program uses those, \
-                            build with RUSTFLAGS='--cfg rustix_use_libc'.";
+const NO_RAW_CALLS: &str = "this system cannot trap system calls, so a call without a hook reaches the real kernel \
+                            unnoticed. For rustix and tempfile, build with RUSTFLAGS='--cfg rustix_use_libc'.";
 const CAUSES_WITHOUT_HOOKS: &[&str] = &[
     "The order of a `HashMap` or `HashSet`. Use `BTreeMap`, `IndexMap` or a fixed hasher.",
     "Random numbers and UUIDs. Use `proofmark_sim::random`.",

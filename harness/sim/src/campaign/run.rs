@@ -103,8 +103,7 @@ impl Run {
                 Self::execute(&simulation, &shared)
             }
         };
-        guard::watch(simulation.watchdog, &shared.heartbeat, execute)
-            .unwrap_or_else(|now_ms| Self::hung(&shared, now_ms))
+        guard::watch(simulation.watchdog, &shared, execute).unwrap_or_else(|now_ms| Self::hung(&shared, now_ms))
     }
 
     /// Returns what is known of a run whose thread was abandoned.

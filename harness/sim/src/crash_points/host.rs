@@ -88,7 +88,7 @@ impl Hosts {
         };
 
         let timeout = link.link().options.step_timeout;
-        let result = guard::watch(timeout.saturating_mul(2), &shared.heartbeat, work);
+        let result = guard::watch(timeout.saturating_mul(2), &shared, work);
         self.note_escape(&shared);
         let log: Log = mem::take(&mut *lock(&log));
         let last_stage = log.stages.len().saturating_sub(1);

@@ -110,6 +110,7 @@ impl Recorder {
 
     pub(super) fn add_point(&self, place: Place, disk: &mut Disk, clock_ms: u64) {
         disk.advance(clock_ms);
+        disk.observe_all_stores();
         if !self.options.records_points || self.is_skipping() {
             return;
         }

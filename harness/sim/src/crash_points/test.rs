@@ -122,6 +122,11 @@ impl Test<'_> {
             }
             coverage.reservations.push(reason);
         }
+        if !crate::kernel::system::sees_raw_calls() {
+            coverage
+                .reservations
+                .push("this system cannot trap system calls, so those without a hook were real".into());
+        }
         if !self.notices_loss {
             return Err(format!("is vacuous: {BLIND}\n{coverage}"));
         }

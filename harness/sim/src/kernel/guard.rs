@@ -1,12 +1,13 @@
 //! Notices panics and hangs, and repeats runs that other threads have disturbed.
 
 use crate::kernel::failure::{Failure, Moment};
+use crate::kernel::shared::Shared;
 use crate::kernel::world;
 use proofmark_scenario::run::Rule;
 use std::backtrace::Backtrace;
 use std::cell::{Cell, RefCell};
 use std::panic::{self, AssertUnwindSafe};
-use std::sync::atomic::{AtomicU64, Ordering};
+use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 use std::sync::mpsc::{RecvTimeoutError, channel};
 use std::sync::{Once, RwLock};
 use std::thread;
@@ -32,22 +33,32 @@ impl Heartbeat {
 /// The error is the time of the heartbeat if that has stood still for `limit`. The thread is then abandoned.
 pub(crate) fn watch<R: Send + 'static>(
     limit: Duration,
-    heartbeat: &Heartbeat,
+    shared: &Shared,
     function: impl FnOnce() -> R + Send + 'static,
 ) -> Result<R, u64> {
     let (sender, receiver) = channel();
     let work = move || _ = sender.send(function());
     let thread = new_thread().spawn(work).expect("cannot start a thread for a run");
-    let (mut before, mut waits) = (None, 0);
+
+    let interval = (limit / 2).min(MAX_INTERVAL);
+    let mut before = None;
+    let mut stillness = Duration::ZERO;
     loop {
-        match receiver.recv_timeout(limit / 2) {
+        match receiver.recv_timeout(interval) {
             Ok(result) => return Ok(result),
             Err(RecvTimeoutError::Disconnected) => panic::resume_unwind(thread.join().expect_err("it sent no result")),
             Err(RecvTimeoutError::Timeout) => {}
         }
-        let beat = heartbeat.0.load(Ordering::Relaxed);
-        waits = if before.replace(beat) == Some(beat) { waits + 1 } else { 0 };
-        if waits >= if beat & CHECKING == 0 { 1 } else { WAITS_FOR_CHECKS } {
+        let beat = shared.heartbeat.0.load(Ordering::Relaxed);
+        stillness = if before.replace(beat) == Some(beat) { stillness + interval } else { Duration::ZERO };
+
+        let allowed = if shared.escape.get().is_some() {
+            // The verdict is known, and the host may repeat the refused call for ever.
+            interval
+        } else {
+            (limit / 2).saturating_mul(if beat & CHECKING == 0 { 1 } else { WAITS_FOR_CHECKS })
+        };
+        if stillness >= allowed {
             return Err(beat & !CHECKING);
         }
     }
@@ -68,18 +79,31 @@ pub(crate) enum Disturbed {
 /// Makes a run. If other threads have disturbed it, it makes it again while no other run is under way.
 pub(crate) fn undisturbed<R>(attempt: impl Fn() -> R, disturbed: impl Fn(&R) -> Disturbed) -> R {
     static RUNS: RwLock<()> = RwLock::new(());
-    let shared = RUNS.read();
-    let mut run = attempt();
-    drop(shared);
+    let alone = || {
+        let _alone = RUNS.write();
+        attempt()
+    };
+    let with_others = || {
+        let _shared = RUNS.read();
+        let run = attempt();
+        if ARE_RUNS_SERIAL.load(Ordering::Relaxed) { None } else { Some(run) }
+    };
+    let mut run = if ARE_RUNS_SERIAL.load(Ordering::Relaxed) { alone() } else { with_others().unwrap_or_else(alone) };
 
     for repetition in 0..REPETITIONS {
         if matches!((disturbed(&run), repetition), (Disturbed::Yes, _) | (Disturbed::Perhaps, 0)) {
-            let _alone = RUNS.write();
-            run = attempt();
+            run = alone();
         }
     }
     run
 }
+
+/// Lets only one run be under way from now on, and repeats those that have begun.
+pub(crate) fn serialise_runs() {
+    ARE_RUNS_SERIAL.store(true, Ordering::Relaxed);
+}
+
+static ARE_RUNS_SERIAL: AtomicBool = AtomicBool::new(false);
 
 /// A panic, with its host.
 pub(crate) type Panic = (Option<usize>, Failure);
@@ -171,6 +195,8 @@ fn replace_hook() {
 
 /// The number of times that a disturbed run is repeated.
 const REPETITIONS: usize = 3;
+/// The longest time between two looks at a heartbeat.
+const MAX_INTERVAL: Duration = Duration::from_millis(500);
 const CHECKING: u64 = 1 << 63;
 /// Ten times the limit, with the wait in which the checks began.
 const WAITS_FOR_CHECKS: u32 = 19;

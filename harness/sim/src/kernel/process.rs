@@ -154,8 +154,10 @@ fn release_resources(host: usize) {
         world.close_all(host);
         let state = &mut world.hosts[host];
         (state.exit, state.has_disk_error) = (None, false);
-        drop((take(&mut state.descriptors), take(&mut state.signals), take(&mut state.writes)));
+        state.descriptors.clear();
+        drop((take(&mut state.signals), take(&mut state.writes)));
         state.disk.release_locks();
+        state.disk.drop_all_mirrors();
     });
 }
 

@@ -45,6 +45,8 @@ pub(crate) struct Socket {
     /// The tasks that wait for the next change.
     wakers: Vec<Waker>,
     shares_port: bool,
+    /// The values that the program has set, by level and name.
+    pub(crate) options: BTreeMap<(i32, i32), Vec<u8>>,
     pub(crate) is_nonblocking: bool,
     pub(crate) read_timeout: Option<Duration>,
     pub(crate) write_timeout: Option<Duration>,
@@ -76,6 +78,7 @@ impl World {
             changes: 0,
             wakers: Vec::new(),
             shares_port: false,
+            options: BTreeMap::new(),
             is_nonblocking: false,
             read_timeout: None,
             write_timeout: None,
@@ -100,6 +103,9 @@ impl World {
     pub(crate) fn bind(&mut self, id: SocketId, address: SocketAddr) -> io::Result<()> {
         let ip = address.ip().to_canonical();
         let socket = self.socket_mut(id)?;
+        if socket.local.port() != 0 {
+            return Err(io::Error::new(ErrorKind::InvalidInput, "the socket is already bound"));
+        }
         let (is_stream, shares_port) = (socket.is_stream(), socket.shares_port);
         let is_own = ip.is_unspecified() || ip.is_loopback() || ip == self.roster.addresses[id.host];
         if !is_own && (is_stream || !ip.is_multicast()) {
@@ -161,9 +167,12 @@ impl World {
             None | Some(Role::Unused) => FAILED,
             Some(Role::Listener(backlog)) => Readiness { is_readable: !backlog.is_empty(), ..idle },
             Some(Role::Stream(stream)) => stream.readiness(self.options.socket_buffer),
-            Some(Role::Datagrams(datagrams)) => {
-                Readiness { is_readable: datagrams.has_any(), is_writable: true, ..idle }
-            }
+            Some(Role::Datagrams(datagrams)) => Readiness {
+                is_readable: datagrams.has_any(),
+                is_writable: true,
+                has_failed: datagrams.error.is_some(),
+                ..idle
+            },
         }
     }
 
@@ -246,6 +255,28 @@ impl Socket {
             Role::Unused | Role::Listener(_) => None,
         };
         Ok(self.present(peer.ok_or(ErrorKind::NotConnected)?))
+    }
+
+    /// Fails unless it has a peer, and its connection still exists.
+    pub(crate) fn require_peer(&self) -> io::Result<()> {
+        match &self.role {
+            Role::Stream(stream) if !stream.is_established() => Err(ErrorKind::NotConnected.into()),
+            _ => self.peer_address().map(drop),
+        }
+    }
+
+    /// Returns the pending error, and clears it.
+    pub(crate) fn take_error(&mut self) -> Option<io::Error> {
+        self.pending_error()?.take().map(Into::into)
+    }
+
+    /// Returns the place of the error that no call has reported yet, if the socket can have a peer.
+    pub(crate) fn pending_error(&mut self) -> Option<&mut Option<ErrorKind>> {
+        match &mut self.role {
+            Role::Stream(stream) => Some(&mut stream.unreported),
+            Role::Datagrams(datagrams) => Some(&mut datagrams.error),
+            Role::Unused | Role::Listener(_) => None,
+        }
     }
 
     /// Wakes a task at the next change.

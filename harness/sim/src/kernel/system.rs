@@ -4,6 +4,9 @@ mod descriptors;
 mod escape;
 mod events;
 mod files;
+mod mappings;
+mod names;
+mod paths;
 mod sockets;
 
 pub(crate) use descriptors::Table;
@@ -12,6 +15,7 @@ pub(crate) use events::has_events;
 use crate::kernel::threads::futex::{self, Outsider};
 use crate::kernel::threads::{self};
 use crate::kernel::{preemption, world};
+use proofmark_hooks::internal::Linux;
 use proofmark_hooks::{Escape, Outcome, Processes, Prologue, System, outside};
 use std::cell::Cell;
 use std::io;
@@ -55,7 +59,13 @@ fn enter_from_setup() {
     enter();
 }
 
-impl System for Kernel {}
+impl System for Kernel {
+    fn linux(&self) -> Option<&dyn Linux> {
+        Some(self)
+    }
+}
+
+impl Linux for Kernel {}
 
 impl Processes for Kernel {
     fn now(&self, is_wall_clock: bool) -> Option<Duration> {

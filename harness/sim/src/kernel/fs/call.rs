@@ -37,6 +37,7 @@ pub(crate) enum CallKind {
         range: Range<u64>,
         extends: bool,
     },
+    PunchHole(Range<u64>),
     Sync(SyncScope),
     /// `sync`, which ignores any fault, since it cannot report one.
     SyncAll,
@@ -86,6 +87,9 @@ pub(crate) trait DiskObserver: Any + Send {
 impl World {
     /// Returns the fault of a call that is about to take effect.
     pub(crate) fn begin_call(&mut self, host: usize, call: &Call) -> Option<CallFault> {
+        if let Some(number) = call.number {
+            self.hosts[host].disk.observe_stores(number);
+        }
         let clock_ms = self.clock_ms(host);
         if let Some(observer) = &mut self.disk_observer {
             return observer.begin_call(call, &mut self.hosts[host].disk, clock_ms);
@@ -117,6 +121,7 @@ impl World {
             CallKind::Open | CallKind::Read(_) => return,
             CallKind::Write(_) => ("writes to", &call.path),
             CallKind::Resize(_) => ("resizes", &call.path),
+            CallKind::PunchHole(_) => ("punches a hole in", &call.path),
             CallKind::Truncate => ("truncates", &call.path),
             CallKind::Allocate { .. } => ("allocates space for", &call.path),
             CallKind::Sync(SyncScope::Disk) | CallKind::SyncAll => ("syncs the whole disk of", &call.path),
@@ -135,7 +140,7 @@ impl World {
             _ if fault == CallFault::NoSpace => "has no space for",
             CallKind::Open => "cannot open",
             CallKind::Read(_) => "cannot read",
-            CallKind::Write(_) => "cannot write to",
+            CallKind::Write(_) | CallKind::PunchHole(_) => "cannot write to",
             CallKind::Resize(_) | CallKind::Truncate => "cannot resize",
             CallKind::Allocate { .. } => "cannot allocate space for",
             CallKind::Sync(_) | CallKind::SyncAll => "cannot sync",
@@ -228,6 +233,7 @@ impl fmt::Display for Call {
             CallKind::Read(range) => write!(f, "read {range:?} of {path}"),
             CallKind::Write(range) => write!(f, "write {range:?} of {path}"),
             CallKind::Resize(length) => write!(f, "resize {path} to {length} bytes"),
+            CallKind::PunchHole(range) => write!(f, "punch {range:?} of {path}"),
             CallKind::Truncate => write!(f, "truncate {path}"),
             CallKind::Allocate { range, .. } => write!(f, "allocate {range:?} of {path}"),
             CallKind::Sync(SyncScope::File) => write!(f, "fsync {path}"),

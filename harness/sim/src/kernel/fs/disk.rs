@@ -4,6 +4,7 @@
 //! rules of durability.
 
 mod crash;
+mod mirrors;
 mod names;
 mod unwritten;
 
@@ -13,6 +14,7 @@ use super::blocking::Open;
 use super::call::SyncScope;
 use super::contents::Contents;
 use super::real::Underlay;
+use mirrors::Mirror;
 use proofmark_disk::{Before, Settings, Stamp};
 use std::collections::{BTreeMap, BTreeSet};
 use std::ffi::OsString;
@@ -50,6 +52,8 @@ pub(crate) struct Disk {
     handles: Vec<(Weak<Open>, u64)>,
     /// The open files that hold a lock, each with whether that is exclusive.
     pub(super) locks: Vec<(Weak<Open>, bool)>,
+    /// The files that the process has mapped and still has open, by their numbers.
+    mirrors: BTreeMap<u64, Mirror>,
     pub(super) underlay: Underlay,
     /// Whether the data that a failed sync discards can still be read until the next crash.
     pub(crate) caches_discards: bool,
@@ -90,6 +94,7 @@ impl Disk {
             freed_bytes: 0,
             handles: Vec::new(),
             locks: Vec::new(),
+            mirrors: BTreeMap::new(),
             underlay: Underlay::default(),
             caches_discards: false,
         }
@@ -105,6 +110,11 @@ impl Disk {
         self.contents(inode.number).ok().map(Contents::len)
     }
 
+    /// Returns the number of names of a file. As on Btrfs, a directory has one until it is removed.
+    pub(crate) fn links(&self, number: u64) -> u64 {
+        self.nodes.get(&number).map_or(1, |node| node.links)
+    }
+
     pub(super) fn contents(&self, number: u64) -> io::Result<&Contents> {
         Ok(self.nodes.get(&number).and_then(|node| node.contents.as_ref()).ok_or(ErrorKind::IsADirectory)?)
     }
@@ -115,6 +125,7 @@ impl Disk {
         let before = Before { length: contents.len(), bytes: &contents.stored(range.clone()) };
         contents.write(offset, bytes);
         self.mark_dirty(file, &range);
+        self.update_mirror(file, range.clone())?;
         if is_direct {
             self.model.write_direct(file, range, before);
         } else {
@@ -133,7 +144,7 @@ impl Disk {
             self.mark_dirty(file, &(length..u64::MAX));
         }
         self.model.resize(file, length, before);
-        Ok(())
+        self.update_mirror(file, 0..0)
     }
 
     /// Reserves the space of a range. With `extends`, the end of the range becomes the length.
@@ -144,7 +155,17 @@ impl Disk {
         contents.resize(length.max(end));
         contents.reserve(range);
         self.model.allocate(file, end, length);
-        Ok(())
+        self.update_mirror(file, 0..0)
+    }
+
+    /// Clears a range. Its space stays in use.
+    pub(super) fn punch_hole(&mut self, file: u64, range: Range<u64>) -> io::Result<()> {
+        let contents = self.contents_mut(file)?;
+        let before = Before { length: contents.len(), bytes: &contents.stored(range.clone()) };
+        contents.write(range.start, &vec![0; before.bytes.len()]);
+        self.mark_dirty(file, &range);
+        self.model.punch(file, range.clone(), before);
+        self.update_mirror(file, range)
     }
 
     /// Records a change of the mode, the owner or the times.
@@ -182,6 +203,7 @@ impl Disk {
             unwritten.evict(contents);
         }
         *discards += 1;
+        self.update_mirror(file, 0..u64::MAX).expect("a mirror can be overwritten");
         true
     }
 
@@ -224,6 +246,9 @@ impl Disk {
     fn record_closes(&mut self) {
         let closed: Vec<_> = self.handles.extract_if(.., |(handle, _)| handle.strong_count() == 0).collect();
         for (_, number) in closed {
+            if self.mirrors.contains_key(&number) && self.handles.iter().all(|(_, open)| *open != number) {
+                self.drop_mirror(number);
+            }
             if let Ok(length) = self.contents(number).map(Contents::len) {
                 self.model.close(number, length);
             }
@@ -271,7 +296,7 @@ impl Durability {
 }
 
 impl Inode {
-    pub(super) fn is_directory(self) -> bool {
+    pub(crate) fn is_directory(self) -> bool {
         self.is_directory
     }
 

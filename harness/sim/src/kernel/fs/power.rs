@@ -12,6 +12,7 @@ impl World {
         let rng = torn.map(|_| self.rng(host));
 
         let disk = &mut self.hosts[host].disk;
+        disk.drop_all_mirrors();
         disk.advance(self.now_ms);
         let states = disk.crash_states();
         let state = match rng {

@@ -52,6 +52,20 @@ impl Disk {
         Ok(false)
     }
 
+    /// Returns whether the host has created, changed or removed what is at an absolute path, or a directory above it.
+    pub(crate) fn differs_from_real(&self, path: &Path) -> bool {
+        let mut inode = ROOT;
+        for component in path.components() {
+            let Component::Normal(name) = component else { continue };
+            let name = (inode.number, name.to_owned());
+            match self.entry(&name) {
+                Some(next) => inode = next,
+                None => return self.real_path(&name).is_none_or(|real| !path.starts_with(real)),
+            }
+        }
+        !self.is_hidden(inode)
+    }
+
     /// Lets the module `fs` see all that is on a path.
     pub(crate) fn reveal(&mut self, path: &Path) {
         for ancestor in path.ancestors() {

@@ -8,12 +8,14 @@ use crate::kernel::network::Packet;
 use crate::kernel::world::World;
 use bytes::Bytes;
 use proofmark_hooks::Readiness;
+use proofmark_hooks::internal::Errno;
 use proofmark_scenario::FaultKind;
 use std::collections::VecDeque;
 use std::io::{self, ErrorKind};
 use std::net::{Shutdown, SocketAddr};
 
 /// One end of a connection.
+#[expect(clippy::struct_excessive_bools, reason = "they are independent")]
 pub(super) struct Stream {
     pub(super) remote: SocketAddr,
     /// The other end, once the connection is established. It may be gone.
@@ -21,12 +23,18 @@ pub(super) struct Stream {
     received: VecDeque<u8>,
     /// The number of bytes that it has sent and that the peer's program has not read.
     unread: usize,
-    /// Whether it receives nothing more.
+    /// Whether it has begun the connection, and `connect` has not succeeded yet.
+    is_connecting: bool,
+    /// Whether the peer's `FIN` has arrived.
     has_ended: bool,
+    /// Whether the program has shut down reading. Data still arrives, but reads no longer wait.
+    is_read_shut: bool,
     /// Whether it has sent its `FIN`.
     is_shut: bool,
     /// The reason why the connection no longer exists.
     error: Option<ErrorKind>,
+    /// The same reason, until a call reports it. Linux does that once.
+    pub(super) unreported: Option<ErrorKind>,
 }
 
 impl World {
@@ -36,22 +44,33 @@ impl World {
         match socket.role {
             Role::Unused => socket.role = Role::Listener(VecDeque::new()),
             Role::Listener(_) => {}
-            Role::Stream(_) | Role::Datagrams(_) => return Err(ErrorKind::InvalidInput.into()),
+            Role::Stream(_) => return Err(ErrorKind::InvalidInput.into()),
+            Role::Datagrams(_) => return Err(ErrorKind::Unsupported.into()),
         }
         Ok(())
     }
 
     pub(crate) fn accept(&mut self, id: SocketId) -> io::Result<SocketId> {
-        let Role::Listener(backlog) = &mut self.socket_mut(id)?.role else {
-            return Err(ErrorKind::InvalidInput.into());
-        };
-        Ok(backlog.pop_front().ok_or(ErrorKind::WouldBlock)?)
+        match &mut self.socket_mut(id)?.role {
+            Role::Listener(backlog) => Ok(backlog.pop_front().ok_or(ErrorKind::WouldBlock)?),
+            Role::Datagrams(_) => Err(ErrorKind::Unsupported.into()),
+            Role::Unused | Role::Stream(_) => Err(ErrorKind::InvalidInput.into()),
+        }
     }
 
-    /// Succeeds if the connection that a socket has begun is established.
+    /// Succeeds if the connection that a socket has begun is established. After a refusal, it can connect again.
     pub(crate) fn finish_connecting(&mut self, id: SocketId) -> io::Result<()> {
-        match &self.socket_mut(id)?.role {
-            Role::Stream(Stream { peer: None, error, .. }) => Err(error.unwrap_or(ErrorKind::WouldBlock).into()),
+        let socket = self.socket_mut(id)?;
+        match &mut socket.role {
+            Role::Stream(Stream { peer: None, error: None, .. }) => Err(ErrorKind::WouldBlock.into()),
+            &mut Role::Stream(Stream { peer: None, error: Some(error), .. }) => {
+                socket.role = Role::Unused;
+                Err(error.into())
+            }
+            Role::Stream(stream) => {
+                stream.is_connecting = false;
+                Ok(())
+            }
             _ => Ok(()),
         }
     }
@@ -60,7 +79,12 @@ impl World {
     pub(crate) fn read_stream(&mut self, id: SocketId, length: usize, peeks: bool) -> io::Result<Vec<u8>> {
         let stream = self.socket_mut(id)?.stream()?;
         if stream.received.is_empty() && !stream.has_ended && length > 0 {
-            return Err(stream.error.unwrap_or(ErrorKind::WouldBlock).into());
+            if let Some(error) = stream.unreported.take() {
+                return Err(error.into());
+            }
+            if stream.error.is_none() && !stream.is_read_shut {
+                return Err(ErrorKind::WouldBlock.into());
+            }
         }
         let length = length.min(stream.received.len());
         let bytes = stream.received.make_contiguous()[..length].to_vec();
@@ -76,9 +100,11 @@ impl World {
     /// Sends the first bytes, and returns their number.
     pub(crate) fn write_stream(&mut self, id: SocketId, bytes: &[u8]) -> io::Result<usize> {
         let limit = self.options.socket_buffer;
-        let stream = self.socket_mut(id)?.stream()?;
+        let stream = self.socket_mut(id)?.stream().map_err(|_| ErrorKind::BrokenPipe)?;
+        if let Some(error) = stream.unreported.take() {
+            return Err(error.into());
+        }
         let peer = match (stream.error, stream.peer) {
-            (Some(error), _) if !stream.has_ended => return Err(error.into()),
             (None, Some(peer)) if !stream.is_shut => peer,
             (None, None) => return Err(ErrorKind::WouldBlock.into()),
             _ => return Err(ErrorKind::BrokenPipe.into()),
@@ -100,7 +126,7 @@ impl World {
     /// Like tokio, it succeeds if the connection is already closed.
     pub(crate) fn shutdown(&mut self, id: SocketId, how: Shutdown) -> io::Result<()> {
         let stream = self.socket_mut(id)?.stream()?;
-        stream.has_ended |= how != Shutdown::Write;
+        stream.is_read_shut |= how != Shutdown::Write;
         if how != Shutdown::Read && !std::mem::replace(&mut stream.is_shut, true) {
             self.send_segment(id, Message::Fin);
         }
@@ -119,7 +145,8 @@ impl World {
                 && let Some(stream) = self.stream(id)
             {
                 stream.received.clear();
-                (stream.has_ended, stream.error) = (false, Some(ErrorKind::ConnectionReset));
+                stream.has_ended = false;
+                stream.fail(ErrorKind::ConnectionReset);
                 self.notify(id);
                 self.record(id.host, EventKind::Status("loses a connection"));
             }
@@ -127,9 +154,16 @@ impl World {
     }
 
     pub(super) fn connect_stream(&mut self, id: SocketId, address: SocketAddr) -> io::Result<()> {
-        if !matches!(self.socket_mut(id)?.role, Role::Unused) {
-            return Ok(());
+        let socket = self.socket_mut(id)?;
+        match socket.role {
+            Role::Unused => {}
+            Role::Stream(Stream { peer: None, error: None, .. }) if socket.is_nonblocking => {
+                return Err(Errno::AlreadyConnecting.into());
+            }
+            Role::Stream(Stream { is_connecting: true, .. }) => return Ok(()),
+            _ => return Err(Errno::IsConnected.into()),
         }
+
         let local = self.ensure_port(id)?;
         let nobody = || io::Error::new(ErrorKind::ConnectionRefused, format!("no simulated host is at {address}"));
         let route = self.route(id.host, local, address).ok_or_else(nobody)?;
@@ -159,7 +193,10 @@ impl World {
             accepted
         });
         if let Some(stream) = self.stream(client) {
-            (stream.peer, stream.error) = (accepted, accepted.is_none().then_some(ErrorKind::ConnectionRefused));
+            stream.peer = accepted;
+            if accepted.is_none() {
+                stream.fail(ErrorKind::ConnectionRefused);
+            }
         }
         self.notify(client);
     }
@@ -171,9 +208,14 @@ impl World {
             (None | Some(Stream { error: Some(_), .. }), _) => {
                 self.send(id, sender.host, Some(sender), [addresses[1], addresses[0]], Message::Rst);
             }
+            // Linux resets a connection that gets data after both of its directions were shut down.
+            (Some(stream), Message::Data(bytes)) if stream.is_shut && stream.is_read_shut && !bytes.is_empty() => {
+                stream.fail(ErrorKind::ConnectionReset);
+                self.send(id, sender.host, Some(sender), [addresses[1], addresses[0]], Message::Rst);
+            }
             (Some(stream), Message::Data(bytes)) => stream.received.extend(&bytes[..]),
             (Some(stream), Message::Fin) => stream.has_ended = true,
-            (Some(stream), _) => stream.error = Some(ErrorKind::ConnectionReset),
+            (Some(stream), _) => stream.receive_reset(),
         }
         self.notify(id);
     }
@@ -227,11 +269,6 @@ impl World {
 }
 
 impl Socket {
-    /// Returns the reason why its connection has failed.
-    pub(crate) fn error(&self) -> Option<io::Error> {
-        if let Role::Stream(stream) = &self.role { stream.error.map(Into::into) } else { None }
-    }
-
     fn stream(&mut self) -> io::Result<&mut Stream> {
         if let Role::Stream(stream) = &mut self.role { Ok(stream) } else { Err(ErrorKind::NotConnected.into()) }
     }
@@ -239,17 +276,48 @@ impl Socket {
 
 impl Stream {
     fn new(remote: SocketAddr, peer: Option<SocketId>) -> Self {
-        Self { remote, peer, received: VecDeque::new(), unread: 0, has_ended: false, is_shut: false, error: None }
+        Self {
+            remote,
+            peer,
+            received: VecDeque::new(),
+            unread: 0,
+            is_connecting: peer.is_none(),
+            has_ended: false,
+            is_read_shut: false,
+            is_shut: false,
+            error: None,
+            unreported: None,
+        }
+    }
+
+    /// Returns whether it is connected, and neither a reset nor a `FIN` in each direction has ended that.
+    pub(super) fn is_established(&self) -> bool {
+        self.peer.is_some() && self.error.is_none() && !(self.has_ended && self.is_shut)
+    }
+
+    /// Follows `tcp_reset` of Linux.
+    fn receive_reset(&mut self) {
+        self.fail(if self.has_ended { ErrorKind::BrokenPipe } else { ErrorKind::ConnectionReset });
+        // The connection had already ended in order.
+        if self.has_ended && self.is_shut {
+            self.unreported = None;
+        }
+    }
+
+    fn fail(&mut self, reason: ErrorKind) {
+        self.error = Some(reason);
+        self.unreported = Some(reason);
     }
 
     pub(super) fn readiness(&self, limit: usize) -> Readiness {
         if self.error.is_some() {
             return FAILED;
         }
+        let has_ended = self.has_ended || self.is_read_shut;
         Readiness {
-            is_readable: self.has_ended || !self.received.is_empty(),
+            is_readable: has_ended || !self.received.is_empty(),
             is_writable: self.peer.is_some() && (self.is_shut || self.unread < limit),
-            has_ended: self.has_ended,
+            has_ended,
             has_failed: false,
         }
     }

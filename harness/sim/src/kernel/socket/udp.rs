@@ -6,6 +6,7 @@ use crate::kernel::network::Packet;
 use crate::kernel::world::World;
 use bytes::Bytes;
 use proofmark_hooks::SocketOption;
+use proofmark_hooks::internal::Errno;
 use std::collections::{BTreeSet, VecDeque};
 use std::io::{self, ErrorKind};
 use std::net::{IpAddr, Ipv4Addr, SocketAddr};
@@ -16,6 +17,8 @@ pub(crate) struct Datagrams {
     /// The only address from which it receives.
     pub(super) peer: Option<SocketAddr>,
     received: VecDeque<(Bytes, SocketAddr)>,
+    /// The refusal by the peer, until a call reports it.
+    pub(super) error: Option<ErrorKind>,
     groups: BTreeSet<IpAddr>,
     pub(crate) may_broadcast: bool,
     /// Whether its own host is left out when it sends to a group.
@@ -27,7 +30,14 @@ impl World {
     pub(crate) fn send_datagram(&mut self, id: SocketId, bytes: &[u8], to: Option<SocketAddr>) -> io::Result<usize> {
         let local = self.ensure_port(id)?;
         let &mut Datagrams { peer, may_broadcast, skips_own_host, .. } = self.socket_mut(id)?.datagrams()?;
-        let address = to.or(peer).ok_or(ErrorKind::NotConnected)?;
+        let address = to.or(peer).ok_or(Errno::NoDestination)?;
+        if bytes.len() > if address.ip().to_canonical().is_ipv4() { MAX_IPV4_PAYLOAD } else { MAX_IPV6_PAYLOAD } {
+            return Err(Errno::MessageTooLong.into());
+        }
+        if let Some(error) = self.socket_mut(id)?.take_error() {
+            return Err(error);
+        }
+
         let is_broadcast = address.ip() == Ipv4Addr::BROADCAST;
         if is_broadcast && !may_broadcast {
             return Err(io::Error::new(ErrorKind::PermissionDenied, "the socket may not broadcast"));
@@ -54,6 +64,9 @@ impl World {
         peeks: bool,
     ) -> io::Result<(Vec<u8>, SocketAddr)> {
         let socket = self.socket_mut(id)?;
+        if let Some(error) = socket.take_error() {
+            return Err(error);
+        }
         let received = &mut socket.datagrams()?.received;
         let next = if peeks { received.front().cloned() } else { received.pop_front() };
         let (bytes, sender) = next.ok_or(ErrorKind::WouldBlock)?;
@@ -70,11 +83,24 @@ impl World {
     }
 
     pub(super) fn receive_datagram(&mut self, packet: &Packet, bytes: Bytes) {
-        let Some(id) = self.receiver(packet.to, packet.addresses) else { return };
+        let Some(id) = self.receiver(packet.to, packet.addresses) else { return self.refuse_datagram(packet) };
         if let Ok(datagrams) = self.socket_mut(id).and_then(Socket::datagrams) {
             datagrams.received.push_back((bytes, packet.addresses[0]));
         }
         self.notify(id);
+    }
+
+    /// Tells the sender at once that the port is closed. As on Linux, only a socket with that peer learns it.
+    fn refuse_datagram(&mut self, packet: &Packet) {
+        let [_, destination] = packet.addresses;
+        let is_for_many = destination.ip().is_multicast() || destination.ip() == Ipv4Addr::BROADCAST;
+        if let Ok(datagrams) = self.socket_mut(packet.sender).and_then(Socket::datagrams)
+            && datagrams.peer == Some(destination)
+            && !is_for_many
+        {
+            datagrams.error = Some(ErrorKind::ConnectionRefused);
+            self.notify(packet.sender);
+        }
     }
 
     fn receiver(&self, host: usize, [source, destination]: [SocketAddr; 2]) -> Option<SocketId> {
@@ -116,3 +142,6 @@ impl Datagrams {
         Ok(())
     }
 }
+
+const MAX_IPV4_PAYLOAD: usize = 65_507;
+const MAX_IPV6_PAYLOAD: usize = 65_527;

@@ -4,6 +4,7 @@
 
 use super::events::{Counter, Epoll};
 use super::files::OpenFile;
+use super::mappings::Mapping;
 use super::{Kernel, Processes, escape, events, host, sockets};
 use crate::kernel::preemption;
 use crate::kernel::socket::SocketId;
@@ -12,6 +13,7 @@ use proofmark_hooks::{Descriptors, FIRST_DESCRIPTOR, Transfer};
 use std::collections::BTreeMap;
 use std::io::{self, ErrorKind};
 use std::net::SocketAddr;
+use std::ops::Range;
 use std::sync::atomic::{AtomicU32, Ordering};
 
 /// The objects that a process has opened.
@@ -20,6 +22,9 @@ pub(crate) struct Table {
     /// These two have numbers of their own.
     pub(super) epolls: BTreeMap<i32, Epoll>,
     pub(super) counters: BTreeMap<i32, Counter>,
+    pub(super) mappings: Vec<Mapping>,
+    /// The addresses that the previous process had mapped. Its threads still use them while they end.
+    pub(super) former_addresses: Vec<Range<usize>>,
     /// The epoll of the process's runtime.
     pub(super) runtime: Option<i32>,
     /// The number of its disk. Some databases share state between all files of the program with the same numbers.
@@ -45,11 +50,25 @@ pub(super) enum Shared {
 impl Default for Table {
     fn default() -> Self {
         let (open, epolls, counters) = Default::default();
-        Self { open, epolls, counters, runtime: None, device: new_number() }
+        Self {
+            open,
+            epolls,
+            counters,
+            mappings: Vec::new(),
+            former_addresses: Vec::new(),
+            runtime: None,
+            device: new_number(),
+        }
     }
 }
 
 impl Table {
+    /// Drops all that a process has opened and mapped.
+    pub(crate) fn clear(&mut self) {
+        let former_addresses = self.mappings.drain(..).map(|mapping| mapping.addresses).collect();
+        *self = Self { former_addresses, ..Self::default() };
+    }
+
     /// Returns a new descriptor for an object.
     pub(super) fn add(&mut self, object: Object) -> i32 {
         let number = new_number();
@@ -67,6 +86,7 @@ impl Descriptors for Kernel {
     fn read(&self, descriptor: i32, length: usize, how: Transfer) -> io::Result<(Vec<u8>, Option<SocketAddr>)> {
         let bytes = match find(descriptor)? {
             (_, Object::File(file)) => file.read(length, how.offset)?,
+            (_, Object::Shared(_)) if how.offset.is_some() => return Err(ErrorKind::NotSeekable.into()),
             (_, Object::Shared(Shared::Socket(id))) => {
                 return sockets::read(id, length, how).inspect(|_| preemption::shorten_budget());
             }
@@ -89,6 +109,7 @@ impl Descriptors for Kernel {
         }
         match find(descriptor)? {
             (host, Object::File(file)) => file.write(host, bytes, how.offset),
+            (_, Object::Shared(_)) if how.offset.is_some() => Err(ErrorKind::NotSeekable.into()),
             (_, Object::Shared(Shared::Socket(id))) => sockets::write(id, bytes, how),
             _ => Err(ErrorKind::InvalidInput.into()),
         }

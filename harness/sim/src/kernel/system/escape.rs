@@ -1,6 +1,6 @@
 //! Notices calls that would leave the simulation, and says what to do about them.
 
-use super::{Caller, files};
+use super::{Caller, files, paths};
 use crate::kernel::fs::blocking;
 use crate::kernel::world;
 use proofmark_hooks::{At, Escape, outside};
@@ -37,7 +37,7 @@ pub(super) fn refuse(escape: Escape<'_>) -> Option<io::Error> {
             format!("calls `{call}` for {subject}. {UNSUPPORTED}")
         }
         Escape::File(call, path) => {
-            let path = files::absolute(At { directory: None, path }).ok().filter(|path| !files::is_real(path, true))?;
+            let path = paths::absolute(At { directory: None, path }).ok().filter(|path| !paths::is_real(path, true))?;
             format!("calls `{call}` for {}. {UNSUPPORTED}", path.display())
         }
     });
@@ -72,7 +72,7 @@ pub(super) fn target(descriptor: i32) -> Option<PathBuf> {
 /// Returns whether a write only prints, or is allowed.
 fn is_harmless(path: &Path) -> bool {
     let is_output = |standard| target(standard).is_some_and(|it| it == path);
-    is_output(1) || is_output(2) || files::is_real(path, true)
+    is_output(1) || is_output(2) || paths::is_real(path, true)
 }
 
 const REAL_FILE: &str =

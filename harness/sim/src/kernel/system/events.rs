@@ -204,7 +204,7 @@ fn among(ready: Readiness, wanted: Readiness) -> Readiness {
     Readiness {
         is_readable: ready.is_readable && wanted.is_readable,
         is_writable: ready.is_writable && wanted.is_writable,
-        has_ended: ready.has_ended && wanted.has_ended,
+        has_ended: ready.has_ended && (wanted.has_ended || ready.has_failed),
         has_failed: ready.has_failed,
     }
 }

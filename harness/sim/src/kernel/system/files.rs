@@ -1,32 +1,35 @@
-//! The calls of the C library for files. A host sees the real files under its own, but changes only the latter.
+//! The calls of the C library for files.
 
 use super::descriptors::{Object, add, find};
-use super::{Caller, Kernel, escape, host};
+use super::paths::{self, Ending, Located, locate};
+use super::{Kernel, host, names};
 use crate::kernel::fs::blocking::{self, File};
 use crate::kernel::fs::call::SyncScope;
 use crate::kernel::fs::disk::Inode;
 use crate::kernel::fs::{self};
-use crate::kernel::world::{self, World};
+use crate::kernel::world;
 use crate::kernel::{clock, preemption, threads};
-use proofmark_hooks::{At, Change, Escape, FIRST_DESCRIPTOR, Files, OpenFlags, Outcome, Status, outside};
+use proofmark_hooks::internal::{FileDetails, FileFlags};
+use proofmark_hooks::{At, Change, Descriptors, Files, OpenFlags, Outcome, Status, Transfer};
 use proofmark_scenario::FaultKind;
 use std::ffi::OsString;
 use std::fs::TryLockError;
 use std::io::{self, ErrorKind, Seek, SeekFrom};
 use std::ops::Range;
-use std::path::{Component, Path, PathBuf};
+use std::path::{Path, PathBuf};
 use std::sync::Arc;
+use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
 
 #[derive(Clone)]
 pub(super) struct OpenFile {
-    file: Arc<File>,
-    /// Whether each write is synced.
-    syncs: bool,
-    /// Whether that sync includes the inode.
+    pub(super) file: Arc<File>,
+    /// The flags with which it was opened. The file knows whether it appends now.
+    pub(super) flags: OpenFlags,
+    /// Whether the sync of each write includes the inode.
     syncs_inode: bool,
-    /// Whether writes bypass the page cache.
-    is_direct: bool,
+    /// Whether transfers bypass the page cache. Duplicates of the descriptor share this.
+    is_direct: Arc<AtomicBool>,
 }
 
 impl Files for Kernel {
@@ -38,45 +41,30 @@ impl Files for Kernel {
         if at.path == Path::new("/dev/urandom") || at.path == Path::new("/dev/random") {
             return Some(host()?.map(|host| add(host, Object::Random)));
         }
-        let OpenFlags { read, write, append, truncate, create, exclusive, directory, sync } = flags;
-        Some(locate(at, write || create || truncate)?.and_then(|(host, path)| {
-            if directory {
-                blocking::find(&path)?.expect(true)?;
-            }
+        let OpenFlags { read, write, append, truncate, create, exclusive, .. } = flags;
+        Some(locate(at, write || create || truncate)?.and_then(|found| {
+            check_type(&found, flags)?;
             let mut options = File::options();
-            options.read(read).write(write).append(append && write).truncate(truncate && write);
-            let file = options.create(create).create_new(create && exclusive).open_unchecked(&path)?;
-            Ok(add(host, Object::File(OpenFile { file: Arc::new(file), syncs: sync, syncs_inode, is_direct })))
+            options.read(read).write(write).truncate(truncate).create(create).create_new(create && exclusive);
+            let file = Arc::new(options.open_unchecked(&found.path)?);
+            file.set_appends(append);
+            Ok(add(
+                found.host,
+                Object::File(OpenFile { file, flags, syncs_inode, is_direct: Arc::new(is_direct.into()) }),
+            ))
         }))
     }
 
     fn status(&self, at: At<'_>) -> Outcome<Status> {
-        Some(locate(at, false)?.and_then(|(host, path)| Ok(status(host, blocking::find(&path)?))))
+        Some(locate(at, false)?.and_then(|found| Ok(status(found.host, found.find()?))))
     }
 
     fn canonicalize(&self, at: At<'_>) -> Outcome<PathBuf> {
-        Some(locate(at, false)?.and_then(|(_, path)| blocking::find(&path).map(|_| path)))
+        Some(locate(at, false)?.and_then(|found| found.find().map(|_| found.path)))
     }
 
     fn change(&self, at: At<'_>, change: Change<'_>) -> Outcome<()> {
-        let target = if let Change::Rename(to) | Change::Link(to) = change { Some(locate(to, true)) } else { None };
-        let (path, target) = match (locate(at, true), target) {
-            (None, None | Some(None)) => return None,
-            (None, _) | (_, Some(None)) => return Some(Err(ErrorKind::CrossesDevices.into())),
-            (Some(Err(error)), _) | (_, Some(Some(Err(error)))) => return Some(Err(error)),
-            (Some(Ok((_, path))), Some(Some(Ok((_, target))))) => (path, target),
-            (Some(Ok((_, path))), None) => (path, PathBuf::new()),
-        };
-        Some(match change {
-            Change::CreateDirectory => blocking::create_dir(path),
-            Change::RemoveDirectory => expect_empty(&path).and_then(|()| blocking::remove_dir(path)),
-            Change::RemoveFile => blocking::remove_file(path),
-            Change::Rename(_) if path == target => blocking::find(&path).map(drop),
-            Change::Rename(_) => expect_empty(&target).and_then(|()| blocking::rename(path, target)),
-            Change::Link(_) => blocking::hard_link(path, target),
-            Change::Resize(length) => File::options().write(true).open(path).and_then(|file| file.set_len(length)),
-            Change::Attributes => blocking::find(&path).map(touch),
-        })
+        names::change(at, change)
     }
 
     fn status_of(&self, descriptor: i32) -> io::Result<Status> {
@@ -93,9 +81,14 @@ impl Files for Kernel {
         let mut entries = world::with(|world| world.hosts[host].disk.list_with_real(directory));
         let mut rng = world::with(|world| world.rng(host));
         entries.sort_by_cached_key(|_| rng.next_u64());
-        let status =
-            |is_directory: bool| Status { inode: 1, length: (!is_directory).then_some(0), ..Status::default() };
-        Ok(entries.into_iter().map(|(name, is_directory)| (name, status(is_directory))).collect())
+
+        let describe = |(name, is_directory): (OsString, bool)| {
+            let entry = (directory.number, name);
+            let inode = world::with(|world| world.hosts[host].disk.entry(&entry));
+            let real = Status { inode: 1, length: if is_directory { None } else { Some(0) }, ..Status::default() };
+            (entry.1, inode.map_or(real, |inode| status(host, inode)))
+        };
+        Ok(entries.into_iter().map(describe).collect())
     }
 
     fn require_directory(&self, descriptor: i32) -> io::Result<()> {
@@ -105,7 +98,8 @@ impl Files for Kernel {
 
     fn seek(&self, descriptor: i32, position: SeekFrom) -> io::Result<u64> {
         preemption::switch_threads();
-        (&*find_file(descriptor)?.1).seek(position)
+        let (_, Object::File(open)) = find(descriptor)? else { return Err(ErrorKind::NotSeekable.into()) };
+        (&*open.file).seek(position)
     }
 
     fn sync(&self, descriptor: i32) -> io::Result<()> {
@@ -123,7 +117,7 @@ impl Files for Kernel {
     }
 
     fn sync_all_disks(&self) -> Outcome<()> {
-        Some(host()?.and_then(wait_for_sync).and_then(blocking::sync_disk))
+        Some(host()?.and_then(|host| wait_for_sync(host, None)).and_then(blocking::sync_disk))
     }
 
     fn allocate(&self, descriptor: i32, range: Range<u64>, keeps_length: bool) -> io::Result<()> {
@@ -139,7 +133,8 @@ impl Files for Kernel {
 
     fn resize(&self, descriptor: i32, length: u64) -> io::Result<()> {
         preemption::switch_threads();
-        find_file(descriptor)?.1.set_len(length)
+        let (_, file) = find_file(descriptor)?;
+        if file.is_writable() { file.set_len(length) } else { Err(ErrorKind::InvalidInput.into()) }
     }
 
     fn lock(&self, descriptor: i32, is_exclusive: Option<bool>, waits: bool) -> io::Result<()> {
@@ -157,13 +152,61 @@ impl Files for Kernel {
         if find_file(descriptor)?.1.path().as_os_str().as_encoded_bytes().ends_with(b"-shm") {
             return Ok(());
         }
-        escape::refuse(Escape::Unsupported("mmap", descriptor)).map_or(Ok(()), Err)
+        Err(ErrorKind::Unsupported.into())
+    }
+}
+
+impl FileDetails for Kernel {
+    fn is_simulated(&self, at: At<'_>, changes: bool) -> bool {
+        paths::is_simulated(at, changes)
+    }
+
+    fn links(&self, inode: u64) -> u64 {
+        let (Some(Ok(host)), Some(number)) = (host(), inode.checked_sub(1)) else { return 1 };
+        world::with(|world| world.hosts[host].disk.links(number))
+    }
+
+    fn flags(&self, descriptor: i32) -> Option<FileFlags> {
+        let (_, Object::File(open)) = find(descriptor).ok()? else { return None };
+        let flags = OpenFlags { append: open.file.appends(), ..open.flags };
+        Some(FileFlags { open: flags, syncs_inode: open.syncs_inode, is_direct: open.is_direct() })
+    }
+
+    fn set_flags(&self, descriptor: i32, appends: bool, is_direct: bool) {
+        if let Ok((_, Object::File(open))) = find(descriptor) {
+            open.file.set_appends(appends);
+            open.is_direct.store(is_direct, Ordering::Relaxed);
+        }
+    }
+
+    fn rename_to_new(&self, from: At<'_>, to: At<'_>) -> Outcome<()> {
+        names::rename_to_new(from, to)
+    }
+
+    fn punch_hole(&self, descriptor: i32, range: Range<u64>) -> io::Result<()> {
+        preemption::switch_threads();
+        find_file(descriptor)?.1.punch_hole(range)
+    }
+
+    fn write_synced(&self, descriptor: i32, bytes: &[u8], offset: Option<u64>, with_inode: bool) -> io::Result<usize> {
+        let (host, Object::File(mut open)) = find(descriptor)? else {
+            return self.write(descriptor, bytes, Transfer { offset, ..Transfer::default() });
+        };
+        open.flags.sync = true;
+        open.syncs_inode |= with_inode;
+        open.write(host, bytes, offset)
     }
 }
 
 impl OpenFile {
     pub(super) fn read(&self, length: usize, offset: Option<u64>) -> io::Result<Vec<u8>> {
         preemption::switch_threads();
+        if self.is_direct() {
+            let start = offset.unwrap_or_else(|| self.file.position());
+            if start < self.file.metadata()?.len() {
+                check_alignment(start, length)?;
+            }
+        }
         let mut bytes = vec![0; length.min(self.file.metadata()?.len() as usize)];
         let length = self.file.read_from(&mut bytes, offset)?;
         bytes.truncate(length);
@@ -172,13 +215,49 @@ impl OpenFile {
 
     pub(super) fn write(&self, host: usize, bytes: &[u8], offset: Option<u64>) -> io::Result<usize> {
         preemption::switch_threads();
-        let range = self.file.write_range(bytes, offset, self.is_direct)?;
+        if self.is_direct() {
+            check_alignment(self.file.start_of_write(offset)?, bytes.len())?;
+        }
+        let range = self.file.write_range(bytes, offset, self.is_direct())?;
         let count = (range.end - range.start) as usize;
-        if self.syncs && count > 0 {
+        if self.flags.sync && count > 0 {
             sync(host, &self.file, &SyncScope::Range { range, with_inode: self.syncs_inode })?;
         }
         Ok(count)
     }
+
+    fn is_direct(&self) -> bool {
+        self.is_direct.load(Ordering::Relaxed)
+    }
+}
+
+fn check_alignment(offset: u64, length: usize) -> io::Result<()> {
+    let is_aligned = offset.is_multiple_of(DIRECT_ALIGNMENT) && (length as u64).is_multiple_of(DIRECT_ALIGNMENT);
+    if is_aligned || length == 0 { Ok(()) } else { Err(ErrorKind::InvalidInput.into()) }
+}
+
+/// Fails if `open` finds a file where it needs a directory, or the reverse.
+fn check_type(found: &Located, flags: OpenFlags) -> io::Result<()> {
+    if flags.create {
+        if flags.directory {
+            return Err(ErrorKind::InvalidInput.into());
+        }
+        if found.ending == Ending::Slash {
+            return Err(ErrorKind::IsADirectory.into());
+        }
+        if flags.exclusive || !found.exists()? {
+            return Ok(());
+        }
+    }
+
+    let inode = found.find()?;
+    if flags.directory {
+        inode.expect(true)?;
+    }
+    if flags.create || flags.truncate {
+        inode.expect(false)?;
+    }
+    Ok(())
 }
 
 /// Returns the path with which a simulated file was opened.
@@ -186,90 +265,7 @@ pub(super) fn path_of(descriptor: i32) -> Option<PathBuf> {
     find_file(descriptor).ok().map(|(_, file)| file.path().to_owned())
 }
 
-/// Returns a path from the root, without `.` and `..`.
-pub(super) fn absolute(At { directory, path }: At<'_>) -> io::Result<PathBuf> {
-    let mut whole = match directory {
-        _ if path.is_absolute() => PathBuf::new(),
-        None => std::env::current_dir()?,
-        Some(real) if real < FIRST_DESCRIPTOR => escape::target(real).ok_or(ErrorKind::NotFound)?,
-        Some(simulated) => directory_path(simulated)?,
-    };
-    for component in path.components() {
-        match component {
-            Component::CurDir => {}
-            Component::ParentDir => _ = whole.pop(),
-            _ => whole.push(component),
-        }
-    }
-    Ok(whole)
-}
-
-/// Returns the current path of an open directory, which may have been renamed.
-fn directory_path(descriptor: i32) -> io::Result<PathBuf> {
-    let (host, file) = find_file(descriptor).map_err(|_| ErrorKind::NotADirectory)?;
-    let number = file.inode().expect(true)?.number;
-    Ok(world::with(|world| world.hosts[host].disk.path_of(number)).ok_or(ErrorKind::NotFound)?)
-}
-
-/// Returns whether a call for an absolute path is real.
-pub(super) fn is_real(path: &Path, changes: bool) -> bool {
-    let devices: &[_] = if changes { &OUTPUTS } else { &["/dev", "/proc", "/sys"] };
-    let is_device = devices.iter().any(|it| path.starts_with(it)) && !path.starts_with("/dev/shm");
-    is_device || world::peek(|world| world.options.real_files.iter().any(|it| path.starts_with(it))) == Some(true)
-}
-
-/// Returns the calling host and the absolute path, or `None` if the call is real. That includes one which only reads a
-/// real file that the host has not changed.
-fn locate(at: At<'_>, changes: bool) -> Outcome<(usize, PathBuf)> {
-    if Caller::current()? == Caller::Test {
-        return if changes { absolute(at).ok().and_then(|path| check_change_of_test(&path)) } else { None };
-    }
-    let located = host()?.and_then(|host| Ok((host, absolute(at)?)));
-    let Ok((host, path)) = &located else { return Some(located) };
-    // The real call would not know that directory.
-    let must_copy = at.directory.is_some_and(|directory| directory >= FIRST_DESCRIPTOR);
-    if is_real(path, changes) && !must_copy {
-        return None;
-    }
-    escape::check_access(path);
-    preemption::switch_threads();
-    let copy = |world: &mut World| {
-        // The host may change a file of the setup while it reads that through this call's descriptor.
-        let with_file = changes || must_copy || world.test.paths.iter().any(|it| path.starts_with(it));
-        let disk = &mut world.hosts[*host].disk;
-        let is_only_real = disk.copy_real(path, with_file)?;
-        if changes {
-            disk.reveal(path);
-        }
-        Ok(is_only_real)
-    };
-    match outside(|| world::with(copy)) {
-        Ok(is_only_real) => (!is_only_real).then_some(located),
-        Err(error) => Some(Err(error)),
-    }
-}
-
-/// Notes a path that the test changes. After the run, it refuses all but those: the state that the test drops may
-/// include that of a host, whose destructor means its simulated files.
-fn check_change_of_test<T>(path: &Path) -> Outcome<T> {
-    let is_allowed = is_real(path, true)
-        || world::with(|world| {
-            if !world.is_dropping {
-                world.test.paths.insert(path.to_owned());
-            }
-            path.ancestors().any(|it| world.test.paths.contains(it))
-        });
-    (!is_allowed).then(|| Err(ErrorKind::PermissionDenied.into()))
-}
-
-/// Fails if a directory has real files, which the host's disk does not know.
-fn expect_empty(path: &Path) -> io::Result<()> {
-    let Ok(directory) = blocking::find(path).and_then(|inode| inode.expect(true)) else { return Ok(()) };
-    let is_empty = world::with_host(|world, host| world.hosts[host].disk.list_with_real(directory).is_empty());
-    if is_empty { Ok(()) } else { Err(ErrorKind::DirectoryNotEmpty.into()) }
-}
-
-fn find_file(descriptor: i32) -> io::Result<(usize, Arc<File>)> {
+pub(super) fn find_file(descriptor: i32) -> io::Result<(usize, Arc<File>)> {
     if let (host, Object::File(open)) = find(descriptor)? {
         Ok((host, open.file))
     } else {
@@ -277,16 +273,20 @@ fn find_file(descriptor: i32) -> io::Result<(usize, Arc<File>)> {
     }
 }
 
-fn sync(host: usize, file: &File, scope: &SyncScope) -> io::Result<()> {
-    let last = wait_for_sync(host)?;
+pub(super) fn sync(host: usize, file: &File, scope: &SyncScope) -> io::Result<()> {
+    let last = wait_for_sync(host, if *scope == SyncScope::Disk { None } else { Some(file.inode()) })?;
     if threads::is_secondary() { file.sync_until(scope, last) } else { file.sync_now(scope) }
 }
 
-/// Waits for the latency of a sync, and returns the stamp of the last change before it.
+/// Waits for the latency of a sync of an inode or of everything, and returns the stamp of the last change before it.
 ///
 /// On a further thread, a sync takes time, and a crash or a kill can interrupt it. In a task, it takes time only
 /// on a slow disk, and then stalls the whole host.
-fn wait_for_sync(host: usize) -> io::Result<u64> {
+fn wait_for_sync(host: usize, inode: Option<Inode>) -> io::Result<u64> {
+    world::with(|world| match inode {
+        Some(inode) => world.hosts[host].disk.observe_stores(inode.number),
+        None => world.hosts[host].disk.observe_all_stores(),
+    });
     if !threads::is_secondary() && world::with(|world| world.faults.server_fault(FaultKind::SlowDisk, host).is_none()) {
         return Ok(world::with(|world| world.hosts[host].disk.stamp()));
     }
@@ -296,7 +296,7 @@ fn wait_for_sync(host: usize) -> io::Result<u64> {
     Ok(last)
 }
 
-fn touch(inode: Inode) {
+pub(super) fn touch(inode: Inode) {
     world::with_host(|world, host| world.hosts[host].disk.touch(inode));
 }
 
@@ -307,5 +307,5 @@ fn status(host: usize, inode: Inode) -> Status {
     Status { device, inode: inode.number + 1, length, time: clock::START }
 }
 
-/// The devices to which a host may write.
-const OUTPUTS: [&str; 6] = ["/dev/null", "/dev/zero", "/dev/tty", "/dev/pts", "/dev/stdout", "/dev/stderr"];
+/// The unit of the offsets and lengths of `O_DIRECT`.
+const DIRECT_ALIGNMENT: u64 = proofmark_disk::SECTOR;

@@ -6,6 +6,7 @@ use crate::kernel::preemption;
 use crate::kernel::socket::{Socket, SocketId};
 use crate::kernel::threads::{self, Cause, Waited};
 use crate::kernel::world::{self, World};
+use proofmark_hooks::internal::{Errno, SocketDetails};
 use proofmark_hooks::{Outcome, SocketOption, Sockets, Transfer};
 use std::io::{self, ErrorKind};
 use std::net::{IpAddr, Shutdown, SocketAddr};
@@ -38,7 +39,10 @@ impl Sockets for Kernel {
     }
 
     fn shutdown(&self, descriptor: i32, how: Shutdown) -> io::Result<()> {
-        call(descriptor, |world, id| world.shutdown(id, how))
+        call(descriptor, |world, id| {
+            let connected = world.socket_mut(id)?.require_peer();
+            world.shutdown(id, how).and(connected)
+        })
     }
 
     fn address(&self, descriptor: i32, of_peer: bool) -> io::Result<SocketAddr> {
@@ -48,11 +52,39 @@ impl Sockets for Kernel {
     }
 
     fn error(&self, descriptor: i32) -> io::Result<Option<io::Error>> {
-        call(descriptor, |world, id| Ok(world.socket_mut(id)?.error()))
+        call(descriptor, |world, id| Ok(world.socket_mut(id)?.take_error()))
     }
 
     fn set_option(&self, descriptor: i32, option: SocketOption) -> io::Result<()> {
         call(descriptor, |world, id| world.set_option(id, option))
+    }
+}
+
+impl SocketDetails for Kernel {
+    fn is_stream(&self, descriptor: i32) -> io::Result<bool> {
+        call(descriptor, |world, id| Ok(world.socket_mut(id)?.is_stream()))
+    }
+
+    fn require_peer(&self, descriptor: i32) -> io::Result<()> {
+        call(descriptor, |world, id| world.socket_mut(id)?.require_peer())
+    }
+
+    fn restore_error(&self, descriptor: i32, error: &io::Error) -> io::Result<()> {
+        call(descriptor, |world, id| {
+            *world.socket_mut(id)?.pending_error().ok_or(ErrorKind::NotConnected)? = Some(error.kind());
+            Ok(())
+        })
+    }
+
+    fn store_option(&self, descriptor: i32, level: i32, name: i32, value: &[u8]) -> io::Result<()> {
+        call(descriptor, |world, id| {
+            world.socket_mut(id)?.options.insert((level, name), value.to_vec());
+            Ok(())
+        })
+    }
+
+    fn stored_option(&self, descriptor: i32, level: i32, name: i32) -> io::Result<Option<Vec<u8>>> {
+        call(descriptor, |world, id| Ok(world.socket_mut(id)?.options.get(&(level, name)).cloned()))
     }
 }
 
@@ -120,11 +152,7 @@ fn call<R>(descriptor: i32, function: impl FnOnce(&mut World, SocketId) -> io::R
 }
 
 fn find_socket(descriptor: i32) -> io::Result<SocketId> {
-    if let (_, Object::Shared(Shared::Socket(id))) = find(descriptor)? {
-        Ok(id)
-    } else {
-        Err(ErrorKind::InvalidInput.into())
-    }
+    if let (_, Object::Shared(Shared::Socket(id))) = find(descriptor)? { Ok(id) } else { Err(Errno::NotSocket.into()) }
 }
 
 /// Returns a new descriptor for a socket.

@@ -5,13 +5,14 @@ use crate::kernel::event::EventKind;
 use crate::kernel::fs::call::{Call, CallFault, CallKind, SyncScope};
 use crate::kernel::fs::disk::{Inode, LONGEST_FILE};
 use crate::kernel::world::{self, World};
+use proofmark_hooks::internal::Errno;
 use proofmark_scenario::FaultKind;
 use std::fs::TryLockError;
 use std::io::{self, ErrorKind, Read, Seek, SeekFrom, Write};
 use std::ops::Range;
 use std::path::Path;
 use std::sync::Arc;
-use std::sync::atomic::{AtomicU64, Ordering};
+use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 
 /// Replaces `std::fs::File`.
 #[derive(Debug)]
@@ -25,6 +26,8 @@ pub(crate) struct Open {
     inode: Inode,
     options: OpenOptions,
     position: AtomicU64,
+    /// Whether each write goes to the end. `fcntl` can change that.
+    appends: AtomicBool,
     /// The number of the file's discarding syncs that it has reported, or that came before it was opened.
     known_discards: AtomicU64,
     /// The path with which it was opened, for events.
@@ -152,8 +155,7 @@ impl File {
         if bytes.is_empty() {
             return Ok(0..0);
         }
-        let start =
-            if self.0.options.append { self.metadata()?.len() } else { offset.unwrap_or_else(|| self.position()) };
+        let start = self.start_of_write(offset)?;
         let end = start.saturating_add(bytes.len() as u64);
         within_limit(end)?;
         let call = self.call(CallKind::Write(start..end));
@@ -183,6 +185,32 @@ impl File {
             world.admit_call(host, &self.call(CallKind::Allocate { range: range.clone(), extends }))?;
             world.hosts[host].disk.allocate(self.0.inode.number, range, extends)
         })
+    }
+
+    /// Clears a range, and keeps the length.
+    pub(crate) fn punch_hole(&self, range: Range<u64>) -> io::Result<()> {
+        allow(self.is_writable())?;
+        self.with_world(|world, host| {
+            world.admit_call(host, &self.call(CallKind::PunchHole(range.clone())))?;
+            world.hosts[host].disk.punch_hole(self.0.inode.number, range)
+        })
+    }
+
+    /// Returns the end if it appends, or else the offset, or else the position.
+    pub(crate) fn start_of_write(&self, offset: Option<u64>) -> io::Result<u64> {
+        Ok(if self.appends() { self.metadata()?.len() } else { offset.unwrap_or_else(|| self.position()) })
+    }
+
+    pub(crate) fn is_writable(&self) -> bool {
+        self.0.options.writes()
+    }
+
+    pub(crate) fn appends(&self) -> bool {
+        self.0.appends.load(Ordering::Relaxed)
+    }
+
+    pub(crate) fn set_appends(&self, appends: bool) {
+        self.0.appends.store(appends, Ordering::Relaxed);
     }
 
     /// Takes an exclusive or a shared lock, or releases it.
@@ -215,6 +243,7 @@ impl File {
                 inode,
                 options: options.clone(),
                 position: 0.into(),
+                appends: options.append.into(),
                 known_discards: disk.discards(inode.number).into(),
                 path: path.into(),
             });
@@ -227,7 +256,7 @@ impl File {
         Ok(file)
     }
 
-    fn position(&self) -> u64 {
+    pub(crate) fn position(&self) -> u64 {
         self.0.position.load(Ordering::Relaxed)
     }
 
@@ -312,7 +341,7 @@ impl std::os::unix::fs::FileExt for File {
 }
 
 fn allow(is_allowed: bool) -> io::Result<()> {
-    if is_allowed { Ok(()) } else { Err(io::Error::other("the file was not opened for this operation")) }
+    if is_allowed { Ok(()) } else { Err(Errno::BadDescriptor.into()) }
 }
 
 fn within_limit(length: u64) -> io::Result<()> {

@@ -41,6 +41,7 @@ impl Disk {
             freed_bytes: 0,
             handles: self.handles.clone(),
             locks: Vec::new(),
+            mirrors: BTreeMap::new(),
             underlay: self.underlay.clone(),
             caches_discards: false,
         };

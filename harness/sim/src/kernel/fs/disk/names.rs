@@ -145,10 +145,11 @@ impl Disk {
 
     fn free_name(&mut self, path: &Path) -> io::Result<proofmark_disk::Name> {
         self.drop_hidden(path);
-        if self.find(path).is_ok() {
-            return Err(ErrorKind::AlreadyExists.into());
+        match self.find(path) {
+            Ok(_) => Err(ErrorKind::AlreadyExists.into()),
+            Err(error) if error.kind() == ErrorKind::NotFound => self.name(path).map(in_model),
+            Err(error) => Err(error),
         }
-        self.name(path).map(in_model)
     }
 
     fn expect_empty(&self, directory: Inode) -> io::Result<()> {
@@ -158,7 +159,8 @@ impl Disk {
 
     fn walk(&self, names: &[&OsStr]) -> io::Result<Inode> {
         names.iter().try_fold(ROOT, |parent, &name| {
-            Ok(self.entry(&(parent.expect(true)?.number, name.to_owned())).ok_or(ErrorKind::NotFound)?)
+            let missing = if name.len() > NAME_MAX { ErrorKind::InvalidFilename } else { ErrorKind::NotFound };
+            Ok(self.entry(&(parent.expect(true)?.number, name.to_owned())).ok_or(missing)?)
         })
     }
 }
@@ -213,3 +215,6 @@ fn components(path: &Path) -> Vec<&OsStr> {
     }
     names
 }
+
+/// The limit of a name, in bytes.
+const NAME_MAX: usize = 255;
