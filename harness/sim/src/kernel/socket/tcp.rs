@@ -183,6 +183,7 @@ impl World {
         let listener = found.map(|(&number, socket)| (SocketId { host: packet.to, number }, socket.is_ipv6));
         let accepted = listener.map(|(listener, is_ipv6)| {
             let accepted = self.create_socket(packet.to, true, is_ipv6);
+            self.inherit_options(listener, accepted);
             if let Ok(socket) = self.socket_mut(accepted) {
                 (socket.local, socket.role) = (destination, Role::Stream(Stream::new(source, Some(client))));
             }
@@ -240,6 +241,17 @@ impl World {
             && self.stream(peer).is_some_and(|stream| stream.unread >= limit)
         {
             self.send_segment(peer, Message::Data(Bytes::new()));
+        }
+    }
+
+    /// Gives a new connection the options of its listener, as Linux does.
+    fn inherit_options(&mut self, listener: SocketId, accepted: SocketId) {
+        let Some(&Socket { ref options, read_timeout, write_timeout, .. }) = self.socket(listener) else { return };
+        let options = options.clone();
+        if let Ok(socket) = self.socket_mut(accepted) {
+            socket.options = options;
+            socket.read_timeout = read_timeout;
+            socket.write_timeout = write_timeout;
         }
     }
 
