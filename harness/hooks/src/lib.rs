@@ -20,7 +20,7 @@ cfg_select! {
     ) => {
         #[expect(unsafe_code, reason = "see the documentation of the crate")]
         mod symbols;
-        pub use symbols::fairness::postpone_handovers;
+        pub use symbols::fairness::{postpone_handovers, reserve_lock_table};
         use symbols::{mappings::create_memory_file, trap};
         /// Whether this build redirects any calls.
         pub const IS_AVAILABLE: bool = true;
@@ -34,6 +34,8 @@ cfg_select! {
         }
         /// Does nothing, since the hosts of this build have no threads.
         pub fn postpone_handovers(_threads: usize) {}
+        /// Does nothing, for the same reason.
+        pub fn reserve_lock_table() {}
         /// Whether this build redirects any calls.
         pub const IS_AVAILABLE: bool = false;
     }
