@@ -158,6 +158,9 @@ fn release_resources(host: usize) {
         drop((take(&mut state.signals), take(&mut state.writes)));
         state.disk.release_locks();
         state.disk.drop_all_mirrors();
+        if !state.is_crashed {
+            state.disk.complete_synchronous_writes();
+        }
     });
 }
 

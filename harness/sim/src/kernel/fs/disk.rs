@@ -54,6 +54,8 @@ pub(crate) struct Disk {
     pub(super) locks: Vec<(Weak<Open>, bool)>,
     /// The files that the process has mapped and still has open, by their numbers.
     mirrors: BTreeMap<u64, Mirror>,
+    /// The writes with `O_DSYNC` that wait for their syncs, by their stamps.
+    synchronous_writes: BTreeMap<Stamp, (Inode, SyncScope)>,
     pub(super) underlay: Underlay,
     /// Whether the data that a failed sync discards can still be read until the next crash.
     pub(crate) caches_discards: bool,
@@ -95,6 +97,7 @@ impl Disk {
             handles: Vec::new(),
             locks: Vec::new(),
             mirrors: BTreeMap::new(),
+            synchronous_writes: BTreeMap::new(),
             underlay: Underlay::default(),
             caches_discards: false,
         }
@@ -188,6 +191,23 @@ impl Disk {
             }
         }
         self.drop_removed();
+    }
+
+    /// Notes that the latest write waits for its own sync, and returns its stamp.
+    pub(crate) fn begin_synchronous_write(&mut self, file: Inode, scope: &SyncScope) -> Stamp {
+        self.synchronous_writes.insert(self.stamp(), (file, scope.clone()));
+        self.stamp()
+    }
+
+    pub(crate) fn end_synchronous_write(&mut self, stamp: Stamp) {
+        self.synchronous_writes.remove(&stamp);
+    }
+
+    /// Completes the synchronous writes of a process that is killed, since no signal interrupts their wait on Linux.
+    pub(crate) fn complete_synchronous_writes(&mut self) {
+        for (stamp, (file, scope)) in take(&mut self.synchronous_writes) {
+            self.sync(file.number, &scope, stamp);
+        }
     }
 
     /// Undoes the unsynced writes to a file up to a stamp, and returns whether there were any.

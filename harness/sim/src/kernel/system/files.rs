@@ -221,7 +221,11 @@ impl OpenFile {
         let range = self.file.write_range(bytes, offset, self.is_direct())?;
         let count = (range.end - range.start) as usize;
         if self.flags.sync && count > 0 {
-            sync(host, &self.file, &SyncScope::Range { range, with_inode: self.syncs_inode })?;
+            let scope = SyncScope::Range { range, with_inode: self.syncs_inode };
+            let stamp = world::with(|world| world.hosts[host].disk.begin_synchronous_write(self.file.inode(), &scope));
+            let result = sync(host, &self.file, &scope);
+            world::try_with(|world| world.hosts[host].disk.end_synchronous_write(stamp));
+            result?;
         }
         Ok(count)
     }

@@ -42,6 +42,7 @@ impl Disk {
             handles: self.handles.clone(),
             locks: Vec::new(),
             mirrors: BTreeMap::new(),
+            synchronous_writes: BTreeMap::new(),
             underlay: self.underlay.clone(),
             caches_discards: false,
         };
@@ -115,6 +116,7 @@ impl Disk {
         self.model = proofmark_disk::Disk::new(self.model.settings());
         self.nodes.retain(|_, node| node.links > 0);
         self.removed.clear();
+        self.synchronous_writes.clear();
     }
 
     /// Returns the changes that one of its [`crash_states`](Self::crash_states) lacks, the oldest first.
