@@ -73,6 +73,10 @@ hooks! {
     }
 
     fn readlink(path: Text<'_>, _buffer: *mut c_char, _size: usize) -> isize {
+        // `Debug` for Rust's `File` tries this link, and ignores an error. Printing a file must not be an escape.
+        if path.path()?.path.parent() == Some("/proc/self/fd".as_ref()) {
+            return None;
+        }
         Some(value(describe(AT_FDCWD, path, 0)?.and(Err(ErrorKind::InvalidInput.into()))))
     }
 

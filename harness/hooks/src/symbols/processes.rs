@@ -110,13 +110,23 @@ hooks! {
     }
 
     // With the handler of a simulated process, nobody could stop the test. `SIGSYS` belongs to the trap.
-    fn sigaction(signal: c_int, _new: *const libc::sigaction, old: *mut libc::sigaction) -> c_int {
+    fn sigaction(signal: c_int, new: In<'_, libc::sigaction>, old: *mut libc::sigaction) -> c_int {
+        // A trap within a handler that blocks `SIGSYS` would kill the program. Any handler may run on a host's thread.
+        if let Some(mut new) = new.get()
+            // SAFETY: The set is part of a local variable.
+            && unsafe { libc::sigismember(&raw const new.sa_mask, libc::SIGSYS) } == 1
+        {
+            // SAFETY: The set is part of a local variable.
+            unsafe { libc::sigdelset(&raw mut new.sa_mask, libc::SIGSYS) };
+            // SAFETY: These are the caller's own arguments, with a smaller mask.
+            return Some(unsafe { libc::sigaction(signal, &raw const new, old) });
+        }
         let stops = matches!(signal, libc::SIGHUP | libc::SIGINT | libc::SIGQUIT | libc::SIGTERM);
         if !(stops || signal == libc::SIGSYS) || !system()?.is_process() {
             return None;
         }
         // SAFETY: `sigaction` requires that `old` is null or writable, and accepts null as the new action.
-        Some(outside(|| unsafe { sigaction(signal, ptr::null(), old) }))
+        Some(outside(|| unsafe { libc::sigaction(signal, ptr::null(), old) }))
     }
 
     // Each thread of Rust calls it three times, and this spares those calls the trap.

@@ -10,6 +10,7 @@ use crate::{At, Escape};
 use libc::{c_int, c_long};
 use std::ffi::CStr;
 use std::mem::transmute;
+use std::path::Path;
 use std::ptr;
 use table::{Hook, Operand};
 
@@ -32,6 +33,7 @@ pub(super) unsafe fn redirect(number: c_long, mut arguments: Arguments) -> Optio
             return set_attribute("futimens", arguments[0] as c_int).map(c_long::from);
         }
         libc::SYS_sync => return system.sync_all_disks().map(|_| 0),
+        libc::SYS_close_range => return refuse(Escape::File("close_range", Path::new("/proc/self/fd"))),
         libc::SYS_execve | libc::SYS_execveat => return refuse(Escape::Program),
         _ => {}
     }
@@ -59,8 +61,12 @@ pub(super) unsafe fn redirect(number: c_long, mut arguments: Arguments) -> Optio
 /// As for [`redirect`].
 #[cfg(target_arch = "x86_64")]
 pub(super) unsafe fn concerns_simulation(number: c_long, arguments: &Arguments) -> bool {
-    if table::is_absent(number) || matches!(number, libc::SYS_execve | libc::SYS_execveat) {
+    if table::is_absent(number) || matches!(number, libc::SYS_execve | libc::SYS_execveat | libc::SYS_close_range) {
         return true;
+    }
+    // Local sockets stay real, since glibc looks up users through them.
+    if number == libc::SYS_socket {
+        return matches!(arguments[0] as c_int, libc::AF_INET | libc::AF_INET6);
     }
     let Some(call) = table::find(number) else { return false };
     // SAFETY: Each operand is one of this call.
@@ -105,7 +111,7 @@ unsafe fn subject(operand: Operand, arguments: &Arguments) -> Option<Subject<'_>
     // SAFETY: This argument is a path, and is not null.
     let at = path_at(directory, unsafe { CStr::from_ptr(ptr::with_exposed_provenance(arguments[index])) })?;
     // `malloc` reads these.
-    if !changes && (at.path.starts_with("/proc") || at.path.starts_with("/sys")) {
+    if !changes && ["/proc/sys", "/proc/stat", "/proc/meminfo", "/sys"].iter().any(|start| at.path.starts_with(start)) {
         return None;
     }
     if linux()?.is_simulated(at, changes) { Some(Subject::Path(at)) } else { None }

@@ -13,8 +13,6 @@ use super::{errno, fail, keeping_errno, refuse};
 use crate::{Escape, HELD_LOCKS, IS_SIMULATED, outside};
 use libc::{c_int, c_long, c_void, ucontext_t};
 use std::cell::Cell;
-use std::fs::File;
-use std::os::unix::fs::FileExt;
 use std::sync::OnceLock;
 use std::{mem, ptr};
 
@@ -150,25 +148,6 @@ fn is_in_program(address: usize) -> bool {
     }
     ((&raw const __executable_start).addr()..=(&raw const etext).addr()).contains(&address)
 }
-
-/// Makes libraries that look for the vDSO themselves, such as rustix, read clocks with a system call, which can trap.
-///
-/// It clears the first byte of the ELF header in this process's copy. glibc has found its functions by then. A library
-/// looks only once, and maybe before the first simulation, so this runs before `main`.
-extern "C" fn hide_vdso() {
-    // SAFETY: The function has no precondition.
-    let header = unsafe { libc::getauxval(libc::AT_SYSINFO_EHDR) };
-    if header != 0
-        && let Ok(memory) = File::options().write(true).open("/proc/self/mem")
-    {
-        _ = memory.write_at(&[0], header);
-    }
-}
-
-// SAFETY: The section holds pointers to C functions, and this one needs nothing that `main` sets up.
-#[unsafe(link_section = ".init_array")]
-#[used]
-static HIDE_VDSO: extern "C" fn() = hide_vdso;
 
 const SET_SYSCALL_USER_DISPATCH: c_int = 59;
 const DISPATCH_OFF: usize = 0;

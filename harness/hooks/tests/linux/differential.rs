@@ -1,6 +1,7 @@
 //! Makes random calls on the real kernel and in the simulator. All results and error numbers must be equal.
 //!
 //! `PROOFMARK_SEEDS` sets the number of seeds. Each gives one sequence for files, and one for loopback sockets.
+//! The temporary directory must support holes and `RENAME_NOREPLACE`, as ext4, overlayfs and tmpfs do.
 //!
 //! # Left out
 //! - What depends on the user: permissions and owners.

@@ -7,6 +7,7 @@ use std::ffi::CString;
 use std::fs::{self, File};
 use std::os::fd::AsRawFd;
 use std::path::Path;
+use std::sync::atomic::{AtomicI32, Ordering};
 use std::{mem, ptr, thread};
 
 /// Returns whether the trap works. A report must state its absence, which only old kernels and ARM64 excuse.
@@ -82,10 +83,32 @@ fn a_thread_may_block_all_signals() {
 }
 
 #[test]
-fn rustix_reads_the_simulated_clock_even_after_the_real_one() {
-    fn seconds() -> u64 {
-        rustix::time::clock_gettime(rustix::time::ClockId::Realtime).tv_sec as u64
+fn a_handler_that_blocks_all_signals_may_make_calls() {
+    static PARENT: AtomicI32 = AtomicI32::new(-1);
+    extern "C" fn handle(_: i32) {
+        PARENT.store(std::os::unix::process::parent_id() as i32, Ordering::Relaxed);
     }
-    assert!(seconds() > 0);
-    check(None, |_, _| assert_eq!(seconds(), std::time::UNIX_EPOCH.elapsed().unwrap().as_secs()));
+    // SAFETY: Zeros are an action without flags.
+    let mut action: libc::sigaction = unsafe { mem::zeroed() };
+    action.sa_sigaction = (handle as *const ()).addr();
+    // SAFETY: The set is part of a local variable.
+    unsafe { libc::sigfillset(&raw mut action.sa_mask) };
+    // SAFETY: The handler is async-signal-safe.
+    unsafe { libc::sigaction(libc::SIGUSR2, &raw const action, ptr::null_mut()) };
+    check(None, |_, _| {
+        // SAFETY: The signal has a handler.
+        unsafe { libc::raise(libc::SIGUSR2) };
+        assert_ne!(PARENT.load(Ordering::Relaxed), -1);
+    });
+}
+
+#[test]
+fn descriptors_cannot_be_reached_by_a_range_or_through_proc() {
+    // SAFETY: No real descriptor is in this range.
+    check(Some("close_range"), |_, file| _ = unsafe { libc::syscall(libc::SYS_close_range, (1 << 30) - 1, file, 0) });
+    let report = run(10, None, |directory| {
+        let file = File::create(directory.join("file")).unwrap();
+        _ = fs::read(format!("/proc/self/fd/{}", file.as_raw_fd()));
+    });
+    assert!(report.verdict() == Verdict::Incomplete && report.to_string().contains("a uses /proc/self/fd"), "{report}");
 }

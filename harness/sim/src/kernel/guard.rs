@@ -56,7 +56,8 @@ pub(crate) fn watch<R: Send + 'static>(
             // The verdict is known, and the host may repeat the refused call for ever.
             interval
         } else {
-            (limit / 2).saturating_mul(if beat & CHECKING == 0 { 1 } else { WAITS_FOR_CHECKS })
+            // The interval in which the heartbeat stopped is not counted.
+            limit.saturating_mul(if beat & CHECKING == 0 { 1 } else { LIMITS_FOR_CHECKS }).saturating_sub(interval)
         };
         if stillness >= allowed {
             return Err(beat & !CHECKING);
@@ -79,14 +80,20 @@ pub(crate) enum Disturbed {
 /// Makes a run. If other threads have disturbed it, it makes it again while no other run is under way.
 pub(crate) fn undisturbed<R>(attempt: impl Fn() -> R, disturbed: impl Fn(&R) -> Disturbed) -> R {
     static RUNS: RwLock<()> = RwLock::new(());
+    static STARTED: AtomicU64 = AtomicU64::new(0);
+    static ENDED: AtomicU64 = AtomicU64::new(0);
     let alone = || {
         let _alone = RUNS.write();
         attempt()
     };
     let with_others = || {
         let _shared = RUNS.read();
+        let ended_before = ENDED.load(Ordering::SeqCst);
+        STARTED.fetch_add(1, Ordering::SeqCst);
         let run = attempt();
-        if ARE_RUNS_SERIAL.load(Ordering::Relaxed) { None } else { Some(run) }
+        let has_overlapped = STARTED.load(Ordering::SeqCst) > ended_before + 1;
+        ENDED.fetch_add(1, Ordering::SeqCst);
+        if has_overlapped && ARE_RUNS_SERIAL.load(Ordering::Relaxed) { None } else { Some(run) }
     };
     let mut run = if ARE_RUNS_SERIAL.load(Ordering::Relaxed) { alone() } else { with_others().unwrap_or_else(alone) };
 
@@ -98,7 +105,7 @@ pub(crate) fn undisturbed<R>(attempt: impl Fn() -> R, disturbed: impl Fn(&R) -> 
     run
 }
 
-/// Lets only one run be under way from now on, and repeats those that have begun.
+/// Lets only one run be under way from now on, and repeats those that overlap now.
 pub(crate) fn serialise_runs() {
     ARE_RUNS_SERIAL.store(true, Ordering::Relaxed);
 }
@@ -198,8 +205,8 @@ const REPETITIONS: usize = 3;
 /// The longest time between two looks at a heartbeat.
 const MAX_INTERVAL: Duration = Duration::from_millis(500);
 const CHECKING: u64 = 1 << 63;
-/// Ten times the limit, with the wait in which the checks began.
-const WAITS_FOR_CHECKS: u32 = 19;
+/// The multiple of the limit that checks may take.
+const LIMITS_FOR_CHECKS: u32 = 10;
 const AFTER_DISK_ERROR: &str = "Its disk had reported an error. If the program is meant to stop then, return the error \
                                 from the server's function, or exclude `FailingDisk` and `FullDisk`.";
 const NEEDS_RUNTIME: &str = "A host's runtime has one thread. Call a program that needs its own runtime in \

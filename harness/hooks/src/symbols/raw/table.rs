@@ -94,7 +94,7 @@ pub(super) fn find(number: c_long) -> Option<SystemCall> {
             SYS_epoll_pwait => Int(epoll_pwait);
         [Descriptor(0)]: SYS_getdents64, SYS_readahead, SYS_fgetxattr, SYS_flistxattr, SYS_vmsplice, SYS_epoll_pwait2,
             SYS_pselect6, SYS_signalfd4, SYS_timerfd_settime, SYS_timerfd_gettime, SYS_inotify_rm_watch,
-            SYS_open_by_handle_at, SYS_setns, SYS_finit_module, SYS_quotactl_fd, SYS_close_range, SYS_io_uring_enter,
+            SYS_open_by_handle_at, SYS_setns, SYS_finit_module, SYS_quotactl_fd, SYS_io_uring_enter,
             SYS_io_uring_register;
         [Descriptor(0), Descriptor(1)]: SYS_dup3, SYS_tee;
         [Descriptor(0), Descriptor(2)]: SYS_copy_file_range => Long(copy_file_range), SYS_splice => Long(splice),

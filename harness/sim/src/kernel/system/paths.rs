@@ -82,10 +82,20 @@ pub(super) fn is_simulated(at: At<'_>, changes: bool) -> bool {
     }
     let Ok(path) = absolute(at) else { return true };
     match caller {
+        _ if names_simulated_descriptor(&path) => true,
         _ if is_real(&path, changes) => false,
         Some(Caller::Process(host)) if !changes => world::with(|world| world.hosts[host].disk.differs_from_real(&path)),
         _ => changes,
     }
+}
+
+/// Returns whether an absolute path leads through a link such as `/proc/self/fd/N`, for a simulated `N`.
+fn names_simulated_descriptor(path: &Path) -> bool {
+    if !path.starts_with("/proc") && !path.starts_with("/dev/fd") {
+        return false;
+    }
+    let number = path.iter().skip_while(|&name| name != "fd").nth(1);
+    number.and_then(|number| number.to_str()?.parse::<i32>().ok()) >= Some(FIRST_DESCRIPTOR)
 }
 
 /// Fails unless each `..` in a path follows a directory.
@@ -142,6 +152,10 @@ fn take_over(at: At<'_>, changes: bool) -> Outcome<(usize, PathBuf)> {
     }
     let located = host()?.and_then(|host| Ok((host, absolute(at)?)));
     let Ok((host, path)) = &located else { return Some(located) };
+    if names_simulated_descriptor(path) {
+        escape::note("uses /proc/self/fd or /dev/fd for a simulated descriptor. Use that descriptor or its path.");
+        return Some(Err(ErrorKind::Unsupported.into()));
+    }
     // The real call would not know that directory.
     let must_copy = at.directory.is_some_and(|directory| directory >= FIRST_DESCRIPTOR);
     if is_real(path, changes) && !must_copy {
