@@ -75,7 +75,8 @@ impl Run {
 
     /// Runs the plan of a seed, and aims its faults at the leader, at syncs and at the steps of the program.
     pub(crate) fn of_seed(simulation: &Simulation, nemesis: &Nemesis, seed: u64) -> Self {
-        let plan = plans::draw(nemesis, seed, simulation.preempts);
+        let mut plan = plans::draw(nemesis, seed, simulation.preempts);
+        plan.distinct_instants = simulation.distinct_instants;
         Self::undisturbed(|| Self::attempt(simulation, plan.clone(), Some(nemesis)))
     }
 

@@ -19,12 +19,14 @@ use std::time::{Duration, Instant};
 /// A test that runs a cluster with many plans of faults.
 #[derive(Clone)]
 #[must_use = "call `assert_ok` or `run`"]
+#[expect(clippy::struct_excessive_bools, reason = "these settings are independent")]
 pub struct Simulation {
     pub(crate) setup: Arc<dyn Fn(&mut Cluster) + Send + Sync>,
     pub(crate) timeout_ms: u64,
     pub(crate) watchdog: Duration,
     pub(crate) operation_timeout_ms: Option<u64>,
     pub(crate) preempts: bool,
+    pub(crate) distinct_instants: bool,
     duration_ms: Option<u64>,
     recovery_ms: Option<u64>,
     quiet_ms: Option<u64>,
@@ -51,6 +53,7 @@ impl Simulation {
             watchdog: Duration::from_mins(1),
             operation_timeout_ms: None,
             preempts: true,
+            distinct_instants: false,
             duration_ms: None,
             recovery_ms: None,
             quiet_ms: None,
@@ -151,6 +154,12 @@ impl Simulation {
     /// a program that runs on one thread, and relies on tokio not to yield at an operation that can complete.
     pub fn preemption(self, preempts: bool) -> Self {
         Self { preempts, ..self }
+    }
+
+    /// Sets whether each reading of `std::time::Instant` advances it by a nanosecond, for code that orders events by
+    /// it. The default is false, so that elapsed times are whole milliseconds.
+    pub fn distinct_instants(self, distinct_instants: bool) -> Self {
+        Self { distinct_instants, ..self }
     }
 
     /// Adds pauses, graceful stops, jumps of the wall clock and discarding syncs to the kinds of fault, and limits the

@@ -17,7 +17,6 @@ pub(crate) fn draw(nemesis: &Nemesis, seed: u64, allows_preemption: bool) -> Pla
         fail_disks_at_restarts(&mut plan, nemesis, &mut rng);
     }
     plan.fine_preemption = plan.preemption && rng.percent(FINE_PREEMPTION_PERCENT);
-    plan.distinct_instants = true;
     plan.faults.sort_by_key(|fault| fault.start_ms);
     plan
 }
