@@ -39,7 +39,10 @@ hooks! {
 
         // The holder of a mutex in a mapped file, as in LMDB, is a thread of this process, which needs its turn.
         if result == libc::EBUSY && system.linux().is_some_and(|linux| linux.is_mapped(lock.addr())) {
-            while result == libc::EBUSY && system.sleep(Duration::from_millis(1)).is_some() {
+            // The pause grows, or the waiters of an ended process would use up its last turns during a slow sync.
+            let mut pause = Duration::from_micros(200);
+            while result == libc::EBUSY && system.sleep(pause).is_some() {
+                pause = pause.saturating_add(pause / 2);
                 result = try_lock();
             }
         }
