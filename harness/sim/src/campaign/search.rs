@@ -21,10 +21,6 @@ pub(crate) fn run(simulation: &Simulation, tally: &Mutex<Tally>) -> Vec<ShownRun
     if simulation.seeds == 0 {
         return Vec::new();
     }
-    // A single run that differs would change all later variations.
-    if simulation.variations > 0 {
-        proofmark_hooks::reserve_lock_table();
-    }
 
     let mut search = Search {
         simulation,

@@ -82,6 +82,8 @@ pub(crate) fn undisturbed<R>(attempt: impl Fn() -> R, disturbed: impl Fn(&R) -> 
     static RUNS: RwLock<()> = RwLock::new(());
     static STARTED: AtomicU64 = AtomicU64::new(0);
     static ENDED: AtomicU64 = AtomicU64::new(0);
+    proofmark_hooks::reserve_lock_table();
+
     let alone = || {
         let _alone = RUNS.write();
         attempt()
