@@ -38,7 +38,6 @@ jobs:
           - recorders
           - openraft
           - simulator
-          - kernel
           - simulated_services
           - disk
           - unreached

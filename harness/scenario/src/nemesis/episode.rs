@@ -9,8 +9,7 @@ use super::shape::{Extent, LONG, Onset, Outage, Sequel, Shape, Victim};
 use super::{Nemesis, end_of, one_of};
 use crate::fault::ANY_STEP;
 use crate::kind::Target;
-use crate::odds::ClientSide;
-use crate::{Fault, FaultKind, Rng, odds};
+use crate::{Fault, FaultKind, Rng};
 
 /// An episode that is being drawn.
 struct Episode<'a> {
@@ -74,8 +73,8 @@ impl Episode<'_> {
         let victims = if extent == Extent::All { self.order.clone() } else { vec![self.order[0].clone()] };
         self.add(first, victims, start_ms, length_ms, must_last);
         self.latest_fault().when_serving = self.nemesis.abilities.runs_processes;
-        let odds = if extent == Extent::Long { odds::LEADER_IN_LONG_OUTAGE } else { odds::LEADER_IN_SHORT_OUTAGE };
-        let hits_leader = self.rng.chance(odds);
+        // The others keep working best without a follower, so that is the usual victim of a long outage.
+        let hits_leader = self.rng.one_in(4) == (extent == Extent::Long);
         if extent != Extent::All {
             self.name_leader(usize::from(!hits_leader));
         }
@@ -103,14 +102,14 @@ impl Episode<'_> {
             && outage.takes_out()
             && victims.len() == 1
             && matches!(onset, Onset::During | Onset::JustAfter)
-            && self.rng.chance(odds::WAIT_FOR_STEP);
+            && self.rng.one_in(3);
         let start_ms = match onset {
             Onset::During if waits_for_step => earlier_start_ms + 1,
             Onset::JustAfter if waits_for_step => earlier_end_ms,
             Onset::During => earlier_start_ms + 1 + self.rng.below(earlier_length_ms),
             Onset::AtEnd => earlier_end_ms - (1 + self.rng.below(timeout_ms / 16)).min(earlier_length_ms / 2),
             // A start has several stages, and ends only when the server answers again.
-            Onset::JustAfter if follows_start && self.rng.chance(odds::LATE_IN_START) => {
+            Onset::JustAfter if follows_start && self.rng.one_in(2) => {
                 earlier_end_ms + self.rng.below(timeout_ms).max(1)
             }
             Onset::JustAfter => earlier_end_ms + self.short(),
@@ -119,7 +118,7 @@ impl Episode<'_> {
         let is_short = match outage {
             _ if onset == Onset::AtEnd => false,
             Outage::Restart => victims.len() > 1 || self.restarts_at_once(),
-            Outage::Isolation | Outage::Pause => self.rng.chance(odds::SHORT_SEQUEL),
+            Outage::Isolation | Outage::Pause => self.rng.one_in(4),
             _ => false,
         };
         let length_ms = if is_short { self.short() } else { self.long() };
@@ -129,7 +128,7 @@ impl Episode<'_> {
         }
         if waits_for_step {
             ANY_STEP.clone_into(&mut self.latest_fault().step);
-        } else if victim == Victim::Another && self.rng.chance(odds::LEADER_AS_NEXT_VICTIM) {
+        } else if victim == Victim::Another && !self.rng.one_in(4) {
             self.name_leader(self.turn);
         }
     }
@@ -137,13 +136,13 @@ impl Episode<'_> {
     /// Draws the number of faults after the second.
     fn further_faults(&mut self) -> usize {
         // The check of progress follows the last fault, and further faults would mend what the second has left.
-        if self.nemesis.hold_ms().is_some() && self.rng.chance(odds::TWO_FAULTS_BEFORE_PROGRESS) {
+        if self.nemesis.hold_ms().is_some() && !self.rng.one_in(3) {
             return 0;
         }
-        if is_rolling(self.shape) && self.rng.chance(odds::WHOLE_ROLL) {
+        if is_rolling(self.shape) && !self.rng.one_in(3) {
             return self.order.len().clamp(2, 4) - 2;
         }
-        self.rng.choose(odds::FURTHER_FAULTS)
+        [0, 0, 1, 2][self.rng.below(4) as usize]
     }
 
     /// Draws the relation of a third or fourth fault to the one before it.
@@ -153,7 +152,7 @@ impl Episode<'_> {
         let extent = if previous.victims.len() > 1 { Extent::All } else { Extent::One };
         let fits = |it: &Shape| (it.first, it.extent) == (previous.outage, extent) && it.then.onset != Onset::During;
         let sequels: Vec<_> = deck.shapes().filter(fits).map(|it| it.then).collect();
-        let repeats = is_rolling(shape) || self.rng.chance(odds::REPEATED_RELATION);
+        let repeats = is_rolling(shape) || !self.rng.one_in(3);
         if repeats && sequels.contains(&shape.then) {
             return shape.then;
         }
@@ -173,7 +172,7 @@ impl Episode<'_> {
     fn hold(&mut self) {
         let Some(mut hold_ms) = self.nemesis.hold_ms() else { return };
         // Some systems stall only after a while.
-        if self.rng.chance(odds::LONG_HOLD) {
+        if self.rng.one_in(4) {
             hold_ms += self.nemesis.abilities.progress_ms.unwrap_or(0);
         }
         self.parts.sort_by_key(|part| end_of(&part.faults));
@@ -202,9 +201,7 @@ impl Episode<'_> {
         fault.hosts.clone_from(&victims);
         let faults = match outage {
             Outage::Isolation => vec![self.isolation(fault)],
-            Outage::PartialPartition
-                if self.order.len() > 3 && kind == FaultKind::Partition && self.rng.chance(odds::RING) =>
-            {
+            Outage::PartialPartition if self.order.len() > 3 && kind == FaultKind::Partition && self.rng.one_in(2) => {
                 self.ring(&fault)
             }
             Outage::PartialPartition => vec![self.bridge(fault)],
@@ -236,7 +233,7 @@ impl Episode<'_> {
         if must_last {
             prefer(|kind| kind.has_duration());
         }
-        if self.rng.chance(odds::SEVERE_KIND) {
+        if self.rng.one_in(2) {
             prefer(|kind| kind.traits().is_severe);
         }
         *self.rng.pick(&kinds).expect("a shape has only outages that some kind causes")
@@ -248,24 +245,20 @@ impl Episode<'_> {
         let clients = &self.nemesis.clients;
         fault.peers = self.nemesis.servers_except(&fault.hosts);
         // With all unfinished requests, the first victim of a handover comes back as different as it can be.
-        let keeps_clients =
-            self.parts.is_empty() && self.shape.is_handover() && self.rng.chance(odds::CLIENTS_STAY_IN_HANDOVER);
-        match if keeps_clients { ClientSide::Victims } else { self.rng.choose(odds::CLIENT_SIDES) } {
+        let keeps_clients = self.parts.is_empty() && self.shape.is_handover() && self.rng.one_in(2);
+        match if keeps_clients { 0 } else { self.rng.below(8) } {
             _ if fault.peers.is_empty() => {
                 let first = self.rng.pick(clients);
-                fault.peers.extend(
-                    clients.iter().filter(|&it| Some(it) == first || self.rng.chance(odds::CLIENT_CUT_OFF)).cloned(),
-                );
+                fault.peers.extend(clients.iter().filter(|&it| Some(it) == first || self.rng.one_in(2)).cloned());
             }
-            ClientSide::Victims => fault.hosts.extend_from_slice(clients),
-            ClientSide::Others => fault.peers.extend_from_slice(clients),
-            ClientSide::Either => {
+            0 => fault.hosts.extend_from_slice(clients),
+            1 => fault.peers.extend_from_slice(clients),
+            2 => {
                 for client in clients {
-                    if self.rng.chance(odds::CLIENT_WITH_VICTIMS) { &mut fault.hosts } else { &mut fault.peers }
-                        .push(client.clone());
+                    if self.rng.one_in(2) { &mut fault.hosts } else { &mut fault.peers }.push(client.clone());
                 }
             }
-            ClientSide::Both => {}
+            _ => {}
         }
         self.in_either_direction(fault)
     }
@@ -275,7 +268,7 @@ impl Episode<'_> {
         fault.hosts.truncate(1);
         fault.peers = self.nemesis.servers_except(&fault.hosts);
         self.rng.shuffle(&mut fault.peers);
-        let count = if self.rng.chance(odds::SINGLE_CUT_LINK) { 1 } else { fault.peers.len() - 1 };
+        let count = if self.rng.one_in(2) { 1 } else { fault.peers.len() - 1 };
         fault.peers.truncate(count);
         self.in_either_direction(fault)
     }
@@ -295,7 +288,7 @@ impl Episode<'_> {
     }
 
     fn in_either_direction(&mut self, mut fault: Fault) -> Fault {
-        if fault.kind.traits().target == Target::OneWayLinks && self.rng.chance(odds::REVERSED_DIRECTION) {
+        if fault.kind.traits().target == Target::OneWayLinks && self.rng.one_in(2) {
             std::mem::swap(&mut fault.hosts, &mut fault.peers);
         }
         fault
@@ -306,7 +299,7 @@ impl Episode<'_> {
         let Nemesis { commands, abilities, .. } = self.nemesis;
         let overlapping: Vec<_> = commands.iter().filter(|it| abilities.overlapping_commands.contains(&it.0)).collect();
         let (name, servers) = *self.rng.pick(&overlapping).expect("the commands that may overlap are commands");
-        fault.hosts.retain(|host| servers.contains(host) && self.rng.chance(odds::COMMAND_ON_VICTIM));
+        fault.hosts.retain(|host| servers.contains(host) && self.rng.one_in(2));
         fault.hosts.truncate(1);
         if fault.hosts.is_empty() {
             fault.hosts = one_of(servers, self.rng).unwrap_or_default();
@@ -327,7 +320,7 @@ impl Episode<'_> {
 
     /// Draws whether a server is back before a timeout has passed. Without the only server, little else happens.
     fn restarts_at_once(&mut self) -> bool {
-        self.rng.chance(if self.order.len() == 1 { odds::QUICK_RESTART_OF_ONLY_SERVER } else { odds::QUICK_RESTART })
+        !self.rng.one_in(if self.order.len() == 1 { 8 } else { 2 })
     }
 
     /// Draws a time between 1/128 and 1/2 of the timeout. Each doubling is equally likely.
