@@ -101,7 +101,7 @@ impl ExplorerState {
             Replay::Harmless(_) => None,
             _ => saved.explanation.clone(),
         };
-        let departure = if verdict == "reproduced" { self.departure(&saved) } else { None };
+        let departure = if verdict == "reproduced" && saved.mutant.is_some() { self.departure(&saved) } else { None };
         let explanation = match (explanation, departure) {
             (Some(why), Some(departure)) => Some(format!("{why}\n{departure}")),
             (why, departure) => why.or(departure),
