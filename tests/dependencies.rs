@@ -279,7 +279,7 @@ const RULE: &[Row] = &[
     },
     Row { name: "proofmark-openraft", ours: &["proofmark-conform", "proofmark-raft-runs"], stateright: false },
     // Only its tests import the simulator.
-    Row { name: "proofmark-hooks", ours: &["proofmark-sim"], stateright: false },
+    Row { name: "proofmark-hooks", ours: &["proofmark-shrink", "proofmark-sim"], stateright: false },
     // All but the first four are optional.
     Row {
         name: "proofmark-sim",

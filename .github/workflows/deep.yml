@@ -38,6 +38,7 @@ jobs:
           - recorders
           - openraft
           - simulator
+          - kernel
           - simulated_services
           - disk
           - unreached

@@ -6,6 +6,8 @@
 //! its arguments into safe values and asks the [`System`], or else calls the original. Only that module is unsafe.
 #![doc(hidden)]
 
+#[doc(hidden)]
+pub mod internal;
 mod system;
 
 cfg_select! {
@@ -18,8 +20,8 @@ cfg_select! {
     ) => {
         #[expect(unsafe_code, reason = "see the documentation of the crate")]
         mod symbols;
-        pub use symbols::fairness::postpone_handovers;
-        use symbols::raw::trap;
+        pub use symbols::fairness::{postpone_handovers, reserve_lock_table};
+        use symbols::{mappings::create_memory_file, trap};
         /// Whether this build redirects any calls.
         pub const IS_AVAILABLE: bool = true;
     }
@@ -27,8 +29,13 @@ cfg_select! {
         fn trap() -> bool {
             false
         }
+        fn create_memory_file() -> std::io::Result<(std::fs::File, i32)> {
+            Err(std::io::ErrorKind::Unsupported.into())
+        }
         /// Does nothing, since the hosts of this build have no threads.
         pub fn postpone_handovers(_threads: usize) {}
+        /// Does nothing, for the same reason.
+        pub fn reserve_lock_table() {}
         /// Whether this build redirects any calls.
         pub const IS_AVAILABLE: bool = false;
     }
@@ -43,10 +50,10 @@ use std::sync::OnceLock;
 pub const FIRST_DESCRIPTOR: i32 = 1 << 30;
 
 /// Redirects the calls of this thread from now on. All threads must name the same system. Returns whether that
-/// includes the system calls which bypass the C library.
+/// includes the system calls which bypass the hooks.
 pub fn enter(system: &'static dyn System) -> bool {
     SYSTEM.get_or_init(|| system);
-    let traps = trap();
+    let traps = outside(trap);
     IS_SIMULATED.set(true);
     traps
 }
@@ -71,7 +78,7 @@ pub fn holds_real_lock() -> bool {
 static SYSTEM: OnceLock<&'static dyn System> = OnceLock::new();
 
 thread_local! {
-    /// It has no destructor, so an allocator or a signal handler can read it at any time.
+    /// Whether calls are redirected. Without a destructor, allocators, signal handlers and the kernel can read it.
     static IS_SIMULATED: Cell<bool> = const { Cell::new(false) };
     /// The number of pthread locks that the thread has taken while it was simulated, and still holds.
     static HELD_LOCKS: Cell<usize> = const { Cell::new(0) };

@@ -1,29 +1,23 @@
 //! The functions of the C library.
 //!
-//! # Safety
-//! Each pointer is used only as the manual page of its function demands of the caller. Variadic functions are defined
-//! with all their possible arguments, which on x86-64 and ARM64 arrive in the same places.
+//! The contract of each hook is the manual page of its function. Variadic functions are defined with all their possible
+//! arguments, which on x86-64 and ARM64 arrive in the same places.
 
 /// Defines functions of the C library, each under one or more names. A body returns `None` to have the original called.
-/// It is unsafe code as a whole, unless the list begins with `@explicit`: then it needs its own `unsafe` blocks.
 macro_rules! hooks {
     ($(fn $($name:ident)|+ ($($parameters:tt)*) -> $result:ty $body:block)*) => {
-        hooks!(@explicit $(fn $($name)|+ ($($parameters)*) -> $result {
-            // SAFETY: The caller must pass the pointers that the function's manual page demands, and a body uses them
-            // only as that page describes.
-            unsafe { $body }
-        })*);
-    };
-    (@explicit $(fn $($name:ident)|+ ($($parameters:tt)*) -> $result:ty $body:block)*) => {
         $(hooks!(@each [$($name)+] ($($parameters)*) -> $result $body);)*
     };
     (@each [$($name:ident)+] $parameters:tt -> $result:ty $body:block) => {
         $(hooks!(@one $name $parameters -> $result $body);)+
     };
     (@one $name:ident($($parameter:ident: $type:ty),*) -> $result:ty $body:block) => {
+        /// Replaces the function of the C library.
+        ///
+        /// # Safety
+        /// The arguments must be those that the function's manual page requires.
         #[unsafe(no_mangle)]
-        // Only some expansions have these findings, so `expect` would fail for the others.
-        #[allow(unused_unsafe, reason = "a body that uses no pointer is safe")]
+        // Only some expansions have this finding, so `expect` would fail for the others.
         #[allow(clippy::used_underscore_binding, reason = "the original gets the arguments that the body ignores")]
         unsafe extern "C" fn $name($($parameter: $type),*) -> $result {
             use $crate::symbols::Original;
@@ -32,9 +26,11 @@ macro_rules! hooks {
             simulated().unwrap_or_else(|| {
                 type Function = unsafe extern "C" fn($($type),*) -> $result;
                 let Some(address) = ORIGINAL.address() else { return $crate::symbols::fail(libc::ENOSYS) };
-                // SAFETY: The original gets the caller's arguments unchanged. Its C signature may have fewer of them,
-                // or other types of integers and pointers. On x86-64 and ARM64, each has the same place either way.
-                unsafe { std::mem::transmute::<*mut libc::c_void, Function>(address)($($parameter),*) }
+                // SAFETY: The address is that of a C function. Its signature may have fewer arguments, or other types
+                // of integers and pointers. On x86-64 and ARM64, each has the same place either way.
+                let original = unsafe { std::mem::transmute::<*mut libc::c_void, Function>(address) };
+                // SAFETY: The original has the same contract, and gets the caller's arguments unchanged.
+                $crate::outside(|| unsafe { original($($parameter),*) })
             })
         }
     };
@@ -47,10 +43,27 @@ mod events;
 pub(crate) mod fairness;
 mod files;
 mod locks;
+pub(crate) mod mappings;
+mod messages;
+mod pointers;
 mod processes;
-pub(crate) mod raw;
+mod raw;
 mod sockets;
+mod transfers;
 
+cfg_select! {
+    target_arch = "x86_64" => {
+        mod trap;
+        pub(crate) use trap::trap;
+    }
+    _ => {
+        pub(crate) fn trap() -> bool {
+            false
+        }
+    }
+}
+
+use crate::internal::{Errno, Linux};
 use crate::{Escape, FIRST_DESCRIPTOR, IS_SIMULATED, SYSTEM, System};
 use libc::{c_int, c_void};
 use std::io::{self, ErrorKind};
@@ -115,6 +128,11 @@ fn system() -> Option<&'static dyn System> {
     SYSTEM.get().copied().filter(|_| IS_SIMULATED.get())
 }
 
+/// Like [`system`], for its further calls.
+fn linux() -> Option<&'static dyn Linux> {
+    system()?.linux()
+}
+
 /// Returns the system if a descriptor is simulated.
 fn owner(descriptor: c_int) -> Option<&'static dyn System> {
     SYSTEM.get().copied().filter(|_| descriptor >= FIRST_DESCRIPTOR)
@@ -148,9 +166,27 @@ fn unsupported<T: Returned>(call: &'static str, descriptor: c_int) -> Option<T> 
 }
 
 fn fail<T: Returned>(number: c_int) -> T {
-    // SAFETY: Each thread has an `errno`.
-    unsafe { *libc::__errno_location() = number };
+    set_errno(number);
     T::FAILED
+}
+
+fn errno() -> c_int {
+    number_of(&io::Error::last_os_error())
+}
+
+fn set_errno(number: c_int) {
+    // SAFETY: The function has no precondition.
+    let errno = unsafe { libc::__errno_location() };
+    // SAFETY: The variable belongs to this thread, and lives as long as that.
+    unsafe { errno.write(number) };
+}
+
+/// Calls a function, and then restores `errno`.
+fn keeping_errno<R>(function: impl FnOnce() -> R) -> R {
+    let earlier = errno();
+    let result = function();
+    set_errno(earlier);
+    result
 }
 
 fn value<T: Returned>(result: io::Result<T>) -> T {
@@ -162,6 +198,18 @@ fn status<T>(result: io::Result<T>) -> c_int {
 }
 
 fn number_of(error: &io::Error) -> c_int {
+    if let Some(number) = error.get_ref().and_then(|inner| inner.downcast_ref()) {
+        return match number {
+            Errno::AlreadyConnecting => libc::EALREADY,
+            Errno::BadDescriptor => libc::EBADF,
+            Errno::IsConnected => libc::EISCONN,
+            Errno::MessageTooLong => libc::EMSGSIZE,
+            Errno::NoDestination => libc::EDESTADDRREQ,
+            Errno::NoDevice => libc::ENODEV,
+            Errno::NotPermitted => libc::EPERM,
+            Errno::NotSocket => libc::ENOTSOCK,
+        };
+    }
     error.raw_os_error().unwrap_or_else(|| match error.kind() {
         ErrorKind::AddrInUse => libc::EADDRINUSE,
         ErrorKind::AddrNotAvailable => libc::EADDRNOTAVAIL,
@@ -172,11 +220,13 @@ fn number_of(error: &io::Error) -> c_int {
         ErrorKind::CrossesDevices => libc::EXDEV,
         ErrorKind::DirectoryNotEmpty => libc::ENOTEMPTY,
         ErrorKind::FileTooLarge => libc::EFBIG,
+        ErrorKind::InvalidFilename => libc::ENAMETOOLONG,
         ErrorKind::InvalidInput => libc::EINVAL,
         ErrorKind::IsADirectory => libc::EISDIR,
         ErrorKind::NotADirectory => libc::ENOTDIR,
         ErrorKind::NotConnected => libc::ENOTCONN,
         ErrorKind::NotFound => libc::ENOENT,
+        ErrorKind::NotSeekable => libc::ESPIPE,
         ErrorKind::PermissionDenied => libc::EACCES,
         ErrorKind::ResourceBusy => libc::EBUSY,
         ErrorKind::StorageFull => libc::ENOSPC,
@@ -185,10 +235,4 @@ fn number_of(error: &io::Error) -> c_int {
         ErrorKind::WouldBlock => libc::EAGAIN,
         _ => libc::EIO,
     })
-}
-
-/// Returns the caller's array. Its pointer may be null if it is empty.
-unsafe fn array<'a, T>(start: *const T, length: usize) -> &'a [T] {
-    // SAFETY: The caller has given this many elements.
-    if length == 0 { &[] } else { unsafe { std::slice::from_raw_parts(start, length) } }
 }

@@ -12,7 +12,12 @@ use std::sync::atomic::AtomicU32;
 use std::time::Duration;
 
 /// A simulated operating system.
-pub trait System: Processes + Descriptors + Events + Files + Sockets + Sync {}
+pub trait System: Processes + Descriptors + Events + Files + Sockets + Sync {
+    /// Returns the further calls that the simulator answers.
+    fn linux(&self) -> Option<&dyn crate::internal::Linux> {
+        None
+    }
+}
 
 /// The result of a call, or `None` if it is to be real.
 pub type Outcome<T> = Option<io::Result<T>>;
@@ -127,7 +132,7 @@ pub struct Readiness {
     pub is_writable: bool,
     /// Whether the peer sends nothing more.
     pub has_ended: bool,
-    /// Whether the connection is reset or refused.
+    /// Whether it has an error. Together with `has_ended`, the connection is reset or refused.
     pub has_failed: bool,
 }
 
@@ -258,7 +263,7 @@ pub trait Sockets {
     fn shutdown(&self, descriptor: i32, how: Shutdown) -> io::Result<()>;
     /// Returns the address of a socket, or that of its peer.
     fn address(&self, descriptor: i32, of_peer: bool) -> io::Result<SocketAddr>;
-    /// Returns the reason why a connection has failed.
+    /// Returns a socket's pending error, and clears it.
     fn error(&self, descriptor: i32) -> io::Result<Option<io::Error>>;
     /// Sets an option.
     fn set_option(&self, descriptor: i32, option: SocketOption) -> io::Result<()>;

@@ -73,7 +73,11 @@ impl Stream {
             return None;
         }
         // SAFETY: The entry is valid until the next read, and its name ends with a NUL.
-        let (offset, name) = unsafe { ((*entry).d_off, CStr::from_ptr((&raw const (*entry).d_name).cast())) };
+        let offset = unsafe { (*entry).d_off };
+        // SAFETY: The name lies in the same entry.
+        let name = unsafe { &raw const (*entry).d_name };
+        // SAFETY: The name of an entry ends with a NUL.
+        let name = unsafe { CStr::from_ptr(name.cast()) };
         assert_eq!(offset, self.tell());
         Some(name.to_str().unwrap().to_owned())
     }
@@ -179,13 +183,12 @@ fn readdir_r_writes_no_more_than_the_longest_name_needs() {
             let mut buffer = Buffer([0xff; _]);
             let entry = (&raw mut buffer).cast::<dirent64>();
             let mut result = ptr::dangling_mut::<dirent64>();
-            // SAFETY: The stream is open, and the buffer has the size and alignment of both types of entry.
-            let code = unsafe {
-                if names.len().is_multiple_of(2) {
-                    libc::readdir_r(stream.0, entry.cast(), (&raw mut result).cast())
-                } else {
-                    libc::readdir64_r(stream.0, entry, &raw mut result)
-                }
+            let code = if names.len().is_multiple_of(2) {
+                // SAFETY: The stream is open, and the buffer has the size and alignment of both types of entry.
+                unsafe { libc::readdir_r(stream.0, entry.cast(), (&raw mut result).cast()) }
+            } else {
+                // SAFETY: The stream is open, and the buffer has the size and alignment of both types of entry.
+                unsafe { libc::readdir64_r(stream.0, entry, &raw mut result) }
             };
             assert_eq!(code, 0);
             if result.is_null() {

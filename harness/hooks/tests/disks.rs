@@ -7,8 +7,11 @@ use nix::fcntl::{FallocateFlags, OFlag, fallocate, openat};
 use nix::sys::stat::Mode;
 use nix::unistd::{sync, syncfs};
 use proofmark_sim::{Fault, FaultKind, Plan, Reply, Simulation, Verdict, workload};
+use std::cell::RefCell;
 use std::fs::{self, File};
+use std::io::Write;
 use std::os::unix::fs::{FileExt, OpenOptionsExt};
+use std::rc::Rc;
 use std::time::Duration;
 use std::{future, io};
 
@@ -58,6 +61,34 @@ fn a_synchronous_write_covers_only_its_pages() {
         open(libc::O_DSYNC)?.write_all_at(b"synced", 8_192)
     };
     around(FaultKind::Crash, write, || assert_eq!(fs::read_to_string(FILE).unwrap().replace('\0', ""), "oldsynced"));
+}
+
+#[test]
+fn a_kill_does_not_separate_a_synchronous_write_from_its_sync() {
+    let simulation = Simulation::new(|cluster| {
+        let lengths = Rc::new(RefCell::new(Vec::new()));
+        cluster.server("a", async move || {
+            let mut file = open(libc::O_DSYNC)?;
+            lengths.borrow_mut().push(file.metadata()?.len());
+            match lengths.borrow()[..] {
+                [_] => {
+                    sync();
+                    std::thread::spawn(move || while file.write(b"x").is_ok() {});
+                }
+                [_, after_kill, after_crash] => assert!(after_kill > 0 && after_crash == after_kill),
+                _ => {}
+            }
+            future::pending::<io::Result<()>>().await
+        });
+        let new_id = async |(): &mut (), _: &_| Ok(Reply::ok(proofmark_sim::random().cast_signed()));
+        cluster.clients(2, workload::unique_ids(), async |_| Ok(()), new_id);
+    });
+    let mut faults = vec![Fault::new(FaultKind::Kill, 10, 11), Fault::new(FaultKind::Crash, 20, 21)];
+    for fault in &mut faults {
+        fault.hosts = vec!["a".to_owned()];
+    }
+    let report = simulation.timeout(Duration::from_millis(20)).replay(&Plan::new(0, 40, faults)).unwrap();
+    assert_eq!(report.verdict(), Verdict::Ok, "{report}");
 }
 
 #[test]

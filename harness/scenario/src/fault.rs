@@ -180,6 +180,6 @@ pub fn describe(fault: &Fault) -> String {
 pub const ANY_STEP: &str = "*";
 
 #[expect(clippy::trivially_copy_pass_by_ref, reason = "serde passes a reference")]
-fn is_zero(number: &u64) -> bool {
+pub(crate) fn is_zero(number: &u64) -> bool {
     *number == 0
 }

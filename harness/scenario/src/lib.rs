@@ -13,9 +13,13 @@
 //! assert_eq!(Plan::from_json(&plan.to_json()), Ok(plan));
 //! ```
 
+mod aliases;
 mod fault;
 mod kind;
 mod nemesis;
+// Shared with the simulator, and no part of the public API.
+#[doc(hidden)]
+pub mod odds;
 mod plan;
 mod rng;
 // Shared by the simulator and the fault tests of processes, and no part of the public API.
@@ -24,6 +28,9 @@ pub mod run;
 // Shared by the simulators, and no part of the public API.
 #[doc(hidden)]
 pub mod saved;
+// Shared by the tools that run many seeds, and no part of the public API.
+#[doc(hidden)]
+pub mod search;
 mod shrink;
 mod traffic;
 pub mod workload;

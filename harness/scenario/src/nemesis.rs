@@ -12,17 +12,19 @@ mod disks;
 mod episode;
 mod rounds;
 mod shape;
+mod strike;
 #[cfg(test)]
 mod tests;
 mod unstructured;
 
 pub use aim::Aim;
 pub use coverage::Coverage;
+pub use strike::Window;
 
 use crate::fault::Moment;
 use crate::kind::Group;
 use crate::plan::LONGEST_MS;
-use crate::{Fault, FaultKind, Plan, Rng, Traffic};
+use crate::{Fault, FaultKind, Plan, Rng, Traffic, odds};
 use deck::Deck;
 
 /// A generator of fault plans.
@@ -47,6 +49,9 @@ pub struct Nemesis {
     /// Whether the test's disks support the fields of version 5: `reordering`, `free_bytes` and `failing_call`.
     #[doc(hidden)]
     pub has_disk_model: bool,
+    /// Whether the test has observers that can back off, which needs version 6.
+    #[doc(hidden)]
+    pub has_observers: bool,
 }
 
 /// The further things that a test can do with its faults. By default it can do none.
@@ -81,6 +86,7 @@ impl Nemesis {
             commands: Vec::new(),
             abilities: Abilities::default(),
             has_disk_model: false,
+            has_observers: false,
         }
     }
 
@@ -129,8 +135,8 @@ impl Nemesis {
     /// Draws faults that take no server out, and so leave an episode its effect. They widen the windows of races.
     fn background(&self, rng: &mut Rng) -> Vec<Fault> {
         let mut kinds = self.kinds_of(Group::Disturbance);
-        kinds.retain(|_| rng.one_in(4));
-        kinds.extend(self.kinds.iter().filter(|kind| kind.lasts_whole_run() && rng.one_in(2)));
+        kinds.retain(|_| rng.chance(odds::BACKGROUND_KIND));
+        kinds.extend(self.kinds.iter().filter(|kind| kind.lasts_whole_run() && rng.chance(odds::LASTING_KIND)));
         self.independent_faults(&kinds, rng)
     }
 
@@ -146,6 +152,9 @@ impl Nemesis {
         // Each client of a process may have one server, and only one of those may accept writes.
         let writers = if self.abilities.runs_processes { self.servers.len() } else { 0 };
         plan.traffic = Traffic::draw(&plan, &self.clients, writers, self.timeout_ms, rng);
+        if self.has_observers && rng.chance(odds::BACKOFF) {
+            plan.traffic.backoff_until_ms = duration_ms;
+        }
         if self.has_disk_model {
             self.refine_disks(&mut plan);
         }
@@ -157,7 +166,9 @@ impl Nemesis {
         use Moment::{AfterRename, AfterSync, BeforeRename, BeforeSync};
         match fault.kind {
             // A busy server syncs all the time, but it seldom renames.
-            FaultKind::Crash if self.abilities.runs_processes && fault.step.is_empty() && rng.one_in(2) => {
+            FaultKind::Crash
+                if self.abilities.runs_processes && fault.step.is_empty() && rng.chance(odds::CRASH_AT_MOMENT) =>
+            {
                 let moments = [BeforeSync, BeforeSync, BeforeSync, AfterSync, BeforeRename, AfterRename];
                 moments[rng.below(moments.len() as u64) as usize].step().clone_into(&mut fault.step);
             }
@@ -165,7 +176,7 @@ impl Nemesis {
             FaultKind::WallClockJump => {
                 let least_ms = (self.timeout_ms << rng.below(8)) / 4;
                 fault.amount_ms = (least_ms + rng.below(least_ms)).clamp(1, LONGEST_MS);
-                fault.backward = rng.one_in(2);
+                fault.backward = rng.chance(odds::BACKWARD_JUMP);
             }
             _ => {}
         }

@@ -12,6 +12,7 @@ mod report;
 #[cfg(test)]
 mod tests;
 
+pub use crate::aliases::Aliases;
 pub use crate::fault::{ANY_STEP, Moment, describe};
 pub use crate::kind::kind_name;
 pub use crate::nemesis::{Abilities, Coverage};

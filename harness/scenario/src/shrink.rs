@@ -14,7 +14,7 @@ impl Plan {
             let before = shrinker.plan.clone();
             // This comes first since it makes the other attempts faster.
             shrinker.reduce(earlier_ends);
-            shrinker.reduce(|plan| vec![Plan { preemption: false, ..plan.clone() }]);
+            shrinker.reduce(|plan| vec![Plan { preemption: false, fine_preemption: false, ..plan.clone() }]);
             shrinker.delete_faults();
             if shrinker.plan.faults.len() > FEW_FAULTS {
                 // Making each fault milder would use up the attempts.
@@ -29,6 +29,8 @@ impl Plan {
                 shrinker.delete_faults_with_shifts();
             }
             if *shrinker.plan == before {
+                // This comes last since it makes runs slower.
+                shrinker.accepts(Plan { skips_idle_time: false, ..before });
                 return;
             }
         }
@@ -100,18 +102,8 @@ impl Shrinker<'_> {
 /// Returns plans whose faults end earlier.
 fn earlier_ends(plan: &Plan) -> Vec<Plan> {
     let last_end = plan.faults.iter().map(|fault| fault.end_ms.max(fault.start_ms + 1)).max().unwrap_or(0);
-    let ending_at = |end_ms| {
-        let mut faults = plan.faults.clone();
-        faults.retain(|fault| fault.start_ms < end_ms);
-        for fault in &mut faults {
-            fault.end_ms = fault.end_ms.min(end_ms);
-        }
-        let mut traffic = plan.traffic.clone();
-        traffic.move_bursts(|time| time.min(end_ms));
-        Plan { duration_ms: end_ms, faults, traffic, ..*plan }
-    };
     let shorter = [2, 4, 8].map(|divisor| plan.duration_ms - plan.duration_ms / divisor);
-    [last_end.min(plan.duration_ms)].into_iter().chain(shorter).map(ending_at).collect()
+    [last_end.min(plan.duration_ms)].into_iter().chain(shorter).map(|end_ms| plan.ending_at(end_ms)).collect()
 }
 
 /// Returns plans that omit a part of the time before the first fault.
@@ -126,7 +118,7 @@ fn shifted(plan: &Plan, shift: impl Fn(u64) -> u64) -> Plan {
         (fault.start_ms, fault.end_ms) = (shift(fault.start_ms), shift(fault.end_ms));
     }
     let mut traffic = plan.traffic.clone();
-    traffic.move_bursts(&shift);
+    traffic.move_times(&shift);
     Plan { duration_ms: shift(plan.duration_ms), faults, traffic, ..*plan }
 }
 
@@ -138,6 +130,7 @@ fn with_simpler_traffic(plan: &Plan) -> Vec<Plan> {
         Traffic { bursts: Vec::new(), ..traffic() },
         Traffic { readers: Vec::new(), ..traffic() },
         Traffic { one_key: false, ..traffic() },
+        Traffic { backoff_until_ms: 0, ..traffic() },
     ];
     simpler.into_iter().map(|traffic| Plan { traffic, ..plan.clone() }).collect()
 }

@@ -1,6 +1,6 @@
 //! The variation of the clients' requests in one run.
 
-use crate::{Plan, Rng};
+use crate::{Plan, Rng, odds};
 use serde::{Deserialize, Serialize};
 use std::fmt;
 
@@ -21,13 +21,17 @@ pub struct Traffic {
     /// The start and the end of each time in which the clients do not rest, in milliseconds and in their order.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub bursts: Vec<[u64; 2]>,
+    /// The time until which the simulator's observers rest longer if their server keeps refusing them.
+    #[doc(hidden)]
+    #[serde(skip_serializing_if = "crate::fault::is_zero")]
+    pub backoff_until_ms: u64,
 }
 
 impl Traffic {
     /// Draws the traffic for the faults of a plan. The first `writers` clients do not become readers.
     pub(crate) fn draw(plan: &Plan, clients: &[String], writers: usize, timeout_ms: u64, rng: &mut Rng) -> Self {
-        let mut traffic = Self { one_key: rng.one_in(2), ..Self::default() };
-        if rng.one_in(2) {
+        let mut traffic = Self { one_key: rng.chance(odds::ONE_KEY), ..Self::default() };
+        if rng.chance(odds::READERS) {
             let mut readers = clients.get(writers..).unwrap_or_default().to_vec();
             rng.shuffle(&mut readers);
             let most = clients.len() as u64 / 2;
@@ -35,7 +39,7 @@ impl Traffic {
             readers.sort();
             traffic.readers = readers;
         }
-        if !rng.one_in(4) {
+        if rng.chance(odds::BURSTS) {
             traffic.bursts = bursts_around(plan, (timeout_ms / 16).clamp(SHORTEST_REACH_MS, LONGEST_REACH_MS));
         }
         traffic
@@ -48,6 +52,15 @@ impl Traffic {
         self.bursts.get(next).map(|[start_ms, _]| start_ms.saturating_sub(now_ms))
     }
 
+    /// Ends the backoff at a time, and replaces the later bursts by one of two timeouts.
+    pub(crate) fn hurry(&mut self, time_ms: u64, timeout_ms: u64) {
+        // A burst shortens the rests before it, which must not change the run before that time.
+        let start_ms = time_ms + timeout_ms / 4;
+        self.move_times(|time_ms| time_ms.min(start_ms));
+        self.bursts.push([start_ms, start_ms + 2 * timeout_ms]);
+        self.backoff_until_ms = self.backoff_until_ms.min(time_ms);
+    }
+
     pub(crate) fn is_default(&self) -> bool {
         *self == Self::default()
     }
@@ -57,14 +70,20 @@ impl Traffic {
         if let Some(name) = self.readers.iter().find(|name| !clients.contains(name)) {
             return Some(format!("the plan's readers include `{name}`, but the test has no such client"));
         }
+        if self.backoff_until_ms > duration_ms {
+            return Some("the plan's `backoff_until_ms` must lie within its duration".to_owned());
+        }
         let is_valid = self.bursts.as_flattened().iter().chain([&duration_ms]).is_sorted()
             && self.bursts.iter().all(|[start_ms, end_ms]| start_ms < end_ms);
         let rule = "the plan's bursts must end after their starts, follow each other, and lie within its duration";
         (!is_valid).then(|| rule.to_owned())
     }
 
-    /// Moves the bursts, and removes those that become empty.
-    pub(crate) fn move_bursts(&mut self, new_time: impl Fn(u64) -> u64) {
+    /// Moves the end of the backoff and the bursts, and removes the bursts that become empty.
+    pub(crate) fn move_times(&mut self, new_time: impl Fn(u64) -> u64) {
+        if self.backoff_until_ms > 0 {
+            self.backoff_until_ms = new_time(self.backoff_until_ms);
+        }
         self.bursts.retain_mut(|burst| {
             *burst = burst.map(&new_time);
             burst[0] < burst[1]
@@ -85,6 +104,9 @@ impl fmt::Display for Traffic {
             [] => {}
             [[start_ms, end_ms]] => parts.push(format!("a burst of requests from {start_ms} to {end_ms} ms")),
             _ => parts.push(format!("{} bursts of requests", self.bursts.len())),
+        }
+        if self.backoff_until_ms > 0 {
+            parts.push(format!("refused observers back off until {} ms", self.backoff_until_ms));
         }
         f.write_str(&parts.join("; "))
     }

@@ -19,9 +19,9 @@ mod states;
 mod test;
 
 pub use coverage::Coverage;
-pub(crate) use recorder::Recorder;
 
-use crate::{Durability, FaultKind};
+use crate::kernel::fs::disk::Durability;
+use proofmark_scenario::FaultKind;
 use proofmark_testing::driver::{Driver, Result};
 use proofmark_testing::internal::link::{Link, Recovery};
 use proofmark_vocabulary::Checkable;

@@ -41,48 +41,35 @@
 //! assert_eq!(report.rule(), Some("counter-out-of-range"));
 //! assert_eq!(report.plan().unwrap().faults.len(), 1);
 //! ```
+//!
+//! # Source
+//!
+//! Each group of modules imports only those above it.
+//!
+//! | Group | Contents |
+//! | --- | --- |
+//! | `util` | locks, hashes and the pace of progress lines |
+//! | `faults` | the plan of a run, its active faults, and their aiming |
+//! | `kernel` | the simulated clocks, disks, sockets, threads and processes |
+//! | `api` | the functions and types that a program can use during a run |
+//! | `campaign` | clusters, runs, checks and reports |
+//! | `crash_points` | crashes of a single program at each of its calls |
 
-mod aim;
-mod chase;
-mod clients;
-mod clock;
-mod cluster;
-mod context;
+mod api;
+mod campaign;
 #[cfg(feature = "crash-points")]
 pub mod crash_points;
-mod driver;
-mod event;
-pub mod fs;
-mod guard;
-mod leader;
-pub mod net;
-mod network;
-mod page;
-mod parallel;
-mod plans;
-mod power;
-mod preemption;
-mod process;
-mod report;
-mod run;
-mod servers;
-mod shared;
-pub mod signal;
-mod simulation;
-mod socket;
-mod sync_crashes;
-mod system;
-mod threads;
-#[cfg(feature = "trace")]
-mod trace;
-mod world;
+mod faults;
+mod kernel;
+mod util;
 
-pub use cluster::{Cluster, Error, Reply};
-pub use context::{disk_fault, note, now, plan, random, reached, system_time, violation};
-pub use fs::disk::Durability;
+pub use api::context::{disk_fault, note, now, plan, random, reached, system_time, violation};
+pub use api::{fs, net, signal};
+pub use campaign::cluster::{Cluster, Error, Reply};
+pub use campaign::report::{Report, Verdict};
+pub use campaign::simulation::Simulation;
+pub use kernel::fs::disk::Durability;
 pub use proofmark_history::{self as history, Value};
 pub use proofmark_scenario::{Fault, FaultKind, Plan, PlanError, Request, Rng, Traffic, Workload, workload};
-pub use report::{Report, Verdict};
-pub use simulation::Simulation;
 #[cfg(feature = "trace")]
 pub use {proofmark_recorder::Recorder, proofmark_vocabulary as vocabulary};

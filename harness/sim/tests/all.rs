@@ -12,8 +12,12 @@ mod faults;
 mod files;
 #[cfg(all(feature = "hooks", target_os = "linux", target_env = "gnu"))]
 mod hooks;
+#[path = "../../../check/tests/imports.rs"]
+mod imports;
 mod pins;
+mod search;
 mod sockets;
+mod statics;
 mod stops;
 #[cfg(feature = "trace")]
 mod trace;

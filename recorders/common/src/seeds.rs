@@ -3,7 +3,7 @@
 use crate::Finding;
 use crate::report::report;
 use proofmark_scenario::saved;
-use std::num::NonZero;
+use proofmark_scenario::search::{find_first, processors};
 use std::path::Path;
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::thread;
@@ -25,26 +25,12 @@ pub fn assert_seeds(seeds: u64, file: &Path, run: impl Fn(u64) -> (String, Optio
     };
     let first = match saved::number("PROOFMARK_SEED") {
         Ok(Some(seed)) => failure(seed),
-        Ok(None) => lowest_failure(seeds, failure),
+        Ok(None) => find_first(processors(), seeds, failure),
         Err(error) => panic!("{error}"),
     };
     let Some((seed, trace, finding)) = first else { return };
     let report = report(&trace, Some(&finding), file).unwrap_or_default();
     panic!("{report}\nto repeat this run: {}", saved::command(&format!("PROOFMARK_SEED={seed}")));
-}
-
-/// Runs the first seeds on all processors, and returns the failure of the lowest that has one.
-pub(crate) fn lowest_failure<F: Send>(seeds: u64, run: impl Fn(u64) -> Option<F> + Sync) -> Option<F> {
-    let lowest = AtomicU64::new(u64::MAX);
-    let failures = on_all_processors(seeds, |seed| {
-        if seed > lowest.load(Ordering::Relaxed) {
-            return None;
-        }
-        let failure = run(seed)?;
-        lowest.fetch_min(seed, Ordering::Relaxed);
-        Some((seed, failure))
-    });
-    failures.into_iter().flatten().min_by_key(|(seed, _)| *seed).map(|(_, failure)| failure)
 }
 
 /// Does something with the first seeds, on all processors, and returns the results in any order.
@@ -58,8 +44,7 @@ pub fn on_all_processors<R: Send>(seeds: u64, run: impl Fn(u64) -> R + Sync) -> 
         seeds.map(&run).collect::<Vec<_>>()
     };
     thread::scope(|scope| {
-        let threads: Vec<_> =
-            (0..thread::available_parallelism().map_or(1, NonZero::get)).map(|_| scope.spawn(work)).collect();
+        let threads: Vec<_> = (0..processors()).map(|_| scope.spawn(work)).collect();
         threads.into_iter().flat_map(|thread| thread.join().expect("the run of a seed panicked")).collect()
     })
 }

@@ -1,14 +1,11 @@
 //! Decides which nodes a fault hits, and waits for the moment at which it starts.
-//!
-//! A plan relates its faults by the names of their victims. So aiming does not change one fault, but swaps two names
-//! for the rest of the plan.
 
 use super::commands::problem_of;
 use super::{Runner, Stop};
 use crate::process::Process;
 use crate::steps::{Pattern, Rarity};
 use crate::{Error, lock};
-use proofmark_scenario::run::ANY_STEP;
+use proofmark_scenario::run::{ANY_STEP, Aliases};
 use proofmark_scenario::{Fault, FaultKind, Rng};
 use std::io::Read;
 use std::thread::sleep;
@@ -16,8 +13,8 @@ use std::time::{Duration, Instant};
 
 /// The state of a run's aiming.
 pub(super) struct Aim {
-    /// The node that each name of the plan stands for. Both are indices of the nodes.
-    nodes: Vec<usize>,
+    /// The node that each name of the plan stands for.
+    aliases: Aliases,
     /// The number of lines that have been read from the log of each node.
     lines_read: Vec<u64>,
     rarity: Rarity,
@@ -35,7 +32,7 @@ pub(super) struct Aim {
 impl Aim {
     pub(super) fn new(nodes: usize, seed: u64) -> Self {
         Self {
-            nodes: (0..nodes).collect(),
+            aliases: Aliases::default(),
             lines_read: vec![0; nodes],
             rarity: Rarity::default(),
             rng: Rng::of(seed, &[AIM]),
@@ -53,20 +50,12 @@ impl Aim {
         let no_step = (has_patterns && self.waits > 0 && self.steps_seen == 0).then_some(NO_STEP);
         no_leader.map(|last| format!("{NO_LEADER} That of {last}.")).chain(no_step.map(str::to_owned)).collect()
     }
-
-    /// Lets a name of the plan stand for a node.
-    fn assign(&mut self, name: usize, node: usize) {
-        if let Some(other) = self.nodes.iter().position(|&it| it == node) {
-            self.nodes.swap(name, other);
-        }
-    }
 }
 
 impl Runner<'_> {
     /// Returns a fault of the plan as it happens. It has the real nodes, and a leader or a step only if it has met one.
     pub(super) fn aim(&mut self, planned: &Fault) -> Result<Fault, Stop> {
         let servers = &self.test.nemesis.servers;
-        let index_of = |name: &String| servers.iter().position(|server| server == name);
         let mut fault = planned.clone();
         // A system that has not served since it was last awaited in vain may be gone for good.
         if planned.when_serving && lock(self.clients).served_at >= self.aim.awaited_in_vain {
@@ -76,27 +65,23 @@ impl Runner<'_> {
                 self.aim.awaited_in_vain = since;
             }
         }
-        if let Some(name) = index_of(&planned.leader) {
+        if servers.contains(&planned.leader) {
             fault.leader.clear();
             if let Some(leader) = self.find_leader()? {
                 fault.leader.clone_from(&servers[leader]);
-                self.aim.assign(name, leader);
+                self.aim.aliases.assign(&planned.leader, &servers[leader]);
             }
         }
         if !planned.step.is_empty() && planned.kind != FaultKind::PauseClient && planned.moment().is_none() {
             fault.step.clear();
             if let Some((node, step)) = self.await_step(&planned.step)? {
                 step.text().clone_into(&mut fault.step);
-                if let Some(name) = planned.victims(servers).first().copied().and_then(index_of) {
-                    self.aim.assign(name, node);
+                if let Some(name) = planned.victims(servers).first() {
+                    self.aim.aliases.assign(name, &servers[node]);
                 }
             }
         }
-        for name in fault.hosts.iter_mut().chain(&mut fault.peers) {
-            if let Some(index) = index_of(name) {
-                name.clone_from(&servers[self.aim.nodes[index]]);
-            }
-        }
+        self.aim.aliases.apply(&mut fault);
         if let Some(moment) = planned.moment()
             && !self.await_moment(&fault.hosts, moment)?
         {
@@ -175,7 +160,7 @@ impl Runner<'_> {
     /// Reads the nodes' new lines, and returns the steps among those that they have logged since the plan's last
     /// change. Without patterns, a step is a line that has occurred about once for each start and fault, at most.
     fn new_steps(&mut self, patterns: &[Pattern]) -> Vec<(usize, Pattern)> {
-        let most = self.aim.nodes.len() + self.faults.len();
+        let most = self.aim.lines_read.len() + self.faults.len();
         let mut steps = Vec::new();
         for (node, read) in self.aim.lines_read.iter_mut().enumerate() {
             for line in self.site.logs[node].1.lines_after(read) {

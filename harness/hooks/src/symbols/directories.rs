@@ -1,88 +1,108 @@
 //! Changes the names in directories.
 
-use super::files::at;
-use super::{fail, refuse, status, system};
+use super::pointers::Text;
+use super::{fail, refuse, set_attribute, status, system, unsupported};
 use crate::{Change, Escape, Status};
-use libc::{AT_FDCWD, c_char, c_int, c_uint, off_t};
+use libc::{AT_FDCWD, c_int, c_uint, off_t};
 
 hooks! {
-    fn mkdir(path: *const c_char, _mode: c_uint) -> c_int {
+    fn mkdir(path: Text<'_>, _mode: c_uint) -> c_int {
         change(AT_FDCWD, path, Change::CreateDirectory)
     }
 
-    fn mkdirat(directory: c_int, path: *const c_char, _mode: c_uint) -> c_int {
+    fn mkdirat(directory: c_int, path: Text<'_>, _mode: c_uint) -> c_int {
         change(directory, path, Change::CreateDirectory)
     }
 
-    fn rmdir(path: *const c_char) -> c_int {
+    fn rmdir(path: Text<'_>) -> c_int {
         change(AT_FDCWD, path, Change::RemoveDirectory)
     }
 
-    fn unlink(path: *const c_char) -> c_int {
+    fn unlink(path: Text<'_>) -> c_int {
         change(AT_FDCWD, path, Change::RemoveFile)
     }
 
-    fn unlinkat(directory: c_int, path: *const c_char, flags: c_int) -> c_int {
+    fn unlinkat(directory: c_int, path: Text<'_>, flags: c_int) -> c_int {
         let is_file = flags & libc::AT_REMOVEDIR == 0;
         change(directory, path, if is_file { Change::RemoveFile } else { Change::RemoveDirectory })
     }
 
-    fn remove(path: *const c_char) -> c_int {
-        let found = system()?.status(at(AT_FDCWD, path)?);
+    fn remove(path: Text<'_>) -> c_int {
+        let found = system()?.status(path.path()?);
         let is_directory = matches!(found, Some(Ok(Status { length: None, .. })));
         change(AT_FDCWD, path, if is_directory { Change::RemoveDirectory } else { Change::RemoveFile })
     }
 
-    fn rename(from: *const c_char, to: *const c_char) -> c_int {
-        change(AT_FDCWD, from, Change::Rename(at(AT_FDCWD, to)?))
+    fn rename(from: Text<'_>, to: Text<'_>) -> c_int {
+        change(AT_FDCWD, from, Change::Rename(to.path()?))
     }
 
-    fn renameat(source: c_int, from: *const c_char, target: c_int, to: *const c_char) -> c_int {
-        change(source, from, Change::Rename(at(target, to)?))
+    fn renameat(source: c_int, from: Text<'_>, target: c_int, to: Text<'_>) -> c_int {
+        change(source, from, Change::Rename(to.at(target)?))
     }
 
-    // A file system need not know any flags.
-    fn renameat2(source: c_int, from: *const c_char, target: c_int, to: *const c_char, flags: c_uint) -> c_int {
-        if flags != 0 {
-            return system()?.is_process().then(|| fail(libc::EINVAL));
+    fn renameat2(source: c_int, from: Text<'_>, target: c_int, to: Text<'_>, flags: c_uint) -> c_int {
+        let system = system()?;
+        match (flags, system.linux()) {
+            (0, _) => change(source, from, Change::Rename(to.at(target)?)),
+            (libc::RENAME_NOREPLACE, Some(linux)) => linux.rename_to_new(from.at(source)?, to.at(target)?).map(status),
+            // A file system need not know the other flags.
+            _ if system.is_process() => Some(fail(libc::EINVAL)),
+            _ => None,
         }
-        change(source, from, Change::Rename(at(target, to)?))
     }
 
-    fn link(from: *const c_char, to: *const c_char) -> c_int {
-        change(AT_FDCWD, from, Change::Link(at(AT_FDCWD, to)?))
+    fn link(from: Text<'_>, to: Text<'_>) -> c_int {
+        change(AT_FDCWD, from, Change::Link(to.path()?))
     }
 
-    fn linkat(source: c_int, from: *const c_char, target: c_int, to: *const c_char, _flags: c_int) -> c_int {
-        change(source, from, Change::Link(at(target, to)?))
+    fn linkat(source: c_int, from: Text<'_>, target: c_int, to: Text<'_>, flags: c_int) -> c_int {
+        if flags & libc::AT_EMPTY_PATH != 0 && from.at(source).is_none() {
+            return refuse(Escape::File("linkat", to.at(target)?.path)).or_else(|| unsupported("linkat", source));
+        }
+        change(source, from, Change::Link(to.at(target)?))
     }
 
-    fn symlink(_target: *const c_char, path: *const c_char) -> c_int {
-        refuse(Escape::File("symlink", at(AT_FDCWD, path)?.path))
+    fn symlink(_target: Text<'_>, path: Text<'_>) -> c_int {
+        refuse(Escape::File("symlink", path.path()?.path))
     }
 
-    fn symlinkat(_target: *const c_char, directory: c_int, path: *const c_char) -> c_int {
-        refuse(Escape::File("symlink", at(directory, path)?.path))
+    fn symlinkat(_target: Text<'_>, directory: c_int, path: Text<'_>) -> c_int {
+        refuse(Escape::File("symlink", path.at(directory)?.path))
     }
 
-    fn truncate | truncate64(path: *const c_char, length: off_t) -> c_int {
-        change(AT_FDCWD, path, Change::Resize(length as u64))
+    fn truncate | truncate64(path: Text<'_>, length: off_t) -> c_int {
+        change(AT_FDCWD, path, Change::Resize(length.try_into().ok()?))
     }
 
-    fn chmod | utime | utimes(path: *const c_char, _value: usize) -> c_int {
+    fn chmod | utime | utimes(path: Text<'_>, _value: usize) -> c_int {
         change(AT_FDCWD, path, Change::Attributes)
     }
 
-    fn chown | lchown(path: *const c_char, _user: c_uint, _group: c_uint) -> c_int {
+    fn chown | lchown(path: Text<'_>, _user: c_uint, _group: c_uint) -> c_int {
         change(AT_FDCWD, path, Change::Attributes)
     }
 
-    fn fchmodat | utimensat(directory: c_int, path: *const c_char, _value: usize, _flags: c_int) -> c_int {
-        change(directory, path, Change::Attributes)
+    fn fchownat(directory: c_int, path: Text<'_>, _user: c_uint, _group: c_uint, flags: c_int) -> c_int {
+        change_attributes("fchownat", directory, path, flags)
+    }
+
+    fn fchmodat(directory: c_int, path: Text<'_>, _value: usize, flags: c_int) -> c_int {
+        change_attributes("fchmodat", directory, path, flags)
+    }
+
+    fn utimensat(directory: c_int, path: Text<'_>, _times: usize, flags: c_int) -> c_int {
+        change_attributes("utimensat", directory, path, flags)
     }
 }
 
-unsafe fn change(directory: c_int, path: *const c_char, change: Change<'_>) -> Option<c_int> {
-    // SAFETY: The caller has given a path.
-    system()?.change(unsafe { at(directory, path) }?, change).map(status)
+fn change_attributes(call: &'static str, directory: c_int, path: Text<'_>, flags: c_int) -> Option<c_int> {
+    if flags & libc::AT_EMPTY_PATH != 0 && path.at(directory).is_none() {
+        return set_attribute(call, directory);
+    }
+    change(directory, path, Change::Attributes)
+}
+
+fn change(directory: c_int, path: Text<'_>, change: Change<'_>) -> Option<c_int> {
+    system()?.change(path.at(directory)?, change).map(status)
 }

@@ -4,7 +4,8 @@
 //! even. glibc would take ours for its own structure, so **every** function that takes a `DIR*` must be defined here.
 
 use super::files::open_at;
-use super::{number_of, owner, value};
+use super::pointers::Text;
+use super::{keeping_errno, number_of, owner, value};
 use crate::{Status, System};
 use libc::{AT_FDCWD, DIR, c_char, c_int, c_long, dirent64};
 use std::cell::UnsafeCell;
@@ -16,11 +17,8 @@ use std::sync::{Mutex, MutexGuard, PoisonError};
 use std::{io, ptr};
 
 hooks! {
-    @explicit
-
-    fn opendir(path: *const c_char) -> *mut DIR {
-        // SAFETY: `opendir` requires a string that ends with a NUL.
-        let descriptor = match unsafe { open_at(AT_FDCWD, path, libc::O_DIRECTORY) }? {
+    fn opendir(path: Text<'_>) -> *mut DIR {
+        let descriptor = match open_at(AT_FDCWD, path, libc::O_DIRECTORY)? {
             Ok(descriptor) => descriptor,
             Err(error) => return Some(value(Err(error))),
         };
@@ -40,8 +38,10 @@ hooks! {
     }
 
     fn readdir_r | readdir64_r(directory: *mut DIR, buffer: *mut dirent64, result: *mut *mut dirent64) -> c_int {
-        // SAFETY: `readdir_r` requires an open stream, and a buffer for an entry whose name has `NAME_MAX` bytes.
-        let (entry, code) = match unsafe { Stream::of(&directory)?.read_into(buffer) } {
+        // SAFETY: `readdir_r` requires an open stream.
+        let stream = unsafe { Stream::of(&directory) }?;
+        // SAFETY: `readdir_r` requires a buffer for an entry whose name has `NAME_MAX` bytes.
+        let (entry, code) = match unsafe { stream.read_into(buffer) } {
             Ok(entry) => (entry, 0),
             Err(error) => (ptr::null_mut(), number_of(&error)),
         };
@@ -186,15 +186,6 @@ fn untag(directory: *mut DIR) -> Option<*mut Stream> {
         return None;
     }
     Some(directory.map_addr(|address| address & !TAG).cast())
-}
-
-/// Calls a function, and then restores `errno`.
-fn keeping_errno<R>(function: impl FnOnce() -> R) -> R {
-    let earlier = number_of(&io::Error::last_os_error());
-    let result = function();
-    // SAFETY: The pointer is that of this thread's `errno`, which lives as long as the thread.
-    unsafe { libc::__errno_location().write(earlier) };
-    result
 }
 
 /// The bit that marks a simulated `DIR*`.

@@ -6,7 +6,28 @@
 use crate::outside;
 use parking_lot_core::{DEFAULT_PARK_TOKEN, DEFAULT_UNPARK_TOKEN, park, unpark_one};
 use std::cell::Cell;
+use std::sync::{Barrier, Once};
+use std::thread;
 use std::time::Duration;
+
+/// Grows the table in advance, once. A growth during a run would bring the handovers back, in all parallel runs. The
+/// caller must not belong to a run.
+pub fn reserve_lock_table() {
+    static GROWN: Once = Once::new();
+    GROWN.call_once(|| {
+        // The table counts the living threads that have tried to park, and it never shrinks.
+        let all_counted = Barrier::new(RESERVED_THREADS);
+        thread::scope(|scope| {
+            for _ in 0..RESERVED_THREADS {
+                scope.spawn(|| {
+                    // SAFETY: No lock has so low an address, and the callbacks do nothing. The thread does not sleep.
+                    unsafe { park(1, || false, || {}, |_, _| {}, DEFAULT_PARK_TOKEN, None) };
+                    all_counted.wait();
+                });
+            }
+        });
+    });
+}
 
 /// Moves all those times into the far future. That lasts until the table grows, which it does with the number of
 /// threads. This number must be at least that of the threads which exist.
@@ -14,7 +35,7 @@ pub fn postpone_handovers(threads: usize) {
     IS_POSTPONING.set(true);
     outside(|| {
         // The table has at most six places for each thread, and twice as many consecutive keys reach them all.
-        for key in 1..=12 * threads {
+        for key in 1..=12 * threads.max(RESERVED_THREADS) {
             let wake = || {
                 // SAFETY: No lock has so low an address, and the callback does nothing.
                 unsafe { unpark_one(key, |_| DEFAULT_UNPARK_TOKEN) };
@@ -35,4 +56,6 @@ thread_local! {
     static IS_POSTPONING: Cell<bool> = const { Cell::new(false) };
 }
 
+/// The table then has 256 places, and grows again at 86 threads.
+const RESERVED_THREADS: usize = 64;
 const FAR_FUTURE: Duration = Duration::from_secs(1 << 48);

@@ -1,8 +1,9 @@
 //! Clocks, random numbers, threads, signals and other programs.
 
-use super::{fairness, number_of, raw, refuse, system, value};
+use super::pointers::{In, Out, Text};
+use super::{fairness, number_of, raw, refuse, status, system, value};
 use crate::{Escape, Prologue, SYSTEM, outside};
-use libc::{c_char, c_int, c_long, c_uint, c_void, clockid_t, pthread_attr_t, pthread_t, time_t, timespec, timeval};
+use libc::{c_int, c_long, c_uint, c_void, clockid_t, pthread_attr_t, pthread_t, time_t, timespec, timeval};
 use std::sync::atomic::AtomicU32;
 use std::time::Duration;
 use std::{io, ptr};
@@ -20,33 +21,30 @@ struct Start {
 }
 
 hooks! {
-    fn clock_gettime(clock: clockid_t, time: *mut timespec) -> c_int {
+    fn clock_gettime(clock: clockid_t, time: Out<'_, timespec>) -> c_int {
         let now = fairness::now().or_else(|| now(clock))?;
-        time.write(timespec { tv_sec: now.as_secs() as time_t, tv_nsec: now.subsec_nanos().into() });
+        Some(status(time.set(timespec { tv_sec: now.as_secs() as time_t, tv_nsec: now.subsec_nanos().into() })))
+    }
+
+    fn gettimeofday(time: Out<'_, timeval>, _zone: *mut c_void) -> c_int {
+        let now = now(libc::CLOCK_REALTIME)?;
+        _ = time.set(timeval { tv_sec: now.as_secs() as time_t, tv_usec: now.subsec_micros().into() });
         Some(0)
     }
 
-    fn gettimeofday(time: *mut timeval, _zone: *mut c_void) -> c_int {
-        let now = now(libc::CLOCK_REALTIME).filter(|_| !time.is_null())?;
-        time.write(timeval { tv_sec: now.as_secs() as time_t, tv_usec: now.subsec_micros().into() });
-        Some(0)
-    }
-
-    fn time(copy: *mut time_t) -> time_t {
+    fn time(copy: Out<'_, time_t>) -> time_t {
         let seconds = now(libc::CLOCK_REALTIME)?.as_secs() as time_t;
-        if !copy.is_null() {
-            copy.write(seconds);
-        }
+        _ = copy.set(seconds);
         Some(seconds)
     }
 
-    fn clock_nanosleep(clock: clockid_t, flags: c_int, time: *const timespec, _rest: *mut timespec) -> c_int {
+    fn clock_nanosleep(clock: clockid_t, flags: c_int, time: In<'_, timespec>, _rest: *mut timespec) -> c_int {
         let start = if flags & libc::TIMER_ABSTIME == 0 { Duration::ZERO } else { now(clock)? };
-        system()?.sleep(duration(time)?.saturating_sub(start)).map(|()| 0)
+        system()?.sleep(duration(time.get()?)?.saturating_sub(start)).map(|()| 0)
     }
 
-    fn nanosleep(time: *const timespec, _rest: *mut timespec) -> c_int {
-        system()?.sleep(duration(time)?).map(|()| 0)
+    fn nanosleep(time: In<'_, timespec>, _rest: *mut timespec) -> c_int {
+        system()?.sleep(duration(time.get()?)?).map(|()| 0)
     }
 
     fn usleep(microseconds: c_uint) -> c_int {
@@ -63,17 +61,21 @@ hooks! {
     }
 
     fn getrandom(buffer: *mut u8, length: usize, _flags: c_uint) -> isize {
-        random(buffer, length).map(|()| length as isize)
+        // SAFETY: `getrandom` requires room for `length` bytes.
+        unsafe { random(buffer, length) }.map(|()| length as isize)
     }
 
     fn getentropy(buffer: *mut u8, length: usize) -> c_int {
-        random(buffer, length).map(|()| 0)
+        // SAFETY: `getentropy` requires room for `length` bytes.
+        unsafe { random(buffer, length) }.map(|()| 0)
     }
 
     fn syscall(number: c_long, a: usize, b: usize, c: usize, d: usize, e: usize, f: usize) -> c_long {
         match number {
-            libc::SYS_futex => futex(a, b as c_int, c as u32, ptr::with_exposed_provenance(d)),
-            _ => raw::redirect(number, [a, b, c, d, e, f]),
+            // SAFETY: futex(2) requires the same of a wait.
+            libc::SYS_futex => unsafe { futex(a, b as c_int, c as u32, ptr::with_exposed_provenance(d)) },
+            // SAFETY: `syscall` requires the arguments of the call with this number.
+            _ => unsafe { raw::redirect(number, [a, b, c, d, e, f]) },
         }
     }
 
@@ -82,13 +84,15 @@ hooks! {
     ) -> c_int {
         let mut create = |prologue| {
             let start = Box::into_raw(Box::new(Start { prologue, routine, argument: data }));
-            match outside(|| pthread_create(id, options, run, start.cast())) {
-                0 => Ok(id.read()),
-                error => {
-                    drop(Box::from_raw(start));
-                    Err(io::Error::from_raw_os_error(error))
-                }
+            // SAFETY: The ID and the options are the caller's, and `run` gets the box that it requires.
+            let error = outside(|| unsafe { pthread_create(id, options, run, start.cast()) });
+            if error != 0 {
+                // SAFETY: No thread has started, so the box is still ours.
+                drop(unsafe { Box::from_raw(start) });
+                return Err(io::Error::from_raw_os_error(error));
             }
+            // SAFETY: The original has written the ID.
+            Ok(unsafe { id.read() })
         };
         Some(system()?.spawn(&mut create)?.map_or_else(|error| number_of(&error), |()| 0))
     }
@@ -99,21 +103,42 @@ hooks! {
 
     fn exit(code: c_int) -> () {
         let message = system()?.exit(code)?;
-        outside(|| libc::write(libc::STDERR_FILENO, message.as_ptr().cast(), message.len()));
-        libc::_exit(FAILED_TEST)
+        // SAFETY: The message has this many bytes.
+        outside(|| unsafe { libc::write(libc::STDERR_FILENO, message.as_ptr().cast(), message.len()) });
+        // SAFETY: The function has no precondition.
+        outside(|| unsafe { libc::_exit(FAILED_TEST) })
     }
 
-    // With the handler of a simulated process, nobody could stop the test.
-    fn sigaction(signal: c_int, _new: *const libc::sigaction, old: *mut libc::sigaction) -> c_int {
+    // With the handler of a simulated process, nobody could stop the test. `SIGSYS` belongs to the trap.
+    fn sigaction(signal: c_int, new: In<'_, libc::sigaction>, old: *mut libc::sigaction) -> c_int {
+        // A trap within a handler that blocks `SIGSYS` would kill the program. Any handler may run on a host's thread.
+        if let Some(mut new) = new.get()
+            // SAFETY: The set is part of a local variable.
+            && unsafe { libc::sigismember(&raw const new.sa_mask, libc::SIGSYS) } == 1
+        {
+            // SAFETY: The set is part of a local variable.
+            unsafe { libc::sigdelset(&raw mut new.sa_mask, libc::SIGSYS) };
+            // SAFETY: These are the caller's own arguments, with a smaller mask.
+            return Some(unsafe { libc::sigaction(signal, &raw const new, old) });
+        }
         let stops = matches!(signal, libc::SIGHUP | libc::SIGINT | libc::SIGQUIT | libc::SIGTERM);
-        (stops && system()?.is_process()).then(|| outside(|| sigaction(signal, ptr::null(), old)))
+        if !(stops || signal == libc::SIGSYS) || !system()?.is_process() {
+            return None;
+        }
+        // SAFETY: `sigaction` requires that `old` is null or writable, and accepts null as the new action.
+        Some(outside(|| unsafe { libc::sigaction(signal, ptr::null(), old) }))
+    }
+
+    // Each thread of Rust calls it three times, and this spares those calls the trap.
+    fn sigaltstack(_new: *const libc::stack_t, _old: *mut libc::stack_t) -> c_int {
+        None
     }
 
     fn fork() -> c_int {
         refuse(Escape::Program)
     }
 
-    fn popen(_command: *const c_char, _mode: *const c_char) -> *mut libc::FILE {
+    fn popen(_command: Text<'_>, _mode: Text<'_>) -> *mut libc::FILE {
         refuse(Escape::Program)
     }
 
@@ -122,7 +147,7 @@ hooks! {
     }
 
     fn posix_spawn | posix_spawnp(
-        _id: *mut c_int, _path: *const c_char, _actions: usize, _options: usize, _words: usize, _variables: usize
+        _id: *mut c_int, _path: Text<'_>, _actions: usize, _options: usize, _words: usize, _variables: usize
     ) -> c_int {
         system()?.refuse(Escape::Program).map(|error| number_of(&error))
     }
@@ -139,38 +164,56 @@ fn now(clock: clockid_t) -> Option<Duration> {
     }
 }
 
-/// Returns `None` for a null pointer and for an invalid time.
-unsafe fn duration(time: *const timespec) -> Option<Duration> {
-    // SAFETY: The caller has given a time or a null pointer.
-    let time = unsafe { time.as_ref() }?;
+/// Returns `None` for an invalid time.
+pub(super) fn duration(time: timespec) -> Option<Duration> {
     Duration::from_secs(time.tv_sec.try_into().ok()?).checked_add(Duration::from_nanos(time.tv_nsec.try_into().ok()?))
 }
 
+/// Fills a buffer with random bytes.
+///
+/// # Safety
+/// `buffer` must have room for `length` bytes that nobody else uses.
 unsafe fn random(buffer: *mut u8, length: usize) -> Option<()> {
+    let system = system()?;
     // Libraries test the call with an empty buffer, once in the life of a program.
-    let system = system().filter(|_| length > 0)?;
-    // SAFETY: The caller has given this many bytes, which are initialised before they are borrowed.
-    system.random(unsafe {
-        buffer.write_bytes(0, length);
-        std::slice::from_raw_parts_mut(buffer, length)
-    })
+    if length == 0 {
+        return None;
+    }
+    // SAFETY: The buffer has this much room.
+    unsafe { buffer.write_bytes(0, length) };
+    // SAFETY: The bytes are now initialised, and nobody else uses them.
+    system.random(unsafe { std::slice::from_raw_parts_mut(buffer, length) })
 }
 
+/// Simulates the wait for a futex, or notes its wake.
+///
+/// # Safety
+/// For a wait, `address` must be that of an aligned `u32` which is only accessed atomically, and `time` must be null
+/// or readable.
 unsafe fn futex(address: usize, operation: c_int, number: u32, time: *const timespec) -> Option<c_long> {
-    let start = match operation & libc::FUTEX_CMD_MASK {
-        libc::FUTEX_WAKE | libc::FUTEX_WAKE_BITSET => {
-            SYSTEM.get()?.wake(address, number as usize);
-            return None;
-        }
-        libc::FUTEX_WAIT_BITSET if !time.is_null() => system()?.now(operation & libc::FUTEX_CLOCK_REALTIME != 0)?,
+    let command = operation & libc::FUTEX_CMD_MASK;
+    if matches!(command, libc::FUTEX_WAKE | libc::FUTEX_WAKE_BITSET) {
+        SYSTEM.get()?.wake(address, number as usize);
+        return None;
+    }
+    let system = system()?;
+    let start = match command {
+        libc::FUTEX_WAIT_BITSET if !time.is_null() => system.now(operation & libc::FUTEX_CLOCK_REALTIME != 0)?,
         libc::FUTEX_WAIT | libc::FUTEX_WAIT_BITSET => Duration::ZERO,
         _ => return None,
     };
-    // SAFETY: A futex is an atomic number that lives while a thread waits for it, and so does the time.
-    let (futex, time) = unsafe { (AtomicU32::from_ptr(ptr::with_exposed_provenance_mut(address)), duration(time)) };
-    Some(value(system()?.wait(futex, number, time.map(|time| time.saturating_sub(start)))?.map(|()| 0)))
+
+    // SAFETY: This is a wait, so the address is that of an atomic number.
+    let futex = unsafe { AtomicU32::from_ptr(ptr::with_exposed_provenance_mut(address)) };
+    // SAFETY: This is a wait, so the time is null or readable.
+    let time = unsafe { time.as_ref() }.copied().and_then(duration);
+    Some(value(system.wait(futex, number, time.map(|time| time.saturating_sub(start)))?.map(|()| 0)))
 }
 
+/// Runs a simulated thread.
+///
+/// # Safety
+/// `start` must be a `Box<Start>` that nobody else owns.
 unsafe extern "C" fn run(start: *mut c_void) -> *mut c_void {
     // SAFETY: `pthread_create` has given up this box.
     let Start { prologue, routine, argument } = *unsafe { Box::from_raw(start.cast::<Start>()) };

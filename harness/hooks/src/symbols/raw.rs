@@ -1,110 +1,138 @@
-//! System calls that bypass their function in the C library, as those of rustix and tempfile do.
+//! System calls that bypass the hooks: those of `syscall`, and those that [trap](super::trap).
 //!
-//! On x86-64, Linux 5.11 can send `SIGSYS` for each call whose instruction lies outside of a range of addresses. We
-//! exempt the shared libraries, so only the program's own instructions trap, and the handler calls `syscall` for them.
-//! That signal comes only at such an instruction, so its handler may do all that an ordinary function may.
+//! Each goes to the hook of its function. If it has none, and has a simulated descriptor or path, it is an escape.
 
-use super::{fail, owner, system, unsupported};
+mod table;
+
+use super::pointers::{array, path_at};
+use super::{fail, linux, owner, refuse, set_attribute, system, unsupported};
+use crate::{At, Escape};
 use libc::{c_int, c_long};
+use std::ffi::CStr;
 use std::mem::transmute;
+use std::path::Path;
+use std::ptr;
+use table::{Hook, Operand};
 
-type Arguments = [usize; 6];
+pub(super) type Arguments = [usize; 6];
 
-/// Calls the function that has the arguments and the result of a system call, if there is one.
+/// Simulates or refuses a system call. Returns `None` if it is to be real.
+///
+/// # Safety
+/// The arguments must be those that the manual page of the call requires.
 pub(super) unsafe fn redirect(number: c_long, mut arguments: Arguments) -> Option<c_long> {
-    macro_rules! calls {
-        ($result:ty: $($number:ident $function:ident),*) => {
-            match number {
-                $(libc::$number => {
-                    type Function = unsafe extern "C" fn(usize, usize, usize, usize, usize, usize) -> $result;
-                    let ([a, b, c, d, e, f], address) = (arguments, libc::$function as *const ());
-                    // SAFETY: The function takes these numbers in their registers, and ignores further ones.
-                    return Some(c_long::from(unsafe { transmute::<*const (), Function>(address)(a, b, c, d, e, f) }));
-                })*
-                _ => {}
-            }
-        };
-    }
     let system = system()?;
+    if table::is_absent(number) {
+        return if system.is_process() { Some(fail(libc::ENOSYS)) } else { None };
+    }
+    // These calls differ from their functions.
     match number {
-        // Programs then use ordinary calls.
-        libc::SYS_io_uring_setup | libc::SYS_io_setup | libc::SYS_openat2 => {
-            return system.is_process().then(|| fail(libc::ENOSYS));
-        }
         libc::SYS_faccessat | libc::SYS_fchmodat => arguments[3] = 0,
-        libc::SYS_utimensat if arguments[1] == 0 => return owner(arguments[0] as c_int).map(|_| 0),
+        libc::SYS_preadv2 | libc::SYS_pwritev2 => arguments[4] = arguments[5],
+        libc::SYS_utimensat if arguments[1] == 0 => {
+            return set_attribute("futimens", arguments[0] as c_int).map(c_long::from);
+        }
         libc::SYS_sync => return system.sync_all_disks().map(|_| 0),
-        libc::SYS_getdents64 => return unsupported("getdents64", arguments[0] as c_int),
-        libc::SYS_fstatfs => return unsupported("fstatfs", arguments[0] as c_int),
+        libc::SYS_close_range => return refuse(Escape::File("close_range", Path::new("/proc/self/fd"))),
+        libc::SYS_execve | libc::SYS_execveat => return refuse(Escape::Program),
         _ => {}
     }
-    calls!(c_long: SYS_read read, SYS_readv readv, SYS_pread64 pread, SYS_preadv preadv, SYS_write write,
-        SYS_writev writev, SYS_pwrite64 pwrite, SYS_pwritev pwritev, SYS_lseek lseek, SYS_getrandom getrandom,
-        SYS_recvfrom recvfrom, SYS_recvmsg recvmsg, SYS_sendto sendto, SYS_sendmsg sendmsg,
-        SYS_copy_file_range copy_file_range);
-    calls!(c_int: SYS_openat openat, SYS_close close, SYS_dup dup, SYS_fcntl fcntl, SYS_ioctl ioctl, SYS_flock flock,
-        SYS_fsync fsync, SYS_fdatasync fdatasync, SYS_ftruncate ftruncate, SYS_truncate truncate,
-        SYS_fallocate fallocate, SYS_fstat fstat, SYS_newfstatat fstatat, SYS_statx statx, SYS_faccessat faccessat,
-        SYS_faccessat2 faccessat, SYS_mkdirat mkdirat, SYS_unlinkat unlinkat, SYS_renameat2 renameat2,
-        SYS_linkat linkat, SYS_symlinkat symlinkat, SYS_fchmod fchmod, SYS_fchmodat fchmodat, SYS_fchown fchown,
-        SYS_utimensat utimensat, SYS_chdir chdir, SYS_clock_gettime clock_gettime, SYS_nanosleep nanosleep,
-        SYS_socket socket, SYS_bind bind, SYS_listen listen, SYS_accept accept, SYS_accept4 accept4,
-        SYS_connect connect, SYS_shutdown shutdown, SYS_getsockname getsockname, SYS_getpeername getpeername,
-        SYS_syncfs syncfs, SYS_epoll_create1 epoll_create1, SYS_epoll_ctl epoll_ctl, SYS_eventfd2 eventfd,
-        SYS_getsockopt getsockopt, SYS_setsockopt setsockopt);
-    #[cfg(target_arch = "x86_64")]
-    calls!(c_int: SYS_open open, SYS_stat stat, SYS_lstat lstat, SYS_access access, SYS_mkdir mkdir, SYS_rmdir rmdir,
-        SYS_unlink unlink, SYS_rename rename, SYS_renameat renameat, SYS_link link, SYS_symlink symlink,
-        SYS_chmod chmod);
-    None
-}
 
-/// Traps the program's own system calls on this thread, and returns whether that works.
-#[cfg(target_arch = "x86_64")]
-pub(crate) fn trap() -> bool {
-    const SET_SYSCALL_USER_DISPATCH: c_int = 59;
-    const DISPATCH_ON: usize = 1;
-    static HANDLER: std::sync::Once = std::sync::Once::new();
-    unsafe extern "C" {
-        /// The end of the program's code.
-        static etext: u8;
+    let call = table::find(number)?;
+    if let Some(hook) = call.hook {
+        // SAFETY: The hook takes the arguments of this call.
+        return Some(unsafe { call_hook(hook, arguments) });
     }
-    let start = (&raw const etext).addr();
-    // Without a limit of the stack, Linux maps the libraries below the program.
-    if super::Original::new("syscall\0").address().is_none_or(|library| library.addr() < start) {
-        return false;
-    }
-    // SAFETY: The handler has the signature that its flag demands, and `prctl` gets no pointer.
-    unsafe {
-        HANDLER.call_once(|| {
-            let (sa_sigaction, sa_flags) = ((handle as *const ()).addr(), libc::SA_SIGINFO | libc::SA_NODEFER);
-            let action = libc::sigaction { sa_sigaction, sa_flags, ..std::mem::zeroed() };
-            libc::sigaction(libc::SIGSYS, &raw const action, std::ptr::null_mut());
-        });
-        libc::prctl(SET_SYSCALL_USER_DISPATCH, DISPATCH_ON, start, usize::MAX - start, 0_usize) == 0
-    }
-}
-
-#[cfg(not(target_arch = "x86_64"))]
-pub(crate) fn trap() -> bool {
-    false
-}
-
-#[cfg(target_arch = "x86_64")]
-unsafe extern "C" fn handle(_: c_int, info: *mut libc::siginfo_t, context: *mut libc::ucontext_t) {
-    use libc::{REG_R8, REG_R9, REG_R10, REG_RAX, REG_RDI, REG_RDX, REG_RSI};
-    const SYS_USER_DISPATCH: c_int = 2;
-    // SAFETY: The kernel has given both pointers, and the program has asked for this call.
-    unsafe {
-        if (*info).si_code != SYS_USER_DISPATCH {
-            libc::abort();
+    call.operands.iter().find_map(|&operand| {
+        // SAFETY: The operand is one of this call.
+        match unsafe { subject(operand, &arguments) }? {
+            Subject::Descriptor(descriptor) => unsupported(call.name(), descriptor),
+            Subject::RealFile(descriptor) => refuse(Escape::Real(call.name(), descriptor)),
+            Subject::Path(at) => refuse(Escape::File(call.name(), at.path)),
         }
-        let (registers, errno) = (&mut (*context).uc_mcontext.gregs, libc::__errno_location());
-        let [number, rest @ ..] =
-            [REG_RAX, REG_RDI, REG_RSI, REG_RDX, REG_R10, REG_R8, REG_R9].map(|name| registers[name as usize]);
-        let earlier = errno.read();
-        let result = libc::syscall(number, rest[0], rest[1], rest[2], rest[3], rest[4], rest[5]);
-        let error = errno.replace(earlier);
-        registers[REG_RAX as usize] = if result == -1 { -c_long::from(error) } else { result };
+    })
+}
+
+/// Returns whether a system call of a shared library must be [redirected](redirect).
+///
+/// `malloc` makes calls while it holds its locks, so this does not allocate for them.
+///
+/// # Safety
+/// As for [`redirect`].
+#[cfg(target_arch = "x86_64")]
+pub(super) unsafe fn concerns_simulation(number: c_long, arguments: &Arguments) -> bool {
+    if table::is_absent(number) || matches!(number, libc::SYS_execve | libc::SYS_execveat | libc::SYS_close_range) {
+        return true;
+    }
+    // Local sockets stay real, since glibc looks up users through them.
+    if number == libc::SYS_socket {
+        return matches!(arguments[0] as c_int, libc::AF_INET | libc::AF_INET6);
+    }
+    let Some(call) = table::find(number) else { return false };
+    // SAFETY: Each operand is one of this call.
+    call.operands.iter().any(|&operand| unsafe { subject(operand, arguments) }.is_some())
+}
+
+/// An operand that must not reach the real kernel.
+enum Subject<'a> {
+    Descriptor(c_int),
+    RealFile(c_int),
+    Path(At<'a>),
+}
+
+/// Returns `None` for an operand that may reach the real kernel.
+///
+/// # Safety
+/// The arguments must be valid for a call that has this operand.
+unsafe fn subject(operand: Operand, arguments: &Arguments) -> Option<Subject<'_>> {
+    let simulated = |descriptor| owner(descriptor).map(|_| Subject::Descriptor(descriptor));
+    let number = |index: usize| arguments[index] as c_int;
+    let opens_to_change = |index| number(index) & (libc::O_ACCMODE | libc::O_CREAT | libc::O_TRUNC) != 0;
+    let (directory, index, changes) = match operand {
+        Operand::Descriptor(index) => return simulated(number(index)),
+        Operand::ChangedFile => return simulated(number(0)).or(Some(Subject::RealFile(number(0)))),
+        Operand::Polled => {
+            let entries = ptr::with_exposed_provenance::<libc::pollfd>(arguments[0]);
+            // SAFETY: The call begins with an array and its length.
+            return unsafe { array(&entries, arguments[1]) }.iter().find_map(|entry| simulated(entry.fd));
+        }
+        Operand::Reads(index) => (libc::AT_FDCWD, index, false),
+        Operand::Changes(index) => (libc::AT_FDCWD, index, true),
+        #[cfg(target_arch = "x86_64")]
+        Operand::Opens => (libc::AT_FDCWD, 0, opens_to_change(1)),
+        Operand::ReadsAt(index) => (number(index), index + 1, false),
+        Operand::ChangesAt(index) => (number(index), index + 1, true),
+        Operand::OpensAt => (number(0), 1, opens_to_change(2)),
+    };
+    if owner(directory).is_some() || arguments[index] == 0 {
+        return simulated(directory);
+    }
+
+    // SAFETY: This argument is a path, and is not null.
+    let at = path_at(directory, unsafe { CStr::from_ptr(ptr::with_exposed_provenance(arguments[index])) })?;
+    // `malloc` reads these.
+    if !changes && ["/proc/sys", "/proc/stat", "/proc/meminfo", "/sys"].iter().any(|start| at.path.starts_with(start)) {
+        return None;
+    }
+    if linux()?.is_simulated(at, changes) { Some(Subject::Path(at)) } else { None }
+}
+
+/// Calls a hook, and returns its result as `syscall` does.
+///
+/// # Safety
+/// The arguments must be valid for the hook.
+unsafe fn call_hook(hook: Hook, arguments: Arguments) -> c_long {
+    type Function = unsafe extern "C" fn(usize, usize, usize, usize, usize, usize) -> c_long;
+    let (Hook::Int(address) | Hook::Long(address) | Hook::ErrorNumber(address)) = hook;
+    // SAFETY: The address is that of a C function with at most six integers or pointers, and one as its result. Each
+    // has the same register whatever its type. `black_box` keeps the optimiser from comparing the signatures.
+    let function = unsafe { transmute::<*const (), Function>(std::hint::black_box(address)) };
+    // SAFETY: The arguments are valid, and the function ignores further ones.
+    let result =
+        unsafe { function(arguments[0], arguments[1], arguments[2], arguments[3], arguments[4], arguments[5]) };
+    match hook {
+        Hook::Long(_) => result,
+        Hook::ErrorNumber(_) if result as c_int != 0 => fail(result as c_int),
+        Hook::Int(_) | Hook::ErrorNumber(_) => c_long::from(result as c_int),
     }
 }

@@ -1,7 +1,7 @@
 //! Generates faults that follow the steps of a program.
 
 use crate::kind::Target;
-use crate::{Fault, FaultKind, Nemesis, Rng};
+use crate::{Fault, FaultKind, Nemesis, Rng, odds};
 use std::collections::BTreeMap;
 
 /// A generator of faults for the steps that one run reaches, such as becoming leader. Add them to the run's plan.
@@ -33,13 +33,13 @@ impl Aim {
         let key = step.bytes().fold(0, |key, byte| Rng::of(key, &[byte.into()]).next_u64());
         let mut of_step = Rng::of(*seed, &[AIM, key]);
         let mut rng = Rng::of(*seed, &[AIM, key, *steps]);
-        if Rng::of(*seed, &[AIM]).one_in(2) || of_step.one_in(3) {
+        if Rng::of(*seed, &[AIM]).chance(odds::NO_STEPS) || of_step.chance(odds::IGNORED_STEP) {
             return None;
         }
         // A rare step needs a fault each time, and a frequent one would use up its faults at the start of the run.
-        let rarity = *of_step.pick(&[1, 1, 2, 8, 64])?;
+        let frequency = of_step.choose(odds::FAULT_AT_STEP);
         let count = counts.entry(key).or_default();
-        if *count == MOST_OF_A_STEP || !rng.one_in(rarity) {
+        if *count == MOST_OF_A_STEP || !rng.chance(frequency) {
             return None;
         }
         let kind = draw_kind(nemesis, host, &mut of_step)?;
@@ -49,7 +49,7 @@ impl Aim {
         let mut fault = (start_ms < nemesis.duration_ms)
             .then(|| nemesis.fault_at(kind, start_ms, |_| Some(vec![host.to_owned()]), &mut rng))??;
         // A process that is back at once meets the rest of the exchange that it has forgotten.
-        if kind.restarts() && of_step.one_in(2) {
+        if kind.restarts() && of_step.chance(odds::INSTANT_RESTART_AT_STEP) {
             fault.end_ms = fault.end_ms.min(start_ms.saturating_add(1 + rng.below(4)));
         }
         nemesis.refine_disk_fault(&mut fault, &mut rng);
@@ -68,7 +68,7 @@ fn draw_kind(nemesis: &Nemesis, host: &str, rng: &mut Rng) -> Option<FaultKind> 
         Target::Clients | Target::UserDefined => false,
     });
     let is_severe = |kind: &FaultKind| kind.traits().is_severe;
-    if rng.one_in(2) && kinds.iter().any(is_severe) {
+    if rng.chance(odds::SEVERE_KIND) && kinds.iter().any(is_severe) {
         kinds.retain(is_severe);
     }
     rng.pick(&kinds).copied()

@@ -1,7 +1,7 @@
 //! Draws the fields of version 5, which say how disks crash, fill up and fail.
 
 use super::Nemesis;
-use crate::{Fault, FaultKind, Plan, Rng};
+use crate::{Fault, FaultKind, Plan, Rng, odds};
 
 impl Nemesis {
     /// Adds these fields to a plan. They have their own random stream, so the rest of the plan stays the same.
@@ -9,7 +9,7 @@ impl Nemesis {
         let mut rng = Rng::of(plan.seed, &[DISKS]);
 
         plan.reordering = plan.has(FaultKind::TornWrite);
-        if !plan.reordering && self.kinds.contains(&FaultKind::TornWrite) && rng.percent(ADDED_TEARING_PERCENT) {
+        if !plan.reordering && self.kinds.contains(&FaultKind::TornWrite) && rng.chance(odds::ADDED_TEARING) {
             plan.faults.insert(0, Fault::new(FaultKind::TornWrite, 0, 0));
             plan.reordering = true;
         }
@@ -26,10 +26,10 @@ impl Nemesis {
             return;
         }
         match fault.kind {
-            FaultKind::FullDisk if rng.percent(BUDGET_PERCENT) => {
+            FaultKind::FullDisk if rng.chance(odds::BUDGET) => {
                 fault.free_bytes = Some(log_uniform(FREE_BYTES_BITS, rng) - 1);
             }
-            FaultKind::FailingDisk if rng.percent(SINGLE_CALL_PERCENT) => {
+            FaultKind::FailingDisk if rng.chance(odds::SINGLE_CALL) => {
                 fault.failing_call = Some(log_uniform(FAILING_CALL_BITS, rng));
             }
             _ => {}
@@ -43,12 +43,6 @@ fn log_uniform(bits: u64, rng: &mut Rng) -> u64 {
     least + rng.below(least)
 }
 
-/// Probability that a plan without torn writes gets them. A real crash seldom loses exactly all that is unsynced.
-const ADDED_TEARING_PERCENT: u64 = 75;
-/// Probability that a full disk has a budget of free bytes.
-const BUDGET_PERCENT: u64 = 75;
-/// Probability that a failing disk fails only one call. A second error often hides that the first was ignored.
-const SINGLE_CALL_PERCENT: u64 = 40;
 /// A budget is below 64 KiB, so that most programs use it up during the fault.
 const FREE_BYTES_BITS: u64 = 16;
 /// The failing call is among the first 31.

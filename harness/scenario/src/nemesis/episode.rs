@@ -9,7 +9,8 @@ use super::shape::{Extent, LONG, Onset, Outage, Sequel, Shape, Victim};
 use super::{Nemesis, end_of, one_of};
 use crate::fault::ANY_STEP;
 use crate::kind::Target;
-use crate::{Fault, FaultKind, Rng};
+use crate::odds::ClientSide;
+use crate::{Fault, FaultKind, Rng, odds};
 
 /// An episode that is being drawn.
 struct Episode<'a> {
@@ -73,8 +74,8 @@ impl Episode<'_> {
         let victims = if extent == Extent::All { self.order.clone() } else { vec![self.order[0].clone()] };
         self.add(first, victims, start_ms, length_ms, must_last);
         self.latest_fault().when_serving = self.nemesis.abilities.runs_processes;
-        // The others keep working best without a follower, so that is the usual victim of a long outage.
-        let hits_leader = self.rng.one_in(4) == (extent == Extent::Long);
+        let odds = if extent == Extent::Long { odds::LEADER_IN_LONG_OUTAGE } else { odds::LEADER_IN_SHORT_OUTAGE };
+        let hits_leader = self.rng.chance(odds);
         if extent != Extent::All {
             self.name_leader(usize::from(!hits_leader));
         }
@@ -102,14 +103,14 @@ impl Episode<'_> {
             && outage.takes_out()
             && victims.len() == 1
             && matches!(onset, Onset::During | Onset::JustAfter)
-            && self.rng.one_in(3);
+            && self.rng.chance(odds::WAIT_FOR_STEP);
         let start_ms = match onset {
             Onset::During if waits_for_step => earlier_start_ms + 1,
             Onset::JustAfter if waits_for_step => earlier_end_ms,
             Onset::During => earlier_start_ms + 1 + self.rng.below(earlier_length_ms),
             Onset::AtEnd => earlier_end_ms - (1 + self.rng.below(timeout_ms / 16)).min(earlier_length_ms / 2),
             // A start has several stages, and ends only when the server answers again.
-            Onset::JustAfter if follows_start && self.rng.one_in(2) => {
+            Onset::JustAfter if follows_start && self.rng.chance(odds::LATE_IN_START) => {
                 earlier_end_ms + self.rng.below(timeout_ms).max(1)
             }
             Onset::JustAfter => earlier_end_ms + self.short(),
@@ -118,7 +119,7 @@ impl Episode<'_> {
         let is_short = match outage {
             _ if onset == Onset::AtEnd => false,
             Outage::Restart => victims.len() > 1 || self.restarts_at_once(),
-            Outage::Isolation | Outage::Pause => self.rng.one_in(4),
+            Outage::Isolation | Outage::Pause => self.rng.chance(odds::SHORT_SEQUEL),
             _ => false,
         };
         let length_ms = if is_short { self.short() } else { self.long() };
@@ -128,7 +129,7 @@ impl Episode<'_> {
         }
         if waits_for_step {
             ANY_STEP.clone_into(&mut self.latest_fault().step);
-        } else if victim == Victim::Another && !self.rng.one_in(4) {
+        } else if victim == Victim::Another && self.rng.chance(odds::LEADER_AS_NEXT_VICTIM) {
             self.name_leader(self.turn);
         }
     }
@@ -136,13 +137,13 @@ impl Episode<'_> {
     /// Draws the number of faults after the second.
     fn further_faults(&mut self) -> usize {
         // The check of progress follows the last fault, and further faults would mend what the second has left.
-        if self.nemesis.hold_ms().is_some() && !self.rng.one_in(3) {
+        if self.nemesis.hold_ms().is_some() && self.rng.chance(odds::TWO_FAULTS_BEFORE_PROGRESS) {
             return 0;
         }
-        if is_rolling(self.shape) && !self.rng.one_in(3) {
+        if is_rolling(self.shape) && self.rng.chance(odds::WHOLE_ROLL) {
             return self.order.len().clamp(2, 4) - 2;
         }
-        [0, 0, 1, 2][self.rng.below(4) as usize]
+        self.rng.choose(odds::FURTHER_FAULTS)
     }
 
     /// Draws the relation of a third or fourth fault to the one before it.
@@ -152,7 +153,7 @@ impl Episode<'_> {
         let extent = if previous.victims.len() > 1 { Extent::All } else { Extent::One };
         let fits = |it: &Shape| (it.first, it.extent) == (previous.outage, extent) && it.then.onset != Onset::During;
         let sequels: Vec<_> = deck.shapes().filter(fits).map(|it| it.then).collect();
-        let repeats = is_rolling(shape) || !self.rng.one_in(3);
+        let repeats = is_rolling(shape) || self.rng.chance(odds::REPEATED_RELATION);
         if repeats && sequels.contains(&shape.then) {
             return shape.then;
         }
@@ -172,7 +173,7 @@ impl Episode<'_> {
     fn hold(&mut self) {
         let Some(mut hold_ms) = self.nemesis.hold_ms() else { return };
         // Some systems stall only after a while.
-        if self.rng.one_in(4) {
+        if self.rng.chance(odds::LONG_HOLD) {
             hold_ms += self.nemesis.abilities.progress_ms.unwrap_or(0);
         }
         self.parts.sort_by_key(|part| end_of(&part.faults));
@@ -201,7 +202,9 @@ impl Episode<'_> {
         fault.hosts.clone_from(&victims);
         let faults = match outage {
             Outage::Isolation => vec![self.isolation(fault)],
-            Outage::PartialPartition if self.order.len() > 3 && kind == FaultKind::Partition && self.rng.one_in(2) => {
+            Outage::PartialPartition
+                if self.order.len() > 3 && kind == FaultKind::Partition && self.rng.chance(odds::RING) =>
+            {
                 self.ring(&fault)
             }
             Outage::PartialPartition => vec![self.bridge(fault)],
@@ -233,7 +236,7 @@ impl Episode<'_> {
         if must_last {
             prefer(|kind| kind.has_duration());
         }
-        if self.rng.one_in(2) {
+        if self.rng.chance(odds::SEVERE_KIND) {
             prefer(|kind| kind.traits().is_severe);
         }
         *self.rng.pick(&kinds).expect("a shape has only outages that some kind causes")
@@ -245,20 +248,24 @@ impl Episode<'_> {
         let clients = &self.nemesis.clients;
         fault.peers = self.nemesis.servers_except(&fault.hosts);
         // With all unfinished requests, the first victim of a handover comes back as different as it can be.
-        let keeps_clients = self.parts.is_empty() && self.shape.is_handover() && self.rng.one_in(2);
-        match if keeps_clients { 0 } else { self.rng.below(8) } {
+        let keeps_clients =
+            self.parts.is_empty() && self.shape.is_handover() && self.rng.chance(odds::CLIENTS_STAY_IN_HANDOVER);
+        match if keeps_clients { ClientSide::Victims } else { self.rng.choose(odds::CLIENT_SIDES) } {
             _ if fault.peers.is_empty() => {
                 let first = self.rng.pick(clients);
-                fault.peers.extend(clients.iter().filter(|&it| Some(it) == first || self.rng.one_in(2)).cloned());
+                fault.peers.extend(
+                    clients.iter().filter(|&it| Some(it) == first || self.rng.chance(odds::CLIENT_CUT_OFF)).cloned(),
+                );
             }
-            0 => fault.hosts.extend_from_slice(clients),
-            1 => fault.peers.extend_from_slice(clients),
-            2 => {
+            ClientSide::Victims => fault.hosts.extend_from_slice(clients),
+            ClientSide::Others => fault.peers.extend_from_slice(clients),
+            ClientSide::Either => {
                 for client in clients {
-                    if self.rng.one_in(2) { &mut fault.hosts } else { &mut fault.peers }.push(client.clone());
+                    if self.rng.chance(odds::CLIENT_WITH_VICTIMS) { &mut fault.hosts } else { &mut fault.peers }
+                        .push(client.clone());
                 }
             }
-            _ => {}
+            ClientSide::Both => {}
         }
         self.in_either_direction(fault)
     }
@@ -268,7 +275,7 @@ impl Episode<'_> {
         fault.hosts.truncate(1);
         fault.peers = self.nemesis.servers_except(&fault.hosts);
         self.rng.shuffle(&mut fault.peers);
-        let count = if self.rng.one_in(2) { 1 } else { fault.peers.len() - 1 };
+        let count = if self.rng.chance(odds::SINGLE_CUT_LINK) { 1 } else { fault.peers.len() - 1 };
         fault.peers.truncate(count);
         self.in_either_direction(fault)
     }
@@ -288,7 +295,7 @@ impl Episode<'_> {
     }
 
     fn in_either_direction(&mut self, mut fault: Fault) -> Fault {
-        if fault.kind.traits().target == Target::OneWayLinks && self.rng.one_in(2) {
+        if fault.kind.traits().target == Target::OneWayLinks && self.rng.chance(odds::REVERSED_DIRECTION) {
             std::mem::swap(&mut fault.hosts, &mut fault.peers);
         }
         fault
@@ -299,7 +306,7 @@ impl Episode<'_> {
         let Nemesis { commands, abilities, .. } = self.nemesis;
         let overlapping: Vec<_> = commands.iter().filter(|it| abilities.overlapping_commands.contains(&it.0)).collect();
         let (name, servers) = *self.rng.pick(&overlapping).expect("the commands that may overlap are commands");
-        fault.hosts.retain(|host| servers.contains(host) && self.rng.one_in(2));
+        fault.hosts.retain(|host| servers.contains(host) && self.rng.chance(odds::COMMAND_ON_VICTIM));
         fault.hosts.truncate(1);
         if fault.hosts.is_empty() {
             fault.hosts = one_of(servers, self.rng).unwrap_or_default();
@@ -320,7 +327,7 @@ impl Episode<'_> {
 
     /// Draws whether a server is back before a timeout has passed. Without the only server, little else happens.
     fn restarts_at_once(&mut self) -> bool {
-        !self.rng.one_in(if self.order.len() == 1 { 8 } else { 2 })
+        self.rng.chance(if self.order.len() == 1 { odds::QUICK_RESTART_OF_ONLY_SERVER } else { odds::QUICK_RESTART })
     }
 
     /// Draws a time between 1/128 and 1/2 of the timeout. Each doubling is equally likely.

@@ -3,7 +3,7 @@
 use super::deck::Deck;
 use super::{end_of, one_of};
 use crate::kind::{Group, Target};
-use crate::{Fault, FaultKind, Nemesis, Plan, Rng};
+use crate::{Fault, FaultKind, Nemesis, Plan, Rng, odds};
 use std::collections::BTreeSet;
 
 impl Nemesis {
@@ -144,7 +144,10 @@ impl Nemesis {
         fault.hosts = if kind.restarts() { self.victims(rng)? } else { one_of(hosts, rng)? };
         let takes_out = matches!(kind.traits().group, Group::Partition | Group::Restart | Group::Pause);
         fault.when_serving = takes_out && self.abilities.runs_processes;
-        if self.abilities.knows_leader && (takes_out || kind.traits().target == Target::Servers) && !rng.one_in(4) {
+        if self.abilities.knows_leader
+            && (takes_out || kind.traits().target == Target::Servers)
+            && rng.chance(odds::LEADER_IN_TURN)
+        {
             fault.leader.clone_from(&fault.hosts[0]);
         }
         if kind.has_amount() {
@@ -156,9 +159,9 @@ impl Nemesis {
             // By default a fault covers all links, since the generator does not know which of them are in use.
             let spares_clients = kind == FaultKind::Partition && self.servers.len() > 1;
             let servers = self.servers.iter().filter(|name| !fault.hosts.contains(name));
-            let clients = self.clients.iter().filter(|_| !spares_clients || rng.one_in(2));
+            let clients = self.clients.iter().filter(|_| !spares_clients || rng.chance(odds::CLIENT_CUT_OFF));
             fault.peers = servers.chain(clients).cloned().collect();
-            if kind.traits().target == Target::OneWayLinks && rng.one_in(2) {
+            if kind.traits().target == Target::OneWayLinks && rng.chance(odds::REVERSED_DIRECTION) {
                 (fault.hosts, fault.peers) = (fault.peers, fault.hosts);
             }
         }

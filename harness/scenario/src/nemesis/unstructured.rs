@@ -2,7 +2,7 @@
 
 use super::{Nemesis, one_of};
 use crate::kind::Target;
-use crate::{Fault, FaultKind, Plan, Rng};
+use crate::{Fault, FaultKind, Plan, Rng, odds};
 
 impl Nemesis {
     /// Returns a plan without episodes and with the default traffic.
@@ -12,7 +12,7 @@ impl Nemesis {
     #[doc(hidden)]
     pub fn unstructured(&self, seed: u64) -> Plan {
         let mut rng = Rng::of(seed, &[]);
-        let mut kinds: Vec<_> = self.kinds.iter().copied().filter(|_| rng.one_in(2)).collect();
+        let mut kinds: Vec<_> = self.kinds.iter().copied().filter(|_| rng.chance(odds::ENABLED_KIND)).collect();
         if kinds.is_empty() {
             kinds.extend(rng.pick(&self.kinds));
         }
@@ -38,8 +38,9 @@ impl Nemesis {
     fn fault(&self, kind: FaultKind, others: &[Fault], rng: &mut Rng) -> Option<Fault> {
         // Bugs hide in the handling of one fault, so a third of the faults follow the start or the end of another.
         let start_ms = match rng.pick(others) {
-            Some(other) if rng.one_in(3) => {
-                (if rng.one_in(2) { other.start_ms } else { other.end_ms }).saturating_add(self.length(rng) / 8)
+            Some(other) if rng.chance(odds::NEAR_OTHER_FAULT) => {
+                (if rng.chance(odds::NEAR_START) { other.start_ms } else { other.end_ms })
+                    .saturating_add(self.length(rng) / 8)
             }
             _ => rng.below(self.duration_ms),
         };
@@ -68,7 +69,7 @@ impl Nemesis {
         let mut peers = Vec::new();
         if kind.is_of_network() {
             peers = self.peers(&hosts, rng)?;
-            if kind.traits().target == Target::OneWayLinks && rng.one_in(2) {
+            if kind.traits().target == Target::OneWayLinks && rng.chance(odds::REVERSED_DIRECTION) {
                 (hosts, peers) = (peers, hosts);
             }
         }
@@ -85,17 +86,19 @@ impl Nemesis {
     /// Draws one server half of the time, and otherwise several or all.
     pub(super) fn victims(&self, rng: &mut Rng) -> Option<Vec<String>> {
         let first = rng.pick(&self.servers)?;
-        let quarters = *rng.pick(&[0, 0, 2, 4])?;
+        let quarters = rng.choose(odds::FURTHER_VICTIM_QUARTERS);
         Some(self.servers.iter().filter(|&name| name == first || rng.below(4) < quarters).cloned().collect())
     }
 
     /// Draws the other side of a network fault. It usually has all other servers, and each client half of the time. The
     /// other hosts reach both sides.
     fn peers(&self, hosts: &[String], rng: &mut Rng) -> Option<Vec<String>> {
-        let is_partial = rng.one_in(4);
+        let is_partial = rng.chance(odds::PARTIAL_PEERS);
         let others: Vec<_> = self.servers.iter().chain(&self.clients).filter(|name| !hosts.contains(name)).collect();
         let first = *rng.pick(&others)?;
-        let is_peer = |name: &&String| *name == first || self.servers.contains(name) && !is_partial || rng.one_in(2);
+        let is_peer = |name: &&String| {
+            *name == first || self.servers.contains(name) && !is_partial || rng.chance(odds::OPTIONAL_PEER)
+        };
         Some(others.into_iter().filter(is_peer).cloned().collect())
     }
 }

@@ -23,7 +23,7 @@ pub fn variation(pin: &Plan, index: u64, timeout_ms: u64) -> Plan {
     let delay_ms = (1 + rng.below(limit_ms)).min(LONGEST_MS - pin.duration_ms);
 
     plan.duration_ms += delay_ms;
-    plan.traffic.move_bursts(|time_ms| time_ms + delay_ms);
+    plan.traffic.move_times(|time_ms| time_ms + delay_ms);
     for fault in plan.faults.iter_mut().filter(|fault| !fault.kind.lasts_whole_run()) {
         fault.start_ms += delay_ms;
         fault.end_ms += delay_ms;

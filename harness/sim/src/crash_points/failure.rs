@@ -2,7 +2,7 @@
 
 use super::host::Recording;
 use super::recorder::Point;
-use crate::fs::disk::Loss;
+use crate::kernel::fs::disk::Loss;
 use proofmark_check::AnyAction;
 use proofmark_disk::{CrashStates, State};
 use proofmark_testing::internal::link::{Path, Stage, Start, Symptom};

@@ -4,14 +4,18 @@
 
 use super::Options;
 use super::recorder::{Log, Place, Recorder, RecorderOptions};
-use crate::fs::disk::Disk;
-use crate::guard::{self, Disturbed};
-use crate::leader::Leader;
-use crate::parallel::lock;
-use crate::shared::Shared;
-use crate::world::{self, World};
-use crate::{Plan, Simulation, fs, process, system, threads};
+use crate::campaign::simulation::Simulation;
+use crate::faults::aiming::Aiming;
+use crate::kernel::fs::call::DiskObserver;
+use crate::kernel::fs::disk::Disk;
+use crate::kernel::guard::{self, Disturbed};
+use crate::kernel::shared::Shared;
+use crate::kernel::world::{self, World};
+use crate::kernel::{fs, process, system, threads};
+use crate::util::lock;
+use proofmark_scenario::Plan;
 use proofmark_testing::internal::link::{Ended, Incarnation, Machine, RecoveringLink, Stage, Symptom};
+use std::any::Any;
 use std::sync::atomic::Ordering;
 use std::sync::{Arc, Mutex, OnceLock};
 use std::{mem, thread};
@@ -47,7 +51,7 @@ impl Hosts {
             .durability(options.durability)
             .atomic_sectors(options.atomic_sectors)
             .real_files(&options.real_files);
-        Self { options: world::Options { is_alone: true, ..simulation.options() }, seed, escape: OnceLock::new() }
+        Self { options: world::Options { sync_ms: 0..1, ..simulation.options() }, seed, escape: OnceLock::new() }
     }
 
     pub(super) fn are_available() -> bool {
@@ -84,7 +88,7 @@ impl Hosts {
         };
 
         let timeout = link.link().options.step_timeout;
-        let result = guard::watch(timeout.saturating_mul(2), &shared.heartbeat, work);
+        let result = guard::watch(timeout.saturating_mul(2), &shared, work);
         self.note_escape(&shared);
         let log: Log = mem::take(&mut *lock(&log));
         let last_stage = log.stages.len().saturating_sub(1);
@@ -106,11 +110,11 @@ impl Hosts {
     /// Gives this thread a world with one host.
     fn install(&self, shared: Arc<Shared>, recorder: Recorder, disk: Option<&Disk>, clock_ms: u64) {
         fastrand::seed(shared.plan().seed);
-        World::install(shared, self.options.clone(), None, Leader::default());
+        World::install(shared, self.options.clone(), Aiming::default());
         world::with(|world| {
             world.add_hosts(&[NAME.to_owned()], 1);
             world.now_ms = clock_ms;
-            world.recorder = Some(recorder);
+            world.disk_observer = Some(Box::new(recorder));
             if let Some(disk) = disk {
                 world.hosts[HOST].disk = disk.fork();
             }
@@ -120,7 +124,7 @@ impl Hosts {
 
     fn note_escape(&self, shared: &Shared) {
         if let Some(escape) = shared.escape.get() {
-            _ = self.escape.set(escape.replace("`Simulation::", "`CrashTest::"));
+            _ = self.escape.set(escape.clone());
         }
     }
 }
@@ -143,7 +147,7 @@ impl Machine for Hosts {
         let is_idle = matches!(stage, Stage::Agree);
         let lets_threads_run = world::with(|world| {
             let clock_ms = world.clock_ms(HOST);
-            if let Some(recorder) = &mut world.recorder {
+            if let Some(recorder) = world.disk_observer.as_deref_mut().map(as_recorder) {
                 let stages = recorder.begin_stage(stage, &mut world.hosts[HOST].disk, clock_ms);
                 world.shared.heartbeat.beat(stages as u64);
             }
@@ -171,10 +175,10 @@ fn run_as_host<R>(function: impl FnOnce() -> R) -> (R, bool) {
 
     note_panic_of_thread();
     let is_disturbed = world::with(|world| {
-        let recorder = world.recorder.take().expect("the host has a recorder");
+        let mut observer = world.disk_observer.take().expect("the host has a recorder");
         let clock_ms = world.clock_ms(HOST);
-        recorder.add_point(Place::Idle, &mut world.hosts[HOST].disk, clock_ms);
-        world.disturbance.load(Ordering::Relaxed)
+        as_recorder(&mut *observer).add_point(Place::Idle, &mut world.hosts[HOST].disk, clock_ms);
+        world.threading.disturbance.load(Ordering::Relaxed)
     });
 
     process::finish(HOST, || {});
@@ -191,11 +195,17 @@ fn note_panic_of_thread() {
 }
 
 fn with_recorder<R>(function: impl FnOnce(&mut Recorder) -> R) -> R {
-    world::with(|world| function(world.recorder.as_mut().expect("the host has a recorder")))
+    world::with(|world| function(as_recorder(world.disk_observer.as_deref_mut().expect("the host has a recorder"))))
+}
+
+fn as_recorder(observer: &mut dyn DiskObserver) -> &mut Recorder {
+    <dyn Any>::downcast_mut(observer).expect("the observer is a recorder")
 }
 
 fn shared(seed: u64) -> Arc<Shared> {
-    Arc::new(Shared::new(Plan::new(seed, 0, Vec::new())))
+    let mut plan = Plan::new(seed, 0, Vec::new());
+    plan.distinct_instants = true;
+    Arc::new(Shared::new(plan))
 }
 
 const HOST: usize = 0;

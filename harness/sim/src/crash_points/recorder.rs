@@ -1,16 +1,16 @@
 //! Records the calls and the crash points of an incarnation, and lets one call fail.
 
-use crate::FaultKind;
-use crate::fs::call::{Call, CallFault, CallKind};
-use crate::fs::disk::Disk;
-use crate::parallel::lock;
+use crate::kernel::fs::call::{Call, CallFault, CallKind, DiskObserver};
+use crate::kernel::fs::disk::Disk;
+use crate::util::lock;
 use proofmark_disk::{Contents, PAGE};
+use proofmark_scenario::FaultKind;
 use proofmark_testing::internal::link::Stage;
 use std::backtrace::Backtrace;
 use std::sync::{Arc, Mutex};
 
 /// The observer of a host's disk.
-pub(crate) struct Recorder {
+pub(super) struct Recorder {
     /// The events, shared with the thread that reports a hang.
     log: Arc<Mutex<Log>>,
     options: RecorderOptions,
@@ -88,8 +88,55 @@ impl Recorder {
         Self { log, options, is_full: false, has_failed: false, is_in_background: false }
     }
 
-    /// Notes a call that has not taken effect yet, and returns its fault.
-    pub(crate) fn begin_call(&mut self, call: &Call, disk: &mut Disk, clock_ms: u64) -> Option<CallFault> {
+    /// Ends the current stage and begins the next. Returns the number of stages.
+    pub(super) fn begin_stage(&mut self, stage: Stage, disk: &mut Disk, clock_ms: u64) -> usize {
+        let has_returned = matches!(stage, Stage::Agree);
+        let has_changed = lock(&self.log).points.last().is_some_and(|point| point.place != Place::Idle);
+        if has_returned {
+            self.add_point(Place::BeforeReturn, disk, clock_ms);
+        } else if has_changed {
+            self.add_point(Place::Idle, disk, clock_ms);
+        }
+
+        if self.is_skipping() {
+            disk.sync_everything();
+        }
+        lock(&self.log).stages.push(stage);
+        if has_returned {
+            self.add_point(Place::Idle, disk, clock_ms);
+        }
+        lock(&self.log).stages.len()
+    }
+
+    pub(super) fn add_point(&self, place: Place, disk: &mut Disk, clock_ms: u64) {
+        disk.advance(clock_ms);
+        disk.observe_all_stores();
+        if !self.options.records_points || self.is_skipping() {
+            return;
+        }
+        let mut log = lock(&self.log);
+        if let Some(stage) = log.stages.len().checked_sub(1) {
+            let calls = log.calls.len();
+            log.points.push(Point { stage, calls, place, disk: disk.fork(), clock_ms });
+        }
+    }
+
+    /// Notes the panic of a thread, unless it follows an injected error.
+    pub(super) fn note_panic(&self, message: String) {
+        if !self.has_failed {
+            let mut log = lock(&self.log);
+            let stage = log.stages.len().saturating_sub(1);
+            log.panic_of_thread.get_or_insert((stage, message));
+        }
+    }
+
+    fn is_skipping(&self) -> bool {
+        self.options.skips_open && lock(&self.log).stages.len() == 1
+    }
+}
+
+impl DiskObserver for Recorder {
+    fn begin_call(&mut self, call: &Call, disk: &mut Disk, clock_ms: u64) -> Option<CallFault> {
         // The user's runtime may use files before the code is opened.
         let stage = lock(&self.log).stages.len().checked_sub(1)?;
         match call.kind {
@@ -123,51 +170,6 @@ impl Recorder {
         let is_of_comparison = matches!(log.stages[stage], Stage::Agree) && !self.is_in_background;
         log.calls.push(LoggedCall { call, stage, stamp_before: disk.stamp(), fault, is_of_comparison, backtrace });
         fault
-    }
-
-    /// Ends the current stage and begins the next. Returns the number of stages.
-    pub(super) fn begin_stage(&mut self, stage: Stage, disk: &mut Disk, clock_ms: u64) -> usize {
-        let has_returned = matches!(stage, Stage::Agree);
-        let has_changed = lock(&self.log).points.last().is_some_and(|point| point.place != Place::Idle);
-        if has_returned {
-            self.add_point(Place::BeforeReturn, disk, clock_ms);
-        } else if has_changed {
-            self.add_point(Place::Idle, disk, clock_ms);
-        }
-
-        if self.is_skipping() {
-            disk.sync_everything();
-        }
-        lock(&self.log).stages.push(stage);
-        if has_returned {
-            self.add_point(Place::Idle, disk, clock_ms);
-        }
-        lock(&self.log).stages.len()
-    }
-
-    pub(super) fn add_point(&self, place: Place, disk: &mut Disk, clock_ms: u64) {
-        disk.advance(clock_ms);
-        if !self.options.records_points || self.is_skipping() {
-            return;
-        }
-        let mut log = lock(&self.log);
-        if let Some(stage) = log.stages.len().checked_sub(1) {
-            let calls = log.calls.len();
-            log.points.push(Point { stage, calls, place, disk: disk.fork(), clock_ms });
-        }
-    }
-
-    /// Notes the panic of a thread, unless it follows an injected error.
-    pub(super) fn note_panic(&self, message: String) {
-        if !self.has_failed {
-            let mut log = lock(&self.log);
-            let stage = log.stages.len().saturating_sub(1);
-            log.panic_of_thread.get_or_insert((stage, message));
-        }
-    }
-
-    fn is_skipping(&self) -> bool {
-        self.options.skips_open && lock(&self.log).stages.len() == 1
     }
 }
 

@@ -3,7 +3,7 @@
 use super::failure::{Crash, Failure};
 use super::host::Recording;
 use super::recorder::{LoggedCall, Place, only_reads};
-use crate::fs::call::CallFault;
+use crate::kernel::fs::call::CallFault;
 use proofmark_check::internal::debug_line;
 use proofmark_check::text::{abridge, plural};
 use proofmark_testing::internal::link::{Rule, Stage, Start};

@@ -9,9 +9,10 @@ use super::host::{Hosts, Recording, Trial};
 use super::recorder::{FIRST_ACTION, Place, Point, RecorderOptions, faults_of};
 use super::states::Effort;
 use super::{Coverage, Options};
-use crate::parallel::lock;
-use crate::{FaultKind, Rng, parallel};
+use crate::util::{hash, lock};
 use proofmark_check::AnyState;
+use proofmark_scenario::search::find_first;
+use proofmark_scenario::{FaultKind, Rng};
 use proofmark_testing::internal::link::{Incarnation, Path, RecoveringLink, Rule, Stage, Start};
 use std::collections::{BTreeMap, HashSet};
 use std::hash::{DefaultHasher, Hash, Hasher};
@@ -91,7 +92,7 @@ impl Search<'_> {
         let prefixes = self.prefixes(run);
         let threads = self.link.link().options.threads;
         let each = |count: usize, test: &(dyn Fn(usize) -> Result<(), Stop> + Sync)| {
-            parallel::find_first(threads, count as u64, |index| test(index as usize).err()).map_or(Ok(()), Err)
+            find_first(threads, count as u64, |index| test(index as usize).err()).map_or(Ok(()), Err)
         };
 
         if self.pass == Pass::FailedCalls {
@@ -108,7 +109,7 @@ impl Search<'_> {
 
     /// Tries a crash point of the tour, unless an earlier run has begun with the same stages.
     fn try_first_point(&self, run: &Arc<Recording>, point: usize, prefix: u64) -> Result<(), Stop> {
-        let key = hash(&("point", self.pass, self.samples_each_point, prefix, point));
+        let key = hash(("point", self.pass, self.samples_each_point, prefix, point));
         let place = run.log.points[point].place;
         if self.has_passed(key) || place == Place::BeforeReturn && !self.samples_each_point {
             return Ok(());
@@ -151,7 +152,7 @@ impl Search<'_> {
 
         let mut is_complete = true;
         if self.options.kinds.contains(&FaultKind::TornWrite) {
-            let mut rng = Rng::of(recording.trial.incarnation.seed, &[hash(&disk.fingerprint())]);
+            let mut rng = Rng::of(recording.trial.incarnation.seed, &[hash(disk.fingerprint())]);
             let selection = effort.select(&space, &mut rng);
             for state in selection.states {
                 try_state(Some(state), next.brief())?;
@@ -178,8 +179,8 @@ impl Search<'_> {
         let durable = if crash.state.is_none() { Some(after(&crash.space.all_lost()).fingerprint()) } else { None };
 
         let of_model = allowed.iter().map(hash).fold(0, u64::wrapping_add);
-        let seed = hash(&(self.link.link().options.seed, disk.fingerprint(), durable, of_model, point.clock_ms));
-        let key = hash(&(seed, self.pass, crash.next));
+        let seed = hash((self.link.link().options.seed, disk.fingerprint(), durable, of_model, point.clock_ms));
+        let key = hash((seed, self.pass, crash.next));
         if self.has_passed(key) {
             return Ok(());
         }
@@ -280,7 +281,7 @@ impl Search<'_> {
         }
 
         for fault in faults_of(&self.options.kinds, call, &logged.call) {
-            let key = hash(&("call", prefix, fault));
+            let key = hash(("call", prefix, fault));
             if self.has_passed(key) {
                 continue;
             }
@@ -400,12 +401,6 @@ impl Search<'_> {
 /// Returns the states that the model allows after a crash at a point, if it says.
 fn allowed(recording: &Recording, point: usize) -> Option<&Arc<[AnyState]>> {
     recording.ended.allowed[recording.log.points[point].stage].as_ref()
-}
-
-fn hash(value: &impl Hash) -> u64 {
-    let mut hasher = DefaultHasher::new();
-    value.hash(&mut hasher);
-    hasher.finish()
 }
 
 /// Time between a crash and the next start.

@@ -5,10 +5,9 @@ use super::host::Hosts;
 use super::report::{self, Numbers};
 use super::search::{Pass, Search, Stop};
 use super::{Coverage, Options, advice, shrink};
-use crate::FaultKind;
-use crate::parallel::{Progress, lock};
+use crate::util::{Progress, lock};
 use proofmark_check::text::{abridge, count, duration, plural};
-use proofmark_scenario::saved;
+use proofmark_scenario::{FaultKind, saved};
 use proofmark_testing::internal::link::{Link, Path, RecoveringLink, Recovery, Rule, Symptom, test};
 use proofmark_testing::internal::search::in_turn;
 use proofmark_testing::internal::steps::plain_lines;
@@ -122,6 +121,11 @@ impl Test<'_> {
                 return Err(format!("is incomplete: {reason}\n{advice}, or ask for a `sample`.\n{coverage}"));
             }
             coverage.reservations.push(reason);
+        }
+        if !crate::kernel::system::sees_raw_calls() {
+            coverage
+                .reservations
+                .push("this system cannot trap system calls, so those without a hook were real".into());
         }
         if !self.notices_loss {
             return Err(format!("is vacuous: {BLIND}\n{coverage}"));

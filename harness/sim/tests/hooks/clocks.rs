@@ -2,8 +2,8 @@
 
 use super::{ms, on_thread};
 use crate::faults::{A, observe};
-use crate::{plan, sleep};
-use proofmark_sim::note;
+use crate::{TIMEOUT, add_idle_client, forever, plan, sleep};
+use proofmark_sim::{Simulation, note};
 use std::collections::{BTreeSet, HashSet};
 use std::time::{Instant, SystemTime, UNIX_EPOCH};
 
@@ -39,6 +39,22 @@ fn the_wall_clock_seldom_repeats_and_a_loop_that_waits_for_a_clock_ends() {
         Ok(())
     });
     assert_eq!((log.time_of("false"), log.time_of("true")), (Some(1), Some(3)));
+}
+
+#[test]
+fn instants_are_distinct_and_no_sleep_seems_too_short() {
+    let simulation = Simulation::new(|cluster| {
+        cluster.server("a", async || {
+            let instants = [(); 100].map(|()| Instant::now());
+            assert!(instants.is_sorted_by(|earlier, later| earlier < later));
+            sleep(5).await;
+            assert!((ms(5)..ms(6)).contains(&instants[99].elapsed()));
+            forever().await
+        });
+        add_idle_client(cluster);
+    });
+    let report = simulation.timeout(TIMEOUT).faults([]).distinct_instants(true).seeds(4).run();
+    assert_eq!(report.verdict(), proofmark_sim::Verdict::Ok, "{report}");
 }
 
 #[test]

@@ -4,7 +4,9 @@ use crate::{TIMEOUT, add_idle_client, forever};
 use proofmark_sim::{FaultKind, Report, Simulation, Verdict};
 use std::io::{self, Write};
 use std::os::unix::fs::FileExt;
+use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, LazyLock, mpsc};
+use std::time::Duration;
 use std::{fs, net, thread};
 use tempfile::NamedTempFile;
 
@@ -86,6 +88,18 @@ fn other_programs_and_symbolic_links_are_refused() {
     let starts = simulation(|| std::process::Command::new("true").status().map(drop));
     assert_escapes(&starts.run(), "a starts another program");
     assert_escapes(&simulation(|| std::os::unix::fs::symlink("a", "/b")).run(), "a calls `symlink` for /b");
+}
+
+#[test]
+fn a_host_that_repeats_a_refused_call_does_not_wait_for_the_watchdog() {
+    static IS_REPORTED: AtomicBool = AtomicBool::new(false);
+    let repeats = simulation(|| {
+        while std::os::unix::fs::symlink("a", "/b").is_err() && !IS_REPORTED.load(Ordering::Relaxed) {}
+        Ok(())
+    });
+    let report = repeats.seeds(1).watchdog(Duration::from_hours(24)).run();
+    IS_REPORTED.store(true, Ordering::Relaxed);
+    assert_escapes(&report, "a calls `symlink` for /b");
 }
 
 #[test]

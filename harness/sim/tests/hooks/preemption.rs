@@ -125,6 +125,76 @@ fn threads_switch_at_readings_of_the_wall_clock() {
     assert_needs_preemption(&racy, &correct);
 }
 
+/// Tests a program that announces a value before it stores it, and its twin. `announce` starts a reader that calls the
+/// first function once it is told to, tells it, calls the second function, and returns the reader's result.
+#[track_caller]
+fn assert_finds_early_announcement(announce: fn(Load, &dyn Fn()) -> bool) {
+    let [racy, correct] = [false, true].map(|is_stored_first| {
+        let round = async move || {
+            let value = Arc::new(AtomicBool::new(is_stored_first));
+            let copy = Arc::clone(&value);
+            Ok(announce(Box::new(move || copy.load(Ordering::Relaxed)), &|| value.store(true, Ordering::Relaxed)))
+        };
+        rounds(round).seeds(24)
+    });
+    assert_needs_preemption(&racy, &correct);
+
+    let mut plan = racy.run().plan().unwrap().clone();
+    plan.fine_preemption = false;
+    assert_eq!(racy.replay(&plan).unwrap().rule(), None);
+}
+
+type Load = Box<dyn Fn() -> bool + Send>;
+
+#[test]
+fn a_new_thread_may_run_at_once() {
+    assert_finds_early_announcement(|load, store| {
+        let reader = thread::spawn(load);
+        store();
+        reader.join().unwrap()
+    });
+}
+
+#[test]
+fn a_woken_thread_may_run_at_once() {
+    assert_finds_early_announcement(|load, store| {
+        let (sender, receiver) = std::sync::mpsc::channel();
+        let reader = thread::spawn(move || receiver.recv().is_ok_and(|()| load()));
+        thread::sleep(super::ms(1));
+        sender.send(()).unwrap();
+        store();
+        reader.join().unwrap()
+    });
+}
+
+#[test]
+fn threads_switch_at_calls_of_sockets() {
+    let [racy, correct] = [false, true].map(|is_atomic| {
+        let round = async move || {
+            let socket = std::net::UdpSocket::bind("127.0.0.1:1")?;
+            let has_voted = AtomicBool::new(false);
+            let vote = || {
+                let is_first = !has_voted.fetch_or(is_atomic, Ordering::Relaxed);
+                socket.send_to(&[is_first.into()], "127.0.0.1:1").unwrap();
+                has_voted.store(true, Ordering::Relaxed);
+                is_first
+            };
+            Ok(twice(vote).contains(&false))
+        };
+        rounds(round).seeds(24)
+    });
+    assert_needs_preemption(&racy, &correct);
+}
+
+#[test]
+fn an_ok_with_threads_says_what_it_did_not_explore() {
+    for has_threads in [false, true] {
+        let report = rounds(async move || Ok(!has_threads || twice(|| 1) == [1, 1])).run();
+        assert_eq!(report.verdict(), Verdict::Ok, "{report}");
+        assert_eq!(report.to_string().contains("were not explored. Check such code with loom"), has_threads);
+    }
+}
+
 /// The database calls `fstat` under a mutex of the whole program. A switch there would be a hang.
 #[test]
 fn threads_do_not_switch_while_they_hold_a_lock_of_c_code() {

@@ -3,9 +3,9 @@
 use super::plans::{Timing, parse, plan_of};
 use crate::Finding;
 use crate::report::report;
-use crate::seeds::lowest_failure;
 use proofmark_scenario::run::ReportText;
 use proofmark_scenario::saved::{self, Requested};
+use proofmark_scenario::search::{find_first, processors};
 use proofmark_scenario::{FaultKind, Plan};
 use std::fs;
 use std::path::Path;
@@ -93,7 +93,7 @@ impl Campaign {
                     replay(pin)?;
                     self.run_variations(pin, timing, file, simulator)?;
                 }
-                lowest_failure(seeds, run_seed)
+                find_first(processors(), seeds, run_seed)
             }
         };
         let Some(mut failure) = failure else { return Ok(()) };
@@ -109,7 +109,7 @@ impl Campaign {
 
     /// Runs a pinned plan under further seeds, and returns the report of the first that fails.
     fn run_variations(&self, pin: &Plan, timing: Timing, file: &Path, simulator: Simulator<'_>) -> Result<(), String> {
-        let failure = lowest_failure(self.pin_seeds, |index| {
+        let failure = find_first(processors(), self.pin_seeds, |index| {
             Failure::of(&saved::variation(pin, index, timing.timeout_ms), simulator)
         });
         let Some(failure) = failure else { return Ok(()) };

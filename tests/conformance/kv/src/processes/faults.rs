@@ -9,6 +9,7 @@ use proofmark_conform::sim::{self, SimRng};
 use proofmark_faults::{ActiveFault, Schedule, Step};
 use proofmark_impl::Planted;
 use proofmark_impl::drive::Bug;
+use proofmark_scenario::run::Aliases;
 use proofmark_scenario::{Fault, FaultKind, Nemesis, Plan};
 use std::collections::BTreeMap;
 use std::io;
@@ -62,14 +63,9 @@ async fn aim(round: &Round, fault: &mut Fault, rng: &mut SimRng) {
     let leader = view.and_then(|view| view.log.leader);
     let victim = leader.filter(|_| wants_leader).unwrap_or(any).to_string();
     let side = if (1..fault.hosts.len()).contains(&fault.peers.len()) { &fault.peers } else { &fault.hosts };
-    let planned = side[0].clone();
-    for host in fault.hosts.iter_mut().chain(&mut fault.peers) {
-        if *host == planned {
-            host.clone_from(&victim);
-        } else if *host == victim {
-            host.clone_from(&planned);
-        }
-    }
+    let mut aliases = Aliases::default();
+    aliases.assign(&side[0], &victim);
+    aliases.apply(fault);
     if fault.kind == FaultKind::Reset {
         (fault.hosts, fault.peers) = (nodes(), hosts());
     } else if fault.name == POWER_LOSS {

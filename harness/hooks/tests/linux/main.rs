@@ -1,0 +1,9 @@
+//! Compares the simulated kernel with Linux.
+
+#![cfg(all(target_os = "linux", target_env = "gnu"))]
+#![expect(unsafe_code, reason = "the tests call the C library as C programs do")]
+
+mod differential;
+mod mappings;
+mod support;
+mod unhooked;

@@ -1,0 +1,16 @@
+//! Runs a cluster with many plans, checks each run, and reports the result.
+
+mod clients;
+pub(crate) mod cluster;
+mod driver;
+mod event_text;
+mod page;
+pub(crate) mod report;
+mod run;
+mod search;
+mod servers;
+pub(crate) mod simulation;
+mod statics;
+#[cfg(feature = "trace")]
+mod trace;
+mod windows;

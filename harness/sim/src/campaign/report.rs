@@ -1,0 +1,422 @@
+//! The result of a simulation, and its text.
+
+use crate::campaign::page;
+use crate::campaign::run::Run;
+use crate::campaign::statics::FirstRuns;
+use crate::kernel::event::{Event, EventKind, Status};
+use crate::kernel::failure::Failure;
+use proofmark_scenario::run::{Counts, Coverage, Finding, ReportText, Rule, history_lines};
+use proofmark_scenario::{FaultKind, Plan};
+use std::backtrace::BacktraceStatus;
+use std::collections::{BTreeMap, BTreeSet};
+use std::fmt::{self, Formatter};
+use std::path::{Path, PathBuf};
+use std::{fs, io};
+
+/// The result of a simulation. It prints the broken rule, the faults and the events before the failure.
+#[must_use = "check its verdict"]
+pub struct Report {
+    tally: Tally,
+    shown: Option<ShownRun>,
+    others: Vec<Report>,
+}
+
+/// The verdict on a simulation.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[non_exhaustive]
+pub enum Verdict {
+    /// No run broke a rule, and at least one was not vacuous.
+    Ok,
+    /// A run broke a rule.
+    Violated,
+    /// Two runs of one plan differed.
+    Nondeterministic,
+    /// A host did something that cannot be simulated, or the checker could not decide a history or a trace.
+    Incomplete,
+    /// In each run, no fault changed anything, or the history could not have shown a violation.
+    Vacuous,
+}
+
+/// The run that a report shows.
+pub(crate) struct ShownRun {
+    pub(crate) run: Run,
+    /// A different run of the same plan.
+    pub(crate) other: Option<Run>,
+    /// The number of faults before shrinking.
+    pub(crate) shrunk_from: Option<usize>,
+    /// The line that relates the plan to a pinned or an earlier one, if it is a variation of that.
+    pub(crate) variation: Option<String>,
+}
+
+/// Counts over all runs.
+#[derive(Default)]
+pub(crate) struct Tally {
+    runs: u64,
+    vacuous: u64,
+    /// The number of runs that were variations, and of the situations that they could start from.
+    pub(crate) variations: u64,
+    pub(crate) situations: usize,
+    /// The seeds of the pinned plans whose runs were all vacuous.
+    pub(crate) vacuous_pins: Vec<u64>,
+    operations: Counts,
+    /// The number of faults of each enabled kind that changed their run.
+    fired: BTreeMap<FaultKind, u64>,
+    /// The shapes of the episodes among those faults.
+    pub(crate) coverage: Coverage,
+    /// The number of faults that were aimed at each step.
+    aimed: BTreeMap<&'static str, u64>,
+    /// The number of steps of each action that the checks of traces have assumed.
+    assumed_steps: BTreeMap<String, u64>,
+    /// Whether any process has listened for the signal of a graceful stop.
+    has_listened: bool,
+    /// Whether any server has started a thread.
+    has_threads: bool,
+    pub(crate) first_runs: FirstRuns,
+    /// Real files that hosts have used as logs. Each run may have its own, so the report names only the first.
+    real_logs: BTreeSet<PathBuf>,
+    /// The lowest seed whose history or trace is undecided.
+    undecided: Option<Reservation>,
+    /// The lowest seed whose history could not have shown a violation.
+    unobserved: Option<Reservation>,
+}
+
+/// A reason why the run of a seed proves little.
+#[derive(PartialEq, Eq, PartialOrd, Ord)]
+struct Reservation {
+    seed: u64,
+    reason: String,
+}
+
+impl Report {
+    pub(crate) fn new(tally: Tally, shown: impl IntoIterator<Item = ShownRun>) -> Self {
+        let mut runs: Vec<_> = shown.into_iter().collect();
+        // The first run decides the verdict, so a vacuous or incomplete one must not hide a violation.
+        runs.sort_by_key(|shown| shown.run.failure.is_none() || shown.never_works());
+        let mut runs = runs.into_iter();
+        let shown = runs.next();
+        let others =
+            runs.map(|other| Self { tally: Tally::of(&other.run, true), shown: Some(other), others: Vec::new() });
+        Self { tally, shown, others: others.collect() }
+    }
+
+    /// Returns a report for each further distinct failure of a simulation that
+    /// [keeps going](crate::Simulation::keep_going). The last may be the run that has ended it early.
+    pub fn others(&self) -> &[Self] {
+        &self.others
+    }
+
+    /// Returns the verdict.
+    pub fn verdict(&self) -> Verdict {
+        match &self.shown {
+            Some(shown) if shown.run.escape.is_some() => Verdict::Incomplete,
+            Some(shown) if shown.never_works() => Verdict::Vacuous,
+            Some(shown) if shown.run.failure.is_some() => Verdict::Violated,
+            Some(shown) if shown.other.is_some() => Verdict::Nondeterministic,
+            _ if self.tally.undecided.is_some() => Verdict::Incomplete,
+            _ if self.tally.vacuous == self.tally.runs => Verdict::Vacuous,
+            _ => Verdict::Ok,
+        }
+    }
+
+    /// Returns the broken rule: the name of an anomaly, an invariant or a final check, or one of `trace`, `recovery`,
+    /// `panic`, `exit`, `hang` and `workload`.
+    pub fn rule(&self) -> Option<&str> {
+        self.broken_rule().map(Rule::name)
+    }
+
+    pub(crate) fn broken_rule(&self) -> Option<&Rule> {
+        self.shown.as_ref()?.run.failure.as_ref().map(|failure| &failure.rule)
+    }
+
+    /// Returns the plan that failed or was replayed.
+    pub fn plan(&self) -> Option<&Plan> {
+        self.shown.as_ref().map(|shown| &shown.run.plan)
+    }
+
+    /// Returns the number of faults of a kind that changed their run. A partition that held no message does not count.
+    pub fn fired(&self, kind: FaultKind) -> u64 {
+        self.tally.fired.get(&kind).copied().unwrap_or(0)
+    }
+
+    /// Writes the [plan](Self::plan) to a file. Next to it, writes the timeline with the extension `html`, the clients'
+    /// history with `history.jsonl`, and its page with `history.html`. A recorded trace has `trace.jsonl`, and its page
+    /// `trace.html`.
+    ///
+    /// # Errors
+    /// If the report has no plan, or a file cannot be written.
+    pub fn save(&self, file: impl AsRef<Path>) -> io::Result<()> {
+        let run = &self.shown.as_ref().ok_or_else(|| io::Error::other("no run has failed or was replayed"))?.run;
+        let file = file.as_ref();
+        let title = format!("the clients' history in the run of seed {}", run.plan.seed);
+        let history = file.with_extension("history.html");
+        file.parent().map_or(Ok(()), fs::create_dir_all)?;
+        fs::write(file, run.plan.to_json())?;
+        fs::write(file.with_extension("history.jsonl"), history_lines(&run.history, &run.errors))?;
+        fs::write(&history, proofmark_history::page::html(&title, &run.history, &run.checked))?;
+        run.trace.files.iter().try_for_each(|(extension, text)| fs::write(file.with_extension(extension), text))?;
+        let link = history.file_name().unwrap_or_default().to_string_lossy();
+        fs::write(
+            file.with_extension("html"),
+            page::html(run, &self.own_text().to_string(), &link).map_err(io::Error::other)?,
+        )
+    }
+
+    /// Returns the text of this report and the others, each followed by its appendix.
+    pub(crate) fn text_with(&self, appendix: impl Fn(&Self) -> String) -> String {
+        let reports = std::iter::once(self).chain(&self.others);
+        let texts: Vec<_> = reports.map(|report| format!("{}{}", report.own_text(), appendix(report))).collect();
+        texts.join("\n\n")
+    }
+
+    fn own_text(&self) -> ReportText {
+        match &self.shown {
+            Some(shown) if shown.is_remarkable() => {
+                let mut text = shown.text();
+                if let Some(variation) = &shown.variation {
+                    text.add_heading(variation);
+                }
+                text
+            }
+            _ => self.tally.text(self.verdict()),
+        }
+    }
+}
+
+impl fmt::Display for Report {
+    fn fmt(&self, f: &mut Formatter<'_>) -> fmt::Result {
+        f.write_str(&self.text_with(|_| String::new()))
+    }
+}
+
+impl fmt::Debug for Report {
+    fn fmt(&self, f: &mut Formatter<'_>) -> fmt::Result {
+        fmt::Display::fmt(self, f)
+    }
+}
+
+impl ShownRun {
+    /// Returns whether the run has failed, has escaped or is not repeatable.
+    pub(crate) fn is_remarkable(&self) -> bool {
+        self.run.failure.is_some() || self.run.escape.is_some() || self.other.is_some()
+    }
+
+    /// Returns whether the clients or a function never succeed, even without faults. That is more likely a mistake in
+    /// the test than a bug.
+    fn never_works(&self) -> bool {
+        let Run { plan, failure, .. } = &self.run;
+        plan.faults.is_empty() && failure.as_ref().is_some_and(|it| it.rule.has_never_worked())
+    }
+
+    fn text(&self) -> ReportText {
+        let run = &self.run;
+        if let Some(escape) = &run.escape {
+            let subject = format!("the run of seed {} leaves the simulation", run.plan.seed);
+            let mut text = ReportText::new("incomplete", None, &subject);
+            text.add_lines(escape.lines());
+            return text;
+        }
+        let mut text = match &run.failure {
+            Some(failure) if self.never_works() => {
+                let mut text = ReportText::new("vacuous", None, "these operations never succeed, even without faults");
+                text.add_lines(&failure.explanation);
+                text
+            }
+            Some(failure) => self.text_of_failure(failure),
+            None => ReportText::new("nondeterministic", None, &format!("two runs of seed {} differ", run.plan.seed)),
+        };
+        if let Some(other) = &self.other {
+            add_difference(&mut text, run, other);
+        }
+        text
+    }
+
+    fn text_of_failure(&self, failure: &Failure) -> ReportText {
+        let run = &self.run;
+        let subject = format!("the run of seed {}", run.plan.seed);
+        let mut text = ReportText::new("violated", Some(failure.rule.name()), &subject);
+        text.add_lines(&failure.explanation);
+        text.add_plan(&run.plan, self.shrunk_from);
+        if let Some(focus) = run.focus() {
+            // The last messages before a wrong answer rarely explain it, but those before a panic do.
+            let recent = if failure.operations.is_empty() { SHOWN_EVENTS } else { 0 };
+            let events = run.events[..=focus].iter().rev().enumerate();
+            let shown = events.filter(|(age, event)| *age < recent || event.is_notable(run)).take(2 * SHOWN_EVENTS);
+            text.add_events(shown.map(|(_, event)| event.line(run)).collect::<Vec<_>>().iter().rev());
+        }
+        if run.needs_synced_names {
+            text.add_heading(UNSYNCED_NAMES);
+        }
+        for further in &run.further_failures {
+            text.add_finding(further.rule.name(), &further.explanation);
+        }
+        if let Some(backtrace) = failure.backtrace.as_ref().filter(|it| it.status() == BacktraceStatus::Captured) {
+            text.add_section("The backtrace:", backtrace.to_string().lines());
+        }
+        text
+    }
+}
+
+impl Tally {
+    pub(crate) fn new(kinds: &[FaultKind]) -> Self {
+        Self { fired: kinds.iter().map(|&kind| (kind, 0)).collect(), ..Self::default() }
+    }
+
+    pub(crate) fn of(run: &Run, is_saved: bool) -> Self {
+        let mut tally = Self::default();
+        tally.add(run, is_saved);
+        tally
+    }
+
+    pub(crate) fn add(&mut self, run: &Run, is_saved: bool) {
+        self.runs += 1;
+        self.vacuous += u64::from(run.is_vacuous(is_saved));
+        self.operations.add(run.history.operations());
+        for (fault, &has_fired) in run.plan.faults.iter().zip(&run.fired) {
+            *self.fired.entry(fault.kind).or_default() += u64::from(has_fired);
+        }
+        self.has_listened |= run.events.iter().any(|event| event.kind == EventKind::Server(Status::Stopping));
+        self.has_threads |= run.has_threads;
+        self.first_runs.add(run);
+        self.real_logs.extend(run.real_log.clone());
+        for (action, count) in &run.trace.assumed_steps {
+            *self.assumed_steps.entry(action.clone()).or_default() += count;
+        }
+        for step in &run.aimed {
+            *self.aimed.entry(step).or_default() += 1;
+        }
+        for finding in &run.findings {
+            let (lowest, reason) = match finding {
+                Finding::Broken(_) => continue,
+                Finding::Incomplete(reason) => (&mut self.undecided, reason),
+                Finding::Vacuous(reason) => (&mut self.unobserved, reason),
+            };
+            let reservation = Reservation { seed: run.plan.seed, reason: reason.clone() };
+            if lowest.as_ref().is_none_or(|lowest| reservation < *lowest) {
+                *lowest = Some(reservation);
+            }
+        }
+    }
+
+    fn text(&self, verdict: Verdict) -> ReportText {
+        let mut lines = Vec::new();
+        let mut text = match &self.undecided {
+            Some(Reservation { seed, reason }) => {
+                lines.push(reason.clone());
+                ReportText::new("incomplete", None, &format!("the run of seed {seed}"))
+            }
+            None if verdict == Verdict::Vacuous => ReportText::new("vacuous", None, NOTHING_TESTED),
+            None => ReportText::new("ok", None, "no run broke a rule"),
+        };
+        lines.push(format!("runs: {}, of which {} vacuous", self.runs, self.vacuous));
+        if let Some(Reservation { seed, reason }) = &self.unobserved {
+            lines.push(format!("the history of seed {seed}: {reason}"));
+        }
+        lines.push(self.operations.to_string());
+        let (fired, idle): (Vec<_>, Vec<_>) = self.fired.iter().partition(|(_, count)| **count > 0);
+        let fired: Vec<_> = fired.iter().map(|(kind, count)| format!("{kind} {count}")).collect();
+        let idle: Vec<_> = idle.iter().map(|(kind, _)| kind.to_string()).collect();
+        let aimed: Vec<_> = self.aimed.iter().map(|(step, count)| format!("`{step}` {count}")).collect();
+        let assumed: Vec<_> = self.assumed_steps.iter().map(|(action, count)| format!("{action} {count}")).collect();
+        for (label, items) in [
+            ("assumed steps", assumed),
+            ("faults that fired", fired),
+            ("never fired", idle),
+            ("faults aimed at steps", aimed),
+        ] {
+            if !items.is_empty() {
+                lines.push(format!("{label}: {}", items.join(", ")));
+            }
+        }
+        lines.extend((self.coverage.possible() > 0).then(|| self.coverage.to_string()));
+        if self.variations > 0 {
+            lines.push(format!("variations: {}, from {} situations", self.variations, self.situations));
+        }
+        for seed in &self.vacuous_pins {
+            lines.push(format!("note: the pinned plan of seed {seed} is vacuous, so it no longer tests anything."));
+        }
+        if let Some(path) = self.real_logs.first() {
+            lines.push(format!("note: a host has written to the real {}, {REAL_LOG}", path.display()));
+        }
+        if !self.has_listened && self.fired.get(&FaultKind::GracefulStop) > Some(&0) {
+            lines.push(format!("note: {NO_LISTENER}"));
+        }
+        if self.has_threads {
+            lines.push(format!("note: {UNEXPLORED_RACES}"));
+        }
+        if !proofmark_hooks::IS_AVAILABLE {
+            lines.push(format!("note: {NO_HOOKS}"));
+        } else if !crate::kernel::system::sees_raw_calls() {
+            lines.push(format!("note: {NO_RAW_CALLS}"));
+        }
+        if !cfg!(tokio_unstable) {
+            lines.push(format!("note: {MISSING_FLAG}"));
+        }
+        text.add_lines(lines);
+        text
+    }
+}
+
+fn add_difference(text: &mut ReportText, run: &Run, other: &Run) {
+    if run.failure.is_some() {
+        text.add_heading("A second run of this plan differs, so a replay may pass.");
+    }
+    if run.events == other.events {
+        text.add_heading("The events are equal, but only one run fails. A check depends on something else.");
+    } else {
+        let common = run.events.iter().zip(&other.events).take_while(|(one, other)| one == other).count();
+        let line = |run: &Run| run.events.get(common).map_or("the run ends".to_owned(), |event| event.line(run));
+        text.add_section("The first event that differs:", pair([line(run), line(other)]));
+        if let Some((one, other)) = run.events.get(common).zip(other.events.get(common)) {
+            add_first_byte(text, one, other);
+        }
+        let last = &run.events[common.saturating_sub(SHOWN_EVENTS)..common];
+        text.add_section("The last events that both have:", last.iter().map(|event| event.line(run)));
+    }
+    let unhooked = if proofmark_hooks::IS_AVAILABLE { &[] } else { CAUSES_WITHOUT_HOOKS };
+    let flag = (!cfg!(tokio_unstable)).then_some(&MISSING_FLAG);
+    text.add_section("The usual causes:", flag.into_iter().chain(unhooked).chain(CAUSES));
+}
+
+/// Shows where two events of one kind begin to differ, since their lines may end before that.
+fn add_first_byte(text: &mut ReportText, one: &Event, other: &Event) {
+    let both = [one.contents(), other.contents()];
+    let common = both[0].iter().zip(&both[1]).take_while(|(one, other)| one == other).count();
+    if common > 0 && both[0] != both[1] && std::mem::discriminant(&one.kind) == std::mem::discriminant(&other.kind) {
+        let start = common.saturating_sub(SHOWN_BYTES);
+        let part = |bytes: Vec<u8>| bytes[start..bytes.len().min(common + SHOWN_BYTES)].escape_ascii().to_string();
+        text.add_section(&format!("They differ first at byte {common}. From byte {start} on:"), pair(both.map(part)));
+    }
+}
+
+fn pair([one, other]: [String; 2]) -> [String; 2] {
+    [format!("one run:  {one}"), format!("another:  {other}")]
+}
+
+const NOTHING_TESTED: &str = "no run had both a fault that fired and operations that could show a violation";
+const SHOWN_EVENTS: usize = 10;
+const SHOWN_BYTES: usize = 32;
+const MISSING_FLAG: &str = "`tokio_unstable` is not set, so the seed does not decide `select!` and `watch`. Build with \
+                            RUSTFLAGS='--cfg tokio_unstable'.";
+const UNSYNCED_NAMES: &str = "A name is durable only after a sync of its directory. If the program may rely on ext4, \
+                              call `Simulation::durability(Durability::Ext4)`.";
+const REAL_LOG: &str = "which no fault affects. If it is only a log, name it in `Simulation::real_files`.";
+const NO_LISTENER: &str = "each graceful stop was a kill, since no server has listened with `proofmark_sim::signal`.";
+const UNEXPLORED_RACES: &str = "a server has several threads, which never switch at a free lock or an atomic. Races \
+                                and deadlocks that need this were not explored. Check such code with loom: see \
+                                docs/how-to/threads.md.";
+const NO_HOOKS: &str = "this build has no hooks, so any use of real clocks, files, sockets or threads went unnoticed.";
+const NO_RAW_CALLS: &str = "this system cannot trap system calls, so a call without a hook reaches the real kernel \
+                            unnoticed. For rustix and tempfile, build with RUSTFLAGS='--cfg rustix_use_libc'.";
+const CAUSES_WITHOUT_HOOKS: &[&str] = &[
+    "The order of a `HashMap` or `HashSet`. Use `BTreeMap`, `IndexMap` or a fixed hasher.",
+    "Random numbers and UUIDs. Use `proofmark_sim::random`.",
+    "Real clocks: `std::time::Instant` and `SystemTime`. Use `tokio::time::Instant` and `proofmark_sim::system_time`.",
+    "Threads, `spawn_blocking`, real files and real sockets. Use tasks, `proofmark_sim::fs` and `proofmark_sim::net`.",
+];
+const CAUSES: &[&str] = &[
+    "A `static` that runs share, such as a counter of IDs. Create the state in the setup of the cluster.",
+    "The order of a map with the default hasher of hashbrown, foldhash or ahash. Use that of the standard library.",
+    "`futures::select!`, and fastrand on a further thread. Use `tokio::select!` and rand.",
+    "The IDs of tasks and threads, addresses in memory, and the processor's own clock, which quanta reads.",
+    "A thread that another test has started. Start it in the server.",
+];

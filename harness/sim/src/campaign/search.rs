@@ -1,0 +1,165 @@
+//! Runs the seeds of a simulation and their variations, and collects the failures.
+//!
+//! The runs come in batches. The plans of a batch depend only on earlier batches, and its results are taken in the order
+//! of the plans. So the number of threads changes neither the plans nor the failures.
+
+use crate::campaign::report::{ShownRun, Tally};
+use crate::campaign::run::Run;
+use crate::campaign::simulation::Simulation;
+use crate::campaign::windows;
+use crate::util::{Progress, lock};
+use proofmark_scenario::run::Coverage;
+use proofmark_scenario::saved;
+use proofmark_scenario::search::{Corpus, Distinct, Observation, Signature, Variation, find_first, processors};
+use std::collections::BTreeMap;
+use std::mem::take;
+use std::sync::Mutex;
+use std::time::Instant;
+
+/// Returns the runs to report, which are not shrunk. There is at most one, unless the simulation keeps going.
+pub(crate) fn run(simulation: &Simulation, tally: &Mutex<Tally>) -> Vec<ShownRun> {
+    if simulation.seeds == 0 {
+        return Vec::new();
+    }
+
+    let mut search = Search {
+        simulation,
+        tally,
+        first_run: Mutex::new(Some(simulation.run_seed(0))),
+        corpus: Corpus::default(),
+        failures: Distinct::default(),
+        start: Instant::now(),
+        progress: Mutex::default(),
+    };
+    let last = search.run_batches();
+    lock(tally).situations = search.corpus.situations();
+    search.failures.into_examples().chain(last).collect()
+}
+
+struct Search<'a> {
+    simulation: &'a Simulation,
+    tally: &'a Mutex<Tally>,
+    /// The run of seed 0, until its job takes it. It is made alone, so that one run has fresh statics.
+    first_run: Mutex<Option<(Run, Coverage)>>,
+    corpus: Corpus,
+    failures: Distinct<ShownRun>,
+    start: Instant,
+    progress: Mutex<Progress>,
+}
+
+enum Job {
+    Seed(u64),
+    /// A variation with its number, which counts from 1.
+    Variation(u64, Variation),
+}
+
+enum Outcome {
+    /// The run has passed. It has been observed if the simulation has variations.
+    Passed(Option<Box<Observation>>),
+    /// The run has failed, and the search continues.
+    Failed(Signature, Box<ShownRun>),
+    /// The run ends the search.
+    Final(Box<ShownRun>),
+}
+
+impl Search<'_> {
+    /// Returns the run that has ended the search early, if any.
+    fn run_batches(&mut self) -> Option<ShownRun> {
+        let Simulation { seeds, variations, .. } = *self.simulation;
+        let mut next_seed: u64 = 0;
+        let mut varied = 0;
+        loop {
+            // Small batches learn sooner, and large ones keep more processors busy.
+            let size = if variations == 0 { MAX_BATCH } else { (varied / BATCH_GROWTH).clamp(MIN_BATCH, MAX_BATCH) };
+            let due = next_seed.saturating_mul(variations) - varied;
+            let new_seeds = if due > size { 0 } else { (size / variations.max(1)).max(1).min(seeds - next_seed) };
+
+            let mut jobs: Vec<_> = (next_seed..next_seed + new_seeds).map(Job::Seed).collect();
+            next_seed += new_seeds;
+            for _ in 0..due.min(size) {
+                varied += 1;
+                jobs.extend(self.corpus.vary().map(|variation| Job::Variation(varied, variation)));
+            }
+
+            if jobs.is_empty() && next_seed == seeds {
+                return None;
+            }
+            if let Some(shown) = self.run_batch(&jobs) {
+                return Some(shown);
+            }
+        }
+    }
+
+    fn run_batch(&mut self, jobs: &[Job]) -> Option<ShownRun> {
+        let outcomes = Mutex::new(BTreeMap::new());
+        find_first(processors(), jobs.len() as u64, |index| {
+            let outcome = self.run_job(&jobs[index as usize]);
+            let is_final = matches!(outcome, Outcome::Final(_));
+            lock(&outcomes).insert(index, outcome);
+            is_final.then_some(())
+        });
+
+        for outcome in take(&mut *lock(&outcomes)).into_values() {
+            match outcome {
+                Outcome::Passed(None) => {}
+                Outcome::Passed(Some(observation)) => self.corpus.add(*observation),
+                Outcome::Failed(signature, shown) => self.failures.add(signature, *shown),
+                Outcome::Final(shown) => return Some(*shown),
+            }
+        }
+        None
+    }
+
+    fn run_job(&self, job: &Job) -> Outcome {
+        let simulation = self.simulation;
+        match *job {
+            Job::Seed(seed) => {
+                if lock(&self.progress).is_due(self.start.elapsed()) {
+                    saved::note(&format!("starting seed {seed} of {}", simulation.seeds));
+                }
+                let first_run = if seed == 0 { lock(&self.first_run).take() } else { None };
+                let (run, coverage) = first_run.unwrap_or_else(|| simulation.run_seed(seed));
+                lock(self.tally).add(&run, false);
+                lock(self.tally).coverage.add(&coverage);
+                let repeats = seed < REPEATED_SEEDS || seed.is_multiple_of(REPEAT_INTERVAL);
+                self.judge(simulation.examine(run, repeats), 0)
+            }
+            Job::Variation(number, Variation { ref plan, changed_ms }) => {
+                let run = Run::of(simulation, plan);
+                lock(self.tally).add(&run, false);
+                lock(self.tally).variations += 1;
+                let mut shown = simulation.examine(run, false);
+                shown.variation =
+                    Some(format!("This is variation {number}. To repeat it, replay its plan, not its seed."));
+                self.judge(shown, changed_ms)
+            }
+        }
+    }
+
+    /// Decides what follows from a run, which repeats an earlier one until `changed_ms`.
+    fn judge(&self, shown: ShownRun, changed_ms: u64) -> Outcome {
+        let simulation = self.simulation;
+        let run = &shown.run;
+        match &run.failure {
+            // Each hang leaves a thread behind, and failures that do not repeat cannot be compared.
+            Some(failure) if simulation.keeps_going && !run.has_hung() && shown.other.is_none() => {
+                let signature = Signature::of(&failure.rule, &failure.origin, &run.plan, |plan| {
+                    Run::of(simulation, plan).fails_like(run)
+                });
+                Outcome::Failed(signature, Box::new(shown))
+            }
+            _ if shown.is_remarkable() => Outcome::Final(Box::new(shown)),
+            _ if simulation.variations == 0 => Outcome::Passed(None),
+            _ => Outcome::Passed(Some(Box::new(windows::observe(run, simulation.nemesis(run.plan.seed), changed_ms)))),
+        }
+    }
+}
+
+/// Limits of the number of seeds or variations in a batch.
+const MIN_BATCH: u64 = 16;
+const MAX_BATCH: u64 = 256;
+/// A batch has one variation for each so many earlier ones.
+const BATCH_GROWTH: u64 = 32;
+/// The first seeds, and then one in each interval, run twice to check that runs are deterministic.
+const REPEATED_SEEDS: u64 = 3;
+const REPEAT_INTERVAL: u64 = 32;

@@ -1,0 +1,489 @@
+//! The settings of a test, and the ways to run, repeat and shrink a plan.
+
+use crate::campaign::cluster::Cluster;
+use crate::campaign::report::{Report, ShownRun, Tally, Verdict};
+use crate::campaign::run::Run;
+use crate::campaign::{search, statics};
+use crate::kernel::fs::disk::{DEFAULT_SETTINGS, Durability};
+use crate::kernel::world::Options;
+use crate::util::{Progress, lock};
+use proofmark_scenario::run::{Coverage, Rule};
+use proofmark_scenario::saved::{self, Requested};
+use proofmark_scenario::search::{find_first, processors};
+use proofmark_scenario::{FaultKind, Nemesis, Plan, PlanError};
+use std::path::{Path, PathBuf};
+use std::sync::atomic::{AtomicBool, Ordering};
+use std::sync::{Arc, Mutex, PoisonError};
+use std::time::{Duration, Instant};
+
+/// A test that runs a cluster with many plans of faults.
+#[derive(Clone)]
+#[must_use = "call `assert_ok` or `run`"]
+#[expect(clippy::struct_excessive_bools, reason = "these settings are independent")]
+pub struct Simulation {
+    pub(crate) setup: Arc<dyn Fn(&mut Cluster) + Send + Sync>,
+    pub(crate) timeout_ms: u64,
+    pub(crate) watchdog: Duration,
+    pub(crate) operation_timeout_ms: Option<u64>,
+    pub(crate) preempts: bool,
+    pub(crate) distinct_instants: bool,
+    duration_ms: Option<u64>,
+    recovery_ms: Option<u64>,
+    quiet_ms: Option<u64>,
+    pub(crate) seeds: u64,
+    /// Number of variations for each seed.
+    pub(crate) variations: u64,
+    pub(crate) keeps_going: bool,
+    shrinks: bool,
+    kinds: Vec<FaultKind>,
+    socket_buffer: usize,
+    disk: proofmark_disk::Settings,
+    real_files: Vec<PathBuf>,
+    pinned: Vec<Plan>,
+    pin_seeds: u64,
+}
+
+impl Simulation {
+    /// Returns a simulation of the cluster that `setup` describes. It is called at least once for each run, and must
+    /// only create state, which no two calls share.
+    pub fn new(setup: impl Fn(&mut Cluster) + Send + Sync + 'static) -> Self {
+        Self {
+            setup: Arc::new(setup),
+            timeout_ms: 1_000,
+            watchdog: Duration::from_mins(1),
+            operation_timeout_ms: None,
+            preempts: true,
+            distinct_instants: false,
+            duration_ms: None,
+            recovery_ms: None,
+            quiet_ms: None,
+            seeds: 100,
+            variations: 0,
+            keeps_going: false,
+            shrinks: true,
+            kinds: FaultKind::ALL.to_vec(),
+            socket_buffer: usize::MAX,
+            disk: DEFAULT_SETTINGS,
+            real_files: Vec::new(),
+            pinned: Vec::new(),
+            pin_seeds: saved::PIN_SEEDS,
+        }
+    }
+
+    /// Sets the number of seeds, which count from 0. The default is 100.
+    pub fn seeds(self, seeds: u64) -> Self {
+        Self { seeds, ..self }
+    }
+
+    /// Adds this number of variations for each seed. The default is 0, and 8 suits programs with leases or elections.
+    ///
+    /// A variation repeats an earlier run up to a moment such as a timer, a message in flight or a restart, and aims
+    /// new faults at that moment. It prefers the situations that few runs have reached.
+    pub fn variations(self, variations: u64) -> Self {
+        Self { variations, ..self }
+    }
+
+    /// Sets whether the seeds continue after a failure. The report then has each distinct failure once, the later ones
+    /// as its [`others`](Report::others). The default is false.
+    pub fn keep_going(self, keeps_going: bool) -> Self {
+        Self { keeps_going, ..self }
+    }
+
+    /// Names the longest timeout of the program. The default is 1 s. Most faults last up to four times as long.
+    ///
+    /// # Panics
+    /// If it is less than 20 ms or more than an hour.
+    #[track_caller]
+    pub fn timeout(self, timeout: Duration) -> Self {
+        Self { timeout_ms: millis("timeout", timeout, 20, 3_600_000), ..self }
+    }
+
+    /// Sets the time after which a client gives up an operation, or an attempt to connect. The default is 2 timeouts.
+    ///
+    /// # Panics
+    /// If it is less than 1 ms or more than a day.
+    #[track_caller]
+    pub fn operation_timeout(self, timeout: Duration) -> Self {
+        Self { operation_timeout_ms: Some(millis("timeout of operations", timeout, 1, DAY_MS)), ..self }
+    }
+
+    /// Sets the length of the phase with faults. The default is 10 timeouts.
+    ///
+    /// # Panics
+    /// If it is less than 1 ms or more than a day.
+    #[track_caller]
+    pub fn duration(self, duration: Duration) -> Self {
+        Self { duration_ms: Some(millis("duration", duration, 1, DAY_MS)), ..self }
+    }
+
+    /// Sets the time after the faults within which each client and each function must succeed. The default is 20
+    /// timeouts, or 10 timeouts of operations if that is longer.
+    ///
+    /// # Panics
+    /// If it is less than 1 ms or more than a day.
+    #[track_caller]
+    pub fn recovery(self, recovery: Duration) -> Self {
+        Self { recovery_ms: Some(millis("recovery", recovery, 1, DAY_MS)), ..self }
+    }
+
+    /// Sets the idle time before the final requests, in which replicas can converge. The default is 2 timeouts.
+    ///
+    /// # Panics
+    /// If it is more than a day.
+    #[track_caller]
+    pub fn quiet_time(self, time: Duration) -> Self {
+        Self { quiet_ms: Some(millis("quiet time", time, 0, DAY_MS)), ..self }
+    }
+
+    /// Sets the real time within which a run must notice that simulated time stands still. One simulated millisecond
+    /// may take half of it, and the checks after a run ten times as long. The default is a minute.
+    ///
+    /// # Panics
+    /// If it is less than 1 s or more than a day.
+    #[track_caller]
+    pub fn watchdog(self, watchdog: Duration) -> Self {
+        Self { watchdog: Duration::from_millis(millis("watchdog", watchdog, 1_000, DAY_MS)), ..self }
+    }
+
+    /// Sets whether a failure is shrunk, which takes up to 1,000 runs. The default is true.
+    pub fn shrinking(self, shrinks: bool) -> Self {
+        Self { shrinks, ..self }
+    }
+
+    /// Sets whether half of the seeds interrupt the tasks and threads of servers. The default is true. Turn it off for
+    /// a program that runs on one thread, and relies on tokio not to yield at an operation that can complete.
+    pub fn preemption(self, preempts: bool) -> Self {
+        Self { preempts, ..self }
+    }
+
+    /// Sets whether each reading of `std::time::Instant` advances it by a nanosecond, for code that orders events by
+    /// it. The default is false, so that elapsed times are whole milliseconds.
+    pub fn distinct_instants(self, distinct_instants: bool) -> Self {
+        Self { distinct_instants, ..self }
+    }
+
+    /// Adds pauses, graceful stops, jumps of the wall clock and discarding syncs to the kinds of fault, and limits the
+    /// [buffers of connections](Self::socket_buffer) to 256 KiB. Later versions may add more. Call
+    /// [`without`](Self::without) afterwards.
+    pub fn all_faults(self) -> Self {
+        let bytes = if self.socket_buffer == usize::MAX { 256 << 10 } else { self.socket_buffer };
+        self.faults(all_kinds()).socket_buffer(bytes)
+    }
+
+    /// Allows only these kinds of fault. The default is [`FaultKind::ALL`].
+    ///
+    /// # Panics
+    /// If a kind is neither among those, nor one that [`all_faults`](Self::all_faults) adds.
+    pub fn faults(self, kinds: impl IntoIterator<Item = FaultKind>) -> Self {
+        let wanted: Vec<_> = kinds.into_iter().collect();
+        for kind in &wanted {
+            assert!(all_kinds().contains(kind), "the simulator cannot inject a {kind}");
+        }
+        Self { kinds: all_kinds().into_iter().filter(|kind| wanted.contains(kind)).collect(), ..self }
+    }
+
+    /// Excludes kinds of fault that the program need not survive.
+    pub fn without(mut self, kinds: impl IntoIterator<Item = FaultKind>) -> Self {
+        kinds.into_iter().for_each(|excluded| self.kinds.retain(|&kind| kind != excluded));
+        self
+    }
+
+    /// Lets a write to a connection wait while its peer has not read this many bytes. By default it never waits.
+    ///
+    /// # Panics
+    /// If the number is 0.
+    #[track_caller]
+    pub fn socket_buffer(self, bytes: usize) -> Self {
+        assert!(bytes > 0, "the buffer of a connection must have at least one byte");
+        Self { socket_buffer: bytes, ..self }
+    }
+
+    /// Sets the rules for the changes that a crash may lose. The default is [`Durability::Strict`].
+    pub fn durability(mut self, durability: Durability) -> Self {
+        self.disk.durability = durability.in_model();
+        self
+    }
+
+    /// Sets whether a write to a sector of 512 bytes survives a crash wholly or not at all. The default is false.
+    pub fn atomic_sectors(mut self, are_atomic: bool) -> Self {
+        self.disk.atomic_sectors = are_atomic;
+        self
+    }
+
+    /// The former name of `durability(Durability::Ext4)`.
+    #[doc(hidden)]
+    pub fn sync_covers_names(self) -> Self {
+        self.durability(Durability::Ext4)
+    }
+
+    /// Lets the hosts change these real files, and those in these directories. They have no faults, and all runs share
+    /// them, so this suits only logs and the like.
+    ///
+    /// # Panics
+    /// If a path is empty.
+    #[track_caller]
+    pub fn real_files(mut self, paths: impl IntoIterator<Item = impl AsRef<Path>>) -> Self {
+        for path in paths {
+            let absolute = std::path::absolute(path).expect("the path of a real file cannot be made absolute");
+            // The system reports the path of an open file without symbolic links.
+            self.real_files.extend(absolute.canonicalize().into_iter().chain([absolute]));
+        }
+        self
+    }
+
+    /// Adds a saved plan as a regression test, which runs before the seeds. Pass its text with `include_str!`.
+    ///
+    /// Any change of the program or its libraries can shift the timing of the saved run. So if that run passes, its
+    /// faults also run under [further seeds](Self::pin_seeds).
+    ///
+    /// # Panics
+    /// If the text is no plan for this cluster.
+    #[track_caller]
+    pub fn pin(mut self, json: &str) -> Self {
+        match Plan::from_json(json).and_then(|plan| self.validate(&plan).map(|()| plan)) {
+            Ok(plan) => self.pinned.push(plan),
+            Err(error) => panic!("cannot pin the plan: {error}"),
+        }
+        self
+    }
+
+    /// Sets the number of further seeds under which each pinned plan runs. Half of them also delay all its faults, by
+    /// up to four timeouts. The default is 200.
+    pub fn pin_seeds(self, pin_seeds: u64) -> Self {
+        Self { pin_seeds, ..self }
+    }
+
+    /// Runs the simulation, and fails the test unless its verdict is [`Verdict::Ok`].
+    ///
+    /// The run that failed is saved in `.proofmark/sim`. These environment variables change what is run:
+    ///
+    /// - `PROOFMARK_PLAN`: only the plan in this file, without shrinking.
+    /// - `PROOFMARK_SEED`: only this seed.
+    /// - `PROOFMARK_SEEDS`: this number of seeds.
+    ///
+    /// # Panics
+    /// With the report, or if a variable has a wrong value.
+    #[track_caller]
+    pub fn assert_ok(&self) {
+        let report = self.run_as_requested().unwrap_or_else(|error| panic!("{error}"));
+        let message = report.text_with(save_run);
+        assert!(report.verdict() == Verdict::Ok, "{message}");
+        println!("{message}");
+    }
+
+    /// Runs the pinned plans, and then the seeds on all processors. The report has the first seed or variation that
+    /// fails, with its plan shrunk.
+    ///
+    /// # Panics
+    /// If the cluster has no server or no client, or `setup` or the workload's checker panics.
+    pub fn run(&self) -> Report {
+        let tally = Mutex::new(Tally::new(&self.kinds));
+        let shown = match self.pinned.iter().find_map(|pin| self.run_pin(pin, &tally)) {
+            Some(shown) => vec![shown],
+            None => search::run(self, &tally).into_iter().map(|shown| self.shrink(shown)).collect(),
+        };
+        self.report(tally.into_inner().unwrap_or_else(PoisonError::into_inner), shown)
+    }
+
+    /// Runs one plan twice, and does not shrink it. The report has its run even if that passes.
+    ///
+    /// # Errors
+    /// If the plan does not fit the cluster.
+    pub fn replay(&self, plan: &Plan) -> Result<Report, PlanError> {
+        self.validate(plan)?;
+        let run = Run::of(self, plan);
+        Ok(self.report(Tally::of(&run, true), Some(self.run_again(run))))
+    }
+
+    pub(crate) fn options(&self) -> Options {
+        Options {
+            syncs_may_fail: self.kinds.contains(&FaultKind::FailingDisk),
+            disk: self.disk,
+            socket_buffer: self.socket_buffer,
+            sync_ms: 1..4,
+            grace_ms: 4 * self.timeout_ms,
+            real_files: self.real_files.clone(),
+        }
+    }
+
+    pub(crate) fn recovery_ms(&self) -> u64 {
+        self.recovery_ms.unwrap_or((20 * self.timeout_ms).max(10 * self.operation_timeout_ms.unwrap_or(0)))
+    }
+
+    pub(crate) fn quiet_ms(&self) -> u64 {
+        self.quiet_ms.unwrap_or(2 * self.timeout_ms)
+    }
+
+    fn run_as_requested(&self) -> Result<Report, String> {
+        match Requested::from_env(self.seeds, !self.pinned.is_empty())? {
+            Requested::Plan(file) => {
+                let replay = || Ok(self.replay(&Plan::from_json(&saved::read(&file)?)?)?);
+                replay().map_err(|error: crate::campaign::cluster::Error| {
+                    format!("cannot replay {}: {error}", file.display())
+                })
+            }
+            Requested::Seed(seed) => {
+                let (run, _) = self.run_seed(seed);
+                Ok(self.report(Tally::of(&run, false), Some(self.shrink(self.run_again(run)))))
+            }
+            Requested::Seeds(seeds) => Ok(self.clone().seeds(seeds).run()),
+        }
+    }
+
+    fn report(&self, tally: Tally, shown: impl IntoIterator<Item = ShownRun>) -> Report {
+        let mut shown: Vec<_> = shown.into_iter().collect();
+        for shown in &mut shown {
+            statics::diagnose(self, &tally.first_runs, &mut shown.run);
+        }
+        Report::new(tally, shown)
+    }
+
+    fn validate(&self, plan: &Plan) -> Result<(), PlanError> {
+        let cluster = Cluster::new(plan.seed, &*self.setup);
+        plan.validate_kinds(&all_kinds())?;
+        plan.validate_without_aims()?;
+        plan.validate(&cluster.server_names, &cluster.client_names)
+    }
+
+    /// Runs a pinned plan and its variations, and returns the first run that does not pass.
+    fn run_pin(&self, pin: &Plan, tally: &Mutex<Tally>) -> Option<ShownRun> {
+        let all_vacuous = AtomicBool::new(true);
+        let run_plan = |plan: &Plan, repeats| {
+            let run = Run::of(self, plan);
+            lock(tally).add(&run, true);
+            all_vacuous.fetch_and(run.is_vacuous(true), Ordering::Relaxed);
+            Some(self.examine(run, repeats)).filter(ShownRun::is_remarkable)
+        };
+        if let Some(shown) = run_plan(pin, true) {
+            return Some(shown);
+        }
+
+        let start = Instant::now();
+        let progress = Mutex::new(Progress::default());
+        let shown = find_first(processors(), self.pin_seeds, |index| {
+            if lock(&progress).is_due(start.elapsed()) {
+                saved::note(&format!("starting a pin's further seed {index} of {}", self.pin_seeds));
+            }
+            let plan = saved::variation(pin, index, self.timeout_ms);
+            let shown = run_plan(&plan, false)?;
+            Some(ShownRun { variation: Some(saved::describe_variation(pin, &plan)), ..shown })
+        });
+        if all_vacuous.into_inner() {
+            lock(tally).vacuous_pins.push(pin.seed);
+        }
+        shown
+    }
+
+    /// Returns the generator of faults for the cluster of a seed.
+    pub(crate) fn nemesis(&self, seed: u64) -> Nemesis {
+        let cluster = Cluster::new(seed, &*self.setup);
+        let mut nemesis = Nemesis::new(&cluster.server_names, &cluster.client_names);
+        nemesis.kinds.clone_from(&self.kinds);
+        nemesis.abilities.knows_leader = true;
+        nemesis.has_disk_model = true;
+        nemesis.timeout_ms = self.timeout_ms;
+        nemesis.duration_ms = self.duration_ms.unwrap_or(10 * self.timeout_ms);
+        nemesis.has_observers = cluster.observer_counts().count() > 0;
+        nemesis
+    }
+
+    /// Runs the plan of a seed, and returns it with the shapes of its episodes.
+    pub(crate) fn run_seed(&self, seed: u64) -> (Run, Coverage) {
+        let nemesis = self.nemesis(seed);
+        let run = Run::of_seed(self, &nemesis, seed);
+        let fired = run.plan.faults.iter().zip(&run.fired).filter_map(|(fault, has_fired)| has_fired.then_some(fault));
+        let coverage = Coverage::of(&nemesis, fired);
+        (run, coverage)
+    }
+
+    /// Repeats a run if it has failed or escaped, or if `repeats` is set.
+    pub(crate) fn examine(&self, run: Run, repeats: bool) -> ShownRun {
+        if repeats || run.failure.is_some() || run.escape.is_some() {
+            return self.run_again(run);
+        }
+        ShownRun { run, other: None, shrunk_from: None, variation: None }
+    }
+
+    /// Runs a plan again. The first run of a test program may initialise statics, which changes the order of later hash
+    /// maps. So a run that differs is replaced by the next three, unless that would lose its failure. If those differ
+    /// too, their difference has the cause that remains.
+    fn run_again(&self, run: Run) -> ShownRun {
+        let first = self.compare(run);
+        if first.other.is_none() {
+            return first;
+        }
+        let second = self.compare(Run::of(self, &first.run.plan));
+        let later = if second.other.is_none() { self.compare(second.run) } else { second };
+        if later.run.failure.is_some() >= first.run.failure.is_some() { later } else { first }
+    }
+
+    fn compare(&self, run: Run) -> ShownRun {
+        let other = (!run.has_hung() && run.escape.is_none()).then(|| Run::of(self, &run.plan));
+        match other {
+            Some(other) if other.has_hung() || other.escape.is_some() => {
+                ShownRun { run: other, other: None, shrunk_from: None, variation: None }
+            }
+            Some(other) if other.failure.is_some() && run.failure.is_none() => {
+                ShownRun { run: other, other: Some(run), shrunk_from: None, variation: None }
+            }
+            other => {
+                let differs =
+                    |other: &Run| other.events != run.events || other.failure.is_some() != run.failure.is_some();
+                ShownRun { other: other.filter(differs), run, shrunk_from: None, variation: None }
+            }
+        }
+    }
+
+    /// Shrinks a failure that can be repeated. Each hang leaves a thread behind, so the first one ends this.
+    fn shrink(&self, shown: ShownRun) -> ShownRun {
+        if !self.shrinks || shown.run.failure.is_none() || shown.other.is_some() || shown.run.has_hung() {
+            return shown;
+        }
+        let mut smallest = shown.run;
+        let mut has_hung = false;
+        let shrunk_from = Some(smallest.plan.faults.len());
+        smallest.plan.clone().shrink(|candidate| {
+            let Some(run) = (!has_hung).then(|| Run::of(self, candidate)) else { return false };
+            has_hung = run.has_hung();
+            let fails = run.fails_like(&smallest);
+            if fails {
+                smallest = run;
+            }
+            fails
+        });
+        ShownRun { shrunk_from, variation: shown.variation, ..self.run_again(smallest) }
+    }
+}
+
+/// Returns the kinds of fault that the simulator can inject.
+fn all_kinds() -> Vec<FaultKind> {
+    use FaultKind::{DiscardingSync, GracefulStop, Pause, WallClockJump};
+    [FaultKind::ALL, &[Pause, GracefulStop, WallClockJump, DiscardingSync]].concat()
+}
+
+#[track_caller]
+fn millis(setting: &str, time: Duration, least: u64, most: u64) -> u64 {
+    let millis = u64::try_from(time.as_millis()).unwrap_or(u64::MAX);
+    assert!((least..=most).contains(&millis), "the {setting} is {time:?}, but must be {least} to {most} ms");
+    millis
+}
+
+/// Saves the run of a report if it has one, and returns the lines that tell what to do with it.
+fn save_run(report: &Report) -> String {
+    let Some(plan) = report.plan() else { return String::new() };
+    // A run that passes after a fix must not replace the saved failure.
+    let file = saved::file_for(plan, if report.rule().is_some() { "" } else { "-other" });
+    match report.save(&file) {
+        Ok(()) => next_steps(&file, report.broken_rule() == Some(&Rule::Trace)),
+        Err(error) => format!("\ncannot save {}: {error}\nThe plan:\n{}", file.display(), plan.to_json()),
+    }
+}
+
+/// Returns the lines that name the pages of a saved run, and tell how to replay and pin it.
+fn next_steps(file: &Path, has_trace: bool) -> String {
+    let page = format!("\npage:   {}", file.with_extension("html").display());
+    let trace = has_trace.then(|| format!("\ntrace:  {}", file.with_extension("trace.html").display()));
+    format!("{page}{}\n{}", trace.unwrap_or_default(), saved::next_steps(file))
+}
+
+const DAY_MS: u64 = 24 * 60 * 60 * 1_000;

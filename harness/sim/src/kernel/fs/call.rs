@@ -1,0 +1,272 @@
+//! Decides the fault of each call that reaches a disk.
+//!
+//! Every read, change and sync passes through [`World::begin_call`] once, before it takes effect. A call that would
+//! fail without any fault does not.
+
+use super::disk::Disk;
+use crate::kernel::event::EventKind;
+use crate::kernel::world::World;
+use proofmark_disk::{PAGE, Space};
+use proofmark_scenario::FaultKind;
+use std::any::Any;
+use std::fmt;
+use std::io::{self, ErrorKind};
+use std::ops::Range;
+use std::path::Path;
+use std::sync::Arc;
+
+#[derive(Clone, Debug)]
+pub(crate) struct Call {
+    pub(crate) kind: CallKind,
+    /// The first path of the call, or that with which its file was opened.
+    pub(crate) path: Arc<Path>,
+    /// The number of the open file or directory, if the call has one.
+    pub(crate) number: Option<u64>,
+}
+
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(crate) enum CallKind {
+    /// The opening of an existing file or directory. No plan lets it fail.
+    Open,
+    Read(Range<u64>),
+    Write(Range<u64>),
+    Resize(u64),
+    /// An `open` that empties the file.
+    Truncate,
+    Allocate {
+        range: Range<u64>,
+        extends: bool,
+    },
+    PunchHole(Range<u64>),
+    Sync(SyncScope),
+    /// `sync`, which ignores any fault, since it cannot report one.
+    SyncAll,
+    Create,
+    CreateDirectory,
+    Link {
+        to: Arc<Path>,
+    },
+    Rename {
+        to: Arc<Path>,
+    },
+    Remove,
+}
+
+/// The changes that a sync is asked to make durable.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(crate) enum SyncScope {
+    /// `fsync`
+    File,
+    /// `fdatasync`
+    Data,
+    /// The end of a write with `O_DSYNC`, or with `O_SYNC`, which includes the inode.
+    Range { range: Range<u64>, with_inode: bool },
+    /// `syncfs`
+    Disk,
+}
+
+/// The fault of one call. One that does not fit the kind of the call acts as `Io`.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum CallFault {
+    /// The call has no effect, and fails with `EIO`.
+    Io,
+    /// The call has no effect, and fails with `ENOSPC`.
+    NoSpace,
+    /// A write takes only this positive number of bytes.
+    ShortWrite(u64),
+    /// A sync fails with `EIO`, and discards the unsynced writes to its file.
+    DiscardingSync,
+}
+
+/// A source of all faults of disks, which replaces the plan.
+pub(crate) trait DiskObserver: Any + Send {
+    /// Notes a call that has not taken effect yet, and returns its fault.
+    fn begin_call(&mut self, call: &Call, disk: &mut Disk, clock_ms: u64) -> Option<CallFault>;
+}
+
+impl World {
+    /// Returns the fault of a call that is about to take effect.
+    pub(crate) fn begin_call(&mut self, host: usize, call: &Call) -> Option<CallFault> {
+        if let Some(number) = call.number {
+            self.hosts[host].disk.observe_stores(number);
+        }
+        let clock_ms = self.clock_ms(host);
+        if let Some(observer) = &mut self.disk_observer {
+            return observer.begin_call(call, &mut self.hosts[host].disk, clock_ms);
+        }
+        if call.kind == CallKind::Open {
+            return None;
+        }
+        self.hosts[host].disk.advance(self.now_ms);
+        self.failing_disk(host, call).or_else(|| self.full_disk(host, call))
+    }
+
+    /// Begins a call that takes effect wholly or not at all, and records its event.
+    pub(super) fn admit_call(&mut self, host: usize, call: &Call) -> io::Result<()> {
+        if let Some(fault) = self.begin_call(host, call) {
+            return Err(self.fail_call(host, call, fault));
+        }
+        self.record_call(host, call);
+        Ok(())
+    }
+
+    /// Records the event of a call that succeeds. A read has none.
+    pub(super) fn record_call(&mut self, host: usize, call: &Call) {
+        if let Some(crashes) = &mut self.aiming.sync_crashes
+            && !matches!(call.kind, CallKind::Read(_) | CallKind::Write(_) | CallKind::Sync(_) | CallKind::SyncAll)
+        {
+            crashes.note_layout_change(host);
+        }
+        let (action, path) = match &call.kind {
+            CallKind::Open | CallKind::Read(_) => return,
+            CallKind::Write(_) => ("writes to", &call.path),
+            CallKind::Resize(_) => ("resizes", &call.path),
+            CallKind::PunchHole(_) => ("punches a hole in", &call.path),
+            CallKind::Truncate => ("truncates", &call.path),
+            CallKind::Allocate { .. } => ("allocates space for", &call.path),
+            CallKind::Sync(SyncScope::Disk) | CallKind::SyncAll => ("syncs the whole disk of", &call.path),
+            CallKind::Sync(_) => ("syncs", &call.path),
+            CallKind::Create | CallKind::CreateDirectory => ("creates", &call.path),
+            CallKind::Link { to } => ("links a file to", to),
+            CallKind::Rename { to } => ("renames a file to", to),
+            CallKind::Remove => ("removes", &call.path),
+        };
+        self.record(host, EventKind::Disk { action, path: Arc::clone(path).into() });
+    }
+
+    /// Records the event of a call that fails, and returns its error.
+    pub(super) fn fail_call(&mut self, host: usize, call: &Call, fault: CallFault) -> io::Error {
+        let action = match call.kind {
+            _ if fault == CallFault::NoSpace => "has no space for",
+            CallKind::Open => "cannot open",
+            CallKind::Read(_) => "cannot read",
+            CallKind::Write(_) | CallKind::PunchHole(_) => "cannot write to",
+            CallKind::Resize(_) | CallKind::Truncate => "cannot resize",
+            CallKind::Allocate { .. } => "cannot allocate space for",
+            CallKind::Sync(_) | CallKind::SyncAll => "cannot sync",
+            CallKind::Create | CallKind::CreateDirectory => "cannot create",
+            CallKind::Link { .. } => "cannot link",
+            CallKind::Rename { .. } => "cannot rename",
+            CallKind::Remove => "cannot remove",
+        };
+        self.record(host, EventKind::Disk { action, path: Arc::clone(&call.path).into() });
+        self.disk_error(host, fault)
+    }
+
+    /// Returns the error of a fault. The host's process may exit from now on.
+    pub(super) fn disk_error(&mut self, host: usize, fault: CallFault) -> io::Error {
+        self.hosts[host].has_disk_error = true;
+        if fault == CallFault::NoSpace { ErrorKind::StorageFull.into() } else { io::Error::other("input/output error") }
+    }
+
+    fn failing_disk(&mut self, host: usize, call: &Call) -> Option<CallFault> {
+        if call.kind == CallKind::SyncAll {
+            return None;
+        }
+        // Saved plans depend on this draw, even while no disk fails.
+        let is_unlucky = call.kind.fails_at_random() && self.rng(host).one_in(2);
+
+        let active: Vec<_> = self.faults.server_faults(FaultKind::FailingDisk, host).map(|fault| fault.index).collect();
+        let mut cause = None;
+        for index in active {
+            let state = self.faults.injections[index].disks.entry(host).or_default();
+            state.calls += 1;
+            if self.faults.plan.faults[index].failing_call.map_or(is_unlucky, |number| number == state.calls) {
+                cause.get_or_insert(index);
+            }
+        }
+        self.faults.injections[cause?].fire();
+
+        let discards =
+            matches!(call.kind, CallKind::Sync(_)) && self.faults.lasting_fault(FaultKind::DiscardingSync).is_some();
+        Some(if discards { CallFault::DiscardingSync } else { CallFault::Io })
+    }
+
+    fn full_disk(&mut self, host: usize, call: &Call) -> Option<CallFault> {
+        let freed_bytes = self.hosts[host].disk.take_freed_bytes();
+        let index = self.faults.server_fault(FaultKind::FullDisk, host)?.index;
+        let holes = match &call.kind {
+            CallKind::Write(range) | CallKind::Allocate { range, .. } => {
+                self.hosts[host].disk.contents(call.number?).ok()?.holes(range.clone())
+            }
+            _ => Vec::new(),
+        };
+
+        let fault = if let Some(free_bytes) = self.faults.plan.faults[index].free_bytes {
+            let space = &mut self.faults.injections[index].disks.entry(host).or_default().space;
+            // The budget already includes what was freed before the fault.
+            if let Some(space) = space {
+                space.release(freed_bytes);
+            }
+            charge(space.get_or_insert_with(|| Space::new(free_bytes)), &call.kind, holes)?
+        } else {
+            match (&call.kind, holes.first()) {
+                (CallKind::Write(range), Some(hole)) => {
+                    let count = self.rng(host).below(range.end - range.start);
+                    short_write(range, count.max(hole.start - range.start))?
+                }
+                (CallKind::Allocate { .. }, Some(_)) | (CallKind::CreateDirectory, _) => CallFault::NoSpace,
+                _ => return None,
+            }
+        };
+        self.faults.injections[index].fire();
+        Some(fault)
+    }
+}
+
+impl CallKind {
+    /// Returns whether a failing disk without `failing_call` affects it.
+    fn fails_at_random(&self) -> bool {
+        matches!(
+            self,
+            Self::Read(_) | Self::Write(_) | Self::Resize(_) | Self::Allocate { extends: true, .. } | Self::Sync(_)
+        )
+    }
+}
+
+/// Writes a phrase such as `write 0..320 of /db`.
+impl fmt::Display for Call {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let path = self.path.display();
+        match &self.kind {
+            CallKind::Open => write!(f, "open {path}"),
+            CallKind::Read(range) => write!(f, "read {range:?} of {path}"),
+            CallKind::Write(range) => write!(f, "write {range:?} of {path}"),
+            CallKind::Resize(length) => write!(f, "resize {path} to {length} bytes"),
+            CallKind::PunchHole(range) => write!(f, "punch {range:?} of {path}"),
+            CallKind::Truncate => write!(f, "truncate {path}"),
+            CallKind::Allocate { range, .. } => write!(f, "allocate {range:?} of {path}"),
+            CallKind::Sync(SyncScope::File) => write!(f, "fsync {path}"),
+            CallKind::Sync(SyncScope::Data) => write!(f, "fdatasync {path}"),
+            CallKind::Sync(SyncScope::Range { range, .. }) => write!(f, "sync {range:?} of {path}"),
+            CallKind::Sync(SyncScope::Disk) => write!(f, "syncfs {path}"),
+            CallKind::SyncAll => f.write_str("sync"),
+            CallKind::Create => write!(f, "create {path}"),
+            CallKind::CreateDirectory => write!(f, "mkdir {path}"),
+            CallKind::Link { to } => write!(f, "link {path} to {}", to.display()),
+            CallKind::Rename { to } => write!(f, "rename {path} to {}", to.display()),
+            CallKind::Remove => write!(f, "remove {path}"),
+        }
+    }
+}
+
+/// Takes the space that a call needs from a budget, and returns a fault if that is too small.
+fn charge(space: &mut Space, kind: &CallKind, holes: Vec<Range<u64>>) -> Option<CallFault> {
+    let fits = match kind {
+        CallKind::Write(range) => return short_write(range, space.write(range.clone(), holes)),
+        CallKind::Allocate { .. } => space.allocate(holes.iter().map(|hole| hole.end - hole.start).sum()),
+        CallKind::Create => space.can_create(),
+        CallKind::CreateDirectory => space.allocate(PAGE),
+        _ => true,
+    };
+    if fits { None } else { Some(CallFault::NoSpace) }
+}
+
+/// Returns the fault of a write of which `count` bytes fit.
+fn short_write(range: &Range<u64>, count: u64) -> Option<CallFault> {
+    match count {
+        0 => Some(CallFault::NoSpace),
+        _ if count < range.end - range.start => Some(CallFault::ShortWrite(count)),
+        _ => None,
+    }
+}

@@ -1,0 +1,339 @@
+//! The directories and files of a host.
+//!
+//! A disk keeps only their current state, and records each change in the model of `proofmark-disk`. That model has all
+//! rules of durability.
+
+mod crash;
+mod mirrors;
+mod names;
+mod unwritten;
+
+pub(crate) use crash::Loss;
+
+use super::blocking::Open;
+use super::call::SyncScope;
+use super::contents::Contents;
+use super::real::Underlay;
+use mirrors::Mirror;
+use proofmark_disk::{Before, Settings, Stamp};
+use std::collections::{BTreeMap, BTreeSet};
+use std::ffi::OsString;
+use std::io::{self, ErrorKind};
+use std::mem::take;
+use std::ops::Range;
+use std::path::Path;
+use std::sync::{Arc, Weak};
+use std::time::Duration;
+use unwritten::Unwritten;
+
+/// The rules for the changes that are durable without a sync of their own.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[non_exhaustive]
+pub enum Durability {
+    /// Contents are durable after a sync of their file, and names after a sync of their directory, as POSIX promises.
+    Strict,
+    /// The rules of ext4 with its default options. A sync that commits the journal makes all earlier changes of names
+    /// durable, and the kernel writes old changes back.
+    Ext4,
+}
+
+pub(crate) struct Disk {
+    model: proofmark_disk::Disk,
+    entries: Arc<BTreeMap<Name, Inode>>,
+    /// The files and directories by their numbers, except the root.
+    nodes: BTreeMap<u64, Node>,
+    /// The highest number so far. No number is used twice.
+    last_number: u64,
+    /// The nodes that have neither a name nor a handle. They are kept while a crash could give them a name again.
+    removed: BTreeSet<u64>,
+    /// The space that has become free since [`take_freed_bytes`](Self::take_freed_bytes).
+    freed_bytes: u64,
+    /// The handles whose closing has not been recorded, each with the number of its node.
+    handles: Vec<(Weak<Open>, u64)>,
+    /// The open files that hold a lock, each with whether that is exclusive.
+    pub(super) locks: Vec<(Weak<Open>, bool)>,
+    /// The files that the process has mapped and still has open, by their numbers.
+    mirrors: BTreeMap<u64, Mirror>,
+    /// The writes with `O_DSYNC` that wait for their syncs, by their stamps.
+    synchronous_writes: BTreeMap<Stamp, (Inode, SyncScope)>,
+    pub(super) underlay: Underlay,
+    /// Whether the data that a failed sync discards can still be read until the next crash.
+    pub(crate) caches_discards: bool,
+}
+
+/// The identity of a file or a directory.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) struct Inode {
+    pub(crate) number: u64,
+    is_directory: bool,
+}
+
+/// The state of a file or a directory.
+#[derive(Clone)]
+struct Node {
+    /// `None` for a directory.
+    contents: Option<Contents>,
+    /// The number of its names.
+    links: u64,
+    /// The number of syncs that have discarded writes.
+    discards: u64,
+    unwritten: Unwritten,
+    /// The path under which it got its latest name.
+    path: Arc<Path>,
+}
+
+/// The number of a directory, and a name in it.
+pub(super) type Name = (u64, OsString);
+
+impl Disk {
+    pub(crate) fn new(settings: Settings) -> Self {
+        Self {
+            model: proofmark_disk::Disk::new(settings),
+            entries: Arc::default(),
+            nodes: BTreeMap::new(),
+            last_number: ROOT.number,
+            removed: BTreeSet::new(),
+            freed_bytes: 0,
+            handles: Vec::new(),
+            locks: Vec::new(),
+            mirrors: BTreeMap::new(),
+            synchronous_writes: BTreeMap::new(),
+            underlay: Underlay::default(),
+            caches_discards: false,
+        }
+    }
+
+    /// Returns the stamp of the latest change.
+    pub(crate) fn stamp(&self) -> Stamp {
+        self.model.stamp()
+    }
+
+    /// Returns the length of a file, or `None` for a directory.
+    pub(crate) fn length(&self, inode: Inode) -> Option<u64> {
+        self.contents(inode.number).ok().map(Contents::len)
+    }
+
+    /// Returns the number of names of a file. As on Btrfs, a directory has one until it is removed.
+    pub(crate) fn links(&self, number: u64) -> u64 {
+        self.nodes.get(&number).map_or(1, |node| node.links)
+    }
+
+    pub(super) fn contents(&self, number: u64) -> io::Result<&Contents> {
+        Ok(self.nodes.get(&number).and_then(|node| node.contents.as_ref()).ok_or(ErrorKind::IsADirectory)?)
+    }
+
+    pub(super) fn write(&mut self, file: u64, offset: u64, bytes: &[u8], is_direct: bool) -> io::Result<()> {
+        let range = offset..offset + bytes.len() as u64;
+        let contents = self.contents_mut(file)?;
+        let before = Before { length: contents.len(), bytes: &contents.stored(range.clone()) };
+        contents.write(offset, bytes);
+        self.mark_dirty(file, &range);
+        self.update_mirror(file, range.clone())?;
+        if is_direct {
+            self.model.write_direct(file, range, before);
+        } else {
+            self.model.write(file, range, before);
+        }
+        Ok(())
+    }
+
+    pub(super) fn resize(&mut self, file: u64, length: u64) -> io::Result<()> {
+        let contents = self.contents_mut(file)?;
+        let before = Before { length: contents.len(), bytes: &contents.stored(length..u64::MAX) };
+        let space = contents.space_from(length);
+        contents.resize(length);
+        self.freed_bytes += space - contents.space_from(length);
+        if length < before.length {
+            self.mark_dirty(file, &(length..u64::MAX));
+        }
+        self.model.resize(file, length, before);
+        self.update_mirror(file, 0..0)
+    }
+
+    /// Reserves the space of a range. With `extends`, the end of the range becomes the length.
+    pub(super) fn allocate(&mut self, file: u64, range: Range<u64>, extends: bool) -> io::Result<()> {
+        let contents = self.contents_mut(file)?;
+        let length = contents.len();
+        let end = if extends { range.end } else { 0 };
+        contents.resize(length.max(end));
+        contents.reserve(range);
+        self.model.allocate(file, end, length);
+        self.update_mirror(file, 0..0)
+    }
+
+    /// Clears a range. Its space stays in use.
+    pub(super) fn punch_hole(&mut self, file: u64, range: Range<u64>) -> io::Result<()> {
+        let contents = self.contents_mut(file)?;
+        let before = Before { length: contents.len(), bytes: &contents.stored(range.clone()) };
+        contents.write(range.start, &vec![0; before.bytes.len()]);
+        self.mark_dirty(file, &range);
+        self.model.punch(file, range.clone(), before);
+        self.update_mirror(file, range)
+    }
+
+    /// Records a change of the mode, the owner or the times.
+    pub(crate) fn touch(&mut self, inode: Inode) {
+        self.model.touch(inode.number);
+    }
+
+    /// Records a sync that began after the change with the stamp `last`.
+    pub(super) fn sync(&mut self, number: u64, scope: &SyncScope, last: Stamp) {
+        match scope {
+            SyncScope::Disk => self.model.sync_all(last),
+            _ if self.contents(number).is_err() => self.model.sync_directory_and_origin(number, last),
+            SyncScope::File => self.model.fsync(number, last),
+            SyncScope::Data => self.model.fdatasync(number, last),
+            SyncScope::Range { range, with_inode } => {
+                self.model.sync_range(number, range.clone(), last);
+                if *with_inode {
+                    self.model.sync_inode(number, last);
+                }
+            }
+        }
+        self.drop_removed();
+    }
+
+    /// Notes that the latest write waits for its own sync, and returns its stamp.
+    pub(crate) fn begin_synchronous_write(&mut self, file: Inode, scope: &SyncScope) -> Stamp {
+        self.synchronous_writes.insert(self.stamp(), (file, scope.clone()));
+        self.stamp()
+    }
+
+    pub(crate) fn end_synchronous_write(&mut self, stamp: Stamp) {
+        self.synchronous_writes.remove(&stamp);
+    }
+
+    /// Completes the synchronous writes of a process that is killed, since no signal interrupts their wait on Linux.
+    pub(crate) fn complete_synchronous_writes(&mut self) {
+        for (stamp, (file, scope)) in take(&mut self.synchronous_writes) {
+            self.sync(file.number, &scope, stamp);
+        }
+    }
+
+    /// Undoes the unsynced writes to a file up to a stamp, and returns whether there were any.
+    pub(super) fn discard(&mut self, file: u64, last: Stamp) -> bool {
+        let Some(Node { contents: Some(contents), discards, unwritten, .. }) = self.nodes.get_mut(&file) else {
+            return false;
+        };
+        let Some(patches) = self.model.discard(file, last, contents.len()) else { return false };
+        for patch in patches {
+            unwritten.add(patch);
+        }
+        if !self.caches_discards {
+            unwritten.evict(contents);
+        }
+        *discards += 1;
+        self.update_mirror(file, 0..u64::MAX).expect("a mirror can be overwritten");
+        true
+    }
+
+    /// Returns the number of syncs that have discarded writes to a file.
+    pub(super) fn discards(&self, file: u64) -> u64 {
+        self.nodes.get(&file).map_or(0, |node| node.discards)
+    }
+
+    pub(super) fn add_handle(&mut self, handle: &Arc<Open>, inode: Inode) {
+        self.record_closes();
+        self.handles.push((Arc::downgrade(handle), inode.number));
+    }
+
+    /// Tells the model what has happened since the previous call: files were closed, and time has passed.
+    pub(crate) fn advance(&mut self, now_ms: u64) {
+        self.record_closes();
+        self.model.advance(Duration::from_millis(now_ms));
+    }
+
+    pub(super) fn take_freed_bytes(&mut self) -> u64 {
+        take(&mut self.freed_bytes)
+    }
+
+    pub(crate) fn release_locks(&mut self) {
+        self.locks.clear();
+    }
+
+    fn mark_dirty(&mut self, file: u64, range: &Range<u64>) {
+        if let Some(node) = self.nodes.get_mut(&file) {
+            node.unwritten.mark_dirty(range);
+        }
+    }
+
+    fn contents_mut(&mut self, file: u64) -> io::Result<&mut Contents> {
+        self.underlay.only_read.remove(&file);
+        Ok(self.nodes.get_mut(&file).and_then(|node| node.contents.as_mut()).ok_or(ErrorKind::IsADirectory)?)
+    }
+
+    /// Records the handles that were dropped. They cannot do so themselves, since the world may be in use then.
+    fn record_closes(&mut self) {
+        let closed: Vec<_> = self.handles.extract_if(.., |(handle, _)| handle.strong_count() == 0).collect();
+        for (_, number) in closed {
+            if self.mirrors.contains_key(&number) && self.handles.iter().all(|(_, open)| *open != number) {
+                self.drop_mirror(number);
+            }
+            if let Ok(length) = self.contents(number).map(Contents::len) {
+                self.model.close(number, length);
+            }
+            self.release_if_unused(number);
+        }
+    }
+
+    /// Frees the space of a node that has neither a name nor a handle.
+    fn release_if_unused(&mut self, number: u64) {
+        if let Some(Node { links: 0, contents, .. }) = self.nodes.get(&number)
+            && self.handles.iter().all(|(_, open)| *open != number)
+            && self.removed.insert(number)
+        {
+            self.freed_bytes += contents.as_ref().map_or(0, |contents| contents.space_from(0));
+        }
+    }
+
+    /// Frees the memory of the removed nodes that no crash can bring back.
+    fn drop_removed(&mut self) {
+        if self.removed.is_empty() || self.model.unsynced_names().len() > MAX_SCANNED_NAMES {
+            return;
+        }
+        let unsynced = self.model.unsynced_names();
+        let needed: BTreeSet<_> = unsynced.filter_map(|(_, change)| names::unlinked_by(change)).collect();
+        for number in self.removed.extract_if(.., |number| !needed.contains(number)) {
+            self.nodes.remove(&number);
+            self.model.forget(number);
+        }
+    }
+}
+
+impl Default for Disk {
+    fn default() -> Self {
+        Self::new(DEFAULT_SETTINGS)
+    }
+}
+
+impl Durability {
+    pub(crate) fn in_model(self) -> proofmark_disk::Durability {
+        match self {
+            Self::Strict => proofmark_disk::Durability::Strict,
+            Self::Ext4 => proofmark_disk::Durability::Ext4,
+        }
+    }
+}
+
+impl Inode {
+    pub(crate) fn is_directory(self) -> bool {
+        self.is_directory
+    }
+
+    /// Fails unless it has the expected type.
+    pub(crate) fn expect(self, is_directory: bool) -> io::Result<Self> {
+        match (self.is_directory, is_directory) {
+            (true, false) => Err(ErrorKind::IsADirectory.into()),
+            (false, true) => Err(ErrorKind::NotADirectory.into()),
+            _ => Ok(self),
+        }
+    }
+}
+
+pub(crate) const DEFAULT_SETTINGS: Settings =
+    Settings { durability: proofmark_disk::Durability::Strict, atomic_sectors: false };
+pub(super) const ROOT: Inode = Inode { number: 0, is_directory: true };
+/// Files are kept in memory.
+pub(super) const LONGEST_FILE: u64 = 1 << 30;
+/// Without this limit, a program that never syncs its directories would take quadratic time.
+const MAX_SCANNED_NAMES: usize = 1_000;

@@ -1,0 +1,256 @@
+//! Copies a disk, and applies and describes the states that a crash may leave of it.
+
+#![cfg_attr(not(feature = "crash-points"), allow(dead_code, reason = "only crash points compare disks"))]
+
+use super::{Disk, Inode, ROOT};
+use crate::kernel::fs::call::SyncScope;
+use crate::kernel::fs::contents::Contents;
+use proofmark_disk::{CrashStates, Lost, Name, NameChange, Stamp, State};
+use proofmark_scenario::Rng;
+use std::collections::BTreeMap;
+use std::hash::{DefaultHasher, Hash, Hasher};
+use std::ops::Range;
+use std::path::{Path, PathBuf};
+use std::sync::Arc;
+
+/// A change that a crash has undone, wholly or in part.
+#[derive(Clone, Debug)]
+pub(crate) struct Loss {
+    pub(crate) stamp: Stamp,
+    /// A phrase such as `the bytes 0..4096 of /db`.
+    pub(crate) phrase: String,
+    /// The number of the file or directory whose sync would have kept the change.
+    pub(crate) number: u64,
+    /// The path of that file or directory.
+    pub(crate) path: PathBuf,
+    /// Whether it is a change of a name.
+    pub(crate) is_name: bool,
+    /// Whether nothing is left of the change.
+    pub(crate) is_whole: bool,
+}
+
+impl Disk {
+    /// Returns an independent copy with the same unsynced changes, but without locks and open files.
+    pub(crate) fn fork(&self) -> Self {
+        let mut fork = Self {
+            model: self.model.clone(),
+            entries: Arc::clone(&self.entries),
+            nodes: self.nodes.clone(),
+            last_number: self.last_number,
+            removed: self.removed.clone(),
+            freed_bytes: 0,
+            handles: self.handles.clone(),
+            locks: Vec::new(),
+            mirrors: BTreeMap::new(),
+            synchronous_writes: BTreeMap::new(),
+            underlay: self.underlay.clone(),
+            caches_discards: false,
+        };
+        fork.record_closes();
+        fork.handles.clear();
+        fork
+    }
+
+    /// Returns a hash of all that a program can reach: the names, the hard links and the contents.
+    pub(crate) fn fingerprint(&self) -> u64 {
+        let mut hasher = DefaultHasher::new();
+        self.hash_directory(ROOT, &mut BTreeMap::new(), &mut hasher);
+        hasher.finish()
+    }
+
+    /// Returns whether all changes are durable.
+    pub(crate) fn is_synced(&self) -> bool {
+        self.model.unsynced_names().len() == 0
+            && self.model.unsynced_files().next().is_none()
+            && !self.has_unwritten_pages()
+    }
+
+    /// Returns whether data that a failed sync has discarded is still in the cache.
+    pub(crate) fn has_unwritten_pages(&self) -> bool {
+        self.nodes.values().any(|node| !node.unwritten.is_empty())
+    }
+
+    pub(crate) fn sync_everything(&mut self) {
+        self.sync(ROOT.number, &SyncScope::Disk, self.stamp());
+    }
+
+    pub(crate) fn crash_states(&self) -> CrashStates {
+        self.model.crash_states(self)
+    }
+
+    /// Draws the state of a torn crash in a plan without `reordering`. Saved plans depend on the order of the files.
+    pub(crate) fn draw_without_reordering(&self, states: &CrashStates, rng: &mut Rng) -> State {
+        states.former_simulator(&mut |end| rng.below(end), |lost_names| {
+            let mut disk = self.fork();
+            disk.undo_names(lost_names);
+            disk.entries.values().map(|inode| inode.number).collect()
+        })
+    }
+
+    /// Returns the disk that a crash leaves in one of its [`crash_states`](Self::crash_states).
+    pub(crate) fn after_crash(&self, states: &CrashStates, state: &State) -> Self {
+        let mut disk = self.fork();
+        disk.crash(states, state);
+        disk
+    }
+
+    /// Puts the disk into one of its [`crash_states`](Self::crash_states), in which everything is durable.
+    pub(crate) fn crash(&mut self, states: &CrashStates, state: &State) {
+        let outcome = states.outcome(state);
+        self.undo_names(&outcome.lost_names);
+        for file in outcome.files {
+            if let Ok(contents) = self.contents_mut(file.file) {
+                contents.resize(file.length);
+                for patch in file.patches {
+                    contents.write(patch.offset, &patch.bytes);
+                }
+            }
+        }
+
+        for node in self.nodes.values_mut() {
+            if let Some(contents) = &mut node.contents {
+                node.unwritten.evict(contents);
+            }
+        }
+
+        self.model = proofmark_disk::Disk::new(self.model.settings());
+        self.nodes.retain(|_, node| node.links > 0);
+        self.removed.clear();
+        self.synchronous_writes.clear();
+    }
+
+    /// Returns the changes that one of its [`crash_states`](Self::crash_states) lacks, the oldest first.
+    pub(crate) fn losses(&self, states: &CrashStates, state: &State) -> Vec<Loss> {
+        let names: BTreeMap<_, _> = self.model.unsynced_names().collect();
+        let describe = |loss: proofmark_disk::Loss| {
+            let path = self.latest_path(loss.file);
+            let phrase = match &loss.what {
+                Lost::Name => return self.loss_of_name(loss.stamp, names[&loss.stamp]),
+                Lost::Bytes(ranges) => describe_bytes(ranges, &path),
+                Lost::Length { kept, written } => {
+                    let change = if kept < written { "growth" } else { "truncation" };
+                    format!("the {change} of {} from {kept} to {written} bytes", path.display())
+                }
+            };
+            Loss { stamp: loss.stamp, phrase, number: loss.file, path, is_name: false, is_whole: loss.is_whole }
+        };
+        states.losses(state).into_iter().map(describe).collect()
+    }
+
+    fn loss_of_name(&self, stamp: Stamp, change: &NameChange) -> Loss {
+        let path = |name: &Name| self.latest_path(name.directory).join(&name.name).display().to_string();
+        let (name, phrase) = match change {
+            NameChange::Create { name, .. } => (name, format!("the creation of {}", path(name))),
+            NameChange::Link { name, .. } => (name, format!("the link {}", path(name))),
+            NameChange::Remove { name, .. } => (name, format!("the removal of {}", path(name))),
+            NameChange::Rename { from, to, .. } | NameChange::Exchange { names: [from, to], .. } => {
+                (to, format!("the rename of {} to {}", path(from), path(to)))
+            }
+        };
+        Loss {
+            stamp,
+            phrase,
+            number: name.directory,
+            path: self.latest_path(name.directory),
+            is_name: true,
+            is_whole: true,
+        }
+    }
+
+    /// Undoes the changes of names with these stamps, which must be in ascending order.
+    fn undo_names(&mut self, stamps: &[Stamp]) {
+        let lost = self.model.unsynced_names().filter(|(stamp, _)| stamps.binary_search(stamp).is_ok());
+        let lost: Vec<_> = lost.map(|(_, change)| change.clone()).collect();
+        for change in lost.iter().rev() {
+            self.undo(change);
+        }
+    }
+
+    /// Hashes a tree. `ranks` numbers its inodes in the order of the walk, so that hard links count.
+    fn hash_directory(&self, directory: Inode, ranks: &mut BTreeMap<u64, usize>, hasher: &mut DefaultHasher) {
+        self.removed_real_names(directory).hash(hasher);
+        let entries: Vec<_> = self.list(directory).filter(|(_, inode)| !self.is_hidden(*inode)).collect();
+        entries.len().hash(hasher);
+        for (name, inode) in entries {
+            let next = ranks.len();
+            let rank = *ranks.entry(inode.number).or_insert(next);
+            (name, rank, self.contents(inode.number).ok().map(Contents::fingerprint)).hash(hasher);
+            if inode.is_directory && rank == next {
+                self.hash_directory(inode, ranks, hasher);
+            }
+        }
+    }
+}
+
+impl proofmark_disk::Contents for Disk {
+    fn length(&self, file: u64) -> u64 {
+        self.contents(file).map_or(0, Contents::len)
+    }
+
+    fn read(&self, file: u64, offset: u64, buffer: &mut [u8]) {
+        if let Ok(contents) = self.contents(file) {
+            contents.read(offset, buffer);
+        }
+    }
+}
+
+fn describe_bytes(ranges: &[Range<u64>], path: &Path) -> String {
+    let shown: Vec<_> = ranges.iter().take(SHOWN_RANGES).map(|range| format!("{range:?}")).collect();
+    let rest = if ranges.len() > SHOWN_RANGES { " and more" } else { "" };
+    format!("the bytes {}{rest} of {}", shown.join(", "), path.display())
+}
+
+const SHOWN_RANGES: usize = 3;
+
+#[cfg(test)]
+mod tests {
+    use super::Disk;
+    use crate::kernel::fs::call::SyncScope;
+    use std::path::Path;
+
+    /// Returns a disk with these unsynced files.
+    fn disk_with(paths: &[&str]) -> Disk {
+        let mut disk = Disk::default();
+        for path in paths.iter().map(Path::new) {
+            let creation = disk.prepare_creation(path, false).unwrap();
+            disk.change_name(creation);
+            disk.write(disk.find(path).unwrap().number, 0, path.as_os_str().as_encoded_bytes(), false).unwrap();
+        }
+        disk
+    }
+
+    #[test]
+    fn the_fingerprint_covers_hard_links_but_not_inode_numbers() {
+        let mut copied = disk_with(&["a", "b"]);
+        assert_eq!(copied.fingerprint(), disk_with(&["b", "a"]).fingerprint());
+
+        copied.write(copied.find(Path::new("b")).unwrap().number, 0, b"a", false).unwrap();
+        let mut linked = disk_with(&["a"]);
+        let link = linked.prepare_link(Path::new("a"), Path::new("b")).unwrap();
+        linked.change_name(link);
+        assert_ne!(linked.fingerprint(), copied.fingerprint());
+    }
+
+    #[test]
+    fn a_crash_restores_a_replaced_file_unless_the_syncs_of_its_losses_are_made() {
+        let mut disk = disk_with(&["a", "b"]);
+        disk.sync_everything();
+        let synced = disk.fork();
+        disk.write(disk.find(Path::new("a")).unwrap().number, 0, b"x", false).unwrap();
+        let rename = disk.prepare_rename(Path::new("a"), Path::new("b")).unwrap().unwrap();
+        disk.change_name(rename);
+
+        let states = disk.crash_states();
+        assert_eq!(disk.after_crash(&states, &states.all_lost()).fingerprint(), synced.fingerprint());
+        assert_ne!(disk.fingerprint(), synced.fingerprint());
+
+        let losses = disk.losses(&states, &states.all_lost());
+        let phrases: Vec<_> = losses.iter().map(|loss| loss.phrase.as_str()).collect();
+        assert_eq!(phrases, ["the bytes 0..1 of /b", "the rename of /a to /b"]);
+        for loss in losses {
+            assert!(!disk.is_synced());
+            disk.sync(loss.number, &SyncScope::File, disk.stamp());
+        }
+        assert!(disk.is_synced());
+    }
+}
