@@ -54,6 +54,7 @@ mod transfers;
 cfg_select! {
     target_arch = "x86_64" => {
         mod trap;
+        mod vdso;
         pub(crate) use trap::trap;
     }
     _ => {

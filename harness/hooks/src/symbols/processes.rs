@@ -1,7 +1,7 @@
 //! Clocks, random numbers, threads, signals and other programs.
 
 use super::pointers::{In, Out, Text};
-use super::{fairness, number_of, raw, refuse, status, system, value};
+use super::{fairness, keeping_errno, number_of, raw, refuse, status, system, value};
 use crate::{Escape, Prologue, SYSTEM, outside};
 use libc::{c_int, c_long, c_uint, c_void, clockid_t, pthread_attr_t, pthread_t, time_t, timespec, timeval};
 use std::sync::atomic::AtomicU32;
@@ -72,6 +72,14 @@ hooks! {
 
     fn syscall(number: c_long, a: usize, b: usize, c: usize, d: usize, e: usize, f: usize) -> c_long {
         match number {
+            libc::SYS_futex if is_wake(b as c_int) => {
+                let system = SYSTEM.get()?;
+                // The real waiters come first. One of them may wait for an allocator while it holds a lock of the system.
+                // SAFETY: A wake accesses no memory.
+                let woken = unsafe { raw::call_kernel(number, [a, b, c, d, e, f]) };
+                keeping_errno(|| system.wake(a, c as u32 as usize));
+                Some(woken)
+            }
             // SAFETY: futex(2) requires the same of a wait.
             libc::SYS_futex => unsafe { futex(a, b as c_int, c as u32, ptr::with_exposed_provenance(d)) },
             // SAFETY: `syscall` requires the arguments of the call with this number.
@@ -185,19 +193,18 @@ unsafe fn random(buffer: *mut u8, length: usize) -> Option<()> {
     system.random(unsafe { std::slice::from_raw_parts_mut(buffer, length) })
 }
 
-/// Simulates the wait for a futex, or notes its wake.
+fn is_wake(operation: c_int) -> bool {
+    matches!(operation & libc::FUTEX_CMD_MASK, libc::FUTEX_WAKE | libc::FUTEX_WAKE_BITSET)
+}
+
+/// Simulates the wait for a futex.
 ///
 /// # Safety
 /// For a wait, `address` must be that of an aligned `u32` which is only accessed atomically, and `time` must be null
 /// or readable.
 unsafe fn futex(address: usize, operation: c_int, number: u32, time: *const timespec) -> Option<c_long> {
-    let command = operation & libc::FUTEX_CMD_MASK;
-    if matches!(command, libc::FUTEX_WAKE | libc::FUTEX_WAKE_BITSET) {
-        SYSTEM.get()?.wake(address, number as usize);
-        return None;
-    }
     let system = system()?;
-    let start = match command {
+    let start = match operation & libc::FUTEX_CMD_MASK {
         libc::FUTEX_WAIT_BITSET if !time.is_null() => system.now(operation & libc::FUTEX_CLOCK_REALTIME != 0)?,
         libc::FUTEX_WAIT | libc::FUTEX_WAIT_BITSET => Duration::ZERO,
         _ => return None,

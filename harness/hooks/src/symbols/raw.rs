@@ -5,9 +5,9 @@
 mod table;
 
 use super::pointers::{array, path_at};
-use super::{fail, linux, owner, refuse, set_attribute, system, unsupported};
-use crate::{At, Escape};
-use libc::{c_int, c_long};
+use super::{Original, fail, linux, owner, refuse, set_attribute, system, unsupported};
+use crate::{At, Escape, outside};
+use libc::{c_int, c_long, c_void};
 use std::ffi::CStr;
 use std::mem::transmute;
 use std::path::Path;
@@ -15,6 +15,21 @@ use std::ptr;
 use table::{Hook, Operand};
 
 pub(super) type Arguments = [usize; 6];
+
+/// Makes a real system call, and returns its result as `syscall` does. It takes no lock of the simulator.
+///
+/// # Safety
+/// The arguments must be those that the manual page of the call requires.
+pub(super) unsafe fn call_kernel(number: c_long, arguments: Arguments) -> c_long {
+    static SYSCALL: Original = Original::new("syscall\0");
+    outside(|| {
+        let Some(address) = SYSCALL.address() else { return fail(libc::ENOSYS) };
+        // SAFETY: This is the signature of `syscall`.
+        let syscall = unsafe { transmute::<*mut c_void, unsafe extern "C" fn(c_long, ...) -> c_long>(address) };
+        // SAFETY: The arguments are valid for the call.
+        unsafe { syscall(number, arguments[0], arguments[1], arguments[2], arguments[3], arguments[4], arguments[5]) }
+    })
+}
 
 /// Simulates or refuses a system call. Returns `None` if it is to be real.
 ///

@@ -9,7 +9,7 @@
 //!   real unless they have a simulated descriptor or path.
 
 use super::raw::{self, Arguments};
-use super::{errno, fail, keeping_errno, refuse};
+use super::{errno, fail, keeping_errno, refuse, vdso};
 use crate::{Escape, HELD_LOCKS, IS_SIMULATED, outside};
 use libc::{c_int, c_long, c_void, ucontext_t};
 use std::cell::Cell;
@@ -22,6 +22,7 @@ pub(crate) fn trap() -> bool {
     let Some(handler) = HANDLER.get_or_init(Handler::install) else { return false };
     let selector = IS_SIMULATED.with(Cell::as_ptr);
 
+    // This also looks up the original of `syscall`, which the handler could not do safely within `malloc`.
     unblock_signal();
     // SAFETY: The key exists, and its destructor ignores the value.
     unsafe { libc::pthread_setspecific(handler.key, selector.cast()) };
@@ -76,7 +77,8 @@ unsafe extern "C" fn handle(_: c_int, info: *const libc::siginfo_t, context: *mu
     let registers = unsafe { &mut (*context).uc_mcontext.gregs };
     let number = registers[REG_RAX as usize];
     let arguments = [REG_RDI, REG_RSI, REG_RDX, REG_R10, REG_R8, REG_R9].map(|name| registers[name as usize] as usize);
-    let is_of_program = is_in_program(registers[REG_RIP as usize] as usize);
+    let address = registers[REG_RIP as usize] as usize;
+    let is_of_program = is_in_program(address) || vdso::is_in_stub(address);
 
     registers[REG_RAX as usize] = keeping_errno(|| {
         // SAFETY: The interrupted code was about to make this call, and the context is that of the kernel.
@@ -118,7 +120,8 @@ unsafe fn dispatch(number: c_long, arguments: Arguments, is_of_program: bool, co
         _ => {
             // SAFETY: The arguments are valid for the call.
             if !unsafe { raw::concerns_simulation(number, &arguments) } {
-                return outside(call);
+                // SAFETY: The same holds here.
+                return unsafe { raw::call_kernel(number, arguments) };
             }
             // The library may hold a lock of its own, so the thread must not be preempted.
             let held = HELD_LOCKS.replace(HELD_LOCKS.get() + 1);
@@ -133,9 +136,11 @@ unsafe fn dispatch(number: c_long, arguments: Arguments, is_of_program: bool, co
 fn unblock_signal() -> u64 {
     let signal = 1_u64 << (libc::SIGSYS - 1);
     let mut former = 0_u64;
+    let new = (&raw const signal).expose_provenance();
+    let old = (&raw mut former).expose_provenance();
     // SAFETY: Both masks are local variables of the given size.
     unsafe {
-        libc::syscall(libc::SYS_rt_sigprocmask, libc::SIG_UNBLOCK, &raw const signal, &raw mut former, size_of::<u64>())
+        raw::call_kernel(libc::SYS_rt_sigprocmask, [libc::SIG_UNBLOCK as usize, new, old, size_of::<u64>(), 0, 0])
     };
     former & !signal
 }
