@@ -160,6 +160,8 @@ pub(crate) const SINGLE_CALL: Odds = Percent(40);
 
 /// A seed interrupts tasks and threads.
 pub const PREEMPTION: Odds = OneIn(2);
+/// The preemption of a seed is fine. Otherwise, threads lag further behind the tasks.
+pub const FINE_PREEMPTION: Odds = Percent(50);
 /// A seed isolates one leader after another.
 pub const CHASE: Odds = OneIn(4);
 /// A plan ends with quick restarts of all servers.

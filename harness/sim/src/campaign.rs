@@ -10,7 +10,7 @@ mod run;
 mod search;
 mod servers;
 pub(crate) mod simulation;
-mod statics;
+pub(crate) mod statics;
 #[cfg(feature = "trace")]
 mod trace;
 mod windows;

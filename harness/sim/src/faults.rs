@@ -5,4 +5,4 @@ mod chase;
 mod leader;
 pub(crate) mod plans;
 pub(crate) mod schedule;
-mod sync_crashes;
+pub(crate) mod sync_crashes;

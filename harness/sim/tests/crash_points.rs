@@ -9,7 +9,7 @@ use proofmark_sim::{Durability, FaultKind};
 use proofmark_testing::drive;
 use proofmark_testing::driver::Driver;
 use std::panic::{AssertUnwindSafe, catch_unwind};
-use std::sync::mpsc;
+use std::sync::{OnceLock, mpsc};
 use std::time::{Duration, Instant};
 use std::{fs, thread};
 
@@ -48,6 +48,23 @@ fn a_correct_log_passes_with_the_same_first_crashes_on_any_number_of_threads() {
 
     let parallel = run(3);
     assert_eq!((parallel.points, parallel.states), (coverage.points, coverage.states));
+}
+
+#[test]
+fn the_second_initialisation_of_a_static_is_incomplete() {
+    static STARTED: OnceLock<()> = OnceLock::new();
+    let open = || {
+        STARTED.set(()).unwrap();
+        Ok(Log::open(None)?)
+    };
+    let parts = ["is incomplete: ", "The static `STARTED` was already set.", "Initialise such a value once"];
+    fails(driver(None).reopen(open), &parts);
+
+    let creating = drive!(Register)
+        .create(move |_| open())
+        .perform(|log, action, _| Ok(log.perform(action)?))
+        .agree(|log, model| model.equals("value", log.value, |value| *value));
+    assert!(!fails(creating.reopen(open), &parts).contains("diverges"));
 }
 
 #[test]

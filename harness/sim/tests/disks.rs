@@ -98,6 +98,23 @@ fn a_full_disk_has_a_budget_to_which_freed_space_returns() {
 }
 
 #[test]
+fn a_server_may_exit_after_a_short_write() {
+    let simulation = Simulation::new(|cluster| {
+        cluster.server("a", async || {
+            sleep(20).await;
+            if File::create("file")?.write(b"12345678")? < 8 {
+                return Err(io::Error::other("short write"));
+            }
+            forever().await
+        });
+        add_idle_client(cluster);
+    });
+    let fault = ("full-disk", 10, 30, r#""hosts":["a"],"free_bytes":5"#);
+    let report = simulation.timeout(TIMEOUT).replay(&plan(0, &[fault])).unwrap();
+    assert_eq!((report.verdict(), report.fired(FaultKind::FullDisk)), (Verdict::Ok, 1), "{report}");
+}
+
+#[test]
 fn a_failing_disk_can_fail_any_single_call_which_then_has_no_effect() {
     let repeat_failed_calls = async |_, log: &Log| {
         let calls: [Style; 10] = [

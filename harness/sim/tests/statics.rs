@@ -59,6 +59,24 @@ fn the_error_of_a_common_library_needs_no_earlier_run() {
 }
 
 #[test]
+fn a_cell_that_another_test_has_set_is_named_unless_its_argument_panics() {
+    static PORT: OnceLock<u16> = OnceLock::new();
+    PORT.set(80).unwrap();
+    let report_for = |text: &'static str| {
+        let start = async move || {
+            PORT.set(text.parse().unwrap()).expect("the port is set only once");
+            Ok(())
+        };
+        servers(1, start).run()
+    };
+
+    let report = report_for("81");
+    assert_blames_static(&report);
+    assert!(report.to_string().contains("The static `PORT` was already set."), "{report}");
+    assert_eq!(report_for("none").rule(), Some("panic"));
+}
+
+#[test]
 fn data_of_an_earlier_run_is_no_anomaly() {
     static COUNT: AtomicI64 = AtomicI64::new(0);
     let simulation = Simulation::new(|cluster| {

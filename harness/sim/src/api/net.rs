@@ -23,8 +23,8 @@ pub mod tcp {
     pub use super::stream::{OwnedReadHalf, OwnedWriteHalf};
 }
 
-use crate::kernel::socket::SocketId;
-use crate::kernel::world::{self, World};
+use crate::kernel::socket::{SocketId, Stack};
+use crate::kernel::world;
 use proofmark_hooks::Readiness;
 use std::future::poll_fn;
 use std::io::{self, ErrorKind};
@@ -37,22 +37,22 @@ struct Handle(SocketId);
 
 impl Handle {
     fn new(is_stream: bool, is_ipv6: bool) -> Self {
-        Self(world::with_host(|world, host| world.create_socket(host, is_stream, is_ipv6)))
+        Self(world::with_host(|world, host| world.stack().create_socket(host, is_stream, is_ipv6)))
     }
 
-    fn call<R>(&self, function: impl FnOnce(&mut World, SocketId) -> io::Result<R>) -> io::Result<R> {
-        world::with(|world| function(world, self.0))
+    fn call<R>(&self, function: impl FnOnce(&mut Stack<'_>, SocketId) -> io::Result<R>) -> io::Result<R> {
+        world::with(|world| function(&mut world.stack(), self.0))
     }
 
     /// Makes a call. If that would block, the task is woken at the socket's next change.
     fn poll<R>(
         &self,
         context: &mut Context<'_>,
-        function: impl FnOnce(&mut World, SocketId) -> io::Result<R>,
+        function: impl FnOnce(&mut Stack<'_>, SocketId) -> io::Result<R>,
     ) -> Poll<io::Result<R>> {
-        world::with(|world| match function(world, self.0) {
+        world::with(|world| match function(&mut world.stack(), self.0) {
             Err(error) if error.kind() == ErrorKind::WouldBlock => {
-                world.socket_mut(self.0)?.register(context.waker());
+                world.stack().socket_mut(self.0)?.register(context.waker());
                 Poll::Pending
             }
             result => Poll::Ready(result),
@@ -60,27 +60,27 @@ impl Handle {
     }
 
     /// Repeats a call until it does not block.
-    async fn wait<R>(&self, mut function: impl FnMut(&mut World, SocketId) -> io::Result<R>) -> io::Result<R> {
+    async fn wait<R>(&self, mut function: impl FnMut(&mut Stack<'_>, SocketId) -> io::Result<R>) -> io::Result<R> {
         poll_fn(|context| self.poll(context, &mut function)).await
     }
 
     async fn ready(&self, is_ready: fn(Readiness) -> bool) -> io::Result<()> {
-        self.wait(|world, id| if is_ready(world.readiness(id)) { Ok(()) } else { Err(ErrorKind::WouldBlock.into()) })
+        self.wait(|stack, id| if is_ready(stack.readiness(id)) { Ok(()) } else { Err(ErrorKind::WouldBlock.into()) })
             .await
     }
 
     fn local_address(&self) -> io::Result<SocketAddr> {
-        self.call(|world, id| Ok(world.socket_mut(id)?.local_address()))
+        self.call(|stack, id| Ok(stack.socket_mut(id)?.local_address()))
     }
 
     fn peer_address(&self) -> io::Result<SocketAddr> {
-        self.call(|world, id| world.socket_mut(id)?.peer_address())
+        self.call(|stack, id| stack.socket_mut(id)?.peer_address())
     }
 }
 
 impl Drop for Handle {
     fn drop(&mut self) {
-        world::try_with(|world| world.close(self.0));
+        world::try_with(|world| world.stack().close(self.0));
     }
 }
 

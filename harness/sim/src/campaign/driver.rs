@@ -81,7 +81,7 @@ impl<'a> Driver<'a> {
         let Self { network, servers, processes, .. } = self;
         world::with(|world| {
             world.update_faults();
-            world.reset_connections();
+            world.stack().reset_connections();
         });
         for server in &mut *servers {
             server.inject(network);

@@ -124,7 +124,7 @@ impl Server {
         world::with(|world| {
             world.hosts[self.host].is_crashed = status == Status::Crashed;
             if status == Status::Crashed {
-                world.lose_power(self.host);
+                world.device(self.host).lose_power();
             }
             world.record(self.host, EventKind::Server(status));
         });

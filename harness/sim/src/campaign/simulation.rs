@@ -334,8 +334,26 @@ impl Simulation {
         let mut shown: Vec<_> = shown.into_iter().collect();
         for shown in &mut shown {
             statics::diagnose(self, &tally.first_runs, &mut shown.run);
+            if shown.other.is_none() {
+                self.advise_on_instants(&mut shown.run);
+            }
         }
         Report::new(tally, shown)
+    }
+
+    /// Names `distinct_instants` in a failure that does not occur with it.
+    fn advise_on_instants(&self, run: &mut Run) {
+        if run.plan.distinct_instants || run.has_hung() {
+            return;
+        }
+        let Some(failure) = &mut run.failure else { return };
+
+        let mut plan = run.plan.clone();
+        plan.distinct_instants = true;
+        let repeated = Run::of(self, &plan);
+        if repeated.failure.is_none() && repeated.escape.is_none() {
+            failure.explanation.push(EQUAL_INSTANTS.to_owned());
+        }
     }
 
     fn validate(&self, plan: &Plan) -> Result<(), PlanError> {
@@ -487,3 +505,5 @@ fn next_steps(file: &Path, has_trace: bool) -> String {
 }
 
 const DAY_MS: u64 = 24 * 60 * 60 * 1_000;
+const EQUAL_INSTANTS: &str = "This plan passes if no two readings of `Instant` are equal. If the program may rely on \
+                              that, call `Simulation::distinct_instants(true)`.";

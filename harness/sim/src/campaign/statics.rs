@@ -5,7 +5,9 @@
 //!
 //! A static also outlives its run, which gives it away: a plan that once got past the failure no longer does, and
 //! neither does any plan without faults. If another test has set the static, no run here ever got past it. Then only
-//! the messages of common libraries tell.
+//! the [symptoms] tell.
+
+mod symptoms;
 
 use super::run::Run;
 use super::simulation::Simulation;
@@ -32,15 +34,14 @@ pub(super) fn diagnose(simulation: &Simulation, first_runs: &FirstRuns, run: &mu
     let symptom = failure.explanation.join("\n");
     let end = Summary::of(run).end;
 
-    let evidence = if end.is_some() && SECOND_INITIALISATIONS.iter().any(|text| symptom.contains(text)) {
-        Some("A library refuses to be initialised twice.".to_owned())
-    } else {
-        let seed = first_runs.changed_seed(simulation, run);
-        seed.map(|seed| format!("Seed {seed} got past this at first, but now it fails, as do runs without faults."))
-    };
+    let explanation = end.and_then(|_| explain(&symptom)).or_else(|| {
+        let seed = first_runs.changed_seed(simulation, run)?;
+        let evidence = format!("Seed {seed} got past this at first, but now it fails, as do runs without faults.");
+        Some(with_remedy(&symptom, &evidence))
+    });
 
-    if let Some(evidence) = evidence {
-        run.escape = Some(format!("{symptom}\n{evidence}\n{CAUSE}\n{REMEDY}"));
+    if explanation.is_some() {
+        run.escape = explanation;
         run.failure = None;
     } else if run.plan.faults.is_empty()
         && end.is_some_and(|end| end.time_ms < simulation.timeout_ms)
@@ -48,6 +49,15 @@ pub(super) fn diagnose(simulation: &Simulation, first_runs: &FirstRuns, run: &mu
     {
         failure.explanation.push(HINT.to_owned());
     }
+}
+
+/// Returns the text of a panic or an error with its cause and the remedy, if it comes from a second initialisation.
+pub(crate) fn explain(symptom: &str) -> Option<String> {
+    Some(with_remedy(symptom, &symptoms::second_initialisation(symptom)?))
+}
+
+fn with_remedy(symptom: &str, evidence: &str) -> String {
+    format!("{symptom}\n{evidence}\n{CAUSE}\n{REMEDY}")
 }
 
 impl FirstRuns {
@@ -105,16 +115,6 @@ const MAX_EVENTS: usize = 1_000;
 const SEEDS_WITHOUT_FAULTS: u64 = 8;
 /// The number of times that a plan must fail, since a nondeterministic program may do so by chance.
 const REPETITIONS: usize = 8;
-/// Parts of the errors of tracing, log, metrics and rayon.
-const SECOND_INITIALISATIONS: [&str; 7] = [
-    "a global default trace dispatcher has already been set",
-    "SetLoggerError",
-    "the logging system was already initialized",
-    "SetRecorderError",
-    "the metrics system was already initialized",
-    "GlobalPoolAlreadyInitialized",
-    "The global thread pool has already been initialized",
-];
 const CAUSE: &str = "All simulated processes share each `static`, whereas a real process starts with its own.";
 const REMEDY: &str = "Initialise such a value once, before the simulation, or allow a second call, as with `try_init` \
                       or `get_or_init`. Create the state of a server in its function.";

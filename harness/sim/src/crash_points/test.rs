@@ -5,10 +5,11 @@ use super::host::Hosts;
 use super::report::{self, Numbers};
 use super::search::{Pass, Search, Stop};
 use super::{Coverage, Options, advice, shrink};
+use crate::campaign::statics;
 use crate::util::{Progress, lock};
 use proofmark_check::text::{abridge, count, duration, plural};
 use proofmark_scenario::{FaultKind, saved};
-use proofmark_testing::internal::link::{Link, Path, RecoveringLink, Recovery, Rule, Symptom, test};
+use proofmark_testing::internal::link::{Link, Path, RecoveringLink, Recovery, Rule, Symptom, Verdict, test};
 use proofmark_testing::internal::search::in_turn;
 use proofmark_testing::internal::steps::plain_lines;
 use std::convert::Infallible;
@@ -38,6 +39,11 @@ pub(super) fn run(mut link: Link, recovery: Recovery, options: &Options) -> Cove
     // Any failure may be a result of the escape.
     if let Some(escape) = hosts.escape.get() {
         panic!("{name} is incomplete: {}", plain_lines(escape));
+    }
+    if let Verdict::Diverges(divergence) = &outcome.verdict
+        && let Some(text) = statics::explain(divergence.text().trim_start_matches("diverges: "))
+    {
+        panic!("{name} is incomplete: {text}");
     }
     test::require_conformance(name, &outcome);
 
@@ -207,6 +213,11 @@ impl Test<'_> {
 
     /// Shrinks and saves a failure, and returns its report.
     fn explain(&mut self, failure: Failure) -> String {
+        let Symptom { summary, details, .. } = failure.symptom();
+        if let Some(text) = statics::explain(&format!("{summary}\n{}", details.join("\n"))) {
+            return format!("is incomplete: {text}");
+        }
+
         let search = &mut self.search;
         let shrunk = shrink::shrink(search, failure);
         search.deadline = None;

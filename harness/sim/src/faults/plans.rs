@@ -16,7 +16,7 @@ pub(crate) fn draw(nemesis: &Nemesis, seed: u64, allows_preemption: bool) -> Pla
     if fails_disks {
         fail_disks_at_restarts(&mut plan, nemesis, &mut rng);
     }
-    plan.fine_preemption = plan.preemption && rng.percent(FINE_PREEMPTION_PERCENT);
+    plan.fine_preemption = plan.preemption && rng.chance(odds::FINE_PREEMPTION);
     plan.faults.sort_by_key(|fault| fault.start_ms);
     plan
 }
@@ -69,8 +69,6 @@ fn fail_disks_at_restarts(plan: &mut Plan, nemesis: &Nemesis, rng: &mut Rng) {
     plan.faults.extend(added);
 }
 
-/// Share of the plans with preemption in which it is fine. In the others, threads lag further behind the tasks.
-const FINE_PREEMPTION_PERCENT: u64 = 50;
 const MOST_LAST_RESTARTS: u64 = 4;
 /// The key of the random stream.
 const ADDITIONS: u64 = u64::MAX - 17;

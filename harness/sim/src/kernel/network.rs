@@ -23,7 +23,7 @@ pub(crate) struct Packet {
     pub(crate) addresses: [SocketAddr; 2],
     pub(crate) message: Message,
     /// This lies in the future if the sender has blocked its thread.
-    sent_ms: u64,
+    pub(super) sent_ms: u64,
 }
 
 /// The indices of two hosts, the higher first.
@@ -34,21 +34,6 @@ struct Held {
     /// The index of its `Send` event.
     send: usize,
     due_ms: u64,
-}
-
-impl World {
-    /// Hands a message to the network.
-    pub(crate) fn send(
-        &mut self,
-        sender: SocketId,
-        to: usize,
-        receiver: Option<SocketId>,
-        addresses: [SocketAddr; 2],
-        message: Message,
-    ) {
-        let sent_ms = self.reached_ms(sender.host);
-        self.outbox.push(Packet { sender, to, receiver, addresses, message, sent_ms });
-    }
 }
 
 impl Network {
@@ -84,7 +69,7 @@ impl Network {
                     if matches!(packet.message, Message::Data(_) | Message::Datagram(_)) {
                         world.aiming.leader.note_data(packet.sender.host, packet.to);
                     }
-                    world.receive(packet);
+                    world.stack().receive(packet);
                 }
             }
         }

@@ -45,33 +45,31 @@ fn has_fine_preemption() -> bool {
     })
 }
 
-impl World {
-    /// Sometimes changes the order of a host's events, and so that of the tasks which they wake.
-    pub(crate) fn reorder<T>(&mut self, host: usize, events: &mut [T]) {
-        if events.len() > 1
-            && let Some(mut rng) = self.preempts(host)
-        {
-            events.sort_by_cached_key(|_| rng.next_u64());
-        }
+/// Sometimes changes the order of a host's events, and so that of the tasks which they wake.
+pub(crate) fn reorder<T>(world: &mut World, host: usize, events: &mut [T]) {
+    if events.len() > 1
+        && let Some(mut rng) = preempts(world, host)
+    {
+        events.sort_by_cached_key(|_| rng.next_u64());
     }
+}
 
-    /// Decides whether to take a chance of preemption, and returns a stream for the details if so. These streams are
-    /// apart from all others, so a run that needs no preemption often fails without it too.
-    fn preempts(&mut self, host: usize) -> Option<Rng> {
-        if !self.faults.plan.preemption || host >= self.roster.servers {
-            return None;
-        }
-        let earlier = self.hosts[host].randomness.chances.next_key(self.now_ms);
-        let rarity = *Rng::of(self.faults.plan.seed, &[PREEMPTION]).pick(&RARITIES)?;
-        let mut rng = Rng::of(self.faults.plan.seed, &[PREEMPTION, host as u64, self.now_ms, earlier]);
-        (earlier < MOST_CHANCES && rng.one_in(rarity)).then_some(rng)
+/// Decides whether to take a chance of preemption, and returns a stream for the details if so. These streams are
+/// apart from all others, so a run that needs no preemption often fails without it too.
+fn preempts(world: &mut World, host: usize) -> Option<Rng> {
+    if !world.faults.plan.preemption || host >= world.roster.servers {
+        return None;
     }
+    let earlier = world.hosts[host].randomness.chances.next_key(world.now_ms);
+    let rarity = *Rng::of(world.faults.plan.seed, &[PREEMPTION]).pick(&RARITIES)?;
+    let mut rng = Rng::of(world.faults.plan.seed, &[PREEMPTION, host as u64, world.now_ms, earlier]);
+    (earlier < MOST_CHANCES && rng.one_in(rarity)).then_some(rng)
 }
 
 /// Returns the running host and a random stream, if that host is to be interrupted.
 fn draw() -> Option<(usize, Rng)> {
     let host = world::current_host()?;
-    Some((host, world::peek(|world| world.preempts(host))??))
+    Some((host, world::peek(|world| preempts(world, host))??))
 }
 
 /// Uses up the budget of the running task, except for a number of operations.

@@ -1,6 +1,6 @@
 //! The tokio runtime of a server or a client, which runs for one millisecond at a time.
 
-mod idle;
+pub(super) mod idle;
 
 use crate::kernel::world::{self, World};
 use crate::kernel::{fs, guard, system, threads};
@@ -67,7 +67,7 @@ impl Process {
     /// Runs the tasks and the threads until they all wait.
     pub(crate) fn tick(&self) {
         let host = self.host;
-        if world::with(|world| world.reached_ms(host) > world.now_ms || world.is_idle(host)) {
+        if world::with(|world| world.reached_ms(host) > world.now_ms || idle::is_idle(world, host)) {
             return;
         }
         world::as_host(host, || {
@@ -75,7 +75,7 @@ impl Process {
             self.runtime.block_on(self.local.run_until(async {
                 let now = Instant::now();
                 let (due, deadline) = world::with(|world| {
-                    let due = world.tokio_time(host).map_or(now, |due| due.max(now));
+                    let due = tokio_time(world, host).map_or(now, |due| due.max(now));
                     let deadline = due + Duration::from_millis(1);
                     if let Some(pace) = &mut world.hosts[host].pace {
                         pace.deadline = deadline;
@@ -132,7 +132,7 @@ pub(crate) fn finish(host: usize, drop_tasks: impl FnOnce()) {
 /// Closes the sockets of a process, calls a function that drops its tasks, and ends its threads.
 fn end(host: usize, drop_tasks: impl FnOnce()) {
     let (clock, randomness, events) = world::with(|world| {
-        world.close_all(host);
+        world.stack().close_all(host);
         let state = &mut world.hosts[host];
         state.pace = None;
         (state.clock, state.randomness, world.shared.events().len())
@@ -151,7 +151,7 @@ fn end(host: usize, drop_tasks: impl FnOnce()) {
 /// Takes away all that the kernel has kept for a process.
 fn release_resources(host: usize) {
     world::with(|world| {
-        world.close_all(host);
+        world.stack().close_all(host);
         let state = &mut world.hosts[host];
         (state.exit, state.has_disk_error) = (None, false);
         state.descriptors.clear();
@@ -164,18 +164,16 @@ fn release_resources(host: usize) {
     });
 }
 
-impl World {
-    /// Returns what tokio's clock must read to agree with that of the host.
-    fn tokio_time(&self, host: usize) -> Option<Instant> {
-        let (start, start_ms) = self.hosts[host].pace.as_ref()?.start;
-        Some(start + Duration::from_millis(self.clock_ms(host) - start_ms))
-    }
+/// Returns what tokio's clock must read to agree with that of the host.
+fn tokio_time(world: &World, host: usize) -> Option<Instant> {
+    let (start, start_ms) = world.hosts[host].pace.as_ref()?.start;
+    Some(start + Duration::from_millis(world.clock_ms(host) - start_ms))
 }
 
 /// Advances tokio's clock after the main thread of a host has blocked.
 pub(crate) fn catch_up(host: usize) {
     idle::cancel_probe(host);
-    let due = world::with(|world| Some((world.tokio_time(host)?, world.hosts[host].pace.as_ref()?.handle.clone())));
+    let due = world::with(|world| Some((tokio_time(world, host)?, world.hosts[host].pace.as_ref()?.handle.clone())));
     if let Some((time, handle)) = due {
         // The program may have entered another runtime.
         let _entered = handle.enter();

@@ -1,6 +1,6 @@
 //! The state that a run shares with the thread which watches it. Only this remains if the run hangs.
 
-use crate::kernel::event::Event;
+use crate::kernel::event::{Event, EventKind};
 use crate::kernel::guard::Heartbeat;
 use crate::util::lock;
 use proofmark_scenario::Plan;
@@ -32,6 +32,13 @@ impl Shared {
 
     pub(crate) fn events(&self) -> MutexGuard<'_, Vec<Event>> {
         lock(&self.events)
+    }
+
+    /// Appends an event, and returns its index.
+    pub(super) fn record(&self, time_ms: u64, host: Option<usize>, kind: EventKind) -> usize {
+        let mut events = self.events();
+        events.push(Event { time_ms, host, kind });
+        events.len() - 1
     }
 
     pub(crate) fn host(&self) -> Option<usize> {

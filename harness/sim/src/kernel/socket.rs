@@ -6,9 +6,12 @@
 mod tcp;
 mod udp;
 
+use crate::faults::schedule::Schedule;
 use crate::kernel::event::Message;
 use crate::kernel::network::Packet;
-use crate::kernel::world::{self, World};
+use crate::kernel::roster::Roster;
+use crate::kernel::shared::Shared;
+use crate::kernel::world::{self, Host};
 use proofmark_hooks::{Readiness, SocketOption};
 use std::collections::{BTreeMap, VecDeque};
 use std::io::{self, ErrorKind};
@@ -18,6 +21,19 @@ use std::task::Waker;
 use std::time::Duration;
 use tcp::Stream;
 use udp::Datagrams;
+
+/// The network stack of all hosts. It is borrowed from the world for one call.
+pub(crate) struct Stack<'a> {
+    pub(super) hosts: &'a mut [Host],
+    pub(super) roster: &'a Roster,
+    pub(super) faults: &'a mut Schedule,
+    pub(super) outbox: &'a mut Vec<Packet>,
+    pub(super) wakers: &'a mut Vec<Waker>,
+    pub(super) shared: &'a Shared,
+    pub(super) now_ms: u64,
+    /// The most bytes of a connection that are written and not read.
+    pub(super) buffer_bytes: usize,
+}
 
 /// The name of a socket. No other socket of the run ever has it.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -68,7 +84,7 @@ struct Route {
     destination: SocketAddr,
 }
 
-impl World {
+impl Stack<'_> {
     pub(crate) fn create_socket(&mut self, host: usize, is_stream: bool, is_ipv6: bool) -> SocketId {
         let any: IpAddr = if is_ipv6 { Ipv6Addr::UNSPECIFIED.into() } else { Ipv4Addr::UNSPECIFIED.into() };
         let socket = Socket {
@@ -89,9 +105,8 @@ impl World {
         SocketId { host, number: sockets.created }
     }
 
-    /// Returns `None` if the socket is closed, or its process has ended.
-    pub(crate) fn socket(&self, id: SocketId) -> Option<&Socket> {
-        self.hosts.get(id.host)?.sockets.open.get(&id.number)
+    fn socket(&self, id: SocketId) -> Option<&Socket> {
+        id.find(self.hosts)
     }
 
     pub(crate) fn socket_mut(&mut self, id: SocketId) -> io::Result<&mut Socket> {
@@ -160,20 +175,8 @@ impl World {
         self.hosts[host].sockets.open.clear();
     }
 
-    /// Returns the state of a socket. One that is gone has failed.
     pub(crate) fn readiness(&self, id: SocketId) -> Readiness {
-        let idle = Readiness::default();
-        match self.socket(id).map(|socket| &socket.role) {
-            None | Some(Role::Unused) => FAILED,
-            Some(Role::Listener(backlog)) => Readiness { is_readable: !backlog.is_empty(), ..idle },
-            Some(Role::Stream(stream)) => stream.readiness(self.options.socket_buffer),
-            Some(Role::Datagrams(datagrams)) => Readiness {
-                is_readable: datagrams.has_any(),
-                is_writable: true,
-                has_failed: datagrams.error.is_some(),
-                ..idle
-            },
-        }
+        id.readiness(self.hosts, self.buffer_bytes)
     }
 
     pub(crate) fn set_option(&mut self, id: SocketId, option: SocketOption) -> io::Result<()> {
@@ -185,6 +188,19 @@ impl World {
             _ => socket.datagrams()?.set_option(option)?,
         }
         Ok(())
+    }
+
+    /// Hands a message to the network.
+    fn send(
+        &mut self,
+        sender: SocketId,
+        to: usize,
+        receiver: Option<SocketId>,
+        addresses: [SocketAddr; 2],
+        message: Message,
+    ) {
+        let sent_ms = self.hosts[sender.host].clock.reached_ms(self.now_ms);
+        self.outbox.push(Packet { sender, to, receiver, addresses, message, sent_ms });
     }
 
     /// Wakes those who wait for a change of a socket.
@@ -222,6 +238,29 @@ impl World {
         }
         let host = if ip.is_loopback() { host } else { self.roster.addresses.iter().position(|&known| known == ip)? };
         Some(Route { host, source, destination: (ip, address.port()).into() })
+    }
+}
+
+impl SocketId {
+    /// Returns `None` if the socket is closed, or its process has ended.
+    pub(crate) fn find(self, hosts: &[Host]) -> Option<&Socket> {
+        hosts.get(self.host)?.sockets.open.get(&self.number)
+    }
+
+    /// Returns the state of the socket. One that is gone has failed.
+    pub(crate) fn readiness(self, hosts: &[Host], buffer_bytes: usize) -> Readiness {
+        let idle = Readiness::default();
+        match self.find(hosts).map(|socket| &socket.role) {
+            None | Some(Role::Unused) => FAILED,
+            Some(Role::Listener(backlog)) => Readiness { is_readable: !backlog.is_empty(), ..idle },
+            Some(Role::Stream(stream)) => stream.readiness(buffer_bytes),
+            Some(Role::Datagrams(datagrams)) => Readiness {
+                is_readable: datagrams.has_any(),
+                is_writable: true,
+                has_failed: datagrams.error.is_some(),
+                ..idle
+            },
+        }
     }
 }
 

@@ -2,19 +2,19 @@
 //! [threads](super::threads) of its hosts.
 
 use super::clock::{self, Clock};
-use super::event::{Event, EventKind};
+use super::event::EventKind;
 use super::failure::Failure;
 use super::fs::Buffered;
-use super::fs::call::DiskObserver;
+use super::fs::call::{Device, DiskObserver};
 use super::fs::disk::Disk;
 use super::guard;
 use super::network::Packet;
-use super::process::Pace;
+use super::process::{Pace, idle};
 use super::random::Randomness;
 use super::roster::Roster;
 use super::shared::Shared;
 use super::signals::Signals;
-use super::socket::Sockets;
+use super::socket::{Sockets, Stack};
 use super::system::Table;
 use super::threads::{Thread, Threading};
 use crate::faults::aiming::Aiming;
@@ -211,6 +211,33 @@ impl World {
         self.shared.names.get_or_init(|| names.to_vec());
     }
 
+    /// Lends the parts that the calls of sockets need.
+    pub(crate) fn stack(&mut self) -> Stack<'_> {
+        Stack {
+            hosts: &mut self.hosts,
+            roster: &self.roster,
+            faults: &mut self.faults,
+            outbox: &mut self.outbox,
+            wakers: &mut self.wakers,
+            shared: &self.shared,
+            now_ms: self.now_ms,
+            buffer_bytes: self.options.socket_buffer,
+        }
+    }
+
+    /// Lends the parts that the calls of one host's disk need.
+    pub(crate) fn device(&mut self, host: usize) -> Device<'_> {
+        Device {
+            host,
+            state: &mut self.hosts[host],
+            faults: &mut self.faults,
+            sync_crashes: self.aiming.sync_crashes.as_mut(),
+            observer: self.disk_observer.as_deref_mut(),
+            shared: &self.shared,
+            now_ms: self.now_ms,
+        }
+    }
+
     /// Aims the faults of the next millisecond, and starts and ends those of this one.
     pub(crate) fn update_faults(&mut self) {
         self.aiming.leader.chase(&mut self.faults, self.now_ms);
@@ -269,7 +296,7 @@ impl World {
         match host {
             Some(host) if is_wall_clock => self.hosts[host].clock.read_wall(self.now_ms, &self.faults, host),
             Some(host) => {
-                let is_distinct = self.faults.plan.distinct_instants && !self.is_probing(host);
+                let is_distinct = self.faults.plan.distinct_instants && !idle::is_probing(self, host);
                 self.hosts[host].clock.read_monotonic(self.now_ms, is_distinct)
             }
             None => {
@@ -292,9 +319,7 @@ impl World {
 
     /// Appends an event, and returns its index.
     pub(crate) fn record(&mut self, host: impl Into<Option<usize>>, kind: EventKind) -> usize {
-        let mut events = self.shared.events();
-        events.push(Event { time_ms: self.now_ms, host: host.into(), kind });
-        events.len() - 1
+        self.shared.record(self.now_ms, host.into(), kind)
     }
 
     fn set_current(&mut self, host: Option<usize>) {

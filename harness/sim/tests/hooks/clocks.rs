@@ -53,7 +53,11 @@ fn instants_are_distinct_and_no_sleep_seems_too_short() {
         });
         add_idle_client(cluster);
     });
-    let report = simulation.timeout(TIMEOUT).faults([]).distinct_instants(true).seeds(4).run();
+    let simulation = simulation.timeout(TIMEOUT).faults([]).seeds(4);
+    let report = simulation.run();
+    assert!(report.to_string().contains("call `Simulation::distinct_instants(true)`"), "{report}");
+
+    let report = simulation.distinct_instants(true).run();
     assert_eq!(report.verdict(), proofmark_sim::Verdict::Ok, "{report}");
 }
 

@@ -1,7 +1,8 @@
 //! Listeners, and TCP sockets that have no role yet.
 
+#![expect(clippy::redundant_closure_for_method_calls, reason = "a path would fix the lifetime of `Stack`")]
+
 use super::{Handle, TcpStream, ToSocketAddrs};
-use crate::kernel::world::World;
 use futures_core::Stream;
 use std::future::poll_fn;
 use std::io;
@@ -42,7 +43,7 @@ impl TcpListener {
 
     /// Returns a connection if there is one, and otherwise wakes the task at the next.
     pub fn poll_accept(&self, context: &mut Context<'_>) -> Poll<io::Result<(TcpStream, SocketAddr)>> {
-        let stream = TcpStream::new(Handle(ready!(self.0.poll(context, World::accept))?));
+        let stream = TcpStream::new(Handle(ready!(self.0.poll(context, |stack, id| stack.accept(id)))?));
         Poll::Ready(stream.peer_addr().map(|peer| (stream, peer)))
     }
 
@@ -115,7 +116,7 @@ impl TcpSocket {
 
     /// Gives it an address.
     pub fn bind(&self, address: SocketAddr) -> io::Result<()> {
-        self.0.call(|world, id| world.bind(id, address))
+        self.0.call(|stack, id| stack.bind(id, address))
     }
 
     /// Returns the address that it is bound to.
@@ -125,13 +126,13 @@ impl TcpSocket {
 
     /// Turns it into a listener, whose backlog has no limit.
     pub fn listen(self, _backlog: u32) -> io::Result<TcpListener> {
-        self.0.call(World::listen).map(|()| TcpListener(self.0))
+        self.0.call(|stack, id| stack.listen(id)).map(|()| TcpListener(self.0))
     }
 
     /// Turns it into a connection.
     pub async fn connect(self, address: SocketAddr) -> io::Result<TcpStream> {
-        self.0.call(|world, id| world.connect(id, address))?;
-        self.0.wait(World::finish_connecting).await?;
+        self.0.call(|stack, id| stack.connect(id, address))?;
+        self.0.wait(|stack, id| stack.finish_connecting(id)).await?;
         Ok(TcpStream::new(self.0))
     }
 

@@ -46,13 +46,13 @@ macro_rules! methods {
 
         /// Reads what has arrived, or fails with `WouldBlock`.
         pub fn try_read(&self, buffer: &mut [u8]) -> io::Result<usize> {
-            let bytes = self.$($field).+.call(|world, id| world.read_stream(id, buffer.len(), false))?;
+            let bytes = self.$($field).+.call(|stack, id| stack.read_stream(id, buffer.len(), false))?;
             Ok(fill(buffer, &bytes))
         }
 
         /// Waits for data, and leaves it for the next read.
         pub async fn peek(&self, buffer: &mut [u8]) -> io::Result<usize> {
-            let bytes = self.$($field).+.wait(|world, id| world.read_stream(id, buffer.len(), true)).await?;
+            let bytes = self.$($field).+.wait(|stack, id| stack.read_stream(id, buffer.len(), true)).await?;
             Ok(fill(buffer, &bytes))
         }
     };
@@ -64,7 +64,7 @@ macro_rules! methods {
 
         /// Writes what fits, or fails with `WouldBlock`.
         pub fn try_write(&self, bytes: &[u8]) -> io::Result<usize> {
-            self.$($field).+.call(|world, id| world.write_stream(id, bytes))
+            self.$($field).+.call(|stack, id| stack.write_stream(id, bytes))
         }
     };
 }
@@ -114,21 +114,21 @@ impl OwnedWriteHalf {
 impl Drop for OwnedWriteHalf {
     fn drop(&mut self) {
         if Arc::strong_count(&self.0) > 1 {
-            world::try_with(|world| world.shutdown(self.0.0, Shutdown::Write));
+            world::try_with(|world| world.stack().shutdown(self.0.0, Shutdown::Write));
         }
     }
 }
 
 impl AsyncRead for OwnedReadHalf {
     fn poll_read(self: Pin<&mut Self>, context: &mut Context<'_>, buffer: &mut ReadBuf<'_>) -> Poll<io::Result<()>> {
-        let read = self.0.poll(context, |world, id| world.read_stream(id, buffer.remaining(), false));
+        let read = self.0.poll(context, |stack, id| stack.read_stream(id, buffer.remaining(), false));
         read.map_ok(|bytes| buffer.put_slice(&bytes))
     }
 }
 
 impl AsyncWrite for OwnedWriteHalf {
     fn poll_write(self: Pin<&mut Self>, context: &mut Context<'_>, bytes: &[u8]) -> Poll<io::Result<usize>> {
-        self.0.poll(context, |world, id| world.write_stream(id, bytes))
+        self.0.poll(context, |stack, id| stack.write_stream(id, bytes))
     }
 
     fn poll_flush(self: Pin<&mut Self>, _: &mut Context<'_>) -> Poll<io::Result<()>> {
@@ -136,7 +136,7 @@ impl AsyncWrite for OwnedWriteHalf {
     }
 
     fn poll_shutdown(self: Pin<&mut Self>, _: &mut Context<'_>) -> Poll<io::Result<()>> {
-        Poll::Ready(self.0.call(|world, id| world.shutdown(id, Shutdown::Write)))
+        Poll::Ready(self.0.call(|stack, id| stack.shutdown(id, Shutdown::Write)))
     }
 }
 

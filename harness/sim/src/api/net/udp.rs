@@ -15,13 +15,13 @@ impl UdpSocket {
     pub async fn bind<A: ToSocketAddrs>(address: A) -> io::Result<Self> {
         let address = address.resolve()?;
         let handle = Handle::new(false, address.is_ipv6());
-        handle.call(|world, id| world.bind(id, address)).map(|()| Self(handle))
+        handle.call(|stack, id| stack.bind(id, address)).map(|()| Self(handle))
     }
 
     /// Sets its only peer.
     pub async fn connect<A: ToSocketAddrs>(&self, address: A) -> io::Result<()> {
         let address = address.resolve()?;
-        self.0.call(|world, id| world.connect(id, address))
+        self.0.call(|stack, id| stack.connect(id, address))
     }
 
     /// Returns the address that it is bound to.
@@ -41,7 +41,7 @@ impl UdpSocket {
 
     /// Does the same as [`send`](Self::send).
     pub fn try_send(&self, bytes: &[u8]) -> io::Result<usize> {
-        self.0.call(|world, id| world.send_datagram(id, bytes, None))
+        self.0.call(|stack, id| stack.send_datagram(id, bytes, None))
     }
 
     /// Sends a datagram to an address.
@@ -52,7 +52,7 @@ impl UdpSocket {
     /// Does the same as [`send_to`](Self::send_to).
     pub fn try_send_to<A: ToSocketAddrs>(&self, bytes: &[u8], address: A) -> io::Result<usize> {
         let address = address.resolve()?;
-        self.0.call(|world, id| world.send_datagram(id, bytes, Some(address)))
+        self.0.call(|stack, id| stack.send_datagram(id, bytes, Some(address)))
     }
 
     /// Returns at once.
@@ -67,7 +67,7 @@ impl UdpSocket {
 
     /// Like [`recv`](Self::recv), and also returns the sender.
     pub async fn recv_from(&self, buffer: &mut [u8]) -> io::Result<(usize, SocketAddr)> {
-        let (bytes, sender) = self.0.wait(|world, id| world.read_datagram(id, buffer.len(), false)).await?;
+        let (bytes, sender) = self.0.wait(|stack, id| stack.read_datagram(id, buffer.len(), false)).await?;
         Ok((fill(buffer, &bytes), sender))
     }
 
@@ -78,7 +78,7 @@ impl UdpSocket {
 
     /// Like [`recv_from`](Self::recv_from), but fails with `WouldBlock` instead of waiting.
     pub fn try_recv_from(&self, buffer: &mut [u8]) -> io::Result<(usize, SocketAddr)> {
-        let (bytes, sender) = self.0.call(|world, id| world.read_datagram(id, buffer.len(), false))?;
+        let (bytes, sender) = self.0.call(|stack, id| stack.read_datagram(id, buffer.len(), false))?;
         Ok((fill(buffer, &bytes), sender))
     }
 
@@ -89,7 +89,7 @@ impl UdpSocket {
 
     /// Returns whether it may send to `255.255.255.255`.
     pub fn broadcast(&self) -> io::Result<bool> {
-        self.0.call(|world, id| Ok(world.socket_mut(id)?.datagrams()?.may_broadcast))
+        self.0.call(|stack, id| Ok(stack.socket_mut(id)?.datagrams()?.may_broadcast))
     }
 
     /// Sets whether it may send to `255.255.255.255`.
@@ -99,7 +99,7 @@ impl UdpSocket {
 
     /// Returns whether its own host gets the datagrams that it sends to a group.
     pub fn multicast_loop_v4(&self) -> io::Result<bool> {
-        self.0.call(|world, id| Ok(!world.socket_mut(id)?.datagrams()?.skips_own_host))
+        self.0.call(|stack, id| Ok(!stack.socket_mut(id)?.datagrams()?.skips_own_host))
     }
 
     /// Does the same as [`multicast_loop_v4`](Self::multicast_loop_v4).
@@ -138,6 +138,6 @@ impl UdpSocket {
     }
 
     fn set(&self, option: SocketOption) -> io::Result<()> {
-        self.0.call(|world, id| world.set_option(id, option))
+        self.0.call(|stack, id| stack.set_option(id, option))
     }
 }

@@ -175,7 +175,7 @@ impl OpenOptions {
         } else {
             find(path)?;
             let call = Call { kind: CallKind::Open, path: path.into(), number: None };
-            with_host(|world, host| world.admit_call(host, &call))??;
+            with_host(|world, host| world.device(host).admit_call(&call))??;
         }
         let inode = find(path)?;
         if self.writes() {
@@ -286,9 +286,9 @@ fn find_visible(path: &Path) -> io::Result<Inode> {
 pub(crate) fn sync_disk(last: u64) -> io::Result<()> {
     let call = Call { kind: CallKind::SyncAll, path: Path::new("/").into(), number: None };
     with_host(|world, host| {
-        world.begin_call(host, &call);
+        world.device(host).begin_call(&call);
         world.hosts[host].disk.sync(ROOT.number, &SyncScope::Disk, last);
-        world.record_call(host, &call);
+        world.device(host).record_call(&call);
     })
 }
 
@@ -300,7 +300,7 @@ fn remove(path: &Path, is_directory: bool) -> io::Result<()> {
 /// Makes a prepared change, unless its call gets a fault.
 fn change_name(kind: CallKind, path: &Path, change: NameChange) -> io::Result<()> {
     with_host(|world, host| {
-        world.admit_call(host, &Call { kind, path: path.into(), number: None })?;
+        world.device(host).admit_call(&Call { kind, path: path.into(), number: None })?;
         world.hosts[host].disk.change_name(change);
         Ok(())
     })?

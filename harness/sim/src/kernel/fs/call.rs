@@ -1,13 +1,16 @@
 //! Decides the fault of each call that reaches a disk.
 //!
-//! Every read, change and sync passes through [`World::begin_call`] once, before it takes effect. A call that would
+//! Every read, change and sync passes through [`Device::begin_call`] once, before it takes effect. A call that would
 //! fail without any fault does not.
 
 use super::disk::Disk;
+use crate::faults::schedule::Schedule;
+use crate::faults::sync_crashes::SyncCrashes;
 use crate::kernel::event::EventKind;
-use crate::kernel::world::World;
+use crate::kernel::shared::Shared;
+use crate::kernel::world::Host;
 use proofmark_disk::{PAGE, Space};
-use proofmark_scenario::FaultKind;
+use proofmark_scenario::{FaultKind, Rng};
 use std::any::Any;
 use std::fmt;
 use std::io::{self, ErrorKind};
@@ -84,38 +87,49 @@ pub(crate) trait DiskObserver: Any + Send {
     fn begin_call(&mut self, call: &Call, disk: &mut Disk, clock_ms: u64) -> Option<CallFault>;
 }
 
-impl World {
+/// The disk of one host, with the sources of its faults. It is borrowed from the world for one call.
+pub(crate) struct Device<'a> {
+    pub(crate) host: usize,
+    pub(crate) state: &'a mut Host,
+    pub(crate) faults: &'a mut Schedule,
+    pub(crate) sync_crashes: Option<&'a mut SyncCrashes>,
+    pub(crate) observer: Option<&'a mut dyn DiskObserver>,
+    pub(crate) shared: &'a Shared,
+    pub(crate) now_ms: u64,
+}
+
+impl Device<'_> {
     /// Returns the fault of a call that is about to take effect.
-    pub(crate) fn begin_call(&mut self, host: usize, call: &Call) -> Option<CallFault> {
+    pub(crate) fn begin_call(&mut self, call: &Call) -> Option<CallFault> {
         if let Some(number) = call.number {
-            self.hosts[host].disk.observe_stores(number);
+            self.state.disk.observe_stores(number);
         }
-        let clock_ms = self.clock_ms(host);
-        if let Some(observer) = &mut self.disk_observer {
-            return observer.begin_call(call, &mut self.hosts[host].disk, clock_ms);
+        let clock_ms = self.state.clock.elapsed_ms(self.now_ms);
+        if let Some(observer) = &mut self.observer {
+            return observer.begin_call(call, &mut self.state.disk, clock_ms);
         }
         if call.kind == CallKind::Open {
             return None;
         }
-        self.hosts[host].disk.advance(self.now_ms);
-        self.failing_disk(host, call).or_else(|| self.full_disk(host, call))
+        self.state.disk.advance(self.now_ms);
+        self.failing_disk(call).or_else(|| self.full_disk(call))
     }
 
     /// Begins a call that takes effect wholly or not at all, and records its event.
-    pub(super) fn admit_call(&mut self, host: usize, call: &Call) -> io::Result<()> {
-        if let Some(fault) = self.begin_call(host, call) {
-            return Err(self.fail_call(host, call, fault));
+    pub(super) fn admit_call(&mut self, call: &Call) -> io::Result<()> {
+        if let Some(fault) = self.begin_call(call) {
+            return Err(self.fail_call(call, fault));
         }
-        self.record_call(host, call);
+        self.record_call(call);
         Ok(())
     }
 
     /// Records the event of a call that succeeds. A read has none.
-    pub(super) fn record_call(&mut self, host: usize, call: &Call) {
-        if let Some(crashes) = &mut self.aiming.sync_crashes
+    pub(super) fn record_call(&mut self, call: &Call) {
+        if let Some(crashes) = &mut self.sync_crashes
             && !matches!(call.kind, CallKind::Read(_) | CallKind::Write(_) | CallKind::Sync(_) | CallKind::SyncAll)
         {
-            crashes.note_layout_change(host);
+            crashes.note_layout_change(self.host);
         }
         let (action, path) = match &call.kind {
             CallKind::Open | CallKind::Read(_) => return,
@@ -131,11 +145,11 @@ impl World {
             CallKind::Rename { to } => ("renames a file to", to),
             CallKind::Remove => ("removes", &call.path),
         };
-        self.record(host, EventKind::Disk { action, path: Arc::clone(path).into() });
+        self.record(EventKind::Disk { action, path: Arc::clone(path).into() });
     }
 
     /// Records the event of a call that fails, and returns its error.
-    pub(super) fn fail_call(&mut self, host: usize, call: &Call, fault: CallFault) -> io::Error {
+    pub(super) fn fail_call(&mut self, call: &Call, fault: CallFault) -> io::Error {
         let action = match call.kind {
             _ if fault == CallFault::NoSpace => "has no space for",
             CallKind::Open => "cannot open",
@@ -149,27 +163,36 @@ impl World {
             CallKind::Rename { .. } => "cannot rename",
             CallKind::Remove => "cannot remove",
         };
-        self.record(host, EventKind::Disk { action, path: Arc::clone(&call.path).into() });
-        self.disk_error(host, fault)
+        self.record(EventKind::Disk { action, path: Arc::clone(&call.path).into() });
+        self.disk_error(fault)
     }
 
     /// Returns the error of a fault. The host's process may exit from now on.
-    pub(super) fn disk_error(&mut self, host: usize, fault: CallFault) -> io::Error {
-        self.hosts[host].has_disk_error = true;
+    pub(super) fn disk_error(&mut self, fault: CallFault) -> io::Error {
+        self.state.has_disk_error = true;
         if fault == CallFault::NoSpace { ErrorKind::StorageFull.into() } else { io::Error::other("input/output error") }
     }
 
-    fn failing_disk(&mut self, host: usize, call: &Call) -> Option<CallFault> {
+    pub(super) fn rng(&mut self) -> Rng {
+        self.state.randomness.stream(self.faults.plan.seed, self.host, self.now_ms)
+    }
+
+    pub(super) fn record(&self, kind: EventKind) {
+        self.shared.record(self.now_ms, Some(self.host), kind);
+    }
+
+    fn failing_disk(&mut self, call: &Call) -> Option<CallFault> {
         if call.kind == CallKind::SyncAll {
             return None;
         }
         // Saved plans depend on this draw, even while no disk fails.
-        let is_unlucky = call.kind.fails_at_random() && self.rng(host).one_in(2);
+        let is_unlucky = call.kind.fails_at_random() && self.rng().one_in(2);
 
-        let active: Vec<_> = self.faults.server_faults(FaultKind::FailingDisk, host).map(|fault| fault.index).collect();
+        let active: Vec<_> =
+            self.faults.server_faults(FaultKind::FailingDisk, self.host).map(|fault| fault.index).collect();
         let mut cause = None;
         for index in active {
-            let state = self.faults.injections[index].disks.entry(host).or_default();
+            let state = self.faults.injections[index].disks.entry(self.host).or_default();
             state.calls += 1;
             if self.faults.plan.faults[index].failing_call.map_or(is_unlucky, |number| number == state.calls) {
                 cause.get_or_insert(index);
@@ -182,18 +205,18 @@ impl World {
         Some(if discards { CallFault::DiscardingSync } else { CallFault::Io })
     }
 
-    fn full_disk(&mut self, host: usize, call: &Call) -> Option<CallFault> {
-        let freed_bytes = self.hosts[host].disk.take_freed_bytes();
-        let index = self.faults.server_fault(FaultKind::FullDisk, host)?.index;
+    fn full_disk(&mut self, call: &Call) -> Option<CallFault> {
+        let freed_bytes = self.state.disk.take_freed_bytes();
+        let index = self.faults.server_fault(FaultKind::FullDisk, self.host)?.index;
         let holes = match &call.kind {
             CallKind::Write(range) | CallKind::Allocate { range, .. } => {
-                self.hosts[host].disk.contents(call.number?).ok()?.holes(range.clone())
+                self.state.disk.contents(call.number?).ok()?.holes(range.clone())
             }
             _ => Vec::new(),
         };
 
         let fault = if let Some(free_bytes) = self.faults.plan.faults[index].free_bytes {
-            let space = &mut self.faults.injections[index].disks.entry(host).or_default().space;
+            let space = &mut self.faults.injections[index].disks.entry(self.host).or_default().space;
             // The budget already includes what was freed before the fault.
             if let Some(space) = space {
                 space.release(freed_bytes);
@@ -202,7 +225,7 @@ impl World {
         } else {
             match (&call.kind, holes.first()) {
                 (CallKind::Write(range), Some(hole)) => {
-                    let count = self.rng(host).below(range.end - range.start);
+                    let count = self.rng().below(range.end - range.start);
                     short_write(range, count.max(hole.start - range.start))?
                 }
                 (CallKind::Allocate { .. }, Some(_)) | (CallKind::CreateDirectory, _) => CallFault::NoSpace,
@@ -210,6 +233,8 @@ impl World {
             }
         };
         self.faults.injections[index].fire();
+        // A program may take a short write for an error, as LMDB does.
+        self.state.has_disk_error = true;
         Some(fault)
     }
 }

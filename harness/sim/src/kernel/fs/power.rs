@@ -1,17 +1,17 @@
 //! Applies a crash of a plan to a disk, and reports what it has lost.
 
 use crate::kernel::event::{EventKind, Phrase};
+use crate::kernel::fs::call::Device;
 use crate::kernel::fs::disk::Loss;
-use crate::kernel::world::World;
 use proofmark_scenario::FaultKind;
 use std::collections::BTreeMap;
 
-impl World {
-    pub(crate) fn lose_power(&mut self, host: usize) {
+impl Device<'_> {
+    pub(crate) fn lose_power(&mut self) {
         let torn = self.faults.lasting_fault(FaultKind::TornWrite).map(|fault| fault.index);
-        let rng = torn.map(|_| self.rng(host));
+        let rng = torn.map(|_| self.rng());
 
-        let disk = &mut self.hosts[host].disk;
+        let disk = &mut self.state.disk;
         disk.drop_all_mirrors();
         disk.advance(self.now_ms);
         let states = disk.crash_states();
@@ -29,14 +29,14 @@ impl World {
         {
             self.faults.injections[index].fire();
         }
-        if let Some(crashes) = &mut self.aiming.sync_crashes {
-            crashes.note_crash(host);
+        if let Some(crashes) = &mut self.sync_crashes {
+            crashes.note_crash(self.host);
         }
-        self.record_losses(host, losses);
+        self.record_losses(losses);
     }
 
     /// Records an event for each file and directory that has lost changes.
-    fn record_losses(&mut self, host: usize, losses: Vec<Loss>) {
+    fn record_losses(&mut self, losses: Vec<Loss>) {
         let mut by_inode = BTreeMap::<_, Vec<_>>::new();
         for loss in losses {
             by_inode.entry(loss.number).or_default().push(loss);
@@ -48,7 +48,7 @@ impl World {
                 [second] => format!("{} and {}", first.phrase, second.phrase),
                 later => format!("{} and {} later changes of {}", first.phrase, later.len(), first.path.display()),
             };
-            self.record(host, EventKind::Loss { phrase: Phrase(phrase), is_name: first.is_name });
+            self.record(EventKind::Loss { phrase: Phrase(phrase), is_name: first.is_name });
         }
     }
 }

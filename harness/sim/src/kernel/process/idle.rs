@@ -29,27 +29,25 @@ pub(super) enum Probe {
     },
 }
 
-impl World {
-    /// Returns whether no task and no thread of a host can go on in this millisecond.
-    pub(super) fn is_idle(&self, host: usize) -> bool {
-        self.hosts[host].pace.as_ref().is_some_and(|pace| self.clock_ms(host) < pace.idle_until_ms)
-            && self.hosts[host].writes.is_empty()
-            && !system::has_events(self, host)
-            && threads::ready(self, host).is_empty()
-    }
+/// Returns whether no task and no thread of a host can go on in this millisecond.
+pub(super) fn is_idle(world: &World, host: usize) -> bool {
+    world.hosts[host].pace.as_ref().is_some_and(|pace| world.clock_ms(host) < pace.idle_until_ms)
+        && world.hosts[host].writes.is_empty()
+        && !system::has_events(world, host)
+        && threads::ready(world, host).is_empty()
+}
 
-    /// Returns whether tokio's clock follows that of a host, which must then stand still.
-    pub(crate) fn is_probing(&self, host: usize) -> bool {
-        self.hosts[host].pace.as_ref().is_some_and(|pace| matches!(pace.probe, Probe::Parking { .. }))
-    }
+/// Returns whether tokio's clock follows that of a host, which must then stand still.
+pub(crate) fn is_probing(world: &World, host: usize) -> bool {
+    world.hosts[host].pace.as_ref().is_some_and(|pace| matches!(pace.probe, Probe::Parking { .. }))
+}
 
-    /// Takes note of the timeout with which a host waits for events.
-    pub(crate) fn note_wait_for_events(&mut self, host: usize, timeout: Option<Duration>) {
-        if let Some(pace) = &mut self.hosts[host].pace
-            && let Probe::Parking { idle_ms } = &mut pace.probe
-        {
-            *idle_ms = timeout.unwrap_or(MAX_IDLE).min(MAX_IDLE).as_millis() as u64;
-        }
+/// Takes note of the timeout with which a host waits for events.
+pub(crate) fn note_wait_for_events(world: &mut World, host: usize, timeout: Option<Duration>) {
+    if let Some(pace) = &mut world.hosts[host].pace
+        && let Probe::Parking { idle_ms } = &mut pace.probe
+    {
+        *idle_ms = timeout.unwrap_or(MAX_IDLE).min(MAX_IDLE).as_millis() as u64;
     }
 }
 
@@ -79,7 +77,7 @@ pub(super) async fn run_until_idle(host: usize) -> bool {
     let now = Instant::now();
     world::with(|world| {
         let clock_ms = world.clock_ms(host);
-        let clocks_agree = world.tokio_time(host) == Some(now);
+        let clocks_agree = super::tokio_time(world, host) == Some(now);
         let Some(pace) = &mut world.hosts[host].pace else { return false };
         match take(&mut pace.probe) {
             Probe::Done { idle_ms: idle_ms @ 1.. } if clocks_agree => {
@@ -108,7 +106,7 @@ pub(super) fn start_probe(host: usize) -> bool {
 
 /// Ends the probe of a runtime that has parked, if it has one.
 pub(super) fn finish_probe(host: usize) {
-    if !world::with(|world| world.is_probing(host)) {
+    if !world::with(|world| is_probing(world, host)) {
         return;
     }
     tokio::time::pause();

@@ -2,10 +2,9 @@
 //!
 //! The answer to a `SYN` and the acknowledgement of a read reach the other end at once.
 
-use super::{FAILED, Role, Socket, SocketId, covers};
+use super::{FAILED, Role, Socket, SocketId, Stack, covers};
 use crate::kernel::event::{EventKind, Message};
 use crate::kernel::network::Packet;
-use crate::kernel::world::World;
 use bytes::Bytes;
 use proofmark_hooks::Readiness;
 use proofmark_hooks::internal::Errno;
@@ -37,7 +36,7 @@ pub(super) struct Stream {
     pub(super) unreported: Option<ErrorKind>,
 }
 
-impl World {
+impl Stack<'_> {
     pub(crate) fn listen(&mut self, id: SocketId) -> io::Result<()> {
         self.ensure_port(id)?;
         let socket = self.socket_mut(id)?;
@@ -99,7 +98,7 @@ impl World {
 
     /// Sends the first bytes, and returns their number.
     pub(crate) fn write_stream(&mut self, id: SocketId, bytes: &[u8]) -> io::Result<usize> {
-        let limit = self.options.socket_buffer;
+        let limit = self.buffer_bytes;
         let stream = self.socket_mut(id)?.stream().map_err(|_| ErrorKind::BrokenPipe)?;
         if let Some(error) = stream.unreported.take() {
             return Err(error.into());
@@ -114,7 +113,8 @@ impl World {
             return if bytes.is_empty() { Ok(0) } else { Err(ErrorKind::WouldBlock.into()) };
         }
         if length > 1 && self.faults.fires_on_link(FaultKind::ShortWrite, id.host, peer.host) {
-            length = 1 + self.rng(id.host).below(length as u64 - 1) as usize;
+            let mut rng = self.hosts[id.host].randomness.stream(self.faults.plan.seed, id.host, self.now_ms);
+            length = 1 + rng.below(length as u64 - 1) as usize;
             // tokio concludes that the buffer is full, and waits for an event.
             self.notify(id);
         }
@@ -148,7 +148,7 @@ impl World {
                 stream.has_ended = false;
                 stream.fail(ErrorKind::ConnectionReset);
                 self.notify(id);
-                self.record(id.host, EventKind::Status("loses a connection"));
+                self.shared.record(self.now_ms, Some(id.host), EventKind::Status("loses a connection"));
             }
         }
     }
@@ -236,7 +236,7 @@ impl World {
 
     /// Lets the peer of a socket probe it, if that peer waits for room. Otherwise it could never learn of a crash.
     pub(super) fn probe(&mut self, id: SocketId) {
-        let limit = self.options.socket_buffer;
+        let limit = self.buffer_bytes;
         if let Some(peer) = self.stream(id).and_then(|stream| stream.peer)
             && self.stream(peer).is_some_and(|stream| stream.unread >= limit)
         {
@@ -257,7 +257,7 @@ impl World {
 
     /// Notes that the peer of a socket has read some bytes.
     fn acknowledge(&mut self, id: SocketId, length: usize) {
-        let limit = self.options.socket_buffer;
+        let limit = self.buffer_bytes;
         let Some(stream) = self.stream(id) else { return };
         let was_full = stream.unread >= limit;
         stream.unread -= length;

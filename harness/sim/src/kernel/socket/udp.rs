@@ -1,9 +1,8 @@
 //! UDP, with broadcasts and multicast groups.
 
-use super::{Role, Socket, SocketId, covers};
+use super::{Role, Socket, SocketId, Stack, covers};
 use crate::kernel::event::Message;
 use crate::kernel::network::Packet;
-use crate::kernel::world::World;
 use bytes::Bytes;
 use proofmark_hooks::SocketOption;
 use proofmark_hooks::internal::Errno;
@@ -25,7 +24,7 @@ pub(crate) struct Datagrams {
     pub(crate) skips_own_host: bool,
 }
 
-impl World {
+impl Stack<'_> {
     /// Sends a datagram to an address, or else to the peer. One for an unknown host is lost.
     pub(crate) fn send_datagram(&mut self, id: SocketId, bytes: &[u8], to: Option<SocketAddr>) -> io::Result<usize> {
         let local = self.ensure_port(id)?;

@@ -126,7 +126,8 @@ impl Descriptors for Kernel {
     fn nonblocking(&self, descriptor: i32, new: Option<bool>) -> io::Result<bool> {
         let (_, Object::Shared(Shared::Socket(id))) = find(descriptor)? else { return Ok(false) };
         world::with(|world| {
-            let socket = world.socket_mut(id)?;
+            let mut stack = world.stack();
+            let socket = stack.socket_mut(id)?;
             socket.is_nonblocking = new.unwrap_or(socket.is_nonblocking);
             Ok(socket.is_nonblocking)
         })
@@ -156,7 +157,7 @@ fn close(world: &mut World, host: usize, descriptor: i32) {
     }
     table.epolls.values_mut().for_each(|epoll| epoll.forget(shared));
     match shared {
-        Shared::Socket(id) => world.close(id),
+        Shared::Socket(id) => world.stack().close(id),
         Shared::Epoll(number) => _ = table.epolls.remove(&number),
         Shared::Counter(number) => _ = table.counters.remove(&number),
     }

@@ -3,6 +3,8 @@
 use super::descriptors::{Object, Shared, find, new_number};
 use super::sockets::await_network;
 use super::{Caller, Kernel, escape, host};
+use crate::kernel::preemption;
+use crate::kernel::process::idle;
 use crate::kernel::threads;
 use crate::kernel::world::{self, Host, World};
 use proofmark_hooks::{Escape, Events, FIRST_DESCRIPTOR, Interest, Outcome, Readiness};
@@ -157,14 +159,14 @@ fn wait_for_events(epoll: i32, count: usize, timeout: Option<Duration>) -> io::R
         await_network(host, timeout, move |world| is_gone(world) || events(world, host, number).next().is_some())?;
     }
     Ok(world::with(|world| {
-        world.note_wait_for_events(host, timeout);
+        idle::note_wait_for_events(world, host, timeout);
         take_events(world, host, number, count)
     }))
 }
 
 fn take_events(world: &mut World, host: usize, number: i32, count: usize) -> Vec<(u64, Readiness)> {
     let mut found: Vec<_> = events(world, host, number).take(count).collect();
-    world.reorder(host, &mut found);
+    preemption::reorder(world, host, &mut found);
     let changes = world.hosts[host].changes;
     let Some(epoll) = world.hosts[host].descriptors.epolls.get_mut(&number) else { return Vec::new() };
     epoll.idle_at = found.is_empty().then_some(changes);
@@ -192,7 +194,10 @@ fn events(world: &World, host: usize, number: i32) -> impl Iterator<Item = (i32,
 /// Returns the readiness of an object, and its number of changes.
 fn state(world: &World, host: usize, source: Shared) -> (Readiness, u64) {
     let counter = match source {
-        Shared::Socket(id) => return (world.readiness(id), world.socket(id).map_or(u64::MAX, |socket| socket.changes)),
+        Shared::Socket(id) => {
+            let changes = id.find(&world.hosts).map_or(u64::MAX, |socket| socket.changes);
+            return (id.readiness(&world.hosts, world.options.socket_buffer), changes);
+        }
         Shared::Counter(number) => world.hosts[host].descriptors.counters.get(&number),
         Shared::Epoll(_) => None,
     };

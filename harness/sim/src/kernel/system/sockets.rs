@@ -1,9 +1,11 @@
 //! The calls of the C library for sockets, which may block their thread.
 
+#![expect(clippy::redundant_closure_for_method_calls, reason = "a path would fix the lifetime of `Stack`")]
+
 use super::descriptors::{Object, Shared, add, find};
 use super::{Kernel, escape, host};
 use crate::kernel::preemption;
-use crate::kernel::socket::{Socket, SocketId};
+use crate::kernel::socket::{Socket, SocketId, Stack};
 use crate::kernel::threads::{self, Cause, Waited};
 use crate::kernel::world::{self, World};
 use proofmark_hooks::internal::{Errno, SocketDetails};
@@ -18,91 +20,92 @@ impl Sockets for Kernel {
     }
 
     fn create_socket(&self, is_stream: bool, is_ipv6: bool) -> Outcome<i32> {
-        Some(host()?.map(|host| describe(world::with(|world| world.create_socket(host, is_stream, is_ipv6)))))
+        Some(host()?.map(|host| describe(world::with(|world| world.stack().create_socket(host, is_stream, is_ipv6)))))
     }
 
     fn bind(&self, descriptor: i32, address: SocketAddr) -> io::Result<()> {
-        call(descriptor, |world, id| world.bind(id, address))
+        call(descriptor, |stack, id| stack.bind(id, address))
     }
 
     fn listen(&self, descriptor: i32) -> io::Result<()> {
-        call(descriptor, World::listen)
+        call(descriptor, |stack, id| stack.listen(id))
     }
 
     fn accept(&self, descriptor: i32) -> io::Result<i32> {
-        repeat(find_socket(descriptor)?, false, |socket| socket.read_timeout, World::accept).map(describe)
+        repeat(find_socket(descriptor)?, false, |socket| socket.read_timeout, |stack, id| stack.accept(id))
+            .map(describe)
     }
 
     fn connect(&self, descriptor: i32, address: SocketAddr) -> io::Result<()> {
-        call(descriptor, |world, id| world.connect(id, address))?;
-        repeat(find_socket(descriptor)?, false, |socket| socket.write_timeout, World::finish_connecting)
+        call(descriptor, |stack, id| stack.connect(id, address))?;
+        repeat(find_socket(descriptor)?, false, |socket| socket.write_timeout, |stack, id| stack.finish_connecting(id))
     }
 
     fn shutdown(&self, descriptor: i32, how: Shutdown) -> io::Result<()> {
-        call(descriptor, |world, id| {
-            let connected = world.socket_mut(id)?.require_peer();
-            world.shutdown(id, how).and(connected)
+        call(descriptor, |stack, id| {
+            let connected = stack.socket_mut(id)?.require_peer();
+            stack.shutdown(id, how).and(connected)
         })
     }
 
     fn address(&self, descriptor: i32, of_peer: bool) -> io::Result<SocketAddr> {
-        call(descriptor, |world, id| {
-            world.socket_mut(id).and_then(|it| if of_peer { it.peer_address() } else { Ok(it.local_address()) })
+        call(descriptor, |stack, id| {
+            stack.socket_mut(id).and_then(|it| if of_peer { it.peer_address() } else { Ok(it.local_address()) })
         })
     }
 
     fn error(&self, descriptor: i32) -> io::Result<Option<io::Error>> {
-        call(descriptor, |world, id| Ok(world.socket_mut(id)?.take_error()))
+        call(descriptor, |stack, id| Ok(stack.socket_mut(id)?.take_error()))
     }
 
     fn set_option(&self, descriptor: i32, option: SocketOption) -> io::Result<()> {
-        call(descriptor, |world, id| world.set_option(id, option))
+        call(descriptor, |stack, id| stack.set_option(id, option))
     }
 }
 
 impl SocketDetails for Kernel {
     fn is_stream(&self, descriptor: i32) -> io::Result<bool> {
-        call(descriptor, |world, id| Ok(world.socket_mut(id)?.is_stream()))
+        call(descriptor, |stack, id| Ok(stack.socket_mut(id)?.is_stream()))
     }
 
     fn require_peer(&self, descriptor: i32) -> io::Result<()> {
-        call(descriptor, |world, id| world.socket_mut(id)?.require_peer())
+        call(descriptor, |stack, id| stack.socket_mut(id)?.require_peer())
     }
 
     fn restore_error(&self, descriptor: i32, error: &io::Error) -> io::Result<()> {
-        call(descriptor, |world, id| {
-            *world.socket_mut(id)?.pending_error().ok_or(ErrorKind::NotConnected)? = Some(error.kind());
+        call(descriptor, |stack, id| {
+            *stack.socket_mut(id)?.pending_error().ok_or(ErrorKind::NotConnected)? = Some(error.kind());
             Ok(())
         })
     }
 
     fn store_option(&self, descriptor: i32, level: i32, name: i32, value: &[u8]) -> io::Result<()> {
-        call(descriptor, |world, id| {
-            world.socket_mut(id)?.options.insert((level, name), value.to_vec());
+        call(descriptor, |stack, id| {
+            stack.socket_mut(id)?.options.insert((level, name), value.to_vec());
             Ok(())
         })
     }
 
     fn stored_option(&self, descriptor: i32, level: i32, name: i32) -> io::Result<Option<Vec<u8>>> {
-        call(descriptor, |world, id| Ok(world.socket_mut(id)?.options.get(&(level, name)).cloned()))
+        call(descriptor, |stack, id| Ok(stack.socket_mut(id)?.options.get(&(level, name)).cloned()))
     }
 }
 
 pub(super) fn read(id: SocketId, length: usize, how: Transfer) -> io::Result<(Vec<u8>, Option<SocketAddr>)> {
-    let read = |world: &mut World, id| {
-        if world.socket_mut(id)?.is_stream() {
-            world.read_stream(id, length, how.peeks).map(|bytes| (bytes, None))
+    let read = |stack: &mut Stack<'_>, id| {
+        if stack.socket_mut(id)?.is_stream() {
+            stack.read_stream(id, length, how.peeks).map(|bytes| (bytes, None))
         } else {
-            world.read_datagram(id, length, how.peeks).map(|(bytes, sender)| (bytes, Some(sender)))
+            stack.read_datagram(id, length, how.peeks).map(|(bytes, sender)| (bytes, Some(sender)))
         }
     };
     repeat(id, how.is_nonblocking, |socket| socket.read_timeout, read)
 }
 
 pub(super) fn write(id: SocketId, bytes: &[u8], how: Transfer) -> io::Result<usize> {
-    let write = |world: &mut World, id| {
-        let is_stream = world.socket_mut(id)?.is_stream();
-        if is_stream { world.write_stream(id, bytes) } else { world.send_datagram(id, bytes, how.address) }
+    let write = |stack: &mut Stack<'_>, id| {
+        let is_stream = stack.socket_mut(id)?.is_stream();
+        if is_stream { stack.write_stream(id, bytes) } else { stack.send_datagram(id, bytes, how.address) }
     };
     repeat(id, how.is_nonblocking, |socket| socket.write_timeout, write)
 }
@@ -129,26 +132,27 @@ fn repeat<R>(
     id: SocketId,
     is_nonblocking: bool,
     timeout: fn(&Socket) -> Option<Duration>,
-    mut function: impl FnMut(&mut World, SocketId) -> io::Result<R>,
+    mut function: impl FnMut(&mut Stack<'_>, SocketId) -> io::Result<R>,
 ) -> io::Result<R> {
     preemption::switch_threads_finely();
     loop {
         let (result, state) = world::with(|world| {
-            let result = function(world, id);
-            let blocking = world.socket(id).filter(|socket| !socket.is_nonblocking && !is_nonblocking);
+            let result = function(&mut world.stack(), id);
+            let blocking = id.find(&world.hosts).filter(|socket| !socket.is_nonblocking && !is_nonblocking);
             (result, blocking.map(|socket| (socket.changes, timeout(socket))))
         });
         let would_block = result.as_ref().is_err_and(|error| error.kind() == ErrorKind::WouldBlock);
         let Some((changes, timeout)) = state.filter(|_| would_block) else { return result };
-        if !await_network(id.host, timeout, move |world| world.socket(id).is_none_or(|it| it.changes != changes))? {
+        if !await_network(id.host, timeout, move |world| id.find(&world.hosts).is_none_or(|it| it.changes != changes))?
+        {
             return result;
         }
     }
 }
 
-fn call<R>(descriptor: i32, function: impl FnOnce(&mut World, SocketId) -> io::Result<R>) -> io::Result<R> {
+fn call<R>(descriptor: i32, function: impl FnOnce(&mut Stack<'_>, SocketId) -> io::Result<R>) -> io::Result<R> {
     let id = find_socket(descriptor)?;
-    world::with(|world| function(world, id))
+    world::with(|world| function(&mut world.stack(), id))
 }
 
 fn find_socket(descriptor: i32) -> io::Result<SocketId> {

@@ -100,7 +100,7 @@ impl File {
             if world.interrupts_sync(host) {
                 let path = Arc::clone(&self.0.path).into();
                 world.record(host, EventKind::Disk { action: "loses power during a sync of", path });
-                return Err(world.disk_error(host, CallFault::Io));
+                return Err(world.device(host).disk_error(CallFault::Io));
             }
             Ok(world.hosts[host].disk.stamp())
         })?;
@@ -111,8 +111,8 @@ impl File {
     pub(crate) fn sync_until(&self, scope: &SyncScope, last: u64) -> io::Result<()> {
         let call = self.call(CallKind::Sync(scope.clone()));
         self.with_world(|world, host| {
-            let fault = world.begin_call(host, &call);
-            let mut error = fault.map(|fault| world.fail_call(host, &call, fault));
+            let fault = world.device(host).begin_call(&call);
+            let mut error = fault.map(|fault| world.device(host).fail_call(&call, fault));
             if fault == Some(CallFault::DiscardingSync) {
                 self.discard(world, host, last);
             }
@@ -120,14 +120,14 @@ impl File {
             // As on Linux, each handle reports once that writes were discarded, even by a sync through another.
             let discards = world.hosts[host].disk.discards(self.0.inode.number);
             if self.0.known_discards.swap(discards, Ordering::Relaxed) != discards {
-                error = Some(world.disk_error(host, CallFault::Io));
+                error = Some(world.device(host).disk_error(CallFault::Io));
             }
             if let Some(error) = error {
                 return Err(error);
             }
 
             world.hosts[host].disk.sync(self.0.inode.number, scope, last);
-            world.record_call(host, &call);
+            world.device(host).record_call(&call);
             Ok(())
         })
     }
@@ -140,7 +140,7 @@ impl File {
         let call = self.call(CallKind::Read(start..start.saturating_add(buffer.len() as u64)));
 
         let count = self.with_world(|world, host| {
-            world.admit_call(host, &call)?;
+            world.device(host).admit_call(&call)?;
             Ok(world.hosts[host].disk.contents(number)?.read(start, buffer))
         })?;
         if offset.is_none() {
@@ -161,12 +161,12 @@ impl File {
         let call = self.call(CallKind::Write(start..end));
 
         let count = self.with_world(|world, host| {
-            let count = match world.begin_call(host, &call) {
+            let count = match world.device(host).begin_call(&call) {
                 None => end - start,
                 Some(CallFault::ShortWrite(count)) => count.clamp(1, end - start),
-                Some(fault) => return Err(world.fail_call(host, &call, fault)),
+                Some(fault) => return Err(world.device(host).fail_call(&call, fault)),
             };
-            world.record_call(host, &call);
+            world.device(host).record_call(&call);
             world.hosts[host].disk.write(self.0.inode.number, start, &bytes[..count as usize], is_direct)?;
             Ok(count)
         })?;
@@ -182,7 +182,7 @@ impl File {
         within_limit(range.end)?;
         let extends = !keeps_length && range.end > self.metadata()?.len();
         self.with_world(|world, host| {
-            world.admit_call(host, &self.call(CallKind::Allocate { range: range.clone(), extends }))?;
+            world.device(host).admit_call(&self.call(CallKind::Allocate { range: range.clone(), extends }))?;
             world.hosts[host].disk.allocate(self.0.inode.number, range, extends)
         })
     }
@@ -191,7 +191,7 @@ impl File {
     pub(crate) fn punch_hole(&self, range: Range<u64>) -> io::Result<()> {
         allow(self.is_writable())?;
         self.with_world(|world, host| {
-            world.admit_call(host, &self.call(CallKind::PunchHole(range.clone())))?;
+            world.device(host).admit_call(&self.call(CallKind::PunchHole(range.clone())))?;
             world.hosts[host].disk.punch_hole(self.0.inode.number, range)
         })
     }
@@ -275,7 +275,7 @@ impl File {
 
     fn resize(&self, kind: CallKind, length: u64) -> io::Result<()> {
         self.with_world(|world, host| {
-            world.admit_call(host, &self.call(kind))?;
+            world.device(host).admit_call(&self.call(kind))?;
             world.hosts[host].disk.resize(self.0.inode.number, length)
         })
     }
