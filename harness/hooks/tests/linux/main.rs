@@ -3,6 +3,7 @@
 #![cfg(all(target_os = "linux", target_env = "gnu"))]
 #![expect(unsafe_code, reason = "the tests call the C library as C programs do")]
 
+mod allocator;
 mod differential;
 mod mappings;
 mod support;

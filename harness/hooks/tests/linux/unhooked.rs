@@ -8,11 +8,9 @@ use std::ffi::CString;
 use std::fs::{self, File};
 use std::os::fd::AsRawFd;
 use std::path::Path;
-use std::process::Command;
-use std::sync::Barrier;
 use std::sync::atomic::{AtomicI32, Ordering};
 use std::time::{Duration, UNIX_EPOCH};
-use std::{env, hint, mem, ptr, thread};
+use std::{mem, ptr, thread};
 
 /// Returns whether the trap works. A report must state its absence, which only old kernels and ARM64 excuse.
 fn has_trap() -> bool {
@@ -127,39 +125,4 @@ fn a_clock_of_the_vdso_agrees_with_that_of_the_c_library_inside_and_outside_of_a
     compare();
     check(None, |_, _| compare());
     compare();
-}
-
-/// The simulator allocates while it holds its locks, so the call with which `malloc` wakes a waiter must need none.
-#[test]
-fn parallel_runs_may_contend_for_the_lock_of_malloc() {
-    const ONE_LOCK: &str = "glibc.malloc.arena_max=1:glibc.malloc.tcache_count=0";
-    if env::var("GLIBC_TUNABLES").as_deref() != Ok(ONE_LOCK) {
-        let mut test = Command::new(env::current_exe().unwrap());
-        let output = test.arg("contend_for_the_lock_of_malloc").env("GLIBC_TUNABLES", ONE_LOCK).output().unwrap();
-        let printed = String::from_utf8_lossy(&output.stdout);
-        assert!(output.status.success() && printed.contains(" 1 passed"), "{printed}");
-        return;
-    }
-
-    // A deadlock would stop the watchdog too.
-    // SAFETY: The call gets no pointer.
-    unsafe { libc::alarm(120) };
-    let take_turns = |_: &Path| {
-        let barrier = Barrier::new(2);
-        let allocate = || {
-            for _ in 0..1_000 {
-                hint::black_box(vec![Box::new(0); 50]);
-                barrier.wait();
-            }
-        };
-        thread::scope(|scope| {
-            scope.spawn(allocate);
-            allocate();
-        });
-    };
-    thread::scope(|scope| {
-        for _ in 0..8 {
-            scope.spawn(|| assert_eq!(run(1_000, None, take_turns).verdict(), Verdict::Ok));
-        }
-    });
 }
