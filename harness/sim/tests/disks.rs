@@ -98,6 +98,16 @@ fn a_full_disk_has_a_budget_to_which_freed_space_returns() {
 }
 
 #[test]
+fn a_file_beyond_the_limit_is_incomplete() {
+    let simulation = Simulation::new(|cluster| {
+        cluster.server("a", async || File::create("file")?.set_len(2 << 30));
+        add_idle_client(cluster);
+    });
+    let report = simulation.replay(&plan(0, &[])).unwrap();
+    assert!(report.verdict() == Verdict::Incomplete && report.to_string().contains("more than 1 GiB"), "{report}");
+}
+
+#[test]
 fn a_server_may_exit_after_a_short_write() {
     let simulation = Simulation::new(|cluster| {
         cluster.server("a", async || {

@@ -1,4 +1,5 @@
-//! The simulator allocates while it holds its locks. So a thread that waits for an allocator must be woken without them.
+//! The simulator allocates while it holds its locks. So a wait for the allocator's lock must be real, and its wake must
+//! need none of those locks.
 
 use crate::support::{checked, run};
 use proofmark_sim::Verdict;
@@ -25,7 +26,7 @@ thread_local! {
 unsafe impl GlobalAlloc for Contended {
     unsafe fn alloc(&self, layout: Layout) -> *mut u8 {
         if MUST_WAIT.get() && !WAS_STUCK.load(Ordering::Relaxed) {
-            proofmark_hooks::outside(wait);
+            wait();
         }
         // SAFETY: The contract is the same.
         unsafe { System.alloc(layout) }

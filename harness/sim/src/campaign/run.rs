@@ -246,6 +246,10 @@ impl Run {
         let Some(Finding::Broken(anomaly)) = self.findings.first() else { return None };
         let mut failure = Failure::from(anomaly.clone());
         failure.explanation.extend_from_slice(&self.checked.notes);
+        for line in &mut failure.explanation {
+            // Only the command `history` has this option.
+            *line = line.replace("use `--initial`", "see whether a `static` has kept it from an earlier run");
+        }
         Some(failure)
     }
 

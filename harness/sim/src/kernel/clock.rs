@@ -15,6 +15,8 @@ pub(crate) struct Clock {
     busy_until_ms: u64,
     /// The time that readings have added to the monotonic clock. It never decreases, or a sleep would seem too short.
     reading_ns: u64,
+    /// The time of the monotonic clock to which a busy wait has last advanced it.
+    busy_wait_ms: Option<u64>,
     monotonic_readings: Counter,
     wall_readings: Counter,
 }
@@ -43,18 +45,18 @@ impl Clock {
     pub(super) fn read_wall(&mut self, now_ms: u64, faults: &Schedule, host: usize) -> Duration {
         let earlier = self.wall_readings.increment(self.elapsed_ms(now_ms));
         let time = self.wall_time(now_ms, faults, host) + Duration::from_micros(earlier.min(999));
-        self.end_busy_wait(now_ms, earlier);
+        self.end_busy_wait(now_ms, faults, earlier);
         time
     }
 
     /// Reads the monotonic clock. With `is_distinct`, that takes a nanosecond, since code may order events by it.
-    pub(super) fn read_monotonic(&mut self, now_ms: u64, is_distinct: bool) -> Duration {
+    pub(super) fn read_monotonic(&mut self, now_ms: u64, faults: &Schedule, is_distinct: bool) -> Duration {
         let elapsed_ms = self.elapsed_ms(now_ms);
         let earlier = self.monotonic_readings.increment(elapsed_ms);
         if is_distinct && earlier < MAX_DISTINCT_READINGS {
             self.reading_ns += 1;
         }
-        self.end_busy_wait(now_ms, earlier);
+        self.end_busy_wait(now_ms, faults, earlier);
         UPTIME + Duration::from_millis(elapsed_ms) + Duration::from_nanos(self.reading_ns)
     }
 
@@ -80,9 +82,12 @@ impl Clock {
     }
 
     /// Lets a millisecond pass after many readings in it, so that a loop which waits for a clock ends.
-    fn end_busy_wait(&mut self, now_ms: u64, readings: u64) {
-        if readings == READINGS_IN_A_MILLISECOND {
-            self.run_ahead(self.elapsed_ms(now_ms) + 1);
+    fn end_busy_wait(&mut self, now_ms: u64, faults: &Schedule, readings: u64) {
+        let elapsed_ms = self.elapsed_ms(now_ms);
+        let is_waiting = self.busy_wait_ms == Some(elapsed_ms) && faults.plan.skips_idle_time;
+        if readings == if is_waiting { READINGS_IN_A_BUSY_WAIT } else { READINGS_IN_A_MILLISECOND } {
+            self.run_ahead(elapsed_ms + 1);
+            self.busy_wait_ms = Some(elapsed_ms + 1);
         }
     }
 }
@@ -92,5 +97,7 @@ pub(crate) const START: Duration = Duration::from_hours(482_136);
 /// The monotonic clock at the start of a run.
 pub(super) const UPTIME: Duration = Duration::from_hours(24);
 const READINGS_IN_A_MILLISECOND: u64 = 100_000;
+/// The readings in each further millisecond of such a loop.
+const READINGS_IN_A_BUSY_WAIT: u64 = 1_000;
 /// Limit for each millisecond, so that a busy loop makes the clock at most 1 % fast.
 const MAX_DISTINCT_READINGS: u64 = 10_000;

@@ -10,6 +10,7 @@ mod paths;
 mod sockets;
 
 pub(crate) use descriptors::Table;
+pub(crate) use escape::note_large_file;
 pub(crate) use events::has_events;
 
 use crate::kernel::threads::futex::{self, Outsider};
@@ -143,16 +144,16 @@ impl Processes for Kernel {
 
     fn wait(&self, futex: &AtomicU32, expected: u32, timeout: Option<Duration>) -> Outcome<()> {
         if IS_OF_SETUP.get() {
-            return Some(futex::wait_really(Some(Outsider::OfSetup), futex, expected, timeout));
+            return futex::wait_really(Some(Outsider::OfSetup), futex, expected, timeout);
         }
         match Caller::current()? {
             Caller::Process(host) | Caller::Ending(host) => futex::wait(host, futex, expected, timeout),
-            Caller::Test => Some(futex::wait_really(None, futex, expected, timeout).inspect_err(|error| {
+            Caller::Test => Some(futex::wait_really(None, futex, expected, timeout)?.inspect_err(|error| {
                 let waited = timeout.filter(|_| error.kind() == io::ErrorKind::TimedOut);
                 world::with(|world| world.test.lead += waited.unwrap_or_default());
             })),
             // Its timeouts never come.
-            Caller::Released => Some(futex::wait_really(Some(Outsider::Released), futex, expected, None)),
+            Caller::Released => futex::wait_really(Some(Outsider::Released), futex, expected, None),
         }
     }
 

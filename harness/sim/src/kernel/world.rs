@@ -297,7 +297,7 @@ impl World {
             Some(host) if is_wall_clock => self.hosts[host].clock.read_wall(self.now_ms, &self.faults, host),
             Some(host) => {
                 let is_distinct = self.faults.plan.distinct_instants && !idle::is_probing(self, host);
-                self.hosts[host].clock.read_monotonic(self.now_ms, is_distinct)
+                self.hosts[host].clock.read_monotonic(self.now_ms, &self.faults, is_distinct)
             }
             None => {
                 let start = if is_wall_clock { clock::START } else { clock::UPTIME };

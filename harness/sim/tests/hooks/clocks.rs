@@ -42,6 +42,19 @@ fn the_wall_clock_seldom_repeats_and_a_loop_that_waits_for_a_clock_ends() {
 }
 
 #[test]
+fn a_long_busy_wait_needs_few_readings() {
+    let mut plan = plan(0, &[]);
+    plan.skips_idle_time = true;
+    let (log, _) = observe(&plan, async |_, log| {
+        let start = Instant::now();
+        let readings = (0..u32::MAX).take_while(|_| start.elapsed() < ms(50)).count();
+        log.add(&(readings < 200_000));
+        Ok(())
+    });
+    assert_eq!(log.texts(), ["true"; 2]);
+}
+
+#[test]
 fn instants_are_distinct_and_no_sleep_seems_too_short() {
     let simulation = Simulation::new(|cluster| {
         cluster.server("a", async || {

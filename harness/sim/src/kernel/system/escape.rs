@@ -51,6 +51,13 @@ pub(super) fn note(text: impl std::fmt::Display) {
     }
 }
 
+/// Ends the run if an error comes from the simulator's own limit on files.
+pub(crate) fn note_large_file(error: &io::Error) {
+    if error.kind() == ErrorKind::FileTooLarge {
+        note("needs a file of more than 1 GiB, which is the simulator's limit. Configure smaller files in the test.");
+    }
+}
+
 /// Ends the run if a host reads or looks up a real file that hosts have written to. Such a file is no mere log, and
 /// its data would survive every crash.
 pub(super) fn check_access(path: &Path) {

@@ -173,7 +173,7 @@ fn take_over(at: At<'_>, changes: bool) -> Outcome<(usize, PathBuf)> {
         }
         Ok(is_only_real)
     };
-    match outside(|| world::with(copy)) {
+    match outside(|| world::with(copy)).inspect_err(escape::note_large_file) {
         Ok(is_only_real) => (!is_only_real).then_some(located),
         Err(error) => Some(Err(error)),
     }

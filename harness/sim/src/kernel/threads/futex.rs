@@ -10,8 +10,9 @@ use crate::kernel::world;
 use proofmark_hooks::{Outcome, outside};
 use std::cell::Cell;
 use std::collections::BTreeMap;
+use std::hint::black_box;
 use std::io::{self, ErrorKind};
-use std::sync::atomic::{AtomicBool, AtomicU32, Ordering};
+use std::sync::atomic::{AtomicBool, AtomicU32, AtomicUsize, Ordering};
 use std::sync::{Arc, Condvar, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
@@ -58,7 +59,7 @@ static WAITERS: Mutex<Waiters> = Mutex::new(BTreeMap::new());
 pub(crate) fn wait(host: usize, futex: &AtomicU32, expected: u32, timeout: Option<Duration>) -> Outcome<()> {
     let (run, is_alone) =
         world::with(|world| (Arc::clone(&world.threading.disturbance), world.hosts[host].threads.is_empty()));
-    if is_alone && timeout.is_none() && expected == CONTENDED_MUTEX {
+    if (is_alone && timeout.is_none() && expected == CONTENDED_MUTEX) || is_of_allocator(futex) {
         return None;
     }
     let Some(waiter) = register(futex, expected, Owner::Run(Arc::clone(&run), seat::current())) else {
@@ -87,8 +88,14 @@ pub(crate) fn wait_really(
     futex: &AtomicU32,
     expected: u32,
     timeout: Option<Duration>,
-) -> io::Result<()> {
-    await_wake(futex, &register(futex, expected, Owner::Real(outsider)).ok_or(ErrorKind::WouldBlock)?, timeout)
+) -> Outcome<()> {
+    if is_of_allocator(futex) {
+        return None;
+    }
+    let Some(waiter) = register(futex, expected, Owner::Real(outsider)) else {
+        return Some(Err(ErrorKind::WouldBlock.into()));
+    };
+    Some(await_wake(futex, &waiter, timeout))
 }
 
 /// Wakes the oldest waiters of the current run, and all others.
@@ -121,6 +128,25 @@ pub(crate) fn wake(address: usize, count: usize) -> Woken {
         }
     });
     woken
+}
+
+/// Returns whether a futex is known to be a lock of the global allocator. A wait for that must be real, since a simulated
+/// one allocates.
+fn is_of_allocator(futex: &AtomicU32) -> bool {
+    static KNOWN: AtomicUsize = AtomicUsize::new(0);
+    let address = futex.as_ptr().addr();
+    if IS_ALLOCATING.get() {
+        KNOWN.store(address, Ordering::Relaxed);
+        return true;
+    }
+
+    // If the allocator's lock is held, this allocation waits for it, and so comes back to this function.
+    if KNOWN.load(Ordering::Relaxed) != address {
+        IS_ALLOCATING.set(true);
+        drop(black_box(Box::new(0_u8)));
+        IS_ALLOCATING.set(false);
+    }
+    KNOWN.load(Ordering::Relaxed) == address
 }
 
 fn await_wake(futex: &AtomicU32, waiter: &Arc<Waiter>, timeout: Option<Duration>) -> io::Result<()> {
@@ -164,6 +190,7 @@ fn with_waiters<R>(function: impl FnOnce(MutexGuard<'_, Waiters>) -> R) -> R {
 }
 
 thread_local! {
+    static IS_ALLOCATING: Cell<bool> = const { Cell::new(false) };
     static HAS_WAITERS: Cell<bool> = const { Cell::new(false) };
 }
 

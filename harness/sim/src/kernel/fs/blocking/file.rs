@@ -4,6 +4,7 @@ use super::{Metadata, OpenOptions, with_disk, with_host};
 use crate::kernel::event::EventKind;
 use crate::kernel::fs::call::{Call, CallFault, CallKind, SyncScope};
 use crate::kernel::fs::disk::{Inode, LONGEST_FILE};
+use crate::kernel::system::note_large_file;
 use crate::kernel::world::{self, World};
 use proofmark_hooks::internal::Errno;
 use proofmark_scenario::FaultKind;
@@ -345,5 +346,5 @@ fn allow(is_allowed: bool) -> io::Result<()> {
 }
 
 fn within_limit(length: u64) -> io::Result<()> {
-    if length <= LONGEST_FILE { Ok(()) } else { Err(ErrorKind::FileTooLarge.into()) }
+    if length <= LONGEST_FILE { Ok(()) } else { Err(ErrorKind::FileTooLarge.into()).inspect_err(note_large_file) }
 }
