@@ -1,17 +1,18 @@
 //! Checks a model: searches its states, then judges its properties of whole behaviours.
 
+mod automatic;
 mod depth_first;
 
 use crate::collections::distinct::index::MOST_ALIKE;
 use crate::control::{Engine, Options, Settings, Watch};
 use crate::identity::{Key, Table, WhileUsable};
-use crate::liveness::{Classes, GraphClaim};
+use crate::liveness::{Classes, GraphClaim, LEFT};
 use crate::model::{AnyModel, Claims, Order, OrderedModel};
 use crate::results::{Collision, Compared, Comparison, Cut, Outcome, Traversal};
 use crate::search::recheck::complete_sample;
 use crate::search::{
-    AnyStepper, BreadthFirst, DepthFirst, Descent, Failed, Lead, Merged, Observed, SearchState, Steady, Stepper,
-    evaluation, in_any_order, oracle, symmetry,
+    AnyStepper, BreadthFirst, Failed, Lead, Merged, Observed, SearchState, Steady, Stepper, evaluation, in_any_order,
+    oracle, symmetry,
 };
 use proofmark_vocabulary::Describe;
 use std::cell::RefCell;
@@ -97,7 +98,10 @@ fn check_any(
     let claims = Arc::new(Claims::new(any, selected));
     claims.refuse_duplicate_names()?;
     let started = Instant::now();
-    let search = |settings: &Settings| Check { any, claims: &claims, settings, watch, started, native }.run();
+    let search = |settings: &Settings| {
+        let check = Check { any, claims: &claims, settings, watch, started, native, is_automatic: false };
+        if check.may_choose() { check.run_fastest() } else { check.run() }
+    };
     if !settings.options.symmetry {
         return search(settings);
     }
@@ -123,6 +127,8 @@ struct Check<'a> {
     watch: &'a dyn Watch,
     started: Instant,
     native: &'a Native<'a>,
+    /// Whether it begins depth first although the settings do not ask for that.
+    is_automatic: bool,
 }
 
 /// Results of the searches so far that their outcomes have no fields for.
@@ -139,9 +145,13 @@ impl Check<'_> {
         let possible = depth_first::choose(self.any, self.settings, self.claims);
         let record = RefCell::new(Record::default());
         let mut result = self.keep_states_apart(&record)?;
-        result.1.traversal = if self.settings.depth_first { possible } else { Traversal::BreadthFirst };
+        result.1.traversal =
+            if self.settings.depth_first || self.is_automatic { possible } else { Traversal::BreadthFirst };
         let would_gain = self.any.has_heap_states() && result.1.compared == Compared::Sample;
-        result.1.favours_depth_first = would_gain && possible == Traversal::DepthFirst && !self.settings.depth_first;
+        let may_need_paths =
+            result.0.properties.iter().flat_map(|property| &property.witnessed).any(|(name, _)| *name == LEFT);
+        result.1.favours_depth_first =
+            would_gain && !may_need_paths && possible == Traversal::DepthFirst && !self.settings.depth_first;
         if let Some(lead) = record.into_inner().lead {
             depth_first::complete(self.any, self.claims, lead, &mut result);
         }
@@ -196,8 +206,12 @@ impl Check<'_> {
             outcome
         };
         let is_possible = depth_first::choose(any, self.settings, claims) == Traversal::DepthFirst;
-        if self.settings.depth_first && is_possible && record.borrow().lead.is_none() {
-            match self.once(&mut |stepper, _| descend(stepper, begin(Order::Listed))) {
+        // An exact search keeps all states, so the order saves little.
+        if self.is_automatic && table.is_some() {
+            record.borrow_mut().lead.get_or_insert(Lead::Inconclusive);
+        }
+        if (self.settings.depth_first || self.is_automatic) && is_possible && record.borrow().lead.is_none() {
+            match self.once(&mut |stepper, of_graph| self.descend(stepper, of_graph, begin(Order::Listed))) {
                 Ok(Err(lead)) => record.borrow_mut().lead = Some(lead),
                 Ok(Ok(result)) => return Ok(Ok(remember(result))),
                 Err(failed) => return failed.end_search(),
@@ -267,23 +281,6 @@ fn with_stepper<D: Describe>(
     let of_graph = classes.as_ref().map_or(&[][..], |classes| &classes.claims);
     search(&Stepper { model, claims, classes: classes.as_ref() }, of_graph);
     Ok(())
-}
-
-/// Searches depth first, and returns the outcome or the reason to search breadth first.
-fn descend(stepper: &dyn AnyStepper, search: SearchState<'_>) -> Result<Result<(Outcome, Comparison), Lead>, Failed> {
-    let (mut search, cut) = match DepthFirst::new(stepper, search).run()? {
-        (search, Descent::Ended(cut)) => (search, cut),
-        (_, Descent::Abandoned(lead)) => return Ok(Err(lead)),
-    };
-    if cut.is_none() {
-        complete_sample(&mut search, u64::MAX)?;
-    }
-    let (mut outcome, comparison) =
-        evaluation::outcome(search, cut, stepper.witnessed(), &[], &mut Observed::default())?;
-    // These depend on the order of the search.
-    outcome.depth = 0;
-    outcome.actions.iter_mut().for_each(|action| action.distinct = None);
-    Ok(Ok((outcome, comparison)))
 }
 
 fn explore_and_judge(

@@ -7,8 +7,10 @@ mod exact_table;
 mod fingerprint;
 mod key;
 mod sample;
+mod shared_sample;
 
 pub(crate) use exact_table::{Table, WhileUsable};
 pub(crate) use fingerprint::{Fingerprinter, Print, collision_probability, fingerprint};
 pub(crate) use key::Key;
 pub(crate) use sample::{Rate, Sample, Selected, estimate_bytes};
+pub(crate) use shared_sample::{Sampler, SharedSample};

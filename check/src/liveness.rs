@@ -11,7 +11,7 @@ mod reachability;
 mod recording;
 mod short_loops;
 
-pub(crate) use beyond_boundary::probe_beyond_boundary;
+pub(crate) use beyond_boundary::{needs_probe, probe_beyond_boundary};
 pub(crate) use coverage::Coverage;
 pub use coverage::{LEFT, PENDING};
 pub(crate) use fair_cycles::counterexample;

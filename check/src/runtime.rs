@@ -2,4 +2,5 @@
 
 pub mod memory;
 pub mod panics;
+pub(crate) mod sync;
 pub(crate) mod threads;

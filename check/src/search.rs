@@ -8,6 +8,7 @@ mod failure;
 mod frontier;
 mod held;
 mod huge_pages;
+mod ids;
 mod initial_states;
 pub(crate) mod oracle;
 mod piece_report;

@@ -3,6 +3,7 @@
 //! These are optimised, which takes seconds for each model. Tests that search few states are in `harness/tests`.
 
 mod actors;
+mod automatic;
 mod collisions;
 mod depth_first;
 mod heap_states;

@@ -32,7 +32,7 @@ fn steps(outcome: &Outcome) -> Option<usize> {
 }
 
 /// Returns a binary tree of so many numbers.
-fn tree(size: u64) -> Graph {
+pub(crate) fn tree(size: u64) -> Graph {
     Graph::new(move |at| [2 * at + 1, 2 * at + 2].into_iter().filter(|&child| child < size).collect())
 }
 
@@ -42,7 +42,7 @@ fn it_searches_breadth_first_where_it_must_and_says_why() {
     let square = Arc::new(Graph::square(3));
     let partial = Arc::new(Graph { hash_omits: Some("nothing"), ..Graph::square(3) });
     for (model, options, expected) in [
-        (&live, threads(1), Traversal::BreadthFirstForLiveness),
+        (&live, Options { timeout: Some(Duration::from_hours(1)), ..threads(1) }, Traversal::BreadthFirstForLiveness),
         (&partial, threads(1), Traversal::BreadthFirstForPartialHash),
         (&square, Options { max_depth: Some(9), ..threads(1) }, Traversal::BreadthFirstForDepthLimit),
         (&square, Options { engine: Engine::Stateright, ..threads(1) }, Traversal::BreadthFirstForEngine),
@@ -50,6 +50,19 @@ fn it_searches_breadth_first_where_it_must_and_says_why() {
         let (outcome, comparison) = search(model, options);
         assert_eq!((outcome.distinct, outcome.depth, comparison.traversal), (9, 5, expected));
     }
+}
+
+#[test]
+fn a_limit_leaves_liveness_to_the_breadth_first_search() {
+    let successors = |at| match at {
+        1 => vec![1],
+        0..1_000_000 => vec![2 * at + 1, 2 * at + 2],
+        _ => vec![u64::MAX - 1],
+    };
+    let graph = Arc::new(Graph { goal: Some(u64::MAX - 1), ..Graph::new(successors) });
+    let (outcome, comparison) = search(&graph, Options { max_states: Some(1_000), ..threads(1) });
+    assert_eq!(comparison.traversal, Traversal::BreadthFirstForLiveness);
+    assert!(outcome.properties[1].counterexample().is_some());
 }
 
 /// The search takes the last action first, and so counts for ever.

@@ -56,8 +56,8 @@ pub fn check<M: Checkable>(model: M) {
     PlainKind.check(model, Config::new());
 }
 
-/// Checks a Stateright model as [`check`] does, but [depth first](Settings::depth_first). A violation is still shown by
-/// a shortest counterexample. A model with an `eventually` property is searched breadth first.
+/// Checks a Stateright model as [`check`] does, but [depth first](Settings::depth_first) whatever its states and size.
+/// A violation is still shown by a shortest counterexample.
 ///
 /// # Panics
 /// Unless the verdict is *ok*.
@@ -149,7 +149,9 @@ pub fn check_bounds<M: Catalogued>() {
 #[track_caller]
 pub fn check_bound<M: Catalogued>(bound: &str) {
     let registry = Registry::new().model::<M>();
-    let (judgement, comparison) = judge(&registry.models()[0], bound);
+    let mut settings = Settings::default();
+    settings.chooses_search = true;
+    let (judgement, comparison) = judge(&registry.models()[0], bound, settings);
     let next = in_a_program("model", &format!("check {} --bound {bound}", M::NAME));
     require_ok(&human::title(&judgement), &judgement, &comparison, &next);
 }
@@ -186,7 +188,7 @@ fn conform_system(system: &SystemEntry) {
     let bounds = system.cluster.bounds.iter().filter(|bound| bound.profile == Profile::Ci);
     let mut explored = Vec::new();
     for bound in bounds {
-        let (judgement, comparison) = judge(&system.cluster, bound.name);
+        let (judgement, comparison) = judge(&system.cluster, bound.name, Settings::default());
         let missing =
             counterexample_file::counterexamples(&judgement).find_map(|(_, saved)| system.links.missing_step(&saved));
         let advice = missing.map_or_else(|| next.clone(), |missing| format!("{missing}\n{next}"));
@@ -278,8 +280,8 @@ fn check_trace(registry: &Registry, model: &str, files: &[impl AsRef<Path>], opt
 
 /// Checks a model at a bound, up to its first violation.
 #[track_caller]
-fn judge(entry: &ModelEntry, bound: &str) -> (Judgement, Comparison) {
-    let settings = Settings::from(Options { fail_fast: true, ..Options::default() });
+fn judge(entry: &ModelEntry, bound: &str, mut settings: Settings) -> (Judgement, Comparison) {
+    settings.options.fail_fast = true;
     search::judge(entry.name, settings, &|settings| {
         let case = entry.case(Some(bound), &[], None).map_err(|refused| refused.to_string())?;
         case.check_with(settings, &())

@@ -7,7 +7,7 @@ use crate::common::{
 };
 use proofmark_check::AnyModel;
 use proofmark_harness::check::{Engine, Fingerprint, Options, Outcome, Settings, Traversal, check_with};
-use proofmark_vocabulary::Strength;
+use proofmark_vocabulary::{Describe, Strength};
 use proptest::prelude::*;
 use std::sync::Arc;
 
@@ -100,16 +100,31 @@ proptest! {
         settings.exact = exact;
         assert_same_depth_first(&graph, &selected, settings);
     }
+
+    #[test]
+    fn depth_first_on_behaviours(graph in graphs(7, of_behaviours()), selected: [bool; 5], threads in 1..4_usize) {
+        let selected = |name: &str| NAMES.iter().zip(selected).any(|(claim, is_selected)| *claim == name && is_selected);
+        assert_same_depth_first(&graph, &selected, Options { threads, ..Options::default() }.into());
+        for claim in &NAMES[..graph.claims.len()] {
+            assert_same_depth_first(&graph, &|name| name == *claim, one_thread().into());
+        }
+    }
 }
 
 /// Asserts that a depth-first check has the outcome of a breadth-first one, apart from what it cannot know.
-fn assert_same_depth_first(graph: &Graph, selected: &dyn Fn(&str) -> bool, mut settings: Settings) -> Outcome {
+pub(crate) fn assert_same_depth_first(
+    graph: &(impl Describe + Clone),
+    selected: &dyn Fn(&str) -> bool,
+    mut settings: Settings,
+) -> Outcome {
     let graph = Arc::new(graph.clone());
     let (mut expected, _) = check_with(&graph, selected, &settings, &()).unwrap();
     settings.depth_first = true;
     let (found, comparison) = check_with(&graph, selected, &settings, &()).unwrap();
     if expected.properties.iter().any(|property| property.counterexample().is_some()) {
         assert_eq!(comparison.traversal, Traversal::BreadthFirstAfterViolation);
+    } else if comparison.traversal == Traversal::BreadthFirstForLiveness {
+        assert!(expected.left_boundary > 0, "only a look beyond the boundary needs the second search");
     } else {
         assert_eq!(comparison.traversal, Traversal::DepthFirst);
         expected.depth = 0;
@@ -127,6 +142,50 @@ fn a_depth_first_search_counts_alike_on_any_number_of_threads() {
         for fingerprint in [Fingerprint::Bits64, Fingerprint::Bits128] {
             let options = Options { threads, fingerprint, ..Options::default() };
             assert!(assert_same_depth_first(&graph, &|_| true, options.into()).distinct > 40_000);
+        }
+    }
+}
+
+/// These graphs are large enough for many rounds and steals. Each state has an action that moves it towards the goal,
+/// and others that form loops. So the properties hold by fairness, unless one state has lost that action.
+#[test]
+fn searches_agree_on_the_liveness_of_large_graphs() {
+    const STATES: u32 = 3_000;
+    let fair = || vec![Fair { strength: Strength::Strong, labels: 1 }];
+    let claims = [
+        Claim::Eventually(0, fair()),
+        Claim::LeadsTo(1, 0, fair()),
+        Claim::EventuallyAlways(0, fair()),
+        Claim::AlwaysCan(0, Some(2)),
+    ];
+    for seed in 1..=4 {
+        let mut rng = fastrand::Rng::with_seed(seed);
+        let mut graph = Graph { claims: claims.to_vec(), initial: vec![STATES - 1, 50], ..large(STATES, seed) };
+        graph.inside.fill(true);
+        for (state, (actions, marks)) in (0..).zip(graph.actions.iter_mut().zip(&mut graph.marks)) {
+            *marks = *marks & !1 | u8::from(state == 0);
+            actions.clear();
+            if state > 0 {
+                // Loops stay within a block of ten states, and fair actions leave it.
+                let block = state / 10 * 10;
+                actions.extend([
+                    (1, Some(block + rng.u32(..10))),
+                    (1, Some(state - 1)),
+                    (0, Some(rng.u32(..block.max(1)))),
+                ]);
+                rng.shuffle(actions);
+            }
+        }
+        let has_bug = seed % 2 == 0;
+        if has_bug {
+            graph.actions[rng.usize(1..STATES as usize - 100)].retain(|&(label, _)| label != 0);
+        }
+
+        for (name, threads) in NAMES.into_iter().zip([2, 5, 3, 16]) {
+            let fingerprint = if seed > 2 { Fingerprint::Bits128 } else { Fingerprint::Bits64 };
+            let options = Options { threads, fingerprint, ..Options::default() };
+            let outcome = assert_same_depth_first(&graph, &|claim| claim == name, options.into());
+            assert_eq!(verdict_of(&outcome, name), if has_bug { "violated" } else { "holds" }, "seed {seed}");
         }
     }
 }

@@ -1,13 +1,17 @@
 //! A check that begins depth first, and continues breadth first if that finds something.
 
+use super::Check;
+use super::automatic::{FIRST_PAUSE, PAUSE_FACTOR};
 use crate::collections::distinct::equal;
 use crate::control::{Engine, Settings};
+use crate::liveness::GraphClaim;
 use crate::model::behaviour::Replay;
 use crate::model::{AnyAction, AnyModel, AnyState, Claims, Order, OrderedModel, Unsteady, repeat_step, successors};
 use crate::paths::{ModelPanic, Panicked};
-use crate::results::{Comparison, Counterexample, Cut, Finding, Outcome, Traversal};
+use crate::results::{Compared, Comparison, Counterexample, Cut, Finding, Outcome, Traversal};
 use crate::runtime::panics::isolate;
-use crate::search::Lead;
+use crate::search::recheck::complete_sample;
+use crate::search::{AnyStepper, DepthFirst, Descent, Failed, Lead, Observed, SearchState, evaluation};
 use crate::simulate::{Trace, minimise};
 use proofmark_vocabulary::{Describe, Model};
 use std::time::{Duration, Instant};
@@ -17,9 +21,52 @@ pub(super) fn choose(any: &AnyModel, settings: &Settings, claims: &Claims<AnyMod
     match &settings.options {
         options if options.engine != Engine::Native => Traversal::BreadthFirstForEngine,
         options if options.max_depth.is_some() => Traversal::BreadthFirstForDepthLimit,
-        _ if claims.needs_graph() => Traversal::BreadthFirstForLiveness,
+        // There might be no time left for the search that shows a violation.
+        options if options.timeout.is_some() && claims.needs_graph() => Traversal::BreadthFirstForLiveness,
         _ if any.hash_omits().is_some() && !settings.exact => Traversal::BreadthFirstForPartialHash,
         _ => Traversal::DepthFirst,
+    }
+}
+
+impl Check<'_> {
+    /// Searches depth first, and returns the outcome or the reason to search breadth first.
+    pub(super) fn descend(
+        &self,
+        stepper: &dyn AnyStepper,
+        of_graph: &[GraphClaim],
+        search: SearchState<'_>,
+    ) -> Result<Result<(Outcome, Comparison), Lead>, Failed> {
+        let mut descent = DepthFirst::new(stepper, search, self.is_automatic)?;
+        let mut pause_at = if self.is_automatic { FIRST_PAUSE } else { u64::MAX };
+        let cut = loop {
+            match descent.run(pause_at)? {
+                Descent::Ended(cut) => break cut,
+                Descent::Abandoned(lead) => return Ok(Err(lead)),
+                Descent::Paused if self.has_shallow_finding(pause_at)? => return Ok(Err(Lead::Inconclusive)),
+                Descent::Paused => pause_at *= PAUSE_FACTOR,
+            }
+        };
+
+        let mut search = descent.finish(cut.is_none());
+        if cut.is_none() {
+            complete_sample(&mut search, u64::MAX)?;
+        }
+        let mut observed = Observed::default();
+        let (mut outcome, comparison) = evaluation::outcome(search, cut, stepper.witnessed(), of_graph, &mut observed)?;
+        if let Some(&claim) = observed.violated.first() {
+            return Ok(Err(Lead::Lasso { claim }));
+        }
+
+        let is_unknown = |claim: &GraphClaim| matches!(outcome.properties[claim.claim].finding, Finding::Unknown);
+        let is_inconclusive = of_graph.iter().any(is_unknown) || self.is_automatic && outcome.cut.is_some();
+        if is_inconclusive && outcome.cut != Some(Cut::Interrupted) {
+            return Ok(Err(Lead::Inconclusive));
+        }
+
+        // These depend on the order of the search.
+        outcome.depth = 0;
+        outcome.actions.iter_mut().for_each(|action| action.distinct = None);
+        Ok(Ok((outcome, comparison)))
     }
 }
 
@@ -38,6 +85,16 @@ pub(super) fn complete(
     let has_enough = outcome.cut == Some(Cut::FirstViolation);
     comparison.traversal = match lead {
         Lead::TooDeep => Traversal::BreadthFirstAfterLongPath,
+        Lead::Inconclusive if claims.needs_graph() => Traversal::BreadthFirstForLiveness,
+        Lead::Inconclusive => Traversal::BreadthFirst,
+        Lead::Lasso { claim } => {
+            // The two graphs differ, so one of the searches has merged states. Only an exact one cannot have.
+            let is_contradicted = outcome.cut.is_none() && outcome.properties[claim].counterexample().is_none();
+            if is_contradicted && comparison.compared == Compared::Sample {
+                distrust(outcome, comparison);
+            }
+            Traversal::BreadthFirstAfterViolation
+        }
         Lead::Panic { panicked, .. } if outweighs(outcome, &panicked) => Traversal::BreadthFirstAfterViolation,
         Lead::Panic { panicked, path } => {
             let path = isolate(|| rebuild(any, &path)).ok().and_then(Result::ok).map(|trace| trace.to_path());
@@ -70,7 +127,7 @@ fn outweighs(outcome: &Outcome, panicked: &Panicked) -> bool {
         || panicked.question.claim().is_some_and(is_met)
 }
 
-/// Makes the result of a search incomplete that has ended without a violation which is known to be real.
+/// Makes the result of a search incomplete that has ended without the violation that the depth-first one found.
 fn distrust(outcome: &mut Outcome, comparison: &mut Comparison) {
     for property in &mut outcome.properties {
         match property.finding {

@@ -40,6 +40,10 @@ pub struct Settings {
     /// does not find [the depth](crate::Outcome::depth). A violation still gets a shortest counterexample, from a
     /// breadth-first search. [`Comparison::traversal`](crate::Comparison::traversal) says which search has the result.
     pub depth_first: bool,
+    /// Whether the check may search depth first where that is faster, and has the same verdict and counterexample. Tests
+    /// set this, since they report no depth.
+    #[doc(hidden)]
+    pub chooses_search: bool,
 }
 
 /// A search engine.
@@ -80,6 +84,6 @@ impl Default for Options {
 
 impl From<Options> for Settings {
     fn from(options: Options) -> Self {
-        Self { options, exact: false, depth_first: false }
+        Self { options, exact: false, depth_first: false, chooses_search: false }
     }
 }

@@ -28,15 +28,27 @@ pub(crate) struct Sample {
 
 /// The size of a sample, which depends on the cost of copying and comparing a state.
 #[derive(Clone, Copy)]
-struct Effort {
+pub(super) struct Effort {
     /// A search compares all its states if they are no more than these.
     all: usize,
     /// Number of states that may be kept at a time.
-    capacity: usize,
+    pub(super) capacity: usize,
     /// The mask of the highest rate that a larger search can afford in all levels.
     sustained: u64,
     /// A bound on the heap of a state, in bytes for each character of its `Debug` text.
     heap_per_character: usize,
+}
+
+impl Effort {
+    pub(super) fn of(model: &AnyModel) -> Self {
+        if model.has_heap_states() { HEAP_STATES } else { FLAT_STATES }
+    }
+
+    /// Returns the number of states like this one that may be kept in `budget` bytes.
+    pub(super) fn states_within(self, budget: usize, state: &dyn ErasedState) -> usize {
+        let bytes = OVERHEAD + size_of_val(state) + self.heap_per_character * text_length(state);
+        (budget / bytes).max(LEAST_STATES)
+    }
 }
 
 /// The rule that selects states.
@@ -53,8 +65,6 @@ pub(crate) struct Rate {
     budget: usize,
     /// Its capacity is lowered to the number of states that fit into the budget.
     effort: Effort,
-    /// Whether the search has levels. Otherwise all states but the initial ones count as one level.
-    has_levels: bool,
     /// Whether all states so far were selected and kept.
     is_complete: bool,
 }
@@ -71,7 +81,7 @@ type ByPrint<T> = HashMap<Print, T, FixedState>;
 impl Sample {
     /// Returns a sample that begins with all states. `memory` is the limit of the process.
     pub(crate) fn new(model: &AnyModel, memory: Option<u64>) -> Self {
-        Self::with_effort(if model.has_heap_states() { HEAP_STATES } else { FLAT_STATES }, memory)
+        Self::with_effort(Effort::of(model), memory)
     }
 
     /// Returns a sample for all states of a search that has turned out to be small.
@@ -80,7 +90,7 @@ impl Sample {
     }
 
     fn with_effort(effort: Effort, memory: Option<u64>) -> Self {
-        let budget = memory.map_or(MOST_BYTES, |limit| MOST_BYTES.min((limit / 16) as usize));
+        let budget = memory.map_or(MAX_BYTES, |limit| MAX_BYTES.min((limit / 16) as usize));
         Self { rate: Rate { mask: 0, budget, effort, is_complete: true, ..Rate::NONE }, ..Self::none() }
     }
 
@@ -106,6 +116,11 @@ impl Sample {
         self.rate
     }
 
+    /// Returns whether it selects any states.
+    pub(crate) fn is_active(&self) -> bool {
+        self.rate.effort.capacity > 0
+    }
+
     /// Returns whether all states were compared.
     pub(crate) fn is_complete(&self) -> bool {
         self.rate.is_complete
@@ -128,7 +143,7 @@ impl Sample {
 
     /// Prepares for the successors of a level of `width` states.
     pub(crate) fn begin_level(&mut self, width: u64) {
-        if self.rate.effort.capacity == 0 {
+        if !self.is_active() {
             return;
         }
         // The level that has just ended stays whole, since a state often collides with its parent.
@@ -148,12 +163,6 @@ impl Sample {
         let is_affordable = self.rate.is_complete || self.copies <= all as u64 + 2 * self.found / (sustained + 1);
         self.rate.mask = if is_affordable { 0 } else { sustained };
         self.rate.expected = sustained.max(width.div_ceil(PER_LEVEL).next_power_of_two() - 1);
-    }
-
-    /// Prepares for all states after the initial ones, in a search without levels.
-    pub(crate) fn begin_only_level(&mut self) {
-        self.begin_level(0);
-        self.rate.has_levels = false;
     }
 
     /// Reduces the earlier levels to a quarter of the capacity. Wide levels give way first.
@@ -200,7 +209,7 @@ impl Sample {
     /// Weighs a state of a piece that may double the level. A long series of narrow levels is weighed now and then.
     fn weigh(&mut self, piece: &Selected) {
         let may_double = (self.level.len() + piece.states.len()).checked_ilog2() > self.level.len().checked_ilog2();
-        let is_wide = piece.states.len() >= LEAST_STATES || !self.rate.has_levels;
+        let is_wide = piece.states.len() >= LEAST_STATES;
         let is_due = is_wide || self.levels.is_multiple_of(WEIGHED_EVERY);
         if may_double
             && is_due
@@ -233,7 +242,6 @@ impl Rate {
         initial: [0; 4],
         budget: 0,
         effort: Effort { all: 0, capacity: 0, sustained: 0, heap_per_character: 0 },
-        has_levels: true,
         is_complete: false,
     };
 
@@ -256,14 +264,13 @@ impl Rate {
 
     /// Returns the number of states that a level may have at this rate. The initial ones always fit.
     fn room(&self) -> usize {
-        let share = if self.has_levels { self.effort.capacity / 8 } else { self.effort.capacity };
+        let share = self.effort.capacity / 8;
         share.min(if self.mask < self.expected { LEAST_STATES } else { usize::MAX })
     }
 
     /// Lowers the capacity to the number of states like this one that fit.
     fn weigh(&mut self, state: &dyn ErasedState) {
-        let bytes = OVERHEAD + size_of_val(state) + self.effort.heap_per_character * text_length(state);
-        self.effort.capacity = self.effort.capacity.min((self.budget / bytes).max(LEAST_STATES));
+        self.effort.capacity = self.effort.capacity.min(self.effort.states_within(self.budget, state));
     }
 }
 
@@ -278,11 +285,6 @@ impl Selected {
         if self.rate.selects(print) {
             self.add(print, state);
         }
-    }
-
-    /// Returns the number of states.
-    pub(crate) fn len(&self) -> usize {
-        self.states.len()
     }
 
     /// Returns the states, and selects no further ones.
@@ -320,7 +322,7 @@ const HEAP_STATES: Effort = Effort { all: 1 << 11, capacity: 1 << 11, sustained:
 /// The effort for such states after a small search. They are kept only briefly, so the estimate of the heap is lower.
 const RECHECKED_HEAP_STATES: Effort = Effort { heap_per_character: 2, ..FLAT_STATES };
 
-const MOST_BYTES: usize = 64 << 20;
+pub(super) const MAX_BYTES: usize = 64 << 20;
 
 /// The capacity for states of any size. A level gives up a rate that is higher than expected after as many states.
 const LEAST_STATES: usize = 64;

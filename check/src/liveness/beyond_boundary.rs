@@ -26,20 +26,10 @@ pub(crate) fn probe_beyond_boundary(
     log: &TraceLog,
     stop: &dyn Fn() -> bool,
 ) -> Result<Result<Option<Undecided>, Unsteady>, Stopped> {
-    let (goal, excluded, escape) = match *form {
-        Form::Inevitable { goal }
-        | Form::Eventually { goal, .. }
-        | Form::EventuallyAlways { goal, .. }
-        | Form::LeadsTo { to: goal, .. } => (goal, 0, LEAVES),
-        Form::AlwaysCan { goal, excluded, escape } => (goal, excluded, escape),
-    };
-    let states = 0..graph.expanded() as u32;
-    let reversed = Reversed::of(graph, excluded, stop)?;
-    let mut reaches_goal = vec![false; graph.expanded()];
-    reversed.mark_ancestors(states.filter(|&state| graph.is_marked(state, goal)), &mut reaches_goal, stop)?;
+    let Outlook { reversed, mut reaches_goal, escape } = Outlook::of(graph, form, stop)?;
     // The farthest states come first, since one success there settles all states that lead to it.
     for &state in pending.iter().rev() {
-        if reaches_goal[state as usize] || graph.escapes[state as usize] & escape == 0 {
+        if reaches_goal[state as usize] || graph.escapes(state) & escape == 0 {
             continue;
         }
         let path = match Path::to(model, log, state.into()) {
@@ -56,6 +46,42 @@ pub(crate) fn probe_beyond_boundary(
         reversed.mark_ancestors([state], &mut reaches_goal, stop)?;
     }
     Ok(Ok(None))
+}
+
+/// Returns whether [`probe_beyond_boundary`] would ask the model about any of the `pending` states.
+pub(crate) fn needs_probe(
+    graph: &Graph,
+    form: &Form,
+    pending: &[u32],
+    stop: &dyn Fn() -> bool,
+) -> Result<bool, Stopped> {
+    let Outlook { reaches_goal, escape, .. } = Outlook::of(graph, form, stop)?;
+    Ok(pending.iter().any(|&state| !reaches_goal[state as usize] && graph.escapes(state) & escape != 0))
+}
+
+/// The states from which the goal of a claim can be reached within the boundary.
+struct Outlook {
+    reversed: Reversed,
+    reaches_goal: Vec<bool>,
+    /// The bit of `Graph::escapes` for the actions that the claim allows.
+    escape: u64,
+}
+
+impl Outlook {
+    fn of(graph: &Graph, form: &Form, stop: &dyn Fn() -> bool) -> Result<Self, Stopped> {
+        let (goal, excluded, escape) = match *form {
+            Form::Inevitable { goal }
+            | Form::Eventually { goal, .. }
+            | Form::EventuallyAlways { goal, .. }
+            | Form::LeadsTo { to: goal, .. } => (goal, 0, LEAVES),
+            Form::AlwaysCan { goal, excluded, escape } => (goal, excluded, escape),
+        };
+        let states = 0..graph.expanded() as u32;
+        let reversed = Reversed::of(graph, excluded, stop)?;
+        let mut reaches_goal = vec![false; graph.expanded()];
+        reversed.mark_ancestors(states.filter(|&state| graph.is_marked(state, goal)), &mut reaches_goal, stop)?;
+        Ok(Self { reversed, reaches_goal, escape })
+    }
 }
 
 /// A search for the goal of one formula that ignores the boundary. A panic of the model ends only the current path,

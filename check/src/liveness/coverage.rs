@@ -26,11 +26,10 @@ pub const PENDING: &str = "pending states";
 pub const LEFT: &str = "pending states that lead out of the boundary";
 
 impl Coverage {
-    /// Judges how a claim was tested. `initial` is the number of initial states.
-    pub(crate) fn of(graph: &Graph, form: &Form, initial: usize, stop: &dyn Fn() -> bool) -> Result<Self, Stopped> {
+    /// Judges how a claim was tested. `initial` has the initial states.
+    pub(crate) fn of(graph: &Graph, form: &Form, initial: &[u32], stop: &dyn Fn() -> bool) -> Result<Self, Stopped> {
         let states = graph.expanded() as u32;
-        let starts = || (0..(initial as u32).min(states)).collect::<Vec<_>>();
-        if (0..states).all(|state| !leaves(graph, state)) {
+        if !graph.leaves_boundary() {
             // Without a state that meets its condition, a leads-to never had to lead anywhere.
             let is_tested = match form {
                 Form::LeadsTo { from, .. } => (0..states).any(|state| graph.is_marked(state, *from)),
@@ -39,8 +38,8 @@ impl Coverage {
             return Ok(Self { pending: Vec::new(), left: 0, is_tested });
         }
         match form {
-            Form::Inevitable { goal } | Form::Eventually { goal, .. } => Self::until(graph, &starts(), *goal, stop),
-            Form::EventuallyAlways { fairness, .. } => Self::for_ever(graph, &starts(), fairness, stop),
+            Form::Inevitable { goal } | Form::Eventually { goal, .. } => Self::until(graph, initial, *goal, stop),
+            Form::EventuallyAlways { fairness, .. } => Self::for_ever(graph, initial, fairness, stop),
             Form::AlwaysCan { goal, excluded, .. } => {
                 let reaches_goal = leading_to(graph, *excluded, |state| graph.is_marked(state, *goal), stop)?;
                 let pending = (0..states).filter(|&state| !graph.is_marked(state, *goal)).collect();
@@ -87,5 +86,5 @@ impl Coverage {
 }
 
 fn leaves(graph: &Graph, state: u32) -> bool {
-    graph.escapes[state as usize] & LEAVES != 0
+    graph.escapes(state) & LEAVES != 0
 }

@@ -12,23 +12,19 @@ use super::reachability::{Behaviour, Entry, Reach, Subgraph, Taken, Trap, leadin
 use super::short_loops::shorten;
 use proofmark_vocabulary::Strength;
 
-/// Finds a short behaviour that violates the claim.
+/// Finds a short behaviour that violates the claim. `initial` has the expanded initial states in ascending order.
 pub(crate) fn counterexample(
     graph: &Graph,
     form: &Form,
-    initial: usize,
+    initial: &[u32],
     stop: &dyn Fn() -> bool,
 ) -> Result<Option<Behaviour>, Stopped> {
     let all = || 0..graph.expanded() as u32;
-    let initial = || (0..initial.min(graph.expanded()) as u32).collect();
     let search = match form {
         Form::AlwaysCan { goal, excluded, escape } => return first_dead_end(graph, *goal, *excluded, *escape, stop),
-        Form::Inevitable { goal } => {
-            let starts: Vec<_> = initial();
-            return path_avoiding(graph, &starts, *goal, stop);
-        }
+        Form::Inevitable { goal } => return path_avoiding(graph, initial, *goal, stop),
         Form::Eventually { goal, fairness } => CycleSearch {
-            starts: initial(),
+            starts: initial.to_vec(),
             within: &|state| !graph.is_marked(state, *goal),
             visits: &|_| true,
             fairness,
@@ -40,7 +36,7 @@ pub(crate) fn counterexample(
             fairness,
         },
         Form::EventuallyAlways { goal, fairness } => CycleSearch {
-            starts: initial(),
+            starts: initial.to_vec(),
             within: &|_| true,
             visits: &|state| !graph.is_marked(state, *goal),
             fairness,
@@ -56,6 +52,10 @@ fn path_avoiding(
     goal: u64,
     stop: &dyn Fn() -> bool,
 ) -> Result<Option<Behaviour>, Stopped> {
+    if !maximal_paths::may_have_trap(graph, starts, goal, stop)? {
+        return Ok(None);
+    }
+
     let reach = Reach::new(graph, starts, &|state| !graph.is_marked(state, goal), stop)?;
     let mut nearest = None;
     maximal_paths::traps(graph, &reach.order, stop, |trap| reach.keep_nearer(&mut nearest, trap))?;
@@ -76,7 +76,7 @@ fn first_dead_end(
     // A state that was not expanded may lead anywhere.
     let may_reach_goal = |state: u32| {
         graph.is_marked(state, goal)
-            || graph.escapes[state as usize] & escape != 0
+            || graph.escapes(state) & escape != 0
             || graph.steps(state).any(|(to, label)| label & excluded == 0 && to >= states)
     };
     let reaches_goal = leading_to(graph, excluded, may_reach_goal, stop)?;
@@ -159,12 +159,12 @@ impl CycleSearch<'_> {
 
     /// Returns a class to which a behaviour is unfair if it repeats only this walk from `start`.
     fn neglected(&self, graph: &Graph, start: u32, walk: &[Taken]) -> Option<&FairClass> {
-        let mut always_enabled = graph.enabled[start as usize];
+        let mut always_enabled = graph.enabled(start);
         let mut ever_enabled = always_enabled;
         let mut classes_taken = 0;
         for (_, taken) in with_sources(start, walk).filter(|(from, taken)| *from != taken.to) {
-            always_enabled &= graph.enabled[taken.to as usize];
-            ever_enabled |= graph.enabled[taken.to as usize];
+            always_enabled &= graph.enabled(taken.to);
+            ever_enabled |= graph.enabled(taken.to);
             classes_taken |= taken.label;
         }
 
@@ -214,7 +214,7 @@ impl Traps<'_> {
     /// The classes that strong fairness takes out of a component; `None` when no part of it can be stayed in.
     fn forced_out(&mut self, component: &[u32]) -> Result<Option<ClassSet>, Stopped> {
         let taken = self.taken_inside(component)?;
-        let enabled = || component.iter().map(|&state| self.graph.enabled[state as usize]);
+        let enabled = || component.iter().map(|&state| self.graph.enabled(state));
         let always = enabled().fold(ClassSet::MAX, |always, here| always & here);
         let ever = enabled().fold(0, |ever, here| ever | here);
         let mut forcing = 0;

@@ -3,17 +3,22 @@
 use super::predicates::ClassSet;
 use super::recording::{Position, Recording};
 use crate::model::{Class, Excuse, StepClasses};
+use foldhash::fast::FixedState;
 use std::collections::HashMap;
 
 /// The steps between the states that were expanded, by the states' numbers.
+///
+/// States are numbered in the order of their expansion. A depth-first search therefore names targets by IDs, until
+/// [`Self::resolve_ids`].
 #[derive(Default)]
 pub(crate) struct Graph {
     /// Index of the first step of each expanded state, followed by the total number of steps.
     offsets: Vec<u64>,
     targets: Vec<u32>,
-    labels: Vec<u16>,
+    /// The index of each step's classes in `label_sets`, whose first set is empty.
+    labels: Column<u16>,
     label_sets: Vec<ClassSet>,
-    label_of: HashMap<ClassSet, u16>,
+    label_of: HashMap<ClassSet, u16, FixedState>,
     /// The classes that `Describe::fairness` gives each step, up to the last step that has one.
     fair_steps: Vec<StepClasses>,
     /// The steps with such classes that leave the boundary, sorted by their source.
@@ -21,10 +26,10 @@ pub(crate) struct Graph {
     /// The classes that `Describe::excuses` lets count as taken, sorted by state.
     excuses: Vec<Excuse>,
     /// For each expanded state, the classes of which an action is enabled that does not stutter.
-    pub(crate) enabled: Vec<ClassSet>,
+    enabled: Column<ClassSet>,
     /// For each expanded state, the `always-can` claims whose allowed actions leave the boundary there, and
     /// at [`LEAVES`] whether any action does.
-    pub(crate) escapes: Vec<u64>,
+    escapes: Column<u64>,
     /// Number of states that have been numbered.
     states: u32,
     /// For each expanded state, the predicates that hold there.
@@ -33,6 +38,32 @@ pub(crate) struct Graph {
     numbers: Vec<Vec<u32>>,
     /// The number of the first state of each level.
     pub(crate) levels: Vec<u64>,
+    /// The number of the state with each ID.
+    numbers_by_id: Vec<u32>,
+    /// The initial states in ascending order, if the search was depth first. Otherwise they are the first states.
+    pub(crate) roots: Option<Vec<u32>>,
+}
+
+/// A value for each state or step, stored up to the last one that is not zero. Most models need only some columns.
+#[derive(Default)]
+struct Column<T>(Vec<T>);
+
+impl<T: Copy + Default + PartialEq> Column<T> {
+    /// Sets a value whose index exceeds all earlier ones.
+    fn append(&mut self, index: usize, value: T) {
+        if value != T::default() {
+            self.0.resize(index, T::default());
+            self.0.push(value);
+        }
+    }
+
+    fn get(&self, index: usize) -> T {
+        self.0.get(index).copied().unwrap_or_default()
+    }
+
+    fn bytes(&self) -> usize {
+        self.0.capacity() * size_of::<T>()
+    }
 }
 
 /// An analysis of the graph was stopped by the observer or the time limit.
@@ -40,7 +71,7 @@ pub(crate) struct Stopped;
 
 impl Graph {
     pub(crate) fn new(partitions: usize) -> Self {
-        Self { offsets: vec![0], numbers: vec![Vec::new(); partitions], ..Self::default() }
+        Self { offsets: vec![0], label_sets: vec![0], numbers: vec![Vec::new(); partitions], ..Self::default() }
     }
 
     /// Adds the next state by its position in the visited set.
@@ -61,38 +92,83 @@ impl Graph {
     /// If there are more states or distinct labels than fit.
     pub(crate) fn push_steps(&mut self, recording: &Recording) -> Result<(), String> {
         if self.states == u32::MAX {
-            return Err("more than 4,294,967,294 states: check the liveness properties at a smaller bound".into());
+            return Err(TOO_MANY_STATES.into());
         }
+        // A target that a limit kept from being numbered is beyond all states that were expanded.
+        self.targets.extend(recording.targets.iter().map(|&Position { partition, index }| {
+            self.numbers[partition as usize].get(index as usize).copied().unwrap_or(u32::MAX)
+        }));
+        self.push_sources(recording, self.expanded() as u32..)
+    }
+
+    /// Adds the next states of a depth-first search, and their steps.
+    ///
+    /// # Errors
+    /// If there are more states or distinct labels than fit.
+    pub(crate) fn push_steps_by_id(&mut self, recording: &Recording) -> Result<(), String> {
+        for (&id, number) in recording.source_ids.iter().zip(self.expanded() as u32..) {
+            if id == u32::MAX {
+                return Err(TOO_MANY_STATES.into());
+            }
+            if self.numbers_by_id.len() <= id as usize {
+                self.numbers_by_id.resize(id as usize + 1, u32::MAX);
+            }
+            assert_eq!(self.numbers_by_id[id as usize], u32::MAX, "a state is expanded once");
+            self.numbers_by_id[id as usize] = number;
+        }
+        self.targets.extend(&recording.target_ids);
+        self.push_sources(recording, recording.source_ids.iter().copied())
+    }
+
+    /// Replaces IDs with numbers after a complete depth-first search. `roots` are the IDs of the initial states.
+    pub(crate) fn resolve_ids(&mut self, mut roots: Vec<u32>) {
+        let numbers = std::mem::take(&mut self.numbers_by_id);
+        for state in self.targets.iter_mut().chain(&mut roots) {
+            *state = numbers[*state as usize];
+            assert_ne!(*state, u32::MAX, "a complete search has expanded each state");
+        }
+        roots.sort_unstable();
+        self.roots = Some(roots);
+        // Levels only decide which counterexample is the nearest.
+        self.levels = vec![0];
+    }
+
+    /// Adds the states whose targets were just appended. `sources` names them as those targets would.
+    fn push_sources(&mut self, recording: &Recording, sources: impl Iterator<Item = u32>) -> Result<(), String> {
+        reserve_early(&mut self.targets);
+        reserve_early(&mut self.offsets);
+        reserve_early(&mut self.marks);
+
+        let first_step = self.offsets[self.expanded()] as usize;
         if !recording.fair_steps.is_empty() {
-            self.fair_steps.resize(self.targets.len(), StepClasses::NONE);
+            self.fair_steps.resize(first_step, StepClasses::NONE);
             self.fair_steps.extend(&recording.fair_steps);
         }
         let first = self.expanded() as u32;
         self.fair_exits.extend(recording.fair_exits.iter().map(|&(parent, classes)| (first + parent, classes)));
         self.excuses.extend(recording.excuses.iter().map(|excuse| Excuse { state: first + excuse.state, ..*excuse }));
-        let mut candidate = 0;
-        for (at, &degree) in recording.degrees.iter().enumerate() {
-            let source = self.expanded() as u32;
+
+        let mut step = first_step;
+        for (at, (&degree, source)) in recording.degrees.iter().zip(sources).enumerate() {
             let mut enabled = recording.leaving[at];
             for _ in 0..degree {
-                let Position { partition, index } = recording.targets[candidate];
-                // A target that a limit kept from being numbered is beyond all states that were expanded.
-                let number = self.numbers[partition as usize].get(index as usize).copied().unwrap_or(u32::MAX);
-                let classes = recording.labels[candidate];
-                let label = self.intern(classes)?;
-                // A step back to the state itself is a stutter, for which no class counts as enabled.
-                if number != source {
-                    enabled |= classes;
+                let classes = recording.labels[step - first_step];
+                if classes != 0 {
+                    let label = self.intern(classes)?;
+                    self.labels.append(step, label);
+                    // A step back to the state itself is a stutter, for which no class counts as enabled.
+                    if self.targets[step] != source {
+                        enabled |= classes;
+                    }
                 }
-                self.targets.push(number);
-                self.labels.push(label);
-                candidate += 1;
+                step += 1;
             }
-            self.offsets.push(self.targets.len() as u64);
-            self.enabled.push(enabled);
-            self.escapes.push(recording.escapes[at]);
+            self.enabled.append(self.expanded(), enabled);
+            self.escapes.append(self.expanded(), recording.escapes[at]);
             self.marks.push(recording.marks[at]);
+            self.offsets.push(step as u64);
         }
+        assert_eq!(step, self.targets.len(), "each step has one source and one target");
         Ok(())
     }
 
@@ -114,7 +190,7 @@ impl Graph {
 
     /// The steps of an expanded state, in the model's order: their targets and classes.
     pub(crate) fn steps(&self, state: u32) -> impl Iterator<Item = (u32, ClassSet)> {
-        let labels = self.labels[self.range(state)].iter().map(|&label| self.label_sets[label as usize]);
+        let labels = self.range(state).map(|step| self.label_sets[self.labels.get(step) as usize]);
         self.targets(state).iter().copied().zip(labels)
     }
 
@@ -135,7 +211,22 @@ impl Graph {
 
     /// Whether an action of one of these classes is enabled in an expanded state and does not stutter.
     pub(crate) fn is_enabled(&self, state: u32, classes: ClassSet) -> bool {
-        self.enabled[state as usize] & classes != 0
+        self.enabled(state) & classes != 0
+    }
+
+    /// Returns all such classes.
+    pub(crate) fn enabled(&self, state: u32) -> ClassSet {
+        self.enabled.get(state as usize)
+    }
+
+    /// Returns the bits of `Classes::escape` for the actions that leave the boundary in an expanded state.
+    pub(crate) fn escapes(&self, state: u32) -> u64 {
+        self.escapes.get(state as usize)
+    }
+
+    /// Returns whether a recorded step leaves the boundary.
+    pub(crate) fn leaves_boundary(&self) -> bool {
+        !self.escapes.0.is_empty()
     }
 
     /// Returns whether `Describe::fairness` gives any step a class.
@@ -186,9 +277,22 @@ impl Graph {
 
     /// Bytes that the graph occupies.
     pub(crate) fn bytes(&self) -> u64 {
-        let states = self.marks.capacity() * 8 + self.enabled.capacity() * 24 + self.offsets.capacity() * 8;
-        let numbers: usize = self.numbers.iter().map(|numbers| numbers.capacity() * 4).sum();
+        let states = self.marks.len() * 8 + self.enabled.bytes() + self.escapes.bytes() + self.offsets.len() * 8;
+        let numbers: usize =
+            self.numbers.iter().chain([&self.numbers_by_id]).map(|numbers| numbers.capacity() * 4).sum();
         let fair = self.fair_steps.capacity() * 8 + self.fair_exits.capacity() * 12 + self.excuses.capacity() * 16;
-        (states + numbers + fair + self.targets.capacity() * 4 + self.labels.capacity() * 2) as u64
+        (states + numbers + fair + self.targets.len() * 4 + self.labels.bytes()) as u64
     }
 }
+
+/// Lets a list that is no longer small skip several doublings. Unused capacity takes no memory, whereas the buffers that
+/// a list has outgrown do until the allocator returns them.
+fn reserve_early<T>(list: &mut Vec<T>) {
+    const SMALL_BYTES: usize = 128 << 10;
+    const RESERVED_BYTES: usize = 32 << 20;
+    if size_of_val(list.as_slice()) > SMALL_BYTES {
+        list.reserve_exact((RESERVED_BYTES / size_of::<T>()).saturating_sub(list.len()));
+    }
+}
+
+const TOO_MANY_STATES: &str = "more than 4,294,967,294 states: check the liveness properties at a smaller bound";

@@ -11,6 +11,48 @@ use super::short_loops::shorten;
 use crate::model::{Class, Obligations, StepClasses};
 use std::collections::HashMap;
 
+/// Returns false if the states before the goal have no loop of several states, and no trap of one. This settles most
+/// models with one byte for each state, several times as fast as a search for components.
+pub(super) fn may_have_trap(
+    graph: &Graph,
+    starts: &[u32],
+    goal: u64,
+    stop: &dyn Fn() -> bool,
+) -> Result<bool, Stopped> {
+    #[derive(Clone, Copy)]
+    enum Visit {
+        NotYet,
+        OnPath,
+        Done,
+    }
+
+    let unvisited = |state| if graph.is_marked(state, goal) { Visit::Done } else { Visit::NotYet };
+    let mut visits: Vec<_> = (0..graph.expanded() as u32).map(unvisited).collect();
+    // Each state of the path has the targets that remain. The first entry leads to the starts.
+    let mut path = vec![(None, starts.iter())];
+    while let Some((source, targets)) = path.last_mut() {
+        let Some(&target) = targets.next() else {
+            if let Some(state) = *source {
+                visits[state as usize] = Visit::Done;
+            }
+            path.pop();
+            continue;
+        };
+        match visits.get(target as usize) {
+            Some(Visit::NotYet) if stop() => return Err(Stopped),
+            Some(Visit::NotYet) if is_trap(graph, target) => return Ok(true),
+            Some(Visit::NotYet) => {
+                visits[target as usize] = Visit::OnPath;
+                path.push((Some(target), graph.targets(target).iter()));
+            }
+            Some(Visit::OnPath) if *source != Some(target) => return Ok(true),
+            // The step stutters, or its target is settled or was not expanded.
+            Some(Visit::OnPath | Visit::Done) | None => {}
+        }
+    }
+    Ok(false)
+}
+
 /// Calls `found` with each largest set among `states` in which a fair maximal path can stay, in ascending order.
 pub(super) fn traps(
     graph: &Graph,
@@ -90,7 +132,7 @@ fn is_fair(graph: &Graph, cycle: &[Taken]) -> bool {
 /// Returns whether a fair maximal path can end or stutter in a state.
 fn is_trap(graph: &Graph, state: u32) -> bool {
     let targets = graph.targets(state);
-    let ends = targets.is_empty() && graph.escapes[state as usize] & LEAVES == 0;
+    let ends = targets.is_empty() && graph.escapes(state) & LEAVES == 0;
     let is_excused = |class| graph.excuses(state).any(|(to, excuse)| to == state && excuse.classes.contains(class));
     ends || targets.contains(&state) && graph.fair_enabled(state).all(is_excused)
 }

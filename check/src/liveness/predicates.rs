@@ -35,6 +35,19 @@ pub(crate) enum Form {
     AlwaysCan { goal: u64, excluded: ClassSet, escape: u64 },
 }
 
+impl Form {
+    /// Returns whether the claim may be pending in a state with these marks. Its analysis follows no step from others.
+    fn needs_steps(&self, marks: u64) -> bool {
+        match self {
+            Self::Inevitable { goal }
+            | Self::Eventually { goal, .. }
+            | Self::LeadsTo { to: goal, .. }
+            | Self::AlwaysCan { goal, .. } => marks & goal == 0,
+            Self::EventuallyAlways { .. } => true,
+        }
+    }
+}
+
 /// One obligation of fairness.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct FairClass {
@@ -105,6 +118,11 @@ impl<'a, D: Describe> Classes<'a, D> {
         compact::to_vec(
             fairness.iter().map(|fair| FairClass { strength: fair.strength, class: self.class(&fair.includes) }),
         )
+    }
+
+    /// Returns whether any claim depends on the steps from a state with these marks.
+    pub(crate) fn needs_steps(&self, marks: u64) -> bool {
+        self.claims.iter().any(|claim| claim.form.needs_steps(marks))
     }
 
     /// The classes of an action.

@@ -1,4 +1,4 @@
-//! The steps of one piece of the frontier, before they are added to the graph.
+//! The steps of one piece of the frontier, or of a depth-first worker's round, before they are added to the graph.
 
 use super::predicates::ClassSet;
 use crate::model::{Excuse, StepClasses};
@@ -31,6 +31,10 @@ pub(crate) struct Recording {
     pub(crate) targets: Vec<Position>,
     /// The position of each new state in the visited set, in the order of their numbers.
     pub(crate) found: Vec<Position>,
+    /// The ID of each parent in a depth-first search, which records no positions.
+    pub(crate) source_ids: Vec<u32>,
+    /// The ID of each candidate's state in such a search.
+    pub(crate) target_ids: Vec<u32>,
 }
 
 /// An index within one partition of the visited set: into its batch, or into its states in the order of arrival.
@@ -90,5 +94,7 @@ impl Recording {
         self.sent.clear();
         self.targets.clear();
         self.found.clear();
+        self.source_ids.clear();
+        self.target_ids.clear();
     }
 }

@@ -17,7 +17,7 @@ pub enum Traversal {
     BreadthFirstForEngine,
     /// Breadth first, because a limit on the depth needs the shortest paths.
     BreadthFirstForDepthLimit,
-    /// Breadth first, because liveness properties need the graph of steps.
+    /// Breadth first, because liveness properties need that under a limit, or to look beyond the boundary.
     BreadthFirstForLiveness,
     /// Breadth first, because `Hash` omits variables. Of the states that count as one, a depth-first search could
     /// explore one that is nearer to the model's boundary.
@@ -41,7 +41,9 @@ impl Traversal {
             Self::DepthFirst => "searched depth first",
             Self::BreadthFirstForEngine => "searched breadth first, because this engine has no other search",
             Self::BreadthFirstForDepthLimit => "searched breadth first, because the depth is limited",
-            Self::BreadthFirstForLiveness => "searched breadth first, because there are liveness properties",
+            Self::BreadthFirstForLiveness => {
+                "searched breadth first, because liveness properties need that at a limit or the boundary"
+            }
             Self::BreadthFirstForPartialHash => "searched breadth first, because the model's Hash omits variables",
             Self::BreadthFirstForScale => "searched breadth first, because a disk or several processes need that",
             Self::BreadthFirstAfterLongPath => {

@@ -8,16 +8,21 @@ mod worker;
 
 use super::failure::Failed;
 use super::held::Known;
+use super::ids::Ids;
 use super::initial_states::{Initial, initial_states};
-use super::round::Round;
+use super::round::{Round, print_and_visit};
+use super::stack::Stack;
 use super::state::SearchState;
 use super::stepper::AnyStepper;
 use super::visited::{PARTITIONS, Partition, owner};
+use crate::identity::{Sample, Sampler, SharedSample};
+use crate::liveness::Graph;
 use crate::model::{AnyState, Evidence};
 use crate::paths::Panicked;
 use crate::results::Cut;
 use crate::runtime::threads::{self, each};
 use exchange::Exchange;
+use std::sync::Arc;
 use std::time::{Duration, Instant};
 use worker::{Task, Worker};
 
@@ -26,7 +31,13 @@ pub(crate) struct DepthFirst<'a> {
     stepper: &'a dyn AnyStepper,
     partitions: Vec<Partition>,
     workers: Vec<Worker>,
-    exchange: Exchange,
+    exchange: Exchange<Stack>,
+    pool: Option<rayon::ThreadPool>,
+    /// The IDs of the initial states, if the graph of steps is kept.
+    roots: Vec<u32>,
+    /// Whether it stands in for a breadth-first search. It then gives up once that may have another result, or will
+    /// probably be needed anyway.
+    is_cautious: bool,
     search: SearchState<'a>,
 }
 
@@ -36,6 +47,8 @@ pub(crate) enum Descent {
     Ended(Option<Cut>),
     /// It has met something that a breadth-first search shows better.
     Abandoned(Lead),
+    /// It has found as many states as it was asked to, and can continue.
+    Paused,
 }
 
 /// The reason to search breadth first after all. A path leads from an initial state to the state in question.
@@ -46,33 +59,72 @@ pub(crate) enum Lead {
     Panic { panicked: Panicked, path: Vec<AnyState> },
     /// A path is so long that the model may be infinite.
     TooDeep,
+    /// The graph of steps violates the liveness property of this index.
+    Lasso { claim: usize },
+    /// The result may depend on the order of the search, because of a limit, the boundary or the model's `==`.
+    Inconclusive,
 }
 
 impl<'a> DepthFirst<'a> {
-    pub(crate) fn new(stepper: &'a dyn AnyStepper, search: SearchState<'a>) -> Self {
+    pub(crate) fn new(stepper: &'a dyn AnyStepper, search: SearchState<'a>, is_cautious: bool) -> Result<Self, String> {
         let threads = search.options.threads.max(1);
-        let is_wide = search.round().fingerprinter.is_wide();
-        Self {
-            stepper,
-            partitions: (0..PARTITIONS).map(|_| Partition::new(is_wide, false)).collect(),
-            workers: (0..threads).map(|_| Worker::new(stepper, search.empty_report())).collect(),
-            exchange: Exchange::new(threads),
-            search,
+        let mut workers: Vec<_> = (0..threads).map(|_| Worker::new(stepper, search.empty_report())).collect();
+        if search.sample.is_active() {
+            let sample = Arc::new(SharedSample::new(search.any, search.options.memory, is_cautious));
+            for worker in &mut workers {
+                worker.work.sampler = Some(Sampler::new(Arc::clone(&sample)));
+            }
         }
+        if search.graph.is_some() {
+            let taken = Arc::default();
+            for worker in &mut workers {
+                worker.work.held.ids = Some(Ids::new(Arc::clone(&taken)));
+            }
+        }
+
+        let is_wide = search.round().fingerprinter.is_wide();
+        Ok(Self {
+            stepper,
+            partitions: (0..PARTITIONS).map(|_| Partition::new(is_wide, search.graph.is_some())).collect(),
+            workers,
+            exchange: Exchange::new(threads),
+            pool: threads::start(threads)?,
+            roots: Vec::new(),
+            is_cautious,
+            search,
+        })
     }
 
-    /// Searches until all states are explored, a limit is reached, or there is a lead.
-    pub(crate) fn run(mut self) -> Result<(SearchState<'a>, Descent), Failed> {
-        let pool = threads::start(self.workers.len())?;
-        let descent = threads::within(pool.as_ref(), &mut || self.explore());
-        Ok((self.search, descent?))
+    /// Searches until all states are explored, a limit is reached, there is a lead, or `pause_at` states are found.
+    pub(crate) fn run(&mut self, pause_at: u64) -> Result<Descent, Failed> {
+        let pool = self.pool.take();
+        let descent = threads::within(pool.as_ref(), &mut || self.explore(pause_at));
+        self.pool = pool;
+        descent
     }
 
-    fn explore(&mut self) -> Result<Descent, Failed> {
-        if let Some(lead) = self.start()? {
+    /// Drops everything except the result. That has the graph of steps only if the search is complete.
+    pub(crate) fn finish(mut self, is_complete: bool) -> SearchState<'a> {
+        match &mut self.search.graph {
+            Some(graph) if is_complete => {
+                assert_eq!(graph.expanded() as u64, self.search.distinct, "the graph has each state");
+                graph.resolve_ids(self.roots);
+            }
+            graph => *graph = None,
+        }
+        self.search
+    }
+
+    fn explore(&mut self, pause_at: u64) -> Result<Descent, Failed> {
+        if self.search.distinct == 0
+            && let Some(lead) = self.start()?
+        {
             return Ok(Descent::Abandoned(lead));
         }
         while self.has_waiting() {
+            if self.search.distinct >= pause_at {
+                return Ok(Descent::Paused);
+            }
             if let Some(cut) = self.search.limit_reached().or_else(|| self.grow()) {
                 return Ok(Descent::Ended(Some(cut)));
             }
@@ -90,24 +142,35 @@ impl<'a> DepthFirst<'a> {
     }
 
     fn has_waiting(&self) -> bool {
-        self.workers.iter().any(|worker| worker.stack.waiting.len() > 0) || self.exchange.waiting() > 0
+        self.workers.iter().any(|worker| worker.stack.waiting.len() > 0) || self.exchange.has_offer()
     }
 
     /// Gives the initial states to the first worker.
     fn start(&mut self) -> Result<Option<Lead>, Failed> {
         let states = initial_states(&mut self.search)?;
-        self.search.sample.begin_only_level();
+        // The workers have a sample of their own.
+        self.search.sample = Sample::none();
         if let Some((claim, &Evidence::State(number, _))) = self.search.findings.iter().next() {
             return Ok(Some(Lead::Violation { claim, path: vec![states[number as usize].state.clone()] }));
         }
+
+        let Worker { stack, work, .. } = &mut self.workers[0];
         for Initial { state, print, .. } in &states {
             let partition = &mut self.partitions[owner(*print)];
             partition.reserve(1);
             let shared = partition.share();
-            shared.insert(*print, shared.home_word(*print));
+            if let Some(ids) = &mut work.held.ids {
+                shared.insert_with_id(*print, shared.home_word(*print), ids.peek());
+                ids.assign();
+                stack.ids.append(&mut ids.found);
+            } else {
+                shared.insert(*print, shared.home_word(*print));
+            }
             partition.count(1);
-            self.workers[0].stack.waiting.push_copy(state);
+            stack.waiting.push_copy(state);
+            print_and_visit(self.search.any, &self.search.round(), state, |print, state| work.offer(print, state));
         }
+        self.roots.clone_from(&stack.ids);
         self.search.distinct = states.len() as u64;
         Ok(None)
     }
@@ -179,10 +242,25 @@ impl<'a> DepthFirst<'a> {
             if let Some(panicked) = worker.work.report.panicked.take() {
                 return Ok(Some(Lead::Panic { panicked, path: worker.stack.copy_path() }));
             }
-            worker.work.report.collision = search.sample.merge(worker.work.selected.take());
+            worker.work.report.collision = worker.work.sampler.as_mut().and_then(|sampler| sampler.collision.take());
             search.propagate_failure(&mut worker.work.report)?;
+            if let Some(graph) = &mut search.graph {
+                graph.push_steps_by_id(&worker.work.recording)?;
+            }
+        }
+
+        if self.is_cautious && self.may_depend_on_order() {
+            return Ok(Some(Lead::Inconclusive));
         }
         Ok(self.workers.iter().any(|worker| worker.is_too_deep).then_some(Lead::TooDeep))
+    }
+
+    /// Returns whether the order decides which of two equal states is explored, or where a liveness property is
+    /// followed beyond the boundary.
+    fn may_depend_on_order(&self) -> bool {
+        let mut samplers = self.workers.iter().filter_map(|worker| worker.work.sampler.as_ref());
+        samplers.any(|sampler| sampler.is_equality_partial)
+            || self.search.graph.as_ref().is_some_and(Graph::leaves_boundary)
     }
 }
 

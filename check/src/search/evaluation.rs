@@ -5,7 +5,7 @@ use super::sorted_retry::Observed;
 use super::state::SearchState;
 use crate::control::Details;
 use crate::identity::collision_probability;
-use crate::liveness::{Coverage, Form, Graph, GraphClaim, Stopped, counterexample, probe_beyond_boundary};
+use crate::liveness::{Coverage, Form, Graph, GraphClaim, Stopped, counterexample, needs_probe, probe_beyond_boundary};
 use crate::model::{DEADLOCK, Evidence};
 use crate::paths::{Path, Question};
 use crate::results::{ActionCoverage, Compared, Comparison, Cut, Finding, Outcome, PropertyOutcome, Undecided};
@@ -15,6 +15,9 @@ use std::time::{Duration, Instant};
 
 /// Judges every claim once the search has ended. `witnessed` is what `Claims::witnessed` gives, and `of_behaviours` has
 /// the claims that are judged over the graph. Their violations are added to `observed`.
+///
+/// A depth-first search has no paths to its states. A claim that needs one, for a counterexample or to look beyond the
+/// boundary, stays unknown.
 pub(crate) fn outcome(
     mut search: SearchState<'_>,
     mut cut: Option<Cut>,
@@ -26,7 +29,15 @@ pub(crate) fn outcome(
     let mut properties = safety(&search, witnessed, cut.is_none())?;
     let mut comparison = Comparison { compared: search.compared(), ..Comparison::default() };
     if let Some(graph) = graph.filter(|_| cut != Some(Cut::FirstViolation)) {
-        let judged = Liveness { graph: &graph, claims: of_behaviours, search: &search };
+        let first_states = || (0..search.log.initial_states().min(graph.expanded()) as u32).collect();
+        let initial = graph.roots.clone().unwrap_or_else(first_states);
+        let judged = Liveness {
+            graph: &graph,
+            initial,
+            has_paths: graph.roots.is_none(),
+            claims: of_behaviours,
+            search: &search,
+        };
         let stopped = judged.judge(&mut properties, cut.is_none(), observed, &mut comparison.undecided)?;
         cut = cut.or(stopped);
     }
@@ -105,6 +116,10 @@ fn safety(
 /// All that is needed to judge claims of behaviours once the states are explored.
 struct Liveness<'a, 'b> {
     graph: &'a Graph,
+    /// The expanded initial states.
+    initial: Vec<u32>,
+    /// Whether the trace log has the path to each state.
+    has_paths: bool,
     claims: &'a [GraphClaim],
     search: &'a SearchState<'b>,
 }
@@ -140,14 +155,16 @@ impl Liveness<'_, '_> {
         let model = self.search.model().original();
         for claim in self.claims {
             self.search.watch.progress(&self.search.progress_in("liveness"));
-            let initial = self.search.log.initial_states();
-            let Ok(violation) = counterexample(self.graph, &claim.form, initial, &stop) else {
+            let Ok(violation) = counterexample(self.graph, &claim.form, &self.initial, &stop) else {
                 return Ok(Some(cut()));
             };
             let outcome = &mut properties[claim.claim];
             outcome.finding = match violation {
                 Some(behaviour) => {
                     observed.violated.push(claim.claim);
+                    if !self.has_paths {
+                        return Ok(None);
+                    }
                     let question = Question::Counterexample { claim: claim.claim, action: None };
                     let shown = self.search.describe(question, behaviour.start.into(), || {
                         let (path, back_to) = behaviour.replay(model, &self.search.log)?;
@@ -188,13 +205,17 @@ impl Liveness<'_, '_> {
         undecided: &mut Vec<Undecided>,
         stop: &dyn Fn() -> bool,
     ) -> Result<Result<Finding, Failed>, Stopped> {
-        let coverage = Coverage::of(self.graph, &claim.form, self.search.log.initial_states(), stop)?;
+        let coverage = Coverage::of(self.graph, &claim.form, &self.initial, stop)?;
         outcome.witnessed = coverage.counts();
         if !coverage.is_tested {
             return Ok(Ok(Finding::Unmet));
         }
         if outcome.witnessed.is_empty() || self.search.any.trusts_boundary(&outcome.name) {
             return Ok(Ok(Finding::Holds));
+        }
+        if !self.has_paths {
+            let is_open = needs_probe(self.graph, &claim.form, &coverage.pending, stop)?;
+            return Ok(Ok(if is_open { Finding::Unknown } else { Finding::Holds }));
         }
         let property = &self.search.claims.list[claim.claim];
         let log = &self.search.log;
@@ -229,15 +250,18 @@ impl Liveness<'_, '_> {
 
     /// Whether judging would take the process beyond the limit.
     fn needs_more_than(&self, limit: u64) -> bool {
-        let needed = self.graph.expanded() as u64 * JUDGING_BYTES_PER_STATE + self.graph.bytes() / 3 * 2;
+        let needed =
+            self.graph.expanded() as u64 * JUDGING_BYTES_PER_STATE + self.graph.step_count() * REVERSED_BYTES_PER_STEP;
         let pruning = if self.graph.has_fair_steps() { self.graph.step_count() * PRUNING_BYTES_PER_STEP } else { 0 };
         memory::resident() + needed + pruning > limit
     }
 }
 
-/// Bytes per state for distances, paths, components and indices while one liveness property is judged. The reversed
-/// steps add two thirds of the size of the graph.
-const JUDGING_BYTES_PER_STATE: u64 = 64;
+/// Bytes per state for distances, paths, components and indices while one liveness property is judged.
+const JUDGING_BYTES_PER_STATE: u64 = 96;
+
+/// Bytes per step for the reversed graph.
+const REVERSED_BYTES_PER_STEP: u64 = 4;
 
 /// Bytes per step for the incoming steps and the enabling states of a component, if steps have fairness classes.
 const PRUNING_BYTES_PER_STEP: u64 = 24;

@@ -3,6 +3,7 @@
 //! Those of one state are looked up together, so that their cache misses overlap. The states themselves are in a vector
 //! of the model's type, in the same order.
 
+use super::ids::Ids;
 use super::visited::{Batch, Origin, PARTITIONS, Partition, SharedPartition, owner};
 use crate::identity::Print;
 
@@ -49,6 +50,8 @@ pub(crate) struct Held {
     pub(crate) room: usize,
     /// The number of successors for which there was no room, if that has happened.
     pub(crate) lacked: Option<usize>,
+    /// The IDs for the states that it inserts, if the graph of steps is kept.
+    pub(crate) ids: Option<Ids>,
 }
 
 impl Held {
@@ -116,8 +119,8 @@ impl Held {
         new
     }
 
-    /// Inserts the successors, and returns a bit for each that was new.
-    pub(crate) fn insert(&mut self, partitions: &[SharedPartition<'_>]) -> u32 {
+    /// Inserts the successors, and returns a bit for each that was new. If states have IDs, adds them to `targets`.
+    pub(crate) fn insert(&mut self, partitions: &[SharedPartition<'_>], targets: &mut Vec<u32>) -> u32 {
         let mut homes = [0; MOST];
         for (home, successor) in homes.iter_mut().zip(&self.waiting) {
             *home = partitions[owner(successor.print)].home_word(successor.print);
@@ -125,7 +128,18 @@ impl Held {
         let mut new = 0;
         for (at, (successor, &home)) in self.waiting.drain(..).zip(&homes).enumerate() {
             let owner = owner(successor.print);
-            if partitions[owner].insert(successor.print, home) {
+            let is_new = if let Some(ids) = &mut self.ids {
+                let unused = ids.peek();
+                let known = partitions[owner].insert_with_id(successor.print, home, unused);
+                targets.push(known.unwrap_or(unused));
+                if known.is_none() {
+                    ids.assign();
+                }
+                known.is_none()
+            } else {
+                partitions[owner].insert(successor.print, home)
+            };
+            if is_new {
                 new |= 1 << at;
                 self.inserted[owner] += 1;
                 self.most_inserted = self.most_inserted.max(self.inserted[owner]);

@@ -4,9 +4,9 @@ use super::held::{Held, Known, Successor};
 use super::piece_report::PieceReport;
 use super::visited::{Batch, Origin, PARTITIONS, owner};
 use crate::control::{Options, Watch};
-use crate::identity::{Fingerprinter, Key, Print, Rate, Selected};
+use crate::identity::{Fingerprinter, Key, Print, Rate, Sampler, Selected};
 use crate::liveness::{ClassSet, Position, Recording};
-use crate::model::{Findings, Order};
+use crate::model::{ErasedState, Findings, Order};
 use crate::paths::{Origins, Question};
 use crate::runtime::memory;
 use proofmark_vocabulary::Describe;
@@ -26,7 +26,7 @@ pub(crate) struct Round<'a> {
     /// The source of parents that pieces have dropped.
     pub(crate) origins: Option<Origins<'a>>,
     /// The visited set, if successors that are new to it are kept. Otherwise only their fingerprints are, as
-    /// in each search that keeps the graph of steps.
+    /// in a breadth-first search that keeps the graph of steps.
     pub(crate) known: Option<Known<'a>>,
 }
 
@@ -75,6 +75,8 @@ pub(crate) struct Work {
     recent: Recent,
     pub(crate) held: Held,
     pub(crate) selected: Selected,
+    /// The sample of a depth-first search, which takes the place of `selected`.
+    pub(crate) sampler: Option<Sampler>,
     pub(crate) report: PieceReport,
     pub(crate) recording: Recording,
     /// Number of the state that the model is measured about.
@@ -92,6 +94,7 @@ impl Work {
             recent: Recent(vec![Print { low: 0, high: 0 }; recent]),
             held: Held::default(),
             selected: Selected::new(Rate::NONE),
+            sampler: None,
             report,
             recording: Recording::default(),
             number: 0,
@@ -121,14 +124,33 @@ impl Work {
         batch.push(print, round.fingerprinter.is_wide(), origin);
     }
 
-    /// Holds a successor that may be new, until [`Self::sift`] decides. Returns whether it is held.
+    /// Offers a successor to the sample.
     #[inline]
-    pub(crate) fn hold(&mut self, successor: Successor) -> bool {
-        let may_be_new = !self.recent.is_known(successor.print);
-        if may_be_new {
-            self.held.push(successor);
+    pub(crate) fn offer(&mut self, print: Print, state: &dyn ErasedState) {
+        match &mut self.sampler {
+            Some(sampler) => sampler.offer(print, state),
+            None => self.selected.offer(print, state),
         }
-        may_be_new
+    }
+
+    /// Holds a successor until [`Self::sift`], if it may be new or its step has a label for the graph. Returns whether
+    /// it is held.
+    #[inline]
+    pub(crate) fn hold(&mut self, successor: Successor, label: Option<ClassSet>) -> bool {
+        if let Some(label) = label {
+            self.recording.labels.push(label);
+        } else if self.recent.is_known(successor.print) {
+            return false;
+        }
+        self.held.push(successor);
+        true
+    }
+
+    /// Ends the record of the state that was taken from a stack, and replaces its ID there with those of its children.
+    pub(crate) fn record_expanded(&mut self, marks: u64, waiting: &mut Vec<u32>) {
+        self.recording.marks.push(marks);
+        self.recording.source_ids.push(waiting.pop().expect("each waiting state has an ID"));
+        waiting.append(&mut self.held.ids.as_mut().expect("the graph of steps is kept").found);
     }
 
     /// Looks up the successors that are held. Returns a set bit for each that is to be kept, the first one lowest.
@@ -137,7 +159,12 @@ impl Work {
             Some(Known::Unchanging { partitions, .. }) => {
                 self.held.look_up(partitions, &mut self.batches, round.fingerprinter.is_wide())
             }
-            Some(Known::Shared(partitions)) => self.held.insert(partitions),
+            Some(Known::Shared(partitions)) => {
+                let new = self.held.insert(partitions, &mut self.recording.target_ids);
+                // Either all steps of a state are recorded, or none.
+                self.recording.target_ids.truncate(self.recording.labels.len());
+                new
+            }
             None => unreachable!("successors are held only if the round has a visited set"),
         }
     }
@@ -176,12 +203,25 @@ pub(crate) fn print_and_offer<D: Describe>(
     state: &D::State,
     selected: Option<&mut Selected>,
 ) -> Print {
+    print_and_visit(model, round, state, |print, state| {
+        if let Some(selected) = selected {
+            selected.offer(print, state);
+        }
+    })
+}
+
+/// Returns the same, and passes it to `visit` with the state or its representative.
+#[inline]
+pub(crate) fn print_and_visit<D: Describe>(
+    model: &D,
+    round: &Round<'_>,
+    state: &D::State,
+    visit: impl FnOnce(Print, &D::State),
+) -> Print {
     let representative = if round.symmetry { model.canonical(state) } else { None };
     let state = representative.as_ref().unwrap_or(state);
     let print = round.key.refine(round.fingerprinter.print(state), state);
-    if let Some(selected) = selected {
-        selected.offer(print, state);
-    }
+    visit(print, state);
     print
 }
 

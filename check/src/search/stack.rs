@@ -8,6 +8,8 @@ use crate::model::AnyState;
 pub(crate) struct Stack {
     /// The last one is expanded next.
     pub(crate) waiting: Box<dyn States>,
+    /// The ID of each waiting state. Empty unless the graph of steps is kept.
+    pub(crate) ids: Vec<u32>,
     /// The path from an initial state to the state that was taken last.
     pub(crate) path: Box<dyn States>,
     pub(crate) marks: Marks,
@@ -20,13 +22,15 @@ pub(crate) struct Marks(Vec<usize>);
 
 impl Stack {
     pub(crate) fn new(stepper: &dyn AnyStepper) -> Self {
-        Self { waiting: stepper.empty_states(), path: stepper.empty_states(), marks: Marks::default() }
+        Self { waiting: stepper.empty_states(), ids: Vec::new(), path: stepper.empty_states(), marks: Marks::default() }
     }
 
     /// Removes every second waiting state, and returns them as a stack. States at one depth tend to have equally many
     /// descendants, so both stacks have about half of the work.
     pub(crate) fn split(&mut self, stepper: &dyn AnyStepper) -> Self {
         let mut other = Self { waiting: self.waiting.take_odd(), ..Self::new(stepper) };
+        other.ids = self.ids.iter().copied().skip(1).step_by(2).collect();
+        self.ids = self.ids.iter().copied().step_by(2).collect();
         self.copy_path().iter().for_each(|state| other.path.push_copy(state));
         other.marks.0 = self.marks.0.iter().map(|mark| mark / 2).collect();
         self.marks.0.iter_mut().for_each(|mark| *mark = mark.div_ceil(2));

@@ -4,7 +4,7 @@
 
 use super::frontier::{Child, Piece, States};
 use super::held::{Known, Successor};
-use super::round::{Round, Work, print, print_and_offer};
+use super::round::{Round, Work, print, print_and_visit};
 use super::stack::Stack;
 use super::visited::Origin;
 use crate::collections::compact;
@@ -56,6 +56,8 @@ struct Expansion<'a, D: Describe> {
     of_deadlock: Option<usize>,
     /// Whether an action is needed after it was taken.
     needs_actions: bool,
+    /// The classes with which the steps of the current state are recorded, if they are.
+    classes: Option<&'a Classes<'a, D>>,
     /// The actions of the current state.
     actions: Vec<D::Action>,
     /// The successors that are kept, followed by those that are held.
@@ -84,7 +86,7 @@ impl<D: Describe> AnyStepper for Stepper<'_, D> {
             work.number = number;
             self.judge_state(state, &of_states, work);
             if let Some(classes) = self.classes {
-                let marks = classes.marks(self.model, state, |claim| work.question = Question::Claim(claim));
+                let marks = self.marks(classes, state, work);
                 work.recording.marks.push(marks);
             }
         }
@@ -150,7 +152,16 @@ impl<D: Describe> AnyStepper for Stepper<'_, D> {
                 stack.marks.pop();
                 return;
             }
+
+            if let Some(sampler) = &mut work.sampler {
+                sampler.set_depth(path.len());
+            }
+            let marks = self.classes.map_or(0, |classes| self.marks(classes, state, work));
+            expansion.classes = self.classes.filter(|classes| classes.needs_steps(marks));
             self.expand_state(0, state, &mut expansion, round, work);
+            if self.classes.is_some() {
+                work.record_expanded(marks, &mut stack.ids);
+            }
             work.report.taken += 1;
             if !work.report.of_steps.is_empty() {
                 return;
@@ -169,6 +180,7 @@ impl<D: Describe> Stepper<'_, D> {
             of_steps: compact::to_vec(self.claims.of_steps().filter(|&(claim, _)| round.findings.get(claim).is_none())),
             of_deadlock: self.claims.of_deadlock(round.findings),
             needs_actions: !self.model.action_kinds().is_empty() || self.claims.judges_actions(),
+            classes: self.classes,
             actions: Vec::new(),
             kept,
         }
@@ -182,6 +194,12 @@ impl<D: Describe> Stepper<'_, D> {
                 work.report.of_states.offer(claim, || Evidence::State(work.number, None));
             }
         }
+    }
+
+    /// Returns the predicates of the liveness properties that hold in a state.
+    #[inline(never)]
+    fn marks(&self, classes: &Classes<'_, D>, state: &D::State, work: &mut Work) -> u64 {
+        classes.marks(self.model, state, |claim| work.question = Question::Claim(claim))
     }
 
     /// Computes the parents that a piece has dropped, and puts them in their places.
@@ -294,9 +312,9 @@ impl<D: Describe> Stepper<'_, D> {
         round: &Round<'_>,
         work: &mut Work,
     ) {
-        let Expansion { of_steps, of_deadlock, needs_actions, actions, kept } = expansion;
+        let Expansion { of_steps, of_deadlock, needs_actions, classes, actions, kept } = expansion;
         let model = self.model;
-        let classes = self.classes;
+        let classes = *classes;
         let number = work.number;
         let mut is_final = true;
         let mut leaving = 0;
@@ -348,11 +366,11 @@ impl<D: Describe> Stepper<'_, D> {
                 }
                 work.question = Question::Action(index);
             }
-            let print = print_and_offer(model, round, next, Some(&mut work.selected));
+            let print = print_and_visit(model, round, next, |print, state| work.offer(print, state));
             let origin = Origin { parent, action: index as u32 };
             if round.known.is_none() {
                 work.push(round, print, origin, label);
-            } else if work.hold(Successor { print, origin, kind: kind as u32 }) {
+            } else if work.hold(Successor { print, origin, kind: kind as u32 }, label) {
                 kept.extend(reached);
                 if work.held.is_full() {
                     drop_known(kept, round, work);
@@ -368,7 +386,7 @@ impl<D: Describe> Stepper<'_, D> {
                 work.report.of_steps.offer(claim, || Evidence::State(number, None));
             }
         }
-        if classes.is_some() {
+        if self.classes.is_some() {
             work.recording.push_parent(leaving, escapes);
         }
     }

@@ -5,6 +5,7 @@ mod shared;
 use super::huge_pages::Slots;
 use crate::identity::Print;
 pub(crate) use shared::SharedPartition;
+use zerocopy::{FromBytes, IntoBytes};
 
 /// Number of partitions. The topmost bits of a fingerprint select its partition, so no two partitions hold the same
 /// state. A partition is small enough to stay in the cache while it absorbs a batch.
@@ -89,7 +90,7 @@ pub(crate) struct Partition {
     /// Zero is an empty slot.
     low: Slots,
     high: Option<Vec<u64>>,
-    /// Index of the state in each slot, if the graph of steps is kept.
+    /// Index of the state in each slot, or its ID in a depth-first search, if the graph of steps is kept.
     places: Option<Vec<u32>>,
     len: usize,
 }
@@ -200,6 +201,25 @@ impl Partition {
         pass_on(&mut cluster)
     }
 
+    /// Returns a view into which several threads can insert.
+    pub(crate) fn share(&mut self) -> SharedPartition<'_> {
+        SharedPartition {
+            low: atomic(self.low.words_mut()),
+            high: self.high.as_deref_mut().map(atomic),
+            ids: self.places.as_deref_mut().map_or(&[], atomic),
+        }
+    }
+
+    /// Returns the number of further fingerprints that fit without growing.
+    pub(crate) fn room(&self) -> usize {
+        self.low.words().len() * 4 / 5 - self.len
+    }
+
+    /// Counts fingerprints that were inserted through a view.
+    pub(crate) fn count(&mut self, inserted: usize) {
+        self.len += inserted;
+    }
+
     fn bytes_per_slot(&self) -> usize {
         8 + self.high.as_ref().map_or(0, |_| 8) + self.places.as_ref().map_or(0, |_| 4)
     }
@@ -273,6 +293,11 @@ fn home_among(slots: usize, low: u64) -> usize {
     ((low << PARTITION_BITS) >> (64 - slots.trailing_zeros())) as usize
 }
 
+/// Returns words as atomic ones of the same width.
+fn atomic<Word: FromBytes + IntoBytes, Atomic: FromBytes + IntoBytes>(words: &mut [Word]) -> &[Atomic] {
+    <[Atomic]>::mut_from_bytes(words.as_mut_bytes()).expect("both types have one size and alignment on 64 bits")
+}
+
 /// Number of memory loads in flight at once.
 const OVERLAP: usize = 32;
 /// A power of two.
@@ -283,6 +308,25 @@ mod tests {
     use super::*;
     use proptest::prelude::*;
     use std::collections::HashMap;
+
+    /// The fingerprints share few homes and few lower halves, so that threads compete for the same slots.
+    #[test]
+    fn each_fingerprint_is_new_to_one_thread() {
+        for (wide, expected) in [(false, 500), (true, 1500)] {
+            let mut partition = Partition::new(wide, false);
+            partition.reserve(1500);
+            let shared = partition.share();
+            let insert_all = || {
+                let prints = (0..1500).map(|at| Print { low: at / 3 + 1, high: if wide { at % 3 + 1 } else { 0 } });
+                prints.filter(|&print| shared.insert(print, shared.home_word(print))).count()
+            };
+            let new: usize = std::thread::scope(|scope| {
+                let threads: Vec<_> = (0..4).map(|_| scope.spawn(insert_all)).collect();
+                threads.into_iter().map(|thread| thread.join().unwrap()).sum()
+            });
+            assert_eq!(new, expected);
+        }
+    }
 
     proptest! {
         /// A partition behaves like a map that keeps the first insertion. The fingerprints are few, so that they

@@ -113,7 +113,9 @@ fn in_memory(case: &Case, settings: &Settings, watch: &dyn Watch) -> Result<(Jud
     if settings.options.memory.is_some_and(|limit| judgement.cut == Some(Cut::Memory(limit).to_string())) {
         let advice = match skip_liveness(case) {
             _ if settings.exact => "without --exact, the search keeps only fingerprints".to_owned(),
-            _ if favours_depth_first => "--depth-first keeps fewer, and --spill DIR continues on disk".to_owned(),
+            _ if favours_depth_first && of_behaviours(case).is_empty() => {
+                "--depth-first keeps fewer, and --spill DIR continues on disk".to_owned()
+            }
             _ if of_behaviours(case).is_empty() => "--spill DIR continues on disk".to_owned(),
             Some(skip) => format!("try --simulate, or --spill DIR {skip}"),
             None => "try --simulate".to_owned(),

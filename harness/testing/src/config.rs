@@ -13,6 +13,8 @@ use std::time::Duration;
 #[must_use = "pass it to `check!`"]
 pub struct Config {
     pub(crate) settings: Settings,
+    /// Whether the test has ruled out a depth-first search.
+    pub(crate) is_breadth_first: bool,
     pub(crate) name: Option<String>,
     pub(crate) expected_failures: Vec<String>,
     /// Whether the crate of the test is optimised. Only `check!` can find out that it is not.
@@ -24,7 +26,7 @@ impl Config {
     pub fn new() -> Self {
         let mut settings = Settings::default();
         settings.options.fail_fast = true;
-        Self { settings, name: None, expected_failures: Vec::new(), is_optimised: true }
+        Self { settings, is_breadth_first: false, name: None, expected_failures: Vec::new(), is_optimised: true }
     }
 
     /// Names the model in messages and saved counterexamples. The default is the name of its type, or of its actor's.
@@ -76,8 +78,16 @@ impl Config {
         self
     }
 
-    /// Searches depth first, which is faster if states have maps or vectors. A violation still gets a shortest
-    /// counterexample. A model with an `eventually` property is searched breadth first.
+    /// Searches only breadth first. By default, a large model whose states have maps or vectors is searched depth first,
+    /// unless the test sets a limit. Use this if the order matters, because `==` omits a variable that the model reads.
+    pub fn breadth_first(mut self) -> Self {
+        self.is_breadth_first = true;
+        self.settings.depth_first = false;
+        self
+    }
+
+    /// Searches depth first also where the default would not, such as under a limit or with symmetry. A violation still
+    /// gets a shortest counterexample.
     pub fn depth_first(mut self) -> Self {
         self.settings.depth_first = true;
         self

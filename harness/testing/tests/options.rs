@@ -1,8 +1,9 @@
 //! The methods of `Config`.
 
 use crate::models::{Counter, Lamps, Lit, failure};
-use proofmark_testing::stateright::Property;
+use proofmark_testing::stateright::{Model, Property};
 use proofmark_testing::{Adapted, Config, check};
+use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
 #[test]
@@ -29,6 +30,47 @@ fn only_symmetry_changes_the_counts() {
 
     let message = failure(|| check!(Lamps::new(), Config::new().symmetry()));
     assert!(message.contains("the model has no symmetry") && message.contains("`Config::symmetry`"), "{message}");
+}
+
+/// All lists of up to 13 bits. It records the length of each list that is judged.
+struct Bits(Arc<Mutex<Vec<usize>>>);
+
+impl Model for Bits {
+    type State = Vec<bool>;
+    type Action = bool;
+
+    fn init_states(&self) -> Vec<Vec<bool>> {
+        vec![Vec::new()]
+    }
+
+    fn actions(&self, bits: &Vec<bool>, actions: &mut Vec<bool>) {
+        if bits.len() < 13 {
+            actions.extend([false, true]);
+        }
+    }
+
+    fn next_state(&self, bits: &Vec<bool>, bit: bool) -> Option<Vec<bool>> {
+        Some([bits, &[bit][..]].concat())
+    }
+
+    fn properties(&self) -> Vec<Property<Self>> {
+        vec![Property::<Self>::eventually("is full", |model, bits| {
+            model.0.lock().unwrap().push(bits.len());
+            bits.len() == 13
+        })]
+    }
+}
+
+#[test]
+fn a_large_model_is_searched_depth_first_by_default() {
+    let is_breadth_first = |config: Config| {
+        let lengths = Arc::default();
+        assert_eq!(check!(Bits(Arc::clone(&lengths)), config.threads(1)).distinct_states, (1 << 14) - 1);
+        lengths.lock().unwrap().is_sorted()
+    };
+    assert!(!is_breadth_first(Config::new()));
+    assert!(is_breadth_first(Config::new().breadth_first()));
+    assert!(is_breadth_first(Config::new().max_memory(1 << 40)));
 }
 
 fn with_two_violations() -> Lamps {

@@ -1,6 +1,7 @@
 //! Compares the checker with brute force on random graphs with weak and strong classes, and with excuses.
 
 use super::outcome;
+use crate::engines_agree::assert_same_depth_first;
 use proofmark_check::behaviour::{Path, Replay, judge};
 use proofmark_check::{Counterexample, Finding, Options};
 use proofmark_vocabulary::{ActionFairness, Describe, Strength, Value};
@@ -211,6 +212,13 @@ fn verdicts_and_loops_agree_with_brute_force() {
         }
     }
     assert!(holding > seeds / 10 && extended > seeds / 40, "{holding} hold, and {extended} have a long loop");
+}
+
+#[test]
+fn a_depth_first_search_has_the_same_results() {
+    for (seed, threads) in (0..1_500).zip([1, 2, 1, 3].into_iter().cycle()) {
+        assert_same_depth_first(&Graph::random(seed), &|_| true, Options { threads, ..Options::default() }.into());
+    }
 }
 
 #[test]

@@ -4,14 +4,14 @@
 //! with half of its stack (Acar, Charguéraud and Rainey, *Scheduling Parallel Programs by Work Stealing with Private
 //! Deques*, 2013).
 
-use crate::search::stack::Stack;
-use std::sync::atomic::{AtomicBool, Ordering::Relaxed};
-use std::sync::{Condvar, Mutex, MutexGuard, PoisonError};
+use crate::runtime::sync::{AtomicBool, Condvar, Mutex, MutexGuard};
+use std::sync::PoisonError;
+use std::sync::atomic::Ordering::Relaxed;
 
 /// The place where threads wait for work. Each of them must take part in each round, on a thread of its own.
-pub(super) struct Exchange {
+pub(super) struct Exchange<Stack> {
     threads: usize,
-    state: Mutex<State>,
+    state: Mutex<State<Stack>>,
     changed: Condvar,
     /// Whether more threads wait than stacks are offered. Written under the lock.
     is_wanted: AtomicBool,
@@ -19,18 +19,22 @@ pub(super) struct Exchange {
     is_over: AtomicBool,
 }
 
-#[derive(Default)]
-struct State {
+struct State<Stack> {
     /// A stack that nobody has taken in a round remains for the next.
     offers: Vec<Stack>,
     /// Number of threads that have run out of work in this round, and have not got any.
     idle: usize,
 }
 
-impl Exchange {
+impl<Stack> Exchange<Stack> {
     pub(super) fn new(threads: usize) -> Self {
-        let (state, changed, is_wanted, is_over) = Default::default();
-        Self { threads, state, changed, is_wanted, is_over }
+        Self {
+            threads,
+            state: Mutex::new(State { offers: Vec::new(), idle: 0 }),
+            changed: Condvar::new(),
+            is_wanted: AtomicBool::new(false),
+            is_over: AtomicBool::new(false),
+        }
     }
 
     pub(super) fn begin_round(&mut self) {
@@ -53,9 +57,9 @@ impl Exchange {
         self.is_wanted.load(Relaxed)
     }
 
-    /// Returns the number of waiting states in the stacks that are offered.
-    pub(super) fn waiting(&self) -> usize {
-        self.lock().offers.iter().map(|stack| stack.waiting.len()).sum()
+    /// Returns whether a stack is offered that nobody has taken.
+    pub(super) fn has_offer(&self) -> bool {
+        !self.lock().offers.is_empty()
     }
 
     pub(super) fn offer(&self, stack: Stack) {
@@ -85,7 +89,7 @@ impl Exchange {
         }
     }
 
-    fn lock(&self) -> MutexGuard<'_, State> {
+    fn lock(&self) -> MutexGuard<'_, State<Stack>> {
         self.state.lock().unwrap_or_else(PoisonError::into_inner)
     }
 }

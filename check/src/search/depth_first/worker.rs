@@ -1,7 +1,6 @@
 //! One thread of a depth-first search.
 
 use super::exchange::Exchange;
-use crate::identity::Selected;
 use crate::model::{AnyModel, AnyState, Unsteady, successors};
 use crate::paths::{Panicked, Question};
 use crate::runtime::panics::isolate;
@@ -18,9 +17,9 @@ pub(super) struct Worker {
     pub(super) work: Work,
     /// Number of states that it has expanded in all rounds.
     expanded: u64,
-    /// That number when it last split or stole a stack.
+    /// `expanded` at the last split or steal.
     expanded_at_split: u64,
-    /// That number when it next tests that the model is deterministic.
+    /// `expanded` at the next test that the model is deterministic.
     next_test: u64,
     /// Whether its path has become so long that the model may be infinite.
     pub(super) is_too_deep: bool,
@@ -31,7 +30,7 @@ pub(super) struct Task<'a> {
     pub(super) model: &'a AnyModel,
     pub(super) stepper: &'a dyn AnyStepper,
     pub(super) round: Round<'a>,
-    pub(super) exchange: &'a Exchange,
+    pub(super) exchange: &'a Exchange<Stack>,
     /// Number of new states after which a worker ends the round, if the states are limited.
     pub(super) quota: Option<u64>,
     pub(super) end: Instant,
@@ -48,7 +47,7 @@ impl Worker {
         self.work.report.taken = 0;
         self.work.report.tally.clear();
         self.work.held.clear();
-        self.work.selected = Selected::new(task.round.rate);
+        self.work.recording.clear();
         let done = isolate(|| while self.find_work(task) && self.descend(task) {});
         self.work.report.panicked =
             done.err().map(|panic| Panicked { number: 0, state: None, question: self.work.question, panic });
@@ -99,7 +98,7 @@ impl Worker {
         }
         self.work.report.unsteady.is_none()
             && !self.is_too_deep
-            && self.work.selected.len() < MOST_SELECTED
+            && self.work.recording.labels.len() < MAX_RECORDED_STEPS
             && task.quota.is_none_or(|quota| self.found() < quota)
             && !task.exchange.is_over()
             && Instant::now() < task.end
@@ -142,5 +141,5 @@ const RECENT: usize = 1 << 9;
 const ALL_TESTED: u64 = 64;
 const TESTED_EVERY: u64 = 1024;
 
-/// Number of copies after which a worker hands them to the sample, which may then lower its rate.
-const MOST_SELECTED: usize = 512;
+/// Number of steps after which a worker hands them to the graph, which stores them more compactly.
+const MAX_RECORDED_STEPS: usize = 1 << 15;

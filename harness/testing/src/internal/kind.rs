@@ -14,6 +14,7 @@ use proofmark_check::{AnyModel, Outcome, Settings};
 use proofmark_vocabulary::{Adapted, Checkable, Describe, Plain};
 use stateright::actor::ActorModel;
 use std::any::type_name;
+use std::io::{self, Write as _};
 use std::panic::Location;
 use std::sync::Arc;
 
@@ -142,7 +143,9 @@ impl PlainKind {
     pub fn check<M: Checkable>(self, model: M, config: Config) -> Summary {
         let name = type_name::<M>();
         if name.starts_with("stateright::") && short_name(name) == "ActorModel" {
-            eprintln!(
+            // libtest would drop the text of `eprintln!` if the test passes.
+            let _ = writeln!(
+                io::stderr(),
                 "note: this `ActorModel` is checked as a plain model; outside a generic function, \
                  `proofmark_testing::check!` checks it several times as fast, and shows its messages"
             );
@@ -169,7 +172,11 @@ fn check_described<D: Describe>(model: D, type_name: &'static str, config: Confi
 fn check(type_name: &str, file: Option<&'static str>, search: &Search<'_, Outcome>, config: Config) -> Summary {
     let name = config.name.as_deref().unwrap_or(short_name(type_name));
     let file = file.unwrap_or(Location::caller().file());
-    ModelCheck { name, file, search }.run(config.settings, &config.expected_failures)
+
+    let mut settings = config.settings;
+    // A test with a limit may expect a violation within it, which depends on the order of the search.
+    settings.chooses_search = !config.is_breadth_first && settings.options.memory.is_none();
+    ModelCheck { name, file, search }.run(settings, &config.expected_failures)
 }
 
 /// Returns a driver for the user's model `M`. The described model has the same states and actions.
