@@ -192,6 +192,7 @@ const RULE: &[Row] = &[
             "proofmark-check",
             "proofmark-child",
             "proofmark-history",
+            "proofmark-threads",
             "proofmark-conform",
             "proofmark-mapping-replicated-log",
         ],
