@@ -11,8 +11,10 @@ use proofmark_plain_benches::Case;
 
 fn main() -> anyhow::Result<()> {
     proofmark_plain_benches::main(&[
-        Case::new("outbox", || Outbox { orders: 3, retries: 1 }),
+        Case::new("outbox", || Outbox { orders: 3, retries: 1, has_liveness: false }),
         Case::new("gossip", || Gossip { replicas: 3, keys: 2, writes: 4 }),
-        Case::new("work-queue", || WorkQueue { jobs: 5, workers: 3, attempts: 2 }),
+        Case::new("work-queue", || WorkQueue { jobs: 5, workers: 3, attempts: 2, has_liveness: false }),
+        Case::new("live-outbox", || Outbox { orders: 3, retries: 1, has_liveness: true }),
+        Case::new("live-work-queue", || WorkQueue { jobs: 5, workers: 3, attempts: 2, has_liveness: true }),
     ])
 }

@@ -6,13 +6,15 @@ use proofmark_check::{Options, Settings, Traversal, check_with, memory};
 use proofmark_vocabulary::{Checkable, Plain};
 use rustix::time::{ClockId, clock_gettime};
 use serde::{Deserialize, Serialize};
-use stateright::{Checker, Expectation};
+use stateright::Checker;
 use std::sync::Arc;
 use std::time::Instant;
 
 /// A checker.
 #[derive(Clone, Copy, PartialEq, Eq, ValueEnum)]
 pub enum Subject {
+    /// The search that a test with default settings chooses
+    Test,
     /// Our breadth-first search
     BreadthFirst,
     /// Our depth-first search
@@ -37,6 +39,7 @@ pub struct Run {
 impl Subject {
     pub fn name(self) -> &'static str {
         match self {
+            Subject::Test => "proofmark, as a test",
             Subject::BreadthFirst => "proofmark",
             Subject::DepthFirst => "proofmark, depth first",
             Subject::Bfs => "stateright 0.31 bfs",
@@ -56,7 +59,7 @@ impl Subject {
             peak_bytes: memory::high_water(),
         };
         match self {
-            Subject::BreadthFirst | Subject::DepthFirst => finish(ours(model, self == Subject::DepthFirst, threads)),
+            Subject::Test | Subject::BreadthFirst | Subject::DepthFirst => finish(ours(model, self, threads)),
             Subject::Bfs => finish(model.checker().threads(threads).spawn_bfs().join().unique_state_count() as u64),
             Subject::Dfs => finish(model.checker().threads(threads).spawn_dfs().join().unique_state_count() as u64),
             Subject::Bare => finish(bare::search(&model)),
@@ -64,16 +67,20 @@ impl Subject {
     }
 }
 
-/// Searches with the settings of the command line. Liveness properties are left out, since no peer finds their cycles.
-fn ours<M: Checkable>(model: M, depth_first: bool, threads: usize) -> u64 {
-    let liveness = model.properties().into_iter().filter(|property| property.expectation == Expectation::Eventually);
-    let liveness: Vec<_> = liveness.map(|property| property.name).collect();
+/// Checks all properties. For an `eventually`, that is more work than the peers do, since they find no cycles.
+fn ours<M: Checkable>(model: M, subject: Subject, threads: usize) -> u64 {
     let mut settings = Settings::from(Options { threads, memory: memory::safe_share(), ..Options::default() });
-    settings.depth_first = depth_first;
-    let checked = check_with(&Arc::new(Plain(model)), &|name| !liveness.contains(&name), &settings, &());
+    settings.depth_first = subject == Subject::DepthFirst;
+    settings.chooses_search = subject == Subject::Test;
+    let checked = check_with(&Arc::new(Plain(model)), &|_| true, &settings, &());
     let (outcome, comparison) = checked.expect("the settings fit");
     assert_eq!(outcome.cut, None);
-    assert_eq!(comparison.traversal == Traversal::DepthFirst, depth_first, "{:?}", comparison.traversal.remark());
+    for property in &outcome.properties {
+        assert!(property.counterexample().is_none(), "`{}` is violated", property.name);
+    }
+    if subject == Subject::DepthFirst {
+        assert_eq!(comparison.traversal, Traversal::DepthFirst);
+    }
     outcome.distinct
 }
 

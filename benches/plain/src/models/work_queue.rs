@@ -8,6 +8,8 @@ pub struct WorkQueue {
     pub workers: u32,
     /// The number of times that a job may be leased.
     pub attempts: u32,
+    /// Whether the model has an `eventually`.
+    pub has_liveness: bool,
 }
 
 /// A job and the number of its lease, which is the token.
@@ -78,8 +80,14 @@ impl Model for WorkQueue {
     }
 
     fn properties(&self) -> Vec<Property<Self>> {
-        vec![Property::always("each job is in one place", |queue: &Self, state: &State| {
+        let mut properties = vec![Property::always("each job is in one place", |queue: &Self, state: &State| {
             state.ready.len() + state.leased.len() + state.done.len() == queue.jobs as usize
-        })]
+        })];
+        if self.has_liveness {
+            properties.push(Property::eventually("all jobs are done", |queue: &Self, state| {
+                state.done.len() == queue.jobs as usize
+            }));
+        }
+        properties
     }
 }
