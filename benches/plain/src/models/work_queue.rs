@@ -84,7 +84,7 @@ impl Model for WorkQueue {
             state.ready.len() + state.leased.len() + state.done.len() == queue.jobs as usize
         })];
         if self.has_liveness {
-            properties.push(Property::eventually("all jobs are done", |queue: &Self, state| {
+            properties.push(Property::eventually("all jobs are done", |queue: &Self, state: &State| {
                 state.done.len() == queue.jobs as usize
             }));
         }
