@@ -103,7 +103,7 @@ proptest! {
 
     #[test]
     fn depth_first_on_behaviours(graph in graphs(7, of_behaviours()), selected: [bool; 5], threads in 1..4_usize) {
-        let selected = |name: &str| NAMES.iter().zip(selected).any(|(claim, is_selected)| *claim == name && is_selected);
+        let selected = |name: &str| NAMES.iter().zip(selected).any(|(claim, is_on)| *claim == name && is_on);
         assert_same_depth_first(&graph, &selected, Options { threads, ..Options::default() }.into());
         for claim in &NAMES[..graph.claims.len()] {
             assert_same_depth_first(&graph, &|name| name == *claim, one_thread().into());

@@ -200,7 +200,7 @@ impl Sampler {
     }
 
     /// Compares a state with the kept one of its fingerprint, or keeps a copy if it is selected.
-    #[inline]
+    #[inline(never)]
     pub(crate) fn offer(&mut self, print: Print, state: &dyn ErasedState) {
         let pins = self.pins.is_due();
         let (word, bits) = self.sample.filter_bits(print);

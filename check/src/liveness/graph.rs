@@ -285,8 +285,8 @@ impl Graph {
     }
 }
 
-/// Lets a list that is no longer small skip several doublings. Unused capacity takes no memory, whereas the buffers that
-/// a list has outgrown do until the allocator returns them.
+/// Lets a list that is no longer small skip several doublings. Unused capacity takes no memory, whereas the buffers
+/// that a list has outgrown do until the allocator returns them.
 fn reserve_early<T>(list: &mut Vec<T>) {
     const SMALL_BYTES: usize = 128 << 10;
     const RESERVED_BYTES: usize = 32 << 20;

@@ -78,8 +78,9 @@ impl Config {
         self
     }
 
-    /// Searches only breadth first. By default, a large model whose states have maps or vectors is searched depth first,
-    /// unless the test sets a limit. Use this if the order matters, because `==` omits a variable that the model reads.
+    /// Searches only breadth first. By default, a large model whose states have maps or vectors is searched depth
+    /// first, unless the test sets a limit. Use this if the order matters, because `==` omits a variable that the model
+    /// reads.
     pub fn breadth_first(mut self) -> Self {
         self.is_breadth_first = true;
         self.settings.depth_first = false;
