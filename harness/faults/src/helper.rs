@@ -1,5 +1,5 @@
-//! Helper processes: the supervisor of each process tree, the switch of a network of namespaces, and the first stage of
-//! a traced command.
+//! Helper processes: the supervisor of each process tree, the switch of a network of namespaces, the first stage of a
+//! traced command, and the probe of user namespaces.
 //!
 //! They must outlive a killed test or change their whole process, so they cannot be threads. Each is this program
 //! again, with a hidden command.
@@ -17,10 +17,10 @@ pub fn run_if_helper() -> Option<ExitCode> {
     None
 }
 
-#[cfg(target_os = "linux")]
-pub(crate) use unix::SWITCH;
 #[cfg(unix)]
 pub(crate) use unix::{SUPERVISOR, TRACED, program};
+#[cfg(target_os = "linux")]
+pub(crate) use unix::{SWITCH, USER_PROBE};
 
 #[cfg(unix)]
 mod unix {
@@ -36,6 +36,8 @@ mod unix {
             TRACED => crate::machine::execute(),
             #[cfg(target_os = "linux")]
             SWITCH => crate::network::run_switch(),
+            #[cfg(target_os = "linux")]
+            USER_PROBE => crate::process::user::enter_namespace(),
             _ => return None,
         };
         let Err(error) = result else { return Some(ExitCode::SUCCESS) };
@@ -62,5 +64,7 @@ mod unix {
     pub(crate) const TRACED: &str = "__faults-traced";
     #[cfg(target_os = "linux")]
     pub(crate) const SWITCH: &str = "__faults-switch";
+    #[cfg(target_os = "linux")]
+    pub(crate) const USER_PROBE: &str = "__faults-user-probe";
     const PROGRAM: &str = "proofmark-faults-helper";
 }

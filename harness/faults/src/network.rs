@@ -229,4 +229,6 @@ fn accepts(port: SocketAddr) -> bool {
     TcpStream::connect_timeout(&port, Duration::from_secs(1)).is_ok()
 }
 
+/// The start of the error of [`Network::namespaces`] if only the device is lacking.
+pub(crate) const NO_TUN: &str = "/dev/net/tun cannot be opened";
 const LOOPBACK: IpAddr = IpAddr::V4(Ipv4Addr::LOCALHOST);

@@ -7,10 +7,13 @@
 mod log;
 mod supervisor;
 mod tree;
+#[cfg(target_os = "linux")]
+pub(crate) mod user;
 
 pub use log::{Line, Log};
 pub(crate) use supervisor::supervise;
 
+use crate::client::NodeStreams;
 use crate::machine::{self, Machine};
 use crate::network::Network;
 use crate::{helper, lock};
@@ -37,6 +40,7 @@ pub struct Launch {
     pipes_stdin: bool,
     log: Option<Log>,
     machine: Option<Machine>,
+    streams: Option<NodeStreams>,
 }
 
 /// A running command and all its descendants. Dropping it kills them, and waits until they are gone.
@@ -66,7 +70,13 @@ impl Launch {
     /// Takes a program and its arguments. The process inherits the environment and the directory, and has no input.
     pub fn new(command: impl IntoIterator<Item: AsRef<OsStr>>) -> Self {
         let command = command.into_iter().map(|word| word.as_ref().to_owned()).collect();
-        Self { order: Order { command, ..Order::default() }, pipes_stdin: false, log: None, machine: None }
+        Self {
+            order: Order { command, ..Order::default() },
+            pipes_stdin: false,
+            log: None,
+            machine: None,
+            streams: None,
+        }
     }
 
     /// Sets the working directory. A relative path of the program starts there.
@@ -103,10 +113,20 @@ impl Launch {
     }
 
     /// Sets whether the process is the user `nobody` if this program runs as root, which some servers refuse to be. It
-    /// can still use root's files, so this is no protection. It needs Linux with user namespaces.
+    /// can still use root's files, so this is no protection. It needs Linux.
     pub fn unprivileged(mut self, is_unprivileged: bool) -> Self {
         self.order.is_unprivileged = is_unprivileged;
+        #[cfg(target_os = "linux")]
+        {
+            self.order.switches_user = is_unprivileged && user::must_switch();
+        }
         self
+    }
+
+    /// Hands the standard input and output of each start to a node's client.
+    pub(crate) fn with_streams(mut self, streams: &NodeStreams) -> Self {
+        self.streams = Some(streams.clone());
+        self.piped_stdin().piped_stdout()
     }
 
     /// Connects the standard input to [`Process::stdin`].
@@ -167,6 +187,9 @@ impl Launch {
             .push(std::thread::Builder::new().spawn(move || follow(messages, first, &progress, log.as_ref()))?);
         if let Some(machine) = &self.machine {
             process.threads.push(machine::trace(machine, first.as_raw_nonzero().get())?);
+        }
+        if let Some(streams) = &self.streams {
+            streams.attach(&mut process)?;
         }
         Ok(process)
     }

@@ -1,13 +1,16 @@
 //! The surroundings of one run: its directory, its network and its logs, and the commands that run in them.
 
 use crate::Error;
+use crate::client::NodeStreams;
 use crate::config::{CONTROL, Client, Command, Environment, Test};
 use crate::machine::{Machine, Parts};
-use crate::network::{Host, Network};
+use crate::network::{Host, NO_TUN, Network};
+#[cfg(target_os = "linux")]
+use crate::process::user;
 use crate::process::{Launch, Log};
 use crate::record::{HostLog, LeftOut};
 use crate::template::{Scope, Template};
-use crate::verdict::kind;
+use crate::verdict::{explain_exit, kind};
 use proofmark_scenario::{Fault, Plan, Rng};
 use std::collections::BTreeSet;
 use std::fmt::Write;
@@ -30,6 +33,8 @@ pub(crate) struct Site<'a> {
     no_machines: Option<String>,
     /// The logs of the nodes, the clients and the user's commands.
     pub(crate) logs: Vec<(String, Log)>,
+    /// The standard streams of each node, if the nodes get their requests there.
+    pub(crate) streams: Vec<NodeStreams>,
     pub(crate) directory: TempDir,
 }
 
@@ -45,11 +50,22 @@ impl<'a> Site<'a> {
             network => (network, None),
         };
         let network = Arc::new(network.map_err(|error| Error::new(format!("cannot set up the network: {error}")))?);
-        let directory = TempDir::with_prefix("proofmark-faults-")?;
+        let directory = TempDir::with_prefix(DIRECTORY_PREFIX)?;
         let started = Instant::now();
-        let logs = names.iter().map(|&(name, _)| (name.to_owned(), Log::new(started, LOG_BYTES))).collect();
-        let mut site =
-            Self { test, started, network, no_namespaces, machines: Vec::new(), no_machines: None, logs, directory };
+        let logs: Vec<_> = names.iter().map(|&(name, _)| (name.to_owned(), Log::new(started, LOG_BYTES))).collect();
+        let readers = if test.nodes.reads_stdin { &logs[..test.nodes.each.len()] } else { &[] };
+        let streams = readers.iter().map(|(_, log)| NodeStreams::new(log, test.nodes.startup)).collect();
+        let mut site = Self {
+            test,
+            started,
+            network,
+            no_namespaces,
+            machines: Vec::new(),
+            no_machines: None,
+            logs,
+            streams,
+            directory,
+        };
         site.add_machines(plan)?;
         Ok(site)
     }
@@ -57,6 +73,11 @@ impl<'a> Site<'a> {
     fn add_machines(&mut self, plan: &Plan) -> Result<(), Error> {
         let parts = Parts::of(&plan.faults);
         if parts.is_empty() {
+            return Ok(());
+        }
+        #[cfg(target_os = "linux")]
+        if self.test.nodes.drops_root && !user::can_be_traced() {
+            self.no_machines = Some(OTHER_USER.to_owned());
             return Ok(());
         }
         let (directory, real) = (self.directory.path(), fs::canonicalize(self.directory.path())?);
@@ -88,6 +109,12 @@ impl<'a> Site<'a> {
                 let written = parent.and_then(|()| fs::write(&path, scope.expand(text).as_encoded_bytes()));
                 written.map_err(|error| Error::new(format!("cannot write {}: {error}", path.display())))?;
             }
+            #[cfg(target_os = "linux")]
+            if self.test.nodes.drops_root && user::must_switch() {
+                user::hand_over(&scope.dir()).and_then(|()| user::hand_over(&scope.shared())).map_err(|error| {
+                    Error::new(format!("`drop_root` cannot give the nodes' files to the user `nobody`: {error}"))
+                })?;
+            }
             Ok(())
         })
     }
@@ -100,7 +127,10 @@ impl<'a> Site<'a> {
 
     /// Returns a command that is the node itself.
     pub(crate) fn of_start(&self, node: usize, command: &Command) -> Launch {
-        let launch = self.of_node(node, command);
+        let mut launch = self.of_node(node, command);
+        if let Some(streams) = self.streams.get(node) {
+            launch = launch.with_streams(streams);
+        }
         if let Some(machine) = self.machines.get(node) { launch.on_machine(machine) } else { launch }
     }
 
@@ -124,7 +154,9 @@ impl<'a> Site<'a> {
         let of_client = |index| {
             let (Client { command, env, .. }, own) = self.test.client(index);
             let is_known = |&node: &usize| {
-                command.iter().any(|it| it.has_node(node, own)) || env.iter().any(|(_, it)| it.has_node(node, own))
+                self.test.nodes.reads_stdin && node == own
+                    || command.iter().any(|it| it.has_node(node, own))
+                    || env.iter().any(|(_, it)| it.has_node(node, own))
             };
             let known: Vec<_> = (0..servers.len()).filter(is_known).map(|node| servers[node].clone()).collect();
             if known.is_empty() { servers.clone() } else { known }
@@ -176,9 +208,13 @@ impl<'a> Site<'a> {
             let kinds = Vec::from_iter(faults.map(kind).collect::<BTreeSet<_>>());
             (!kinds.is_empty()).then_some(LeftOut { kinds, reason: reason?, remedy })
         };
-        let no_namespaces = self.no_namespaces.as_ref().map(|it| format!("namespaces are not available ({it})"));
+        let of_network = match &self.no_namespaces {
+            Some(reason) if reason.starts_with(NO_TUN) => group(true, Some(reason.clone()), FOR_TUN),
+            Some(reason) => group(true, Some(format!("namespaces are not available ({reason})")), FOR_NAMESPACES),
+            None => None,
+        };
         let no_machines = self.no_machines.as_ref().map(|it| format!("the nodes cannot be traced ({it})"));
-        group(true, no_namespaces, FOR_NAMESPACES).into_iter().chain(group(false, no_machines, FOR_MACHINES)).collect()
+        of_network.into_iter().chain(group(false, no_machines, FOR_MACHINES)).collect()
     }
 
     /// Returns an error that ends with the last lines of some hosts' logs.
@@ -186,8 +222,9 @@ impl<'a> Site<'a> {
         for (host, log) in self.logs.iter().filter(|(name, _)| hosts.contains(&name.as_str())) {
             let mut lines = log.lines();
             lines.dedup_by(|one, other| one.text == other.text);
-            for line in &lines[lines.len().saturating_sub(SHOWN_LINES)..] {
-                let _ = write!(text, "\n  {host}: {}", line.text);
+            let texts: Vec<_> = lines.iter().map(|line| line.text.as_str()).collect();
+            for line in explain_exit(&texts, SHOWN_LINES) {
+                let _ = write!(text, "\n  {host}: {line}");
             }
         }
         Error::new(text)
@@ -213,8 +250,16 @@ impl<'a> Site<'a> {
     }
 }
 
+/// The start of the name of a run's directory. The rest is random.
+pub(crate) const DIRECTORY_PREFIX: &str = "proofmark-faults-";
+const FOR_TUN: &str = "Let this user read and write /dev/net/tun, with `sudo modprobe tun` and \
+    `sudo chmod 666 /dev/net/tun` or in Docker with `--device /dev/net/tun`, or set `network = \"proxies\"`.";
+#[cfg(target_os = "linux")]
+const OTHER_USER: &str = "without user namespaces, `drop_root` needs the capability SYS_PTRACE for that; \
+    add it, or run proofmark as another user than root";
 const FOR_NAMESPACES: &str = "Allow unprivileged user namespaces, on Ubuntu with \
-    `sudo sysctl kernel.apparmor_restrict_unprivileged_userns=0`, or set `network = \"proxies\"`.";
+    `sudo sysctl kernel.apparmor_restrict_unprivileged_userns=0` and in Docker with \
+    `--security-opt seccomp=unconfined`, or set `network = \"proxies\"`.";
 const IN_MEMORY: &str = "some programs skip their syncs in /dev/shm, so set TMPDIR to another directory";
 const FOR_MACHINES: &str = "Faults of disks and clocks need Linux on x86-64, `kernel.yama.ptrace_scope` of at most 1, \
     no other tracer, and a container that allows ptrace and seccomp.";

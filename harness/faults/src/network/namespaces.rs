@@ -9,13 +9,14 @@ mod device;
 mod switch;
 
 use super::rules::{Effect, FaultId, LinkFault, Links};
-use super::{Carrier, accepts};
+use super::{Carrier, NO_TUN, accepts};
 use crate::process::{Launch, Log, Process};
 use crate::{helper, lock, namespace};
 use rustix::process::{getegid, geteuid};
 use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
 use serde_json::to_string;
+use std::fs::File;
 use std::io::{self, BufRead, BufReader, Write};
 use std::net::{Ipv4Addr, SocketAddr};
 use std::path::PathBuf;
@@ -160,6 +161,7 @@ fn create_hosts(hosts: usize) -> Result<(Arc<Switch>, Vec<Vec<PathBuf>>), String
 
 fn create_host(host: usize) -> Result<(Iface, Vec<PathBuf>), String> {
     let files = namespace::create_network().map_err(|error| format!("cannot create a network namespace: {error}"))?;
+    File::options().read(true).write(true).open("/dev/net/tun").map_err(|error| format!("{NO_TUN} ({error})"))?;
     let device = device::create(ip(host), PREFIX_LENGTH)
         .map_err(|error| format!("cannot create a network device with /dev/net/tun: {error}"))?;
     Ok((device, files))

@@ -30,6 +30,8 @@ pub(super) struct Order {
     /// The files of the namespaces to enter, in order.
     pub(super) namespaces: Vec<PathBuf>,
     pub(super) is_unprivileged: bool,
+    /// Whether that needs a real change of the user, since user namespaces are denied.
+    pub(super) switches_user: bool,
     pub(super) pipes_stdout: bool,
 }
 
@@ -110,10 +112,12 @@ fn start(order: &Order) -> io::Result<(Pid, PipeReader)> {
 /// Gives this process the namespaces and the user that the command inherits, and has it adopt orphans.
 #[cfg(target_os = "linux")]
 fn prepare(order: &Order) -> io::Result<()> {
+    use super::user;
     use crate::namespace;
     namespace::enter(&order.namespaces).map_err(|error| io::Error::other(format!("cannot enter its host: {error}")))?;
     if order.is_unprivileged && rustix::process::geteuid().is_root() {
-        namespace::become_user(NOBODY, NOBODY).map_err(|error| io::Error::other(format!("{NOT_AS_ROOT}: {error}")))?;
+        let changed = if order.switches_user { user::switch() } else { user::enter_namespace() };
+        changed.map_err(|error| io::Error::other(format!("{NOT_AS_ROOT}: {error}")))?;
     }
     Ok(rustix::process::set_child_subreaper(Some(rustix::process::getpid()))?)
 }
@@ -182,6 +186,4 @@ const LINE_BYTES: u64 = 8 << 10;
 const KILL_INTERVAL: Duration = Duration::from_millis(20);
 /// The longest wait for the end of the output. Only a process outside the tree could keep it open.
 const OUTPUT_LIMIT: Duration = Duration::from_secs(5);
-#[cfg(target_os = "linux")]
-const NOBODY: u32 = 65_534;
-const NOT_AS_ROOT: &str = "run proofmark as another user than root, since it cannot create a user namespace";
+const NOT_AS_ROOT: &str = "run proofmark as another user than root, since it cannot become the user `nobody`";

@@ -39,16 +39,17 @@ mod linux {
     impl Tree {
         /// Sends a signal to the processes of several trees with no pause between them.
         pub(in crate::process) fn signal_all(trees: &[Self], signal: Signal) -> bool {
-            let all = processes();
-            let members = trees.iter().flat_map(|tree| tree.members(&all));
-            members.filter(|&id| kill_process(id, signal).is_ok()).count() > 0
+            // The supervisor repeats a kill until no process is left.
+            let listing = if signal == Signal::KILL { Listing::quick() } else { Listing::complete() };
+            let members: Vec<_> = trees.iter().flat_map(|tree| tree.members(&listing)).collect();
+            members.into_iter().filter(|&id| kill_process(id, signal).is_ok()).count() > 0
         }
 
         /// Stops all processes, including those that they start meanwhile, and waits until their threads stand still.
         pub(in crate::process) fn stop(self) -> bool {
             let (mut signalled, started) = (Vec::new(), Instant::now());
             loop {
-                let mut new = self.members(&processes());
+                let mut new = self.members(&Listing::quick());
                 new.retain(|id| !signalled.contains(id) && kill_process(*id, Signal::STOP).is_ok());
                 if new.is_empty() || started.elapsed() > STOP_LIMIT {
                     break;
@@ -63,11 +64,10 @@ mod linux {
 
         /// Returns the processes, with the first one first and parents before their children. In this order, no process
         /// can react to the signal of one that it waits for.
-        fn members(self, all: &[Stat]) -> Vec<Pid> {
+        fn members(self, listing: &Listing) -> Vec<Pid> {
             let (mut members, mut next) = (vec![self.supervisor], 0);
             while let Some(&parent) = members.get(next) {
-                let children = all.iter().filter(|process| process.ppid == parent.as_raw_nonzero().get());
-                members.extend(children.filter_map(|child| Pid::from_raw(child.pid)));
+                members.extend(listing.children(parent));
                 next += 1;
             }
             members.remove(0);
@@ -76,10 +76,34 @@ mod linux {
         }
     }
 
-    /// Lists all processes, except those that end meanwhile.
-    fn processes() -> Vec<Stat> {
-        let Ok(all) = all_processes() else { return Vec::new() };
-        all.filter_map(|process| process.ok()?.stat().ok()).collect()
+    /// A way to find the children of processes.
+    enum Listing {
+        /// All processes of the machine, which takes long if many clusters run.
+        All(Vec<Stat>),
+        /// The lists that most kernels keep for each thread. One may omit a child while another child is reaped.
+        ByThread,
+    }
+
+    impl Listing {
+        fn quick() -> Self {
+            if std::path::Path::new("/proc/thread-self/children").exists() { Self::ByThread } else { Self::complete() }
+        }
+
+        /// Lists all processes, except those that end meanwhile.
+        fn complete() -> Self {
+            let all = all_processes().into_iter().flatten();
+            Self::All(all.filter_map(|process| process.ok()?.stat().ok()).collect())
+        }
+
+        fn children(&self, parent: Pid) -> Vec<Pid> {
+            let parent = parent.as_raw_nonzero().get();
+            if let Self::All(all) = self {
+                return all.iter().filter(|it| it.ppid == parent).filter_map(|it| Pid::from_raw(it.pid)).collect();
+            }
+            let Ok(threads) = Process::new(parent).and_then(|process| process.tasks()) else { return Vec::new() };
+            let children = threads.flatten().flat_map(|thread| thread.children().unwrap_or_default());
+            children.filter_map(|child| Pid::from_raw(child.cast_signed())).collect()
+        }
     }
 
     fn has_running_thread(id: Pid) -> bool {
