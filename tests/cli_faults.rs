@@ -78,6 +78,46 @@ fn without_namespaces_the_faults_that_are_left_out_are_named() {
 }
 
 #[test]
+fn a_missing_tun_device_is_named_instead_of_the_namespaces() {
+    let partition = r#"{"kind":"partition","start_ms":0,"end_ms":50,"hosts":["server"],"peers":["replica"]}"#;
+    let Some(here) = directory(300, &format!("{partition},{KILL}")) else { return };
+    let wrapper = ["unshare", "-Urm", "sh", "-c", r#"mount -t tmpfs none /dev/net && exec "$@""#, "sh"];
+    if !succeeds(&[&wrapper[..], &["unshare", "-Un", "true"]].concat()) {
+        return proofmark_test_support::skip("hiding a device needs namespaces");
+    }
+    let text = result(&mut faults(&wrapper, here.path()), 20).to_string();
+    assert!(text.contains("since /dev/net/tun cannot be opened (No such file"), "{text}");
+    assert!(text.contains("--device /dev/net/tun") && !text.contains("user namespaces"), "{text}");
+}
+
+#[test]
+fn root_is_dropped_where_namespaces_are_denied() {
+    let Some(here) = directory(300, KILL) else { return };
+    // The kernel denies user namespaces to a process whose root directory was changed.
+    let script = r#"mount --rbind / /mnt && exec unshare --root /mnt --wd "$PWD" "$@""#;
+    let wrapper = ["unshare", "-m", "sh", "-c", script, "sh"];
+    if !rustix::process::geteuid().is_root() || !succeeds(&[&wrapper[..], &["true"]].concat()) {
+        return proofmark_test_support::skip("`drop_root` needs root, and its test needs to mount");
+    }
+    let check = "test $(id -u) = 65534 -a -O {dir} -a -O {dir}/start -a -w test.toml";
+    let nodes = format!("[nodes]\ndrop_root = true\nsetup = [['sh', '-c', '{check} && ! unshare -U true']]");
+    fs::write(here.path().join("test.toml"), FILE.replace("[nodes]", &nodes)).unwrap();
+    assert_eq!(result(&mut faults(&wrapper, here.path()), 0)["verdict"], "ok");
+}
+
+#[test]
+fn jobs_make_each_run_once_and_the_summary_counts_their_faults() {
+    let Some(here) = directory(300, KILL) else { return };
+    let output = faults(&[], here.path()).args(["--jobs", "auto", "--runs", "3", "--seed", "4"]).output().unwrap();
+    assert_eq!(output.status.code(), Some(0), "{output:?}");
+    let reports = String::from_utf8_lossy(&output.stdout);
+    for seed in 4..7 {
+        assert_eq!(reports.matches(&format!(" and the seed {seed}\n")).count(), 1, "{reports}");
+    }
+    assert!(String::from_utf8_lossy(&output.stderr).contains("; faults with an effect: 3, or "), "{output:?}");
+}
+
+#[test]
 fn a_campaign_makes_the_runs_that_fit_its_time_and_keeps_the_data_of_the_last() {
     let Some(here) = directory(300, KILL) else { return };
     let runs = |arguments: &[&str], code| {
@@ -96,14 +136,15 @@ fn a_campaign_makes_the_runs_that_fit_its_time_and_keeps_the_data_of_the_last() 
 
 #[test]
 fn no_process_is_left_after_ctrl_c_or_sigkill() {
-    for signal in [Signal::INT, Signal::KILL] {
+    for (signal, jobs) in [(Signal::INT, 1), (Signal::INT, 2), (Signal::KILL, 2)] {
         let pause = r#"{"kind":"pause","start_ms":0,"end_ms":600000,"hosts":["server"]}"#;
         let Some(here) = directory(600_000, pause) else { return };
         let mut command = faults(&[], here.path());
+        command.args(["--runs", "9", "--jobs", &jobs.to_string()]);
         let mut tool = command.process_group(0).stdout(Stdio::null()).stderr(Stdio::piped()).spawn().unwrap();
         let mut progress = BufReader::new(tool.stderr.take().unwrap()).lines();
-        assert!(progress.any(|line| line.unwrap().contains("pause of server")));
-        wait_until(|| states(here.path()).contains('T'));
+        assert!(jobs > 1 || progress.any(|line| line.unwrap().contains("pause of server")));
+        wait_until(|| states(here.path()).matches('T').count() >= jobs);
         kill_process_group(Pid::from_child(&tool), signal).unwrap();
         let status = tool.wait().unwrap();
         if signal == Signal::INT {

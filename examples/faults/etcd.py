@@ -1,4 +1,7 @@
-"""A client of etcd's JSON gateway for the workload `cas-register`: etcd.py HOST:PORT linearizable|serializable"""
+"""A client of etcd's JSON gateway for the workload `cas-register`.
+
+Usage: etcd.py HOST:PORT linearizable|serializable [TIMEOUT_IN_SECONDS]
+"""
 
 import base64
 import http.client
@@ -6,9 +9,9 @@ import json
 import sys
 from typing import Any
 
-address, reads = sys.argv[1:]
+address, reads, *timeout = sys.argv[1:]
 is_serializable = {"linearizable": False, "serializable": True}[reads]
-connection = http.client.HTTPConnection(address)
+connection = http.client.HTTPConnection(address, timeout=float(timeout[0]) if timeout else None)
 
 
 def encode(number: int) -> str:

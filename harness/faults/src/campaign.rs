@@ -1,5 +1,14 @@
 //! Runs a test: once, several times, or to shrink its plan. Saves the files of a run.
 
+mod budget;
+mod capacity;
+pub(crate) mod pool;
+mod processors;
+pub(crate) mod search;
+pub(crate) mod shrink;
+pub(crate) mod summary;
+mod triage;
+
 use crate::verdict::seconds;
 use crate::{Error, Report, Test, remains};
 use proofmark_history::Limits;
@@ -35,6 +44,16 @@ pub trait Watch {
     /// Takes the limits of the history's check, for example to stop it if memory runs short. It is called every few
     /// milliseconds during the check.
     fn checking(&self, _limits: &Limits) {}
+
+    /// Notes that the cluster has started, and that the faults begin.
+    #[doc(hidden)]
+    fn faults_begin(&self) {}
+
+    /// Returns whether the rest of the plan must be skipped. The run then recovers, and is judged as usual.
+    #[doc(hidden)]
+    fn must_end_faults(&self) -> bool {
+        false
+    }
 }
 
 impl Watch for () {}

@@ -53,6 +53,16 @@ pub use verdict::Verdict;
 #[cfg(unix)]
 pub use {campaign::Run, campaign::Watch, config::Test, error::Error};
 
+/// Campaigns, for the command line. This is no part of the public API.
+#[cfg(unix)]
+#[doc(hidden)]
+pub mod internal {
+    pub use crate::campaign::pool::{Executor, Jobs};
+    pub use crate::campaign::search::{Campaign, Event};
+    pub use crate::campaign::shrink::shrink;
+    pub use crate::campaign::summary::Summary;
+}
+
 /// Locks a mutex even after a panic, so that processes can still be killed.
 #[cfg(unix)]
 fn lock<T>(mutex: &std::sync::Mutex<T>) -> std::sync::MutexGuard<'_, T> {

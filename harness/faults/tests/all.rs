@@ -20,6 +20,8 @@ macro_rules! needs_python_and_ptrace {
 }
 
 #[cfg(unix)]
+mod campaign;
+#[cfg(unix)]
 mod cluster;
 #[cfg(unix)]
 mod config;
@@ -30,11 +32,15 @@ mod machine;
 #[cfg(unix)]
 mod network;
 #[cfg(unix)]
+mod pacing;
+#[cfg(unix)]
 mod process;
 #[cfg(unix)]
 mod puppet;
 #[cfg(unix)]
 mod run;
+#[cfg(unix)]
+mod single;
 #[cfg(unix)]
 mod surroundings;
 

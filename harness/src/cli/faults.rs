@@ -7,7 +7,8 @@ use super::{CommandResult, Failure, exit, interrupt};
 use proofmark_check::memory;
 use proofmark_conform::history::{CheckResult, Limits, Validity};
 use proofmark_conform::outcome::ConformVerdict;
-use proofmark_faults::{Coverage, Error, Plan, Run, Test, Verdict, Watch, quote};
+use proofmark_faults::internal::{self, Campaign, Event, Executor, Jobs};
+use proofmark_faults::{Error, Plan, Run, Test, Verdict, Watch, quote};
 use proofmark_input::units::parse_positive_duration;
 use proofmark_registry::Registry;
 use proofmark_registry::trace::{case_for, follow_inputs, open};
@@ -19,6 +20,7 @@ use std::time::{Duration, Instant};
 
 /// Arguments of `faults`.
 #[derive(Debug, clap::Args)]
+#[expect(clippy::struct_excessive_bools, reason = "they are independent flags")]
 pub(super) struct Faults {
     /// TOML file that describes the nodes, the client, the workload and the faults
     #[arg(value_name = "FILE")]
@@ -36,6 +38,13 @@ pub(super) struct Faults {
     /// Make as many runs as fit into this time, such as 10m; they end at the first violation
     #[arg(long = "for", value_name = "DUR", value_parser = parse_positive_duration)]
     time: Option<Duration>,
+    /// Clusters that run side by side, or `auto` for as many as the machine has room for; they must share no fixed
+    /// ports or files
+    #[arg(long, value_name = "N|auto", default_value = "1", value_parser = jobs)]
+    jobs: Jobs,
+    /// Continue after a violation, and report each distinct one once
+    #[arg(long = "keep-going")]
+    keeps_going: bool,
     /// Length of the phase with faults, such as 90s or 1h30m
     #[arg(long, value_name = "DUR", value_parser = parse_positive_duration)]
     duration: Option<Duration>,
@@ -53,21 +62,29 @@ pub(super) struct Faults {
     allows_missing: bool,
 }
 
-/// The runs so far, and the bounds of their number and their time.
-struct Campaign {
-    started: Instant,
-    most_runs: Option<u64>,
-    time: Option<Duration>,
-    runs: u64,
-    /// The time that the last run took besides the duration of its plan.
-    overhead: Duration,
-    coverage: Coverage,
-}
-
-/// Shows the progress of a run, and ends it at Ctrl-C.
-struct Progress {
+/// Runs the plans of a test, shows their progress, and ends them at Ctrl-C.
+struct Runner<'a> {
+    test: &'a Test,
+    registry: &'a Registry,
     is_quiet: bool,
     most_memory: Option<u64>,
+}
+
+/// Prints and saves the results of the runs.
+struct Reporter<'a, 'session> {
+    session: &'a mut Session<'session>,
+    args: &'a Faults,
+    test: &'a Test,
+    code: u8,
+    checked: Vec<CheckedHistory>,
+    /// The runs that have broken a rule.
+    failures: Vec<Run>,
+}
+
+/// The places in which a run was saved.
+struct Files {
+    directory: Option<PathBuf>,
+    page: Option<PathBuf>,
 }
 
 pub(super) fn run(session: &mut Session<'_>, args: &Faults) -> CommandResult {
@@ -85,86 +102,171 @@ pub(super) fn run(session: &mut Session<'_>, args: &Faults) -> CommandResult {
     let saved = args.plan.as_deref().map(|path| test.read_plan(path)).transpose()?;
     let registry: &Registry = session.registry;
     test.trace_model().map(|model| registry.find(model)).transpose()?;
-    let watch = Progress { is_quiet: session.global.quiet || session.json(), most_memory: memory::safe_share() };
-    let run_plan = |plan: &Plan| {
-        let mut run = test.run(plan, &watch)?;
-        if let Some(model) = test.trace_model() {
-            let (validity, explanation) = check_traces(registry, model, &run.traces);
-            run.report.add_trace(validity, &explanation);
-        }
-        Ok::<_, Error>(run)
+
+    let is_quiet = session.global.quiet || session.json();
+    let runner = Runner { test: &test, registry, is_quiet, most_memory: memory::safe_share() };
+    let max_runs = args.runs.or(args.time.is_none().then_some(1));
+    let is_single = max_runs == Some(1);
+    if is_single && (args.keeps_going || args.jobs != Jobs::ONE && !args.shrink) {
+        runner.progress("There is only one run. For more, add --for or --runs.");
+    }
+    let campaign = Campaign {
+        test: &test,
+        plan: saved,
+        first_seed: args.seed.unwrap_or_else(|| RandomState::new().hash_one(()) % 1_000_000),
+        max_runs,
+        time: args.time,
+        jobs: if is_single { Jobs::ONE } else { args.jobs },
+        keeps_going: args.keeps_going,
     };
-    let first_seed = args.seed.unwrap_or_else(|| RandomState::new().hash_one(()) % 1_000_000);
-    let mut campaign = Campaign::new(args);
-    let (mut code, mut checked, mut has_violation) = (exit::OK, Vec::new(), false);
-    let plan_of = |number| saved.clone().unwrap_or_else(|| test.plan(first_seed.wrapping_add(number)));
-    let shortened =
-        |number, time| test.shortened_plan(first_seed.wrapping_add(number), time).filter(|_| saved.is_none());
-    let mut next = Some(plan_of(0));
-    while let Some(plan) = next.take().filter(|_| !interrupt::by_user()) {
-        let started = Instant::now();
-        let name = format!("{}-{}", test.name(), plan.seed);
-        let result = run_plan(&plan).map_err(|error| save_error(session, args, &name, error));
-        let Some(mut run) = session.attempt(result) else { break };
-        campaign.add(&mut run, started.elapsed());
-        let (verdict, is_broken) = (run.report.verdict(), run.report.rule().is_some());
-        if let Some(time) = campaign.time_for_plan().filter(|_| !is_broken) {
-            let whole = Some(plan_of(campaign.runs)).filter(|plan| Duration::from_millis(plan.duration_ms) <= time);
-            next = whole.or_else(|| shortened(campaign.runs, time));
-        }
-        let is_kept = verdict != Verdict::Ok || next.is_none() || session.global.report.is_some();
-        checked.push(conclude(session, args, &mut run, is_kept.then_some(&name), started)?);
-        code = exit::worse(code, verdict.exit_code());
-        has_violation = is_broken;
-        if is_broken && args.shrink {
-            let plan = run.plan.clone();
-            let mut run = run.shrink(args.runs.unwrap_or(1), &watch, run_plan);
-            if run.plan == plan {
-                note("No smaller plan has shown the violation. With more --runs, each candidate gets more attempts.");
-            } else {
-                checked.push(conclude(session, args, &mut run, Some(&format!("{name}-shrunk")), started)?);
-            }
-        }
+    let mut reporter =
+        Reporter { session, args, test: &test, code: exit::OK, checked: Vec::new(), failures: Vec::new() };
+    let summary = campaign.run(&runner, |event| reporter.report(event))?;
+
+    if !is_single && summary.runs > 0 {
+        runner.progress(&summary.to_string());
     }
-    if args.time.is_some() && !watch.is_quiet {
-        note(campaign.summary());
-    } else if let Some(most) = campaign.most_runs.filter(|&most| campaign.runs < most)
+    if let Some(max) = max_runs.filter(|&max| summary.runs < max)
         && interrupt::by_user()
-        && !has_violation
+        && reporter.failures.is_empty()
     {
-        note(format_args!("{} of {most} runs were not made.", most - campaign.runs));
+        note(format_args!("{} of {max} runs were not made.", max - summary.runs));
     }
-    if args.shrink && !has_violation && !checked.is_empty() && !interrupt::by_user() {
-        note("There is nothing to shrink, since no violation has shown. It may need more --runs.");
+    if args.shrink && summary.runs > 0 && !interrupt::by_user() {
+        reporter.shrink_failures(&runner)?;
     }
+
+    let Reporter { code, checked, .. } = reporter;
     let report = HistoryReport::new(session.run(), checked);
     session.write_history_reports(&report);
     Ok(exit::ended(session.with_failures(code), !interrupt::by_user()))
 }
 
-/// Saves what a run has left that ended with an error, and returns the error with the place of the logs.
-fn save_error(session: &Session<'_>, args: &Faults, name: &str, error: Error) -> Failure {
-    match error.save(&runs_directory(session), name, args.keep_data) {
-        Ok(None) => error.into(),
-        Ok(Some(directory)) => {
-            Failure::Usage(plain_lines(&format!("{error}\nThe whole logs are in {}", directory.join("logs").display())))
+impl Reporter<'_, '_> {
+    fn report(&mut self, event: Event) -> Result<(), Failure> {
+        match event {
+            Event::Judged { mut run, time, is_last } => {
+                let verdict = run.report.verdict();
+                let is_notable = verdict != Verdict::Ok || is_last;
+                let is_kept = is_notable || self.session.global.report.is_some();
+                let name = self.name(run.plan.seed);
+                let files = save(self.session, self.args, &mut run, is_kept.then_some(&name));
+                let is_brief = !is_notable && self.args.jobs != Jobs::ONE;
+                self.print(&run, &files, time, is_brief)?;
+
+                self.code = exit::worse(self.code, verdict.exit_code());
+                if run.report.rule().is_some() {
+                    self.failures.push(run);
+                }
+            }
+            Event::SetAside { plan, result, reason } => {
+                let name = self.name(plan.seed) + "-set-aside";
+                let directory = match result {
+                    Ok(mut run) => save(self.session, self.args, &mut run, Some(&name)).directory,
+                    Err(error) => {
+                        note(format_args!("warning: {}", save_error(self.session, self.args, &name, &plan, &error)));
+                        None
+                    }
+                };
+                let place = directory.map(|directory| format!(" Its files are in {}", directory.display()));
+                note(plain(&format!("set aside: {reason}{}", place.unwrap_or_default())));
+            }
+            Event::Failed(plan, error) => {
+                let text = save_error(self.session, self.args, &self.name(plan.seed), &plan, &error);
+                self.session.attempt::<()>(Err(Failure::Usage(text)));
+            }
+            Event::Overtime(sentence) => note(sentence),
         }
-        Err(cause) => Failure::Usage(plain_lines(&format!("{error}\nThe logs were not saved: {cause}"))),
+        Ok(())
     }
+
+    fn shrink_failures(&mut self, runner: &Runner<'_>) -> Result<(), Failure> {
+        if self.failures.is_empty() {
+            note("There is nothing to shrink, since no violation has shown. It may need more --runs.");
+        }
+        for run in std::mem::take(&mut self.failures) {
+            let started = Instant::now();
+            let plan = run.plan.clone();
+            let mut run = internal::shrink(run, self.args.runs.unwrap_or(1), self.args.jobs, runner);
+            if run.plan == plan {
+                note("No smaller plan has shown the violation. With more --runs, each candidate gets more attempts.");
+                continue;
+            }
+            let name = self.name(plan.seed) + "-shrunk";
+            let files = save(self.session, self.args, &mut run, Some(&name));
+            self.print(&run, &files, started.elapsed(), false)?;
+        }
+        Ok(())
+    }
+
+    /// Prints the report of a run, and adds it to the reports of the whole command.
+    fn print(&mut self, run: &Run, files: &Files, time: Duration, is_brief: bool) -> Result<(), Failure> {
+        let session = &mut *self.session;
+        let text = run.report.to_string();
+        let verdict = run.report.verdict();
+        let (style, validity) = match verdict {
+            Verdict::Ok => (GOOD, Validity::Valid),
+            _ if run.report.rule().is_some() => (BAD, Validity::Violated),
+            _ => (DOUBT, Validity::Undecided),
+        };
+
+        if session.json() {
+            let mut json = run.report.json();
+            json["directory"] = files.directory.as_deref().map(Path::to_string_lossy).into();
+            json["page"] = files.page.as_deref().map(Path::to_string_lossy).into();
+            session.json_line(&json)?;
+        } else {
+            let mut lines = text.lines().map(plain);
+            let first = lines.next().unwrap_or_default();
+            let (word, rest) = first.split_at(first.find(':').unwrap_or(0));
+            session.out.line(format_args!("{style}{word}{style:#}{rest}"));
+            let page = files.page.iter().map(|page| format!("  page: {}", plain(&page.display().to_string())));
+            if !session.global.quiet && !is_brief {
+                lines.chain(page).for_each(|line| session.out.line(line));
+            } else if verdict == Verdict::Ok {
+                run.report.notes().iter().for_each(|note| session.out.line(format_args!("  note: {}", plain(note))));
+            }
+        }
+
+        let file = self.args.file.display().to_string();
+        let seed = format!("seed {}", run.plan.seed);
+        let page = files.page.as_ref().and_then(|page| page.strip_prefix(runs_directory(session)).ok());
+        let mut entry = CheckedHistory::new(&file, &seed, run.report.history(), &CheckResult::undecided(""));
+        entry.validity = validity;
+        entry.seconds = time.as_secs_f64();
+        entry.explanation = text.lines().map(str::to_owned).collect();
+        entry.page = page.map(|page| page.display().to_string());
+        self.checked.push(entry);
+        Ok(())
+    }
+
+    /// Returns the name of a run's directory.
+    fn name(&self, seed: u64) -> String {
+        format!("{}-{seed}", self.test.name())
+    }
+}
+
+/// Saves the plan and the logs of a run that ended with an error. Returns the error's text with their place.
+fn save_error(session: &mut Session<'_>, args: &Faults, name: &str, plan: &Plan, error: &Error) -> String {
+    let text = match error.save(&runs_directory(session), name, args.keep_data) {
+        Ok(None) => error.to_string(),
+        Ok(Some(directory)) => {
+            if let Err(cause) = write_atomically(&directory.join("plan.json"), plan.to_json()) {
+                session.lose(&cause);
+            }
+            format!("{error}\nThe whole logs are in {}", directory.join("logs").display())
+        }
+        Err(cause) => format!("{error}\nThe logs were not saved: {cause}"),
+    };
+    plain_lines(&text)
 }
 
 fn runs_directory(session: &Session<'_>) -> PathBuf {
     session.global.report.clone().unwrap_or_else(|| RUNS.into())
 }
 
-/// Saves a run if it has a name, and prints its report. Returns its entry in the reports of the whole command.
-fn conclude(
-    session: &mut Session<'_>,
-    args: &Faults,
-    run: &mut Run,
-    name: Option<&String>,
-    started: Instant,
-) -> Result<CheckedHistory, Failure> {
+/// Saves a run if it has a name, and gives its report the command that repeats it.
+fn save(session: &mut Session<'_>, args: &Faults, run: &mut Run, name: Option<&String>) -> Files {
     let parent = runs_directory(session);
     let saved = name.map(|name| run.save(&parent, name)).transpose();
     let warn = |error| note(format_args!("warning: the run was not saved in {}: {error}", parent.display()));
@@ -176,35 +278,7 @@ fn conclude(
     let page = directory.as_ref().map(|directory| directory.join(PAGE));
     let page =
         page.filter(|path| write_atomically(path, run.report.page()).map_err(|error| session.lose(&error)).is_ok());
-    let (text, verdict) = (run.report.to_string(), run.report.verdict());
-    let (style, validity) = match verdict {
-        Verdict::Ok => (GOOD, Validity::Valid),
-        _ if run.report.rule().is_some() => (BAD, Validity::Violated),
-        _ => (DOUBT, Validity::Undecided),
-    };
-    if session.json() {
-        let mut json = run.report.json();
-        json["directory"] = directory.as_deref().map(Path::to_string_lossy).into();
-        json["page"] = page.as_deref().map(Path::to_string_lossy).into();
-        session.json_line(&json)?;
-    } else {
-        let mut lines = text.lines().map(plain);
-        let first = lines.next().unwrap_or_default();
-        let (word, rest) = first.split_at(first.find(':').unwrap_or(0));
-        session.out.line(format_args!("{style}{word}{style:#}{rest}"));
-        let page = page.iter().map(|page| format!("  page: {}", plain(&page.display().to_string())));
-        if !session.global.quiet {
-            lines.chain(page).for_each(|line| session.out.line(line));
-        } else if verdict == Verdict::Ok {
-            run.report.notes().iter().for_each(|note| session.out.line(format_args!("  note: {}", plain(note))));
-        }
-    }
-    let (file, seed) = (args.file.display().to_string(), format!("seed {}", run.plan.seed));
-    let mut entry = CheckedHistory::new(&file, &seed, run.report.history(), &CheckResult::undecided(""));
-    (entry.validity, entry.seconds) = (validity, started.elapsed().as_secs_f64());
-    entry.explanation = text.lines().map(str::to_owned).collect();
-    entry.page = page.and_then(|page| Some(page.strip_prefix(&parent).ok()?.display().to_string()));
-    Ok(entry)
+    Files { directory, page }
 }
 
 /// Returns the command that runs the saved plan again, or else the same seed.
@@ -258,36 +332,30 @@ fn assignment(text: &str) -> Result<(String, String), &'static str> {
     text.split_once('=').map(|(name, value)| (name.to_owned(), value.to_owned())).ok_or("write NAME=VALUE")
 }
 
-impl Campaign {
-    fn new(args: &Faults) -> Self {
-        Self {
-            started: Instant::now(),
-            most_runs: args.runs.or(args.time.is_none().then_some(1)),
-            time: args.time,
-            runs: 0,
-            overhead: Duration::ZERO,
-            coverage: Coverage::default(),
+fn jobs(text: &str) -> Result<Jobs, String> {
+    if text == "auto" {
+        return Ok(Jobs::Auto);
+    }
+    let count = text.parse().ok().filter(|&count| usize::from(count) <= MAX_JOBS);
+    count.map(Jobs::Fixed).ok_or_else(|| format!("write a number from 1 to {MAX_JOBS}, or `auto`"))
+}
+
+impl Executor for Runner<'_> {
+    fn run(&self, plan: &Plan, watch: &dyn Watch) -> Result<Run, Error> {
+        let mut run = self.test.run(plan, watch)?;
+        if let Some(model) = self.test.trace_model() {
+            let (validity, explanation) = check_traces(self.registry, model, &run.traces);
+            run.report.add_trace(validity, &explanation);
         }
+        Ok(run)
     }
 
-    fn add(&mut self, run: &mut Run, time: Duration) {
-        self.runs += 1;
-        self.overhead = time.saturating_sub(Duration::from_millis(run.plan.duration_ms));
-        run.report.count_shapes(&mut self.coverage);
-    }
-
-    /// Returns how long the plan of a further run may be, if one is wanted.
-    fn time_for_plan(&self) -> Option<Duration> {
-        let time = self.time.unwrap_or(Duration::MAX).checked_sub(self.started.elapsed() + self.overhead)?;
-        self.most_runs.is_none_or(|most| self.runs < most).then_some(time)
-    }
-
-    fn summary(&self) -> String {
-        format!("runs: {} in {} s; {}", self.runs, self.started.elapsed().as_secs(), self.coverage)
+    fn free_memory(&self) -> Option<u64> {
+        Some(memory::attainable()?.saturating_sub(memory::resident()))
     }
 }
 
-impl Watch for Progress {
+impl Watch for Runner<'_> {
     fn is_interrupted(&self) -> bool {
         interrupt::by_user()
     }
@@ -313,6 +381,7 @@ impl From<Error> for Failure {
 
 /// Directory for the files of runs, unless `--report` names another.
 const RUNS: &str = ".proofmark/faults";
+const MAX_JOBS: usize = 256;
 const PAGE: &str = "index.html";
 /// The fewest runs in the command that repeats a plan.
 const REPEATS: u64 = 5;

@@ -1,0 +1,257 @@
+//! Runs plans side by side, each on a thread and a cluster of its own.
+
+use super::capacity::{Capacity, Sample};
+use super::processors::Usage;
+use crate::{Error, Run, Watch};
+use proofmark_history::Limits;
+use proofmark_scenario::Plan;
+use proofmark_scenario::search::processors;
+use rustix::process::{Resource, getrlimit, setrlimit};
+use std::num::NonZero;
+use std::sync::atomic::{AtomicBool, Ordering::Relaxed};
+use std::sync::{Arc, OnceLock};
+use std::thread::{self, Scope, ScopedJoinHandle};
+use std::time::{Duration, Instant};
+use std::{env, panic};
+
+/// The number of clusters that may run at a time.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Jobs {
+    /// This many.
+    Fixed(NonZero<usize>),
+    /// As many as the machine has room for.
+    Auto,
+}
+
+/// The program around a campaign.
+pub trait Executor: Watch + Sync {
+    /// Runs a plan, and makes all checks.
+    ///
+    /// # Errors
+    /// As [`Test::run`](crate::Test::run).
+    fn run(&self, plan: &Plan, watch: &dyn Watch) -> Result<Run, Error>;
+
+    /// Returns the bytes of memory that are available, if that is known.
+    fn free_memory(&self) -> Option<u64>;
+}
+
+/// The runs in progress. Dropping it cancels them.
+pub(super) struct Pool<'scope, 'env> {
+    scope: &'scope Scope<'scope, 'env>,
+    executor: &'env dyn Executor,
+    jobs: Jobs,
+    running: Vec<Running<'scope>>,
+    capacity: Capacity,
+    created: Instant,
+    /// The latest reading of the processors, and its time since `created`.
+    usage: (Usage, Duration),
+}
+
+/// A run that has ended.
+pub(super) struct Finished {
+    pub(super) result: Result<Run, Error>,
+    pub(super) job: Arc<Job>,
+    pub(super) time: Duration,
+    /// The greatest number of clusters during the run, including its own.
+    pub(super) clusters: usize,
+}
+
+/// The state that a run shares with its campaign.
+pub(super) struct Job {
+    /// Its name in messages.
+    pub(super) label: String,
+    pub(super) plan: Plan,
+    faults_start: OnceLock<Instant>,
+    must_end_faults: AtomicBool,
+    /// Whether the run has seen `must_end_faults`.
+    was_cut: AtomicBool,
+    is_cancelled: AtomicBool,
+}
+
+struct Running<'scope> {
+    job: Arc<Job>,
+    thread: ScopedJoinHandle<'scope, (Result<Run, Error>, Duration)>,
+    clusters: usize,
+}
+
+struct JobWatch<'a> {
+    job: Arc<Job>,
+    executor: &'a dyn Executor,
+    is_parallel: bool,
+}
+
+impl Jobs {
+    /// One cluster at a time.
+    pub const ONE: Self = Self::Fixed(NonZero::<usize>::MIN);
+}
+
+impl<'scope, 'env> Pool<'scope, 'env> {
+    pub(super) fn new(scope: &'scope Scope<'scope, 'env>, executor: &'env dyn Executor, jobs: Jobs) -> Self {
+        let mut capacity = Capacity::new(processors(), Sample::default());
+        if jobs != Jobs::ONE {
+            capacity.limit((raise_file_limit() / FILES_PER_CLUSTER) as usize);
+        }
+        let usage = (Usage::read(Duration::ZERO), Duration::ZERO);
+        Self { scope, executor, jobs, running: Vec::new(), capacity, created: Instant::now(), usage }
+    }
+
+    pub(super) fn jobs(&self) -> impl ExactSizeIterator<Item = &Job> {
+        self.running.iter().map(|running| &*running.job)
+    }
+
+    pub(super) fn is_empty(&self) -> bool {
+        self.running.is_empty()
+    }
+
+    /// Returns whether another run may start. An empty pool always has room.
+    pub(super) fn has_room(&self) -> bool {
+        let starting = self.jobs().filter(|job| job.time_since_faults_began().is_none()).count();
+        match self.jobs {
+            Jobs::Fixed(count) => self.running.len() < count.get(),
+            Jobs::Auto => self.capacity.has_room(self.running.len(), starting),
+        }
+    }
+
+    /// Keeps [`Jobs::Auto`] below a number of clusters that seems to have been too high.
+    pub(super) fn back_off(&mut self, clusters: usize) {
+        self.capacity.limit(clusters * 3 / 4);
+    }
+
+    pub(super) fn start(&mut self, label: String, plan: Plan) {
+        if self.is_empty() {
+            self.measure();
+        }
+
+        let job = Arc::new(Job {
+            label,
+            plan,
+            faults_start: OnceLock::new(),
+            must_end_faults: AtomicBool::new(false),
+            was_cut: AtomicBool::new(false),
+            is_cancelled: AtomicBool::new(false),
+        });
+        let watch = JobWatch { job: job.clone(), executor: self.executor, is_parallel: self.jobs != Jobs::ONE };
+        let thread = self.scope.spawn(move || {
+            let started = Instant::now();
+            (watch.executor.run(&watch.job.plan, &watch), started.elapsed())
+        });
+        self.running.push(Running { job, thread, clusters: 0 });
+
+        let clusters = self.running.len();
+        for running in &mut self.running {
+            running.clusters = running.clusters.max(clusters);
+        }
+    }
+
+    /// Returns a run that has ended, or else waits for a moment.
+    pub(super) fn poll(&mut self) -> Option<Finished> {
+        let Some(index) = self.running.iter().position(|running| running.thread.is_finished()) else {
+            thread::sleep(POLL_INTERVAL);
+            if self.usage.1 + SAMPLE_INTERVAL <= self.created.elapsed() {
+                self.measure();
+            }
+            return None;
+        };
+        let Running { job, thread, clusters } = self.running.remove(index);
+        let (result, time) = thread.join().unwrap_or_else(|panic| panic::resume_unwind(panic));
+        Some(Finished { result, job, time, clusters })
+    }
+
+    fn measure(&mut self) {
+        if self.jobs != Jobs::Auto {
+            return;
+        }
+        let now = self.created.elapsed();
+        let (earlier, then) = std::mem::replace(&mut self.usage, (Usage::read(now), now));
+        let disk = rustix::fs::statvfs(env::temp_dir()).ok().filter(|disk| disk.f_blocks > 0);
+        let sample = Sample {
+            clusters: self.running.len(),
+            load: self.usage.0.load_since(&earlier),
+            free_memory: self.executor.free_memory(),
+            free_disk: disk.map(|disk| disk.f_bavail.saturating_mul(disk.f_frsize)),
+        };
+        self.capacity.add(sample, now.saturating_sub(then));
+    }
+}
+
+impl Drop for Pool<'_, '_> {
+    fn drop(&mut self) {
+        self.jobs().for_each(Job::cancel);
+    }
+}
+
+impl Job {
+    /// Returns `None` until the cluster has started.
+    pub(super) fn time_since_faults_began(&self) -> Option<Duration> {
+        self.faults_start.get().map(Instant::elapsed)
+    }
+
+    /// Has the run skip the rest of its plan.
+    pub(super) fn end_faults(&self) {
+        self.must_end_faults.store(true, Relaxed);
+    }
+
+    /// Returns whether [`end_faults`](Self::end_faults) came before the end of the plan.
+    pub(super) fn was_cut(&self) -> bool {
+        self.was_cut.load(Relaxed)
+    }
+
+    /// Interrupts the run.
+    pub(super) fn cancel(&self) {
+        self.is_cancelled.store(true, Relaxed);
+    }
+
+    pub(super) fn is_cancelled(&self) -> bool {
+        self.is_cancelled.load(Relaxed)
+    }
+}
+
+impl Watch for JobWatch<'_> {
+    fn is_interrupted(&self) -> bool {
+        self.job.is_cancelled() || self.executor.is_interrupted()
+    }
+
+    fn progress(&self, text: &str) {
+        if !self.is_parallel {
+            self.executor.progress(text);
+        } else if self.job.faults_start.get().is_none() && !self.is_interrupted() {
+            // The faults of several clusters would be unreadable, but the start may need the user's attention.
+            self.executor.progress(&format!("{}: {text}", self.job.label));
+        }
+    }
+
+    fn checking(&self, limits: &Limits) {
+        self.executor.checking(limits);
+    }
+
+    fn faults_begin(&self) {
+        self.job.faults_start.get_or_init(Instant::now);
+    }
+
+    fn must_end_faults(&self) -> bool {
+        let must_end = self.job.must_end_faults.load(Relaxed);
+        self.job.was_cut.fetch_or(must_end, Relaxed);
+        must_end
+    }
+}
+
+/// Raises the soft limit of open files, which all clusters share, and returns it.
+fn raise_file_limit() -> u64 {
+    let mut limit = getrlimit(Resource::Nofile);
+    let current = limit.current.unwrap_or(MAX_FILES);
+    let mut wanted = limit.maximum.unwrap_or(MAX_FILES).min(MAX_FILES);
+    // macOS refuses some values below the hard limit.
+    while wanted > current {
+        limit.current = Some(wanted);
+        if setrlimit(Resource::Nofile, limit).is_ok() {
+            return wanted;
+        }
+        wanted /= 2;
+    }
+    current
+}
+
+const POLL_INTERVAL: Duration = Duration::from_millis(20);
+const SAMPLE_INTERVAL: Duration = Duration::from_millis(500);
+const MAX_FILES: u64 = 1 << 16;
+const FILES_PER_CLUSTER: u64 = 512;

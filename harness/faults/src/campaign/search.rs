@@ -1,0 +1,372 @@
+//! Makes the runs of a campaign, and decides which of their results count.
+
+use super::budget::Budget;
+use super::pool::{Executor, Finished, Job, Jobs, Pool};
+use super::summary::Summary;
+use super::triage::{KnownFailures, leave_undecided};
+use crate::{Error, Run, Test, Verdict};
+use proofmark_scenario::Plan;
+use std::collections::VecDeque;
+use std::thread;
+use std::time::{Duration, Instant};
+
+/// The settings of a series of runs.
+pub struct Campaign<'a> {
+    /// The test.
+    pub test: &'a Test,
+    /// The plan of all runs. Without one, each has that of the next seed.
+    pub plan: Option<Plan>,
+    /// The seed of the first run.
+    pub first_seed: u64,
+    /// The greatest number of runs, without repetitions.
+    pub max_runs: Option<u64>,
+    /// The time of the whole campaign. It is exceeded only until one run has a verdict.
+    pub time: Option<Duration>,
+    /// The number of clusters at a time.
+    pub jobs: Jobs,
+    /// Whether the runs continue after a failure.
+    pub keeps_going: bool,
+}
+
+/// Something that a campaign has to report.
+pub enum Event {
+    /// A run whose verdict counts.
+    Judged {
+        /// The run.
+        run: Run,
+        /// The time that it took.
+        time: Duration,
+        /// Whether it is the last of the campaign. This is set only if it is ok.
+        is_last: bool,
+    },
+    /// A run whose result does not count, but may be worth a look.
+    SetAside {
+        /// Its plan.
+        plan: Plan,
+        /// The run, which is *incomplete*, or its error.
+        result: Result<Run, Error>,
+        /// A sentence that says what it has shown, and why that does not count.
+        reason: String,
+    },
+    /// The error of the run with this plan, which ends the campaign.
+    Failed(Plan, Error),
+    /// A sentence that says why the campaign takes longer than its time.
+    Overtime(String),
+}
+
+struct Search<'scope, 'env> {
+    campaign: &'env Campaign<'env>,
+    executor: &'env dyn Executor,
+    pool: Pool<'scope, 'env>,
+    budget: Budget,
+    started: Instant,
+    /// Number of runs that have started, without repetitions.
+    started_runs: u64,
+    /// The runs that wait to be repeated alone. No new run starts while there is one.
+    suspects: VecDeque<Finished>,
+    /// The suspect that is being repeated. Invariant: the pool then has only its repetition.
+    repeated: Option<Finished>,
+    known: KnownFailures,
+    /// The verdicts that have been reported.
+    verdicts: Vec<Verdict>,
+    /// The latest run and its time, if it is ok and may turn out to be the last.
+    held: Option<(Run, Duration)>,
+    events: Vec<Event>,
+    /// Whether a failure or an error has ended the campaign.
+    is_over: bool,
+    has_announced_overtime: bool,
+    next_status: Duration,
+    summary: Summary,
+}
+
+impl Campaign<'_> {
+    /// Makes the runs, and calls `report` on this thread. No process is left when this returns.
+    ///
+    /// # Errors
+    /// The first error of `report`, which ends the campaign.
+    pub fn run<E>(
+        &self,
+        executor: &dyn Executor,
+        mut report: impl FnMut(Event) -> Result<(), E>,
+    ) -> Result<Summary, E> {
+        thread::scope(|scope| {
+            let mut search = Search::new(self, executor, Pool::new(scope, executor, self.jobs));
+            loop {
+                let next = search.next_run();
+                search.events.drain(..).try_for_each(&mut report)?;
+                match next {
+                    Some((label, plan)) => search.pool.start(label, plan),
+                    None if search.pool.is_empty() => break,
+                    None => search.wait(),
+                }
+            }
+
+            search.finish();
+            search.events.drain(..).try_for_each(&mut report)?;
+            Ok(search.summary)
+        })
+    }
+
+    /// Returns the duration of all plans, if the user has chosen it.
+    fn fixed_duration(&self) -> Option<Duration> {
+        let plan = self.plan.as_ref().or(self.test.fixed_plan.as_ref());
+        plan.map(|plan| Duration::from_millis(plan.duration_ms)).or(self.test.duration)
+    }
+
+    /// Returns the plan of the run with this index.
+    fn plan_of(&self, index: u64) -> Plan {
+        self.plan.clone().unwrap_or_else(|| self.test.plan(self.first_seed.wrapping_add(index)))
+    }
+}
+
+impl<'scope, 'env> Search<'scope, 'env> {
+    fn new(campaign: &'env Campaign<'env>, executor: &'env dyn Executor, pool: Pool<'scope, 'env>) -> Self {
+        Self {
+            campaign,
+            executor,
+            pool,
+            budget: Budget::new(campaign.test, campaign.time, campaign.fixed_duration()),
+            started: Instant::now(),
+            started_runs: 0,
+            suspects: VecDeque::new(),
+            repeated: None,
+            known: KnownFailures::default(),
+            verdicts: Vec::new(),
+            held: None,
+            events: Vec::new(),
+            is_over: false,
+            has_announced_overtime: false,
+            next_status: STATUS_INTERVAL,
+            summary: Summary::default(),
+        }
+    }
+
+    /// Returns the label and the plan of a run that must start now.
+    fn next_run(&mut self) -> Option<(String, Plan)> {
+        if self.is_over || self.executor.is_interrupted() || self.repeated.is_some() {
+            return None;
+        }
+        let next = if self.suspects.is_empty() { self.new_run()? } else { self.repetition()? };
+        self.release_held(false);
+        Some(next)
+    }
+
+    fn new_run(&mut self) -> Option<(String, Plan)> {
+        if self.campaign.max_runs.is_some_and(|max| self.started_runs >= max) || !self.pool.has_room() {
+            return None;
+        }
+        if !self.budget.allows_run(self.started.elapsed()) {
+            if self.started_runs > 0 {
+                return None;
+            }
+            let needed = self.budget.shortest_run().as_secs_f64().ceil();
+            self.announce_overtime(&format!("one run may need {needed} s after the start of its nodes"));
+        }
+
+        let plan = self.campaign.plan_of(self.started_runs);
+        self.started_runs += 1;
+        Some((format!("run {} (seed {})", self.started_runs, plan.seed), plan))
+    }
+
+    fn repetition(&mut self) -> Option<(String, Plan)> {
+        let has_time = self.budget.allows_run(self.started.elapsed());
+        if !self.pool.is_empty() || !has_time && self.summary.runs > 0 {
+            return None;
+        }
+        // Broken rules come first, since the time may not suffice for all.
+        let index = self.suspects.iter().position(|suspect| suspect.rule().is_some()).unwrap_or(0);
+        let suspect = self.repeated.insert(self.suspects.remove(index)?);
+        let plan = suspect.result.as_ref().map_or(&suspect.job.plan, |run| &run.plan);
+        Some((format!("{}, alone", suspect.job.label), plan.clone()))
+    }
+
+    /// Lets the runs go on for a moment, and takes the result of one that has ended.
+    fn wait(&mut self) {
+        let now = self.started.elapsed();
+        self.keep_time(now);
+        if self.campaign.jobs != Jobs::ONE && self.next_status <= now && !self.is_over {
+            self.next_status = now + STATUS_INTERVAL;
+            let running = self.pool.jobs().len();
+            self.executor.progress(&format!("{} s: {} done, {running} running", now.as_secs(), self.summary.runs));
+        }
+
+        let Some(finished) = self.pool.poll() else { return };
+        self.summary.max_clusters = self.summary.max_clusters.max(finished.clusters);
+        match self.repeated.take() {
+            Some(suspect) => self.compare(suspect, finished),
+            None => self.sort(finished),
+        }
+    }
+
+    /// Ends the faults in time for the recovery, and the runs when the time is over.
+    fn keep_time(&mut self, now: Duration) {
+        let has_verdict = self.summary.runs > 0;
+        // A part of a plan could not clear it of a broken rule.
+        let needs_whole_plan = self.repeated.as_ref().is_some_and(|suspect| suspect.rule().is_some());
+        if self.budget.can_cut && !needs_whole_plan && self.budget.end_of_faults() <= now {
+            let has_had_faults = |job: &Job| job.time_since_faults_began() >= Some(self.budget.min_faults);
+            self.pool.jobs().filter(|job| has_verdict || has_had_faults(job)).for_each(Job::end_faults);
+        }
+
+        if self.budget.total <= now && !self.is_over {
+            if has_verdict {
+                self.pool.jobs().for_each(Job::cancel);
+            } else {
+                self.announce_overtime("no run has a verdict yet");
+            }
+        }
+    }
+
+    fn announce_overtime(&mut self, reason: &str) {
+        if !std::mem::replace(&mut self.has_announced_overtime, true) {
+            self.events.push(Event::Overtime(format!("The limit of {:?} is too short: {reason}.", self.budget.total)));
+        }
+    }
+
+    /// Decides what becomes of a run that has ended.
+    fn sort(&mut self, finished: Finished) {
+        let verdict = finished.verdict();
+        let is_familiar = match &finished.result {
+            Ok(run) if finished.rule().is_some() => self.known.contains(run),
+            Ok(run) => self.verdicts.contains(&run.report.verdict()),
+            Err(_) => false,
+        };
+        // Ctrl-C interrupts all runs, and one report of that is enough.
+        if self.is_over || verdict == Some(Verdict::Interrupted) && is_familiar {
+            return;
+        }
+
+        let is_cut_too_short = finished.job.was_cut() && verdict == Some(Verdict::Vacuous) && self.summary.runs > 0;
+        if is_cut_too_short || finished.job.is_cancelled() && verdict == Some(Verdict::Interrupted) {
+            let reason = format!("The time was over before {} had a verdict.", finished.job.label);
+            self.leave_open(finished, reason);
+        } else if finished.is_suspect() && !is_familiar {
+            self.executor.progress(&format!("{}; it is to be repeated alone.", suspicion(&finished)));
+            self.suspects.push_back(finished);
+        } else {
+            self.judge(finished);
+        }
+    }
+
+    /// Takes the repetition of a suspect, whose result counts in its place.
+    fn compare(&mut self, suspect: Finished, mut repetition: Finished) {
+        if repetition.verdict() == Some(Verdict::Interrupted) {
+            self.suspects.push_front(suspect);
+            return;
+        }
+
+        let is_confirmed = repetition.outcome() == suspect.outcome();
+        let alone = if is_confirmed { "and alone too" } else { "but not alone. Load or rare timing may explain that" };
+        let sentence = format!("{}, {alone}.", suspicion(&suspect));
+        if let Ok(run) = &mut repetition.result {
+            run.report.record.notes.push(sentence.clone());
+        }
+        if !is_confirmed {
+            if suspect.verdict() != Some(Verdict::Vacuous) {
+                self.pool.back_off(suspect.clusters);
+            }
+            self.set_aside(suspect, sentence);
+        }
+
+        let outcome = repetition.outcome().to_owned();
+        self.sort(repetition);
+
+        // The same outcome needs no further confirmation.
+        let suspects = std::mem::take(&mut self.suspects).into_iter();
+        let (alike, others): (VecDeque<_>, _) = suspects.partition(|suspect| suspect.outcome() == outcome);
+        self.suspects = others;
+        for suspect in alike {
+            self.sort(suspect);
+        }
+    }
+
+    /// Counts the result of a run, and reports it unless it is a known failure.
+    fn judge(&mut self, Finished { result, job, time, .. }: Finished) {
+        self.release_held(false);
+        let mut run = match result {
+            Ok(run) => run,
+            Err(error) => {
+                self.events.push(Event::Failed(job.plan.clone(), error));
+                return self.stop();
+            }
+        };
+
+        self.summary.runs += 1;
+        self.summary.faults += run.report.record.faults.iter().filter(|fault| fault.had_effect).count();
+        run.report.count_shapes(&mut self.summary.coverage);
+        if job.was_cut() {
+            run.report.record.notes.push("The faults ended early, since the time was nearly over.".to_owned());
+        }
+
+        if let Some(rule) = run.report.rule() {
+            *self.summary.broken.entry(rule.to_owned()).or_default() += 1;
+            if self.known.contains(&run) {
+                return self.executor.progress(&format!("{}: `{rule}` again", job.label));
+            }
+            self.known.add(&run);
+            if !self.campaign.keeps_going {
+                self.stop();
+            }
+        }
+
+        if run.report.verdict() == Verdict::Ok {
+            self.budget.learn(&run.report.record, time);
+            self.held = Some((run, time));
+        } else {
+            self.verdicts.push(run.report.verdict());
+            self.events.push(Event::Judged { run, time, is_last: false });
+        }
+    }
+
+    /// Reports a run that could not be decided. With a sign of a failure, it makes the campaign *incomplete*.
+    fn leave_open(&mut self, mut finished: Finished, reason: String) {
+        let has_anomaly = |run: &Run| run.report.record.checked.iter().any(|checked| !checked.anomalies.is_empty());
+        match &mut finished.result {
+            Ok(run) if !self.is_over && (run.report.rule().is_some() || has_anomaly(run)) => {
+                leave_undecided(&mut run.report, &reason);
+                self.judge(finished);
+            }
+            _ => self.set_aside(finished, reason),
+        }
+    }
+
+    fn set_aside(&mut self, mut finished: Finished, reason: String) {
+        *self.summary.set_aside.entry(finished.outcome().to_owned()).or_default() += 1;
+        if let Ok(run) = &mut finished.result {
+            leave_undecided(&mut run.report, &reason);
+        }
+        self.events.push(Event::SetAside { plan: finished.job.plan.clone(), result: finished.result, reason });
+    }
+
+    fn release_held(&mut self, is_last: bool) {
+        if let Some((run, time)) = self.held.take() {
+            self.events.push(Event::Judged { run, time, is_last });
+        }
+    }
+
+    fn stop(&mut self) {
+        self.is_over = true;
+        self.pool.jobs().for_each(Job::cancel);
+    }
+
+    /// Reports the suspects that were not repeated, and the last run.
+    fn finish(&mut self) {
+        while let Some(suspect) = self.suspects.pop_front() {
+            let reason = format!("{}, and the campaign ended before it was repeated alone.", suspicion(&suspect));
+            self.leave_open(suspect, reason);
+        }
+        self.release_held(true);
+        self.summary.time = self.started.elapsed();
+    }
+}
+
+fn suspicion(suspect: &Finished) -> String {
+    let what = match (suspect.rule(), &suspect.result) {
+        (Some(rule), _) => format!("broke the rule `{rule}`"),
+        (None, Ok(run)) => format!("was {}", run.report.verdict().name()),
+        (None, Err(_)) => "failed to start".to_owned(),
+    };
+    format!("Among {} clusters, {} {what}", suspect.clusters, suspect.job.label)
+}
+
+const STATUS_INTERVAL: Duration = Duration::from_secs(15);

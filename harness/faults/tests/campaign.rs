@@ -1,0 +1,173 @@
+//! Campaigns with several clusters. The tests choose the flaw of each run, and so play the part of the load.
+
+use proofmark_faults::internal::{Campaign, Event, Executor, Jobs, shrink};
+use proofmark_faults::{Error, Plan, Run, Test, Watch};
+use proofmark_scenario::FaultKind;
+use std::convert::Infallible;
+use std::num::NonZero;
+use std::path::Path;
+use std::sync::atomic::{AtomicUsize, Ordering::SeqCst};
+use std::sync::{Barrier, Mutex};
+use std::thread;
+use std::time::Duration;
+
+/// Gives the runs these flaws in the order of their starts, and all further runs the last.
+struct Script {
+    flaws: &'static [&'static str],
+    /// The first two runs wait for each other.
+    meeting: Barrier,
+    running: AtomicUsize,
+    /// The number of other runs at the start of each.
+    others: Mutex<Vec<usize>>,
+}
+
+#[test]
+fn a_failure_that_load_may_explain_counts_only_if_it_repeats_alone() {
+    needs_python!();
+    let script = Script::new(&["read-only", "none"]);
+    assert_eq!(script.events(|_| {}), ["ok", "set aside: incomplete", "ok"]);
+    assert_eq!(*script.others.lock().unwrap(), [0, 1, 0]);
+}
+
+#[test]
+fn a_failure_that_repeats_alone_is_reported_once() {
+    needs_python!();
+    let script = Script::new(&["read-only"]);
+    assert_eq!(script.events(|_| {}), ["recovery"]);
+    assert_eq!(*script.others.lock().unwrap(), [0, 1, 0]);
+}
+
+#[test]
+fn a_failed_start_is_repeated_alone() {
+    needs_python!();
+    assert_eq!(Script::new(&[NO_START, "none"]).events(|_| {}), ["ok", "set aside: error", "ok"]);
+    assert_eq!(Script::new(&[NO_START]).events(|_| {}), ["error"]);
+}
+
+#[test]
+fn an_anomaly_cancels_the_other_runs_and_is_not_repeated() {
+    needs_python!();
+    let script = Script::new(&[ENDLESS, "forgets"]);
+    assert_eq!(script.events(|campaign| campaign.max_runs = None), ["lost-element"]);
+    assert_eq!(script.others.lock().unwrap().len(), 2);
+}
+
+#[test]
+fn a_campaign_that_keeps_going_reports_each_distinct_failure_once() {
+    needs_python!();
+    let mut events = Script::new(&["forgets", "checks", "forgets", "checks"]).events(|campaign| {
+        campaign.keeps_going = true;
+        campaign.max_runs = Some(4);
+    });
+    events.sort();
+    assert_eq!(events, ["exit", "lost-element"]);
+}
+
+#[test]
+fn a_run_that_outlasts_the_time_is_set_aside() {
+    needs_python!();
+    let mut events = Script::new(&[ENDLESS, "none"]).events(|campaign| campaign.time = Some(Duration::from_secs(4)));
+    // On a slow machine, the other run needs longer too.
+    events.retain(|event| event != "overtime");
+    assert_eq!(events, ["set aside: incomplete", "ok"]);
+}
+
+#[test]
+fn too_short_a_time_is_announced_before_the_only_run() {
+    needs_python!();
+    let script = Script { meeting: Barrier::new(1), ..Script::new(&["none"]) };
+    assert_eq!(script.events(|campaign| campaign.time = Some(Duration::from_millis(1))), ["overtime", "ok"]);
+}
+
+#[test]
+fn candidates_are_tried_side_by_side() {
+    needs_python!();
+    let run = test("checks").run(&plan(), &()).unwrap();
+    let shrunk = shrink(run, 1, TWO, &Script::new(&["checks"]));
+    assert_eq!(shrunk.plan.faults.iter().map(|fault| fault.kind).collect::<Vec<_>>(), [FaultKind::Kill]);
+    assert_eq!(shrunk.report.rule(), Some("exit"));
+}
+
+impl Script {
+    fn new(flaws: &'static [&'static str]) -> Self {
+        Self { flaws, meeting: Barrier::new(2), running: AtomicUsize::new(0), others: Mutex::default() }
+    }
+
+    /// Runs a campaign, by default of two runs at once, and returns a phrase for each event.
+    fn events(&self, change: impl FnOnce(&mut Campaign<'_>)) -> Vec<String> {
+        let mut campaign = Campaign {
+            test: &test("none"),
+            plan: Some(plan()),
+            first_seed: 0,
+            max_runs: Some(2),
+            time: None,
+            jobs: TWO,
+            keeps_going: false,
+        };
+        change(&mut campaign);
+
+        let outcome = |run: Run| run.report.rule().unwrap_or(run.report.verdict().name()).to_owned();
+        let mut events = Vec::new();
+        let Ok(_) = campaign.run(self, |event| {
+            events.push(match event {
+                Event::Judged { run, .. } => outcome(run),
+                Event::SetAside { result, .. } => format!("set aside: {}", result.map_or("error".to_owned(), outcome)),
+                Event::Failed(..) => "error".to_owned(),
+                Event::Overtime(_) => "overtime".to_owned(),
+            });
+            Ok::<_, Infallible>(())
+        });
+        assert_eq!(self.running.load(SeqCst), 0);
+        events
+    }
+}
+
+impl Watch for Script {}
+
+impl Executor for Script {
+    fn run(&self, plan: &Plan, watch: &dyn Watch) -> Result<Run, Error> {
+        let mut others = self.others.lock().unwrap();
+        let index = others.len();
+        others.push(self.running.fetch_add(1, SeqCst));
+        drop(others);
+        if index < 2 {
+            self.meeting.wait();
+        }
+
+        let flaw = self.flaws[index.min(self.flaws.len() - 1)];
+        while flaw == ENDLESS && !watch.is_interrupted() {
+            thread::sleep(Duration::from_millis(10));
+        }
+        let result = test(flaw).run(plan, watch);
+        self.running.fetch_sub(1, SeqCst);
+        result
+    }
+
+    fn free_memory(&self) -> Option<u64> {
+        None
+    }
+}
+
+fn test(flaw: &str) -> Test {
+    let path = Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/system/set.toml");
+    let mut text = std::fs::read_to_string(&path).unwrap();
+    if flaw == NO_START {
+        text = text.replace("grep", "false");
+    }
+    let recovery = if flaw == "read-only" { "500ms" } else { "60s" };
+    let variables = [("flaw", flaw), ("linearizable", "true"), ("recovery", recovery)];
+    Test::parse(&text, &path, &variables.map(|(name, value)| (name.to_owned(), value.to_owned()))).unwrap()
+}
+
+fn plan() -> Plan {
+    let text = r#"{"version": 1, "seed": 8, "duration_ms": 400, "faults": [
+        {"kind": "pause", "start_ms": 0, "end_ms": 20, "hosts": ["n1"]},
+        {"kind": "kill", "start_ms": 300, "end_ms": 320, "hosts": ["n1"]}
+    ]}"#;
+    Plan::from_json(text).unwrap()
+}
+
+const TWO: Jobs = Jobs::Fixed(NonZero::new(2).unwrap());
+/// Flaws of a run that the server does not know.
+const NO_START: &str = "no-start";
+const ENDLESS: &str = "endless";
