@@ -74,3 +74,11 @@ jobs:
           path: .proofmark/report
           include-hidden-files: true
           if-no-files-found: ignore
+      # The timing of a fault test cannot be repeated, so its plan and its logs are the only evidence.
+      - if: failure() || cancelled()
+        uses: actions/upload-artifact@043fb46d1a93c77aae656e7c1c64a875d1fc6a0a # v7.0.1
+        with:
+          name: proofmark-faults-${{ strategy.job-index }}
+          path: .proofmark/faults
+          include-hidden-files: true
+          if-no-files-found: ignore
