@@ -272,17 +272,27 @@ impl<'a> FinalReads<'a> {
     /// Puts an anomaly first if a final read lacks an update, unless the result already has one of that name.
     pub(crate) fn add_losses(&self, mut result: CheckResult, limits: &Limits) -> CheckResult {
         let name = if self.objects == Objects::Sets { LOST_ELEMENT } else { LOST_WRITE };
-        if result.anomalies.iter().all(|anomaly| anomaly.name != name) {
-            match self.first_loss(name, limits) {
-                Ok(None) => {}
-                Ok(Some(anomaly)) => result.anomalies.insert(0, anomaly),
+        let is_new = |name: &str| result.anomalies.iter().all(|anomaly| anomaly.name != name);
+        if is_new(name) {
+            match self.worst_loss(limits) {
+                Ok(Some(anomaly)) if is_new(&anomaly.name) => result.anomalies.insert(0, anomaly),
+                Ok(_) => {}
                 Err(LimitReached) => result.undecided = result.undecided.or(limits.advance(0).err()),
             }
         }
         result
     }
 
-    /// Explains the loss that shows first.
+    /// Explains a loss. The losses of a set are dirty reads unless one of them was acknowledged.
+    fn worst_loss(&self, limits: &Limits) -> Result<Option<Anomaly>, LimitReached> {
+        if self.objects != Objects::Sets {
+            return self.first_loss(LOST_WRITE, limits);
+        }
+        let Some(dirty_read) = self.first_loss(DIRTY_READ, limits)? else { return Ok(None) };
+        Ok(self.first_loss(LOST_ELEMENT, limits)?.or(Some(dirty_read)))
+    }
+
+    /// Explains the loss that shows first. For a `lost-element`, only acknowledged updates count.
     fn first_loss(&self, name: &str, limits: &Limits) -> Result<Option<Anomaly>, LimitReached> {
         let Self { history, objects, is_final, .. } = *self;
         let operations = history.operations().iter().enumerate();
@@ -299,7 +309,12 @@ impl<'a> FinalReads<'a> {
         let mut examined = HashSet::<_, FixedState>::default();
         let mut lost = HashSet::<_, FixedState>::default();
         let counted: Result<(), LimitReached> = reads.into_iter().try_for_each(|(proof, read)| {
-            for losses in updates.losses(read, poller)?.chunk_by(|one, other| one.object() == other.object()) {
+            let mut losses = updates.losses(read, poller)?;
+            if name == LOST_ELEMENT {
+                let is_ok = |update: &Update| history.operations()[update.operation].outcome() == Outcome::Ok;
+                losses.retain(|loss| matches!(loss, Loss::Update(update, ..) if is_ok(update)));
+            }
+            for losses in losses.chunk_by(|one, other| one.object() == other.object()) {
                 if examined.insert((read.key(), losses[0].object().clone())) {
                     let explainer = Explainer { name, history, updates: &updates, reads: &all_reads, proof };
                     let anomaly = explainer.explain(losses);
@@ -319,7 +334,8 @@ impl<'a> FinalReads<'a> {
 
         let Some(mut anomaly) = first else { return counted.map(|()| None) };
         if counted.is_ok() && lost.len() > 1 {
-            anomaly = anomaly.sentence(format!("The final reads lack {} acknowledged updates.", lost.len()), &[]);
+            let what = if name == DIRTY_READ { "such elements" } else { "acknowledged updates" };
+            anomaly = anomaly.sentence(format!("The final reads lack {} {what}.", lost.len()), &[]);
         }
         Ok(Some(anomaly))
     }
@@ -370,6 +386,11 @@ impl Explainer<'_> {
                 "The write of {value} to key {key} was acknowledged at {at}, but {later} returns the earlier {}.",
                 instead.brief()
             ),
+            None if self.name == DIRTY_READ => {
+                format!(
+                    "The element {value} was read, but its add at {at} was never acknowledged, and {later} lacks it."
+                )
+            }
             None if object.is_nil() => format!("The element {value} was added at {at}, but {later} lacks it."),
             None => format!("The append of {value} to key {key} was acknowledged at {at}, but {later} lacks it."),
         };
@@ -495,6 +516,9 @@ fn account_name(account: &Value) -> Value {
 
 /// The name of the anomaly of a set that has lost an element.
 pub const LOST_ELEMENT: &str = "lost-element";
+/// The name of the anomaly of a set that has lost only elements which were read, but never acknowledged.
+#[doc(hidden)]
+pub const DIRTY_READ: &str = "dirty-read";
 /// The name of the anomaly of any other object that has lost an update.
 pub(crate) const LOST_WRITE: &str = "lost-write";
 

@@ -5,6 +5,7 @@ mod eventual_counter;
 pub(crate) mod kafka;
 mod long_fork;
 mod observed;
+mod set;
 #[cfg(test)]
 mod tests;
 pub(crate) mod total_queue;
@@ -156,6 +157,7 @@ pub fn check(
             unread.get_or_insert_with(|| format!("No `{read}`{of_key} succeeded"));
         }
     }
+    checker.demote_dirty_reads();
     let result = observed::mark_if_vacuous(checker.finish(), history, invariant, options, unread);
     let add_losses = |result, objects| FinalReads::of(history, objects).add_losses(result, limits);
     Ok(match invariant {
@@ -221,36 +223,11 @@ enum Affected {
     Operation(usize),
 }
 
-/// An element of a set.
-struct Element {
-    value: Value,
-    /// The position of its first `add`.
-    invoked: usize,
-    adds: usize,
-    /// The first completion that shows it to be in the set.
-    known: Option<Witness>,
-    /// Number of reads up to the last that has it.
-    seen: usize,
-    /// The last read that lacks it and is followed by one that has it.
-    missed: Option<usize>,
-}
-
 /// The completion of an `add` of an element, or of a `read` that has it.
 #[derive(Clone, Copy)]
 struct Witness {
     position: usize,
     index: usize,
-}
-
-impl Element {
-    /// Records an operation that shows the element to be in the set, if it succeeded and is the first to complete.
-    fn add_witness(&mut self, index: usize, operation: &Operation) {
-        if let Some(position) = acknowledged_at(operation)
-            && self.known.is_none_or(|known| position < known.position)
-        {
-            self.known = Some(Witness { position, index });
-        }
-    }
 }
 
 impl Checker<'_> {
@@ -289,101 +266,6 @@ impl Checker<'_> {
             self.require_final_results(operations);
         }
         Ok(!reads.is_empty())
-    }
-
-    fn check_set(&mut self, reads: &[Indexed<'_>], adds: &[Indexed<'_>]) -> Result<(), Halt> {
-        let mut numbers: HashMap<&Value, usize, FixedState> = HashMap::default();
-        let mut elements = Vec::new();
-        let affected =
-            |element: &Value| Affected::Element { key: reads[0].operation.key().clone(), element: element.clone() };
-        for &Indexed { index, operation: add } in adds {
-            self.poller.poll()?;
-            let number = *numbers.entry(add.input()).or_insert(elements.len());
-            if number == elements.len() {
-                let value = add.input().clone();
-                elements.push(Element { value, invoked: add.invoked(), adds: 0, known: None, seen: 0, missed: None });
-            }
-            elements[number].adds += 1;
-            elements[number].add_witness(index, add);
-        }
-        for (before, &Indexed { index, operation: read }) in reads.iter().enumerate() {
-            let items = read.output().items();
-            if items.is_none() && !read.output().is_nil() {
-                return Err(self.refuse(index, "a read returns a list or a set"));
-            }
-            for item in items.into_iter().flatten() {
-                self.poller.poll()?;
-                let element = numbers.get(&item).map(|&number| &mut elements[number]);
-                let Some(element) = element.filter(|element| Some(element.invoked) < acknowledged_at(read)) else {
-                    self.report_on(affected(&item), "unexpected-element", [index], |[read]| {
-                        format!("The read at {read} has {}, which no add can have put there.", item.brief())
-                    });
-                    continue;
-                };
-                if element.seen > before && element.adds == 1 {
-                    self.report_on(affected(&item), "duplicate-element", [index], |[read]| {
-                        format!("The read at {read} has {} more than once, but it was added once.", item.brief())
-                    });
-                }
-                if element.seen < before {
-                    element.missed = Some(before - 1);
-                }
-                element.seen = before + 1;
-                element.add_witness(index, read);
-            }
-        }
-        let mut stale = 0;
-        let mut unread = 0;
-        let mut lost = Vec::new();
-        for element in &elements {
-            let Some(Witness { position: known, index: witness }) = element.known else { continue };
-            let is_absent = element.seen < reads.len();
-            let Some(missed) = (if is_absent { Some(reads.len() - 1) } else { element.missed }) else { continue };
-            let Indexed { index, operation: read } = reads[missed];
-            if read.invoked() < known {
-                unread += usize::from(is_absent);
-            } else if is_absent || self.options.linearizable {
-                let name = if is_absent { durability::LOST_ELEMENT } else { "stale-read" };
-                let history = self.history;
-                self.report_on(affected(&element.value), name, [witness, index], |_| {
-                    missing_element(history, &element.value, witness, index)
-                });
-                lost.extend(is_absent.then_some((&element.value, Witness { position: known, index: witness })));
-            } else {
-                stale += 1;
-            }
-        }
-        self.explain_first_loss(&lost, reads[reads.len() - 1].index);
-        if stale > 0 {
-            self.result.notes.push(format!("Elements that stale reads lack, but that were not lost: {stale}."));
-        }
-        if unread > 0 {
-            let reason = format!("Elements that were added too late for the last read, and may be lost: {unread}.");
-            self.result.undecided.get_or_insert(reason);
-        }
-        Ok(())
-    }
-
-    /// Takes the elements that `proof`, the last read of a set, lacks. Explains the one whose loss shows first, unless
-    /// another set shows a loss earlier.
-    fn explain_first_loss(&mut self, lost: &[(&Value, Witness)], proof: usize) {
-        let anomaly = self.result.anomalies.iter_mut().find(|it| it.name == durability::LOST_ELEMENT);
-        let Some(anomaly) = anomaly.filter(|_| !lost.is_empty()) else { return };
-        let history = self.history;
-        let reads = self.reads.get_or_insert_with(|| Reads::of(Objects::Sets, history.operations(), self.limits));
-        let elements: Vec<_> = lost.iter().map(|&(element, witness)| (element, witness.position)).collect();
-        let onset = reads.first_without_element(proof, &Value::NIL, &elements);
-        let (first, (element, witness)) = onset.map_or((proof, lost[0]), |it| (it.read.index, lost[it.lost]));
-        if anomaly.first_read.is_some_and(|known| known < first) {
-            return;
-        }
-        let mut explained = Anomaly::new(durability::LOST_ELEMENT)
-            .sentence(missing_element(history, element, witness.index, first), &[witness.index, first]);
-        if first != proof {
-            let text = format!("The last read, at {}, still lacks it.", history.label(proof));
-            explained = explained.sentence(text, &[proof]);
-        }
-        *anomaly = Anomaly { first_read: Some(first), ..explained };
     }
 
     fn check_bank(&mut self, reads: &[Indexed<'_>]) -> Result<(), Halt> {
@@ -511,13 +393,6 @@ impl Checker<'_> {
     fn refuse_function(&self, index: usize, known: impl Into<String>) -> Halt {
         Halt::Refused(HistoryError::of_problem(self.history, index, &Problem::UnknownFunction(known.into())))
     }
-}
-
-/// Returns the sentence that a read lacks an element, although an earlier `witness` has added or read it.
-fn missing_element(history: &RecordedHistory, element: &Value, witness: usize, read: usize) -> String {
-    let verb = if durability::is_add(history.operations()[witness].function()) { "added" } else { "read" };
-    let [at, read] = [witness, read].map(|index| history.label(index));
-    format!("The element {} was {verb} at {at}, but the later read at {read} lacks it.", element.brief())
 }
 
 /// Returns an integer, which may be written as text or as a decimal, such as `5.00` or EDN's `5M`.

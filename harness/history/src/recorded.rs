@@ -104,7 +104,7 @@ pub struct Fault {
 /// builder.complete(read, Outcome::Ok, 3, Place::UNKNOWN);
 /// assert_eq!(builder.finish().operations()[0].to_string(), "read 3");
 /// ```
-#[derive(Debug, Default)]
+#[derive(Clone, Debug, Default)]
 pub struct HistoryBuilder {
     history: RecordedHistory,
     functions: HashSet<Arc<str>, FixedState>,

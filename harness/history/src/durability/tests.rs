@@ -66,7 +66,7 @@ fn each_final_read_of_an_invariant_must_be_complete() {
                 call(1, "final", "read []"),
                 call(2, "final", "read [1]"),
             ],
-            "lost-element",
+            "dirty-read",
         ),
         (
             Invariant::Bank,

@@ -172,3 +172,15 @@ fn the_released_invariants_come_first_and_names_are_unique() {
     assert!(Invariant::EVERY.starts_with(&Invariant::ALL));
     assert_eq!(Invariant::EVERY.iter().map(|it| it.name()).collect::<BTreeSet<_>>().len(), Invariant::EVERY.len());
 }
+
+#[test]
+fn an_element_that_was_read_but_never_acknowledged_is_no_lost_write() {
+    let dirty = "0 info add 1; 1 ok add 2; 1 ok read nil -> [1 2]";
+    let result = checked(Invariant::SetFull, &sequential(&format!("{dirty}; 1 ok read nil -> [2]")));
+    assert_eq!(summary(&result), "dirty-read");
+
+    let result = checked(Invariant::SetFull, &sequential(&format!("{dirty}; 1 ok read nil -> []")));
+    assert_eq!(summary(&result), "lost-element");
+    assert!(result.anomalies[0].sentences[0].text.starts_with("The element 2 was added"), "{result:?}");
+    assert!(result.notes[0].ends_with("never acknowledged: 1."), "{result:?}");
+}
