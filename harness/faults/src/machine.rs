@@ -58,6 +58,8 @@ pub(crate) struct Remarks {
     /// The system calls that were answered with `ENOSYS`.
     pub(crate) refused: BTreeSet<&'static str>,
     pub(crate) has_written: bool,
+    /// The times at which the node has ended after an error of its disk.
+    pub(crate) ends_after_failure: Vec<Instant>,
 }
 
 struct State {
@@ -69,6 +71,8 @@ struct State {
     behaviour: Behaviour,
     /// The moment at which the disk is to freeze.
     trap: Option<Moment>,
+    /// Number of such moments that pass first.
+    skipped_moments: u64,
     /// Whether each call that changes or syncs a file hangs, until the crash that follows.
     is_frozen: bool,
     /// Whether a fault has made a call fail since the node's last start.
@@ -126,6 +130,7 @@ impl Machine {
                 discards_on_failed_sync: has(FaultKind::DiscardingSync),
             },
             trap: None,
+            skipped_moments: 0,
             is_frozen: false,
             has_failed: false,
             is_damaged: false,
@@ -148,29 +153,38 @@ impl Machine {
     /// Begins a fault of a running disk or of the clocks.
     pub(crate) fn begin(&self, number: usize, fault: &Fault) {
         let mut state = lock(&self.state);
-        state.clock.begin(fault);
         state.faults.begin(number, fault);
+        let result = state.clock.begin(fault);
+        if state.note(result).is_none() {
+            state.faults.deny_effect(fault.kind);
+        }
     }
 
     /// Ends a fault, and returns it if this machine had it.
     pub(crate) fn end(&self, number: usize) -> Option<Active> {
         let mut state = lock(&self.state);
         let active = state.faults.end(number)?;
-        state.clock.end(&active.fault);
+        let result = state.clock.end(&active.fault);
+        state.note(result);
         Some(active)
     }
 
     /// Lets fast clocks gain on the real ones, and stores to mapped files age. It must be called every few milliseconds.
     pub(crate) fn tick(&self) {
         let mut state = lock(&self.state);
-        state.clock.drift();
+        let result = state.clock.drift();
+        if state.note(result).is_none() {
+            state.faults.deny_effect(FaultKind::ClockDrift);
+        }
         let result = state.disk.tick();
         state.note(result);
     }
 
-    /// Lets the disk freeze at the next such moment. A [`crash`](Self::crash) must follow.
-    pub(crate) fn set_trap(&self, moment: Moment) {
-        lock(&self.state).trap = Some(moment);
+    /// Lets the disk freeze at such a moment, after skipping some. A [`crash`](Self::crash) must follow.
+    pub(crate) fn set_trap(&self, moment: Moment, skipped: u64) {
+        let mut state = lock(&self.state);
+        state.trap = Some(moment);
+        state.skipped_moments = skipped;
     }
 
     pub(crate) fn is_frozen(&self) -> bool {
@@ -214,6 +228,11 @@ impl Machine {
     pub(crate) fn is_failing(&self) -> bool {
         let faults = &lock(&self.state).faults;
         faults.has(FaultKind::FailingDisk) || faults.has(FaultKind::FullDisk)
+    }
+
+    /// Returns the reason why a timerfd has not followed a jump of the clock.
+    pub(crate) fn timer_error(&self) -> Option<String> {
+        lock(&self.state).clock.timer_error.clone()
     }
 
     pub(crate) fn remarks(&self) -> Remarks {

@@ -238,6 +238,22 @@ fn clocks_jump_for_a_node_and_its_children_and_deadlines_move_with_them() {
     assert!(["1 1 1 1 1 1", "1 -2 -2 -2 -2 -2"].iter().all(|line| hours.iter().any(|it| it == line)), "{hours:?}");
 }
 
+#[test]
+fn a_wait_for_an_absolute_time_follows_a_jump_of_the_wall_clock() {
+    needs_python_and_ptrace!();
+    let wakeups = |node, jump: &str| {
+        let pause = r#""kind":"pause","start_ms":0,"end_ms":1"#;
+        let jump = format!(r#""kind":"wall-clock-jump","start_ms":100,"end_ms":2100,"amount_ms":3600000{jump}"#);
+        let mut lines = Outcome::run(STRICT, &[node], &[pause, &jump], 1_000).lines(node, "woke");
+        lines.sort();
+        assert!(lines.remove(0).starts_with("cancel ECANCELED"));
+        lines
+    };
+    let expected = ["futex -1 due", "sleep 0 due", "timer 1 due"];
+    assert_eq!(wakeups("deadlines1800", ""), expected);
+    assert_eq!(wakeups("deadlines2", r#","backward":true"#), expected);
+}
+
 const STRICT: &str = r#"durability = "strict""#;
 const CRASH: &str = r#""kind":"crash","start_ms":0,"end_ms":1"#;
 const TORN_WRITE: &str = r#""kind":"torn-write","start_ms":0,"end_ms":0"#;

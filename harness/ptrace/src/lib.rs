@@ -1,10 +1,11 @@
 //! The calls of `ptrace` that fault tests need, for Linux on x86-64. Elsewhere this crate is empty. It is a part of
 //! `proofmark-faults`, and has no stable API.
 //!
-//! It has the only unsafe code of the workspace, in two places:
+//! It has the only unsafe code of the workspace, in three places:
 //!
 //! - `Thread::restart` calls `ptrace`. nix has no binding of `PTRACE_LISTEN`, without which a traced process cannot be
 //!   paused. Nor can it pass on a real-time signal, and the C library sends those to its own threads.
+//! - [`set_expirations`] calls an `ioctl` of which neither nix nor rustix has a binding.
 //! - [`clock`] has the assembler make some constant bytes.
 //!
 //! Linux accepts the calls for a thread only from the thread that has [seized](Thread::seize) it or its ancestor.
@@ -21,6 +22,7 @@ use nix::unistd::Pid;
 use rustix::io::Errno;
 use rustix::process::WaitOptions;
 use std::io::{self, IoSlice, IoSliceMut};
+use std::os::fd::{AsRawFd, BorrowedFd};
 
 /// The ID of a traced thread.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
@@ -75,6 +77,19 @@ pub fn next_event(may_block: bool) -> io::Result<Option<(Thread, Event)>> {
         (Some(_), _) => Event::Other,
     };
     Ok(Some((Thread(id.as_raw_nonzero().get()), event)))
+}
+
+/// Sets the number of unread expirations of a timerfd, and wakes its readers.
+///
+/// # Errors
+/// If the descriptor is no timerfd, the number is 0, or Linux was built without `CONFIG_CHECKPOINT_RESTORE`.
+#[expect(unsafe_code, reason = "see the documentation of the crate")]
+pub fn set_expirations(timer: BorrowedFd<'_>, count: u64) -> io::Result<()> {
+    const TFD_IOC_SET_TICKS: libc::Ioctl = 0x4008_5400;
+    // SAFETY: The request is `_IOW('T', 0, u64)`. It only reads eight bytes at its argument, which points to a live
+    // `u64`.
+    let result = unsafe { libc::ioctl(timer.as_raw_fd(), TFD_IOC_SET_TICKS, &raw const count) };
+    if result == -1 { Err(io::Error::last_os_error()) } else { Ok(()) }
 }
 
 /// Each call fails if the thread has been killed, or may not be traced.
@@ -166,6 +181,11 @@ impl Registers {
     /// Returns the result of a call that has returned. An error is its negated number.
     pub fn result(&self) -> i64 {
         self.0.rax.cast_signed()
+    }
+
+    /// Replaces the result of a call that has returned.
+    pub fn set_result(&mut self, result: i64) {
+        self.0.rax = result.cast_unsigned();
     }
 
     /// Lets the call return this result without being made.

@@ -38,6 +38,13 @@ impl Faults {
         self.0.remove(&number)
     }
 
+    /// Records that the faults of a kind could not be injected.
+    pub(super) fn deny_effect(&mut self, kind: FaultKind) {
+        for active in self.of(kind) {
+            active.had_effect = false;
+        }
+    }
+
     pub(super) fn has(&self, kind: FaultKind) -> bool {
         self.0.values().any(|active| active.fault.kind == kind)
     }

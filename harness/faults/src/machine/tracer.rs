@@ -5,9 +5,11 @@ mod files;
 mod filter;
 mod proc;
 mod time;
+mod timers;
 mod vdso;
 
 pub(crate) use filter::execute;
+pub(super) use timers::move_timers;
 
 use super::{Machine, State};
 use crate::lock;
@@ -46,11 +48,15 @@ enum Answer {
     Hang,
     /// It is made with these arguments, and has this effect when it returns.
     Follow([u64; 6], Option<Effect>),
+    /// It is made with these arguments, and its result depends on the wall clock.
+    Time([u64; 6], time::Pending),
 }
 
 enum Open {
     /// A call of the program, with the arguments that it has given.
     Theirs([u64; 6], Option<Effect>),
+    /// The same for a call that depends on the wall clock.
+    Time([u64; 6], time::Pending),
     Ours(Step),
 }
 
@@ -99,6 +105,9 @@ impl Tracer {
         let mut state = lock(&self.machine.state);
         let result = state.disk.unmap_all();
         state.note(result);
+        if state.has_failed {
+            state.remarks.ends_after_failure.push(Instant::now());
+        }
     }
 
     /// Returns the next event, and whether a slow disk may still delay it. Fails if no thread is left.
@@ -133,7 +142,7 @@ impl Tracer {
                 self.abandon_call(thread);
                 if self.machine.parts.clocks {
                     let reader = vdso::replace(thread.0)?;
-                    lock(&self.machine.state).clock.set_reader(thread.0, reader);
+                    lock(&self.machine.state).clock.set_reader(thread.0, reader)?;
                 }
                 thread.resume()
             }
@@ -141,7 +150,7 @@ impl Tracer {
                 self.abandon_call(thread);
                 self.processes.remove(&thread);
                 self.descriptors.forget(thread);
-                lock(&self.machine.state).clock.set_reader(thread.0, None);
+                lock(&self.machine.state).clock.remove_reader(thread.0);
                 if signal == Some(libc::SIGSYS) {
                     lock(&self.machine.state).note::<()>(Err(io::Error::other(NOT_NATIVE)));
                 }
@@ -156,7 +165,7 @@ impl Tracer {
         self.processes.insert(thread, process);
         if self.machine.parts.clocks && process == thread.0 {
             let reader = vdso::find(process)?;
-            lock(&self.machine.state).clock.set_reader(process, reader);
+            lock(&self.machine.state).clock.set_reader(process, reader)?;
         }
         Ok(())
     }
@@ -189,6 +198,12 @@ impl Tracer {
                 Ok(())
             }
             Answer::Hang => Ok(()),
+            Answer::Time(new_arguments, pending) => {
+                self.open.insert(thread, Open::Time(registers.arguments(), pending));
+                registers.set_arguments(new_arguments);
+                thread.set_registers(registers)?;
+                thread.resume_until_return()
+            }
             Answer::Follow(new_arguments, effect) => {
                 let arguments = registers.arguments();
                 if new_arguments != arguments {
@@ -209,6 +224,16 @@ impl Tracer {
         let process = self.processes[&thread];
         let (arguments, effect) = match self.open.remove(&thread) {
             Some(Open::Theirs(arguments, effect)) => (arguments, effect),
+            Some(Open::Time(arguments, pending)) => {
+                registers.set_arguments(arguments);
+                let offsets = lock(&self.machine.state).clock.offsets();
+                let mut result = time::finish(pending, offsets, thread, &mut registers);
+                if let Some(timer) = time::cancellable_timer(&registers) {
+                    result = result.and(self.descriptors.watch_timer(thread, process, timer, &mut registers));
+                }
+                thread.set_registers(registers)?;
+                return result.and_then(|()| thread.resume());
+            }
             Some(Open::Ours(step)) => {
                 let result = self.descriptors.end(thread, process, step, &mut registers);
                 thread.set_registers(registers)?;

@@ -313,6 +313,39 @@ def clocks() -> None:
         last = now
 
 
+def deadlines() -> None:
+    """Waits in several ways for a time of the wall clock, and logs whether that has come when the wait ends."""
+
+    def read_timer(flags: int, deadline: int) -> str:
+        timer = libc.timerfd_create(time.CLOCK_REALTIME, 0)
+        os.dup(timer)
+        assert libc.timerfd_settime(timer, flags, (ctypes.c_long * 4)(0, 0, deadline, 0), None) == 0
+        started.release()
+        try:
+            return str(int.from_bytes(os.read(timer, 8), sys.byteorder))
+        except OSError as error:
+            return errno.errorcode[error.errno]
+
+    def log(name: str, wait: Callable[[], object]) -> None:
+        result = wait()
+        os.write(1, f"woke {name} {result} {'due' if time.time() >= deadline else 'early'}\n".encode())
+
+    # The number after the name of the case is the length of the waits.
+    deadline = int(time.time()) + int(case.removeprefix("deadlines"))
+    until = (ctypes.c_long * 2)(deadline, 0)
+    started = threading.Semaphore(0)
+    waits = {
+        "sleep": lambda: libc.clock_nanosleep(time.CLOCK_REALTIME, 1, until, None),
+        "futex": lambda: libc.sem_timedwait((ctypes.c_long * 4)(), until),
+        "timer": lambda: read_timer(1, deadline),
+        "cancel": lambda: read_timer(3, deadline + 10**6),
+    }
+    for item in waits.items():
+        threading.Thread(target=log, args=item).start()
+    started.acquire()
+    started.acquire()
+
+
 def hours(now: float, start: float) -> int:
     return round((now - start) / 3600)
 

@@ -1,4 +1,5 @@
-//! Makes a process stop at the writes to its files, but not at those to its sockets.
+//! Makes a process stop at the writes to its files, but not at those to its sockets. The reads of
+//! [some timers](super::timers) stop it in the same way.
 //!
 //! A seccomp filter sees only the number of a descriptor. So when a process opens a file for writing, and that number
 //! is new, we have it install a further filter before the call returns. Its children inherit both. The thread makes
@@ -34,8 +35,16 @@ pub(super) struct Step {
 struct Filter {
     /// The descriptor at which it stops, or [`ALL`].
     descriptor: i32,
-    /// Whether that syncs its writes. We would not see them in another process, so the filter also stops `sendmsg`.
-    is_synced: bool,
+    target: Target,
+}
+
+/// The kind of a filter's descriptor.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+enum Target {
+    File,
+    /// A file that syncs its writes. We would not see them in another process, so the filter also stops `sendmsg`.
+    SyncedFile,
+    Timer,
 }
 
 pub(super) fn rule() -> Rule {
@@ -47,15 +56,32 @@ impl Descriptors {
     pub(super) fn watch(&mut self, thread: Thread, process: i32, registers: &mut Registers) -> io::Result<()> {
         let descriptor = registers.result() as i32;
         let is_synced = files::status_of(thread, descriptor)?.flags & libc::O_DSYNC != 0;
+        let target = if is_synced { Target::SyncedFile } else { Target::File };
+        self.install(thread, process, Filter { descriptor, target }, registers)
+    }
+
+    /// Like [`watch`](Self::watch), for a thread that has set a timer.
+    pub(super) fn watch_timer(
+        &mut self,
+        thread: Thread,
+        process: i32,
+        descriptor: i32,
+        registers: &mut Registers,
+    ) -> io::Result<()> {
+        self.install(thread, process, Filter { descriptor, target: Target::Timer }, registers)
+    }
+
+    fn install(&mut self, thread: Thread, process: i32, filter: Filter, registers: &mut Registers) -> io::Result<()> {
+        let Filter { descriptor, target } = filter;
         let installed = self.installed.entry(process).or_default();
-        if [descriptor, ALL].iter().any(|&descriptor| installed.contains(&Filter { descriptor, is_synced })) {
+        if [descriptor, ALL].iter().any(|&descriptor| installed.contains(&Filter { descriptor, target })) {
             return Ok(());
         }
         // This includes the filters that the process has inherited.
         let count = proc::field(&proc::read(thread, "status")?, "Seccomp_filters:").ok().and_then(|it| it.parse().ok());
         let descriptor = if count.unwrap_or(installed.len()) < MOST_FILTERS { descriptor } else { ALL };
         self.interrupted.entry(thread).or_default().push(*registers);
-        Step { number: MAP, page: 0, filter: Filter { descriptor, is_synced } }.comes_next(registers);
+        Step { number: MAP, page: 0, filter: Filter { descriptor, target } }.comes_next(registers);
         Ok(())
     }
 
@@ -101,10 +127,12 @@ impl Descriptors {
 impl Step {
     /// Returns the step if a call is a marked one, and turns that into the call of the step.
     pub(super) fn begin(registers: &mut Registers) -> Option<Self> {
-        let [number, is_synced, page, mark, descriptor, _] = registers.arguments();
+        let [number, target, page, mark, descriptor, _] = registers.arguments();
         if (registers.call(), mark as i32) != (libc::SYS_seccomp, MARK) {
             return None;
         }
+        let target =
+            [Target::File, Target::SyncedFile, Target::Timer].into_iter().find(|&known| known as u64 == target)?;
         let word = |number: i32| i64::from(number).cast_unsigned();
         let (access, flags) = (libc::PROT_READ | libc::PROT_WRITE, libc::MAP_PRIVATE | libc::MAP_ANONYMOUS);
         let install = [libc::SECCOMP_SET_MODE_FILTER.into(), libc::SECCOMP_FILTER_FLAG_TSYNC, page, 0, 0, 0];
@@ -113,13 +141,13 @@ impl Step {
             INSTALL => registers.replace_call(libc::SYS_seccomp, install),
             _ => registers.replace_call(libc::SYS_munmap, [page, PAGE, 0, 0, 0, 0]),
         }
-        Some(Self { number, page, filter: Filter { descriptor: descriptor as i32, is_synced: is_synced != 0 } })
+        Some(Self { number, page, filter: Filter { descriptor: descriptor as i32, target } })
     }
 
     fn comes_next(self, registers: &mut Registers) {
         let [mark, descriptor] = [MARK, self.filter.descriptor].map(|number| number.cast_unsigned().into());
         registers
-            .call_next(libc::SYS_seccomp, [self.number, self.filter.is_synced.into(), self.page, mark, descriptor, 0]);
+            .call_next(libc::SYS_seccomp, [self.number, self.filter.target as u64, self.page, mark, descriptor, 0]);
     }
 }
 
@@ -130,8 +158,12 @@ impl Filter {
             ALL => Rule::always(call),
             value => Rule::with_value(call, index, value),
         };
-        let sends = self.is_synced.then(|| Rule::always(libc::SYS_sendmsg));
-        let program = filter::compile(files::WITH_DESCRIPTOR.into_iter().map(rule).chain(sends))?;
+        let writes = files::WITH_DESCRIPTOR.into_iter().map(rule);
+        let program = match self.target {
+            Target::File => filter::compile(writes)?,
+            Target::SyncedFile => filter::compile(writes.chain([Rule::always(libc::SYS_sendmsg)]))?,
+            Target::Timer => filter::compile([rule((libc::SYS_read, 0))].into_iter())?,
+        };
         let mut bytes = [(program.len() as u64).to_le_bytes(), (address + 16).to_le_bytes()].concat();
         for instruction in program {
             bytes.extend(instruction.code.to_le_bytes());

@@ -340,6 +340,10 @@ impl State {
 
     fn freezes_at(&mut self, moment: Option<Moment>) -> bool {
         let is_due = moment.is_some() && moment == self.trap;
+        if is_due && self.skipped_moments > 0 {
+            self.skipped_moments -= 1;
+            return false;
+        }
         self.is_frozen |= is_due;
         is_due
     }
