@@ -1,5 +1,9 @@
 //! A client's process, and the JSON lines that it reads and writes.
 
+mod stdin;
+
+pub(crate) use stdin::NodeStreams;
+
 use crate::process::{Launch, Process};
 use crate::verdict::OUTCOMES;
 use proofmark_history::{Outcome, Value};
@@ -12,9 +16,15 @@ use std::io::{self, ErrorKind, Read, Write};
 use std::process::{ChildStdin, ChildStdout};
 use std::time::Duration;
 
-/// One process of a client. Its pipes never block, so a client that hangs cannot hold up the test.
+/// One process of a client.
 pub(crate) struct Connection {
     pub(crate) process: Process,
+    pub(crate) pipes: Pipes,
+}
+
+/// The standard input and output of a process. They never block, so a process that hangs cannot hold up the test.
+#[derive(Debug)]
+pub(crate) struct Pipes {
     stdin: ChildStdin,
     stdout: ChildStdout,
     unsent: Vec<u8>,
@@ -34,10 +44,17 @@ pub(crate) enum Received {
 impl Connection {
     pub(crate) fn open(launch: &Launch) -> io::Result<Self> {
         let mut process = launch.clone().piped_stdin().piped_stdout().spawn()?;
+        let pipes = Pipes::of(&mut process)?;
+        Ok(Self { process, pipes })
+    }
+}
+
+impl Pipes {
+    fn of(process: &mut Process) -> io::Result<Self> {
         let (stdin, stdout) = process.stdin.take().zip(process.stdout.take()).ok_or(ErrorKind::BrokenPipe)?;
         ioctl_fionbio(&stdin, true)?;
         ioctl_fionbio(&stdout, true)?;
-        Ok(Self { process, stdin, stdout, unsent: Vec::new(), received: Vec::new(), searched: 0 })
+        Ok(Self { stdin, stdout, unsent: Vec::new(), received: Vec::new(), searched: 0 })
     }
 
     /// Starts to send a request. [`receive`](Self::receive) sends what does not fit into the pipe.
@@ -74,6 +91,12 @@ impl Connection {
         let line = String::from_utf8_lossy(self.received.drain(..=end).as_slice()).into_owned();
         let line = line.trim_start_matches('\u{feff}').trim();
         Ok(if line.is_empty() { Received::Nothing } else { Received::Line(line.to_owned()) })
+    }
+
+    /// Returns whether no process can read a request any more.
+    fn has_no_reader(&self) -> bool {
+        let mut input = [PollFd::new(&self.stdin, PollFlags::OUT)];
+        poll(&mut input, Some(&Timespec::default())).is_ok() && input[0].revents().contains(PollFlags::ERR)
     }
 
     fn line_end(&mut self) -> Option<usize> {

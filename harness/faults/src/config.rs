@@ -2,6 +2,7 @@
 
 mod faults;
 mod item;
+mod single;
 
 use crate::Error;
 use crate::steps::Pattern;
@@ -14,6 +15,7 @@ use proofmark_scenario::run::{Observers, client_name};
 use proofmark_scenario::workload::Selection;
 use proofmark_scenario::{FaultKind, Nemesis, Plan};
 use rustix::process::Signal;
+use single::{NO_CLIENTS, PREFIX_AFTER};
 use std::path::{Component, Path, PathBuf};
 use std::sync::Arc;
 use std::time::Duration;
@@ -30,11 +32,13 @@ pub struct Test {
     /// The settings of the observers, and their number for each node. They are the last of the clients.
     observer: (Client, usize),
     pub(crate) workload: Selection,
+    /// The mildest kind of fault that may lose the latest commits: a kill or a crash.
+    pub(crate) prefix_after: Option<FaultKind>,
     /// The generator of plans, which also has the names of the nodes and the clients.
     pub(crate) nemesis: Nemesis,
     /// The length of the phase with faults, unless it is one round.
-    duration: Option<Duration>,
-    fixed_plan: Option<Plan>,
+    pub(crate) duration: Option<Duration>,
+    pub(crate) fixed_plan: Option<Plan>,
     /// The lines of the nodes' logs at which faults may start. Without any, rare lines count.
     pub(crate) steps: Vec<Pattern>,
     pub(crate) own_faults: Vec<OwnFault>,
@@ -59,6 +63,8 @@ pub(crate) struct Nodes {
     pub(crate) init: Vec<Command>,
     pub(crate) startup: Duration,
     pub(crate) drops_root: bool,
+    /// Whether each node gets the requests of one client on its standard input.
+    pub(crate) reads_stdin: bool,
 }
 
 #[derive(Clone, Debug, Default)]
@@ -172,10 +178,9 @@ impl Test {
             plan.seed = seed;
             return plan;
         }
-        match self.duration {
-            Some(duration) => self.nemesis_for(duration).rounds(seed),
-            None => self.nemesis_for(LONGEST_DURATION).round(seed),
-        }
+        // A store that syncs lazily needs a long run to show that anything survives.
+        let default_ms = self.prefix_after.map(|_| self.nemesis.timeout_ms.saturating_mul(LAZY_STORE_TIMEOUTS));
+        self.nemesis.paced(seed, self.duration.map(|duration| duration.as_millis() as u64).or(default_ms))
     }
 
     /// Returns the plan of a seed with only as many episodes as fit into a time. Returns `None` if the test has its own
@@ -227,6 +232,7 @@ impl Test {
                 FaultKind::Upgrade if !self.has_upgrade() => "a command `upgrade`".to_owned(),
                 FaultKind::Corruption if !self.has_minority() => "at least three nodes".to_owned(),
                 _ if !fault.leader.is_empty() && !self.nemesis.abilities.knows_leader => "a command `role`".to_owned(),
+                kind if !self.has_target(kind) => "clients with a `command`".to_owned(),
                 _ => continue,
             };
             return Err(Error::new(format!("fault {number} of the plan ({fault}) needs {needed} in the test")));
@@ -237,7 +243,8 @@ impl Test {
     fn of(root: &Table<'_>, mut names: Names, name: String, here: PathBuf) -> Result<Self, Wrong> {
         let nodes = Nodes::read(root, &mut names)?;
         let names = &names;
-        let (client, count) = Client::read(root, names)?;
+        let (client, count) =
+            if nodes.reads_stdin { Client::read_for_stdin(root, names)? } else { Client::read(root, names)? };
         let observer = root.read("observers", |item| client.read_observers(item, names, count))?;
         let observer = observer.unwrap_or_else(|| (client.clone(), 0));
         let clients: Vec<_> = (0..count + observer.1 * names.nodes.len()).map(client_name).collect();
@@ -258,6 +265,7 @@ impl Test {
             client,
             observer,
             workload,
+            prefix_after: None,
             nemesis: Nemesis::new(&names.nodes, &clients),
             duration: None,
             fixed_plan: None,
@@ -283,6 +291,10 @@ impl Test {
             test.nemesis.kinds.push(FaultKind::Command);
         }
         root.read("faults", |item| test.read_faults(item, names))?;
+        test.read_prefix_after(root, names)?;
+        if test.nodes.reads_stdin {
+            test.restrict_to_stdin(root, names)?;
+        }
         Ok(test)
     }
 }
@@ -290,7 +302,8 @@ impl Test {
 impl Nodes {
     /// Reads the nodes, and adds their names, their ports and the lists to the placeholders.
     fn read(root: &Table<'_>, names: &mut Names) -> Result<Self, Wrong> {
-        let keys = [&["count", "names", "ports", "network", "init", "startup", "drop_root"], NODE_KEYS].concat();
+        let keys =
+            [&["count", "names", "ports", "network", "init", "startup", "drop_root", "requests"], NODE_KEYS].concat();
         let table = root.require("nodes", "a table [nodes]")?.table(&keys)?;
         names.nodes = match (table.get("names"), table.get("count")) {
             (Some(_), Some(count)) => return Err(count.wrong_key("`nodes` has both `count` and `names`", "remove one")),
@@ -314,10 +327,13 @@ impl Nodes {
             table.require("start", r#"start = ["server", "--listen", "{address}"]"#)?;
         }
         let network = table.read("network", |item| item.choice(names, "network", &["proxies", "namespaces"]))?;
+        let requests =
+            table.read("requests", |item| item.choice(names, "source of requests", &["clients", "stdin"]))?;
         let startup = table.read("startup", |item| item.time(names, Duration::from_millis(1)))?;
         Ok(Self {
             each,
             ports: names.ports.clone(),
+            reads_stdin: requests == Some(1),
             has_namespaces: network == Some(1),
             init: table.read("init", |item| item.commands(names))?.unwrap_or_default(),
             startup: startup.unwrap_or(Duration::from_mins(1)),
@@ -359,16 +375,28 @@ impl Node {
 impl Client {
     /// Returns the settings and the number of the clients.
     fn read(root: &Table<'_>, names: &Names) -> Result<(Self, usize), Wrong> {
-        let table = root.require("client", "a table [client]")?.table(CLIENT_KEYS)?;
+        let table =
+            root.require("client", r#"a table [client], or `requests = "stdin"` in [nodes]"#)?.table(CLIENT_KEYS)?;
         table.require("command", r#"command = ["python3", "client.py", "{address}"]"#)?;
-        let defaults = Self {
-            command: Command::new(),
-            env: Environment::new(),
-            timeout: Duration::from_secs(2),
-            interval: Duration::from_millis(20),
-        };
         let count = table.read("count", |item| item.number(names, 1..=MOST_CLIENTS))?.unwrap_or(5);
-        Ok((defaults.with(&table, names)?, count))
+        Ok((Self::new(Duration::from_millis(20)).with(&table, names)?, count))
+    }
+
+    /// Like [`read`](Self::read), for nodes that get their requests on the standard input.
+    fn read_for_stdin(root: &Table<'_>, names: &Names) -> Result<(Self, usize), Wrong> {
+        let mut client = Self::new(Duration::from_millis(2));
+        if let Some(item) = root.get("client") {
+            let table = item.table(CLIENT_KEYS)?;
+            if let Some(item) = ["command", "count", "env"].iter().find_map(|key| table.get(key)) {
+                return Err(item.wrong_key(format!("these clients have no `{}`", item.key), NO_CLIENTS));
+            }
+            client = client.with(&table, names)?;
+        }
+        Ok((client, names.nodes.len()))
+    }
+
+    fn new(interval: Duration) -> Self {
+        Self { command: Command::new(), env: Environment::new(), timeout: Duration::from_secs(2), interval }
     }
 
     /// Returns the settings of the observers, which differ from these of the clients, and their number for each node.
@@ -398,9 +426,10 @@ impl Client {
         Ok(self)
     }
 
-    /// Returns whether a client is told about one node in particular.
+    /// Returns whether a client is told about one node in particular, or has no command and writes to its input.
     pub(crate) fn has_own_node(&self) -> bool {
-        self.command.iter().any(|it| matches!(it, Argument::One(text) if text.has_own_node()))
+        self.command.is_empty()
+            || self.command.iter().any(|it| matches!(it, Argument::One(text) if text.has_own_node()))
             || self.env.iter().any(|(_, text)| text.has_own_node())
     }
 }
@@ -425,8 +454,8 @@ fn read_workload(root: &Table<'_>, names: &Names) -> Result<Selection, Wrong> {
     let name =
         Selection::NAMES[table.require("name", r#"name = "register""#)?.choice(names, "workload", Selection::NAMES)?];
     let mut selection = Selection::new(name).ok_or_else(|| item.wrong_key("this workload is unknown", ""))?;
-    item.table(&[&["name"], selection.options()].concat())?;
-    for entry in entries.iter().filter(|entry| entry.key != "name") {
+    item.table(&[&["name", PREFIX_AFTER], selection.options()].concat())?;
+    for entry in entries.iter().filter(|entry| !["name", PREFIX_AFTER].contains(&entry.key)) {
         let refuse = |reason| entry.wrong(format!("`{}` cannot have this value", entry.key), reason);
         let is_list = entry.key == "accept" && entry.is_list();
         let items = if is_list { entry.list("a list of anomalies")? } else { vec![entry.clone()] };
@@ -502,6 +531,7 @@ const SIGNALS: [(&str, Signal); 6] = [
 ];
 const SHORTEST_DURATION: Duration = Duration::from_millis(100);
 const LONGEST_DURATION: Duration = Duration::from_hours(24);
+const LAZY_STORE_TIMEOUTS: u64 = 20;
 const MOST_NODES: usize = 16;
 const MOST_PORTS: usize = 8;
 const MOST_CLIENTS: usize = 64;

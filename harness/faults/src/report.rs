@@ -49,6 +49,12 @@ impl Report {
         self.findings.first()?.rule()
     }
 
+    /// Returns a text that tells one cause of an `exit` from another. It is empty for the other rules.
+    #[cfg_attr(not(unix), expect(dead_code, reason = "only Unix runs campaigns"))]
+    pub(crate) fn origin(&self) -> &str {
+        self.findings.first().map_or("", |finding| &finding.origin)
+    }
+
     /// Returns the clients' history.
     pub fn history(&self) -> &RecordedHistory {
         &self.record.history

@@ -1,7 +1,15 @@
 //! Decides the verdict on a run, and measures how long its faults kept the system from working.
 
+mod exit;
+#[cfg(unix)]
+mod prefix;
+
+pub(crate) use exit::explain_exit;
+#[cfg(unix)]
+pub(crate) use prefix::allow_prefix;
+
 use crate::progress::Progress;
-use crate::record::{InjectedFault, Record};
+use crate::record::{Death, InjectedFault, Record};
 use proofmark_history::{CheckResult, Operation, Outcome, Place, Validity, durability};
 use proofmark_scenario::run::{self, Counts, Evidence, Failure, Rule, is_update, kind_name};
 use proofmark_scenario::{Fault, FaultKind};
@@ -58,21 +66,30 @@ impl Verdict {
 pub(crate) struct Finding {
     pub(crate) verdict: Verdict,
     /// The broken rule, if there is one.
-    rule: Option<Rule>,
+    pub(crate) rule: Option<Rule>,
     pub(crate) sentences: Vec<String>,
     /// The operations that show it.
     pub(crate) operations: Vec<usize>,
     /// The time by which it had happened.
     pub(crate) at: Option<Duration>,
+    /// The lines that explain an exit, or else its status. Empty for other rules.
+    pub(crate) origin: String,
 }
 
 impl Finding {
-    fn new(verdict: Verdict, sentence: impl Into<String>) -> Self {
-        Self { verdict, rule: None, sentences: vec![sentence.into()], operations: Vec::new(), at: None }
+    pub(crate) fn new(verdict: Verdict, sentence: impl Into<String>) -> Self {
+        Self {
+            verdict,
+            rule: None,
+            sentences: vec![sentence.into()],
+            operations: Vec::new(),
+            at: None,
+            origin: String::new(),
+        }
     }
 
     fn broken(verdict: Verdict, Failure { rule, explanation, operations }: Failure, at: Option<Duration>) -> Self {
-        Self { verdict, rule: Some(rule), sentences: explanation, operations, at }
+        Self { verdict, rule: Some(rule), sentences: explanation, operations, at, origin: String::new() }
     }
 
     fn of(record: &Record, finding: run::Finding) -> Self {
@@ -92,6 +109,26 @@ impl Finding {
             run::Finding::Incomplete(reason) => Self::new(Verdict::Incomplete, reason),
             run::Finding::Vacuous(reason) => Self::new(Verdict::Vacuous, reason),
         }
+    }
+
+    fn of_death(record: &Record, Death { node, at, status }: &Death) -> Self {
+        let faults = || record.faults.iter().filter(|injected| injected.fault.hosts.contains(node));
+        // Only the lines since the node's last start can explain its end. The last of them may arrive after it.
+        let restarts = || faults().filter(|injected| injected.fault.kind.restarts()).map(|injected| injected.end);
+        let started = restarts().filter(|end| end < at).max().unwrap_or_default();
+        let next_start = restarts().filter(|end| end > at).min().unwrap_or(Duration::MAX);
+        let log = record.logs.iter().filter(|log| log.host == *node).flat_map(|log| &log.lines);
+        let lines: Vec<_> =
+            log.filter(|(time, _)| (started..next_start).contains(time)).map(|(_, text)| text.as_str()).collect();
+
+        let mut explanation = vec![format!("{node} ended by itself at {}: {status}.", seconds(*at))];
+        explanation.extend(explain_exit(&lines, LAST_LINES).iter().map(|text| format!("{node}: {text}")));
+        if faults().any(|own| own.fault.kind == FaultKind::Command && (own.start..=own.end).contains(at)) {
+            explanation.push(STOPPED_BY_COMMAND.to_owned());
+        }
+        let failure = Failure { rule: Rule::Exit, explanation, operations: Vec::new() };
+        let origin = exit::origin(&lines).unwrap_or_else(|| status.clone());
+        Self { origin, ..Self::broken(Verdict::Violated, failure, Some(*at)) }
     }
 
     pub(crate) fn of_trace(record: &Record, validity: Validity, explanation: &str) -> Option<Self> {
@@ -123,16 +160,7 @@ pub(crate) fn findings(record: &Record, progress: &Progress) -> Vec<Finding> {
     let mut findings: Vec<_> = evidence.findings().into_iter().map(|finding| Finding::of(record, finding)).collect();
     // Ctrl-C in a terminal also ends the nodes that get it.
     for death in record.deaths.iter().filter(|_| !record.is_interrupted) {
-        let mut sentences = vec![format!("{} ended by itself at {}: {}.", death.node, seconds(death.at), death.status)];
-        let lines = record.logs.iter().filter(|log| log.host == death.node).flat_map(|log| &log.lines);
-        let last: Vec<_> = lines.filter(|(at, _)| *at <= death.at).rev().take(LAST_LINES).collect();
-        sentences.extend(last.iter().rev().map(|(_, text)| format!("{}: {text}", death.node)));
-        let is_own = |it: &InjectedFault| it.fault.kind == FaultKind::Command && it.fault.hosts.contains(&death.node);
-        if record.faults.iter().any(|it| is_own(it) && (it.start..=it.end).contains(&death.at)) {
-            sentences.push(STOPPED_BY_COMMAND.to_owned());
-        }
-        let failure = Failure { rule: Rule::Exit, explanation: sentences, operations: Vec::new() };
-        findings.push(Finding::broken(Verdict::Violated, failure, Some(death.at)));
+        findings.push(Finding::of_death(record, death));
     }
     for (failure, at) in &progress.stalls {
         findings.push(Finding::broken(Verdict::NotRecovered, failure.clone(), Some(*at)));
@@ -148,7 +176,7 @@ pub(crate) fn findings(record: &Record, progress: &Progress) -> Vec<Finding> {
     }
     if record.is_interrupted {
         findings.push(Finding::new(Verdict::Interrupted, "The run was interrupted."));
-    } else {
+    } else if !record.has_early_anomaly {
         let reasons = [too_few_successes(record), idle_faults(record)];
         findings.extend(reasons.into_iter().flatten().map(|sentence| Finding::new(Verdict::Vacuous, sentence)));
     }
@@ -193,6 +221,9 @@ fn idle_faults(record: &Record) -> Option<String> {
     } else if record.bypasses_disks {
         "No node wrote to a file in its directory, so the faults of disks tested nothing. Have the nodes keep \
          their data in {dir}."
+    } else if record.has_only_unfinished_restarts {
+        "No restarted node became ready during the faults, so they never met one that had recovered. Check `ready` in \
+         [nodes], or give the nodes more time: raise `timeout` in [faults], or the gaps of a written plan."
     } else if record.faults.iter().all(|it| !it.had_effect) {
         "No fault had an effect."
     } else if of_links.len() > 1 && lasting >= LONG_SILENCE && of_links.iter().all(|it| !it.had_effect) {
@@ -262,5 +293,5 @@ const LONG_SILENCE: Duration = Duration::from_secs(3);
 /// The time between the first and the last fault in which a working system must have had some successes.
 pub(crate) const LONG_OUTAGE: Duration = Duration::from_secs(5);
 pub(crate) const SLOW: &str = "If the system needs longer to recover from each, raise `timeout` in [faults].";
-/// Number of lines from the log of a node that ended by itself.
+/// Number of lines from the end of the log of a node that ended by itself.
 const LAST_LINES: usize = 5;

@@ -50,6 +50,8 @@ fn record(operations: impl IntoIterator<Item = (i64, &'static str, i64, Outcome)
         logs: Vec::new(),
         is_interrupted: false,
         truncated: None,
+        has_early_anomaly: false,
+        has_only_unfinished_restarts: false,
         notes: Vec::new(),
     }
 }
