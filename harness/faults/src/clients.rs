@@ -27,6 +27,14 @@ pub(crate) struct Clients {
     pub(crate) served_at: Option<Duration>,
     /// The time until which the clients must not rest between two operations.
     pub(crate) burst_end: Option<Instant>,
+    /// Number of updates that have succeeded.
+    pub(crate) updates: u64,
+    /// For each client, the time of the invocation of its latest success.
+    pub(crate) succeeded_at: Vec<Option<Duration>>,
+    /// Whether the threads must end. The session's last phase does not end them, since the faults may resume.
+    pub(crate) is_over: bool,
+    /// The time at which a restarted node was last found to be up.
+    woken_at: Option<Instant>,
     answered_bytes: usize,
 }
 
@@ -70,12 +78,26 @@ impl Clients {
             pauses: Vec::new(),
             served_at: None,
             burst_end: None,
+            updates: 0,
+            succeeded_at: vec![None; test.nemesis.clients.len()],
+            is_over: false,
+            woken_at: None,
             answered_bytes: 0,
         }
     }
 
     pub(crate) fn has_locks(&self) -> bool {
         self.session.workload().holds_lock(0).is_some()
+    }
+
+    /// Ends the rests of the clients that back off.
+    pub(crate) fn wake(&mut self) {
+        self.woken_at = Some(Instant::now());
+    }
+
+    /// Returns whether the history is far from its bound.
+    pub(crate) fn has_room_for_bursts(&self) -> bool {
+        self.session.operations().len() < MOST_OPERATIONS / 4 && self.answered_bytes < MOST_BYTES / 4
     }
 
     /// Returns a sentence if the history has reached its bound.
@@ -108,11 +130,15 @@ impl<'a> Worker<'a> {
         let [mut requests, mut pace] = [0, 1].map(|stream| Rng::of(seed, &[stream, self.index as u64]));
         let mut unknown = 0;
         while !self.is_over() {
-            if self.connection.is_none() {
+            if self.connection.is_none() && !self.site.test.nodes.reads_stdin {
                 self.connection = Some(Connection::open(&self.site.of_client(self.index))?);
             }
             let mut shared = self.shared();
-            let is_final = shared.session.phase() == Phase::Final;
+            let phase = shared.session.phase();
+            let is_final = phase == Phase::Final;
+            if phase == Phase::Faults {
+                self.timeout = self.settings.timeout;
+            }
             let has_room = shared.overflow().is_none();
             let now = self.now();
             let invoked = has_room.then(|| shared.session.invoke(self.index, &mut requests, now)).flatten();
@@ -123,25 +149,43 @@ impl<'a> Worker<'a> {
             };
             let Some((answer, has_answered)) = self.exchange(&request)? else { break };
             let outcome = answer.outcome;
+            // A burst can make a set so large that a client which otherwise works cannot read it in time.
+            let is_slow_read = phase == Phase::Recovery
+                && request.function == "read"
+                && request.key.is_nil()
+                && self.failing_since.is_none()
+                && now + self.timeout <= self.now();
             self.complete(answer, has_answered);
-            if outcome == Outcome::Ok && is_update(request.function, &request.value) {
-                let served_at = &mut self.shared().served_at;
-                *served_at = Some(now).max(*served_at);
+            if outcome == Outcome::Ok {
+                self.note_success(&request, now);
             }
-            if is_final && !has_answered {
+            if (is_final || is_slow_read) && !has_answered {
                 // To read everything can take much longer than any request before.
                 self.timeout = self.timeout.saturating_mul(2).min(self.site.test.recovery.max(self.timeout));
             }
             // Each unknown outcome makes the check harder, and each new process costs time.
             unknown = if outcome == Outcome::Info || !has_answered { (unknown + 1).min(4) } else { 0 };
-            let backoff = if unknown == 0 { Duration::ZERO } else { BACKOFF * (1 << (unknown - 1)) };
+            let waits_for_node = !has_answered && self.site.test.nodes.reads_stdin;
+            let backoff = if unknown == 0 || waits_for_node { Duration::ZERO } else { BACKOFF * (1 << (unknown - 1)) };
             if !(is_final && outcome == Outcome::Ok) {
                 let usual = self.settings.interval * pace.below(2_001) as u32 / 1_000;
                 // A refusal takes no time, so a burst of them would only fill the history.
                 self.rest(backoff + usual, backoff + if outcome == Outcome::Ok { Duration::ZERO } else { usual / 4 });
             }
+            if self.shared().woken_at > Some(self.site.started + now) {
+                unknown = 0;
+            }
         }
         Ok(())
+    }
+
+    fn note_success(&self, request: &Request, invoked_at: Duration) {
+        let mut shared = self.shared();
+        shared.succeeded_at[self.index] = Some(invoked_at);
+        if is_update(request.function, &request.value) {
+            shared.served_at = shared.served_at.max(Some(invoked_at));
+            shared.updates += 1;
+        }
     }
 
     /// Records an answer, and replaces the client's process if it cannot be trusted any more.
@@ -168,16 +212,25 @@ impl<'a> Worker<'a> {
     /// Sends a request. Returns its answer and whether that is the client's own, or `None` if the run ends first.
     fn exchange(&mut self, request: &Request) -> Result<Option<(Answer, bool)>, Error> {
         let (site, index) = (self.site, self.index);
+        if let Some(streams) = site.streams.get(index) {
+            let name = site.name(index);
+            let reply = streams.exchange(request, self.timeout, &|| self.is_over());
+            let reply = reply.map_err(|problem| site.error(format!("{name} {problem}"), &[name]))?;
+            let Some(reply) = reply else { return Ok(None) };
+            self.shared().answered_bytes += reply.bytes.unwrap_or(0);
+            return Ok(Some((reply.answer, reply.bytes.is_some())));
+        }
+
         let refuse = |problem: String| {
             let name = site.test.nemesis.clients[index].as_str();
             site.error(format!("{name} {problem}"), &[name])
         };
         let Some(connection) = &mut self.connection else { return Ok(None) };
-        if let Received::Line(line) = connection.receive(Duration::ZERO).map_err(refuse)? {
+        if let Received::Line(line) = connection.pipes.receive(Duration::ZERO).map_err(refuse)? {
             let rule = "write one line for each request, and other output to standard error";
             return Err(refuse(format!("has written `{}` without a request; {rule}", brief(&line))));
         }
-        connection.send(request);
+        connection.pipes.send(request);
         let mut deadline = Instant::now() + site.test.nodes.startup;
         let mut waiting_since = None;
         while !self.is_over() {
@@ -185,11 +238,11 @@ impl<'a> Worker<'a> {
             let is_waiting = waiting_since.is_some_and(|since: Instant| since.elapsed() >= 2 * TICK);
             deadline += self.pause_if_due(if is_waiting { Activity::Waiting(request) } else { Activity::Sending });
             let Some(connection) = &mut self.connection else { break };
-            if waiting_since.is_none() && !connection.has_unread() {
+            if waiting_since.is_none() && !connection.pipes.has_unread() {
                 deadline = Instant::now() + self.timeout;
                 waiting_since = Some(Instant::now());
             }
-            let reason = match connection.receive(TICK).map_err(refuse)? {
+            let reason = match connection.pipes.receive(TICK).map_err(refuse)? {
                 Received::Line(line) => {
                     let answer = parse_answer(&line, request);
                     let answer = answer.map_err(|why| refuse(format!("has written `{}`, but {why}", brief(&line))))?;
@@ -202,7 +255,7 @@ impl<'a> Worker<'a> {
             };
             // Once it is stopped, it can no longer read a request that is still in the pipe.
             connection.process.pause();
-            let (outcome, more) = if connection.has_unread() {
+            let (outcome, more) = if connection.pipes.has_unread() {
                 (Outcome::Fail, ", and had not read the request")
             } else {
                 (Outcome::Info, "")
@@ -221,7 +274,7 @@ impl<'a> Worker<'a> {
             let is_in_burst = self.shared().burst_end.is_some_and(|end| Instant::now() < end);
             let time = if is_in_burst { in_burst } else { usual };
             let left = time.saturating_sub(start.elapsed());
-            if left.is_zero() || self.is_over() {
+            if left.is_zero() || self.is_over() || self.shared().woken_at > Some(start) {
                 return;
             }
             sleep(left.min(TICK));
@@ -270,7 +323,7 @@ impl<'a> Worker<'a> {
     }
 
     fn is_over(&self) -> bool {
-        self.shared().session.phase() == Phase::Over
+        self.shared().is_over
     }
 
     fn shared(&self) -> MutexGuard<'a, Clients> {

@@ -221,6 +221,11 @@ impl Schedule {
         self.0.pop_front_if(|(time, _)| Duration::from_millis(*time) <= elapsed).map(|(_, step)| step)
     }
 
+    /// Removes and returns the next step, with its time in milliseconds.
+    pub(crate) fn pop(&mut self) -> Option<(u64, Step)> {
+        self.0.pop_front()
+    }
+
     /// Returns whether no step is left.
     pub fn is_over(&self) -> bool {
         self.0.is_empty()

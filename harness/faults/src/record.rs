@@ -52,6 +52,10 @@ pub(crate) struct Record {
     pub(crate) is_interrupted: bool,
     /// A sentence that says why else the run ended early, such as the bound of the history.
     pub(crate) truncated: Option<String>,
+    /// Whether the run ended without final reads, since its history already had an anomaly.
+    pub(crate) has_early_anomaly: bool,
+    /// Whether the faults went on although no restarted node ever became ready.
+    pub(crate) has_only_unfinished_restarts: bool,
     /// Sentences that qualify the verdict, such as why faults were left out.
     pub(crate) notes: Vec<String>,
 }
@@ -62,6 +66,7 @@ impl Record {
         match &self.unrecovered {
             Some(failure) if !self.is_interrupted => Ending::Stalled(failure.clone()),
             _ if self.is_interrupted || self.truncated.is_some() || !self.deaths.is_empty() => Ending::Early,
+            _ if self.has_early_anomaly => Ending::Early,
             _ => Ending::Complete,
         }
     }
@@ -85,6 +90,7 @@ impl Record {
 }
 
 /// A fault of the plan, as it happened.
+#[derive(Clone)]
 pub(crate) struct InjectedFault {
     /// The fault, with the hosts that it really had. Its own times are those of the plan.
     pub(crate) fault: Fault,

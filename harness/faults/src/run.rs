@@ -4,6 +4,9 @@ mod aim;
 mod commands;
 mod injection;
 mod machines;
+mod monitor;
+mod pacing;
+mod readiness;
 
 use crate::clients::{self, Clients, Pause, TICK};
 use crate::config::{CONTROL, Test};
@@ -16,15 +19,18 @@ use crate::{Cluster, Error, Report, Run, Watch, lock};
 use aim::Aim;
 use commands::{Job, problem_of};
 use injection::Active;
+use monitor::Monitor;
 use proofmark_history::Limits;
 use proofmark_scenario::run::{Coverage, Failure, Phase, Settings};
 use proofmark_scenario::{Fault, Plan};
+use readiness::Readiness;
 use std::collections::{BTreeMap, VecDeque};
 use std::process::ExitStatus;
 use std::sync::Mutex;
 use std::thread::{self, sleep};
 use std::time::{Duration, Instant};
 
+#[expect(clippy::struct_excessive_bools, reason = "these facts of a run are independent")]
 struct Runner<'a> {
     site: &'a Site<'a>,
     test: &'a Test,
@@ -33,12 +39,23 @@ struct Runner<'a> {
     cluster: Cluster,
     /// The plan, with the steps that this run has chosen for its faults.
     plan: Plan,
+    is_paced: bool,
+    /// The time in the plan.
+    clock: Duration,
+    /// The end of the part of the plan that has been executed.
+    executed_ms: u64,
+    /// Whether the rest of the plan is left out.
+    is_ending: bool,
     aim: Aim,
+    readiness: Readiness,
+    monitor: Monitor,
     faults: Vec<InjectedFault>,
     /// The faults that have not ended, by their indices in the plan.
     active: BTreeMap<usize, Active>,
     /// The time at which the plan last began or ended a fault.
     last_change: Duration,
+    /// Number of updates that had succeeded by then.
+    updates_at_change: u64,
     /// The commands of the user's faults that have not succeeded.
     jobs: VecDeque<Job>,
     /// The indices in `faults` of the user's faults whose `begin` has started, and whose `end` has not succeeded.
@@ -57,6 +74,10 @@ struct Runner<'a> {
 enum Stop {
     Interrupted,
     Death,
+    /// The history has an anomaly that no later operation can mend.
+    Anomaly,
+    /// The final reads have been made before the end of the plan.
+    Concluded,
     Unrecovered(Failure),
     /// The sentence says which bound was reached.
     Truncated(String),
@@ -77,6 +98,13 @@ pub(crate) fn run(test: &Test, plan: &Plan, watch: &dyn Watch) -> Result<Run, Er
         cluster: Cluster::new(site.network.clone()),
         plan: plan.clone(),
         aim: Aim::new(test.nodes.each.len(), plan.seed),
+        is_paced: plan.is_paced(),
+        clock: Duration::ZERO,
+        executed_ms: 0,
+        is_ending: false,
+        readiness: Readiness::new(&site),
+        monitor: Monitor::default(),
+        updates_at_change: 0,
         faults: Vec::new(),
         active: BTreeMap::new(),
         last_change: Duration::ZERO,
@@ -91,23 +119,35 @@ pub(crate) fn run(test: &Test, plan: &Plan, watch: &dyn Watch) -> Result<Run, Er
         notes: Vec::new(),
     };
     site.left_out(plan).iter().for_each(|group| watch.progress(&group.explain()));
-    let ended = runner.start().and_then(|()| {
-        thread::scope(|scope| {
+    let mut ended = runner.start();
+    if ended.is_ok() {
+        (runner, ended) = thread::scope(|scope| {
+            // A panic drops both of these, which ends the threads.
+            let mut runner = runner;
             let _guard = ClientsGuard(&clients);
             let (site, clients) = (&site, &clients);
             for index in 0..test.nemesis.clients.len() {
                 scope.spawn(move || clients::work(site, clients, index, plan.seed));
             }
-            runner.exercise(plan)
-        })
-    });
-    let plan = runner.plan.clone();
-    let record = match runner.finish(&plan, ended.err()) {
+            if runner.is_paced || plan.faults.is_empty() {
+                runner.monitor.start(scope, site);
+            }
+            let ended = runner.exercise(plan);
+            runner.monitor.stop();
+            (runner, ended)
+        });
+    }
+
+    let mut executed = runner.plan.clone();
+    if runner.is_paced || runner.is_ending {
+        executed.truncate(runner.executed_ms);
+    }
+    let record = match runner.finish(plan, ended.err()) {
         Ok(record) => record,
         Err(error) => return Err(error.with_remains(site.host_logs(), site.directory)),
     };
     let traces = test.trace.iter().flat_map(|(_, file)| site.paths(file)).collect();
-    Ok(Run { report: Report::new(record), plan, traces, directory: site.directory })
+    Ok(Run { report: Report::new(record), plan: executed, traces, directory: site.directory })
 }
 
 impl Runner<'_> {
@@ -131,7 +171,9 @@ impl Runner<'_> {
             let name = site.name(index);
             if let Some(command) = &node.ready {
                 self.run_until_success(site.of_node(index, command), &format!("the command `ready` of {name}"), name)?;
-            } else if !self.wait(nodes.startup, |_| site.network.is_listening(name, node.ready_port))? {
+            } else if !nodes.reads_stdin
+                && !self.wait(nodes.startup, |_| site.network.is_listening(name, node.ready_port))?
+            {
                 let (address, limit) = (site.network.listen_address(name, node.ready_port), nodes.startup);
                 let text =
                     format!("{name} does not listen on {address} after {limit:?}; it hangs, or uses another address");
@@ -160,13 +202,22 @@ impl Runner<'_> {
 
     /// Runs the phases without faults.
     fn conclude(&mut self) -> Result<(), Stop> {
+        self.run_phases_until(Phase::Over)
+    }
+
+    /// Runs only the first of them.
+    fn recover(&mut self) -> Result<(), Stop> {
+        self.run_phases_until(Phase::Draining)
+    }
+
+    fn run_phases_until(&mut self, goal: Phase) -> Result<(), Stop> {
         self.watch.progress("waiting for the recovery");
         let has_final_requests = !lock(self.clients).session.workload().final_requests().is_empty();
         let recovery = self.test.recovery;
         let quiet = if has_final_requests { self.test.quiet } else { Duration::ZERO };
         let has_locks = lock(self.clients).has_locks();
         let settings = Settings { recovery, quiet, allows_starvation: has_locks, ..Settings::default() };
-        lock(self.clients).session.end_faults(settings);
+        lock(self.clients).session.suspend_faults(settings);
         let patience = (recovery / 2).min(Duration::from_millis(self.test.nemesis.timeout_ms) * PATIENT_TIMEOUTS);
         let mut intervention = Some(Instant::now() + patience);
         let mut has_told = false;
@@ -184,7 +235,7 @@ impl Runner<'_> {
             match begun {
                 Err(_) if self.intervene()? => lock(self.clients).session.start_over(),
                 Err(failure) => return Err(Stop::Unrecovered(failure)),
-                Ok(Some(Phase::Over)) => return Ok(()),
+                Ok(Some(phase)) if phase == goal => return Ok(()),
                 // No holder releases its lock any more, so those who wait for it would only time out.
                 Ok(Some(Phase::Draining)) if has_locks && !has_final_requests => return Ok(()),
                 Ok(Some(_)) => {}
@@ -300,12 +351,13 @@ impl Runner<'_> {
         self.cluster.kill(&self.test.nemesis.servers);
         self.note_deaths();
         let (mut unrecovered, mut truncated, mut is_interrupted) = (None, None, false);
+        let has_early_anomaly = matches!(stop, Some(Stop::Anomaly));
         match stop {
             Some(Stop::Failed(error)) => return Err(Error::new([vec![error.to_string()], notes].concat().join("\n"))),
             Some(Stop::Unrecovered(failure)) => unrecovered = Some(failure),
             Some(Stop::Truncated(sentence)) => truncated = Some(sentence),
             Some(Stop::Interrupted) => is_interrupted = true,
-            Some(Stop::Death) | None => {}
+            Some(Stop::Death | Stop::Anomaly | Stop::Concluded) | None => {}
         }
         // Retired nodes are not restarted at the end of their faults.
         self.test.nemesis.servers.iter().for_each(|name| self.cluster.retire(name));
@@ -315,6 +367,10 @@ impl Runner<'_> {
             self.end_on_machines(number);
             self.faults[number].end = now;
         }
+        if self.notes.len() > MAX_NOTES {
+            let omitted = self.notes.drain(MAX_NOTES / 2..=self.notes.len() - MAX_NOTES / 2).count();
+            self.notes.insert(MAX_NOTES / 2, format!("{omitted} notes are left out."));
+        }
         let unfollowed = self.remark_on_machines();
         let mut clients = lock(self.clients);
         let paused = |Pause { fault, start, end }| InjectedFault::new(fault, start, end.unwrap_or(now), true);
@@ -322,8 +378,11 @@ impl Runner<'_> {
         self.faults.sort_by_key(|fault| fault.start);
         let history = clients.session.take_history();
         self.watch.progress("checking the history");
-        let (session, operations) = (&mut clients.session, &history);
-        let checked = self.within_limits(move |limits| session.workload().check(operations, limits));
+        let faults = &self.faults;
+        let checked = self.within_limits(|limits| monitor::check(site, faults, &history, limits));
+        if has_early_anomaly && checked.as_ref().is_ok_and(|checked| checked.anomalies.is_empty()) {
+            truncated = Some("The run ended at an anomaly that the final check has not confirmed.".to_owned());
+        }
         if let (Err(error), true) = (&checked, self.deaths.is_empty()) {
             return Err(Error::new(format!(
                 "a client has answered with a value that the workload does not allow: {error}"
@@ -363,6 +422,8 @@ impl Runner<'_> {
             logs: site.host_logs(),
             is_interrupted: is_interrupted || self.watch.is_interrupted(),
             truncated,
+            has_early_anomaly,
+            has_only_unfinished_restarts: self.readiness.has_only_unfinished_restarts(),
         })
     }
 
@@ -396,7 +457,9 @@ impl From<Error> for Stop {
 
 impl Drop for ClientsGuard<'_> {
     fn drop(&mut self) {
-        lock(self.0).session.stop();
+        let mut clients = lock(self.0);
+        clients.session.stop();
+        clients.is_over = true;
     }
 }
 
@@ -408,6 +471,8 @@ fn tick(last: &mut Instant) -> Duration {
     last.duration_since(before).min(LONGEST_TICK)
 }
 
+/// Number of notes about single events that a report keeps: the first and the last ones.
+const MAX_NOTES: usize = 8;
 const FLUSH: &str = " (does it flush its output?)";
 /// The time after which the user is told why the start takes long.
 const PATIENCE: Duration = Duration::from_secs(5);

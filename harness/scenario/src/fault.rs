@@ -1,6 +1,7 @@
 //! Faults and their descriptions.
 
 use crate::kind::{Amount, FaultKind, Group, Target, Timing};
+use crate::pace::Pace;
 use serde::{Deserialize, Serialize};
 use std::fmt;
 
@@ -56,6 +57,10 @@ pub struct Fault {
     /// the start has the number 1.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub failing_call: Option<u64>,
+    /// The events that move its start and its end, in a test of processes.
+    #[doc(hidden)]
+    #[serde(default, skip_serializing_if = "Pace::is_default")]
+    pub pace: Pace,
 }
 
 /// A step of any program that a crash can wait for.
@@ -90,6 +95,7 @@ impl Fault {
             file: String::new(),
             free_bytes: None,
             failing_call: None,
+            pace: Pace::default(),
         }
     }
 

@@ -20,6 +20,7 @@ mod nemesis;
 // Shared with the simulator, and no part of the public API.
 #[doc(hidden)]
 pub mod odds;
+mod pace;
 mod plan;
 mod rng;
 // Shared by the simulator and the fault tests of processes, and no part of the public API.

@@ -10,6 +10,7 @@ mod coverage;
 mod deck;
 mod disks;
 mod episode;
+mod paced;
 mod rounds;
 mod shape;
 mod strike;
@@ -21,7 +22,6 @@ pub use aim::Aim;
 pub use coverage::Coverage;
 pub use strike::Window;
 
-use crate::fault::Moment;
 use crate::kind::Group;
 use crate::plan::LONGEST_MS;
 use crate::{Fault, FaultKind, Plan, Rng, Traffic, odds};
@@ -163,14 +163,11 @@ impl Nemesis {
 
     /// Draws the properties that only one kind has.
     fn refine(&self, fault: &mut Fault, rng: &mut Rng) {
-        use Moment::{AfterRename, AfterSync, BeforeRename, BeforeSync};
         match fault.kind {
-            // A busy server syncs all the time, but it seldom renames.
             FaultKind::Crash
                 if self.abilities.runs_processes && fault.step.is_empty() && rng.chance(odds::CRASH_AT_MOMENT) =>
             {
-                let moments = [BeforeSync, BeforeSync, BeforeSync, AfterSync, BeforeRename, AfterRename];
-                moments[rng.below(moments.len() as u64) as usize].step().clone_into(&mut fault.step);
+                rng.choose(odds::MOMENTS).step().clone_into(&mut fault.step);
             }
             // A wall clock can be wrong by far more than any timeout.
             FaultKind::WallClockJump => {

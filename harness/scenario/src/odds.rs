@@ -2,6 +2,7 @@
 //!
 //! The comment of each names the event whose probability it is. The items of an array are equally likely.
 
+use crate::fault::Moment;
 use crate::kind::Group;
 use crate::{FaultKind, Rng};
 use Odds::{AllButOneIn, OneIn, Percent};
@@ -42,6 +43,11 @@ pub(crate) const BACKGROUND_KIND: Odds = OneIn(4);
 pub(crate) const LASTING_KIND: Odds = OneIn(2);
 /// The crash of a process waits for a sync or a rename.
 pub(crate) const CRASH_AT_MOMENT: Odds = OneIn(2);
+/// Moments of such crashes. A busy server syncs all the time, but it seldom renames.
+pub(crate) const MOMENTS: [Moment; 6] = {
+    use Moment::{AfterRename, AfterSync, BeforeRename, BeforeSync};
+    [BeforeSync, BeforeSync, BeforeSync, AfterSync, BeforeRename, AfterRename]
+};
 /// A wall clock jumps back.
 pub(crate) const BACKWARD_JUMP: Odds = OneIn(2);
 
@@ -124,6 +130,33 @@ pub(crate) const FURTHER_VICTIM_QUARTERS: [u64; 4] = [0, 0, 2, 4];
 
 /// A fault that occurs alone aims at the leader.
 pub(crate) const LEADER_IN_TURN: Odds = AllButOneIn(4);
+
+// Plans that are paced by events
+
+/// The calm before a fault takes its whole time, in which the system's timers can fire.
+pub(crate) const TIMED_CALM: Odds = OneIn(8);
+/// A fault that closely follows the end of another waits until the servers are ready.
+pub(crate) const SEQUEL_WHEN_READY: Odds = OneIn(2);
+/// A restart or a pause ends once the other servers have completed some updates.
+pub(crate) const END_AFTER_TAKEOVER: Odds = AllButOneIn(3);
+/// A fault of another kind precedes the restart of a cycle.
+pub(crate) const PRELUDE_IN_CYCLE: Odds = OneIn(2);
+/// That fault lasts until the restart.
+pub(crate) const RESTART_DURING_PRELUDE: Odds = OneIn(3);
+/// A cycle begins with hundreds or thousands of updates, so that files are rotated and compacted.
+pub(crate) const LONG_CYCLE: Odds = OneIn(24);
+/// A further restart hits the recovery of a cycle.
+pub(crate) const INTERRUPTED_RECOVERY: Odds = OneIn(3);
+/// Such a kill waits for a line of the log.
+pub(crate) const KILL_AT_STEP_OF_RECOVERY: Odds = OneIn(2);
+/// A disk that was failing or full before a restart is so again in the recovery.
+pub(crate) const DISK_ERROR_IN_RECOVERY: Odds = OneIn(4);
+/// The server that returns first has missed the last updates.
+pub(crate) const LAGGARD_RETURNS_FIRST: Odds = OneIn(2);
+/// The server that returns last was the leader.
+pub(crate) const LEADER_RETURNS_LAST: Odds = AllButOneIn(4);
+/// A server has a slow disk while it catches up with a backlog.
+pub(crate) const SLOW_CATCH_UP: Odds = AllButOneIn(4);
 
 // Faults at named steps
 

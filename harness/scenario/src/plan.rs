@@ -172,6 +172,9 @@ impl Plan {
     /// If one does.
     #[doc(hidden)]
     pub fn validate_without_aims(&self) -> Result<(), PlanError> {
+        if self.is_paced() {
+            return Err(PlanError("the plan has faults with `pace`, which only tests of processes support".to_owned()));
+        }
         let Some((fault, number)) = self.faults.iter().zip(1..).find(|(fault, _)| fault.is_aimed()) else {
             return Ok(());
         };
@@ -222,6 +225,7 @@ impl Plan {
             if self.needs_disk_model() { 5 } else { 1 },
             if self.fine_preemption || self.distinct_instants { 6 } else { 1 },
             if self.skips_idle_time || self.traffic.backoff_until_ms > 0 { 6 } else { 1 },
+            if self.is_paced() { 7 } else { 1 },
         ];
         self.faults.iter().map(of_fault).chain(of_fields).fold(1, u64::max)
     }
@@ -334,7 +338,7 @@ impl fmt::Display for PlanError {
 
 impl std::error::Error for PlanError {}
 
-const VERSION: u64 = 6;
+const VERSION: u64 = 7;
 pub(crate) const LONGEST_MS: u64 = 24 * 60 * 60 * 1_000;
 
 #[cfg(test)]
@@ -373,6 +377,13 @@ mod tests {
   {"kind":"torn-write","start_ms":0,"end_ms":0},
   {"kind":"full-disk","start_ms":10,"end_ms":30,"hosts":["a"],"free_bytes":0},
   {"kind":"failing-disk","start_ms":40,"end_ms":50,"hosts":["b"],"failing_call":3}
+]}
+"#;
+
+    const SEVENTH: &str = r#"{"version":7,"seed":7,"duration_ms":500,"faults":[
+  {"kind":"pause","start_ms":10,"end_ms":30,"hosts":["a"],"pace":{"ready":true,"start_after":3,"end_after":6000}},
+  {"kind":"kill","start_ms":30,"end_ms":31,"hosts":["a"],"step":"*","pace":{"step_within":8,"new_step":true}},
+  {"kind":"kill","start_ms":90,"end_ms":91,"hosts":["b"],"pace":{"deadline_ms":400}}
 ]}
 "#;
 
@@ -497,9 +508,18 @@ mod tests {
     }
 
     #[test]
+    fn a_pace_needs_version_7_and_processes() {
+        let plan = read(SEVENTH).unwrap();
+        assert_eq!(plan.to_json(), SEVENTH);
+        assert!(plan.validate_without_aims().unwrap_err().to_string().contains("`pace`"));
+        let error = read(&SEVENTH.replace(r#""version":7"#, r#""version":6"#)).unwrap_err();
+        assert!(error.contains("uses kinds or fields of version 7"), "{error}");
+    }
+
+    #[test]
     fn an_error_names_its_cause() {
         for (old, new, cause) in [
-            ("\"version\":1", "\"version\":7,\"more\":0", "has version 7"),
+            ("\"version\":1", "\"version\":8,\"more\":0", "has version 8"),
             ("\"crash\"", "\"upgrade\"", "uses kinds or fields of version 2"),
             ("\"crash\"", "\"crash\",\"step\":\"*\"", "uses kinds or fields of version 2"),
             ("\"crash\"", "\"Crash\"", "unknown variant `Crash`"),
@@ -523,7 +543,7 @@ mod tests {
     fn a_damaged_file_is_refused_or_survives_saving() {
         for seed in 0..2_000 {
             let mut rng = Rng::of(seed, &[]);
-            let saved = *rng.pick(&[SAVED, SECOND, THIRD, FOURTH, FIFTH]).unwrap();
+            let saved = *rng.pick(&[SAVED, SECOND, THIRD, FOURTH, FIFTH, SEVENTH]).unwrap();
             let mut bytes = saved.as_bytes().to_vec();
             let at = rng.below(bytes.len() as u64) as usize;
             bytes[at] = *rng.pick(saved.as_bytes()).unwrap();

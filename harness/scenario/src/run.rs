@@ -16,6 +16,7 @@ pub use crate::aliases::Aliases;
 pub use crate::fault::{ANY_STEP, Moment, describe};
 pub use crate::kind::kind_name;
 pub use crate::nemesis::{Abilities, Coverage};
+pub use crate::pace::Pace;
 pub use crate::workload::selection::{Returns, is_update, returns};
 pub use failure::{Failure, Rule};
 pub use findings::{Ending, Evidence, Finding};
@@ -42,6 +43,9 @@ pub struct Session<W: ?Sized> {
     functions: BTreeMap<Function, Progress>,
     /// The updates that the final reads must have, if the workload allows stale reads.
     updates: Option<Updates>,
+    /// The final reads, if the faults may resume. They get their marks only when the history is handed out.
+    tentative_reads: Option<Vec<usize>>,
+    prefers_updates: bool,
 }
 
 /// The phases of a run, in their order.
@@ -152,6 +156,8 @@ impl<W: Workload + ?Sized> Session<W> {
             clients: (0..clients).map(|process| Client { process, ..Client::default() }).collect(),
             functions: BTreeMap::new(),
             updates: None,
+            tentative_reads: None,
+            prefers_updates: false,
         }
     }
 
@@ -204,6 +210,9 @@ impl<W: Workload + ?Sized> Session<W> {
         let awaited = self.awaited_read(index);
         let client = &mut self.clients[index];
         let request = match self.phase {
+            Phase::Faults if self.prefers_updates && !client.is_observer => {
+                generate_update(&mut *self.workload, index, rng)
+            }
             Phase::Faults if client.is_reader => {
                 self.workload.generate_read(index, rng).unwrap_or_else(|| self.workload.generate(index, rng))
             }
@@ -270,6 +279,32 @@ impl<W: Workload + ?Sized> Session<W> {
         self.enter(Phase::Recovery);
     }
 
+    /// Sets whether the clients make far fewer reads during the faults.
+    pub fn prefer_updates(&mut self, prefers_updates: bool) {
+        self.prefers_updates = prefers_updates && self.workload.holds_lock(0).is_none();
+    }
+
+    /// Like [`end_faults`](Self::end_faults), but [`resume_faults`](Self::resume_faults) may follow the last phase.
+    pub fn suspend_faults(&mut self, settings: Settings) {
+        self.tentative_reads = Some(Vec::new());
+        self.end_faults(settings);
+    }
+
+    /// Returns to the first phase. The final reads become ordinary ones, and the system must later recover again.
+    pub fn resume_faults(&mut self) {
+        self.tentative_reads = None;
+        self.updates = None;
+        for open in self.clients.iter_mut().filter_map(|client| client.open.as_mut()) {
+            open.phase = Phase::Faults;
+        }
+        for progress in self.clients.iter_mut().map(|client| &mut client.progress).chain(self.functions.values_mut()) {
+            progress.has_recovered = false;
+            progress.last_error = None;
+        }
+        self.start_over();
+        self.enter(Phase::Faults);
+    }
+
     /// Gives the current phase its whole time again, since the system has been repaired.
     pub fn start_over(&mut self) {
         self.elapsed = Duration::ZERO;
@@ -307,7 +342,13 @@ impl<W: Workload + ?Sized> Session<W> {
     /// Ends the run, and returns its history.
     pub fn take_history(&mut self) -> RecordedHistory {
         self.stop();
-        std::mem::take(&mut self.history).finish()
+        let history = std::mem::take(&mut self.history);
+        with_final_reads(history, &self.tentative_reads.take().unwrap_or_default())
+    }
+
+    /// Returns a copy of the history so far, in which the open operations have unknown outcomes.
+    pub fn snapshot(&self) -> RecordedHistory {
+        with_final_reads(self.history.clone(), self.tentative_reads.as_deref().unwrap_or_default())
     }
 
     /// Returns the errors of a run that has ended.
@@ -357,7 +398,10 @@ impl<W: Workload + ?Sized> Session<W> {
             client.backoff = Duration::ZERO;
             client.final_requests.pop_front();
             if self.workload.final_reads() != FinalReads::Unmarked {
-                self.history.mark_final(open.operation);
+                match &mut self.tentative_reads {
+                    Some(reads) => reads.push(open.operation),
+                    None => self.history.mark_final(open.operation),
+                }
             }
         }
     }
@@ -434,10 +478,29 @@ impl Function {
     }
 }
 
+/// Draws a request, and draws again a few times while it only reads. A discarded read leaves the workload unchanged.
+fn generate_update<W: Workload + ?Sized>(workload: &mut W, client: usize, rng: &mut Rng) -> Request {
+    for _ in 0..MAX_DISCARDED_READS {
+        let request = workload.generate(client, rng);
+        if !matches!(request.function, "read" | "get" | "txn") || is_update(request.function, &request.value) {
+            return request;
+        }
+    }
+    workload.generate(client, rng)
+}
+
+fn with_final_reads(mut history: HistoryBuilder, reads: &[usize]) -> RecordedHistory {
+    for &read in reads {
+        history.mark_final(read);
+    }
+    history.finish()
+}
+
 fn place(time: Duration) -> Place {
     Place::new(None, time.as_nanos().try_into().ok())
 }
 
+const MAX_DISCARDED_READS: usize = 4;
 /// The time between two attempts of a final read lies between the limit of the recovery divided by these numbers.
 const SHORTEST_BACKOFF: u32 = 256;
 const LONGEST_BACKOFF: u32 = 8;

@@ -2,6 +2,7 @@
 
 use super::commands::problem_of;
 use super::{Runner, Stop};
+use crate::clients::TICK;
 use crate::process::Process;
 use crate::steps::{Pattern, Rarity};
 use crate::{Error, lock};
@@ -27,6 +28,14 @@ pub(super) struct Aim {
     /// The numbers of faults that waited for a step, and of those that saw one.
     waits: usize,
     steps_seen: usize,
+}
+
+/// The wait of a fault for its step.
+pub(super) struct StepWait {
+    /// Number of updates after which it ends, or 0.
+    updates: u64,
+    earlier_updates: u64,
+    next_poll: Instant,
 }
 
 impl Aim {
@@ -61,7 +70,7 @@ impl Runner<'_> {
         if planned.when_serving && lock(self.clients).served_at >= self.aim.awaited_in_vain {
             let limit = Duration::from_millis(self.test.nemesis.timeout_ms) * LONGEST_RECOVERY;
             let since = Some(self.last_change);
-            if !self.wait(limit, |clients| lock(clients).served_at >= since)? {
+            if !self.await_update(self.last_change, limit)? {
                 self.aim.awaited_in_vain = since;
             }
         }
@@ -74,7 +83,7 @@ impl Runner<'_> {
         }
         if !planned.step.is_empty() && planned.kind != FaultKind::PauseClient && planned.moment().is_none() {
             fault.step.clear();
-            if let Some((node, step)) = self.await_step(&planned.step)? {
+            if let Some((node, step)) = self.await_step(planned)? {
                 step.text().clone_into(&mut fault.step);
                 if let Some(name) = planned.victims(servers).first() {
                     self.aim.aliases.assign(name, &servers[node]);
@@ -83,7 +92,7 @@ impl Runner<'_> {
         }
         self.aim.aliases.apply(&mut fault);
         if let Some(moment) = planned.moment()
-            && !self.await_moment(&fault.hosts, moment)?
+            && !self.await_moment(&fault, moment)?
         {
             fault.step.clear();
         }
@@ -127,10 +136,16 @@ impl Runner<'_> {
     }
 
     /// Waits until a node logs a step, and returns both. If any step will do, it lets a random number of them pass.
-    fn await_step(&mut self, wanted: &str) -> Result<Option<(usize, Pattern)>, Stop> {
-        let timeout = Duration::from_millis(self.test.nemesis.timeout_ms);
+    fn await_step(&mut self, planned: &Fault) -> Result<Option<(usize, Pattern)>, Stop> {
+        let timeout = self.timeout();
+        let wanted = planned.step.as_str();
+        let is_new = planned.pace.new_step;
+        let mut fault = planned.clone();
+        self.aim.aliases.apply(&mut fault);
+
         let named = [Pattern::new(wanted)];
         let (patterns, limit, most_skipped) = match (wanted, &self.test.steps[..]) {
+            (ANY_STEP, patterns) if is_new => (patterns, 6 * timeout, 1),
             (ANY_STEP, []) => (&[][..], timeout * 3 / 2, 1 << self.aim.rng.below(6)),
             (ANY_STEP, patterns) => (patterns, 2 * timeout, 1 << self.aim.rng.below(2)),
             _ => (&named[..], 4 * timeout, 1),
@@ -138,14 +153,21 @@ impl Runner<'_> {
         let mut to_skip = self.aim.rng.below(most_skipped);
         self.aim.waits += 1;
         let deadline = Instant::now() + limit;
+        let mut wait = self.begin_step_wait(planned);
         while Instant::now() < deadline {
             self.supervise()?;
-            for step in self.new_steps(patterns) {
+            for step in self.new_steps(patterns, is_new) {
+                if is_new && !fault.hosts.contains(&self.test.nemesis.servers[step.0]) {
+                    continue;
+                }
                 if to_skip == 0 {
                     self.aim.steps_seen += 1;
                     return Ok(Some(step));
                 }
                 to_skip -= 1;
+            }
+            if self.is_step_unlikely(&mut wait)? {
+                return Ok(None);
             }
             sleep(STEP_POLL);
         }
@@ -157,10 +179,32 @@ impl Runner<'_> {
         Ok(None)
     }
 
+    pub(super) fn begin_step_wait(&self, fault: &Fault) -> StepWait {
+        // A node of a cluster may act on a fault only when a timer fires.
+        let least = if self.test.nodes.each.len() > 1 { self.timeout() / 2 } else { Duration::ZERO };
+        let earlier_updates = lock(self.clients).updates;
+        StepWait { updates: fault.pace.step_within, earlier_updates, next_poll: Instant::now() + least }
+    }
+
+    /// Returns whether a fault should start without its step, since the system is back at its usual work.
+    pub(super) fn is_step_unlikely(&mut self, wait: &mut StepWait) -> Result<bool, Error> {
+        if wait.updates == 0 || Instant::now() < wait.next_poll {
+            return Ok(self.must_end());
+        }
+        wait.next_poll = Instant::now() + TICK;
+        self.set_burst(wait.updates);
+        Ok(self.are_nodes_ready()? && lock(self.clients).updates - wait.earlier_updates >= wait.updates)
+    }
+
+    /// Counts the nodes' new lines now, so that they do not delay a fault that waits for a later one.
+    pub(super) fn skip_steps(&mut self) {
+        self.new_steps(&[], false);
+    }
+
     /// Reads the nodes' new lines, and returns the steps among those that they have logged since the plan's last
     /// change. Without patterns, a step is a line that has occurred about once for each start and fault, at most.
-    fn new_steps(&mut self, patterns: &[Pattern]) -> Vec<(usize, Pattern)> {
-        let most = self.aim.lines_read.len() + self.faults.len();
+    fn new_steps(&mut self, patterns: &[Pattern], only_first: bool) -> Vec<(usize, Pattern)> {
+        let most = if only_first { 1 } else { self.aim.lines_read.len() + self.faults.len() };
         let mut steps = Vec::new();
         for (node, read) in self.aim.lines_read.iter_mut().enumerate() {
             for line in self.site.logs[node].1.lines_after(read) {

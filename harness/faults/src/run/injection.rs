@@ -1,18 +1,16 @@
-//! Executes the plan of a run.
+//! Begins and ends the faults of a plan.
 
 use super::commands::Repeated;
 use super::{Runner, Stop};
-use crate::clients::TICK;
 use crate::config::StopMethod;
 use crate::machine::Parts;
 use crate::progress::{healthy_nodes, time_to_notice};
 use crate::record::InjectedFault;
 use crate::verdict::seconds;
-use crate::{ActiveFault, Error, Schedule, Step, lock};
+use crate::{ActiveFault, Error, lock};
 use proofmark_scenario::run::describe;
 use proofmark_scenario::{Fault, FaultKind};
 use rustix::process::Signal;
-use std::thread::sleep;
 use std::time::{Duration, Instant};
 
 /// A fault that has begun and not ended.
@@ -28,35 +26,6 @@ pub(super) struct Active {
 }
 
 impl Runner<'_> {
-    /// Executes the plan. Its clock stands still during a step, so a slow restart does not shorten the next fault.
-    pub(super) fn inject(&mut self) -> Result<(), Stop> {
-        let mut schedule = Schedule::new(&self.plan);
-        let mut start = Instant::now();
-        self.faults_start = Some(self.site.started.elapsed());
-        while !schedule.is_over() || start.elapsed() < Duration::from_millis(self.plan.duration_ms) {
-            self.supervise()?;
-            let before = Instant::now();
-            let is_in_burst = self.plan.traffic.until_burst(start.elapsed().as_millis() as u64) == Some(0);
-            lock(self.clients).burst_end = is_in_burst.then(|| before + LONGEST_BURST_IN_STEP);
-            let Some(step) = schedule.due(start.elapsed()) else {
-                sleep(TICK / 2);
-                continue;
-            };
-            self.await_progress()?;
-            match step {
-                Step::Begin(index) => self.begin(index)?,
-                Step::End(index) => self.end(index)?,
-            }
-            start += before.elapsed();
-        }
-        lock(self.clients).burst_end = None;
-        self.drop_waiting_pauses();
-        self.wait(Duration::MAX, |clients| lock(clients).pauses.iter().all(|pause| pause.end.is_some()))?;
-        self.await_jobs()?;
-        self.faults_end = Some(self.site.started.elapsed());
-        Ok(())
-    }
-
     /// Repeats the commands of graceful stops whose nodes still run.
     pub(super) fn advance_stops(&mut self) -> Result<(), Error> {
         for active in self.active.values_mut() {
@@ -72,7 +41,7 @@ impl Runner<'_> {
 
     /// Leaves the faults in place while a majority is stalled that has had time to notice them, until that breaks the
     /// rule of progress. So a plan need not hold each fault for the whole limit.
-    fn await_progress(&mut self) -> Result<(), Stop> {
+    pub(super) fn await_progress(&mut self) -> Result<(), Stop> {
         let nemesis = &self.test.nemesis;
         let Some(limit) = nemesis.abilities.progress_ms.map(Duration::from_millis) else { return Ok(()) };
         let timeout = Duration::from_millis(nemesis.timeout_ms);
@@ -80,12 +49,13 @@ impl Runner<'_> {
         let active: Vec<_> = self.active.values().map(|active| &self.faults[active.number].fault).collect();
         let is_noticed = !active.is_empty() && self.last_change + time_to_notice(timeout) <= now;
         if is_noticed && healthy_nodes(&nemesis.servers, &active).is_some() {
-            self.wait(limit + timeout, |clients| lock(clients).served_at >= Some(now.saturating_sub(timeout / 2)))?;
+            let has_served = self.await_update(now.saturating_sub(timeout / 2), limit + timeout)?;
+            self.is_ending |= self.is_paced && !has_served;
         }
         Ok(())
     }
 
-    fn begin(&mut self, index: usize) -> Result<(), Stop> {
+    pub(super) fn begin(&mut self, index: usize) -> Result<(), Stop> {
         let planned = self.plan.faults[index].clone();
         // These two kinds are properties of the crashes and of the failing disks.
         if self.site.lacks(&planned) || matches!(planned.kind, FaultKind::TornWrite | FaultKind::DiscardingSync) {
@@ -96,8 +66,11 @@ impl Runner<'_> {
         if !fault.step.is_empty() {
             self.plan.faults[index].step.clone_from(&fault.step);
         }
-        let start = self.site.started.elapsed();
-        self.last_change = start;
+        self.executed_ms = self.executed_ms.max(planned.start_ms + 1);
+        if fault.kind.restarts() {
+            self.note_stop(&fault);
+        }
+        let start = self.note_change();
         let stops_nodes = fault.kind.restarts() || fault.kind == FaultKind::Pause;
         let had_effect = stops_nodes && !self.is_covered(&fault);
         let spoils_disks = matches!(fault.kind, FaultKind::Crash | FaultKind::Corruption);
@@ -137,13 +110,21 @@ impl Runner<'_> {
         Ok(())
     }
 
-    fn end(&mut self, index: usize) -> Result<(), Stop> {
+    pub(super) fn end(&mut self, index: usize) -> Result<(), Stop> {
         let Some(number) = self.active.get(&index).map(|active| active.number) else { return Ok(()) };
         if matches!(self.faults[number].fault.kind, FaultKind::GracefulStop | FaultKind::Upgrade) {
             self.await_stop(index)?;
         }
-        self.last_change = self.site.started.elapsed();
-        self.faults[number].end = self.last_change;
+        if self.is_paced {
+            self.skip_steps();
+        }
+        self.faults[number].end = self.note_change();
+        if self.active[&index].takes_out {
+            let fault = self.faults[number].fault.clone();
+            for name in fault.victims(&self.test.nemesis.servers) {
+                self.note_return(name, fault.kind.restarts());
+            }
+        }
         match self.active.remove(&index).and_then(|active| active.in_cluster) {
             Some(active) => {
                 let InjectedFault { fault, had_effect, .. } = &mut self.faults[number];
@@ -173,6 +154,7 @@ impl Runner<'_> {
         let length = match Duration::from_millis(fault.end_ms - fault.start_ms) {
             _ if is_covered => " (no effect: earlier faults cover it)".to_owned(),
             Duration::ZERO => String::new(),
+            length if fault.pace.end_after > 0 => format!(", for up to {}", seconds(length)),
             length => format!(", for {}", seconds(length)),
         };
         self.watch.progress(&format!("{:>9}  {what}{length}", seconds(start)));
@@ -190,7 +172,7 @@ impl Runner<'_> {
     }
 
     /// Records the pauses for which no client was ready as faults without effect.
-    fn drop_waiting_pauses(&mut self) {
+    pub(super) fn drop_waiting_pauses(&mut self) {
         let now = self.site.started.elapsed();
         let missed = |(fault, _)| InjectedFault::new(fault, now, now, false);
         self.faults.extend(lock(self.clients).waiting_pauses.drain(..).map(missed));
@@ -284,8 +266,6 @@ impl Runner<'_> {
     }
 }
 
-/// The time for which a burst goes on while the plan waits for a step.
-const LONGEST_BURST_IN_STEP: Duration = Duration::from_millis(500);
 /// The time for which a reset waits for a connection.
 const RESET_PATIENCE: Duration = Duration::from_millis(500);
 /// The wait for a stop from which the report mentions it.

@@ -5,8 +5,8 @@ use crate::machine::Machine;
 use crate::record::{Death, InjectedFault};
 use crate::verdict::seconds;
 use crate::{Error, lock};
-use proofmark_scenario::FaultKind;
 use proofmark_scenario::run::Moment;
+use proofmark_scenario::{Fault, FaultKind, Rng};
 use std::thread::sleep;
 use std::time::{Duration, Instant};
 
@@ -17,19 +17,34 @@ impl<'a> Runner<'a> {
         all.filter(|(name, _)| names.contains(name)).map(|(name, machine)| (name.as_str(), machine)).collect()
     }
 
-    /// Waits until one of these nodes has come to a moment, and returns whether one has. It goes no further.
-    pub(super) fn await_moment(&mut self, nodes: &[String], moment: Moment) -> Result<bool, Stop> {
-        let machines = self.machines(nodes);
-        for (_, machine) in &machines {
-            machine.set_trap(moment);
+    /// Waits until a victim of a crash has come to a moment, and returns whether one has. It goes no further.
+    pub(super) fn await_moment(&mut self, fault: &Fault, moment: Moment) -> Result<bool, Stop> {
+        let machines = self.machines(&fault.hosts);
+        let mut skipped = 0;
+        if fault.pace.step_within > 0 {
+            if fault.hosts.iter().all(|name| self.cluster.process(name).is_none()) {
+                return Ok(false);
+            }
+            // A recovery or a commit has several such moments, and the first is not the only one that matters.
+            let mut rng = Rng::of(self.plan.seed, &[MOMENTS, fault.start_ms]);
+            let bound = 1 << rng.below(if matches!(moment, Moment::BeforeSync | Moment::AfterSync) { 4 } else { 2 });
+            skipped = rng.below(bound);
         }
-        let deadline = Instant::now() + Duration::from_millis(self.test.nemesis.timeout_ms);
+        for (_, machine) in &machines {
+            machine.set_trap(moment, skipped);
+        }
+
+        let mut wait = self.begin_step_wait(fault);
+        let deadline = Instant::now() + self.timeout();
         while Instant::now() < deadline {
             self.supervise()?;
             if machines.iter().any(|(_, machine)| machine.is_frozen()) {
                 // The other threads get time to answer clients.
                 sleep(2 * MOMENT_POLL);
                 return Ok(true);
+            }
+            if self.is_step_unlikely(&mut wait)? {
+                break;
             }
             sleep(MOMENT_POLL);
         }
@@ -99,7 +114,11 @@ impl<'a> Runner<'a> {
     /// Starts the nodes that have stopped after an error of their disk, if that works again.
     pub(super) fn restart_repaired(&mut self) -> Result<(), Error> {
         let repaired: Vec<_> = self.awaiting_repair.extract_if(.., |(_, machine)| !machine.is_failing()).collect();
-        Ok(repaired.into_iter().try_for_each(|(name, _)| self.cluster.restart(name))?)
+        for (name, _) in repaired {
+            self.cluster.restart(name)?;
+            self.note_return(name, true);
+        }
+        Ok(())
     }
 
     /// Does what an operator would do for a system that does not recover. A node may stop serving instead of ending.
@@ -133,6 +152,9 @@ impl<'a> Runner<'a> {
             let remarks = machine.remarks();
             let sentence = |reason| format!("The faults of {name}'s disk or clocks are not reliable: {reason}.");
             unfollowed.extend(remarks.unfollowed.map(sentence));
+            if let Some(error) = machine.timer_error() {
+                self.notes.push(format!("A timerfd of {name} has not followed a jump of the clock: {error}."));
+            }
             for call in remarks.refused {
                 self.notes.push(format!("{name} got `ENOSYS` from `{call}`, since such I/O cannot be followed."));
             }
@@ -157,4 +179,6 @@ impl<'a> Runner<'a> {
     }
 }
 
+/// The key of the random stream.
+const MOMENTS: u64 = 4;
 const MOMENT_POLL: Duration = Duration::from_millis(1);

@@ -90,11 +90,12 @@ for line in sys.stdin:
         open(path, "w").close()
         time.sleep(600 if flaw == "hangs" else 0)
         sys.exit(1)
-    if flaw == "lags" and "value" in json.loads(answer):
-        # A read lacks the latest element, unless the set is as it was at this client's previous read.
+    if flaw in ("lags", "starves") and "value" in json.loads(answer):
+        # A read lacks the latest element or all, unless the set is as it was at this client's previous read.
         elements, previous = json.loads(answer)["value"], seen
         seen = elements
-        answer = json.dumps({"type": "ok", "value": elements if elements == previous else elements[:-1]}) + "\n"
+        stale = elements[:-1] if flaw == "lags" else []
+        answer = json.dumps({"type": "ok", "value": elements if elements == previous else stale}) + "\n"
     if flaw == "dawdles" and "value" in json.loads(answer):
         answer = " " * 2_000_000 + answer
     print({"chatters": "connected\n", "floods": "x" * 40_000_000}.get(flaw, ""), answer, sep="", end="", flush=True)

@@ -38,7 +38,7 @@ impl Nemesis {
 }
 
 /// Draws a positive number of at most so many bits. Each doubling is equally likely.
-fn log_uniform(bits: u64, rng: &mut Rng) -> u64 {
+pub(super) fn log_uniform(bits: u64, rng: &mut Rng) -> u64 {
     let least = 1 << rng.below(bits);
     least + rng.below(least)
 }

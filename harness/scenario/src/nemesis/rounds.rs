@@ -43,7 +43,14 @@ impl Nemesis {
     }
 
     /// Adds the faults of a round, and returns its end.
-    fn add_round(&self, faults: &mut Vec<Fault>, deck: &Deck, place: Place, start_ms: u64, rng: &mut Rng) -> u64 {
+    pub(super) fn add_round(
+        &self,
+        faults: &mut Vec<Fault>,
+        deck: &Deck,
+        place: Place,
+        start_ms: u64,
+        rng: &mut Rng,
+    ) -> u64 {
         let timeout_ms = self.timeout_ms;
         let mut episodes = Vec::new();
         let mut now_ms = start_ms;
@@ -80,7 +87,7 @@ impl Nemesis {
         now_ms + overlapping.duration_ms
     }
 
-    fn finish_rounds(&self, seed: u64, duration_ms: u64, mut faults: Vec<Fault>, rng: &mut Rng) -> Plan {
+    pub(super) fn finish_rounds(&self, seed: u64, duration_ms: u64, mut faults: Vec<Fault>, rng: &mut Rng) -> Plan {
         if self.abilities.has_locks {
             // The others hit the holder of the lock.
             for pause in faults.iter_mut().filter(|fault| fault.kind == FaultKind::PauseClient).skip(1).step_by(2) {
@@ -171,9 +178,9 @@ impl Nemesis {
 
 /// The place of a round's shapes in the deck.
 #[derive(Clone, Copy)]
-struct Place {
-    seed: u64,
-    series: u64,
+pub(super) struct Place {
+    pub(super) seed: u64,
+    pub(super) series: u64,
 }
 
 /// The faults that occur together, and apart from all others.
@@ -205,6 +212,6 @@ fn timeouts_of(turn: &[Choice<'_>]) -> u64 {
 /// Number of episodes in a round. With more, a slow system would take too long to get its verdict.
 const EPISODES: u64 = 4;
 /// The timeouts of a round in which the faults are independent.
-const OVERLAPPING: u64 = 5;
+pub(super) const OVERLAPPING: u64 = 5;
 /// The key of the random stream.
 const ROUNDS: u64 = u64::MAX - 2;

@@ -12,7 +12,7 @@ fn simulator(servers: usize) -> Nemesis {
 }
 
 /// Returns a generator with all kinds and abilities.
-fn processes(servers: usize) -> Nemesis {
+pub(super) fn processes(servers: usize) -> Nemesis {
     use FaultKind::{Command, Corruption, GracefulStop, Pause, PauseClient, Upgrade, WallClockJump};
     let mut nemesis = simulator(servers);
     nemesis.kinds.extend([Pause, PauseClient, Command, GracefulStop, Upgrade, Corruption, WallClockJump]);

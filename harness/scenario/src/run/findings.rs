@@ -1,7 +1,7 @@
 //! Turns the checked history of a run into the reasons why the run is not ok.
 
 use super::{Failure, client_name, client_of};
-use proofmark_history::durability::LOST_ELEMENT;
+use proofmark_history::durability::{DIRTY_READ, LOST_ELEMENT};
 use proofmark_history::{Anomaly, CheckResult, RecordedHistory};
 
 /// The facts of a finished run that every tool has. A tool adds the findings of its own checks.
@@ -64,7 +64,10 @@ impl Evidence<'_> {
     fn finding_of(&self, anomaly: &Anomaly) -> Finding {
         // A set's checker takes the last read for a final one, but that may be stale if the run has ended early.
         let has_final_read = anomaly.operations.iter().any(|&index| self.history.operations()[index].is_final());
-        if anomaly.name == LOST_ELEMENT && !has_final_read && !matches!(self.ending, Ending::Complete) {
+        if [LOST_ELEMENT, DIRTY_READ].contains(&anomaly.name.as_str())
+            && !has_final_read
+            && !matches!(self.ending, Ending::Complete)
+        {
             return Finding::Incomplete("The last read lacks elements, but it may only be stale.".to_owned());
         }
         let mut failure = Failure::from(anomaly);
