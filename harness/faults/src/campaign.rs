@@ -9,13 +9,11 @@ pub(crate) mod shrink;
 pub(crate) mod summary;
 mod triage;
 
-use crate::verdict::seconds;
 use crate::{Error, Report, Test, remains};
 use proofmark_history::Limits;
 use proofmark_scenario::Plan;
 use proofmark_scenario::run::history_lines;
 use std::path::{Path, PathBuf};
-use std::time::Duration;
 use std::{fs, io};
 use tempfile::TempDir;
 
@@ -83,7 +81,7 @@ impl Run {
         watch: &dyn Watch,
         mut run: impl FnMut(&Plan) -> Result<Self, Error>,
     ) -> Self {
-        let Some(rule) = self.report.rule().map(str::to_owned) else { return self };
+        let Some(rule) = triage::comparable_rule(&self) else { return self };
         let mut tried = Vec::new();
         self.plan.clone().shrink_coarsely(|candidate| {
             if tried.contains(candidate) {
@@ -91,16 +89,14 @@ impl Run {
             }
             tried.push(candidate.clone());
             let mut runs = (1..=attempts).take_while(|_| !watch.is_interrupted()).filter_map(|number| {
-                let size = format!("{} of {} faults", candidate.faults.len(), self.plan.faults.len());
-                let length = seconds(Duration::from_millis(candidate.duration_ms));
-                watch.progress(&format!("shrinking: {size} in {length}, run {number} of {attempts}"));
+                watch.progress(&format!("{}, run {number} of {attempts}", shrink::label(candidate, &self.plan)));
                 // A candidate with which a user's command fails does not show the violation.
                 let run = run(candidate).ok();
                 let result = run.as_ref().map_or("error", |it| it.report.rule().unwrap_or(it.report.verdict().name()));
                 watch.progress(&format!("shrinking: the result is `{result}`"));
                 run
             });
-            let failed = runs.find(|run| run.report.rule() == Some(&rule));
+            let failed = runs.find(|run| triage::comparable_rule(run).as_ref() == Some(&rule));
             failed.map(|run| self = run).is_some()
         });
         self

@@ -25,8 +25,8 @@ struct Script {
 fn a_failure_that_load_may_explain_counts_only_if_it_repeats_alone() {
     needs_python!();
     let script = Script::new(&["read-only", "none"]);
-    assert_eq!(script.events(|_| {}), ["ok", "set aside: incomplete", "ok"]);
-    assert_eq!(*script.others.lock().unwrap(), [0, 1, 0]);
+    assert_eq!(script.events(|_| {}), ["ok", "ok", "ok", "set aside: incomplete", "ok"]);
+    assert_eq!(*script.others.lock().unwrap(), [0, 1, 0, 0, 0]);
 }
 
 #[test]
@@ -42,6 +42,15 @@ fn a_failed_start_is_repeated_alone() {
     needs_python!();
     assert_eq!(Script::new(&[NO_START, "none"]).events(|_| {}), ["ok", "set aside: error", "ok"]);
     assert_eq!(Script::new(&[NO_START]).events(|_| {}), ["error"]);
+}
+
+#[test]
+fn an_unconfirmed_failure_that_recurs_makes_the_campaign_incomplete() {
+    needs_python!();
+    let script = Script::new(&["read-only", "read-only", "none", "none", "none", "read-only", "none"]);
+    let mut events = script.events(|campaign| campaign.max_runs = Some(4));
+    events.retain(|event| event != "ok");
+    assert_eq!(events, ["set aside: incomplete", "set aside: incomplete", "incomplete"]);
 }
 
 #[test]

@@ -235,10 +235,8 @@ fn without_namespaces_the_other_faults_are_used_and_the_first_line_names_the_res
         let shown = report.unwrap().report.to_string();
         assert!(shown.starts_with("incomplete: ") && shown.contains("--allow-missing-faults"), "{shown}");
         assert!(shown.lines().next().unwrap().ends_with(", but without partition, reset"), "{shown}");
-        assert!(
-            shown.contains("faults: 1, of which 1 had an effect") && shown.contains("(cannot create a "),
-            "{shown}"
-        );
+        assert!(shown.contains("faults: 1, of which 1 had an effect"), "{shown}");
+        assert!(shown.contains("(cannot create a ") || shown.contains("/dev/net/tun cannot be opened"), "{shown}");
         assert!(observer.text.borrow().starts_with("These faults are left out"));
         test.allow_missing_faults();
         assert_eq!(test.run(&plan(&[FaultKind::Partition]), &()).unwrap().report.verdict(), Verdict::Vacuous);
@@ -324,7 +322,7 @@ fn faults_of_the_network_reach_the_clients_in_both_networks() {
         let report = run(&[("network", network)], &[FaultKind::Reset]).unwrap().report;
         assert_eq!(report.rule(), None, "{report}");
         let is_broken = report.history().operations().iter().any(|operation| operation.outcome() != Outcome::Ok);
-        assert!(is_broken || report.to_string().contains("namespaces are not available"), "{report}");
+        assert!(is_broken || report.to_string().contains("These faults are left out"), "{report}");
     }
 }
 

@@ -2,6 +2,8 @@
 
 use crate::Test;
 use crate::record::Record;
+use crate::verdict::span;
+use proofmark_scenario::Plan;
 use std::time::Duration;
 
 /// The time of a campaign, and estimates of what a run needs. All moments count from the start of the campaign.
@@ -15,29 +17,48 @@ pub(super) struct Budget {
     start: Duration,
     /// The time that is reserved for the recovery, the final requests and the checks.
     end: Duration,
+    /// The longest time that they have taken.
+    longest_end: Duration,
 }
 
 impl Budget {
-    /// `fixed` is the duration of the plans, if the user has chosen it.
-    pub(super) fn new(test: &Test, total: Option<Duration>, fixed: Option<Duration>) -> Self {
+    /// `plan` is the plan of all runs, if the user has given one.
+    pub(super) fn new(test: &Test, total: Option<Duration>, plan: Option<&Plan>) -> Self {
+        let plan = plan.or(test.fixed_plan.as_ref());
+        let length = match plan {
+            // The duration of such a plan is only a distant upper bound.
+            Some(plan) if plan.is_paced() => None,
+            Some(plan) => Some(Duration::from_millis(plan.duration_ms)),
+            None => test.duration,
+        };
+
         let timeout = Duration::from_millis(test.nemesis.timeout_ms);
+        let recovery = (timeout * RECOVERY_TIMEOUTS).max(total.unwrap_or_default() / 100 * RECOVERY_PERCENT);
         Self {
             total: total.unwrap_or(Duration::MAX),
-            can_cut: fixed.is_none(),
-            min_faults: fixed.unwrap_or(timeout * MIN_FAULT_TIMEOUTS),
+            can_cut: plan.is_none() && length.is_none(),
+            min_faults: length.unwrap_or(timeout * MIN_FAULT_TIMEOUTS),
             start: Duration::ZERO,
-            end: test.recovery.min(timeout * RECOVERY_TIMEOUTS) + test.quiet + CHECK_TIME,
+            end: test.recovery.min(recovery) + test.quiet + CHECK_TIME,
+            longest_end: Duration::ZERO,
         }
     }
 
     /// Adapts the estimates to the needs of a run that was ok, and took this time.
     pub(super) fn learn(&mut self, record: &Record, time: Duration) {
         self.start = self.start.max(record.faults_start);
-        self.end = self.end.max(time.saturating_sub(record.faults_end) * 5 / 4);
+        self.longest_end = self.longest_end.max(time.saturating_sub(record.faults_end));
+        self.end = self.end.max(self.longest_end * 5 / 4);
         if !self.can_cut {
             // A plan that waits for events may take more or less time than its duration.
             self.min_faults = record.faults_end.saturating_sub(record.faults_start);
         }
+    }
+
+    /// Returns whether a cancelled run had been recovering for far longer than the others.
+    pub(super) fn is_overdue(&self, record: &Record) -> bool {
+        let Some((last_request, _)) = record.history.operations().last().map(span) else { return false };
+        last_request.saturating_sub(record.faults_end) > (self.longest_end * 2).max(self.end / 2)
     }
 
     pub(super) fn shortest_run(&self) -> Duration {
@@ -57,5 +78,7 @@ impl Budget {
 
 const MIN_FAULT_TIMEOUTS: u32 = 8;
 /// The first guesses of the times for the recovery and the checks.
-const RECOVERY_TIMEOUTS: u32 = 4;
+const RECOVERY_TIMEOUTS: u32 = 7;
 const CHECK_TIME: Duration = Duration::from_secs(1);
+/// The share of a long campaign that is reserved for the last recoveries.
+const RECOVERY_PERCENT: u32 = 3;

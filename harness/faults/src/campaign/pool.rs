@@ -42,6 +42,8 @@ pub(super) struct Pool<'scope, 'env> {
     jobs: Jobs,
     running: Vec<Running<'scope>>,
     capacity: Capacity,
+    /// The shortest time in which a cluster has started.
+    quickest_start: Duration,
     created: Instant,
     /// The latest reading of the processors, and its time since `created`.
     usage: (Usage, Duration),
@@ -61,6 +63,7 @@ pub(super) struct Job {
     /// Its name in messages.
     pub(super) label: String,
     pub(super) plan: Plan,
+    created: Instant,
     faults_start: OnceLock<Instant>,
     must_end_faults: AtomicBool,
     /// Whether the run has seen `must_end_faults`.
@@ -71,6 +74,9 @@ pub(super) struct Job {
 struct Running<'scope> {
     job: Arc<Job>,
     thread: ScopedJoinHandle<'scope, (Result<Run, Error>, Duration)>,
+    /// Number of other clusters at its start.
+    predecessors: usize,
+    /// See [`Finished::clusters`].
     clusters: usize,
 }
 
@@ -92,7 +98,16 @@ impl<'scope, 'env> Pool<'scope, 'env> {
             capacity.limit((raise_file_limit() / FILES_PER_CLUSTER) as usize);
         }
         let usage = (Usage::read(Duration::ZERO), Duration::ZERO);
-        Self { scope, executor, jobs, running: Vec::new(), capacity, created: Instant::now(), usage }
+        Self {
+            scope,
+            executor,
+            jobs,
+            running: Vec::new(),
+            capacity,
+            quickest_start: Duration::MAX,
+            created: Instant::now(),
+            usage,
+        }
     }
 
     pub(super) fn jobs(&self) -> impl ExactSizeIterator<Item = &Job> {
@@ -108,8 +123,17 @@ impl<'scope, 'env> Pool<'scope, 'env> {
         let starting = self.jobs().filter(|job| job.time_since_faults_began().is_none()).count();
         match self.jobs {
             Jobs::Fixed(count) => self.running.len() < count.get(),
-            Jobs::Auto => self.capacity.has_room(self.running.len(), starting),
+            Jobs::Auto => self.capacity.has_room(self.running.len(), starting) && !self.has_slow_start(),
         }
+    }
+
+    /// Returns whether a running cluster was slow to start, beside no more clusters than run now. That reveals limits
+    /// which no counter shows, such as a slow disk or the quota of a virtual machine.
+    fn has_slow_start(&self) -> bool {
+        let limit = self.quickest_start.saturating_mul(SLOW_START_FACTOR).max(MIN_SLOW_START);
+        // The first start may have met cold caches.
+        let mut later = self.running.iter().filter(|running| (1..=self.running.len()).contains(&running.predecessors));
+        later.any(|running| running.job.time_to_start().unwrap_or_else(|| running.job.created.elapsed()) > limit)
     }
 
     /// Keeps [`Jobs::Auto`] below a number of clusters that seems to have been too high.
@@ -125,6 +149,7 @@ impl<'scope, 'env> Pool<'scope, 'env> {
         let job = Arc::new(Job {
             label,
             plan,
+            created: Instant::now(),
             faults_start: OnceLock::new(),
             must_end_faults: AtomicBool::new(false),
             was_cut: AtomicBool::new(false),
@@ -135,7 +160,7 @@ impl<'scope, 'env> Pool<'scope, 'env> {
             let started = Instant::now();
             (watch.executor.run(&watch.job.plan, &watch), started.elapsed())
         });
-        self.running.push(Running { job, thread, clusters: 0 });
+        self.running.push(Running { job, thread, predecessors: self.running.len(), clusters: 0 });
 
         let clusters = self.running.len();
         for running in &mut self.running {
@@ -152,7 +177,7 @@ impl<'scope, 'env> Pool<'scope, 'env> {
             }
             return None;
         };
-        let Running { job, thread, clusters } = self.running.remove(index);
+        let Running { job, thread, clusters, .. } = self.running.remove(index);
         let (result, time) = thread.join().unwrap_or_else(|panic| panic::resume_unwind(panic));
         Some(Finished { result, job, time, clusters })
     }
@@ -161,6 +186,8 @@ impl<'scope, 'env> Pool<'scope, 'env> {
         if self.jobs != Jobs::Auto {
             return;
         }
+        self.quickest_start = self.jobs().filter_map(Job::time_to_start).fold(self.quickest_start, Duration::min);
+
         let now = self.created.elapsed();
         let (earlier, then) = std::mem::replace(&mut self.usage, (Usage::read(now), now));
         let disk = rustix::fs::statvfs(env::temp_dir()).ok().filter(|disk| disk.f_blocks > 0);
@@ -184,6 +211,10 @@ impl Job {
     /// Returns `None` until the cluster has started.
     pub(super) fn time_since_faults_began(&self) -> Option<Duration> {
         self.faults_start.get().map(Instant::elapsed)
+    }
+
+    fn time_to_start(&self) -> Option<Duration> {
+        Some(self.faults_start.get()?.duration_since(self.created))
     }
 
     /// Has the run skip the rest of its plan.
@@ -216,7 +247,8 @@ impl Watch for JobWatch<'_> {
             self.executor.progress(text);
         } else if self.job.faults_start.get().is_none() && !self.is_interrupted() {
             // The faults of several clusters would be unreadable, but the start may need the user's attention.
-            self.executor.progress(&format!("{}: {text}", self.job.label));
+            let first_line = text.lines().next().unwrap_or_default();
+            self.executor.progress(&format!("{}: {first_line}", self.job.label));
         }
     }
 
@@ -253,5 +285,7 @@ fn raise_file_limit() -> u64 {
 
 const POLL_INTERVAL: Duration = Duration::from_millis(20);
 const SAMPLE_INTERVAL: Duration = Duration::from_millis(500);
+const SLOW_START_FACTOR: u32 = 3;
+const MIN_SLOW_START: Duration = Duration::from_secs(6);
 const MAX_FILES: u64 = 1 << 16;
 const FILES_PER_CLUSTER: u64 = 512;

@@ -6,7 +6,7 @@ use super::summary::Summary;
 use super::triage::{KnownFailures, leave_undecided};
 use crate::{Error, Run, Test, Verdict};
 use proofmark_scenario::Plan;
-use std::collections::VecDeque;
+use std::collections::{BTreeMap, VecDeque};
 use std::thread;
 use std::time::{Duration, Instant};
 
@@ -66,6 +66,8 @@ struct Search<'scope, 'env> {
     suspects: VecDeque<Finished>,
     /// The suspect that is being repeated. Invariant: the pool then has only its repetition.
     repeated: Option<Finished>,
+    /// Number of repetitions that have not confirmed each rule.
+    misses: BTreeMap<String, u32>,
     known: KnownFailures,
     /// The verdicts that have been reported.
     verdicts: Vec<Verdict>,
@@ -107,12 +109,6 @@ impl Campaign<'_> {
         })
     }
 
-    /// Returns the duration of all plans, if the user has chosen it.
-    fn fixed_duration(&self) -> Option<Duration> {
-        let plan = self.plan.as_ref().or(self.test.fixed_plan.as_ref());
-        plan.map(|plan| Duration::from_millis(plan.duration_ms)).or(self.test.duration)
-    }
-
     /// Returns the plan of the run with this index.
     fn plan_of(&self, index: u64) -> Plan {
         self.plan.clone().unwrap_or_else(|| self.test.plan(self.first_seed.wrapping_add(index)))
@@ -125,11 +121,12 @@ impl<'scope, 'env> Search<'scope, 'env> {
             campaign,
             executor,
             pool,
-            budget: Budget::new(campaign.test, campaign.time, campaign.fixed_duration()),
+            budget: Budget::new(campaign.test, campaign.time, campaign.plan.as_ref()),
             started: Instant::now(),
             started_runs: 0,
             suspects: VecDeque::new(),
             repeated: None,
+            misses: BTreeMap::new(),
             known: KnownFailures::default(),
             verdicts: Vec::new(),
             held: None,
@@ -203,9 +200,12 @@ impl<'scope, 'env> Search<'scope, 'env> {
         let has_verdict = self.summary.runs > 0;
         // A part of a plan could not clear it of a broken rule.
         let needs_whole_plan = self.repeated.as_ref().is_some_and(|suspect| suspect.rule().is_some());
-        if self.budget.can_cut && !needs_whole_plan && self.budget.end_of_faults() <= now {
+        let is_late = !needs_whole_plan && self.budget.end_of_faults() <= now;
+        // A suspect waits for all other runs. If only the time counts, new runs can make up for their rest.
+        let is_in_the_way = !self.suspects.is_empty() && self.repeated.is_none() && self.campaign.max_runs.is_none();
+        if self.budget.can_cut && (is_late || is_in_the_way) {
             let has_had_faults = |job: &Job| job.time_since_faults_began() >= Some(self.budget.min_faults);
-            self.pool.jobs().filter(|job| has_verdict || has_had_faults(job)).for_each(Job::end_faults);
+            self.pool.jobs().filter(|job| is_late && has_verdict || has_had_faults(job)).for_each(Job::end_faults);
         }
 
         if self.budget.total <= now && !self.is_over {
@@ -238,50 +238,77 @@ impl<'scope, 'env> Search<'scope, 'env> {
 
         let is_cut_too_short = finished.job.was_cut() && verdict == Some(Verdict::Vacuous) && self.summary.runs > 0;
         if is_cut_too_short || finished.job.is_cancelled() && verdict == Some(Verdict::Interrupted) {
-            let reason = format!("The time was over before {} had a verdict.", finished.job.label);
+            let reason = format!("There was too little time for a verdict on {}.", finished.job.label);
             self.leave_open(finished, reason);
         } else if finished.is_suspect() && !is_familiar {
-            self.executor.progress(&format!("{}; it is to be repeated alone.", suspicion(&finished)));
+            self.executor.progress(&format!("{}, so it will be repeated alone.", suspicion(&finished)));
             self.suspects.push_back(finished);
         } else {
             self.judge(finished);
         }
     }
 
-    /// Takes the repetition of a suspect, whose result counts in its place.
+    /// Takes a repetition of a suspect, whose result counts in its place.
     fn compare(&mut self, suspect: Finished, mut repetition: Finished) {
         if repetition.verdict() == Some(Verdict::Interrupted) {
             self.suspects.push_front(suspect);
             return;
         }
-
-        let is_confirmed = repetition.outcome() == suspect.outcome();
-        let alone = if is_confirmed { "and alone too" } else { "but not alone. Load or rare timing may explain that" };
-        let sentence = format!("{}, {alone}.", suspicion(&suspect));
         if let Ok(run) = &mut repetition.result {
-            run.report.record.notes.push(sentence.clone());
-        }
-        if !is_confirmed {
-            if suspect.verdict() != Some(Verdict::Vacuous) {
-                self.pool.back_off(suspect.clusters);
-            }
-            self.set_aside(suspect, sentence);
+            run.report.record.notes.push(format!("{}. This run has repeated its plan alone.", suspicion(&suspect)));
         }
 
         let outcome = repetition.outcome().to_owned();
+        if outcome != suspect.outcome() {
+            self.note_miss(suspect);
+        }
         self.sort(repetition);
 
         // The same outcome needs no further confirmation.
-        let suspects = std::mem::take(&mut self.suspects).into_iter();
-        let (alike, others): (VecDeque<_>, _) = suspects.partition(|suspect| suspect.outcome() == outcome);
-        self.suspects = others;
-        for suspect in alike {
+        for suspect in self.take_suspects(&outcome) {
             self.sort(suspect);
         }
     }
 
+    /// Decides on a suspect whose repetition has had another outcome.
+    fn note_miss(&mut self, suspect: Finished) {
+        if suspect.verdict() != Some(Verdict::Vacuous) {
+            self.pool.back_off(suspect.clusters);
+        }
+        let Some(rule) = suspect.rule().map(str::to_owned) else {
+            let cause = if suspect.result.is_err() { "Load, or a shared port or file," } else { "Load" };
+            let reason = format!("{}, but not alone. {cause} may explain that.", suspicion(&suspect));
+            return self.set_aside(suspect, reason);
+        };
+
+        // Overload fails many runs at once, so the suspects of a rule share its repetitions, and take turns.
+        self.suspects.push_back(suspect);
+        let misses = self.misses.entry(rule.clone()).or_default();
+        *misses += 1;
+        if !misses.is_multiple_of(REPETITIONS) {
+            return;
+        }
+
+        let has_recurred = *misses > REPETITIONS;
+        for suspect in self.take_suspects(&rule) {
+            let facts = format!("{}, but {REPETITIONS} runs alone did not.", suspicion(&suspect));
+            if has_recurred {
+                self.leave_open(suspect, format!("{facts} That has happened before, so try fewer jobs."));
+            } else {
+                self.set_aside(suspect, format!("{facts} Load or rare timing may explain that."));
+            }
+        }
+    }
+
+    /// Removes the suspects with this outcome from the queue.
+    fn take_suspects(&mut self, outcome: &str) -> VecDeque<Finished> {
+        let (taken, others) = self.suspects.drain(..).partition(|suspect| suspect.outcome() == outcome);
+        self.suspects = others;
+        taken
+    }
+
     /// Counts the result of a run, and reports it unless it is a known failure.
-    fn judge(&mut self, Finished { result, job, time, .. }: Finished) {
+    fn judge(&mut self, Finished { result, job, time, clusters }: Finished) {
         self.release_held(false);
         let mut run = match result {
             Ok(run) => run,
@@ -295,7 +322,11 @@ impl<'scope, 'env> Search<'scope, 'env> {
         self.summary.faults += run.report.record.faults.iter().filter(|fault| fault.had_effect).count();
         run.report.count_shapes(&mut self.summary.coverage);
         if job.was_cut() {
-            run.report.record.notes.push("The faults ended early, since the time was nearly over.".to_owned());
+            run.report.record.notes.push("The campaign ended the faults early, for lack of time.".to_owned());
+        }
+        if clusters > 1 && run.report.rule() == Some("exit") {
+            let note = format!("Up to {clusters} clusters ran at a time. Check that they share no port or file.");
+            run.report.record.notes.push(note);
         }
 
         if let Some(rule) = run.report.rule() {
@@ -320,9 +351,16 @@ impl<'scope, 'env> Search<'scope, 'env> {
 
     /// Reports a run that could not be decided. With a sign of a failure, it makes the campaign *incomplete*.
     fn leave_open(&mut self, mut finished: Finished, reason: String) {
-        let has_anomaly = |run: &Run| run.report.record.checked.iter().any(|checked| !checked.anomalies.is_empty());
+        let has_sign = |run: &Run| {
+            let record = &run.report.record;
+            let has_anomaly = record.checked.iter().any(|checked| !checked.anomalies.is_empty());
+            let is_stuck = record.is_interrupted && self.budget.is_overdue(record);
+            // A run that ends while its final reads lack updates is truncated.
+            run.report.rule().is_some() || has_anomaly || is_stuck || record.truncated.is_some()
+        };
+        let is_news = !self.is_over && !self.verdicts.contains(&Verdict::Incomplete);
         match &mut finished.result {
-            Ok(run) if !self.is_over && (run.report.rule().is_some() || has_anomaly(run)) => {
+            Ok(run) if is_news && has_sign(run) => {
                 leave_undecided(&mut run.report, &reason);
                 self.judge(finished);
             }
@@ -352,7 +390,7 @@ impl<'scope, 'env> Search<'scope, 'env> {
     /// Reports the suspects that were not repeated, and the last run.
     fn finish(&mut self) {
         while let Some(suspect) = self.suspects.pop_front() {
-            let reason = format!("{}, and the campaign ended before it was repeated alone.", suspicion(&suspect));
+            let reason = format!("{}, and the campaign ended before runs alone had decided that.", suspicion(&suspect));
             self.leave_open(suspect, reason);
         }
         self.release_held(true);
@@ -369,4 +407,6 @@ fn suspicion(suspect: &Finished) -> String {
     format!("Among {} clusters, {} {what}", suspect.clusters, suspect.job.label)
 }
 
+/// Number of runs alone that clear a broken rule. A real failure may need timing that few runs have.
+const REPETITIONS: u32 = 3;
 const STATUS_INTERVAL: Duration = Duration::from_secs(15);

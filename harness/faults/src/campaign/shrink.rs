@@ -4,7 +4,7 @@
 //! all other candidates pass. Those run side by side, and a failure cancels the ones that are no longer asked about.
 
 use super::pool::{Executor, Jobs, Pool};
-use super::triage::depends_on_load;
+use super::triage::{comparable_rule, depends_on_load};
 use crate::Run;
 use crate::verdict::seconds;
 use proofmark_scenario::Plan;
@@ -54,16 +54,13 @@ fn smallest(original: &Run, attempts: u64, mut pool: Pool<'_, '_>, executor: &dy
         if pool.has_room()
             && let Some(plan) = open.iter().find(needs_run)
         {
-            let length = seconds(Duration::from_millis(plan.duration_ms));
-            let label =
-                format!("shrinking: {} of {} faults in {length}", plan.faults.len(), original.plan.faults.len());
-            pool.start(label, plan.clone());
+            pool.start(label(plan, &original.plan), plan.clone());
         }
 
         let Some(finished) = pool.poll().filter(|finished| !finished.job.is_cancelled()) else { continue };
         executor.progress(&format!("{}: the result is `{}`", finished.job.label, finished.outcome()));
         match finished.result {
-            Ok(run) if run.report.rule() == original.report.rule() => {
+            Ok(run) if comparable_rule(&run) == comparable_rule(original) => {
                 answers.failed.push(finished.job.plan.clone());
                 smallest = [run].into_iter().chain(smallest).min_by_key(|run| size(&run.plan));
             }
@@ -96,6 +93,15 @@ impl Answers {
     fn attempts_left(&self, candidate: &Plan) -> usize {
         self.attempts.saturating_sub(self.passed.iter().filter(|plan| *plan == candidate).count())
     }
+}
+
+/// Returns the start of the messages about a candidate.
+pub(super) fn label(candidate: &Plan, original: &Plan) -> String {
+    let size = format!("shrinking: {} of {} faults", candidate.faults.len(), original.faults.len());
+    if candidate.is_paced() {
+        return size;
+    }
+    format!("{size} in {}", seconds(Duration::from_millis(candidate.duration_ms)))
 }
 
 fn size(plan: &Plan) -> (usize, usize, u64) {

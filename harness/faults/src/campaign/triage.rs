@@ -3,6 +3,8 @@
 use super::pool::Finished;
 use crate::verdict::Finding;
 use crate::{Report, Run, Verdict};
+use proofmark_history::durability::{DIRTY_READ, LOST_ELEMENT};
+use proofmark_scenario::run::Rule;
 use proofmark_scenario::search::{Distinct, Signature};
 
 /// The distinct failures so far.
@@ -71,11 +73,20 @@ pub(super) fn leave_undecided(report: &mut Report, reason: &str) {
     report.findings.insert(0, Finding::new(Verdict::Incomplete, reason));
 }
 
+/// Returns the broken rule, for comparisons between runs. Timing decides whether a lost element was acknowledged, so
+/// both of its anomalies count as one.
+pub(super) fn comparable_rule(run: &Run) -> Option<Rule> {
+    match run.report.findings.first()?.rule.clone()? {
+        Rule::Anomaly(name) if name == DIRTY_READ => Some(Rule::Anomaly(LOST_ELEMENT.to_owned())),
+        rule => Some(rule),
+    }
+}
+
 fn signature(run: &Run) -> Option<Signature> {
-    let rule = run.report.findings.first()?.rule.as_ref()?;
+    let rule = comparable_rule(run)?;
     let origin = without_particulars(run.report.origin(), &run.report.record.nodes);
     // Timing is not repeated, so a run that passes without a class of fault would not show that the failure needs it.
-    Some(Signature::of(rule, &origin, &run.plan, |_| true))
+    Some(Signature::of(&rule, &origin, &run.plan, |_| true))
 }
 
 /// Returns the words of a logged line that are the same in each run: no numbers, paths of data or names of nodes.
