@@ -2,6 +2,7 @@
 
 use crate::client::{Connection, Received, brief, parse_answer};
 use crate::config::Client;
+use crate::record::InjectedFault;
 use crate::site::Site;
 use crate::{Error, Test, lock};
 use proofmark_history::Outcome;
@@ -112,6 +113,12 @@ impl Clients {
     pub(crate) fn latest_error(&self) -> String {
         let latest = self.session.errors().last_key_value();
         latest.map(|(_, error)| format!("; the latest error is: {error}")).unwrap_or_default()
+    }
+}
+
+impl Pause {
+    pub(crate) fn as_fault(&self, now: Duration) -> InjectedFault {
+        InjectedFault::new(self.fault.clone(), self.start, self.end.unwrap_or(now), true)
     }
 }
 

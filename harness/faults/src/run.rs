@@ -8,7 +8,7 @@ mod monitor;
 mod pacing;
 mod readiness;
 
-use crate::clients::{self, Clients, Pause, TICK};
+use crate::clients::{self, Clients, TICK};
 use crate::config::{CONTROL, Test};
 use crate::machine::{Machine, Parts};
 use crate::network::LinkFault;
@@ -20,7 +20,7 @@ use aim::Aim;
 use commands::{Job, problem_of};
 use injection::Active;
 use monitor::Monitor;
-use proofmark_history::Limits;
+use proofmark_history::{CheckResult, Limits, RecordedHistory};
 use proofmark_scenario::run::{Coverage, Failure, Phase, Settings};
 use proofmark_scenario::{Fault, Plan};
 use readiness::Readiness;
@@ -373,8 +373,7 @@ impl Runner<'_> {
         }
         let unfollowed = self.remark_on_machines();
         let mut clients = lock(self.clients);
-        let paused = |Pause { fault, start, end }| InjectedFault::new(fault, start, end.unwrap_or(now), true);
-        self.faults.extend(clients.pauses.drain(..).map(paused));
+        self.faults.extend(clients.pauses.iter().map(|pause| pause.as_fault(now)));
         self.faults.sort_by_key(|fault| fault.start);
         let history = clients.session.take_history();
         self.watch.progress("checking the history");
@@ -393,28 +392,16 @@ impl Runner<'_> {
         notes.extend(self.aim.notes(!self.test.steps.is_empty()));
         notes.append(&mut self.notes);
         let nemesis = &self.test.nemesis;
+        let faults = std::mem::take(&mut self.faults);
+        let record = self.plain_record(history, faults, now);
         Ok(Record {
-            name: self.test.name.clone(),
-            workload: self.test.workload.name().to_owned(),
-            seed: plan.seed,
-            nodes: nemesis.servers.clone(),
-            clients: site.clients(),
-            known_nodes: site.known_nodes(),
-            history,
             checked,
             errors: clients.session.take_errors(),
             notes,
             left_out,
-            accepts_left_out: self.test.accepts_left_out,
             unfollowed,
             expects_faults: !plan.faults.is_empty() || self.test.asks_for_faults(),
-            coverage: Coverage::of(nemesis, self.faults.iter().filter(|it| it.had_effect).map(|it| &it.fault)),
-            timeout: Duration::from_millis(nemesis.timeout_ms),
-            progress: nemesis.abilities.progress_ms.map(Duration::from_millis),
-            faults: self.faults,
-            faults_start: self.faults_start.unwrap_or(now),
-            faults_end: self.faults_end.unwrap_or(now),
-            bypasses_links: self.bypasses_links,
+            coverage: Coverage::of(nemesis, record.faults.iter().filter(|it| it.had_effect).map(|it| &it.fault)),
             bypasses_disks: Parts::of(&plan.faults).disk
                 && site.machines.iter().map(|it| it.remarks().has_written).max() == Some(false),
             unrecovered,
@@ -423,8 +410,44 @@ impl Runner<'_> {
             is_interrupted: is_interrupted || self.watch.is_interrupted(),
             truncated,
             has_early_anomaly,
-            has_only_unfinished_restarts: self.readiness.has_only_unfinished_restarts(),
+            ..record
         })
+    }
+
+    /// Returns a record of the operations and the faults, without a check of the history and without an ending.
+    fn plain_record(&self, history: RecordedHistory, faults: Vec<InjectedFault>, now: Duration) -> Record {
+        let Test { name, workload, nemesis, accepts_left_out, .. } = self.test;
+        Record {
+            name: name.clone(),
+            workload: workload.name().to_owned(),
+            seed: self.plan.seed,
+            nodes: nemesis.servers.clone(),
+            clients: self.site.clients(),
+            known_nodes: self.site.known_nodes(),
+            history,
+            checked: Ok(CheckResult::undecided("It has not been checked.")),
+            errors: BTreeMap::new(),
+            faults,
+            coverage: Coverage::default(),
+            timeout: self.timeout(),
+            progress: nemesis.abilities.progress_ms.map(Duration::from_millis),
+            faults_start: self.faults_start.unwrap_or(now),
+            faults_end: self.faults_end.unwrap_or(now),
+            expects_faults: true,
+            left_out: Vec::new(),
+            accepts_left_out: *accepts_left_out,
+            unfollowed: Vec::new(),
+            bypasses_links: self.bypasses_links,
+            bypasses_disks: false,
+            unrecovered: None,
+            deaths: Vec::new(),
+            logs: Vec::new(),
+            is_interrupted: false,
+            truncated: None,
+            has_early_anomaly: false,
+            has_only_unfinished_restarts: self.readiness.has_only_unfinished_restarts(),
+            notes: Vec::new(),
+        }
     }
 
     /// Runs a check that the watch can stop. After an interruption, it gets a moment to check what there is.

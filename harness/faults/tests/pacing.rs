@@ -141,3 +141,26 @@ fn the_faults_resume_if_the_missing_updates_were_only_late() {
     assert!(watch.must_end_faults());
     assert_eq!(count(&run, Operation::is_final), 2);
 }
+
+#[test]
+fn a_stall_ends_the_faults_only_if_it_breaks_the_rule_of_progress() {
+    needs_python!();
+    let run = |known: &str| {
+        let clients = format!("count = 2\nenv = {{ NODES = '{known}',");
+        let test = test(&[
+            ("count = 2\nenv = {", &clients),
+            ("count = 1", "count = 3"),
+            (r#""client", "{address}""#, r#""client", "{n1.address}""#),
+            ("[faults]", "[faults]\nprogress = '2s'"),
+        ]);
+        let mut plan = series("kill", 2, MINUTE_MS, &json!({"ready": true, "start_after": 5}));
+        plan.faults[0].end_ms += 400;
+        test.run(&plan, &()).unwrap()
+    };
+
+    let unasked = run("");
+    assert_eq!((unasked.report.rule(), unasked.plan.faults.len()), (None, 2), "{}", unasked.report);
+    // On a busy machine, even clients that know all nodes may not have asked often enough.
+    let asked = run("{addresses}");
+    assert_eq!(asked.report.rule() == Some("progress"), asked.plan.faults.len() == 1, "{}", asked.report);
+}

@@ -137,8 +137,10 @@ pub(crate) const LEADER_IN_TURN: Odds = AllButOneIn(4);
 pub(crate) const TIMED_CALM: Odds = OneIn(8);
 /// A fault that closely follows the end of another waits until the servers are ready.
 pub(crate) const SEQUEL_WHEN_READY: Odds = OneIn(2);
-/// A restart or a pause ends once the other servers have completed some updates.
+/// A restart or a pause of the leader ends once the other servers have completed some updates.
 pub(crate) const END_AFTER_TAKEOVER: Odds = AllButOneIn(3);
+/// The same for another server, whose absence the others may then not notice.
+pub(crate) const EARLY_END: Odds = OneIn(4);
 /// A fault of another kind precedes the restart of a cycle.
 pub(crate) const PRELUDE_IN_CYCLE: Odds = OneIn(2);
 /// That fault lasts until the restart.

@@ -2,6 +2,7 @@
 
 use crate::{Fault, FaultKind, Plan, Traffic};
 use proofmark_shrink::{Attempt, Schedule};
+use std::ops::Range;
 
 impl Plan {
     /// Shrinks a plan that is known to fail. `fails` runs a candidate, and returns whether it fails in the same way.
@@ -63,6 +64,11 @@ impl Shrinker<'_> {
         proofmark_shrink::delete_chunks(self.plan.faults.len(), Schedule::FromWhole, &mut |chunk| {
             let mut candidate = self.plan.clone();
             candidate.faults.drain(chunk);
+            // The deleted faults may have skipped most of their time, which would now have to pass.
+            if self.plan.is_paced() {
+                let longest_ms = calms(self.plan).iter().map(|calm| calm.end - calm.start).max();
+                candidate = with_calms_up_to(&candidate, longest_ms.unwrap_or(1));
+            }
             if self.accepts(candidate) { Attempt::Fails(self.plan.faults.len()) } else { Attempt::Passes }
         });
     }
@@ -110,6 +116,32 @@ fn earlier_ends(plan: &Plan) -> Vec<Plan> {
 fn later_starts(plan: &Plan) -> Vec<Plan> {
     let idle = plan.faults.iter().filter(|fault| is_timed(fault)).map(|fault| fault.start_ms).min().unwrap_or(0);
     (1..8).rev().map(|eighths| shifted(plan, |time| time.saturating_sub(idle / 8 * eighths))).collect()
+}
+
+/// Returns the times in which no fault is active.
+fn calms(plan: &Plan) -> Vec<Range<u64>> {
+    let mut times: Vec<_> = plan.faults.iter().map(|fault| (fault.start_ms, fault.end_ms)).collect();
+    times.push((plan.duration_ms, plan.duration_ms));
+    times.sort_unstable();
+
+    let mut calms = Vec::new();
+    let mut calm_from_ms = 0;
+    for (start_ms, end_ms) in times {
+        if calm_from_ms < start_ms {
+            calms.push(calm_from_ms..start_ms);
+        }
+        calm_from_ms = calm_from_ms.max(end_ms);
+    }
+    calms
+}
+
+fn with_calms_up_to(plan: &Plan, longest_ms: u64) -> Plan {
+    let mut long = calms(plan);
+    long.retain(|calm| calm.end - calm.start > longest_ms);
+    shifted(plan, |time| {
+        let removed = long.iter().map(|calm| time.min(calm.end).saturating_sub(calm.start + longest_ms));
+        time - removed.sum::<u64>()
+    })
 }
 
 fn shifted(plan: &Plan, shift: impl Fn(u64) -> u64) -> Plan {

@@ -4,7 +4,7 @@ use super::commands::Repeated;
 use super::{Runner, Stop};
 use crate::config::StopMethod;
 use crate::machine::Parts;
-use crate::progress::{healthy_nodes, time_to_notice};
+use crate::progress::{Progress, healthy_nodes, time_to_notice};
 use crate::record::InjectedFault;
 use crate::verdict::seconds;
 use crate::{ActiveFault, Error, lock};
@@ -50,9 +50,23 @@ impl Runner<'_> {
         let is_noticed = !active.is_empty() && self.last_change + time_to_notice(timeout) <= now;
         if is_noticed && healthy_nodes(&nemesis.servers, &active).is_some() {
             let has_served = self.await_update(now.saturating_sub(timeout / 2), limit + timeout)?;
-            self.is_ending |= self.is_paced && !has_served;
+            self.is_ending |= self.is_paced && !has_served && self.has_stalled(limit);
         }
         Ok(())
+    }
+
+    /// Returns whether the run has broken the rule of progress.
+    fn has_stalled(&self, limit: Duration) -> bool {
+        let now = self.site.started.elapsed();
+        let mut faults = self.faults.clone();
+        for &number in self.active.values().map(|active| &active.number).chain(&self.begun_commands) {
+            faults[number].end = now;
+        }
+        let clients = lock(self.clients);
+        faults.extend(clients.pauses.iter().map(|pause| pause.as_fault(now)));
+        let history = clients.session.snapshot();
+        drop(clients);
+        !Progress::of(&self.plain_record(history, faults, now), limit).stalls.is_empty()
     }
 
     pub(super) fn begin(&mut self, index: usize) -> Result<(), Stop> {
@@ -62,6 +76,10 @@ impl Runner<'_> {
             return Ok(());
         }
         let fault = self.aim(&planned)?;
+        // A disk that waits for its moment needs the crash.
+        if self.is_ending && planned.moment().is_none() {
+            return Ok(());
+        }
         // The saved plan waits for the step that this run has chosen.
         if !fault.step.is_empty() {
             self.plan.faults[index].step.clone_from(&fault.step);

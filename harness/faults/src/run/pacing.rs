@@ -84,21 +84,31 @@ impl Runner<'_> {
             }
         }
         self.advance_clock(time_ms, if is_begin { pace.start_after } else { pace.end_after })?;
+        let done = lock(self.clients).updates - self.updates_at_change;
+        if !is_begin && pace.end_after >= MANY_UPDATES && done < pace.end_after {
+            let (kind, wanted) = (self.plan.faults[index].kind, pace.end_after);
+            self.notes.push(format!("A {kind} was to last for {wanted} updates, but had time for only {done}."));
+        }
         self.await_progress()?;
 
         if is_begin && pace.ready && self.active.is_empty() && !self.must_end() {
             if self.plan.faults[index].when_serving {
                 self.await_service()?;
+                // A node that was overdue may have become ready meanwhile.
+                self.are_nodes_ready()?;
             }
             self.examine_suspicion()?;
         }
         Ok(())
     }
 
-    fn is_too_late(&self, pace: Pace) -> bool {
+    fn is_too_late(&mut self, pace: Pace) -> bool {
         let deadline = self.faults_start.unwrap_or_default() + Duration::from_millis(pace.deadline_ms);
         // Each fault adds unknown outcomes, and with too many of those the final check would be undecided.
         let is_hard = self.monitor.is_overwhelmed() && self.test.duration.is_none();
+        if is_hard && pace.deadline_ms > 0 {
+            self.notes.push("The faults ended early, since the history had become hard to check.".to_owned());
+        }
         pace.deadline_ms > 0 && (is_hard || deadline <= self.site.started.elapsed())
     }
 
@@ -113,6 +123,9 @@ impl Runner<'_> {
         loop {
             self.supervise()?;
             self.monitor_history()?;
+            if self.plan.faults.is_empty() {
+                self.examine_suspicion()?;
+            }
             self.clock = origin + start.elapsed();
             self.set_burst(updates);
 

@@ -37,6 +37,8 @@ struct Return {
     /// The time from which its `ready` holds. A node that has not restarted is up at once.
     up_since: Option<Duration>,
     command: Option<Repeated>,
+    /// Whether the plan has waited for it in vain.
+    is_overdue: bool,
 }
 
 impl Readiness {
@@ -66,7 +68,13 @@ impl Runner<'_> {
         let since = self.site.started.elapsed();
         let pending = &mut self.readiness.nodes[node].pending;
         let is_restart = is_restart || pending.as_ref().is_some_and(|earlier| earlier.is_restart);
-        *pending = Some(Return { since, is_restart, up_since: (!is_restart).then_some(since), command: None });
+        *pending = Some(Return {
+            since,
+            is_restart,
+            up_since: (!is_restart).then_some(since),
+            command: None,
+            is_overdue: false,
+        });
     }
 
     /// Notes whether a fault that is about to stop nodes finds them still starting. It runs no command.
@@ -106,8 +114,10 @@ impl Runner<'_> {
 
         for node in 0..self.readiness.nodes.len() {
             if self.can_become_ready(node)
-                && self.readiness.nodes[node].pending.take().is_some_and(|it| it.up_since.is_none())
+                && let Some(pending @ Return { up_since: None, is_overdue: false, .. }) =
+                    &mut self.readiness.nodes[node].pending
             {
+                pending.is_overdue = true;
                 self.readiness.has_waited_in_vain = true;
                 self.notes.push(format!("{} was not ready {limit:.0?} after a restart.", self.site.name(node)));
             }
@@ -121,7 +131,7 @@ impl Runner<'_> {
         for node in 0..self.readiness.nodes.len() {
             if self.readiness.nodes[node].pending.is_some() && self.can_become_ready(node) {
                 self.poll_return(node)?;
-                are_ready &= self.readiness.nodes[node].pending.is_none();
+                are_ready &= self.readiness.nodes[node].pending.as_ref().is_none_or(|it| it.is_overdue);
             }
         }
         Ok(are_ready)

@@ -9,6 +9,7 @@ use super::shape::{Outage, Shape};
 use crate::Rng;
 
 /// The shapes that a test can have.
+#[derive(Default)]
 pub(super) struct Deck {
     piles: Vec<Pile>,
 }

@@ -11,6 +11,7 @@ mod tests;
 use super::deck::Deck;
 use super::disks::log_uniform;
 use super::rounds::{OVERLAPPING, Place};
+use super::shape::LONG;
 use super::{Nemesis, end_of};
 use crate::kind::Group;
 use crate::plan::LONGEST_MS;
@@ -46,7 +47,7 @@ impl Nemesis {
         let usual_ms = round.duration_ms * 3 / 4 / SINGLE_RUN_DIVISORS[turn as usize];
         let deadline_ms = duration_ms.unwrap_or(usual_ms).max(1);
 
-        let required = draft.begin(seed, duration_ms.is_some());
+        let required = draft.begin(seed);
         let mut series = 1;
         while draft.least_ms < deadline_ms && draft.now_ms < LONGEST_MS {
             draft.extend(Place { seed, series });
@@ -54,9 +55,7 @@ impl Nemesis {
         }
 
         let Draft { mut faults, mut rng, now_ms, .. } = draft;
-        for fault in faults[required..].iter_mut().filter(|fault| fault.when_serving) {
-            fault.pace.deadline_ms = deadline_ms;
-        }
+        set_deadlines(&mut faults[required..], deadline_ms);
         let mut plan = nemesis.finish_rounds(seed, (now_ms + 1).min(LONGEST_MS), faults, &mut rng);
         for fault in plan.faults.iter_mut().filter(|it| !it.step.is_empty() && it.kind != FaultKind::PauseClient) {
             fault.pace.step_within = fault.pace.start_after.max(MIN_UPDATES_FOR_STEP);
@@ -74,29 +73,36 @@ impl<'a> Draft<'a> {
     }
 
     /// Adds the first faults, and returns the number of those that no deadline may cut off.
-    fn begin(&mut self, seed: u64, has_duration: bool) -> usize {
+    fn begin(&mut self, seed: u64) -> usize {
         let place = Place { seed, series: 0 };
         if self.is_single_program() {
             self.cycles_of_each_kind();
             self.cycles(MIN_SINGLE_CYCLES);
+            // These kinds must also last so long that clients time out, and repeat their requests.
+            let mut kinds = self.nemesis.kinds.clone();
+            kinds.retain(|kind| kind.is_of_network() || matches!(kind, FaultKind::Pause | FaultKind::PauseClient));
+            self.turns(place, kinds);
             return self.faults.len();
         }
-        if has_duration {
+        if self.nemesis.duration_ms < WHOLE_RUN * self.nemesis.timeout_ms {
             self.round(place, self.nemesis.duration_ms, true);
             return self.faults.len();
         }
 
-        self.flurry();
         if let Some(updates) = self.backlog_of(place) {
-            // The backlog takes the time of the episodes.
-            self.round(place, self.nemesis.round_ms() - (OVERLAPPING + 1) * self.nemesis.timeout_ms, false);
+            // The cycles and the backlog take the time of the episodes.
+            self.cycles(CLUSTER_CYCLES / 2);
+            self.turns(place, self.nemesis.kinds.clone());
+            self.flurry();
             self.backlog(updates);
         } else if seed.is_multiple_of(2) {
+            self.flurry();
             self.staggered_return();
             self.round(place, LONGEST_MS, false);
         } else {
             self.cycles(1);
             self.round(place, LONGEST_MS, true);
+            self.flurry();
         }
         self.faults.len()
     }
@@ -113,13 +119,14 @@ impl<'a> Draft<'a> {
             let episode = self.nemesis.episode(&self.deck, shape, self.nemesis.timeout_ms, &mut self.rng);
             self.add_timed(episode);
         } else {
-            self.cycles(CLUSTER_CYCLES);
-            self.flurry();
-            self.staggered_return();
-            self.round(place, LONGEST_MS, true);
-            if let Some(updates) = self.backlog_of(place) {
+            let has_duration = self.nemesis.duration_ms < LONGEST_MS;
+            if has_duration && let Some(updates) = self.backlog_of(place) {
                 self.backlog(updates);
             }
+            self.staggered_return();
+            self.cycles(CLUSTER_CYCLES);
+            self.flurry();
+            self.round(place, LONGEST_MS, true);
         }
     }
 
@@ -147,6 +154,15 @@ impl<'a> Draft<'a> {
         self.add_timed(Plan::new(0, duration_ms, faults).ending_at(duration_ms).faults);
     }
 
+    /// Adds the part of a round in which each of these kinds occurs alone.
+    fn turns(&mut self, place: Place, kinds: Vec<FaultKind>) {
+        let nemesis = Nemesis { kinds, ..self.nemesis.clone() };
+        let mut faults = Vec::new();
+        let end_ms = nemesis.add_round(&mut faults, &Deck::default(), place, 0, &mut self.rng);
+        faults.retain(|fault| fault.start_ms < end_ms - OVERLAPPING * nemesis.timeout_ms);
+        self.add_timed(faults);
+    }
+
     /// Adds faults whose times count from 0, and lets events set their pace where that keeps their purpose.
     fn add_timed(&mut self, mut faults: Vec<Fault>) {
         let timeout_ms = self.nemesis.timeout_ms;
@@ -155,7 +171,8 @@ impl<'a> Draft<'a> {
         faults.sort_by_key(|fault| fault.start_ms);
 
         let mut calm_from_ms = 0;
-        for mut fault in faults {
+        let mut faults = faults.into_iter().peekable();
+        while let Some(mut fault) = faults.next() {
             let calm_ms = fault.start_ms.checked_sub(calm_from_ms);
             calm_from_ms = calm_from_ms.max(fault.end_ms);
             if calm_ms.is_some_and(|calm_ms| fault.when_serving || calm_ms >= timeout_ms) {
@@ -167,9 +184,12 @@ impl<'a> Draft<'a> {
                 fault.pace.ready = self.rng.chance(odds::SEQUEL_WHEN_READY);
             }
 
-            // Updates show that the others have taken over from a stopped server. One that is cut off may serve itself.
+            // Updates show that the others have taken over from a stopped leader. One that is cut off may serve itself.
             let stops = fault.kind.restarts() || fault.kind == FaultKind::Pause;
-            if stops && !must_last && self.rng.chance(odds::END_AFTER_TAKEOVER) {
+            let is_alone = calm_ms.is_some() && faults.peek().is_none_or(|next| next.start_ms >= fault.end_ms);
+            let is_long = fault.end_ms - fault.start_ms >= LONG * timeout_ms;
+            let odds = if fault.hosts.contains(&fault.leader) { odds::END_AFTER_TAKEOVER } else { odds::EARLY_END };
+            if stops && is_alone && !is_long && !must_last && self.rng.chance(odds) {
                 fault.pace.end_after = self.some_updates();
             }
 
@@ -191,6 +211,20 @@ impl<'a> Draft<'a> {
     }
 }
 
+/// Gives a deadline to each fault that starts in a calm, unless it waits for a step of the recovery from the last one.
+fn set_deadlines(faults: &mut [Fault], deadline_ms: u64) {
+    faults.sort_by_key(|fault| fault.start_ms);
+    let mut calm_from_ms = 0;
+    for fault in faults {
+        if fault.start_ms >= calm_from_ms && fault.step.is_empty() {
+            fault.pace.deadline_ms = deadline_ms;
+        }
+        calm_from_ms = calm_from_ms.max(fault.end_ms);
+    }
+}
+
+/// The timeouts that a duration must have for more than a round to be required.
+const WHOLE_RUN: u64 = 60;
 /// Number of cycles between two rounds of a cluster.
 const CLUSTER_CYCLES: usize = 6;
 /// Number of cycles between two episodes of a single program.

@@ -8,7 +8,9 @@ use crate::{Fault, FaultKind, odds};
 
 impl Draft<'_> {
     pub(super) fn cycles(&mut self, count: usize) {
-        let preludes = self.preludes();
+        let mut preludes = self.preludes();
+        // After an error of its disk, a server no longer counts for the check of progress.
+        preludes.retain(|&kind| self.nemesis.hold_ms().is_none() || !is_disk_error(kind));
         for _ in 0..count {
             let Some(&restart) = self.rng.pick(&self.restarts) else { return };
             let prelude = if self.rng.chance(odds::PRELUDE_IN_CYCLE) { self.rng.pick(&preludes) } else { None };
@@ -25,20 +27,20 @@ impl Draft<'_> {
         }
     }
 
-    /// Adds faults of one server at a time that are too brief to be detected. They interrupt requests and replication,
+    /// Adds faults that are too brief to be detected. They interrupt requests and replication,
     /// and most of them cost no election.
     pub(super) fn flurry(&mut self) {
         let brief_ms = self.nemesis.timeout_ms.div_ceil(BRIEF);
         let mut kinds = self.preludes();
         // A server may stop serving for good after an error of its disk.
-        kinds.retain(|kind| !matches!(kind, FaultKind::FailingDisk | FaultKind::FullDisk));
+        kinds.retain(|&kind| !is_disk_error(kind));
         let first = self.faults.len();
 
         for _ in 0..FLURRY_FAULTS {
             let Some(&kind) = self.rng.pick(&kinds) else { return };
-            let Some(victim) = one_of(&self.nemesis.servers, &mut self.rng) else { return };
+            let Some(victims) = self.nemesis.victims(&mut self.rng) else { return };
             let updates = self.some_updates();
-            self.push_brief(kind, &victim, brief_ms / 2).pace.start_after = updates;
+            self.push_brief(kind, &victims, brief_ms / 2).pace.start_after = updates;
         }
         self.open(first);
     }
@@ -143,7 +145,8 @@ impl Draft<'_> {
 
         if self.rng.chance(odds::INTERRUPTED_RECOVERY) {
             self.interrupt(&victims, false);
-        } else if let Some(kind @ (FaultKind::FailingDisk | FaultKind::FullDisk)) = prelude
+        } else if let Some(kind) = prelude
+            && is_disk_error(kind)
             && self.rng.chance(odds::DISK_ERROR_IN_RECOVERY)
         {
             self.push_brief(kind, &victims, 0);
@@ -225,6 +228,10 @@ impl Draft<'_> {
         self.faults.push(fault);
         &mut self.faults[index]
     }
+}
+
+fn is_disk_error(kind: FaultKind) -> bool {
+    matches!(kind, FaultKind::FailingDisk | FaultKind::FullDisk)
 }
 
 /// A brief fault lasts at most the timeout divided by this.

@@ -70,3 +70,32 @@ fn consecutive_seeds_have_a_backlog_and_servers_that_return_one_by_one() {
         assert!(is_staggered || seed % 2 == 1);
     }
 }
+
+#[test]
+fn a_test_with_any_one_kind_keeps_its_duration() {
+    for kind in processes(3).kinds.into_iter().filter(|kind| !kind.lasts_whole_run()) {
+        let mut nemesis = Nemesis { kinds: vec![kind], ..processes(3) };
+        nemesis.abilities.overlapping_commands.clear();
+        assert!(required(nemesis.paced(0, Some(10_000))).iter().all(|fault| fault.end_ms <= 10_000), "{kind}");
+    }
+}
+
+#[test]
+fn a_single_server_is_also_paused_and_cut_off_for_more_than_a_timeout() {
+    let faults = required(store(1).paced(1, None));
+    for kind in [FaultKind::Pause, FaultKind::Partition] {
+        assert!(faults.iter().any(|fault| fault.kind == kind && fault.end_ms - fault.start_ms > 1_000), "{kind}");
+    }
+}
+
+#[test]
+fn shrinking_deletes_the_time_of_faults_with_them() {
+    let nemesis = store(1);
+    let mut plan = nemesis.paced(1, None);
+    plan.shrink_coarsely(|plan| {
+        assert_eq!(plan.validate(&nemesis.servers, &nemesis.clients), Ok(()));
+        assert!(plan.duration_ms <= 5_000 * (plan.faults.len() as u64 + 1), "{plan}");
+        plan.has(FaultKind::Crash)
+    });
+    assert_eq!(plan.faults.len(), 1);
+}
