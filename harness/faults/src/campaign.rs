@@ -1,12 +1,19 @@
 //! Runs a test: once, several times, or to shrink its plan. Saves the files of a run.
 
-use crate::verdict::seconds;
+mod budget;
+mod capacity;
+pub(crate) mod pool;
+mod processors;
+pub(crate) mod search;
+pub(crate) mod shrink;
+pub(crate) mod summary;
+mod triage;
+
 use crate::{Error, Report, Test, remains};
 use proofmark_history::Limits;
 use proofmark_scenario::Plan;
 use proofmark_scenario::run::history_lines;
 use std::path::{Path, PathBuf};
-use std::time::Duration;
 use std::{fs, io};
 use tempfile::TempDir;
 
@@ -35,6 +42,16 @@ pub trait Watch {
     /// Takes the limits of the history's check, for example to stop it if memory runs short. It is called every few
     /// milliseconds during the check.
     fn checking(&self, _limits: &Limits) {}
+
+    /// Notes that the cluster has started, and that the faults begin.
+    #[doc(hidden)]
+    fn faults_begin(&self) {}
+
+    /// Returns whether the rest of the plan must be skipped. The run then recovers, and is judged as usual.
+    #[doc(hidden)]
+    fn must_end_faults(&self) -> bool {
+        false
+    }
 }
 
 impl Watch for () {}
@@ -64,7 +81,7 @@ impl Run {
         watch: &dyn Watch,
         mut run: impl FnMut(&Plan) -> Result<Self, Error>,
     ) -> Self {
-        let Some(rule) = self.report.rule().map(str::to_owned) else { return self };
+        let Some(rule) = triage::comparable_rule(&self) else { return self };
         let mut tried = Vec::new();
         self.plan.clone().shrink_coarsely(|candidate| {
             if tried.contains(candidate) {
@@ -72,16 +89,14 @@ impl Run {
             }
             tried.push(candidate.clone());
             let mut runs = (1..=attempts).take_while(|_| !watch.is_interrupted()).filter_map(|number| {
-                let size = format!("{} of {} faults", candidate.faults.len(), self.plan.faults.len());
-                let length = seconds(Duration::from_millis(candidate.duration_ms));
-                watch.progress(&format!("shrinking: {size} in {length}, run {number} of {attempts}"));
+                watch.progress(&format!("{}, run {number} of {attempts}", shrink::label(candidate, &self.plan)));
                 // A candidate with which a user's command fails does not show the violation.
                 let run = run(candidate).ok();
                 let result = run.as_ref().map_or("error", |it| it.report.rule().unwrap_or(it.report.verdict().name()));
                 watch.progress(&format!("shrinking: the result is `{result}`"));
                 run
             });
-            let failed = runs.find(|run| run.report.rule() == Some(&rule));
+            let failed = runs.find(|run| triage::comparable_rule(run).as_ref() == Some(&rule));
             failed.map(|run| self = run).is_some()
         });
         self
