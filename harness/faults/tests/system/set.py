@@ -98,4 +98,8 @@ for line in sys.stdin:
         answer = json.dumps({"type": "ok", "value": elements if elements == previous else stale}) + "\n"
     if flaw == "dawdles" and "value" in json.loads(answer):
         answer = " " * 2_000_000 + answer
-    print({"chatters": "connected\n", "floods": "x" * 40_000_000}.get(flaw, ""), answer, sep="", end="", flush=True)
+    if flaw == "chatters":
+        answer = "connected\n" + answer
+    if flaw == "floods":
+        answer = "x" * 40_000_000 + answer
+    print(answer, end="", flush=True)

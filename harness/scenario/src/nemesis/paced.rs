@@ -37,7 +37,7 @@ impl Nemesis {
     pub fn paced(&self, seed: u64, duration_ms: Option<u64>) -> Plan {
         let nemesis = Self { duration_ms: duration_ms.unwrap_or(LONGEST_MS), ..self.bounded() };
         let round = nemesis.round(seed);
-        if round.faults.is_empty() {
+        if round.faults.iter().all(|fault| fault.kind.lasts_whole_run()) {
             return if duration_ms.is_some() { nemesis.rounds(seed) } else { round };
         }
 
