@@ -356,7 +356,12 @@ impl Runner<'_> {
             Some(Stop::Failed(error)) => return Err(Error::new([vec![error.to_string()], notes].concat().join("\n"))),
             Some(Stop::Unrecovered(failure)) => unrecovered = Some(failure),
             Some(Stop::Truncated(sentence)) => truncated = Some(sentence),
-            Some(Stop::Interrupted) => is_interrupted = true,
+            Some(Stop::Interrupted) => {
+                is_interrupted = true;
+                if lock(self.clients).session.is_lagging() {
+                    truncated = Some("A final read still lacked acknowledged updates.".to_owned());
+                }
+            }
             Some(Stop::Death | Stop::Anomaly | Stop::Concluded) | None => {}
         }
         // Retired nodes are not restarted at the end of their faults.
