@@ -3,7 +3,10 @@
 use crate::collisions::models::{Graph, Text};
 use crate::depth_first::tree;
 use proofmark_check::{AnyModel, Compared, Comparison, Options, Outcome, Settings, Traversal, check_with};
+use proofmark_vocabulary::{Model, Plain, Property};
+use std::fmt;
 use std::sync::Arc;
+use std::sync::atomic::{AtomicU32, Ordering::Relaxed};
 use std::time::Duration;
 
 /// Checks a graph in both ways, requires the same results, and returns the comparison of the automatic search.
@@ -52,6 +55,56 @@ fn the_search_is_breadth_first_where_the_order_matters() {
 #[test]
 fn a_shallow_violation_in_a_huge_model_is_found() {
     assert_eq!(agrees(Graph { bad: 4_100, ..tree(1 << 60) }, threads(1)).traversal, Traversal::BreadthFirst);
+}
+
+/// An endless tree with 50 branches at each state. It records the greatest depth that was expanded.
+struct Wide(AtomicU32);
+
+/// A state that claims to be large if it is deep.
+#[derive(Clone, PartialEq, Hash)]
+struct Node {
+    depth: u32,
+    number: Box<u64>,
+}
+
+impl fmt::Debug for Node {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(f, "{}{}", self.number, " ".repeat(if self.depth > 5 { 50_000 } else { 0 }))
+    }
+}
+
+impl Model for Wide {
+    type State = Node;
+    type Action = u64;
+
+    fn init_states(&self) -> Vec<Node> {
+        vec![Node { depth: 0, number: Box::new(0) }]
+    }
+
+    fn actions(&self, node: &Node, actions: &mut Vec<u64>) {
+        self.0.fetch_max(node.depth, Relaxed);
+        actions.extend(1..=50);
+    }
+
+    fn next_state(&self, node: &Node, branch: u64) -> Option<Node> {
+        Some(Node { depth: node.depth + 1, number: Box::new(node.number.wrapping_mul(50).wrapping_add(branch)) })
+    }
+
+    fn properties(&self) -> Vec<Property<Self>> {
+        vec![Property::always("not this one", |_, node: &Node| *node.number != 2_600)]
+    }
+}
+
+/// At a depth of 1,000, the waiting states would take 5 GB, and the path only 100 MB.
+#[test]
+fn the_waiting_states_of_a_wide_model_do_not_fill_the_memory() {
+    let model = Arc::new(Plain(Wide(0.into())));
+    let mut settings = Settings::from(threads(1));
+    settings.chooses_search = true;
+    let (outcome, _) = check_with(&model, &|_| true, &settings, &()).unwrap();
+    assert!(outcome.properties[0].counterexample().is_some());
+    let depth = model.0.0.load(Relaxed);
+    assert!((6..1_000).contains(&depth), "{depth}");
 }
 
 #[test]

@@ -57,7 +57,7 @@ pub(crate) enum Lead {
     Violation { claim: usize, path: Vec<AnyState> },
     /// The model has panicked in the last state of the path.
     Panic { panicked: Panicked, path: Vec<AnyState> },
-    /// A path is so long that the model may be infinite.
+    /// A path is so long, or the stacks are so large, that the model may be infinite.
     TooDeep,
     /// The graph of steps violates the liveness property of this index.
     Lasso { claim: usize },
@@ -252,7 +252,10 @@ impl<'a> DepthFirst<'a> {
         if self.is_cautious && self.may_depend_on_order() {
             return Ok(Some(Lead::Inconclusive));
         }
-        Ok(self.workers.iter().any(|worker| worker.is_too_deep).then_some(Lead::TooDeep))
+
+        let stack_bytes = || self.workers.iter().map(|worker| worker.stack.bytes()).sum::<usize>();
+        let is_too_deep = self.workers.iter().any(|worker| worker.is_too_deep);
+        Ok((is_too_deep || self.is_cautious && stack_bytes() > MOST_STACK_BYTES).then_some(Lead::TooDeep))
     }
 
     /// Returns whether the order decides which of two equal states is explored, or where a liveness property is
@@ -266,6 +269,9 @@ impl<'a> DepthFirst<'a> {
 
 /// The longest time between two reports of progress, unless a few states take longer.
 const ROUND: Duration = Duration::from_millis(50);
+
+/// Bytes of all stacks at which a cautious search gives up. In a wide model, they hold far more states than the paths.
+const MOST_STACK_BYTES: usize = 256 << 20;
 
 /// Number of fingerprints that each worker can add to each partition in a round, at least.
 const LEAST_ROOM: usize = 64;

@@ -37,6 +37,11 @@ impl Stack {
         other
     }
 
+    /// Estimates the bytes of all its states from the last one of the path.
+    pub(crate) fn bytes(&self) -> usize {
+        (self.waiting.len() + self.path.len()) * self.path.bytes_of_last()
+    }
+
     pub(crate) fn copy_path(&self) -> Vec<AnyState> {
         (0..self.path.len()).filter_map(|index| self.path.copy(index)).collect()
     }
