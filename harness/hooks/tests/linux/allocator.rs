@@ -57,12 +57,14 @@ fn a_thread_that_waits_for_the_allocator_within_the_simulator_is_woken() {
         })
     });
 
-    let mut woken = 0;
+    // Each wake has a thread of its own, since it may afterwards wait for a lock that the woken thread still holds.
+    let mut wakes = Vec::new();
     while !simulation.is_finished() {
         // SAFETY: A wake accesses no memory.
-        woken += unsafe { libc::syscall(libc::SYS_futex, LOCK.as_ptr(), libc::FUTEX_WAKE, 1) };
-        thread::sleep(Duration::from_millis(1));
+        wakes.push(thread::spawn(|| unsafe { libc::syscall(libc::SYS_futex, LOCK.as_ptr(), libc::FUTEX_WAKE, 1) }));
+        thread::sleep(Duration::from_millis(10));
     }
+    let woken: i64 = wakes.into_iter().map(|wake| wake.join().unwrap()).sum();
 
     assert_eq!(simulation.join().unwrap().verdict(), Verdict::Ok);
     assert!(woken > 0 && !WAS_STUCK.load(Ordering::Relaxed));
