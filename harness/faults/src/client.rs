@@ -117,7 +117,9 @@ pub(crate) fn parse_answer(line: &str, request: &Request) -> Result<Answer, Stri
         return Err("it is no JSON object in UTF-8; write other output to standard error".to_owned());
     };
     if let Some(name) = fields.keys().find(|name| !["type", "value", "error", "f", "key"].contains(&name.as_str())) {
-        return Err(format!("it has the field `{name}`; an answer has only `type`, `value` and `error`"));
+        return Err(format!(
+            "it has the field `{name}`; an answer has only `type`, `value` and `error`, so log to standard error"
+        ));
     }
     if fields.get("f").is_some_and(|function| function != request.function) {
         return Err("its `f` is not that of the request".to_owned());

@@ -267,6 +267,7 @@ impl Runner<'_> {
         if !self.wait(limit.min(PATIENCE), has_succeeded)? {
             if limit > PATIENCE {
                 self.watch.progress(&failure(self, PATIENCE).to_string());
+                self.watch.progress(&format!("waiting for up to {limit:?} (`startup`)"));
             }
             if !self.wait(limit.saturating_sub(PATIENCE), has_succeeded)? {
                 return Err(failure(self, limit).into());
@@ -501,7 +502,7 @@ fn tick(last: &mut Instant) -> Duration {
 
 /// Number of notes about single events that a report keeps: the first and the last ones.
 const MAX_NOTES: usize = 8;
-const FLUSH: &str = " (does it flush its output?)";
+const FLUSH: &str = " (does it write each answer on a line of its own, and flush it?)";
 /// The time after which the user is told why the start takes long.
 const PATIENCE: Duration = Duration::from_secs(5);
 /// The timeouts after which a system that has not recovered gets help with its failed disks and its damaged nodes.

@@ -17,6 +17,8 @@ pub(super) struct Budget {
     start: Duration,
     /// The time that is reserved for the recovery, the final requests and the checks.
     end: Duration,
+    /// The first guess of that time.
+    guessed_end: Duration,
     /// The longest time that they have taken.
     longest_end: Duration,
 }
@@ -34,12 +36,14 @@ impl Budget {
 
         let timeout = Duration::from_millis(test.nemesis.timeout_ms);
         let recovery = (timeout * RECOVERY_TIMEOUTS).max(total.unwrap_or_default() / 100 * RECOVERY_PERCENT);
+        let guessed_end = test.recovery.min(recovery) + test.quiet + CHECK_TIME;
         Self {
             total: total.unwrap_or(Duration::MAX),
             can_cut: plan.is_none() && length.is_none(),
             min_faults: length.unwrap_or(timeout * MIN_FAULT_TIMEOUTS),
             start: Duration::ZERO,
-            end: test.recovery.min(recovery) + test.quiet + CHECK_TIME,
+            end: guessed_end,
+            guessed_end,
             longest_end: Duration::ZERO,
         }
     }
@@ -48,17 +52,18 @@ impl Budget {
     pub(super) fn learn(&mut self, record: &Record, time: Duration) {
         self.start = self.start.max(record.faults_start);
         self.longest_end = self.longest_end.max(time.saturating_sub(record.faults_end));
-        self.end = self.end.max(self.longest_end * 5 / 4);
-        if !self.can_cut {
-            // A plan that waits for events may take more or less time than its duration.
-            self.min_faults = record.faults_end.saturating_sub(record.faults_start);
-        }
+        let ample_end = (self.longest_end * 3 + CHECK_TIME).max(self.total / 100 * RECOVERY_PERCENT);
+        self.end = self.guessed_end.min(ample_end).max(self.longest_end * 5 / 4);
+
+        // A plan that waits for events may take more or less time than its duration.
+        let faults = record.faults_end.saturating_sub(record.faults_start);
+        self.min_faults = if self.can_cut { self.min_faults.min(faults) } else { faults };
     }
 
     /// Returns whether a cancelled run had been recovering for far longer than the others.
     pub(super) fn is_overdue(&self, record: &Record) -> bool {
         let Some((last_request, _)) = record.history.operations().last().map(span) else { return false };
-        last_request.saturating_sub(record.faults_end) > (self.longest_end * 2).max(self.end / 2)
+        last_request.saturating_sub(record.faults_end) > (self.longest_end * 2).max(self.guessed_end / 2)
     }
 
     pub(super) fn shortest_run(&self) -> Duration {

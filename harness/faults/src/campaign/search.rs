@@ -219,7 +219,8 @@ impl<'scope, 'env> Search<'scope, 'env> {
 
     fn announce_overtime(&mut self, reason: &str) {
         if !std::mem::replace(&mut self.has_announced_overtime, true) {
-            self.events.push(Event::Overtime(format!("The limit of {:?} is too short: {reason}.", self.budget.total)));
+            self.events
+                .push(Event::Overtime(format!("The limit of {:?} may be exceeded: {reason}.", self.budget.total)));
         }
     }
 
