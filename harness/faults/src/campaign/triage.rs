@@ -9,22 +9,18 @@ use proofmark_scenario::search::{Distinct, Signature};
 
 /// The distinct failures so far.
 #[derive(Default)]
-pub(super) struct KnownFailures(Vec<Signature>);
+pub(super) struct KnownFailures(Distinct<()>);
 
 impl KnownFailures {
     /// Returns whether a run has failed like an earlier one.
     pub(super) fn contains(&self, run: &Run) -> bool {
-        let Some(signature) = signature(run) else { return false };
-        let mut distinct = Distinct::default();
-        for known in &self.0 {
-            distinct.add(known.clone(), false);
-        }
-        distinct.add(signature, true);
-        !distinct.into_examples().any(|is_new| is_new)
+        signature(run).is_some_and(|signature| self.0.contains(&signature))
     }
 
     pub(super) fn add(&mut self, run: &Run) {
-        self.0.extend(signature(run));
+        if let Some(signature) = signature(run) {
+            self.0.add(signature, ());
+        }
     }
 }
 

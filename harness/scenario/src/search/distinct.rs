@@ -50,9 +50,14 @@ impl Signature {
 }
 
 impl<T> Distinct<T> {
+    /// Returns whether a known failure explains this one.
+    pub fn contains(&self, signature: &Signature) -> bool {
+        self.failures.iter().any(|(known, _)| known.explains(signature))
+    }
+
     /// Adds a failure, unless a known one explains it. It replaces those that it explains.
     pub fn add(&mut self, signature: Signature, example: T) {
-        if self.failures.iter().any(|(known, _)| known.explains(&signature)) {
+        if self.contains(&signature) {
             return;
         }
         self.failures.retain(|(known, _)| !signature.explains(known));
