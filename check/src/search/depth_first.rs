@@ -43,11 +43,11 @@ pub(crate) struct DepthFirst<'a> {
 
 /// The end of a depth-first search.
 pub(crate) enum Descent {
-    /// It has found no violation, in all states or up to this limit.
+    /// The search has found no violation, in all states or up to this limit.
     Ended(Option<Cut>),
-    /// It has met something that a breadth-first search shows better.
+    /// The search has met something that a breadth-first search shows better.
     Abandoned(Lead),
-    /// It has found as many states as it was asked to, and can continue.
+    /// The search has found as many states as it was asked to, and can continue.
     Paused,
 }
 

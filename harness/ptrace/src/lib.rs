@@ -1,7 +1,7 @@
 //! The calls of `ptrace` that fault tests need, for Linux on x86-64. Elsewhere this crate is empty. It is a part of
 //! `proofmark-faults`, and has no stable API.
 //!
-//! It has the only unsafe code of the workspace, in three places:
+//! This crate has the only unsafe code of the workspace, in three places:
 //!
 //! - `Thread::restart` calls `ptrace`. nix has no binding of `PTRACE_LISTEN`, without which a traced process cannot be
 //!   paused. Nor can it pass on a real-time signal, and the C library sends those to its own threads.

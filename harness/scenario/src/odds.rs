@@ -143,7 +143,7 @@ pub(crate) const END_AFTER_TAKEOVER: Odds = AllButOneIn(3);
 pub(crate) const EARLY_END: Odds = OneIn(4);
 /// A fault of another kind precedes the restart of a cycle.
 pub(crate) const PRELUDE_IN_CYCLE: Odds = OneIn(2);
-/// That fault lasts until the restart.
+/// The fault before the restart of a cycle lasts until that restart.
 pub(crate) const RESTART_DURING_PRELUDE: Odds = OneIn(3);
 /// A cycle begins with hundreds or thousands of updates, so that files are rotated and compacted.
 pub(crate) const LONG_CYCLE: Odds = OneIn(24);

@@ -46,9 +46,9 @@ enum Answer {
     Delay(Duration),
     /// Its thread stands still until it is killed.
     Hang,
-    /// It is made with these arguments, and has this effect when it returns.
+    /// The call is made with these arguments, and has this effect when it returns.
     Follow([u64; 6], Option<Effect>),
-    /// It is made with these arguments, and its result depends on the wall clock.
+    /// The call is made with these arguments, and its result depends on the wall clock.
     Time([u64; 6], time::Pending),
 }
 

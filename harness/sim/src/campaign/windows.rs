@@ -68,11 +68,11 @@ struct Server {
 
 #[derive(Clone, Copy, PartialEq, Eq, Hash)]
 enum Activity {
-    /// It sends to another server although nothing has arrived.
+    /// The server sends to another although nothing has arrived.
     Timer,
     Sends,
     Receives,
-    /// It receives a message that a timer has caused, such as a heartbeat.
+    /// The server receives a message that a timer has caused, such as a heartbeat.
     ReceivesTimed,
     AnswersClient,
     Disk(&'static str),

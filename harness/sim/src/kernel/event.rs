@@ -76,7 +76,7 @@ pub(crate) enum Message {
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Status {
     Running,
-    /// It has been asked to stop, and still runs.
+    /// The process has been asked to stop, and still runs.
     Stopping,
     /// The host is up without the process, so it refuses connections and keeps its unsynced writes.
     Killed,

@@ -178,7 +178,7 @@ pub(crate) fn drop_tasks(function: impl FnOnce()) {
 
 /// Returns the host whose running process is the caller.
 pub(crate) fn current_host() -> Option<usize> {
-    peek(|world| world.current.filter(|_| !world.is_dropping))?
+    peek(|world| if world.is_dropping { None } else { world.current })?
 }
 
 impl World {

@@ -48,7 +48,7 @@ impl SystemCall {
 
 /// Returns whether a call fails with `ENOSYS`, as on an older kernel, so that programs use ordinary ones.
 ///
-/// That includes all calls that are newer than Linux 6.4, since the table does not know their operands.
+/// All calls that are newer than Linux 6.4 do so, since the table does not know their operands.
 pub(super) fn is_absent(number: c_long) -> bool {
     matches!(number, libc::SYS_io_uring_setup | libc::SYS_io_setup | libc::SYS_openat2)
         || number > libc::SYS_set_mempolicy_home_node

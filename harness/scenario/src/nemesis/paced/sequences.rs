@@ -51,7 +51,10 @@ impl Draft<'_> {
         let timeout_ms = self.nemesis.timeout_ms;
         let mut order = self.nemesis.servers.clone();
         self.rng.shuffle(&mut order);
-        let Some(&kind) = self.rng.pick(&self.restarts).filter(|_| order.len() > 1) else { return };
+        let Some(&kind) = self.rng.pick(&self.restarts) else { return };
+        if order.len() <= 1 {
+            return;
+        }
         let first = self.faults.len();
 
         let has_laggard = self.rng.chance(odds::LAGGARD_RETURNS_FIRST);

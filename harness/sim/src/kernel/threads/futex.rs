@@ -122,7 +122,9 @@ pub(crate) fn wake(address: usize, count: usize) -> Woken {
                     None
                 }
             };
-            woken.outsider = woken.outsider.or(outsider.filter(|_| !waiter.is_for_mutex));
+            if !waiter.is_for_mutex {
+                woken.outsider = woken.outsider.or(outsider);
+            }
             waiter.is_woken.store(true, Ordering::Release);
             waiter.woken.notify_one();
         }
