@@ -1,5 +1,5 @@
 /**
- * The figures of the guide, measured and printed as a table in Markdown: `npm run figures`.
+ * The response times of the page, measured and printed as a table in Markdown: `npm run figures`.
  *
  * `PROOFMARK` is the program, `CHROMIUM` the browser, and `SLOWNESS` how many times slower a processor to pretend. No
  * model that is shipped is as large as the page must bear, so a server in here speaks the API about a made-up model of
