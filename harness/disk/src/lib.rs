@@ -3,7 +3,7 @@
 //! A tool keeps the current contents of its files, and records each change and sync in a `Disk`. At a crash, it picks
 //! one of the `CrashStates` and applies its `Outcome`. This crate does no I/O.
 //!
-//! docs/reference/disk-model.md has the rules and their sources.
+//! `docs/reference/disks-and-clocks.md` has the rules, and `harness/disk/README.md` their sources.
 
 mod crash;
 mod disk;
