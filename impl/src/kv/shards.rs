@@ -1,5 +1,5 @@
 //! The store with replicated shards and distributed transactions. `docs/operating/shards.md` is the manual, and
-//! `docs/internals/shards.md` has the design.
+//! `impl/src/kv/shards/README.md` has the design.
 //!
 //! This module is public only so that other crates can check it. It may change in any release.
 

@@ -1,5 +1,5 @@
 //! Runs `kv::serve` with its driver and write-ahead log, `kv::Client` and the lock client under `proofmark-sim`.
-//! docs/internals/store-tests.md is the manual. The module `wal` tests the log alone, at every crash point.
+//! `tests/conformance/kv/README.md` is the manual. The module `wal` tests the log alone, at every crash point.
 
 #![cfg(test)]
 

@@ -1,4 +1,4 @@
-//! Tests of the key-value store with faults. `docs/internals/store-tests.md` is the manual.
+//! Tests of the key-value store with faults. This crate's `README.md` is the manual.
 //!
 //! The `simulator` and the cluster of `processes` run the same `workload`, and produce a `recording`. L2 checks its
 //! `trace` against the rules of Raft, or its `paxos_trace` against the model of Multi-Paxos. L5 checks its `history`

@@ -1,4 +1,4 @@
-//! Measures how the work of a node grows with the cluster, without faults. `docs/internals/shards-tests.md` has the method.
+//! Measures how the work of a node grows with the cluster, without faults. This crate's `README.md` has the method.
 
 use super::{CLIENT_TIMEOUT, convergence, node_config};
 use crate::Load;
