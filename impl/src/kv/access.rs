@@ -1,4 +1,4 @@
-//! Roles: what the holder of a certificate may ask for. `docs/operating/access.md` has the rules.
+//! Roles: what the holder of a certificate may ask for. `docs/operating/settings.md` has the rules.
 
 mod leases;
 mod sessions;

@@ -3,6 +3,9 @@
 //! A holder can be paused between its last look at the lock and its write, for longer than any lease. So the resource
 //! itself must reject a sequencer that is less than one that it has seen, and do so atomically with the write.
 //!
+//! The file of a [`Fence`] has 48 bytes: `proofmark-fence-1`, a space, the sequencer in 20 digits, a space, the CRC-32
+//! of its 8 little-endian bytes in 8 hex digits, and a line feed. An empty file is a new fence.
+//!
 //! ```
 //! use proofmark_impl::locks::fence::{Fence, FenceError};
 //!

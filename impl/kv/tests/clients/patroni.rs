@@ -1,7 +1,7 @@
 //! The guide to Patroni. Its configuration and commands run as they are written, with other ports and directories.
 
 use crate::http::{base64, number, post};
-use crate::manual::{blocks, page, replace_ports};
+use crate::manual::{blocks, replace_ports};
 use crate::programs::{command, is_installed, port};
 use crate::servers::{PROGRAM, wait_until_ready};
 use proofmark_test_support::{Process, wait_for, wait_until};
@@ -118,7 +118,7 @@ impl Guide {
     fn read(programs: &str) -> Self {
         let directory = TempDir::new().unwrap();
         let ports = [2379, 2380, 2381, 5433, 5434, 7001, 7002, 7003, 8008, 8009].map(|old| (old, port()));
-        let page = replace_ports(&page("operating/patroni.md"), &ports)
+        let page = replace_ports(include_str!("../../examples/patroni.md"), &ports)
             .replace("/usr/lib/postgresql/15/bin", programs)
             .replace("/tmp/ha", directory.path().to_str().unwrap());
         let blocks = blocks(&page);
