@@ -1,7 +1,7 @@
 //! Checks code against its model step by step.
 //!
 //! Implement [`Protocol`] to link a [`Core`] to a model. `docs/tutorials/check-code.md` does so from an empty crate,
-//! and `docs/how-to/link-code.md` explains each method.
+//! and `docs/how-to/link-code.md` has the rules for the model, the nodes and the mapping.
 //!
 //! Each step of the code happens at one node, and is checked without the other nodes:
 //!

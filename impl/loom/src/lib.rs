@@ -1,5 +1,5 @@
 //! The lock table under loom: every interleaving of the [cases] that loom distinguishes, up to a bound on preemptions
-//! where a case has one. `docs/internals/interleavings.md` lists what loom does not explore.
+//! where a case has one. `docs/how-to/threads.md` lists what loom does not explore.
 
 #![forbid(unsafe_code)]
 

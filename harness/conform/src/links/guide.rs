@@ -1,7 +1,17 @@
-//! Chooses simulated runs by coverage. `docs/reference/guided-simulation.md` describes the search.
+//! Chooses simulated runs by coverage. `harness/conform/README.md` has measurements.
 //!
 //! As in Go-Explore (Ecoffet et al., 2021), the search keeps the shortest known way to each feature, and returns most
 //! often to the features that few runs have shown.
+//!
+//! The feature of a step consists of the enum variants in its event and its outputs, and whether it made records
+//! durable. Variants are read through a derived `Hash`. Numbers are ignored, so nothing leads to a bug in arithmetic.
+//!
+//! Half of all runs are forks, which replay a kept run up to its feature and continue with another seed. Faults are up
+//! to four times as frequent as usual, and most runs end soon after them. Much of the gain comes from these shorter
+//! runs, not from the forks.
+//!
+//! The search is deterministic with any number of threads. A run has no seed of its own, so a divergence is reproduced
+//! by repeating the search up to that run.
 
 use super::{Link, Links, Plan};
 use crate::sim::{Course, Fork, SimRng};
