@@ -1,4 +1,4 @@
-//! The lock table of one process: `docs/reference/models/lock-table.md`, whose rules are quoted here by their numbers.
+//! The lock table of one process: `models/lock-table/README.md`, whose rules are quoted here by their numbers.
 //! Modes, queue and conversion are those of Gray and Reuter, *Transaction Processing*, sections 7.8.1 to 7.8.4;
 //! wait-die and wound-wait those of Rosenkrantz, Stearns and Lewis, *System Level Concurrency Control for Distributed
 //! Database Systems* (TODS 1978), section 4.

@@ -99,7 +99,7 @@ impl Optional for Mode {
 mod tests {
     use super::*;
 
-    /// The table of `docs/reference/models/lock-table.md`, row by row.
+    /// The table of `models/lock-table/README.md`, row by row.
     #[test]
     fn compatibility_is_the_table_and_symmetric() {
         let rows =
