@@ -1,7 +1,7 @@
 """Starts Redis after the repair that a loss of power can need: redis_start.py true|false DIRECTORY COMMAND...
 
 With `true`, each append-only file is cut at its first zero, as by `redis-check-aof --fix`. Our commands contain none.
-See docs/reference/defects/redis-tail-of-zeros.md.
+See examples/faults/defects/redis-tail-of-zeros.md.
 """
 
 import glob

@@ -1,4 +1,4 @@
-//! Defects of openraft itself, each on a fixed schedule. `docs/reference/defects.md` describes them.
+//! Defects of openraft itself, each on a fixed schedule. `DEFECTS.md` describes them.
 //!
 //! Each test asserts what a client sees and what our checks name. It then runs a control: the same schedule without
 //! the decisive event. A test fails once the library has fixed its defect.

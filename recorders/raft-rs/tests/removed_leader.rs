@@ -1,5 +1,5 @@
 //! A defect of raft-rs 0.7.0: a leader panics if it applies its own removal while a later entry is in flight
-//! (`docs/reference/defects/raft-rs-removed-leader-panic.md`).
+//! (`DEFECTS.md`).
 
 use crate::scripted::Cluster;
 use raft::Config;

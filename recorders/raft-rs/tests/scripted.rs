@@ -1,4 +1,4 @@
-//! A cluster that a test drives step by step, to show defects of raft-rs itself (`docs/reference/defects.md`).
+//! A cluster that a test drives step by step, to show defects of raft-rs itself (`DEFECTS.md`).
 
 use proofmark_conform::outcome::ConformVerdict;
 use proofmark_raft_rs::parts::{Disk, Machine};

@@ -1,5 +1,5 @@
 //! A defect of raft-rs 0.7.0: a sole voter sends entries before its term is on disk
-//! (`docs/reference/defects/raft-rs-sole-voter.md`).
+//! (`DEFECTS.md`).
 
 use crate::scripted::Cluster;
 use raft::Config;

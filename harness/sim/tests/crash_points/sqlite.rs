@@ -16,7 +16,7 @@ fn sqlite_with_its_log_survives_crashes_and_failed_calls() {
     assert!(coverage.states > 100 && coverage.second_crash_states > 0 && coverage.failed_calls > 100, "{coverage}");
 }
 
-/// Failed calls are tried last, so it has survived all crashes. docs/reference/defects.md describes the failure.
+/// Failed calls are tried last, so it has survived all crashes. examples/ordinary-code/DEFECTS.md has the failure.
 #[test]
 fn sqlite_with_its_journal_fails_only_if_it_cannot_open_its_directory() {
     fails(test("delete", "EXTRA"), &["after a failed call and a crash", "open /: fails with EIO"]);
