@@ -1,5 +1,4 @@
-//! A tokio driver for any [`Service`]: disk, timers, peers and clients. `docs/reference/driver.md` has limits and
-//! formats.
+//! A tokio driver for any [`Service`]: disk, timers, peers and clients.
 //!
 //! The calls have a fixed order. Each takes the result of the one before, so no other order compiles:
 //!
@@ -55,6 +54,8 @@
 //! driver.run(network, client).await?;
 //! # Ok(()) }
 //! ```
+//!
+#![doc = include_str!("drive/README.md")]
 
 mod accept;
 mod bug;

@@ -1,4 +1,4 @@
-//! A failure detector, as a sans-io core. `docs/reference/failure-detector.md` has its settings and limits. Sources:
+//! A failure detector, as a sans-io core. Sources:
 //!
 //! - Das, Gupta and Motivala, *SWIM* (DSN 2002): probes, indirect probes, suspicion, incarnations and gossip;
 //! - Dadgar, Phillips and Currey, *Lifeguard* (DSN 2018): local health, and suspicions that confirmations shorten;
@@ -21,6 +21,8 @@
 //! }
 //! assert_eq!(detector.member(NodeId(1)).map(|member| member.status), Some(Status::Dead));
 //! ```
+//!
+#![doc = include_str!("failure_detector/README.md")]
 
 mod accrual;
 mod agent;

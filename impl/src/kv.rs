@@ -4,6 +4,8 @@
 //! [`Store`] is the state machine, and [`Node`] a core without I/O that runs it on any replicated log. [`serve`] runs
 //! such a node with a [`Protocol`], a disk and a network. [`Client`] talks to a cluster of them. The same cluster runs
 //! the [lock service](crate::locks::service).
+//!
+#![doc = include_str!("kv/README.md")]
 
 mod access;
 mod advertise;

@@ -1,5 +1,4 @@
-//! Spreads keys over nodes, and moves them while they are in use. `docs/reference/sharding.md` has the settings and
-//! limits.
+//! Spreads keys over nodes, and moves them while they are in use.
 //!
 //! Each key holds a [`StateMachine`] of its own, and clients see each key as one linearizable object. The keys' hashes
 //! are divided into a fixed number of *arcs*. A [`View`] names the owner of each arc. Sources: `MongoDB`'s manual,
@@ -13,6 +12,8 @@
 //! | [`Node`] | all three, as a service for the driver |
 //!
 //! Omitted: replicas of an arc, and commands that span keys.
+//!
+#![doc = include_str!("sharding/README.md")]
 
 mod bug;
 mod config;

@@ -1,7 +1,5 @@
 //! A write-ahead log with preallocated segments, checksummed frames, group commit and snapshots.
 //!
-//! `docs/reference/wal.md` has the guarantees, the assumptions about the disk, and the file format.
-//!
 //! ```
 //! use proofmark_impl::wal::{Options, Wal};
 //!
@@ -25,6 +23,8 @@
 //! 2. A group of frames is written only when all earlier groups are durable, so only the last group can be torn.
 //! 3. A group overwrites only durable zeros or sectors with a recorded checksum, so a lost write can be recognized.
 //! 4. A segment is sealed only when its successor is durable, so a missing successor is never the result of a crash.
+//!
+#![doc = include_str!("wal/README.md")]
 
 mod bug;
 mod directory;

@@ -25,6 +25,8 @@
 //!
 //! Placement is the same on every platform and in every version. An algorithm that places any key differently gets a
 //! new type and a new name (see [`Ring::ALGORITHM`]). `tests/vectors.tsv` has golden vectors for other languages.
+//!
+#![doc = include_str!("README.md")]
 
 pub mod list;
 

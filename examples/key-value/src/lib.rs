@@ -1,4 +1,4 @@
-//! A key-value store on three Raft servers. `docs/tutorials/replicated-log.md` explains it.
+//! A key-value store on three Raft servers. `examples/key-value/README.md` explains it.
 
 use proofmark_core::{Core, Effects, Input, MemoryLog, NodeId, Output, Time};
 use proofmark_impl::raft::{self, Membership, Raft};

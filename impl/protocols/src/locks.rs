@@ -1,3 +1,5 @@
 //! Locks for the threads of one process.
+//!
+#![doc = include_str!("locks/README.md")]
 
 pub mod table;

@@ -17,6 +17,8 @@
 //! check them after each step.
 //!
 //! Left out: leases, and reads at followers.
+//!
+#![doc = include_str!("paxos/README.md")]
 
 mod acceptor;
 mod ballot;

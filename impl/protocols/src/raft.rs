@@ -14,6 +14,8 @@
 //!
 //! The fields of [`Raft`], [`Log`] and [`Progress`] state their invariants. Builds with debug assertions check them
 //! after each step.
+//!
+#![doc = include_str!("raft/README.md")]
 
 mod bug;
 mod config;

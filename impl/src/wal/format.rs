@@ -1,4 +1,4 @@
-//! Encoding of file names, file headers and frames, as specified in `docs/reference/wal.md`. No I/O.
+//! Encoding of file names, file headers and frames, as specified in `impl/src/wal/README.md`. No I/O.
 
 use std::fmt;
 

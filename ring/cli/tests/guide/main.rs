@@ -1,4 +1,4 @@
-//! Runs the commands and the program of `docs/tutorials/cache.md`, and compares its drawing.
+//! Runs the commands and the program of `ring/cli/README.md`, and compares its drawing.
 //!
 //! The test changes the working directory, so it has a process of its own.
 
@@ -9,8 +9,8 @@ use std::{env, fs};
 
 #[test]
 fn the_guide_shows_real_results() {
-    let docs = Path::new(env!("CARGO_MANIFEST_DIR")).join("../../docs").canonicalize().unwrap();
-    let (guide, drawing) = (docs.join("tutorials/cache.md"), docs.join("img/ring.svg"));
+    let root = Path::new(env!("CARGO_MANIFEST_DIR")).join("../..").canonicalize().unwrap();
+    let (guide, drawing) = (root.join("ring/cli/README.md"), root.join("docs/img/ring.svg"));
     let text = fs::read_to_string(&guide).unwrap();
     let block = |language: &str| text.split("```").find_map(|block| block.strip_prefix(language)).unwrap();
 

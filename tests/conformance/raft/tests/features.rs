@@ -1,4 +1,4 @@
-//! The feature table in `docs/reference/raft.md` names bounds and tests that exist.
+//! The feature table in `impl/protocols/src/raft/README.md` names bounds and tests that exist.
 
 use proofmark_vocabulary::Bound;
 use std::fs;
@@ -7,19 +7,19 @@ use std::path::Path;
 #[test]
 fn every_feature_names_its_evidence() {
     let root = Path::new(env!("CARGO_MANIFEST_DIR")).join("../../..");
-    let page = fs::read_to_string(root.join("docs/reference/raft.md")).unwrap();
+    let page = fs::read_to_string(root.join("impl/protocols/src/raft/README.md")).unwrap();
     let bounds = proofmark_mapping_raft::row().cluster.bounds;
     let table = page.lines().skip_while(|line| !line.starts_with("| Feature | proofmark | Verified by |"));
     let rows: Vec<_> = table.skip(2).take_while(|line| line.starts_with('|')).collect();
-    assert!(!rows.is_empty(), "raft.md has no table of features");
+    assert!(!rows.is_empty(), "README.md has no table of features");
     for row in rows {
         let cells: Vec<_> = row.split('|').map(str::trim).collect();
-        let [_, feature, ours, evidence, ..] = cells[..] else { panic!("raft.md: {row} has too few cells") };
+        let [_, feature, ours, evidence, ..] = cells[..] else { panic!("README.md: {row} has too few cells") };
         let needs_none = ["", "no", "by the application"].contains(&ours);
-        assert!(needs_none || !evidence.is_empty(), "raft.md, {feature}: name a bound or a test that verifies it");
+        assert!(needs_none || !evidence.is_empty(), "README.md, {feature}: name a bound or a test that verifies it");
         for item in evidence.split(", ").filter(|item| !item.is_empty()) {
             if let Err(error) = find(item, &bounds, &root) {
-                panic!("raft.md, {feature}: {error}");
+                panic!("README.md, {feature}: {error}");
             }
         }
     }

@@ -1,4 +1,4 @@
-//! The guarantees of `docs/reference/wal.md`, as a model.
+//! The guarantees of `impl/src/wal/README.md`, as a model.
 //!
 //! Frames have consecutive numbers, and a snapshot holds the number of the first frame after it. The numbers wrap
 //! around, so the model is finite although a run can fill any number of segments.

@@ -428,8 +428,3 @@ const MOST_LOOKS: u32 = 6;
 
 /// Limit of the yields after one release, whatever the length of the queue.
 const MOST_YIELDS: usize = 64;
-
-/// The guide's examples are tests.
-#[cfg(all(doctest, not(threads)))]
-#[doc = include_str!("../../../../../docs/reference/lock-table.md")]
-struct Guide;
