@@ -1,4 +1,4 @@
-//! Benchmarks of the failure detector, and of the failover that it triggers. `docs/reference/failure-detector.md` has
+//! Benchmarks of the failure detector, and of the failover that it triggers. `docs/reference/benchmarks.md` has
 //! the method.
 
 #[cfg(feature = "failover")]

@@ -1,6 +1,6 @@
 //! Compares `proofmark-ring` with `hashring`, `maglev` and `jumphash`.
 //!
-//! `docs/reference/ring.md` describes the method.
+//! `docs/reference/benchmarks.md` describes the method.
 
 mod hashers;
 mod lookup;

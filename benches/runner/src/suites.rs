@@ -1,5 +1,8 @@
 //! The table of suites. A suite is a program of this workspace that prints the lines of `proofmark-measurement`, and
 //! exits with 2 if an option is wrong. It only measures: the runner builds, saves and draws.
+//!
+//! To add a suite, give it a row in `SUITES`. It may build only the code that it measures and its own peers, so make it
+//! a package of its own, or a subcommand with a Cargo feature of the same name.
 
 #[cfg(test)]
 mod tests;
