@@ -1,7 +1,7 @@
 //! Reads the lines of the general format: events as any program writes them, or as `tracing-subscriber` logs them.
 //!
 //! A skipped event can change the verdict either way. So a line that may be a damaged event is an error, and only a
-//! line without any sign of an event is skipped. `docs/reference/traces.md` lists the rules.
+//! line without any sign of an event is skipped. `docs/reference/traces.md` has examples.
 
 use super::event::{Event, Header, VERSION};
 use super::follow::variable;

@@ -38,7 +38,7 @@ struct NodeTotal {
     events: usize,
 }
 
-/// The bounds on memory. `docs/reference/traces.md` states them.
+/// The bounds on memory. `docs/reference/traces.md` states those that can end a check.
 #[derive(Clone, Copy, Debug)]
 struct Limits {
     /// Bytes of lines that wait behind blocked events before a node gets a reader of its own.

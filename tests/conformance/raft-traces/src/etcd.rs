@@ -1,4 +1,4 @@
-//! Traces of etcd's raft library, which it writes if built with the tag `with_tla`. `docs/how-to/etcd.md` lists the
+//! Traces of etcd's raft library, which it writes if built with the tag `with_tla`. The crate's README lists the
 //! changes of state that it does not trace, and how each is inferred.
 //!
 //! A first pass over the trace finds its servers ([`census`]). A second one follows its events in causal order

@@ -1,6 +1,6 @@
 //! The check is sharp: a correct run in which one value of one event is altered does not conform.
 //!
-//! With `PROOFMARK_DEEP` and `--nocapture`, these tests print the figures of `docs/how-to/etcd.md`.
+//! With `PROOFMARK_DEEP` and `--nocapture`, these tests print how many alterations of each field are rejected.
 
 use super::{Trace, is_deep, judge, own_runs, public_runs, server_of};
 use proofmark_conform::outcome::ConformVerdict;
