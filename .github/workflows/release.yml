@@ -12,7 +12,7 @@ jobs:
     strategy:
       fail-fast: false
       matrix:
-        # docs/start/install.md names the version of glibc on these Linux runners.
+        # CONTRIBUTING.md names the version of glibc on these Linux runners.
         runner: [ubuntu-24.04, ubuntu-24.04-arm, macos-15, macos-15-intel]
     runs-on: ${{ matrix.runner }}
     timeout-minutes: 120
