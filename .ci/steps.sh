@@ -245,17 +245,18 @@ links() {
     git ls-files --cached --others --exclude-standard -- '*.md' | "${lychee[@]}" --files-from -
 }
 
-# The book has only the pages that SUMMARY.md lists. It cannot link to sources, so pages write their paths in code font,
-# and those must exist. So must the pages that comments name.
+# The book has only the pages that SUMMARY.md lists. Paths in code font must exist, in all Markdown files. So must the
+# pages that sources name.
 manual_paths() {
     local path status=0
-    local folders='\.ci|\.github|benches|check|core|examples|harness|impl|models|recorders?|ring|tests|vocabulary'
+    local folders='\.ci|\.github|benches|check|core|docs|examples|harness|impl|models|recorders?|ring|tests|vocabulary'
+    local -a sources=('*.rs' '*.py' '*.toml' .ci ':!tests/released')
     for path in $(git ls-files --cached --others --exclude-standard -- 'docs/*.md' ':!docs/SUMMARY.md'); do
         grep -qF "(${path#docs/})" docs/SUMMARY.md || { echo "error: docs/SUMMARY.md lacks $path" >&2 && status=1; }
     done
     for path in $(
-        git grep --untracked -hoE "\`($folders)/[a-zA-Z0-9_./-]+\`" -- 'docs/*.md' | tr -d '`'
-        git grep --untracked -hoE '(^|[ `(])docs/[a-zA-Z_/-]+\.md' -- '*.rs' '*.md' ':!tests/released' | tr -d ' `('
+        git grep --untracked -hoE "\`($folders)/[a-zA-Z0-9_./-]+\`" -- '*.md' | tr -d '`'
+        git grep --untracked -hoE "(^|[ \`(])($folders)/[a-zA-Z0-9_/-]+\.md" -- "${sources[@]}" | tr -d ' `('
     ); do
         [ -e "$path" ] || { echo "error: $path does not exist; find its mention with git grep" >&2 && status=1; }
     done

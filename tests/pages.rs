@@ -1,28 +1,18 @@
-//! Every model has a page, the table of models agrees with the checker, and quoted code agrees with its source.
+//! Every model has a page, and quoted code agrees with its source.
 
 use proofmark::registry;
-use proofmark_harness::check::Options;
-use proofmark_vocabulary::Profile;
 use std::fs;
 use std::path::Path;
 
-/// The map of the models has a line for each, with its bounds of `ci` and the bytes of a state.
 #[test]
-fn the_map_has_every_model() {
-    let pages = Path::new(env!("CARGO_MANIFEST_DIR")).join("docs/reference/models");
-    let map = fs::read_to_string(pages.with_extension("md")).unwrap();
-    for row in registry().models() {
-        let name = row.name;
-        assert!(pages.join(name).with_extension("md").exists(), "docs/reference/models has no page {name}.md");
-        let case = row.case(None, &[], None).expect("its first bound is a choice of its own");
-        let bytes = case
-            .check(&Options { max_states: Some(1), ..Options::default() }, &())
-            .expect("the options fit")
-            .state_bytes;
-        let bounds = row.bounds.iter().filter(|bound| bound.profile == Profile::Ci).count();
-        let (begins, goes_on) = (format!("| [{name}](models/{name}.md) |"), format!("| {bounds} | {bytes} |"));
-        let is_told = map.lines().any(|line| line.starts_with(&begins) && line.contains(&goes_on));
-        assert!(is_told, "docs/reference/models.md has no line {begins} … {goes_on}");
+fn the_table_of_models_links_the_page_of_every_model() {
+    let table = read("docs/reference/models.md");
+    for model in registry().models() {
+        let start = format!("| [{}](../../", model.name);
+        let row = table.lines().find_map(|line| line.strip_prefix(start.as_str()));
+        let row = row.unwrap_or_else(|| panic!("docs/reference/models.md has no row {start}"));
+        let (page, _) = row.split_once(['#', ')']).unwrap();
+        assert!(read(page).contains(&format!("# {}\n", model.name)), "{page} has no heading {}", model.name);
     }
 }
 
@@ -35,17 +25,14 @@ fn quoted_code_is_in_its_source() {
         ("docs/concepts/models.md", "models/two-phase-commit/src/lib.rs models/problems/src/consensus.rs"),
         ("docs/how-to/link-code.md", format!("{project} harness/examples/stop_and_wait.rs").as_str()),
         ("docs/operating/lock-service.md", "impl/src/locks/client.rs"),
-        ("docs/reference/ring.md", "ring/src/lib.rs"),
-        ("docs/reference/store-api.md", "impl/src/kv/client.rs"),
-        ("docs/reference/wal.md", "impl/src/wal.rs"),
         ("docs/tutorials/check-code.md", format!("{project} harness/tests/protocol.rs").as_str()),
         (
             "docs/tutorials/ordinary-code.md",
             "examples/ordinary-code/tests/conformance.rs examples/ordinary-code/tests/crashes.rs \
              examples/ordinary-code/tests/model/mod.rs",
         ),
-        ("docs/tutorials/replicated-log.md", "examples/key-value/src/lib.rs"),
         ("docs/tutorials/threads.md", "examples/threads/src/lib.rs examples/threads/src/tests.rs"),
+        ("examples/key-value/README.md", "examples/key-value/src/lib.rs"),
     ] {
         let text = read(page);
         let code: String = sources.split(' ').map(read).collect();

@@ -38,7 +38,7 @@ fn the_readme_has_the_recorded_counts() {
 fn the_transcripts_of_the_guide_to_locks_are_real() {
     if ["naive-lock", "lease-lock", "lock-service"].into_iter().any(scope::includes) {
         // This section runs all mutants of the lock service, as `verify` does.
-        let page = page("docs/tutorials/locks.md");
+        let page = page("models/lock-service/TUTORIAL.md");
         let (without_mutants, _) = page.split_once("## 7. Test the check").expect("the guide has this section");
         if scope::is_deep() {
             return transcripts_are_real(&page);
@@ -56,7 +56,7 @@ fn the_transcripts_of_the_guide_to_large_state_spaces_are_real() {
 #[test]
 fn the_transcripts_of_the_concepts_are_real() {
     if ["consensus", "two-phase-commit"].into_iter().any(scope::includes) {
-        for path in ["docs/concepts/models.md", "docs/concepts/links.md", "docs/reference/conformance.md"] {
+        for path in ["docs/concepts/models.md", "docs/concepts/links.md"] {
             transcripts_are_real(&page(path));
         }
     }

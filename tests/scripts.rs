@@ -60,10 +60,25 @@ fn a_change_to_the_driver_selects_its_simulation() {
 
 #[test]
 fn a_page_of_the_manual_selects_the_tests_that_read_it() {
-    let selected = selection(&["docs/tutorials/locks.md"]);
+    let selected = selection(&["models/lock-service/TUTORIAL.md"]);
     assert!(listed(&selected, "packages").contains(&"proofmark-kv"), "{selected}");
     assert!(listed(&selected, "models and systems").contains(&"lease-lock"), "{selected}");
     assert_eq!(listed(&selected, "also"), ["manual"]);
+}
+
+#[test]
+fn a_readme_selects_only_its_own_readers() {
+    for (page, packages, also) in [
+        ("README.md", "proofmark quickstart", "manual"),
+        ("models/raft/README.md", "proofmark", "manual"),
+        ("ring/cli/README.md", "proofmark proofmark-ring-cli", "manual"),
+        ("impl/src/wal/README.md", "proofmark proofmark-impl", "rustdoc manual"),
+        ("recorders/raft-rs/README.md", "proofmark", "manual recorders"),
+    ] {
+        let selected = selection(&[page]);
+        assert_eq!(listed(&selected, "packages").join(" "), packages, "{page}");
+        assert_eq!(listed(&selected, "also").join(" "), also, "{page}");
+    }
 }
 
 #[test]

@@ -24,7 +24,7 @@ fn a_late_timeout_now_causes_a_stale_read() {
     });
 }
 
-/// `DEFECTS.md`.
+/// See "Lease reads" in `DEFECTS.md`.
 #[test]
 fn a_partitioned_leader_serves_a_stale_read() {
     assert_stale_only_with_lease(|cluster| {

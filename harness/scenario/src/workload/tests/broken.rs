@@ -1,6 +1,6 @@
 //! Runs every workload, at every level, against systems that are broken in simple ways.
 //!
-//! The expected verdicts are the table in the manual, which also explains each pair that passes.
+//! The expected verdicts are the table in the crate's README, which also explains each pair that passes.
 
 use super::database::{Database, is_update};
 use crate::run::{Answer, Ending, Evidence, Failure, Finding, Phase, Rule, Session, Settings};
@@ -68,7 +68,7 @@ impl System {
     }
 }
 
-/// Runs a workload with three clients that take turns, and returns the verdict as the manual writes it.
+/// Runs a workload with three clients that take turns, and returns the verdict as the README writes it.
 fn verdict(selection: &Selection, flaw: Flaw, seed: u64) -> &'static str {
     let (mut session, mut rng) = (Session::new(selection.build(), CLIENTS), Rng::of(seed, &[]));
     let empty = Database::new(selection.name());
@@ -162,8 +162,8 @@ fn broken_systems_get_the_verdicts_that_the_manual_states() {
     for (name, verdicts) in rows() {
         writeln!(table, "| {name} | {} |", verdicts.join(" | ")).unwrap();
     }
-    let manual = std::fs::read_to_string(concat!(env!("CARGO_MANIFEST_DIR"), "/../../docs/reference/workloads.md"));
-    assert!(manual.unwrap().contains(&format!("\n{table}\n")), "the manual has another table than this:\n{table}");
+    let manual = std::fs::read_to_string(concat!(env!("CARGO_MANIFEST_DIR"), "/README.md"));
+    assert!(manual.unwrap().contains(&format!("\n{table}\n")), "the README has another table than this:\n{table}");
 }
 
 const FLAWS: [Flaw; 8] = [
