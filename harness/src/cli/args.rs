@@ -59,7 +59,7 @@ pub(super) enum Command {
     Trace(Trace),
     /// Check recorded histories for linearizability, transaction isolation or an invariant
     History(super::history::History),
-    /// Test a cluster of real processes under kills, pauses and partitions
+    /// Test real processes under kills, pauses, and faults of networks, disks and clocks
     #[cfg(all(feature = "faults", unix))]
     Faults(super::faults::Faults),
     /// Plant bugs and show which property or link catches each
@@ -214,7 +214,7 @@ pub(super) enum LinkArg {
     /// `traces`: simulated runs are behaviours of the model
     #[value(name = "L2", aliases = ["traces", "trace-validation"])]
     L2,
-    /// `tests`: the code can take every step of the model
+    /// `tests`: the code can take the model's steps; for a `Protocol`, only those that need no message
     #[value(name = "L3", aliases = ["tests", "model-driven-tests"])]
     L3,
     /// `histories`: client histories are linearizable

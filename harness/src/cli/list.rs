@@ -255,7 +255,8 @@ fn details(bound: &Bound) -> Vec<String> {
         details.push(format!("{distinct} distinct states, {generated} generated, depth {}", counts.depth));
     }
     if !bound.expected.is_empty() {
-        details.push(format!("fails there, as expected: {}", bound.expected.join(", ")));
+        let expected: Vec<_> = bound.expected.iter().copied().map(label).collect();
+        details.push(format!("fails there, as expected: {}", expected.join(", ")));
     }
     if bound.profile == Profile::Deep {
         details.push("checked with --profile deep".to_owned());
