@@ -16,10 +16,18 @@ async fn a_node_returns_freed_memory_before_an_allocation_would() {
     command.env("MIMALLOC_PURGE_DELAY", "86400000");
     let node = shell.start_with(command, &format!("serve --id 1 --peers 1={at}"));
     let client = Client::new([&at], patient());
-    // That is enough for a checkpoint, whose buffer is freed afterwards.
-    for key in 0..70 {
-        client.put(key.to_string(), vec![1; 1 << 20]).await.unwrap();
-    }
+
+    // A large checkpoint frees its buffer. No fixed number of writes ensures one: the node's first checkpoint, which
+    // stores the addresses, takes in all writes that come before the next tick.
+    let checkpoint = shell.directory.path().join("proofmark-data/node-1/snapshot.wal");
+    let mut keys = 0;
+    wait_until(async || {
+        keys += 1;
+        client.put(keys.to_string(), vec![1; 1 << 20]).await.unwrap();
+        checkpoint.metadata().unwrap().len() > 60 << 20
+    })
+    .await;
+
     wait_until(async || mebibytes_below_peak(&node) >= 48).await;
 }
 
