@@ -1,6 +1,7 @@
 //! Liveness properties, which are judged on the graph of steps once the search has recorded it.
 
 mod beyond_boundary;
+mod column;
 mod components;
 mod coverage;
 mod fair_cycles;

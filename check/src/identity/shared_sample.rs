@@ -30,6 +30,8 @@ pub(crate) struct SharedSample {
     store: Mutex<Store>,
 }
 
+/// The part that changes. It is aligned so that its lock shares no cache line with the fields that each step reads.
+#[repr(align(128))]
 struct Store {
     states: HashMap<Print, Kept, FixedState>,
     /// The fingerprints in each group. All are keys of `states`.
@@ -200,7 +202,7 @@ impl Sampler {
     }
 
     /// Compares a state with the kept one of its fingerprint, or keeps a copy if it is selected.
-    #[inline(never)]
+    #[inline]
     pub(crate) fn offer(&mut self, print: Print, state: &dyn ErasedState) {
         let pins = self.pins.is_due();
         let (word, bits) = self.sample.filter_bits(print);

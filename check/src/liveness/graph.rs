@@ -1,5 +1,6 @@
 //! The graph of steps, kept where a property speaks of whole behaviours.
 
+use super::column::{Column, Numbers, RESERVED_BYTES, reserve};
 use super::predicates::ClassSet;
 use super::recording::{Position, Recording};
 use crate::model::{Class, Excuse, StepClasses};
@@ -13,7 +14,7 @@ use std::collections::HashMap;
 #[derive(Default)]
 pub(crate) struct Graph {
     /// Index of the first step of each expanded state, followed by the total number of steps.
-    offsets: Vec<u64>,
+    offsets: Numbers<u32>,
     targets: Vec<u32>,
     /// The index of each step's classes in `label_sets`, whose first set is empty.
     labels: Column<u16>,
@@ -33,7 +34,7 @@ pub(crate) struct Graph {
     /// Number of states that have been numbered.
     states: u32,
     /// For each expanded state, the predicates that hold there.
-    pub(crate) marks: Vec<u64>,
+    marks: Numbers<u8>,
     /// For each partition, the number of each of its states in the order of their arrival.
     numbers: Vec<Vec<u32>>,
     /// The number of the first state of each level.
@@ -44,34 +45,14 @@ pub(crate) struct Graph {
     pub(crate) roots: Option<Vec<u32>>,
 }
 
-/// A value for each state or step, stored up to the last one that is not zero. Most models need only some columns.
-#[derive(Default)]
-struct Column<T>(Vec<T>);
-
-impl<T: Copy + Default + PartialEq> Column<T> {
-    /// Sets a value whose index exceeds all earlier ones.
-    fn append(&mut self, index: usize, value: T) {
-        if value != T::default() {
-            self.0.resize(index, T::default());
-            self.0.push(value);
-        }
-    }
-
-    fn get(&self, index: usize) -> T {
-        self.0.get(index).copied().unwrap_or_default()
-    }
-
-    fn bytes(&self) -> usize {
-        self.0.capacity() * size_of::<T>()
-    }
-}
-
 /// An analysis of the graph was stopped by the observer or the time limit.
 pub(crate) struct Stopped;
 
 impl Graph {
     pub(crate) fn new(partitions: usize) -> Self {
-        Self { offsets: vec![0], label_sets: vec![0], numbers: vec![Vec::new(); partitions], ..Self::default() }
+        let mut offsets = Numbers::default();
+        offsets.push(0);
+        Self { offsets, label_sets: vec![0], numbers: vec![Vec::new(); partitions], ..Self::default() }
     }
 
     /// Adds the next state by its position in the visited set.
@@ -94,6 +75,7 @@ impl Graph {
         if self.states == u32::MAX {
             return Err(TOO_MANY_STATES.into());
         }
+        reserve(&mut self.targets, recording.targets.len(), RESERVED_TARGET_BYTES);
         // A target that a limit kept from being numbered is beyond all states that were expanded.
         self.targets.extend(recording.targets.iter().map(|&Position { partition, index }| {
             self.numbers[partition as usize].get(index as usize).copied().unwrap_or(u32::MAX)
@@ -110,12 +92,14 @@ impl Graph {
             if id == u32::MAX {
                 return Err(TOO_MANY_STATES.into());
             }
-            if self.numbers_by_id.len() <= id as usize {
+            if let Some(gap) = (id as usize).checked_sub(self.numbers_by_id.len()) {
+                reserve(&mut self.numbers_by_id, gap + 1, RESERVED_BYTES);
                 self.numbers_by_id.resize(id as usize + 1, u32::MAX);
             }
             assert_eq!(self.numbers_by_id[id as usize], u32::MAX, "a state is expanded once");
             self.numbers_by_id[id as usize] = number;
         }
+        reserve(&mut self.targets, recording.target_ids.len(), RESERVED_TARGET_BYTES);
         self.targets.extend(&recording.target_ids);
         self.push_sources(recording, recording.source_ids.iter().copied())
     }
@@ -135,11 +119,7 @@ impl Graph {
 
     /// Adds the states whose targets were just appended. `sources` names them as those targets would.
     fn push_sources(&mut self, recording: &Recording, sources: impl Iterator<Item = u32>) -> Result<(), String> {
-        reserve_early(&mut self.targets);
-        reserve_early(&mut self.offsets);
-        reserve_early(&mut self.marks);
-
-        let first_step = self.offsets[self.expanded()] as usize;
+        let first_step = self.offsets.get(self.expanded()) as usize;
         if !recording.fair_steps.is_empty() {
             self.fair_steps.resize(first_step, StepClasses::NONE);
             self.fair_steps.extend(&recording.fair_steps);
@@ -148,12 +128,13 @@ impl Graph {
         self.fair_exits.extend(recording.fair_exits.iter().map(|&(parent, classes)| (first + parent, classes)));
         self.excuses.extend(recording.excuses.iter().map(|excuse| Excuse { state: first + excuse.state, ..*excuse }));
 
-        let mut step = first_step;
+        let mut start = first_step;
         for (at, (&degree, source)) in recording.degrees.iter().zip(sources).enumerate() {
-            let mut enabled = recording.leaving[at];
-            for _ in 0..degree {
-                let classes = recording.labels[step - first_step];
-                if classes != 0 {
+            let mut enabled = recording.leaving.get(at);
+            let end = start + degree as usize;
+            if !recording.labels.is_zero() {
+                for step in start..end {
+                    let classes = recording.labels.get(step - first_step);
                     let label = self.intern(classes)?;
                     self.labels.append(step, label);
                     // A step back to the state itself is a stutter, for which no class counts as enabled.
@@ -161,18 +142,21 @@ impl Graph {
                         enabled |= classes;
                     }
                 }
-                step += 1;
             }
             self.enabled.append(self.expanded(), enabled);
-            self.escapes.append(self.expanded(), recording.escapes[at]);
+            self.escapes.append(self.expanded(), recording.escapes.get(at));
             self.marks.push(recording.marks[at]);
-            self.offsets.push(step as u64);
+            self.offsets.push(end as u64);
+            start = end;
         }
-        assert_eq!(step, self.targets.len(), "each step has one source and one target");
+        assert_eq!(start, self.targets.len(), "each step has one source and one target");
         Ok(())
     }
 
     fn intern(&mut self, set: ClassSet) -> Result<u16, String> {
+        if set == 0 {
+            return Ok(0);
+        }
         if let Some(&label) = self.label_of.get(&set) {
             return Ok(label);
         }
@@ -201,12 +185,12 @@ impl Graph {
     }
 
     fn range(&self, state: u32) -> std::ops::Range<usize> {
-        self.offsets[state as usize] as usize..self.offsets[state as usize + 1] as usize
+        self.offsets.get(state as usize) as usize..self.offsets.get(state as usize + 1) as usize
     }
 
     /// Whether one of these predicates holds in an expanded state.
     pub(crate) fn is_marked(&self, state: u32, marks: u64) -> bool {
-        self.marks[state as usize] & marks != 0
+        self.marks.get(state as usize) & marks != 0
     }
 
     /// Whether an action of one of these classes is enabled in an expanded state and does not stutter.
@@ -226,7 +210,7 @@ impl Graph {
 
     /// Returns whether a recorded step leaves the boundary.
     pub(crate) fn leaves_boundary(&self) -> bool {
-        !self.escapes.0.is_empty()
+        !self.escapes.is_zero()
     }
 
     /// Returns whether `Describe::fairness` gives any step a class.
@@ -277,7 +261,7 @@ impl Graph {
 
     /// Bytes that the graph occupies.
     pub(crate) fn bytes(&self) -> u64 {
-        let states = self.marks.len() * 8 + self.enabled.bytes() + self.escapes.bytes() + self.offsets.len() * 8;
+        let states = self.marks.bytes() + self.enabled.bytes() + self.escapes.bytes() + self.offsets.bytes();
         let numbers: usize =
             self.numbers.iter().chain([&self.numbers_by_id]).map(|numbers| numbers.capacity() * 4).sum();
         let fair = self.fair_steps.capacity() * 8 + self.fair_exits.capacity() * 12 + self.excuses.capacity() * 16;
@@ -285,14 +269,6 @@ impl Graph {
     }
 }
 
-/// Lets a list that is no longer small skip several doublings. Unused capacity takes no memory, whereas the buffers
-/// that a list has outgrown do until the allocator returns them.
-fn reserve_early<T>(list: &mut Vec<T>) {
-    const SMALL_BYTES: usize = 128 << 10;
-    const RESERVED_BYTES: usize = 32 << 20;
-    if size_of_val(list.as_slice()) > SMALL_BYTES {
-        list.reserve_exact((RESERVED_BYTES / size_of::<T>()).saturating_sub(list.len()));
-    }
-}
+const RESERVED_TARGET_BYTES: usize = 32 << 20;
 
 const TOO_MANY_STATES: &str = "more than 4,294,967,294 states: check the liveness properties at a smaller bound";

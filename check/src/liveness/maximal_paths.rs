@@ -31,7 +31,8 @@ pub(super) fn may_have_trap(
     // Each state of the path has the targets that remain. The first entry leads to the starts.
     let mut path = vec![(None, starts.iter())];
     while let Some((source, targets)) = path.last_mut() {
-        let Some(&target) = targets.next() else {
+        // A depth-first search takes the last step first, so in this order the graph is read nearly in sequence.
+        let Some(&target) = targets.next_back() else {
             if let Some(state) = *source {
                 visits[state as usize] = Visit::Done;
             }

@@ -1,5 +1,6 @@
 //! The steps of one piece of the frontier, or of a depth-first worker's round, before they are added to the graph.
 
+use super::column::Column;
 use super::predicates::ClassSet;
 use crate::model::{Excuse, StepClasses};
 use proofmark_vocabulary::ActionFairness;
@@ -7,8 +8,10 @@ use proofmark_vocabulary::ActionFairness;
 /// An expander's contribution to the graph of steps.
 #[derive(Default)]
 pub(crate) struct Recording {
-    /// The label of each candidate's step.
-    pub(crate) labels: Vec<ClassSet>,
+    /// Number of steps. Each leads to a candidate.
+    pub(crate) steps: usize,
+    /// The label of each step.
+    pub(super) labels: Column<ClassSet>,
     /// The fairness classes of each candidate's step, up to the last step that has one.
     pub(crate) fair_steps: Vec<StepClasses>,
     /// The steps with such classes that leave the boundary, each with the index of its parent.
@@ -20,9 +23,9 @@ pub(crate) struct Recording {
     /// Number of candidates of each parent.
     pub(crate) degrees: Vec<u32>,
     /// For each parent the classes of actions that leave the boundary there.
-    pub(crate) leaving: Vec<ClassSet>,
+    pub(super) leaving: Column<ClassSet>,
     /// For each parent what `Classes::escape` says of the actions that leave the boundary there.
-    pub(crate) escapes: Vec<u64>,
+    pub(super) escapes: Column<u64>,
     /// For each state of the piece, the predicates that hold there.
     pub(crate) marks: Vec<u64>,
     /// The position of each candidate in the batches.
@@ -52,21 +55,34 @@ impl Position {
 }
 
 impl Recording {
+    /// Records the step to the next candidate.
+    #[inline]
+    pub(crate) fn push_step(&mut self, label: ClassSet) {
+        self.labels.append(self.steps, label);
+        self.steps += 1;
+    }
+
     /// Records the fairness classes of the step that becomes the next candidate, or that leaves the boundary.
+    #[inline]
     pub(crate) fn push_fairness(&mut self, fairness: &ActionFairness, is_within_boundary: bool) {
-        match StepClasses::of(fairness) {
-            StepClasses::NONE => {}
-            classes if is_within_boundary => {
-                self.fair_steps.resize(self.labels.len(), StepClasses::NONE);
-                self.fair_steps.push(classes);
-            }
-            classes => self.fair_exits.push((self.degrees.len() as u32, classes)),
+        let classes = StepClasses::of(fairness);
+        if classes != StepClasses::NONE {
+            self.push_classes(classes, is_within_boundary);
+        }
+    }
+
+    fn push_classes(&mut self, classes: StepClasses, is_within_boundary: bool) {
+        if is_within_boundary {
+            self.fair_steps.resize(self.steps, StepClasses::NONE);
+            self.fair_steps.push(classes);
+        } else {
+            self.fair_exits.push((self.degrees.len() as u32, classes));
         }
     }
 
     /// Records that the next candidate's step excuses an action or, if there is no step, that the parent itself does.
     pub(crate) fn push_excuse(&mut self, fairness: &ActionFairness, is_step: bool) {
-        let place = if is_step { (self.labels.len() - self.first_candidate) as u32 } else { Excuse::NO_STEP };
+        let place = if is_step { (self.steps - self.first_candidate) as u32 } else { Excuse::NO_STEP };
         let classes = StepClasses::of(fairness);
         if classes != StepClasses::NONE {
             self.excuses.push(Excuse { state: self.degrees.len() as u32, place, classes });
@@ -75,13 +91,40 @@ impl Recording {
 
     /// Ends the steps of a parent.
     pub(crate) fn push_parent(&mut self, leaving: ClassSet, escapes: u64) {
-        self.degrees.push((self.labels.len() - self.first_candidate) as u32);
-        self.first_candidate = self.labels.len();
-        self.leaving.push(leaving);
-        self.escapes.push(escapes);
+        self.leaving.append(self.degrees.len(), leaving);
+        self.escapes.append(self.degrees.len(), escapes);
+        self.degrees.push((self.steps - self.first_candidate) as u32);
+        self.first_candidate = self.steps;
+    }
+
+    /// Keeps only the first stutter of each state of a depth-first search, if no step has a class or an excuse. Such
+    /// stutters are all alike, and in many models they are most of the steps.
+    pub(crate) fn drop_repeated_stutters(&mut self) {
+        if !self.labels.is_zero() || !self.fair_steps.is_empty() || !self.excuses.is_empty() {
+            return;
+        }
+
+        let mut read = 0;
+        let mut kept = 0;
+        for (degree, &source) in self.degrees.iter_mut().zip(&self.source_ids) {
+            let first = kept;
+            let mut has_stutter = false;
+            for _ in 0..*degree {
+                let target = self.target_ids[read];
+                self.target_ids[kept] = target;
+                read += 1;
+                kept += usize::from(target != source || !has_stutter);
+                has_stutter |= target == source;
+            }
+            *degree = (kept - first) as u32;
+        }
+        self.target_ids.truncate(kept);
+        self.steps = kept;
+        self.first_candidate = kept;
     }
 
     pub(crate) fn clear(&mut self) {
+        self.steps = 0;
         self.labels.clear();
         self.fair_steps.clear();
         self.fair_exits.clear();

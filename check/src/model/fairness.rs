@@ -39,6 +39,7 @@ impl Excuse {
 impl StepClasses {
     pub(crate) const NONE: Self = Self([u32::MAX; 2]);
 
+    #[inline]
     pub(crate) fn of(fairness: &ActionFairness) -> Self {
         Self([Strength::Weak, Strength::Strong].map(|strength| fairness.class(strength).unwrap_or(u32::MAX)))
     }

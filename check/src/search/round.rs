@@ -68,7 +68,8 @@ impl Stop<'_> {
     }
 }
 
-/// The outputs of the inner loops.
+/// The outputs of the inner loops. They are aligned so that those of two threads share no cache line.
+#[repr(align(128))]
 pub(crate) struct Work {
     /// The candidates for each partition.
     pub(crate) batches: Vec<Batch>,
@@ -116,7 +117,7 @@ impl Work {
         let batch = &mut self.batches[owner];
         if let Some(label) = label {
             // A step to a state already sent is of no use to the search, but the graph needs it.
-            self.recording.labels.push(label);
+            self.recording.push_step(label);
             self.recording.sent.push(Position::new(owner, batch.len() as u32));
         } else if self.recent.is_known(print) {
             return;
@@ -138,7 +139,7 @@ impl Work {
     #[inline]
     pub(crate) fn hold(&mut self, successor: Successor, label: Option<ClassSet>) -> bool {
         if let Some(label) = label {
-            self.recording.labels.push(label);
+            self.recording.push_step(label);
         } else if self.recent.is_known(successor.print) {
             return false;
         }
@@ -162,7 +163,7 @@ impl Work {
             Some(Known::Shared(partitions)) => {
                 let new = self.held.insert(partitions, &mut self.recording.target_ids);
                 // Either all steps of a state are recorded, or none.
-                self.recording.target_ids.truncate(self.recording.labels.len());
+                self.recording.target_ids.truncate(self.recording.steps);
                 new
             }
             None => unreachable!("successors are held only if the round has a visited set"),

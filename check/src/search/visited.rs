@@ -86,6 +86,9 @@ pub(crate) struct Answer {
 ///
 /// A fingerprint's home grows with the fingerprint, so that a growing table is filled from the old one in
 /// sequence. It doubles: a page that the kernel has to clear costs more than one that stays empty.
+///
+/// Threads fill adjacent partitions at the same time, so each has its own cache lines.
+#[repr(align(128))]
 pub(crate) struct Partition {
     /// Zero is an empty slot.
     low: Slots,

@@ -52,6 +52,7 @@ impl Worker {
         self.work.report.panicked =
             done.err().map(|panic| Panicked { number: 0, state: None, question: self.work.question, panic });
         task.exchange.end_round();
+        self.work.recording.drop_repeated_stutters();
     }
 
     /// Returns the number of states that it has found in this round.
@@ -98,7 +99,7 @@ impl Worker {
         }
         self.work.report.unsteady.is_none()
             && !self.is_too_deep
-            && self.work.recording.labels.len() < MAX_RECORDED_STEPS
+            && self.work.recording.steps < MAX_RECORDED_STEPS
             && task.quota.is_none_or(|quota| self.found() < quota)
             && !task.exchange.is_over()
             && Instant::now() < task.end
@@ -142,4 +143,4 @@ const ALL_TESTED: u64 = 64;
 const TESTED_EVERY: u64 = 1024;
 
 /// Number of steps after which a worker hands them to the graph, which stores them more compactly.
-const MAX_RECORDED_STEPS: usize = 1 << 15;
+const MAX_RECORDED_STEPS: usize = 30_000;
