@@ -74,6 +74,9 @@ fn measure(bench: &str, threads: usize, options: &Options) -> Result<()> {
         for (subject, runs) in &mut results {
             let mut command = Command::new(std::env::current_exe()?);
             command.args([bench, "--only", &name(subject), "--threads", &threads.to_string()]);
+            // The host of a virtual machine may take back free memory. A checker that needs more than its predecessor
+            // would then pay for its return, so the first of two runs does not count.
+            let _: Run = child::run(&mut command, &[])?;
             runs.push(child::run(&mut command, &[])?);
         }
     }
