@@ -1,6 +1,6 @@
 //! Finds the steps of nodes in their logs, such as the end of an election, so that faults can hit them.
 
-use std::collections::HashMap;
+use std::collections::{HashMap, HashSet};
 
 /// A part of a line. Each number in it stands for any number.
 #[derive(Clone, Debug)]
@@ -8,7 +8,12 @@ pub(crate) struct Pattern(String);
 
 /// The counts of the lines that the nodes have logged.
 #[derive(Default)]
-pub(crate) struct Rarity(HashMap<String, usize>);
+pub(crate) struct Rarity {
+    counts: HashMap<String, usize>,
+    /// The steps that were first logged during the current series of faults at new steps, and that none of these has
+    /// hit. `None` outside such a series.
+    untried: Option<HashSet<String>>,
+}
 
 impl Pattern {
     pub(crate) fn new(text: &str) -> Self {
@@ -25,7 +30,7 @@ impl Pattern {
 }
 
 impl Rarity {
-    /// Counts a line, and returns its step if that has now occurred at most this number of times.
+    /// Counts a line, and returns its step if that has now occurred at most this number of times, or is untried.
     ///
     /// The step is the longest part without a number. So it has no time, no date and no identifier, and matches the
     /// line in a later run too.
@@ -38,12 +43,36 @@ impl Rarity {
             step = step.trim_start_matches(char::is_alphabetic).trim_start_matches(|it: char| !it.is_alphabetic());
         }
         let step = step.to_owned();
-        if step.len() < SHORTEST_STEP || self.0.len() >= MOST_STEPS && !self.0.contains_key(&step) {
+        if step.len() < SHORTEST_STEP || self.counts.len() >= MOST_STEPS && !self.counts.contains_key(&step) {
             return None;
         }
-        let count = self.0.entry(step.clone()).or_default();
+        let count = self.counts.entry(step.clone()).or_default();
         *count += 1;
-        (*count <= most).then_some(Pattern(step))
+        if let Some(untried) = self.untried.as_mut().filter(|_| *count == 1) {
+            untried.insert(step.clone());
+        }
+
+        let is_untried = self.untried.as_ref().is_some_and(|untried| untried.contains(&step));
+        (*count <= most || is_untried).then_some(Pattern(step))
+    }
+
+    /// Begins, continues or ends a series of faults at new steps.
+    ///
+    /// A node often logs several lines before a fault at the first one stops it. They must stay new, so that the next
+    /// faults of the series hit them one by one.
+    pub(crate) fn set_series(&mut self, is_in_series: bool) {
+        if is_in_series {
+            self.untried.get_or_insert_default();
+        } else {
+            self.untried = None;
+        }
+    }
+
+    /// Notes that a fault has hit a step.
+    pub(crate) fn mark_tried(&mut self, step: &Pattern) {
+        if let Some(untried) = &mut self.untried {
+            untried.remove(step.text());
+        }
     }
 }
 
@@ -100,6 +129,22 @@ mod tests {
             let mut rarity = Rarity::default();
             assert_eq!(rarity.count(line, 1).as_ref().map(Pattern::text), step);
             assert!(rarity.count(&line.replace('1', "5"), 1).is_none());
+        }
+    }
+
+    #[test]
+    fn a_series_hits_each_of_the_lines_that_are_logged_together() {
+        let lines = ["the node starts", "a snapshot is received", "the snapshot is applied"];
+        let mut rarity = Rarity::default();
+        rarity.count(lines[0], 1);
+
+        for expected in [Some(lines[1]), Some(lines[2]), None] {
+            rarity.set_series(true);
+            let steps: Vec<_> = lines.iter().filter_map(|line| rarity.count(line, 1)).collect();
+            assert_eq!(steps.first().map(Pattern::text), expected);
+            if let Some(step) = steps.first() {
+                rarity.mark_tried(step);
+            }
         }
     }
 

@@ -24,7 +24,8 @@ pub struct Pace {
     /// Number of updates after which it no longer waits for its step, if the servers are ready.
     #[serde(skip_serializing_if = "is_zero")]
     pub step_within: u64,
-    /// Whether its step `*` must be a line of its victim that no server has logged before.
+    /// Whether its step `*` must be a line of its victim that no server has logged before. In a series of such faults,
+    /// a line stays new until one of them hits it.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     pub new_step: bool,
     /// The real time since the start of the plan from which the plan ends before this fault.

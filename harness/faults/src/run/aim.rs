@@ -66,6 +66,8 @@ impl Runner<'_> {
     pub(super) fn aim(&mut self, planned: &Fault) -> Result<Fault, Stop> {
         let servers = &self.test.nemesis.servers;
         let mut fault = planned.clone();
+        self.aim.rarity.set_series(planned.pace.new_step);
+
         // A system that has not served since it was last awaited in vain may be gone for good.
         if planned.when_serving && lock(self.clients).served_at >= self.aim.awaited_in_vain {
             let limit = Duration::from_millis(self.test.nemesis.timeout_ms) * LONGEST_RECOVERY;
@@ -162,6 +164,7 @@ impl Runner<'_> {
                 }
                 if to_skip == 0 {
                     self.aim.steps_seen += 1;
+                    self.aim.rarity.mark_tried(&step.1);
                     return Ok(Some(step));
                 }
                 to_skip -= 1;

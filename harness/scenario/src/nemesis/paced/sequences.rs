@@ -249,4 +249,4 @@ const MAX_ABSENCE: u64 = 4;
 const MAX_BACKLOG: u64 = 60;
 const MAX_BACKLOG_MS: u64 = 60_000;
 const FLURRY_FAULTS: usize = 16;
-const CATCH_UP_RESTARTS: usize = 8;
+const CATCH_UP_RESTARTS: usize = 12;
