@@ -283,7 +283,8 @@ fn printable_lines(lines: &[String]) -> impl Iterator<Item = String> {
 }
 
 const NO_PROGRESS_CHECK: &str = "Progress was not checked under a fault. That needs one that lasts three timeouts and \
-    leaves a majority, and clients that keep asking each of its nodes, with a `timeout` well below `progress`.";
+    leaves a majority without any fault, not even of a disk or a clock. Clients must keep asking each of its nodes, \
+    with a `timeout` well below `progress`.";
 pub(crate) const LISTED_ERRORS: usize = 20;
 const SHOWN_ERRORS: usize = 3;
 const SHOWN_EVENTS: usize = 8;
