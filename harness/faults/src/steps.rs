@@ -48,7 +48,9 @@ impl Rarity {
         }
         let count = self.counts.entry(step.clone()).or_default();
         *count += 1;
-        if let Some(untried) = self.untried.as_mut().filter(|_| *count == 1) {
+        if *count == 1
+            && let Some(untried) = &mut self.untried
+        {
             untried.insert(step.clone());
         }
 
