@@ -52,6 +52,23 @@ pub trait Watch {
     fn must_end_faults(&self) -> bool {
         false
     }
+
+    /// Is called every few milliseconds once the cluster has missed the limit of its recovery.
+    #[doc(hidden)]
+    fn ask_for_second_chance(&self) -> SecondChance {
+        SecondChance::Denied
+    }
+}
+
+/// The answer to a cluster that has not recovered in time.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum SecondChance {
+    /// Its run ends now.
+    Denied,
+    /// It stays up while the other clusters end.
+    Pending,
+    /// It is alone, and gets its whole time again.
+    Granted,
 }
 
 impl Watch for () {}

@@ -57,6 +57,7 @@ pub use {campaign::Run, campaign::Watch, config::Test, error::Error};
 #[cfg(unix)]
 #[doc(hidden)]
 pub mod internal {
+    pub use crate::campaign::SecondChance;
     pub use crate::campaign::pool::{Executor, Jobs};
     pub use crate::campaign::search::{Campaign, Event};
     pub use crate::campaign::shrink::shrink;

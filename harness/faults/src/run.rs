@@ -7,6 +7,7 @@ mod machines;
 mod monitor;
 mod pacing;
 mod readiness;
+mod stall;
 
 use crate::clients::{self, Clients, TICK};
 use crate::config::{CONTROL, Test};
@@ -65,6 +66,7 @@ struct Runner<'a> {
     faults_start: Option<Duration>,
     faults_end: Option<Duration>,
     has_started: bool,
+    has_stalled_alone: bool,
     bypasses_links: bool,
     deaths: Vec<Death>,
     notes: Vec<String>,
@@ -114,6 +116,7 @@ pub(crate) fn run(test: &Test, plan: &Plan, watch: &dyn Watch) -> Result<Run, Er
         faults_start: None,
         faults_end: None,
         has_started: false,
+        has_stalled_alone: false,
         bypasses_links: false,
         deaths: Vec::new(),
         notes: Vec::new(),
@@ -234,7 +237,7 @@ impl Runner<'_> {
             drop(clients);
             match begun {
                 Err(_) if self.intervene()? => lock(self.clients).session.start_over(),
-                Err(failure) => return Err(Stop::Unrecovered(failure)),
+                Err(failure) => return Err(self.confirm_stall(failure)),
                 Ok(Some(phase)) if phase == goal => return Ok(()),
                 // No holder releases its lock any more, so those who wait for it would only time out.
                 Ok(Some(Phase::Draining)) if has_locks && !has_final_requests => return Ok(()),
@@ -446,6 +449,7 @@ impl Runner<'_> {
             bypasses_links: self.bypasses_links,
             bypasses_disks: false,
             unrecovered: None,
+            has_stalled_alone: self.has_stalled_alone,
             deaths: Vec::new(),
             logs: Vec::new(),
             is_interrupted: false,

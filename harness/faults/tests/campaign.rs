@@ -1,6 +1,6 @@
 //! Campaigns with several clusters. The tests choose the flaw of each run, and so play the part of the load.
 
-use proofmark_faults::internal::{Campaign, Event, Executor, Jobs, shrink};
+use proofmark_faults::internal::{Campaign, Event, Executor, Jobs, SecondChance, shrink};
 use proofmark_faults::{Error, Plan, Run, Test, Watch};
 use proofmark_scenario::FaultKind;
 use std::convert::Infallible;
@@ -10,6 +10,7 @@ use std::sync::atomic::{AtomicUsize, Ordering::SeqCst};
 use std::sync::{Barrier, Mutex};
 use std::thread;
 use std::time::Duration;
+use tempfile::NamedTempFile;
 
 /// Gives the runs these flaws in the order of their starts, and all further runs the last.
 struct Script {
@@ -21,10 +22,26 @@ struct Script {
     others: Mutex<Vec<usize>>,
 }
 
+/// Ends the flaw of a server once it has missed the limit of its recovery.
+struct Load<'a> {
+    watch: &'a dyn Watch,
+    file: Mutex<Option<NamedTempFile>>,
+}
+
+#[test]
+fn a_cluster_that_stays_stuck_alone_is_reported_without_a_repetition() {
+    needs_python!();
+    for (flaws, events) in [(&["read-only", "none"], &["ok", "recovery"][..]), (&["read-only"; 2], &["recovery"])] {
+        let script = Script::new(flaws);
+        assert_eq!(script.events(|_| {}), events);
+        assert_eq!(*script.others.lock().unwrap(), [0, 1]);
+    }
+}
+
 #[test]
 fn a_failure_that_load_may_explain_counts_only_if_it_repeats_alone() {
     needs_python!();
-    let script = Script::new(&["read-only", "none"]);
+    let script = Script::new(&[SLOW, "none"]);
     assert_eq!(script.events(|_| {}), ["ok", "ok", "ok", "set aside: incomplete", "ok"]);
     assert_eq!(*script.others.lock().unwrap(), [0, 1, 0, 0, 0]);
 }
@@ -32,7 +49,7 @@ fn a_failure_that_load_may_explain_counts_only_if_it_repeats_alone() {
 #[test]
 fn a_failure_that_repeats_alone_is_reported_once() {
     needs_python!();
-    let script = Script::new(&["read-only"]);
+    let script = Script::new(&[SLOW]);
     assert_eq!(script.events(|_| {}), ["recovery"]);
     assert_eq!(*script.others.lock().unwrap(), [0, 1, 0]);
 }
@@ -47,7 +64,7 @@ fn a_failed_start_is_repeated_alone() {
 #[test]
 fn an_unconfirmed_failure_that_recurs_makes_the_campaign_incomplete() {
     needs_python!();
-    let script = Script::new(&["read-only", "read-only", "none", "none", "none", "read-only", "none"]);
+    let script = Script::new(&[SLOW, SLOW, "none", "none", "none", SLOW, "none"]);
     let mut events = script.events(|campaign| campaign.max_runs = Some(4));
     events.retain(|event| event != "ok");
     assert_eq!(events, ["set aside: incomplete", "set aside: incomplete", "incomplete"]);
@@ -147,7 +164,7 @@ impl Executor for Script {
         while flaw == ENDLESS && !watch.is_interrupted() {
             thread::sleep(Duration::from_millis(10));
         }
-        let result = test(flaw).run(plan, watch);
+        let result = if flaw == SLOW { run_slowly(plan, watch) } else { test(flaw).run(plan, watch) };
         self.running.fetch_sub(1, SeqCst);
         result
     }
@@ -157,13 +174,36 @@ impl Executor for Script {
     }
 }
 
+impl Watch for Load<'_> {
+    fn is_interrupted(&self) -> bool {
+        self.watch.is_interrupted()
+    }
+
+    fn faults_begin(&self) {
+        self.watch.faults_begin();
+    }
+
+    fn ask_for_second_chance(&self) -> SecondChance {
+        self.file.lock().unwrap().take();
+        self.watch.ask_for_second_chance();
+        // No time counts, so that the server recovers on a busy machine too.
+        SecondChance::Pending
+    }
+}
+
+fn run_slowly(plan: &Plan, watch: &dyn Watch) -> Result<Run, Error> {
+    let file = NamedTempFile::new().unwrap();
+    let test = test(&format!("read-only:{}", file.path().display()));
+    test.run(plan, &Load { watch, file: Mutex::new(Some(file)) })
+}
+
 fn test(flaw: &str) -> Test {
     let path = Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/system/set.toml");
     let mut text = std::fs::read_to_string(&path).unwrap();
     if flaw == NO_START {
         text = text.replace("grep", "false");
     }
-    let recovery = if flaw == "read-only" { "500ms" } else { "60s" };
+    let recovery = if flaw.starts_with("read-only") { "500ms" } else { "60s" };
     let variables = [("flaw", flaw), ("linearizable", "true"), ("recovery", recovery)];
     Test::parse(&text, &path, &variables.map(|(name, value)| (name.to_owned(), value.to_owned()))).unwrap()
 }
@@ -179,4 +219,5 @@ fn plan() -> Plan {
 const TWO: Jobs = Jobs::Fixed(NonZero::new(2).unwrap());
 /// Flaws of a run that the server does not know.
 const NO_START: &str = "no-start";
+const SLOW: &str = "slow";
 const ENDLESS: &str = "endless";

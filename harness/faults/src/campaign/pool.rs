@@ -1,5 +1,6 @@
 //! Runs plans side by side, each on a thread and a cluster of its own.
 
+use super::SecondChance;
 use super::capacity::{Capacity, Sample};
 use super::processors::Usage;
 use crate::{Error, Run, Watch};
@@ -69,6 +70,9 @@ pub(super) struct Job {
     /// Whether the run has seen `must_end_faults`.
     was_cut: AtomicBool,
     is_cancelled: AtomicBool,
+    /// Whether the cluster has missed the limit of its recovery, and the final answer to that.
+    has_stalled: AtomicBool,
+    second_chance: OnceLock<SecondChance>,
 }
 
 struct Running<'scope> {
@@ -136,6 +140,31 @@ impl<'scope, 'env> Pool<'scope, 'env> {
         later.any(|running| running.job.time_to_start().unwrap_or_else(|| running.job.created.elapsed()) > limit)
     }
 
+    /// Returns whether a stalled cluster needs the machine for itself.
+    pub(super) fn is_reserved(&self) -> bool {
+        self.jobs().any(|job| job.has_stalled.load(Relaxed) && job.second_chance() != SecondChance::Denied)
+    }
+
+    /// Lets one stalled cluster wait until it is alone, and ends the runs of the others. Returns the job whose second
+    /// chance begins now.
+    pub(super) fn grant_second_chance(&self) -> Option<&Job> {
+        let mut waiting = self.running.iter().filter(|running| running.job.awaits_second_chance());
+        let first = waiting.next()?;
+        waiting.for_each(|running| running.job.answer(SecondChance::Denied));
+
+        if first.clusters == 1 {
+            first.job.answer(SecondChance::Denied);
+        } else if self.running.len() == 1 {
+            first.job.answer(SecondChance::Granted);
+            return Some(&first.job);
+        }
+        None
+    }
+
+    pub(super) fn deny_second_chances(&self) {
+        self.jobs().for_each(|job| job.answer(SecondChance::Denied));
+    }
+
     /// Keeps [`Jobs::Auto`] below a number of clusters that seems to have been too high.
     pub(super) fn back_off(&mut self, clusters: usize) {
         self.capacity.limit(clusters * 3 / 4);
@@ -154,6 +183,8 @@ impl<'scope, 'env> Pool<'scope, 'env> {
             must_end_faults: AtomicBool::new(false),
             was_cut: AtomicBool::new(false),
             is_cancelled: AtomicBool::new(false),
+            has_stalled: AtomicBool::new(false),
+            second_chance: OnceLock::new(),
         });
         let watch = JobWatch { job: job.clone(), executor: self.executor, is_parallel: self.jobs != Jobs::ONE };
         let thread = self.scope.spawn(move || {
@@ -227,6 +258,18 @@ impl Job {
         self.was_cut.load(Relaxed)
     }
 
+    fn second_chance(&self) -> SecondChance {
+        self.second_chance.get().copied().unwrap_or(SecondChance::Pending)
+    }
+
+    fn awaits_second_chance(&self) -> bool {
+        self.has_stalled.load(Relaxed) && self.second_chance() == SecondChance::Pending
+    }
+
+    fn answer(&self, chance: SecondChance) {
+        self.second_chance.get_or_init(|| chance);
+    }
+
     /// Interrupts the run.
     pub(super) fn cancel(&self) {
         self.is_cancelled.store(true, Relaxed);
@@ -264,6 +307,11 @@ impl Watch for JobWatch<'_> {
         let must_end = self.job.must_end_faults.load(Relaxed);
         self.job.was_cut.fetch_or(must_end, Relaxed);
         must_end
+    }
+
+    fn ask_for_second_chance(&self) -> SecondChance {
+        self.job.has_stalled.store(true, Relaxed);
+        self.job.second_chance()
     }
 }
 

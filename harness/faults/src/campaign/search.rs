@@ -140,7 +140,7 @@ impl<'scope, 'env> Search<'scope, 'env> {
 
     /// Returns the label and the plan of a run that must start now.
     fn next_run(&mut self) -> Option<(String, Plan)> {
-        if self.is_over || self.executor.is_interrupted() || self.repeated.is_some() {
+        if self.is_over || self.executor.is_interrupted() || self.repeated.is_some() || self.pool.is_reserved() {
             return None;
         }
         let next = if self.suspects.is_empty() { self.new_run()? } else { self.repetition()? };
@@ -181,6 +181,7 @@ impl<'scope, 'env> Search<'scope, 'env> {
     fn wait(&mut self) {
         let now = self.started.elapsed();
         self.keep_time(now);
+        self.answer_stalls();
         if self.campaign.jobs != Jobs::ONE && self.next_status <= now && !self.is_over {
             self.next_status = now + STATUS_INTERVAL;
             let running = self.pool.jobs().len();
@@ -191,7 +192,17 @@ impl<'scope, 'env> Search<'scope, 'env> {
         self.summary.max_clusters = self.summary.max_clusters.max(finished.clusters);
         match self.repeated.take() {
             Some(suspect) => self.compare(suspect, finished),
+            None if finished.has_stalled_alone() => self.confirm(finished),
             None => self.sort(finished),
+        }
+    }
+
+    fn answer_stalls(&self) {
+        if self.summary.broken.contains_key("recovery") {
+            self.pool.deny_second_chances();
+        } else if let Some(job) = self.pool.grant_second_chance() {
+            let limit = self.campaign.test.recovery;
+            self.executor.progress(&format!("{} has not recovered, and gets another {limit:?} alone", job.label));
         }
     }
 
@@ -202,7 +213,8 @@ impl<'scope, 'env> Search<'scope, 'env> {
         let needs_whole_plan = self.repeated.as_ref().is_some_and(|suspect| suspect.rule().is_some());
         let is_late = !needs_whole_plan && self.budget.end_of_faults() <= now;
         // A suspect waits for all other runs. If only the time counts, new runs can make up for their rest.
-        let is_in_the_way = !self.suspects.is_empty() && self.repeated.is_none() && self.campaign.max_runs.is_none();
+        let has_suspect = !self.suspects.is_empty() || self.pool.is_reserved();
+        let is_in_the_way = has_suspect && self.repeated.is_none() && self.campaign.max_runs.is_none();
         if self.budget.can_cut && (is_late || is_in_the_way) {
             let has_had_faults = |job: &Job| job.time_since_faults_began() >= Some(self.budget.min_faults);
             self.pool.jobs().filter(|job| is_late && has_verdict || has_had_faults(job)).for_each(Job::end_faults);
@@ -259,13 +271,16 @@ impl<'scope, 'env> Search<'scope, 'env> {
             run.report.record.notes.push(format!("{}. This run has repeated its plan alone.", suspicion(&suspect)));
         }
 
-        let outcome = repetition.outcome().to_owned();
-        if outcome != suspect.outcome() {
+        if repetition.outcome() != suspect.outcome() {
             self.note_miss(suspect);
         }
-        self.sort(repetition);
+        self.confirm(repetition);
+    }
 
-        // The same outcome needs no further confirmation.
+    /// Takes the result of a cluster that was alone. Suspects with the same outcome need no further confirmation.
+    fn confirm(&mut self, finished: Finished) {
+        let outcome = finished.outcome().to_owned();
+        self.sort(finished);
         for suspect in self.take_suspects(&outcome) {
             self.sort(suspect);
         }
@@ -355,7 +370,7 @@ impl<'scope, 'env> Search<'scope, 'env> {
         let has_sign = |run: &Run| {
             let record = &run.report.record;
             let has_anomaly = record.checked.iter().any(|checked| !checked.anomalies.is_empty());
-            let is_stuck = record.is_interrupted && self.budget.is_overdue(record);
+            let is_stuck = record.is_interrupted && (record.unrecovered.is_some() || self.budget.is_overdue(record));
             // A run that ends while its final reads lack updates is truncated.
             run.report.rule().is_some() || has_anomaly || is_stuck || record.truncated.is_some()
         };

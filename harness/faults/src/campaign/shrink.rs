@@ -55,6 +55,8 @@ fn smallest(original: &Run, attempts: u64, mut pool: Pool<'_, '_>, executor: &dy
             && let Some(plan) = open.iter().find(needs_run)
         {
             pool.start(label(plan, &original.plan), plan.clone());
+            // Only the smallest plan is confirmed alone.
+            pool.deny_second_chances();
         }
 
         let Some(finished) = pool.poll().filter(|finished| !finished.job.is_cancelled()) else { continue };

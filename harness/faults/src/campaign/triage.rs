@@ -34,6 +34,10 @@ impl Finished {
         depends_on_load && self.clusters > 1
     }
 
+    pub(super) fn has_stalled_alone(&self) -> bool {
+        self.result.as_ref().is_ok_and(|run| run.report.record.has_stalled_alone)
+    }
+
     pub(super) fn verdict(&self) -> Option<Verdict> {
         self.result.as_ref().ok().map(|run| run.report.verdict())
     }
@@ -52,6 +56,7 @@ impl Finished {
 pub(super) fn depends_on_load(report: &Report) -> bool {
     let record = &report.record;
     match report.verdict() {
+        Verdict::NotRecovered if record.has_stalled_alone => false,
         Verdict::NotRecovered => report.findings.iter().all(|finding| finding.verdict != Verdict::Diverged),
         Verdict::Vacuous => !record.bypasses_links && !record.bypasses_disks,
         // The kernel kills processes when memory runs out.

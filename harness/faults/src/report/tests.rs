@@ -46,6 +46,7 @@ fn record(operations: impl IntoIterator<Item = (i64, &'static str, i64, Outcome)
         bypasses_links: false,
         bypasses_disks: false,
         unrecovered: None,
+        has_stalled_alone: false,
         deaths: Vec::new(),
         logs: Vec::new(),
         is_interrupted: false,

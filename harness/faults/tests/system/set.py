@@ -35,9 +35,15 @@ class Handler(socketserver.StreamRequestHandler):
                     time.sleep(1.2)
                 with open(path) as file:
                     answer = {"type": "ok", "value": [int(line) for line in file if line.endswith("\n")]}
-            if is_restart and flaw == "read-only" and request["f"] == "add":
+            if is_restart and is_read_only() and request["f"] == "add":
                 answer = {"type": "info", "error": "read-only"}
             self.wfile.write(json.dumps(answer).encode() + b"\n")
+
+
+def is_read_only() -> bool:
+    """The flaw `read-only:FILE` lasts while that file exists."""
+    name, _, file = flaw.partition(":")
+    return name == "read-only" and (not file or os.path.exists(file))
 
 
 def append(value: int) -> None:
