@@ -58,6 +58,10 @@ pub trait Watch {
     fn ask_for_second_chance(&self) -> SecondChance {
         SecondChance::Denied
     }
+
+    /// Notes that the cluster no longer needs its second chance.
+    #[doc(hidden)]
+    fn note_late_recovery(&self) {}
 }
 
 /// The answer to a cluster that has not recovered in time.

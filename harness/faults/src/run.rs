@@ -358,7 +358,12 @@ impl Runner<'_> {
         let has_early_anomaly = matches!(stop, Some(Stop::Anomaly));
         match stop {
             Some(Stop::Failed(error)) => return Err(Error::new([vec![error.to_string()], notes].concat().join("\n"))),
-            Some(Stop::Unrecovered(failure)) => unrecovered = Some(failure),
+            Some(Stop::Unrecovered(failure)) => {
+                if self.watch.is_interrupted() {
+                    truncated = Some(format!("The limit of `recovery` had passed. {}", failure.explanation.join(" ")));
+                }
+                unrecovered = Some(failure);
+            }
             Some(Stop::Truncated(sentence)) => truncated = Some(sentence),
             Some(Stop::Interrupted) => {
                 is_interrupted = true;

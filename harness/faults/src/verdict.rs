@@ -177,7 +177,9 @@ pub(crate) fn findings(record: &Record, progress: &Progress) -> Vec<Finding> {
     if record.is_interrupted {
         findings.push(Finding::new(Verdict::Interrupted, "The run was interrupted."));
     } else if !record.has_early_anomaly {
-        let reasons = [too_few_successes(record), idle_faults(record)];
+        let is_stuck = findings.iter().any(|finding| finding.verdict == Verdict::NotRecovered);
+        let lack_of_successes = if is_stuck { None } else { too_few_successes(record) };
+        let reasons = [lack_of_successes, idle_faults(record)];
         findings.extend(reasons.into_iter().flatten().map(|sentence| Finding::new(Verdict::Vacuous, sentence)));
     }
     findings.sort_by_key(|finding| finding.verdict);

@@ -39,6 +39,13 @@ fn a_cluster_that_stays_stuck_alone_is_reported_without_a_repetition() {
 }
 
 #[test]
+fn a_late_recovery_is_followed_by_the_final_reads() {
+    needs_python!();
+    assert_eq!(run_slowly("none", &plan(), &()).unwrap().report.rule(), Some("recovery"));
+    assert_eq!(run_slowly("forgets", &plan(), &()).unwrap().report.rule(), Some("lost-element"));
+}
+
+#[test]
 fn a_failure_that_load_may_explain_counts_only_if_it_repeats_alone() {
     needs_python!();
     let script = Script::new(&[SLOW, "none"]);
@@ -122,7 +129,7 @@ impl Script {
     /// Runs a campaign, by default of two runs at once, and returns a phrase for each event.
     fn events(&self, change: impl FnOnce(&mut Campaign<'_>)) -> Vec<String> {
         let mut campaign = Campaign {
-            test: &test("none"),
+            test: &test(self.flaws[0]),
             plan: Some(plan()),
             first_seed: 0,
             max_runs: Some(2),
@@ -164,7 +171,7 @@ impl Executor for Script {
         while flaw == ENDLESS && !watch.is_interrupted() {
             thread::sleep(Duration::from_millis(10));
         }
-        let result = if flaw == SLOW { run_slowly(plan, watch) } else { test(flaw).run(plan, watch) };
+        let result = if flaw == SLOW { run_slowly("none", plan, watch) } else { test(flaw).run(plan, watch) };
         self.running.fetch_sub(1, SeqCst);
         result
     }
@@ -185,15 +192,14 @@ impl Watch for Load<'_> {
 
     fn ask_for_second_chance(&self) -> SecondChance {
         self.file.lock().unwrap().take();
-        self.watch.ask_for_second_chance();
-        // No time counts, so that the server recovers on a busy machine too.
+        // The campaign is not asked, so that the server has enough time on a busy machine too.
         SecondChance::Pending
     }
 }
 
-fn run_slowly(plan: &Plan, watch: &dyn Watch) -> Result<Run, Error> {
+fn run_slowly(flaw: &str, plan: &Plan, watch: &dyn Watch) -> Result<Run, Error> {
     let file = NamedTempFile::new().unwrap();
-    let test = test(&format!("read-only:{}", file.path().display()));
+    let test = test(&format!("{flaw}:{}", file.path().display()));
     test.run(plan, &Load { watch, file: Mutex::new(Some(file)) })
 }
 
@@ -203,8 +209,11 @@ fn test(flaw: &str) -> Test {
     if flaw == NO_START {
         text = text.replace("grep", "false");
     }
-    let recovery = if flaw.starts_with("read-only") { "500ms" } else { "60s" };
-    let variables = [("flaw", flaw), ("linearizable", "true"), ("recovery", recovery)];
+    let is_slow = flaw.contains(':');
+    let recovery = if is_slow || flaw == "read-only" { "500ms" } else { "60s" };
+    // With stale reads, only the final ones can show a loss.
+    let linearizable = if is_slow { "false" } else { "true" };
+    let variables = [("flaw", flaw), ("linearizable", linearizable), ("recovery", recovery)];
     Test::parse(&text, &path, &variables.map(|(name, value)| (name.to_owned(), value.to_owned()))).unwrap()
 }
 

@@ -48,6 +48,8 @@ pub(super) struct Pool<'scope, 'env> {
     created: Instant,
     /// The latest reading of the processors, and its time since `created`.
     usage: (Usage, Duration),
+    /// The moment since which all clusters have waited for a second chance.
+    all_stalled_since: Option<Instant>,
 }
 
 /// A run that has ended.
@@ -111,6 +113,7 @@ impl<'scope, 'env> Pool<'scope, 'env> {
             quickest_start: Duration::MAX,
             created: Instant::now(),
             usage,
+            all_stalled_since: None,
         }
     }
 
@@ -145,18 +148,26 @@ impl<'scope, 'env> Pool<'scope, 'env> {
         self.jobs().any(|job| job.has_stalled.load(Relaxed) && job.second_chance() != SecondChance::Denied)
     }
 
-    /// Lets one stalled cluster wait until it is alone, and ends the runs of the others. Returns the job whose second
-    /// chance begins now.
-    pub(super) fn grant_second_chance(&self) -> Option<&Job> {
-        let mut waiting = self.running.iter().filter(|running| running.job.awaits_second_chance());
-        let first = waiting.next()?;
-        waiting.for_each(|running| running.job.answer(SecondChance::Denied));
+    /// Returns the stalled job whose second chance begins now, since it is alone.
+    ///
+    /// Several stalled clusters first share the machine, so that those drop out which are only slow. If none does within
+    /// the limit, only the oldest stays.
+    pub(super) fn grant_second_chance(&mut self, limit: Duration) -> Option<&Job> {
+        if self.is_empty() || !self.jobs().all(Job::awaits_second_chance) {
+            self.all_stalled_since = None;
+            return None;
+        }
 
-        if first.clusters == 1 {
-            first.job.answer(SecondChance::Denied);
-        } else if self.running.len() == 1 {
-            first.job.answer(SecondChance::Granted);
-            return Some(&first.job);
+        let (oldest, others) = self.running.split_first()?;
+        if oldest.clusters == 1 {
+            oldest.job.answer(SecondChance::Denied);
+        } else if others.is_empty() {
+            oldest.job.answer(SecondChance::Granted);
+            return Some(&oldest.job);
+        } else if self.all_stalled_since.get_or_insert_with(Instant::now).elapsed() >= limit {
+            for running in others {
+                running.job.answer(SecondChance::Denied);
+            }
         }
         None
     }
@@ -310,8 +321,17 @@ impl Watch for JobWatch<'_> {
     }
 
     fn ask_for_second_chance(&self) -> SecondChance {
-        self.job.has_stalled.store(true, Relaxed);
-        self.job.second_chance()
+        let chance = self.job.second_chance();
+        let is_news = !self.job.has_stalled.swap(true, Relaxed);
+        if is_news && self.is_parallel && chance == SecondChance::Pending {
+            self.executor.progress(&format!("{}: it has not recovered in time, so new runs wait", self.job.label));
+        }
+        chance
+    }
+
+    fn note_late_recovery(&self) {
+        self.job.answer(SecondChance::Denied);
+        self.executor.progress(&format!("{}: it has recovered late", self.job.label));
     }
 }
 
@@ -337,3 +357,43 @@ const SLOW_START_FACTOR: u32 = 3;
 const MIN_SLOW_START: Duration = Duration::from_secs(6);
 const MAX_FILES: u64 = 1 << 16;
 const FILES_PER_CLUSTER: u64 = 512;
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    /// Its runs do nothing until they are cancelled.
+    struct Idle;
+
+    impl Watch for Idle {}
+
+    impl Executor for Idle {
+        fn run(&self, _plan: &Plan, watch: &dyn Watch) -> Result<Run, Error> {
+            while !watch.is_interrupted() {
+                thread::sleep(POLL_INTERVAL);
+            }
+            Err(Error::new("cancelled".to_owned()))
+        }
+
+        fn free_memory(&self) -> Option<u64> {
+            None
+        }
+    }
+
+    #[test]
+    fn a_slow_cluster_does_not_take_the_second_chance_from_a_stuck_one() {
+        let plan = Plan::from_json(r#"{"version": 1, "seed": 0, "duration_ms": 1, "faults": []}"#).unwrap();
+        thread::scope(|scope| {
+            let mut pool = Pool::new(scope, &Idle, Jobs::ONE);
+            pool.start("slow".to_owned(), plan.clone());
+            pool.start("stuck".to_owned(), plan);
+            pool.jobs().for_each(|job| job.has_stalled.store(true, Relaxed));
+            assert!(pool.grant_second_chance(Duration::MAX).is_none());
+            assert!(pool.jobs().all(Job::awaits_second_chance));
+
+            pool.running[0].job.cancel();
+            while pool.poll().is_none() {}
+            assert_eq!(pool.grant_second_chance(Duration::MAX).unwrap().label, "stuck");
+        });
+    }
+}

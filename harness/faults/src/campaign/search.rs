@@ -197,12 +197,12 @@ impl<'scope, 'env> Search<'scope, 'env> {
         }
     }
 
-    fn answer_stalls(&self) {
+    fn answer_stalls(&mut self) {
+        let limit = self.campaign.test.recovery;
         if self.summary.broken.contains_key("recovery") {
             self.pool.deny_second_chances();
-        } else if let Some(job) = self.pool.grant_second_chance() {
-            let limit = self.campaign.test.recovery;
-            self.executor.progress(&format!("{} has not recovered, and gets another {limit:?} alone", job.label));
+        } else if let Some(job) = self.pool.grant_second_chance(limit) {
+            self.executor.progress(&format!("{}: it is alone, and gets another {limit:?} to recover", job.label));
         }
     }
 
@@ -370,8 +370,8 @@ impl<'scope, 'env> Search<'scope, 'env> {
         let has_sign = |run: &Run| {
             let record = &run.report.record;
             let has_anomaly = record.checked.iter().any(|checked| !checked.anomalies.is_empty());
-            let is_stuck = record.is_interrupted && (record.unrecovered.is_some() || self.budget.is_overdue(record));
-            // A run that ends while its final reads lack updates is truncated.
+            let is_stuck = record.is_interrupted && self.budget.is_overdue(record);
+            // A run that ends while its final reads lack updates, or during its second chance, is truncated.
             run.report.rule().is_some() || has_anomaly || is_stuck || record.truncated.is_some()
         };
         let is_news = !self.is_over && !self.verdicts.contains(&Verdict::Incomplete);

@@ -7,7 +7,7 @@ use super::{Runner, Stop, tick};
 use crate::campaign::SecondChance;
 use crate::lock;
 use crate::verdict::seconds;
-use proofmark_scenario::run::{Failure, Rule};
+use proofmark_scenario::run::{Failure, Phase, Rule};
 use std::time::Instant;
 
 impl Runner<'_> {
@@ -18,44 +18,50 @@ impl Runner<'_> {
             return Stop::Unrecovered(failure);
         }
         match self.take_second_chance() {
-            Ok(Some(confirmed)) => {
-                self.has_stalled_alone = true;
-                Stop::Unrecovered(confirmed)
-            }
-            Err(Stop::Failed(error)) => Stop::Failed(error),
-            Ok(None) | Err(_) => Stop::Unrecovered(failure),
+            Err(stop @ (Stop::Unrecovered(_) | Stop::Failed(_))) => return stop,
+            Err(Stop::Truncated(sentence)) => self.notes.push(sentence),
+            // The record has any death or interruption.
+            Ok(()) | Err(_) => {}
         }
+        Stop::Unrecovered(failure)
     }
 
-    /// Returns the failure of the cluster while it was alone, if there is one.
-    fn take_second_chance(&mut self) -> Result<Option<Failure>, Stop> {
-        lock(self.clients).session.start_over();
+    fn take_second_chance(&mut self) -> Result<(), Stop> {
+        let mut is_alone = false;
         let mut last = Instant::now();
         loop {
-            let chance = self.watch.ask_for_second_chance();
-            if chance == SecondChance::Denied {
-                return Ok(None);
+            match self.watch.ask_for_second_chance() {
+                SecondChance::Denied => return Ok(()),
+                SecondChance::Granted if !is_alone => {
+                    is_alone = true;
+                    lock(self.clients).session.start_over();
+                }
+                SecondChance::Granted | SecondChance::Pending => {}
             }
             self.supervise()?;
 
             let time = tick(&mut last);
-            let mut clients = lock(self.clients);
-            if chance == SecondChance::Granted {
-                clients.session.pass(time);
-            }
-            match clients.session.next_phase() {
+            lock(self.clients).session.pass(time);
+            let begun = lock(self.clients).session.next_phase();
+            match begun {
                 Ok(None) => {}
-                Ok(Some(_)) => {
-                    self.notes.push(format!("The system recovered late, at {}.", seconds(self.site.started.elapsed())));
-                    return Ok(None);
-                }
-                Err(failure) => {
+                Ok(Some(phase)) => return self.conclude_late(phase),
+                Err(failure) if is_alone => {
                     let limit = self.test.recovery;
                     let note = format!("After the other clusters had ended, this one was stuck for another {limit:?}.");
                     self.notes.push(note);
-                    return Ok(Some(failure));
+                    self.has_stalled_alone = true;
+                    return Err(Stop::Unrecovered(failure));
                 }
+                Err(_) => lock(self.clients).session.start_over(),
             }
         }
+    }
+
+    /// Makes the final reads after a late recovery, since the system may have lost data too.
+    fn conclude_late(&mut self, begun: Phase) -> Result<(), Stop> {
+        self.watch.note_late_recovery();
+        self.notes.push(format!("The system recovered late, at {}.", seconds(self.site.started.elapsed())));
+        if begun == Phase::Over { Ok(()) } else { self.conclude() }
     }
 }

@@ -10,7 +10,8 @@ import time
 
 role, address, directory = sys.argv[1:]
 host, port = address.split(":")
-flaw = os.environ["FLAW"]
+# While the file after the colon exists, a restarted server refuses updates.
+flaw, _, load = os.environ["FLAW"].partition(":")
 path = os.path.join(directory, "set")
 failed: list[int] = []
 
@@ -35,15 +36,9 @@ class Handler(socketserver.StreamRequestHandler):
                     time.sleep(1.2)
                 with open(path) as file:
                     answer = {"type": "ok", "value": [int(line) for line in file if line.endswith("\n")]}
-            if is_restart and is_read_only() and request["f"] == "add":
+            if is_restart and (flaw == "read-only" or os.path.exists(load)) and request["f"] == "add":
                 answer = {"type": "info", "error": "read-only"}
             self.wfile.write(json.dumps(answer).encode() + b"\n")
-
-
-def is_read_only() -> bool:
-    """The flaw `read-only:FILE` lasts while that file exists."""
-    name, _, file = flaw.partition(":")
-    return name == "read-only" and (not file or os.path.exists(file))
 
 
 def append(value: int) -> None:
