@@ -53,9 +53,9 @@ pub trait Watch {
         false
     }
 
-    /// Is called every few milliseconds once the cluster has missed the limit of its recovery.
+    /// Is called every few milliseconds once the cluster has missed the limit of `progress` or `recovery`.
     #[doc(hidden)]
-    fn ask_for_second_chance(&self) -> SecondChance {
+    fn ask_for_second_chance(&self, _rule: &'static str) -> SecondChance {
         SecondChance::Denied
     }
 
@@ -64,7 +64,7 @@ pub trait Watch {
     fn note_late_recovery(&self) {}
 }
 
-/// The answer to a cluster that has not recovered in time.
+/// The answer to a cluster that has missed the limit of `progress` or `recovery`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum SecondChance {
     /// Its run ends now.

@@ -47,7 +47,7 @@ pub(crate) struct Record {
     pub(crate) bypasses_disks: bool,
     /// The client or the function that did not succeed within the time limit after the last fault.
     pub(crate) unrecovered: Option<Failure>,
-    /// Whether the recovery has failed a second time, after all other clusters had ended.
+    /// Whether the cluster has missed a limit a second time, after all other clusters had ended.
     pub(crate) has_stalled_alone: bool,
     pub(crate) deaths: Vec<Death>,
     pub(crate) logs: Vec<HostLog>,

@@ -190,7 +190,7 @@ impl Watch for Load<'_> {
         self.watch.faults_begin();
     }
 
-    fn ask_for_second_chance(&self) -> SecondChance {
+    fn ask_for_second_chance(&self, _rule: &'static str) -> SecondChance {
         self.file.lock().unwrap().take();
         // The campaign is not asked, so that the server has enough time on a busy machine too.
         SecondChance::Pending

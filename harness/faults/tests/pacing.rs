@@ -1,5 +1,6 @@
 //! Runs that are paced by events and checked as they go. Their plans would take hours at the pace of their times.
 
+use proofmark_faults::internal::SecondChance;
 use proofmark_faults::{Plan, Run, Test, Verdict, Watch};
 use proofmark_history::{Operation, Outcome};
 use serde_json::{Value as Json, json};
@@ -24,6 +25,15 @@ impl Watch for EndAfter {
 
     fn must_end_faults(&self) -> bool {
         self.0.borrow().is_empty()
+    }
+}
+
+/// Gives a stalled cluster its second chance at once.
+struct Alone;
+
+impl Watch for Alone {
+    fn ask_for_second_chance(&self, _rule: &'static str) -> SecondChance {
+        SecondChance::Granted
     }
 }
 
@@ -155,7 +165,7 @@ fn a_stall_ends_the_faults_only_if_it_breaks_the_rule_of_progress() {
         ]);
         let mut plan = series("kill", 2, MINUTE_MS, &json!({"ready": true, "start_after": 5}));
         plan.faults[0].end_ms += 400;
-        test.run(&plan, &()).unwrap()
+        test.run(&plan, &Alone).unwrap()
     };
 
     let unasked = run("");
@@ -163,4 +173,8 @@ fn a_stall_ends_the_faults_only_if_it_breaks_the_rule_of_progress() {
     // On a busy machine, even clients that know all nodes may not have asked often enough.
     let asked = run("{addresses}");
     assert_eq!(asked.report.rule() == Some("progress"), asked.plan.faults.len() == 1, "{}", asked.report);
+    for run in [unasked, asked] {
+        let is_confirmed = run.report.to_string().contains("stuck for another");
+        assert_eq!(is_confirmed, run.report.rule() == Some("progress"), "{}", run.report);
+    }
 }

@@ -72,8 +72,8 @@ pub(super) struct Job {
     /// Whether the run has seen `must_end_faults`.
     was_cut: AtomicBool,
     is_cancelled: AtomicBool,
-    /// Whether the cluster has missed the limit of its recovery, and the final answer to that.
-    has_stalled: AtomicBool,
+    /// The rule whose limit the cluster has missed first, and the final answer to that.
+    missed_rule: OnceLock<&'static str>,
     second_chance: OnceLock<SecondChance>,
 }
 
@@ -145,7 +145,7 @@ impl<'scope, 'env> Pool<'scope, 'env> {
 
     /// Returns whether a stalled cluster needs the machine for itself.
     pub(super) fn is_reserved(&self) -> bool {
-        self.jobs().any(|job| job.has_stalled.load(Relaxed) && job.second_chance() != SecondChance::Denied)
+        self.jobs().any(|job| job.missed_rule.get().is_some() && job.second_chance() != SecondChance::Denied)
     }
 
     /// Returns the stalled job whose second chance begins now, since it is alone.
@@ -172,6 +172,12 @@ impl<'scope, 'env> Pool<'scope, 'env> {
         None
     }
 
+    pub(super) fn deny_second_chances_for(&self, rule: &str) {
+        for job in self.jobs().filter(|job| job.missed_rule.get() == Some(&rule)) {
+            job.answer(SecondChance::Denied);
+        }
+    }
+
     pub(super) fn deny_second_chances(&self) {
         self.jobs().for_each(|job| job.answer(SecondChance::Denied));
     }
@@ -194,7 +200,7 @@ impl<'scope, 'env> Pool<'scope, 'env> {
             must_end_faults: AtomicBool::new(false),
             was_cut: AtomicBool::new(false),
             is_cancelled: AtomicBool::new(false),
-            has_stalled: AtomicBool::new(false),
+            missed_rule: OnceLock::new(),
             second_chance: OnceLock::new(),
         });
         let watch = JobWatch { job: job.clone(), executor: self.executor, is_parallel: self.jobs != Jobs::ONE };
@@ -274,7 +280,7 @@ impl Job {
     }
 
     fn awaits_second_chance(&self) -> bool {
-        self.has_stalled.load(Relaxed) && self.second_chance() == SecondChance::Pending
+        self.missed_rule.get().is_some() && self.second_chance() == SecondChance::Pending
     }
 
     fn answer(&self, chance: SecondChance) {
@@ -320,11 +326,11 @@ impl Watch for JobWatch<'_> {
         must_end
     }
 
-    fn ask_for_second_chance(&self) -> SecondChance {
+    fn ask_for_second_chance(&self, rule: &'static str) -> SecondChance {
         let chance = self.job.second_chance();
-        let is_news = !self.job.has_stalled.swap(true, Relaxed);
+        let is_news = self.job.missed_rule.set(rule).is_ok();
         if is_news && self.is_parallel && chance == SecondChance::Pending {
-            self.executor.progress(&format!("{}: it has not recovered in time, so new runs wait", self.job.label));
+            self.executor.progress(&format!("{}: it missed the limit of `{rule}`", self.job.label));
         }
         chance
     }
@@ -387,7 +393,7 @@ mod tests {
             let mut pool = Pool::new(scope, &Idle, Jobs::ONE);
             pool.start("slow".to_owned(), plan.clone());
             pool.start("stuck".to_owned(), plan);
-            pool.jobs().for_each(|job| job.has_stalled.store(true, Relaxed));
+            pool.jobs().for_each(|job| job.missed_rule.set("recovery").unwrap());
             assert!(pool.grant_second_chance(Duration::MAX).is_none());
             assert!(pool.jobs().all(Job::awaits_second_chance));
 

@@ -198,11 +198,12 @@ impl<'scope, 'env> Search<'scope, 'env> {
     }
 
     fn answer_stalls(&mut self) {
-        let limit = self.campaign.test.recovery;
-        if self.summary.broken.contains_key("recovery") {
-            self.pool.deny_second_chances();
-        } else if let Some(job) = self.pool.grant_second_chance(limit) {
-            self.executor.progress(&format!("{}: it is alone, and gets another {limit:?} to recover", job.label));
+        // A rule that is known to be broken needs no further confirmation.
+        for rule in self.summary.broken.keys() {
+            self.pool.deny_second_chances_for(rule);
+        }
+        if let Some(job) = self.pool.grant_second_chance(self.campaign.test.recovery) {
+            self.executor.progress(&format!("{}: it is alone now, and gets its time again", job.label));
         }
     }
 

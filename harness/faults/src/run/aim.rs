@@ -78,7 +78,7 @@ impl Runner<'_> {
         }
         if servers.contains(&planned.leader) {
             fault.leader.clear();
-            if let Some(leader) = self.find_leader()? {
+            if let Some(leader) = self.await_leader()? {
                 fault.leader.clone_from(&servers[leader]);
                 self.aim.aliases.assign(&planned.leader, &servers[leader]);
             }
@@ -104,6 +104,23 @@ impl Runner<'_> {
             fault.hosts.clone_from(&planned.hosts);
         }
         Ok(fault)
+    }
+
+    /// Returns the leader. If a lasting fault has left none, a paced plan waits for the election of a successor.
+    fn await_leader(&mut self) -> Result<Option<usize>, Stop> {
+        let timeout = self.timeout();
+        let has_outage = self.active.values().any(|active| active.takes_out);
+        let is_election_due = has_outage && self.last_change + timeout <= self.site.started.elapsed();
+        if self.is_paced && self.aim.has_found_leader && is_election_due {
+            let deadline = Instant::now() + 2 * timeout;
+            while Instant::now() < deadline && !self.must_end() {
+                if let Some(leader) = self.find_leader()? {
+                    return Ok(Some(leader));
+                }
+                self.wait(timeout / 4, |_| false)?;
+            }
+        }
+        self.find_leader()
     }
 
     /// Asks the nodes for their roles. A node that a fault has hit may not know that it has been replaced, so the

@@ -50,12 +50,15 @@ impl Runner<'_> {
         let is_noticed = !active.is_empty() && self.last_change + time_to_notice(timeout) <= now;
         if is_noticed && healthy_nodes(&nemesis.servers, &active).is_some() {
             let has_served = self.await_update(now.saturating_sub(timeout / 2), limit + timeout)?;
-            self.is_ending |= self.is_paced && !has_served && self.has_stalled(limit);
+            if self.is_paced && !has_served && self.has_stalled(limit) {
+                self.is_ending = true;
+                self.confirm_lack_of_progress(limit + timeout)?;
+            }
         }
         Ok(())
     }
 
-    /// Returns whether the run has broken the rule of progress.
+    /// Returns whether the run has broken the rule of progress under its current faults.
     fn has_stalled(&self, limit: Duration) -> bool {
         let now = self.site.started.elapsed();
         let mut faults = self.faults.clone();
@@ -66,7 +69,8 @@ impl Runner<'_> {
         faults.extend(clients.pauses.iter().map(|pause| pause.as_fault(now)));
         let history = clients.session.snapshot();
         drop(clients);
-        !Progress::of(&self.plain_record(history, faults, now), limit).stalls.is_empty()
+        let stalls = Progress::of(&self.plain_record(history, faults, now), limit).stalls;
+        stalls.iter().any(|(_, end)| *end > self.last_change)
     }
 
     pub(super) fn begin(&mut self, index: usize) -> Result<(), Stop> {

@@ -8,7 +8,7 @@ use crate::campaign::SecondChance;
 use crate::lock;
 use crate::verdict::seconds;
 use proofmark_scenario::run::{Failure, Phase, Rule};
-use std::time::Instant;
+use std::time::{Duration, Instant};
 
 impl Runner<'_> {
     /// Ends a run that has missed the limit of its recovery. A late recovery does not undo that failure.
@@ -30,7 +30,7 @@ impl Runner<'_> {
         let mut is_alone = false;
         let mut last = Instant::now();
         loop {
-            match self.watch.ask_for_second_chance() {
+            match self.watch.ask_for_second_chance("recovery") {
                 SecondChance::Denied => return Ok(()),
                 SecondChance::Granted if !is_alone => {
                     is_alone = true;
@@ -47,10 +47,7 @@ impl Runner<'_> {
                 Ok(None) => {}
                 Ok(Some(phase)) => return self.conclude_late(phase),
                 Err(failure) if is_alone => {
-                    let limit = self.test.recovery;
-                    let note = format!("After the other clusters had ended, this one was stuck for another {limit:?}.");
-                    self.notes.push(note);
-                    self.has_stalled_alone = true;
+                    self.note_stall_alone(self.test.recovery);
                     return Err(Stop::Unrecovered(failure));
                 }
                 Err(_) => lock(self.clients).session.start_over(),
@@ -60,8 +57,36 @@ impl Runner<'_> {
 
     /// Makes the final reads after a late recovery, since the system may have lost data too.
     fn conclude_late(&mut self, begun: Phase) -> Result<(), Stop> {
+        self.note_late_recovery();
+        if begun == Phase::Over { Ok(()) } else { self.conclude() }
+    }
+
+    /// Leaves the faults in place under which the cluster has broken the rule of progress, for its second chance.
+    pub(super) fn confirm_lack_of_progress(&mut self, limit: Duration) -> Result<(), Stop> {
+        let (watch, clients) = (self.watch, self.clients);
+        let updates = lock(clients).updates;
+        let has_served = || lock(clients).updates > updates;
+        let chance = || watch.ask_for_second_chance("progress");
+
+        self.wait(Duration::MAX, |_| has_served() || chance() != SecondChance::Pending)?;
+        if chance() == SecondChance::Denied {
+            return Ok(());
+        }
+        if self.wait(limit, |_| has_served())? {
+            self.note_late_recovery();
+        } else {
+            self.note_stall_alone(limit);
+        }
+        Ok(())
+    }
+
+    fn note_late_recovery(&mut self) {
         self.watch.note_late_recovery();
         self.notes.push(format!("The system recovered late, at {}.", seconds(self.site.started.elapsed())));
-        if begun == Phase::Over { Ok(()) } else { self.conclude() }
+    }
+
+    fn note_stall_alone(&mut self, limit: Duration) {
+        self.has_stalled_alone = true;
+        self.notes.push(format!("After the other clusters had ended, this one was stuck for another {limit:?}."));
     }
 }
