@@ -71,6 +71,26 @@ fn count(run: &Run, is_wanted: impl Fn(&Operation) -> bool) -> usize {
 }
 
 #[test]
+fn a_fault_of_the_next_leader_waits_for_its_election() {
+    needs_python!();
+    // The third node leads from the third time that it is asked. The first fault asks it once.
+    let roles = r#"[node.n2]
+        role = ["sh", "-c", 'until [ -s "$0" ]; do sleep 0.01; done; echo leader', "{shared}/asked"]
+        [node.n3]
+        role = ["sh", "-c", 'echo >>"$0"; [ $(wc -l <"$0") -ge 3 ] && echo leader', "{shared}/asked"]
+        [client]"#;
+    let client = (r#""client", "{address}""#, r#""client", "{n1.address}""#);
+    let test = test(&[("count = 1", "count = 3"), client, ("[client]", roles)]);
+    let plan = json!({"version": 7, "seed": 8, "duration_ms": 500, "faults": [
+        {"kind": "pause", "start_ms": 10, "end_ms": 400, "hosts": ["n2"], "leader": "n2", "pace": {"ready": true}},
+        {"kind": "pause", "start_ms": 300, "end_ms": 450, "hosts": ["n1"], "leader": "n1"},
+    ]});
+
+    let report = test.run(&Plan::from_json(&plan.to_string()).unwrap(), &()).unwrap().report;
+    assert_eq!(report.json()["faults"][1]["leader"], "n3", "{report}");
+}
+
+#[test]
 fn each_kill_waits_for_a_slow_restart() {
     needs_python!();
     let test = test(&[(START, &before_restart("sleep 0.2"))]);

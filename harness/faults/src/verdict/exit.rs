@@ -73,7 +73,7 @@ fn severity(line: &str) -> Option<Severity> {
     let has_word = |words: &[&str]| {
         lower.split(|c: char| !c.is_alphanumeric() && !"_-/.".contains(c)).any(|word| words.contains(&word))
     };
-    let is_assertion = lower.contains("assertion") && lower.contains("fail");
+    let is_assertion = (lower.contains("assertion") || lower.contains("invariant")) && lower.contains("fail");
     if is_assertion || has_word(ABORT_WORDS) || ABORT_TEXTS.iter().any(|text| line.contains(text)) {
         return Some(Severity::Abort);
     }

@@ -25,6 +25,12 @@ fn a_panic_outranks_the_sessions_that_end_around_it() {
 }
 
 #[test]
+fn a_broken_invariant_outranks_the_signal_that_follows_it() {
+    let lines = [r#"{"msg":"Invariant failure"}"#, r#"{"msg":"Writing fatal message","signal":6}"#];
+    assert_eq!(origin(&lines).unwrap(), lines[0]);
+}
+
+#[test]
 fn the_last_lines_are_always_shown() {
     assert_eq!(explain_exit(&["panic: no log", "a", "b", "c"], 2), ["panic: no log", "…", "b", "c"]);
     assert_eq!(explain_exit(&["started with --panic-on-error", "b", "c"], 2), ["b", "c"]);
