@@ -338,8 +338,9 @@ impl<'scope, 'env> Search<'scope, 'env> {
         self.summary.runs += 1;
         self.summary.faults += run.report.record.faults.iter().filter(|fault| fault.had_effect).count();
         run.report.count_shapes(&mut self.summary.coverage);
-        if job.was_cut() {
-            run.report.record.notes.push("The campaign ended the faults early, for lack of time.".to_owned());
+        if job.was_cut() && !run.report.record.has_stalled_alone {
+            let note = "The campaign ended the faults early, for lack of time or to examine another run alone.";
+            run.report.record.notes.push(note.to_owned());
         }
         if clusters > 1 && run.report.rule() == Some("exit") {
             let note = format!("Up to {clusters} clusters ran at a time. Check that they share no port or file.");
