@@ -141,7 +141,7 @@ def print_role(address: str) -> None:
 
 
 def initiate(name: str, addresses: str) -> None:
-    """Forms a replica set with an election timeout of one second, unless it exists. Fails while it has no primary."""
+    """Forms a replica set with an election timeout of one second, unless it exists. Fails until it is complete."""
     hosts = addresses.split(",")
     connection = Connection(hosts[0])
     if "setName" not in connection.run("admin", {"isMaster": 1}):
@@ -149,6 +149,14 @@ def initiate(name: str, addresses: str) -> None:
         settings = {"electionTimeoutMillis": 1000, "heartbeatIntervalMillis": 300, "catchUpTimeoutMillis": 500}
         connection.run("admin", {"replSetInitiate": {"_id": name, "members": members, "settings": settings}})
     find_primary(hosts)
+
+    # A member of 8.0.23 that is killed just after its initial sync can abort at its next start.
+    for host in hosts:
+        member = Connection(host)
+        state = member.run("admin", {"isMaster": 1})
+        if not state["ismaster"] and not state["secondary"]:
+            sys.exit(f"{host} has not finished its initial sync")
+        member.run("admin", {"fsync": 1})
 
 
 def shard(address: str, *shards: str) -> None:
