@@ -53,7 +53,7 @@ pub trait Watch {
         false
     }
 
-    /// Is called every few milliseconds once the cluster has missed the limit of `progress` or `recovery`.
+    /// Returns whether a cluster that has missed the limit of this rule gets more time. The run polls it.
     #[doc(hidden)]
     fn ask_for_second_chance(&self, _rule: &'static str) -> SecondChance {
         SecondChance::Denied
@@ -67,11 +67,11 @@ pub trait Watch {
 /// The answer to a cluster that has missed the limit of `progress` or `recovery`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum SecondChance {
-    /// Its run ends now.
+    /// The cluster gets no further time.
     Denied,
-    /// It stays up while the other clusters end.
+    /// The cluster stays up while the others end.
     Pending,
-    /// It is alone, and gets its whole time again.
+    /// The cluster is alone, and gets its whole time again.
     Granted,
 }
 

@@ -368,7 +368,7 @@ const FILES_PER_CLUSTER: u64 = 512;
 mod tests {
     use super::*;
 
-    /// Its runs do nothing until they are cancelled.
+    /// An executor whose runs do nothing until they are cancelled.
     struct Idle;
 
     impl Watch for Idle {}
