@@ -57,7 +57,8 @@ pub(crate) struct Nodes {
     pub(crate) founders: BTreeMap<NodeId, String>,
     /// A node that runs, but is not a member yet.
     pub(crate) spare: Option<(NodeId, String)>,
-    /// Whether a client may remove all voters but one, and set URLs. A real node resets its URL when it starts.
+    /// Only in a simulation may a client remove all voters but one, and set URLs. A real node resets its URL when it
+    /// starts.
     pub(crate) is_simulated: bool,
 }
 
@@ -70,7 +71,7 @@ pub(crate) fn clients(seed: u64, load: Load, nodes: &Nodes, pace: Duration) -> V
         match number {
             0..4 => Box::new(keys::Writer::new(number, rng, pace, keys)),
             4..6 => Box::new(keys::Watcher::new(rng, pace, number == 5)),
-            6..8 => Box::new(leases::Holder::new(rng)),
+            6..8 => Box::new(leases::Holder::new(rng, nodes)),
             8 => Box::new(members::Operator::new(rng, nodes)),
             9 => Box::new(refusals::Prober::new(rng, load)),
             _ => Box::new(auditor::Auditor::new(rng, nodes)),

@@ -1,6 +1,6 @@
 //! A client that holds leases.
 
-use super::{Workload, pick};
+use super::{Nodes, Workload, pick};
 use crate::recording::Operation;
 use proofmark_conform::sim::SimRng;
 use proofmark_impl::kv::{LeaseResponse, PutRequest, Rejection, Request, RequestOp, Response, TxnRequest};
@@ -12,6 +12,8 @@ pub(super) struct Holder {
     /// The limits of its times to live and of the pause between two looks at a lease, in milliseconds.
     longest_ttl: u64,
     poll: u64,
+    /// Whether it sends each grant again. Real processes grant too few leases for identifiers to collide by chance.
+    repeats_grants: bool,
     lease: Option<u64>,
     /// Its last lease, or those of a later list.
     known: Vec<u64>,
@@ -20,9 +22,10 @@ pub(super) struct Holder {
 }
 
 impl Holder {
-    pub(super) fn new(mut rng: SimRng) -> Self {
+    pub(super) fn new(mut rng: SimRng, nodes: &Nodes) -> Self {
         let (longest_ttl, poll) = (pick(&mut rng, &[150, 400, 400, 900]), pick(&mut rng, &[60, 120, 250]));
-        Self { rng, longest_ttl, poll, lease: None, known: Vec::new(), script: Vec::new().into_iter() }
+        let repeats_grants = !nodes.is_simulated;
+        Self { rng, longest_ttl, poll, repeats_grants, lease: None, known: Vec::new(), script: Vec::new().into_iter() }
     }
 
     fn begin(&mut self, LeaseResponse { id, ttl_ms }: LeaseResponse) {
@@ -30,6 +33,9 @@ impl Holder {
         // Other clients write `c` too, which detaches it. If the lease has ended, neither put may take effect.
         let success = vec![RequestOp::Put(put("a", 0)), RequestOp::Put(put("c", id))];
         let mut script = Vec::new();
+        if self.repeats_grants {
+            script.push((0, Request::LeaseGrantId { id, ttl_ms }));
+        }
         for number in 0..pick(&mut self.rng, &[0, 1, 1, 1, 2, 3]) {
             let value = format!("lease {id}.{number}{}", " ".repeat(pick(&mut self.rng, &[0, 0, 0, 200]))).into();
             let put = PutRequest { value, ..put(pick(&mut self.rng, &["L1", "L2", "L3"]), id) };
