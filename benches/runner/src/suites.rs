@@ -27,7 +27,6 @@ pub const SUITES: &[Suite] = &[
         .needing(&[Need::Linux])
         .building("proofmark", "--program"),
     Suite::new("driver", "model-driven tests, against proptest-state-machine", "proofmark-driver-benches")
-        .with_profile("store")
         .with_parts()
         .taking(&["--runs"])
         .needing(&[Need::Unix]),
@@ -47,29 +46,24 @@ pub const SUITES: &[Suite] = &[
         .taking(&["--runs"]),
     Suite::new("log", "the write-ahead log, against other logs", "proofmark-store-benches")
         .with_subcommand("log")
-        .with_profile("store")
         .taking(&["--runs"])
         .needing(&[Need::Unix]),
     Suite::new("cluster", "three nodes in one process, against openraft", "proofmark-store-benches")
         .with_subcommand("cluster")
-        .with_profile("store")
         .taking(TIMED)
         .needing(&[Need::Unix]),
     Suite::new("kv", "three durable nodes, against etcd", "proofmark-store-benches")
         .with_subcommand("kv")
-        .with_profile("store")
         .taking(TIMED)
         .needing(&[Need::Unix, ETCD])
         .building("proofmark-kv", "--server"),
     Suite::new("http", "the HTTP API, against etcd's gateway", "proofmark-store-benches")
         .with_subcommand("http")
-        .with_profile("store")
         .taking(TIMED)
         .needing(&[Need::Unix, ETCD])
         .building("proofmark-kv", "--server"),
     Suite::new("locks", "the lock service, against etcd and Redis", "proofmark-store-benches")
         .with_subcommand("locks")
-        .with_profile("store")
         .taking(TIMED)
         .needing(&[Need::Unix, ETCD, REDIS])
         .building("proofmark-kv", "--server"),
@@ -79,13 +73,11 @@ pub const SUITES: &[Suite] = &[
         "proofmark-store-benches",
     )
     .with_subcommand("shards")
-    .with_profile("store")
     .taking(TIMED)
     .needing(&[Need::Linux])
     .building("proofmark-kv", "--server"),
     Suite::new("stalls", "pauses, memory and restarts with a full quota", "proofmark-store-benches")
         .with_subcommand("stalls")
-        .with_profile("store")
         .taking(&["--runs"])
         .needing(&[Need::Linux])
         .building("proofmark-kv", "--server"),
@@ -95,15 +87,13 @@ pub const SUITES: &[Suite] = &[
         .taking(&["--runs", "--milliseconds", "--large"]),
     Suite::new("ring", "consistent hashing, against other crates", "proofmark-ring-benches"),
     Suite::new("detector/simulate", "the failure detector, against foca", "proofmark-detector-benches")
-        .with_subcommand("simulate")
-        .with_profile("store"),
+        .with_subcommand("simulate"),
     Suite::new(
         "detector/failover",
         "the crash of a leader, with and without the detector",
         "proofmark-detector-benches",
     )
     .with_subcommand("failover")
-    .with_profile("store")
     .taking(&["--runs"]),
 ];
 
@@ -117,8 +107,6 @@ pub struct Suite {
     pub about: &'static str,
     /// The package whose default program is the suite.
     package: &'static str,
-    /// Cargo's profile.
-    profile: &'static str,
     /// The subcommand of a program that has several suites. The package has a feature of the same name.
     pub subcommand: Option<&'static str>,
     /// Whether the program takes the beginnings of names, such as `check/two`, as arguments.
@@ -150,7 +138,6 @@ impl Suite {
             name,
             about,
             package,
-            profile: "release",
             subcommand: None,
             has_parts: false,
             helpers: &[],
@@ -162,10 +149,6 @@ impl Suite {
 
     const fn with_subcommand(self, subcommand: &'static str) -> Self {
         Self { subcommand: Some(subcommand), ..self }
-    }
-
-    const fn with_profile(self, profile: &'static str) -> Self {
-        Self { profile, ..self }
     }
 
     const fn with_parts(self) -> Self {
@@ -190,7 +173,7 @@ impl Suite {
 
     /// Returns the arguments for `cargo build` and `cargo run`.
     pub fn build_arguments(&self) -> Vec<&'static str> {
-        [vec!["--profile", self.profile], self.package_arguments()].concat()
+        [vec!["--release"], self.package_arguments()].concat()
     }
 
     /// Returns cargo's arguments that select the package, without the features of its other suites.
