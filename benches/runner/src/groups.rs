@@ -56,6 +56,12 @@ impl<'a> Group<'a> {
         peers
     }
 
+    /// Returns our main subject and the best peer, if both have finished.
+    pub fn rivals(&self) -> Option<(&'a Measurement, &'a Measurement)> {
+        let ours = self.main().filter(|ours| !is_stopped(ours))?;
+        Some((ours, *self.peers().first()?))
+    }
+
     /// Returns the highest value of any run, or a positive number if all are zero.
     pub fn scale(&self) -> f64 {
         self.members.iter().map(|member| member.high).fold(f64::MIN_POSITIVE, f64::max)
@@ -114,6 +120,11 @@ impl Cost {
 /// Returns how many times as good as `other` our subject is, if neither is zero.
 pub fn lead(ours: &Measurement, other: &Measurement) -> Option<f64> {
     Some(Cost::of(other).median / Cost::of(ours).median).filter(|lead| lead.is_normal())
+}
+
+/// Returns the position of a lead on the logarithmic axis of the templates, from -1 at 1/16 to 1 at 16.
+pub fn axis_position(lead: f64) -> f64 {
+    lead.log(16.0).clamp(-1.0, 1.0)
 }
 
 pub fn is_ours(measurement: &Measurement) -> bool {

@@ -6,6 +6,7 @@ mod groups;
 mod launch;
 mod options;
 mod page;
+mod ratios;
 mod run;
 mod scaling;
 mod suites;
@@ -65,7 +66,7 @@ fn bench(options: &Options) -> Result<u8> {
         write(path, &text::markdown(&run.measurements))?;
     }
     if let Some(path) = &options.svg {
-        match scaling::render(&run.measurements) {
+        match scaling::render(&run.measurements).unwrap_or_else(|| ratios::render(&run.measurements)) {
             Ok(image) => write(path, &image)?,
             // An error would hide a failure or a regression.
             Err(error) => eprintln!("warning: {} was not written: {error}", path.display()),

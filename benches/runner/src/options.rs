@@ -35,7 +35,7 @@ pub struct Options {
     /// Leave out the small cases of `check` and `lock-table`
     #[arg(long)]
     large: bool,
-    /// Draw the rates that were measured with several numbers of threads into this file
+    /// Draw a chart into this file: rates against threads if their number varies, and otherwise ratios to other tools
     #[arg(long, value_name = "FILE")]
     pub svg: Option<PathBuf>,
     /// Write the results into this file, as Markdown tables

@@ -92,12 +92,9 @@ fn bar<'a>(group: &Group<'a>, member: &'a Measurement, change: Option<&'a Change
 }
 
 fn dot(group: &Group<'_>) -> Option<Dot> {
-    let (ours, peer) = (group.main().filter(|ours| !groups::is_stopped(ours))?, *group.peers().first()?);
+    let (ours, peer) = group.rivals()?;
     let lead = groups::lead(ours, peer)?;
-    let left = (500.0 + 500.0 * (lead.log2() / DOUBLINGS).clamp(-1.0, 1.0)).round() / 10.0;
+    let left = (500.0 + 500.0 * groups::axis_position(lead)).round() / 10.0;
     let label = format!("{}: {} times as good as {}", group.title(), figure(lead), peer.subject);
     Some(Dot { left, is_behind: lead < 1.0, label })
 }
-
-/// The overview's axis reaches from 1/16 to 16, as the template labels it.
-const DOUBLINGS: f64 = 4.0;

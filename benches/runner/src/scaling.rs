@@ -2,7 +2,7 @@
 
 use crate::groups::{self, Group};
 use crate::text::figure;
-use anyhow::{Result, ensure};
+use anyhow::Result;
 use askama::Template;
 use proofmark_measurement::Measurement;
 use std::collections::BTreeMap;
@@ -32,7 +32,8 @@ struct Line<'a> {
     points: Vec<[f64; 2]>,
 }
 
-pub fn render(measurements: &[Measurement]) -> Result<String> {
+/// Returns `None` if no rate was measured with several numbers of threads.
+pub fn render(measurements: &[Measurement]) -> Option<Result<String>> {
     let mut cases: BTreeMap<String, BTreeMap<u64, Group<'_>>> = BTreeMap::new();
     for group in groups::of(measurements) {
         let Measurement { bench, params, metric, .. } = group.first();
@@ -43,8 +44,11 @@ pub fn render(measurements: &[Measurement]) -> Result<String> {
         }
     }
     cases.retain(|_, by_threads| by_threads.len() > 1);
-    ensure!(!cases.is_empty(), "--svg needs a rate at several numbers of threads, as in lock-table/uniform");
-    Ok(Image { panels: cases.into_iter().map(|(title, by_threads)| panel(title, &by_threads)).collect() }.render()?)
+    if cases.is_empty() {
+        return None;
+    }
+    let panels = cases.into_iter().map(|(title, by_threads)| panel(title, &by_threads)).collect();
+    Some(Image { panels }.render().map_err(Into::into))
 }
 
 fn panel<'a>(title: String, by_threads: &BTreeMap<u64, Group<'a>>) -> Panel<'a> {

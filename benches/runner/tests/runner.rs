@@ -149,14 +149,30 @@ fn a_run_is_exported_as_markdown_and_as_a_chart_of_its_rates() {
     let bench = Bench::new();
     let two_threads = lines("cycles/s", &[("proofmark", &[10.0]), ("Mutex<HashMap>", &[1.0])]);
     bench.write("run.jsonl", &two_threads);
-    let output = bench.run("--from run.jsonl --markdown run.md --svg run.svg");
-    assert!(output.code == 0 && output.err.contains("several numbers of threads"), "{}", output.err);
+    assert_eq!(bench.run("--from run.jsonl --markdown run.md").code, 0);
     assert!(bench.read("run.md").contains(r"| Mutex\<HashMap> | 1.00 | 1.00 to 1.00 | proofmark / it = 10.0 |"));
 
     bench.write("run.jsonl", &(two_threads.replace("\"threads\":2", "\"threads\":8") + &two_threads));
     assert_eq!(bench.run("--from run.jsonl --svg run.svg").code, 0);
     let image = bench.read("run.svg");
     assert!(image.contains("points=\"0,100 300,100 \"") && image.contains("Mutex&#60;HashMap&#62;"), "{image}");
+}
+
+#[test]
+fn a_run_with_one_number_of_threads_is_drawn_as_ratios_to_the_best_peer() {
+    let bench = Bench::new();
+    bench.write("run.jsonl", &lines("seconds", &[("proofmark", &[4.0])]));
+    let output = bench.run("--from run.jsonl --svg run.svg");
+    assert!(output.code == 0 && output.err.contains("needs a figure of another tool"), "{}", output.err);
+
+    let loss = lines("seconds", &[("proofmark", &[4.0]), ("slow", &[8.0]), ("Mutex<HashMap>", &[1.0])]);
+    let win = lines("cycles/s", &[("proofmark", &[100.0]), ("slow", &[1.0])]);
+    bench.write("run.jsonl", &(loss + &win));
+    assert_eq!(bench.run("--from run.jsonl --svg run.svg").code, 0);
+    let image = bench.read("run.svg");
+    for part in [r#""behind" d="M0 11h-80v"#, "against Mutex&#60;HashMap&#62;", r#""ahead" d="M0 11h160v"#, ">100<"] {
+        assert!(image.contains(part), "{part} is not in {image}");
+    }
 }
 
 /// This is one test, because a script cannot start while a process that another thread has forked holds it open.
