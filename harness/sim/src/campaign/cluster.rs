@@ -176,7 +176,8 @@ impl Cluster {
 }
 
 impl Reply {
-    /// Returns the reply to an operation that took effect, with its result. That of a write is ignored.
+    /// Returns the reply to an operation that took effect, with its result. That of a write is ignored, so
+    /// pass [`Value::NIL`]. For the elements of a set, pass a [`Value::list`].
     pub fn ok(result: impl Into<Value>) -> Self {
         Self(Ok(result.into()))
     }

@@ -309,7 +309,7 @@ impl Tally {
         };
         lines.push(format!("runs: {}, of which {} vacuous", self.runs, self.vacuous));
         if let Some(Reservation { seed, reason }) = &self.unobserved {
-            lines.push(format!("the history of seed {seed}: {reason}"));
+            lines.push(format!("seed {seed} is vacuous: {reason}"));
         }
         lines.push(self.operations.to_string());
         let (fired, idle): (Vec<_>, Vec<_>) = self.fired.iter().partition(|(_, count)| **count > 0);
