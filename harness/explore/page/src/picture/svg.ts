@@ -9,8 +9,10 @@ const ACTOR_STYLES = `
   .svg-event-line, .svg-event-shape { fill: #8ab8f2; stroke: #1f57a6 }`;
 /** A label of an `ActorModel`, into which Stateright writes `Debug` text without escaping it. */
 const ACTOR_LABEL = /(class='svg-(?:actor|event)-label'>)(.*)(?=<\/text>$)/gm;
-/** Stands for `style` during parsing, since the page's content security policy refuses inline styles even there. */
-const INERT_STYLE = "proofmark-inert-css";
+/** Inline styles and event handlers, which the page's content security policy refuses even during parsing. */
+const REFUSED = /style|\bon[a-z]+/gi;
+/** A prefix that hides their names from the parser. */
+const INERT = "proofmark-inert-";
 
 /** Returns a `data:` URL of the drawing, or null if the text has no `svg` element. */
 export function imageOf(svg: string): string | null {
@@ -21,14 +23,14 @@ export function imageOf(svg: string): string | null {
 
   // Stateright's page reads the text as HTML, which forgives `viewbox` and a missing `xmlns`. An image must be XML.
   // The parsed document is inert, and no part of it enters the page.
-  const parsed = new DOMParser().parseFromString(escaped.replaceAll("style", INERT_STYLE), "text/html");
+  const parsed = new DOMParser().parseFromString(escaped.replace(REFUSED, `${INERT}$&`), "text/html");
   const root = parsed.querySelector("svg");
   if (root === null) return null;
 
-  const styles = parsed.createElementNS(root.namespaceURI, INERT_STYLE);
+  const styles = parsed.createElementNS(root.namespaceURI, `${INERT}style`);
   styles.textContent = ACTOR_STYLES;
   root.prepend(styles);
 
-  const xml = new XMLSerializer().serializeToString(root).replaceAll(INERT_STYLE, "style");
+  const xml = new XMLSerializer().serializeToString(root).replaceAll(INERT, "");
   return `data:image/svg+xml,${encodeURIComponent(xml)}`;
 }
