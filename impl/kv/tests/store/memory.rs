@@ -18,12 +18,13 @@ async fn a_node_returns_freed_memory_before_an_allocation_would() {
     let client = Client::new([&at], patient());
 
     // A large checkpoint frees its buffer. No fixed number of writes ensures one: the node's first checkpoint, which
-    // stores the addresses, takes in all writes that come before the next tick.
+    // stores the addresses, takes in all writes that come before the next tick. The keys repeat, since the writes
+    // during a slow checkpoint would otherwise exceed the quota.
     let checkpoint = shell.directory.path().join("proofmark-data/node-1/snapshot.wal");
-    let mut keys = 0;
+    let mut key = 0;
     wait_until(async || {
-        keys += 1;
-        client.put(keys.to_string(), vec![1; 1 << 20]).await.unwrap();
+        key = (key + 1) % 70;
+        client.put(key.to_string(), vec![1; 1 << 20]).await.unwrap();
         checkpoint.metadata().unwrap().len() > 60 << 20
     })
     .await;
