@@ -151,6 +151,12 @@ impl Value {
     }
 }
 
+impl From<()> for Value {
+    fn from((): ()) -> Self {
+        Self::NIL
+    }
+}
+
 impl From<bool> for Value {
     fn from(value: bool) -> Self {
         Self(Repr::Bool(value))
@@ -166,6 +172,18 @@ impl From<i64> for Value {
 impl From<&str> for Value {
     fn from(text: &str) -> Self {
         Self(Repr::Text(text.into()))
+    }
+}
+
+impl From<String> for Value {
+    fn from(text: String) -> Self {
+        Self(Repr::Text(text.into()))
+    }
+}
+
+impl<T: Into<Self>> From<Vec<T>> for Value {
+    fn from(items: Vec<T>) -> Self {
+        Self::list(items)
     }
 }
 

@@ -43,6 +43,13 @@ fn damaged_text_is_refused() {
 }
 
 #[test]
+fn converted_values_equal_parsed_ones() {
+    assert_eq!("nil".parse(), Ok(Value::from(())));
+    assert_eq!("[1 2]".parse(), Ok(Value::from(vec![1_i64, 2])));
+    assert_eq!(r#"["a b"]"#.parse(), Ok(Value::from(vec!["a b".to_owned()])));
+}
+
+#[test]
 fn discarded_values_are_skipped() {
     assert_eq!("#_0 [1 #_ #_ 2 [3] 4 #_{:a #_b c}]".parse(), Ok(Value::list([1, 4])));
     assert!("[1 #_]".parse::<Value>().is_err());
