@@ -120,10 +120,18 @@ mod disks {
 
     #[test]
     fn the_nodes_outlast_full_disks() {
-        let Some(report) = faults("full-disk", 1_000, "bytes=20000") else { return };
-        assert_eq!(report["verdict"], "ok", "{report}");
-        // A note would report a node that has stopped, or a kind of fault without effect.
-        assert_eq!(report["notes"], json!([]), "{report}");
+        for _ in 0..4 {
+            let Some(report) = faults("full-disk", 1_000, "bytes=20000") else { return };
+            // Slow clients may write so little during the faults that no node needs space. Such a run tests nothing.
+            let had_effect = report["faults"].as_array().unwrap().iter().any(|fault| fault["had_effect"] == true);
+            if had_effect || report["verdict"] != "vacuous" {
+                assert_eq!(report["verdict"], "ok", "{report}");
+                // A note would report a node that has stopped.
+                assert_eq!(report["notes"], json!([]), "{report}");
+                return;
+            }
+        }
+        panic!("no full disk had an effect in four runs");
     }
 
     /// Gives all nodes a fault twice, and returns the report. Returns `None` if this machine cannot run the test.
