@@ -1,6 +1,6 @@
 //! A follower that catches up by a snapshot.
 
-use crate::cluster::{Cluster, patient, wait_until};
+use crate::cluster::{Cluster, Node, patient, wait_until};
 use proofmark_impl::kv::*;
 
 with_each_protocol!(a_large_snapshot_waits_for_space_and_becomes_the_checkpoint);
@@ -15,10 +15,12 @@ async fn a_large_snapshot_waits_for_space_and_becomes_the_checkpoint(protocol: P
     for round in 0..200 {
         cluster.client.put(format!("{}", round % 20), vec![round; 30_000]).await.unwrap();
     }
-    cluster.node(1).resume();
+    // The space is limited before the node starts, since the snapshot can arrive at once.
+    let disk = cluster.node(1).disk.after_power_loss();
+    disk.set_capacity(disk.files().values().map(|file| file.len() as u64).sum::<u64>() + 200_000);
+    *cluster.node(1) = Node::start(cluster.nodes[&1].options.clone(), disk);
     let (late, disk) = (Client::new([cluster.node(1).address()], patient()), cluster.node(1).disk.clone());
     let sizes = || disk.files().into_iter().map(|(path, file)| (path.ends_with("snapshot.wal"), file.len() as u64));
-    disk.set_capacity(sizes().map(|(_, size)| size).sum::<u64>() + 200_000);
     wait_until(async || late.status().await.is_ok_and(|status| status.is_disk_full)).await;
     disk.set_capacity(u64::MAX);
 
