@@ -218,9 +218,10 @@ fn test(flaw: &str) -> Test {
 }
 
 fn plan() -> Plan {
-    let text = r#"{"version": 1, "seed": 8, "duration_ms": 400, "faults": [
+    // The kill waits for an update, since a run with only the successes of its recovery may be vacuous.
+    let text = r#"{"version": 2, "seed": 8, "duration_ms": 400, "faults": [
         {"kind": "pause", "start_ms": 0, "end_ms": 20, "hosts": ["n1"]},
-        {"kind": "kill", "start_ms": 300, "end_ms": 320, "hosts": ["n1"]}
+        {"kind": "kill", "start_ms": 300, "end_ms": 320, "hosts": ["n1"], "when_serving": true}
     ]}"#;
     Plan::from_json(text).unwrap()
 }

@@ -49,7 +49,7 @@ impl Outcome {
         };
         let faults: Vec<_> = faults.iter().map(with_hosts).collect();
         let mut plan =
-            Plan::from_json(&format!(r#"{{"version":5,"seed":1,"duration_ms":1,"faults":[{}]}}"#, faults.join(",")))
+            Plan::from_json(&format!(r#"{{"version":7,"seed":1,"duration_ms":1,"faults":[{}]}}"#, faults.join(",")))
                 .unwrap();
         plan.reordering = plan.faults.iter().any(|fault| fault.kind == FaultKind::TornWrite);
         plan.duration_ms = plan.faults.iter().map(|fault| fault.end_ms).max().unwrap() + after_faults_ms;
@@ -73,6 +73,12 @@ impl Outcome {
     }
 }
 
+/// Returns a short pause that holds up the plan just before `end_ms`, until the node has logged these words since the
+/// last start or end of a fault.
+fn await_line(words: &str, end_ms: u64) -> String {
+    format!(r#""kind":"pause","start_ms":{},"end_ms":{end_ms},"step":"{words}""#, end_ms - 1)
+}
+
 #[test]
 fn a_crash_undoes_every_kind_of_change_and_keeps_what_any_kind_of_sync_has_covered() {
     needs_python_and_ptrace!();
@@ -89,8 +95,11 @@ fn a_crash_undoes_every_kind_of_change_and_keeps_what_any_kind_of_sync_has_cover
         ("relinked", "g=new"),
         ("unnamed", "f=old g=new"),
     ];
-    // The kill leaves the changes unsynced.
-    let faults = [r#""kind":"kill","start_ms":0,"end_ms":1"#, r#""kind":"crash","start_ms":1,"end_ms":2"#];
+    // The kill leaves the changes unsynced. The crash lasts until the run has enough successes not to be vacuous.
+    let faults = [
+        r#""kind":"kill","start_ms":0,"end_ms":1"#,
+        r#""kind":"crash","start_ms":1,"end_ms":60000,"pace":{"end_after":5}"#,
+    ];
     let outcome = Outcome::of(&expected.map(|(node, _)| node), &faults);
     assert_eq!(outcome.report.verdict(), Verdict::Ok, "{}", outcome.report);
     assert_eq!(expected.map(|(node, _)| (node, outcome.files(node))), expected.map(|(node, it)| (node, it.to_owned())));
@@ -141,8 +150,8 @@ fn a_crash_tears_a_sector_only_if_sectors_are_not_atomic() {
 #[test]
 fn a_full_disk_refuses_only_what_needs_more_space_than_is_free() {
     needs_python_and_ptrace!();
-    let outcome =
-        Outcome::brief(STRICT, &["fills"], &[r#""kind":"full-disk","start_ms":0,"end_ms":2000,"free_bytes":10"#]);
+    let full_disk = r#""kind":"full-disk","start_ms":0,"end_ms":2,"free_bytes":10"#;
+    let outcome = Outcome::brief(STRICT, &["fills"], &[full_disk, &await_line("attempt freed", 2)]);
     let expected = [
         "create ok",
         "append 10",
@@ -160,7 +169,8 @@ fn a_full_disk_refuses_only_what_needs_more_space_than_is_free() {
 fn one_sync_fails_and_discards_its_data_on_request() {
     needs_python_and_ptrace!();
     let failure = r#""kind":"failing-disk","start_ms":0,"end_ms":1500,"failing_call":2"#;
-    for (faults, result) in [(&[failure][..], "kept"), (&[DISCARDING_SYNC, failure], "lost")] {
+    let retry: &str = &await_line("the retry has", 1_500);
+    for (faults, result) in [(&[failure, retry][..], "kept"), (&[DISCARDING_SYNC, failure, retry], "lost")] {
         let outcome = Outcome::brief(STRICT, &["retries"], faults);
         assert_eq!(outcome.lines("retries", "the retry has"), [result]);
         let losses = outcome.report.json()["faults"][0]["losses"].to_string();
@@ -215,7 +225,8 @@ fn a_disk_fails_fills_up_and_is_slow() {
     let faults = [
         r#""kind":"failing-disk","start_ms":0,"end_ms":1000"#,
         r#""kind":"full-disk","start_ms":1000,"end_ms":1500"#,
-        r#""kind":"slow-disk","start_ms":1500,"end_ms":2000,"amount_ms":50"#,
+        // The disk stays full until a write has failed.
+        r#""kind":"slow-disk","start_ms":1499,"end_ms":2000,"amount_ms":50,"step":"write ENOSPC""#,
     ];
     let outcome = Outcome::brief(STRICT, &["errors"], &faults);
     assert!(outcome.report.to_string().contains("faults: 3, of which 3 had an effect"), "{}", outcome.report);
@@ -241,17 +252,19 @@ fn clocks_jump_for_a_node_and_its_children_and_deadlines_move_with_them() {
 #[test]
 fn a_wait_for_an_absolute_time_follows_a_jump_of_the_wall_clock() {
     needs_python_and_ptrace!();
-    let wakeups = |node, jump: &str| {
+    let wakeups = |node, jump: &str, end_ms: u64| {
         let pause = r#""kind":"pause","start_ms":0,"end_ms":1"#;
         let jump = format!(r#""kind":"wall-clock-jump","start_ms":100,"end_ms":2100,"amount_ms":3600000{jump}"#);
-        let mut lines = Outcome::run(STRICT, &[node], &[pause, &jump], 1_000).lines(node, "woke");
+        let ended = await_line("all waits have ended", end_ms);
+        let mut lines = Outcome::brief(STRICT, &[node], &[pause, &jump, &ended]).lines(node, "woke");
         lines.sort();
         assert!(lines.remove(0).starts_with("cancel ECANCELED"));
         lines
     };
     let expected = ["futex -1 due", "sleep 0 due", "timer 1 due"];
-    assert_eq!(wakeups("deadlines1800", ""), expected);
-    assert_eq!(wakeups("deadlines2", r#","backward":true"#), expected);
+    // The waits end during a forward jump, and after a backward one.
+    assert_eq!(wakeups("deadlines1800", "", 2_100), expected);
+    assert_eq!(wakeups("deadlines2", r#","backward":true"#, 2_200), expected);
 }
 
 const STRICT: &str = r#"durability = "strict""#;

@@ -340,10 +340,19 @@ def deadlines() -> None:
         "timer": lambda: read_timer(1, deadline),
         "cancel": lambda: read_timer(3, deadline + 10**6),
     }
-    for item in waits.items():
-        threading.Thread(target=log, args=item).start()
+    threads = [threading.Thread(target=log, args=item) for item in waits.items()]
+    for thread in threads:
+        thread.start()
     started.acquire()
     started.acquire()
+    announce("")
+
+    for thread in threads:
+        thread.join()
+    # The line is repeated, since a plan ignores those from before the last start or end of a fault.
+    while True:
+        print("all waits have ended", flush=True)
+        time.sleep(0.05)
 
 
 def hours(now: float, start: float) -> int:
