@@ -1,5 +1,5 @@
 import { defineConfig } from "@playwright/test";
-import { mkdtempSync, rmSync } from "node:fs";
+import { existsSync, mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join, resolve } from "node:path";
 
@@ -8,6 +8,10 @@ import { join, resolve } from "node:path";
 const listen = "127.0.0.1:7079";
 const named = process.env["PROOFMARK"] ?? "proofmark";
 const program = named.includes("/") ? resolve(named) : named;
+
+// The headless shell opens a page much faster than the full browser does.
+const shell = "/usr/bin/chromium-headless-shell";
+const browser = process.env["CHROMIUM"] ?? (existsSync(shell) ? shell : "/usr/bin/chromium");
 
 /** A check keeps its counterexamples where the server was started: a new place, so that none is kept before. */
 function fresh(): string {
@@ -29,7 +33,7 @@ export default defineConfig({
   expect: { timeout: 20_000 },
   use: {
     baseURL: process.env["EXPLORER"] ?? `http://${listen}/`,
-    launchOptions: { executablePath: process.env["CHROMIUM"] ?? "/usr/bin/chromium" },
+    launchOptions: { executablePath: browser },
   },
   ...(process.env["EXPLORER"]
     ? {}
