@@ -113,6 +113,8 @@ build_once() {
     export CI=true
     # Incremental files take time, and more of the disk than all else.
     export CARGO_INCREMENTAL=0
+    # rustc allocates with jemalloc, and is about 5% faster with huge pages. Many kernels provide them only on request.
+    [ ! -d /sys/kernel/mm/transparent_hugepage ] || export MALLOC_CONF=thp:always,metadata_thp:always
     # These would make the tests check less, or accept whatever they get.
     unset PROOFMARK_ONLY PROOFMARK_PLAN PROOFMARK_SEED PROOFMARK_SEEDS PROOFMARK_DEEP TRYCMD SNAPSHOTS RECORD_RELEASE
 }
