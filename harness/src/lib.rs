@@ -5,11 +5,11 @@
 //!
 //! # Features
 //!
-//! `explorer` (the server of `explore`) and `distributed` (`check --processes` and `--hosts`) are enabled by default.
-//! Without them the harness builds faster, and a command that needs one ends with a usage error that names it.
+//! `explorer` (the server of `explore`), `distributed` (`check --processes` and `--hosts`) and `faults` are enabled by
+//! default. Without them the harness builds faster, and a command that needs one ends with a usage error that names it.
 //!
 //! `mimalloc` makes that allocator the program's global one. Models whose states have maps or vectors are then checked
-//! about one and a half times as fast. It is not a default, since a program can have only one global allocator.
+//! faster. It is not a default, since a program can have only one global allocator.
 
 #![forbid(unsafe_code)]
 
