@@ -169,7 +169,8 @@ pub fn conform_protocol<P: Protocol>() {
     conform_system(&SystemEntry::of_protocol::<P>());
 }
 
-/// Checks code against its model by the links L1, L2, L3 and L5, as `proofmark conform` does.
+/// Checks code against its model by refinement, trace validation, model-driven tests and client histories, as
+/// `proofmark conform` does.
 ///
 /// The interleavings of concurrent code (L6) are not checked. They need a process each, which a test executable cannot
 /// start: run `proofmark conform --link L6`.
@@ -328,5 +329,5 @@ fn in_a_program(what: &str, command: &str) -> String {
     )
 }
 
-/// Runs of the simulator that L2 and L5 judge: the command line's default.
+/// Number of simulated runs, which is the command line's default.
 const SEEDS: u64 = 200;

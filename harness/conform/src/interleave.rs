@@ -36,8 +36,8 @@ pub trait Interleavings: Send + Sync {
     /// The cases, in the order in which they are run. A case's name is unlike every other's.
     fn cases(&self) -> Vec<Case>;
 
-    /// The public functions of the concurrent code. Cases report their calls to [`Counter::called`], and L6 is *vacuous*
-    /// while loom or shuttle runs no case that calls one of these.
+    /// The public functions of the concurrent code. Cases report their calls to [`Counter::called`], and the check of
+    /// interleavings is *vacuous* while loom or shuttle runs no case that calls one of these.
     fn functions(&self) -> Vec<&'static str> {
         Vec::new()
     }
@@ -132,8 +132,8 @@ pub enum Explorer {
         /// Number of interleavings.
         schedules: u64,
     },
-    /// Runs on real threads, as the machine schedules them. L6 runs these cases too, and diverges if one fails. One
-    /// that passes is no evidence that the code is correct.
+    /// Runs on real threads, as the machine schedules them. The check of interleavings runs these cases too, and
+    /// diverges if one fails. One that passes is no evidence that the code is correct.
     Stress {
         /// Number of runs.
         repetitions: u64,

@@ -1,8 +1,8 @@
 //! The links between code and its model, in addition to exhaustive refinement: trace validation (L2) and client
 //! histories (L5) of simulated runs, and model-driven tests (L3).
 //!
-//! All use the system's [`Mapping`]. A diverging run is shrunk and stored as a counterexample of the system's cluster
-//! (L4), with the properties of [`claims`], so `replay` treats it like any other.
+//! All use the system's [`Mapping`]. A diverging run is shrunk and stored as a counterexample of the system's cluster,
+//! with the properties of [`claims`], so `replay` treats it like any other.
 
 mod alignment;
 mod drive;
@@ -45,7 +45,7 @@ pub struct CodeMutant<B: 'static> {
     pub name: &'static str,
     /// The bug.
     pub bug: B,
-    /// The bound at which L1 explores it: the smallest that shows it.
+    /// The bound at which refinement explores it: the smallest that shows it.
     pub bound: &'static str,
     /// The evidence by which each link must report the bug. If a link is listed several times, any of these suffices. A
     /// link that is not listed must miss the bug.
@@ -67,7 +67,7 @@ impl<B: Copy> CodeMutant<B> {
         Self { expected, ..self }
     }
 
-    /// Names the smallest bound at which L1 shows the bug, if that is not `ci`.
+    /// Names the smallest bound at which refinement shows the bug, if that is not `ci`.
     #[must_use]
     pub const fn at(self, bound: &'static str) -> Self {
         Self { bound, ..self }
@@ -155,12 +155,13 @@ pub(crate) type SpecOf<S> = <<S as Linked>::Mapping as Mapping>::Spec;
 /// A bug of a system's model.
 pub type ModelBug<S> = <<<S as Linked>::Mapping as Mapping>::Spec as Catalogued>::Bug;
 
-/// The claim that L2 makes of a run.
+/// The claim that trace validation makes of a run.
 pub const EXPLAINED: &str = "the model explains every event";
-/// The claim that L5 makes of a run.
+/// The claim that the check of client histories makes of a run.
 pub const LINEARIZABLE: &str = "clients see one object";
 
-/// The claim that L5 makes of a run's end: the system becomes quiescent after the last fault and request.
+/// The claim that the check of client histories makes of a run's end: the system becomes quiescent after the last fault
+/// and request.
 pub const QUIESCENCE: &str = "the system comes to rest";
 
 /// Returns the properties of single runs. A simulated system adds them to its own claims.

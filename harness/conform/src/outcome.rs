@@ -22,15 +22,17 @@ pub struct Conformance {
     pub mutant: Option<String>,
     /// The verdict.
     pub verdict: ConformVerdict,
-    /// Number of runs that were checked. For L1 it counts bounds, for L3 paths, and for L6 cases.
+    /// Number of runs that were checked. It counts the bounds of refinement, the paths of model-driven tests, and the
+    /// cases of concurrent code.
     pub runs: usize,
-    /// Number of steps of the code that were checked. For L6 it counts interleavings.
+    /// Number of steps of the code that were checked. For concurrent code, it counts interleavings.
     pub steps: u64,
     /// Number of steps that each kind of the model's actions explained.
     pub witnessed: BTreeMap<&'static str, u64>,
-    /// The kinds of the model's actions that no step was explained by; of L6 the public functions that no case called.
+    /// The kinds of the model's actions that no step was explained by. For concurrent code, these are the public
+    /// functions that no case called.
     pub unwitnessed: Vec<&'static str>,
-    /// Number of comparisons of each field of the model's state. L1 compares whole states at every step.
+    /// Number of comparisons of each field of the model's state. Refinement compares whole states at every step.
     #[serde(skip_serializing_if = "BTreeMap::is_empty")]
     pub compared: BTreeMap<&'static str, u64>,
     /// Number of times that each simulated fault fired.
@@ -39,7 +41,7 @@ pub struct Conformance {
     /// Number of the model's steps that the code intentionally never takes, for each reason.
     #[serde(skip_serializing_if = "BTreeMap::is_empty")]
     pub left_out: BTreeMap<&'static str, u64>,
-    /// Result of each case of L6. In JSON, the field `limits` follows: see [`interleave::limits`].
+    /// Result of each case of concurrent code. In JSON, the field `limits` follows: see [`interleave::limits`].
     #[serde(flatten, skip_serializing_if = "Vec::is_empty", serialize_with = "cases_and_limits")]
     pub cases: Vec<CaseResult>,
     /// The first step that the model does not allow, or else the first claim of the code that fails.
@@ -74,7 +76,8 @@ pub struct FoundDivergence {
     pub seed: Option<u64>,
     /// The claim that fails.
     pub property: String,
-    /// The evidence by name, as mutants name it: of L1 the claim, of others a field of the model's state or an action.
+    /// The evidence by name, as mutants name it. Refinement gives the claim, and other links give a field of the
+    /// model's state or an action.
     pub evidence: String,
     /// ID of the stored counterexample; empty if there is none.
     pub id: String,
@@ -133,8 +136,8 @@ impl Conformance {
         self.fired.values().any(|&times| times == 0) || !self.unwitnessed.is_empty()
     }
 
-    /// Returns the result of L1 from the checks of a system's cluster at some bounds. Every step must be a step of the
-    /// model or a stuttering step.
+    /// Returns the result of refinement from the checks of a system's cluster at some bounds. Every step must be a step
+    /// of the model or a stuttering step.
     pub fn of_clusters(system: &str, judgements: &[Judgement]) -> Self {
         let mut witnessed: BTreeMap<&'static str, u64> = BTreeMap::new();
         for property in judgements.iter().flat_map(|judgement| &judgement.properties) {
@@ -176,7 +179,7 @@ impl Conformance {
 }
 
 impl Conformance {
-    /// Returns the result of L6 from the results of its cases.
+    /// Combines the results of the cases of concurrent code.
     pub fn of_cases(system: &str, mutant: Option<&str>, cases: Vec<CaseResult>, seconds: f64) -> Self {
         let wrong = cases.iter().find(|case| case.verdict == ConformVerdict::Diverged);
         let any = |verdict| cases.iter().any(|case| case.verdict == verdict);
@@ -211,7 +214,7 @@ impl Conformance {
 }
 
 impl Conformance {
-    /// Makes the result of L6 vacuous unless its cases called each of these public functions.
+    /// Makes the check of interleavings vacuous unless its cases called each of these public functions.
     #[must_use]
     pub fn requiring_calls(mut self, functions: &[&'static str], called: &BTreeSet<String>) -> Self {
         self.unwitnessed = functions.iter().copied().filter(|&function| !called.contains(function)).collect();

@@ -135,8 +135,8 @@ pub trait Protocol: Clone + Send + Sync + 'static {
         None
     }
 
-    /// Returns whether a request can reach a node at all. Simulated runs and L3 try all that can, also those that the
-    /// scenario does not accept. Override it if requests stand for events of the environment.
+    /// Returns whether a request can reach a node at all. Simulated runs and model-driven testing try all that can,
+    /// also those that the scenario does not accept. Override it if requests stand for events of the environment.
     fn is_possible(node: &Self::Core, request: &<Self::Core as Core>::Request) -> bool {
         let _ = (node, request);
         true
@@ -182,9 +182,9 @@ pub trait Protocol: Clone + Send + Sync + 'static {
         Some(self.clone())
     }
 
-    /// Returns the checkpoint of a node whose records are all durable, if the code has checkpoints. L2 requires that
-    /// recovery from it, with the records that follow, equals recovery from the full log. It requires the same of
-    /// [`Core::compact`], also without this method.
+    /// Returns the checkpoint of a node whose records are all durable, if the code has checkpoints. Trace validation
+    /// requires that recovery from it, with the records that follow, equals recovery from the full log. It requires the
+    /// same of [`Core::compact`], also without this method.
     fn checkpoint_of(&self, node: &Self::Core) -> Option<Checkpoint<Self::Core>> {
         let _ = node;
         None

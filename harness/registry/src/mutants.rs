@@ -172,7 +172,8 @@ fn is_expected(verdict: MutantVerdict, evidence: &[&str]) -> bool {
     verdict == if evidence.is_empty() { MutantVerdict::Survived } else { MutantVerdict::Killed }
 }
 
-/// Judges a mutant of a system's code by L2, L3 and L5. Returns `None` if the user stopped them.
+/// Judges a mutant of a system's code by simulated runs and model-driven tests. Returns `None` if the user stopped
+/// them.
 ///
 /// Links that check simulated runs are repeated with different seeds. The number of seeds up to the first kill measures
 /// their strength. The verdict is that of the first repetition.
@@ -203,7 +204,8 @@ pub fn judge_by_links_with(
     judge_by_some_links(&system.links.offered(), system, mutant, repetitions, shrink, watch)
 }
 
-/// Judges a mutant as [`judge_by_links_with`] does, by those of these links that are L2, L3 or L5.
+/// Judges a mutant as [`judge_by_links_with`] does, by those of these links that use simulated runs or model-driven
+/// tests.
 ///
 /// # Errors
 /// If the mutant is unknown.
@@ -303,8 +305,9 @@ pub fn judge_by_cases(
 
 /// Judges a wrong guard of a system's model by the system's links.
 ///
-/// A tightened model allows less than the code does, and L2 must notice. A loosened one allows more: the model's own
-/// properties must notice (`noticed` says that one does), or else L3, which finds what the code never does.
+/// A tightened model allows less than the code does, and trace validation must notice. A loosened one allows more: the
+/// model's own properties must notice (`noticed` says that one does), or else model-driven testing, which finds what
+/// the code never does.
 ///
 /// # Errors
 /// If the system cannot be built.
@@ -326,7 +329,8 @@ pub fn detecting_link(wrong: GuardMutation) -> Link {
     }
 }
 
-/// Judges a wrong guard as [`judge_guard`] does, by some of the links L1, L2 and L3.
+/// Judges a wrong guard as [`judge_guard`] does, by some of these links: refinement, trace validation and model-driven
+/// testing.
 ///
 /// # Errors
 /// If the system cannot be built.

@@ -406,7 +406,8 @@ impl SystemEntry {
     }
 }
 
-/// Returns the entry of a system's cluster, whose own check is L1. Its name is the system's with the suffix `.cluster`.
+/// Returns the entry of a system's cluster, whose own check is refinement. Its name is the system's with the suffix
+/// `.cluster`.
 #[track_caller]
 fn cluster_entry<B: Copy + Send + Sync + 'static>(
     system: &'static str,

@@ -1,7 +1,7 @@
 //! Services: complete programs that are tested from the outside, with faults injected.
 //!
-//! Unlike a system, a service has no model of its own, so it has no L1 and no L3. Its tests may start processes and
-//! listen on ports. They run only when the user names them, and are not part of `verify`.
+//! Unlike a system, a service has no model of its own, so it has neither refinement nor model-driven tests. Its tests
+//! may start processes and listen on ports. They run only when the user names them, and are not part of `verify`.
 
 pub use proofmark_check::{Progress, Watch};
 

@@ -73,7 +73,7 @@ pub const fn conformance(verdict: ConformVerdict) -> &'static str {
     }
 }
 
-/// Returns the verdict of a case of L6.
+/// Returns the verdict of a case of concurrent code.
 pub const fn case(verdict: ConformVerdict) -> &'static str {
     match verdict {
         ConformVerdict::Ok => "ok",
@@ -130,7 +130,7 @@ pub fn runs(link: Link, runs: usize) -> String {
     }
 }
 
-/// Returns the number of steps of the code that a link checked or, for L6, of interleavings.
+/// Returns the number of steps of the code that a link checked or, for concurrent code, of interleavings.
 pub fn judged(link: Link, number: u64) -> String {
     let number = usize::try_from(number).unwrap_or(usize::MAX);
     match link {

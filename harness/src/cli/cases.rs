@@ -1,4 +1,4 @@
-//! L6 on the command line: the cases of a system's concurrent code, and the command that runs one in a child process.
+//! The cases of a system's concurrent code, and the command that runs one in a child process.
 
 use super::conform::{Planned, style_of};
 use super::depth::Depth;

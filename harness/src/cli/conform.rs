@@ -99,7 +99,7 @@ fn named<'a>(registry: &'a Registry, name: &str) -> Result<&'a SystemEntry, Inpu
     })
 }
 
-/// A system that is named for L6 must have cases; of all systems some.
+/// With `--link L6`, each named system must have cases. If none is named, some system must.
 fn refuse_without_cases(systems: &[&SystemEntry], all: bool) -> Result<(), InputError> {
     let mut without = systems.iter().filter(|system| system.interleavings.is_none());
     match without.next() {
@@ -141,12 +141,13 @@ pub(super) struct Planned<'a> {
     pub(super) depth: Depth,
     /// Whether coverage guides the simulated runs.
     is_guided: bool,
-    /// The cases that L1 explores.
+    /// The cases that refinement explores.
     cases: Vec<Case>,
 }
 
 impl<'a> Planned<'a> {
-    /// By those of these links that the system has; L1 explores the bounds of a profile or, with a bug planted, the mutant's alone.
+    /// By those of these links that the system has; refinement explores the bounds of a profile or, with a bug planted,
+    /// the mutant's alone.
     pub(super) fn new(
         system: &'a SystemEntry,
         depth: Depth,
@@ -246,7 +247,7 @@ fn caught<T>(system: &SystemEntry, judge: impl FnOnce() -> Result<T, InputError>
     }
 }
 
-/// L1: explores the system's clusters.
+/// Checks refinement by exploring the system's clusters.
 fn explore(session: &mut Session<'_>, planned: &Planned<'_>, shown: Shown) -> Result<u8, Failure> {
     // Of broken code the first divergence is what is asked for, and it may have no end of states.
     let options = |case: &Case| Options { fail_fast: true, symmetry: case.takes_symmetry(), ..defaults() };

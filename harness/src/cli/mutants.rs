@@ -67,7 +67,8 @@ pub(super) fn killed(results: &[MutantResult]) -> usize {
     killed.filter(|name| !unforeseen.contains(name)).collect::<BTreeSet<_>>().len()
 }
 
-/// Summarises how many of the mutants that L6 killed were also caught by stress tests; `None` if there are none.
+/// Summarises how many of the mutants that the check of interleavings killed were also caught by stress tests; `None`
+/// if there are none.
 fn by_stress(results: &[MutantResult]) -> Option<String> {
     let killed = results.iter().filter(|result| result.verdict == MutantVerdict::Killed);
     let stressed: Vec<_> = killed.filter_map(|result| result.stress.as_ref()).collect();
@@ -87,7 +88,7 @@ pub(super) enum Shown {
 
 /// The mutants to plant, with their models and systems.
 pub(super) struct Plan<'a> {
-    /// Models, and clusters for L1.
+    /// Models, and clusters for refinement.
     cases: Vec<(&'a ModelEntry, &'a MutantEntry, Case)>,
     systems: Vec<&'a SystemEntry>,
     suites: Vec<&'a dyn Suite>,

@@ -113,7 +113,8 @@ fn sound_code_conforms(directory: &Path) {
     assert_eq!((code, &found[0]["verdict"], &found[0]["steps"]), (0, &json!("ok"), &json!(134)));
 }
 
-/// L6 is vacuous while no case of loom or shuttle calls a public function, and names it. A stress case does not count.
+/// The check of interleavings is vacuous while no case of loom or shuttle calls a public function, and names it. A
+/// stress case does not count.
 fn a_function_without_a_case_is_named(directory: &Path) {
     let conform = |arguments: &[&str]| {
         let output = program(directory, arguments).env("LAMP_FUNCTIONS", "press stress unscrew").output().unwrap();
@@ -173,7 +174,8 @@ fn each_bug_is_told_by_its_evidence(directory: &Path) {
     }
 }
 
-/// L6 gives the expected result for each mutant, except the one with a wrong expectation and those that reach a limit.
+/// The check of interleavings gives the expected result for each mutant, except the one with a wrong expectation and
+/// those that reach a limit.
 fn the_matrix_has_a_column(directory: &Path) {
     // Each run waits for the time limit of the mutant that never ends, so they wait together.
     let other = tempfile::tempdir().unwrap();

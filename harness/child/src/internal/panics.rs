@@ -13,7 +13,7 @@ pub const NO_ABORT: &str = "the process lives";
 /// The evidence of any other panic.
 pub const ASSERTIONS: &str = "the case's own assertions hold";
 
-/// All evidence that L6 knows.
+/// All evidence that the check of interleavings knows.
 pub const EVIDENCE: [&str; 6] = [HISTORIES, NO_DEADLOCK, RACES, LEAKS, NO_ABORT, ASSERTIONS];
 
 /// Meaning of a panic.

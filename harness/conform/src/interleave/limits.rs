@@ -3,8 +3,8 @@
 use super::CaseResult;
 use proofmark_check::text::plural;
 
-/// Returns the limits of the explorers that ran these cases, one sentence each: L6 misses a bug that shows only beyond
-/// them.
+/// Returns the limits of the explorers that ran these cases, one sentence each: the check of interleavings misses a bug
+/// that shows only beyond them.
 ///
 /// Sources: the section *Unsupported features* in the README of loom 0.7, and the documentation of `sync::atomic` of
 /// shuttle 0.8.

@@ -152,7 +152,7 @@ pub fn steps_to_kill(
     }))
 }
 
-/// One run in this many goes on to its end, so that L5 can check it.
+/// One run in this many goes on to its end, so that its client history can be checked.
 const WHOLE_RUNS: u64 = 8;
 /// Number of searches of each kind in a measurement.
 const SEARCHES: usize = 9;

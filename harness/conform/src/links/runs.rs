@@ -61,7 +61,7 @@ pub type LinkResult = (Conformance, Option<(String, Saved)>);
 
 /// The links of a system, with its type erased.
 pub trait Links: Send + Sync {
-    /// Returns the available links in order, without L6.
+    /// Returns the available links in order, without the check of interleavings.
     fn offered(&self) -> Vec<Link> {
         vec![Link::L1, Link::L2, Link::L3, Link::L5]
     }
@@ -106,7 +106,7 @@ pub trait Links: Send + Sync {
     fn explore(&self, plan: &Plan<'_>, watch: &dyn Watch) -> Result<Conformance, InputError>;
 
     /// Checks the invariants of a model without constants at the bounds of the `explored` clusters. A violation or a
-    /// truncated search changes `found`, the result of L1.
+    /// truncated search changes `found`, the result of refinement.
     ///
     /// # Errors
     /// If the constants do not fit the system.
@@ -120,7 +120,7 @@ pub trait Links: Send + Sync {
         Ok(())
     }
 
-    /// Returns lines that show the events of a run that failed L2 or L5 and has no stored counterexample.
+    /// Returns lines that show the events of a run that failed a link and has no stored counterexample.
     ///
     /// # Errors
     /// If the mutant is unknown.

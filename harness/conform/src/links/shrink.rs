@@ -1,5 +1,5 @@
-//! Shrinks a diverging run (L4). It first looks for a system with fewer nodes and requests that diverges in the same
-//! way, and then deletes events.
+//! Shrinks a diverging run. It first looks for a system with fewer nodes and requests that diverges in the same way,
+//! and then deletes events.
 
 use super::runs::{Built, Plan, build, run};
 use super::{

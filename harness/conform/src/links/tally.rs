@@ -53,7 +53,7 @@ pub(crate) struct Tally {
     pub(crate) divergences: BTreeMap<Link, FoundDivergence>,
     /// The links that reached a limit.
     pub(crate) incomplete: BTreeSet<Link>,
-    /// Number of runs that ended early, which L5 does not check.
+    /// Number of runs that ended early, whose client histories are not checked.
     pub(crate) ended_early: u64,
     /// The features of one run, if it is guided.
     pub(crate) features: Features,
@@ -207,7 +207,8 @@ impl Tally {
         left_out
     }
 
-    /// Adds the result of a run's check of recovery to L2. A step that the model does not have takes precedence.
+    /// Adds the result of a run's check of recovery to trace validation. A step that the model does not have takes
+    /// precedence.
     pub(crate) fn add_recovery<C: Core>(&mut self, check: Option<RecoveryCheck<'_, C>>) {
         if let Some(divergence) = check.and_then(RecoveryCheck::finish) {
             self.offer(Link::L2, &|| divergence.clone());

@@ -48,7 +48,7 @@ pub(super) fn check_request<P: Protocol>(plan: &Plan<'_>, constants: Constants) 
     }
 }
 
-/// Explores the cluster of L3 up to the first violation of a property.
+/// Explores the cluster of model-driven testing up to the first violation of a property.
 fn explore<P: Protocol>(
     plan: &Plan<'_>,
     property: &'static str,
@@ -88,7 +88,8 @@ pub(super) fn drive<P: Protocol>(plan: &Plan<'_>, watch: &dyn Watch) -> Result<L
     Ok(conclude(found, &judgement, &|saved| cluster.missing(&follow(&cluster, saved, |_, _| true))))
 }
 
-/// Adds the verdict of L3. `missing` returns the step that the code lacks at the end of a counterexample.
+/// Adds the verdict of model-driven testing. `missing` returns the step that the code lacks at the end of a
+/// counterexample.
 fn conclude(mut found: Conformance, judgement: &Judgement, missing: &dyn Fn(&Saved) -> Option<Missing>) -> LinkResult {
     found.mutant.clone_from(&judgement.mutant);
     found.seconds = judgement.seconds;

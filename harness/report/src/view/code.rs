@@ -173,7 +173,7 @@ impl LinkView {
         }
     }
 
-    /// Replaces the general texts of L3 by those of a driver.
+    /// Replaces the general texts of model-driven testing by those of a driver.
     fn add_driver(&mut self, details: &DriverDetails) {
         self.does = "Makes the code perform the model’s actions, in a tour and in random walks. The two must agree after each step.";
         self.runs.clone_from(&details.coverage);
@@ -364,7 +364,7 @@ impl Seen<'_> {
         Some(CoverageView { summary, ..table })
     }
 
-    /// Returns the cases of L6.
+    /// Returns the cases of concurrent code.
     fn cases(&self) -> Option<CoverageView> {
         let cases: Vec<_> = self.links.iter().flat_map(|(_, found)| &found.cases).collect();
         let row = |case: &&CaseResult| {

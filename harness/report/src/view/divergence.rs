@@ -128,7 +128,7 @@ fn sides(link: Link, divergence: &FoundDivergence) -> [SideView; 2] {
         Link::L3 => ("Model requires", "Code does"),
         Link::Model | Link::L1 | Link::L2 | Link::L6 => ("Model allows", "Code does"),
     };
-    // L3 puts what the code lacks before the model's action.
+    // Model-driven testing puts what the code lacks before the model's action.
     let (event, action) = match event.rsplit_once(": ") {
         Some((event, action)) if link == Link::L3 => (event, Some(action)),
         _ => (event, None),

@@ -248,7 +248,8 @@ pub fn row() -> SystemEntry {
     SystemEntry::of_protocol::<Transactions>()
 }
 
-/// The guards whose absence L3 notices. The others need an inquiry from another shard, or more operations in the log.
+/// The guards whose absence model-driven testing notices. The others need an inquiry from another shard, or more
+/// operations in the log.
 const GUARDS: &[Guard] = &[
     Guard::NotBehindHorizon,
     Guard::NoConflict,

@@ -11,7 +11,7 @@
 //!
 //! The model's `Gossip` reads the sender and changes the receiver in one step. The code takes two: a rumour must be
 //! what its sender holds, and its receiver must take it exactly if `Gossip` does. So any number of rumours can be late,
-//! where the model allows two. L1 and L5 therefore check the main properties on the code as well.
+//! where the model allows two. Refinement and simulated runs therefore check the main properties on the code as well.
 
 #![forbid(unsafe_code)]
 

@@ -1,4 +1,4 @@
-//! L5: checks the operations of all clients against the specification.
+//! Checks the operations of all clients against the specification.
 //!
 //! One order of the operations must explain all answers, including those of watches and stale reads, and the end of
 //! each lease. If there is none, the search is repeated with fewer requirements, to name the first one that fails,

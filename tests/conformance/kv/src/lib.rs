@@ -1,8 +1,8 @@
 //! Tests of the key-value store with faults. This crate's `README.md` is the manual.
 //!
-//! The `simulator` and the cluster of `processes` run the same `workload`, and produce a `recording`. L2 checks its
-//! `trace` against the rules of Raft, or its `paxos_trace` against the model of Multi-Paxos. L5 checks its `history`
-//! against the sequential `specification`.
+//! The `simulator` and the cluster of `processes` run the same `workload`, and produce a `recording`. Trace validation
+//! checks its `trace` against the rules of Raft, or its `paxos_trace` against the model of Multi-Paxos. Another check
+//! compares its `history` against the sequential `specification`.
 //!
 //! The same clusters and faults also test the lock service, with the clients and the checks in `locks`. The
 //! simulator also runs the sharded store, with those in `shards`.

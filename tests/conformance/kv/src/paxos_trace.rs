@@ -1,4 +1,4 @@
-//! L2 on Multi-Paxos: passes the events of a node to a judge, which compares them with the model `multi-paxos`.
+//! Passes the events of a Multi-Paxos node to a judge, which compares them with the model `multi-paxos`.
 
 use proofmark_core::NodeId;
 use proofmark_impl::drive::Observer;

@@ -1,5 +1,4 @@
-//! L2: records the Raft events of a node in the format of `docs/reference/traces.md`, and checks them against
-//! `raft-rules`.
+//! Records the Raft events of a node in the format of `docs/reference/traces.md`, and checks them against `raft-rules`.
 //!
 //! All nodes append to one trace, and record a message before it leaves. So the lines are in causal order, and messages
 //! that the rules ignore can be left out.
@@ -173,7 +172,7 @@ fn describe(from: NodeId, to: NodeId, message: &Message<Entry>) -> Option<String
 /// The evidence of a divergence at a restart.
 pub(crate) const RECOVERY: &str = "recovery returns what was synced";
 
-/// The actions and messages without which L2 is vacuous.
+/// The actions and messages without which trace validation is vacuous.
 pub(crate) const KINDS: &[&str] = &[
     "Timeout",
     "Vote",

@@ -87,7 +87,7 @@ pub(super) const MUTANTS: &[CodeMutant<Bug>] = &[
     CodeMutant::new("keeps-unused", Bug::KeepsUnused)
         .killed_by(&[(Link::L1, UNUSED), (Link::L6, ASSERTIONS)])
         .lesson("an entry for every key that was ever locked is a leak"),
-    // Of threads, which no link but L6 has.
+    // These bugs need threads, so only the check of interleavings finds them.
     CodeMutant::new("rwlock-writer-handoff-starves-readers", Bug::ServeEndsAtDeadWaiter)
         .killed_by(&[(Link::L6, NO_DEADLOCK)])
         .lesson("to hand over to nobody is not to have handed over (microsoft/litebox#809)"),
@@ -154,7 +154,7 @@ pub(super) const MUTANTS: &[CodeMutant<Bug>] = &[
     CodeMutant::new("relaxed-withdrawal", Bug::RelaxedWithdrawal)
         .killed_by(&[(Link::L6, ASSERTIONS)])
         .lesson("who gives up and was granted sees what the last holder wrote"),
-    // Of eventual fairness, which L3 does not drive by default.
+    // Of eventual fairness, which model-driven testing does not drive by default.
     CodeMutant::new("unbounded-overtaking", Bug::OvertakesWithoutBound)
         .killed_by(&[(Link::L1, REFINES), (Link::L2, "holders"), (Link::L6, ASSERTIONS)])
         .at("eventual")
@@ -171,7 +171,7 @@ pub(super) const MUTANTS: &[CodeMutant<Bug>] = &[
         .killed_by(&[(Link::L1, REFINES), (Link::L2, "woken"), (Link::L6, NO_DEADLOCK)])
         .at("eventual")
         .lesson("a woken waiter that gives up must wake the next"),
-    // A retry that changes nothing is a stuttering step, which L1 and L2 allow.
+    // A retry that changes nothing is a stuttering step, which refinement and trace validation allow.
     CodeMutant::new("retry-keeps-wakeup", Bug::RetryKeepsWakeup)
         .killed_by(&[(Link::L6, NO_DEADLOCK)])
         .at("eventual")

@@ -15,7 +15,7 @@ fn the_code_takes_every_step_of_the_model_and_no_other() {
     }
 }
 
-/// L1 and L2 take such a retry for a stuttering step.
+/// Refinement and trace validation take such a retry for a stuttering step.
 #[test]
 fn a_retry_that_changes_nothing_diverges() {
     let set = [("fairness".to_owned(), "eventual".to_owned())];

@@ -315,7 +315,8 @@ pub fn row() -> SystemEntry {
 
 const READS_WAIT: &str = "a read waits for a round that begins after it";
 
-/// The guards that L3 reaches. The others need a message or other constants; the model's own mutants drop them.
+/// The guards that model-driven testing reaches. The others need a message or other constants; the model's own mutants
+/// drop them.
 const GUARDS: &[Guard] = &[
     Guard::QuorumPromised,
     Guard::QuorumAccepted,

@@ -39,7 +39,7 @@ use std::borrow::Cow;
 use view::{MOST_MESSAGES, MOST_REQUESTS, MOST_TERMS, View};
 
 /// The guards of the model that the model-driven tests (L3) reach. Those of snapshots, leases and changes of members
-/// matter at the bounds of L1. The others belong to members that change when an entry is applied.
+/// matter at the bounds of refinement. The others belong to members that change when an entry is applied.
 const GUARDS: &[Guard] = &[
     Guard::QuorumPreVoted,
     Guard::OwnVoteSynced,

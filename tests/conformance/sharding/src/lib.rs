@@ -14,7 +14,7 @@
 //!
 //! A copy of a range is also a copy of each key in it that was never written. Disks are synchronous: a shard sends
 //! nothing before its records are durable, so a crash before a sync is a crash before the step. The code has no reads
-//! of several keys. Its queries are stuttering steps, whose answers L1 and L5 check.
+//! of several keys. Its queries are stuttering steps, whose answers are checked by refinement and in client histories.
 
 #![forbid(unsafe_code)]
 

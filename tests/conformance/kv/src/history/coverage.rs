@@ -1,4 +1,4 @@
-//! The kinds of answer without which L5 is vacuous.
+//! The kinds of answer without which the check of client histories is vacuous.
 
 use super::object::executed;
 use crate::recording::{Completion, Counts, Operation};

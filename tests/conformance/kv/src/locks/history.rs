@@ -1,4 +1,4 @@
-//! L5: checks what the clients of the lock service have seen. All times are by one clock, which the clients do not use.
+//! Checks what the clients of the lock service have seen. All times are by one clock, which the clients do not use.
 
 use super::Turn;
 use crate::history::LINEARIZABLE;
@@ -244,7 +244,7 @@ const LATER_WRITE_READ: &str = "data of a holder that wrote several values";
 /// The lengths of the data.
 const LENGTHS: [usize; 7] = [16, 17, 16, 130, 24, 16, 1_024];
 
-/// The observations without which L5 is vacuous.
+/// The observations without which the check of client histories is vacuous.
 pub(crate) const KINDS: &[&str] = &[
     PAUSED,
     CRASHED,

@@ -1,4 +1,4 @@
-//! L2: records the lock commands that each node commits, and checks them against the model `lock-service`.
+//! Records the lock commands that each node commits, and checks them against the model `lock-service`.
 
 use crate::paxos_trace::PaxosNode;
 use crate::recording::violation;
