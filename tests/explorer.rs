@@ -303,7 +303,8 @@ fn a_link_says_where_the_model_changed() {
 #[test]
 fn a_violation_is_found_opened_exported_and_compared() {
     let site = Site::of(registry());
-    let asked = json!({ "model": "single-decree-paxos", "mutant": "adopts-any-report" });
+    // The model is small, since the server limits the time of a comparison.
+    let asked = json!({ "model": "two-phase-commit", "mutant": "commit-on-majority" });
     let (status, opened) = site.post("/cases", &asked);
     assert_eq!(status, 200, "{opened}");
     let case = text(&opened["case"]);
