@@ -63,8 +63,10 @@ fn failed_syncs(planted: Planted<Bug>) -> CrashTest<Log, Node> {
     test(LONG_FRAMES, planted, QUICK_STEPS).without([FaultKind::TornWrite, FaultKind::FailingDisk, FaultKind::FullDisk])
 }
 
+/// Returns the size of the sample. It grows with the seeds of the other tests, so that one number sets the time of all.
 fn steps() -> u64 {
-    if env::var_os("PROOFMARK_DEEP").is_some() { DEEP_STEPS } else { QUICK_STEPS }
+    let seeds: u64 = env::var("PROOFMARK_SEEDS").ok().and_then(|seeds| seeds.parse().ok()).unwrap_or(0);
+    seeds.saturating_mul(2).clamp(QUICK_STEPS, DEEP_STEPS)
 }
 
 fn test(log: Log, planted: Planted<Bug>, steps: u64) -> CrashTest<Log, Node> {
