@@ -5,13 +5,14 @@ mod model;
 use model::{Action, Log, NUMBERS};
 use proofmark_impl::Planted;
 use proofmark_impl::wal::{Bug, Options, Recovered, SnapshotWriter, Wal};
+use proofmark_scenario::saved;
 use proofmark_sim::FaultKind;
 use proofmark_sim::crash_points::{CrashTest, Reopen};
 use proofmark_testing::drive;
 use proofmark_testing::driver::{Result, States};
+use std::fs;
 use std::panic::catch_unwind;
 use std::path::Path;
-use std::{env, fs};
 
 #[test]
 fn a_new_log_survives_crashes() {
@@ -65,7 +66,7 @@ fn failed_syncs(planted: Planted<Bug>) -> CrashTest<Log, Node> {
 
 /// Returns the size of the sample. It grows with the seeds of the other tests, so that one number sets the time of all.
 fn steps() -> u64 {
-    let seeds: u64 = env::var("PROOFMARK_SEEDS").ok().and_then(|seeds| seeds.parse().ok()).unwrap_or(0);
+    let seeds = saved::number("PROOFMARK_SEEDS").unwrap().unwrap_or(0);
     seeds.saturating_mul(2).clamp(QUICK_STEPS, DEEP_STEPS)
 }
 
