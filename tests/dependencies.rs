@@ -300,7 +300,7 @@ const RULE: &[Row] = &[
     },
     Row {
         name: "proofmark-simulation-tests",
-        ours: &["proofmark-core", "proofmark-impl", "proofmark-sim", "proofmark-testing"],
+        ours: &["proofmark-core", "proofmark-impl", "proofmark-scenario", "proofmark-sim", "proofmark-testing"],
         stateright: false,
     },
     Row { name: "released-*", ours: &["proofmark-sim"], stateright: false },
