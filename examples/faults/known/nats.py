@@ -3,8 +3,6 @@
     nats.py client ADDRESS [NAME]   a client for the workload `set`; with a name, it reads only that server's replica
     nats.py create ADDRESS COUNT    creates the stream with that many replicas
     nats.py role ADDRESS NAME       prints "leader" if the server of that name leads the stream, and else "other"
-    nats.py remove ADDRESS NAME     removes the server of that name from JetStream's cluster
-    nats.py keep ADDRESS NAME       only asks for the state of the cluster, in place of `remove`
 """
 
 import json
@@ -22,14 +20,14 @@ class Refused(Exception):
 class Connection:
     """A connection to one server. Its methods raise OSError if it breaks or is silent for a second."""
 
-    def __init__(self, address: str, user: str = "test") -> None:
+    def __init__(self, address: str) -> None:
         self.address = address
         host, port = address.split(":")
         self.socket = socket.create_connection((host, int(port)), timeout=1)
         self.socket.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)
         self.input = self.socket.makefile("rb")
         self.subscriptions = 0
-        options = {"verbose": False, "user": user, "pass": user, "headers": True, "no_responders": True}
+        options = {"verbose": False, "user": "test", "pass": "test", "headers": True, "no_responders": True}
         self.send(f"CONNECT {json.dumps(options)}")
 
     def close(self) -> None:
@@ -146,22 +144,8 @@ def print_role(address: str, name: str) -> None:
     print("leader" if leader == name else "other")
 
 
-def remove(address: str, name: str) -> None:
-    """Removes a server, unless that has been done."""
-    try:
-        Connection(address, user="admin").request("$JS.API.SERVER.REMOVE", {"peer": name})
-    except Refused as error:
-        if "not a member" not in str(error):
-            raise
-
-
-def keep(address: str, _name: str) -> None:
-    """Succeeds if the cluster has a leader, and changes nothing."""
-    Connection(address).request("$JS.API.INFO")
-
-
 if __name__ == "__main__":
-    COMMANDS: dict[str, Any] = {"client": serve, "create": create, "role": print_role, "remove": remove, "keep": keep}
+    COMMANDS: dict[str, Any] = {"client": serve, "create": create, "role": print_role}
     try:
         COMMANDS[sys.argv[1]](*sys.argv[2:])
     except (OSError, Refused) as failure:
