@@ -1,4 +1,4 @@
-# The checks that .ci/run, .ci/quick and .ci/deep share. They source this file.
+# The checks that .ci/run and .ci/deep share. They source this file.
 # shellcheck shell=bash
 set -euo pipefail
 cd "$(dirname "${BASH_SOURCE[0]}")/.."
@@ -86,6 +86,7 @@ skip_deep_checks() {
     skip "most examples of fault tests are only parsed; \`.ci/deep systems\` and \`known_bugs\` run more of them"
     skip "the server for async-raft; \`.ci/deep known_bugs\` lints and runs it"
     skip "the disk model against a real ext4; \`.ci/deep disk\` compares them"
+    skip "the newest dependencies, and Rust 1.88; \`.ci/deep newest\` and \`oldest\` test them"
     skip "the code for macOS; \`.ci/deep macos\` type-checks it"
     skip "larger bounds, more seeds, unreached code and the installation; the other jobs of .ci/deep check them"
 }
@@ -127,8 +128,16 @@ lock_files() {
     done
 }
 
+# Tests the packages that `cargo test-main` omits.
+test_others() {
+    local -a excluded
+    mapfile -t excluded < <(grep '^    -p ' .cargo/config.toml | grep -oE ' [a-z][a-z-]*' | sed 's/ /--exclude=/')
+    cargo test --workspace "${excluded[@]}" "$@"
+}
+
+# Cargo builds the program for this test.
 build() {
-    cargo test --workspace --no-run --quiet
+    cargo test --workspace --test services --no-run --quiet
 }
 
 # `--all-targets` would also check each library with `test = false` a second time, as a benchmark.
@@ -197,19 +206,15 @@ in_workspace() {
 
 # Tests the whole workspace `recorders` in one build. Its example enables the feature `storage-v2` of openraft 0.9.
 test_recorders() {
-    in_workspace recorders test --workspace --features proofmark-sim/trace,proofmark-sim/axum,proofmark-sim/tonic \
-        --features quorum/guide "$@"
+    in_workspace recorders test --workspace "$@"
 }
 
 # The features of openraft change it for the whole build, so clippy runs with none and with all of them.
 lint_recorders() {
     step "format of the recorders" in_workspace recorders fmt --all --check
-    step "clippy of the recorders" in_workspace recorders clippy --workspace --exclude tally \
-        --features proofmark-sim/trace --all-targets -- -D warnings
+    step "clippy of the recorders" in_workspace recorders clippy --workspace --exclude tally --all-targets -- -D warnings
     step "clippy of the recorders, with all features" \
         in_workspace recorders clippy --workspace --all-features --all-targets -- -D warnings
-    step "clippy of the simulator without hooks" \
-        in_workspace recorders clippy -p proofmark-sim --no-default-features --features axum,tonic -- -D warnings
 }
 
 # The server for the fault tests of async-raft. Only .ci/deep builds and runs it.

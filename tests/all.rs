@@ -2,6 +2,7 @@
 
 mod allocator;
 mod behaviours;
+mod builds;
 mod claims;
 mod cli;
 mod cli_explore;
@@ -18,17 +19,26 @@ mod fairness;
 mod guides;
 mod inputs;
 mod layout;
-mod links;
 mod models;
 mod own_crate;
 mod pages;
 mod pictures;
 mod project;
 mod readme;
+mod recorded_runs;
 mod released;
 mod scenes;
 mod scope;
 mod scripts;
+#[path = "claims/models/mod.rs"]
+mod tables;
 mod testing;
 mod traces;
 mod two_phase_traces;
+
+use proofmark::registry;
+
+/// Returns whether this program tests the claims of a model. `main_models.rs` tests the others.
+fn is_tested_here(model: &str) -> bool {
+    scope::includes(model) && quickstart::registry().find(model).is_err()
+}

@@ -1,6 +1,6 @@
 //! The projects that the guides describe, built outside the workspace with their tests.
 //!
-//! `.ci/run` tests those that belong to the workspace `recorders`, since they need crates that this one does not.
+//! The other examples are members of this workspace or of `recorders`, and Cargo tests them.
 
 use crate::project;
 

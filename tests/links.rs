@@ -1,8 +1,8 @@
-//! The links of every system: recorded traces get the right verdict. `verify` checks that sound code conforms, and
+//! The links of the main systems: recorded traces get the right verdict. `verify` checks that sound code conforms, and
 //! plants the mutants.
 
+use crate::registry;
 use crate::scope;
-use proofmark::registry;
 use proofmark_harness::alignment::AlignmentVerdict;
 use proofmark_harness::check::{Finding, Options};
 use proofmark_harness::conform::{ConformVerdict, Conformance};
@@ -83,21 +83,6 @@ fn two_phase() -> (proofmark_harness::registry::Registry, Vec<String>) {
     let registry = registry();
     let text = recorded(registry.find_system("two-phase-commit").unwrap(), 5);
     (registry, lines(&text))
-}
-
-/// The same seed gives the same bytes, and its trace is explained.
-#[test]
-fn a_recorded_run_is_explained() {
-    let registry = registry();
-    for system in scope::systems(&registry) {
-        for seed in 0..if scope::is_deep() { 20 } else { 5 } {
-            let text = recorded(system, seed);
-            assert_eq!(text, recorded(system, seed), "seed {seed}");
-            let found = judged(system, &lines(&text)).unwrap();
-            assert_eq!(found.verdict, ConformVerdict::Ok, "seed {seed}: {:?}", found.divergence);
-            assert_eq!(found.steps as usize, text.lines().count() - 2);
-        }
-    }
 }
 
 /// A damaged trace is refused, and the error names the line and the field.

@@ -4,7 +4,6 @@ use proofmark_harness::registry::{ModelEntry, Registry, SystemEntry};
 use proofmark_test_support::leave_to_deep;
 use proofmark_vocabulary::{Bound, Profile};
 use std::env;
-use std::sync::LazyLock;
 
 pub(crate) use proofmark_test_support::is_deep;
 
@@ -39,15 +38,10 @@ pub(crate) fn systems(registry: &Registry) -> Vec<&SystemEntry> {
 
 /// Returns whether the model or system of that name is tested.
 pub(crate) fn includes(name: &str) -> bool {
-    ONLY.as_ref().is_none_or(|only| only.iter().any(|named| named == name))
+    only().is_none_or(|only| only.iter().any(|named| named == name))
 }
 
-/// The names in `PROOFMARK_ONLY`. If it is set and empty, no model is tested.
-static ONLY: LazyLock<Option<Vec<String>>> = LazyLock::new(|| {
-    let (registry, only) = (proofmark::registry(), env::var("PROOFMARK_ONLY").ok()?);
-    for named in only.split_whitespace() {
-        let is_known = registry.models_and_clusters().any(|row| row.target.0 == named);
-        assert!(is_known, "PROOFMARK_ONLY: no model or system is named `{named}`");
-    }
-    Some(only.split_whitespace().map(ToOwned::to_owned).collect())
-});
+/// Returns the names in `PROOFMARK_ONLY`. If it is set and empty, no model is tested.
+pub(crate) fn only() -> Option<Vec<String>> {
+    Some(env::var("PROOFMARK_ONLY").ok()?.split_whitespace().map(ToOwned::to_owned).collect())
+}

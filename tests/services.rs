@@ -120,18 +120,10 @@ mod disks {
 
     #[test]
     fn the_nodes_outlast_full_disks() {
-        for _ in 0..4 {
-            let Some(report) = faults("full-disk", 1_000, "bytes=20000") else { return };
-            // Slow clients may write so little during the faults that no node needs space. Such a run tests nothing.
-            let had_effect = report["faults"].as_array().unwrap().iter().any(|fault| fault["had_effect"] == true);
-            if had_effect || report["verdict"] != "vacuous" {
-                assert_eq!(report["verdict"], "ok", "{report}");
-                // A note would report a node that has stopped.
-                assert_eq!(report["notes"], json!([]), "{report}");
-                return;
-            }
-        }
-        panic!("no full disk had an effect in four runs");
+        let Some(report) = faults("full-disk", 1_000, "bytes=20000") else { return };
+        assert_eq!(report["verdict"], "ok", "{report}");
+        // A note would report a node that has stopped.
+        assert_eq!(report["notes"], json!([]), "{report}");
     }
 
     /// Gives all nodes a fault twice, and returns the report. Returns `None` if this machine cannot run the test.
@@ -140,20 +132,32 @@ mod disks {
         if !proofmark_test_support::has_ptrace() {
             return None;
         }
+        // Slow clients may write so little that the run tests nothing. The plan then gets longer.
+        let mut stretch = 1;
+        loop {
+            let report = run_plan(kind, 300 * stretch, length_ms * stretch, setting);
+            if report["verdict"] != "vacuous" || stretch == 64 {
+                return Some(report);
+            }
+            stretch *= 2;
+        }
+    }
+
+    fn run_plan(kind: &str, gap_ms: u64, length_ms: u64, setting: &str) -> Value {
         let here = tempdir().unwrap();
-        let faults = [300, 600 + length_ms].map(|start_ms| {
+        let faults = [gap_ms, 2 * gap_ms + length_ms].map(|start_ms| {
             json!({
                 "kind": kind, "start_ms": start_ms, "end_ms": start_ms + length_ms, "hosts": ["n1", "n2", "n3"],
                 "when_serving": true,
             })
         });
-        let plan = json!({"version": 3, "seed": 1, "duration_ms": 600 + 2 * length_ms, "faults": faults});
+        let plan = json!({"version": 3, "seed": 1, "duration_ms": 2 * (gap_ms + length_ms), "faults": faults});
         fs::write(here.path().join("plan.json"), plan.to_string()).unwrap();
         let mut command = command(here.path(), &format!("faults --plan plan.json --format json --set {setting}"));
         let output = command.args(["--set", PROGRAM, TEST]).output().unwrap();
         let report: Value = serde_json::from_slice(&output.stdout).unwrap_or_else(|_| panic!("{output:?}"));
         assert_eq!(report["left_out"], json!([]), "{report}");
-        Some(report)
+        report
     }
 
     const PROGRAM: &str = concat!("program=", env!("CARGO_BIN_EXE_proofmark"));

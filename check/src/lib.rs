@@ -11,7 +11,7 @@
 //!
 //! | Group | Content | Public modules |
 //! | --- | --- | --- |
-//! | `runtime` | the memory, threads and panics of the process | [`memory`], [`panics`] |
+//! | `runtime` | the memory, threads, panics and output files of the process | [`memory`], [`panics`] |
 //! | `display` | numbers and states as text | [`text`], [`state_text`] |
 //! | `collections` | sets that compare their values with `==` | [`distinct`], [`intern`] |
 //! | `control` | options, limits and progress | |
@@ -69,6 +69,7 @@ pub mod internal {
 
     pub use crate::model::{action_of, erase_action, state_of};
     pub use crate::paths::cover::{Path, cover, cover_lazily};
+    pub use crate::runtime::write::{WriteError, write_atomically};
     pub use stateright::Path as StaterightPath;
 
     /// Returns the `Debug` text of a value on one line, with the members of sets and maps sorted.

@@ -4,3 +4,4 @@ pub mod memory;
 pub mod panics;
 pub(crate) mod sync;
 pub(crate) mod threads;
+pub(crate) mod write;

@@ -11,7 +11,7 @@ use std::collections::HashSet;
 use std::sync::atomic::{AtomicU64, Ordering::Relaxed};
 use std::sync::{Arc, Mutex};
 use std::thread::ThreadId;
-use std::time::Duration;
+use std::time::{Duration, Instant};
 
 pub(crate) fn search<D: Describe>(model: &Arc<D>, options: Options) -> (Outcome, Comparison) {
     watched(model, options, &())
@@ -182,7 +182,7 @@ impl Describe for Counter {
 fn a_violation_beyond_the_reach_of_the_breadth_first_search_gets_a_shrunk_counterexample() {
     for (of_step, count) in [(false, 1), (true, 1), (false, 3)] {
         let options = Options { max_states: Some(20_000), ..threads(count) };
-        let (outcome, comparison) = search(&Arc::new(Counter { of_step }), options);
+        let (outcome, comparison) = search_and_shrink(&Arc::new(Counter { of_step }), &options);
         assert_eq!(
             (outcome.cut.clone(), comparison.traversal),
             (Some(Cut::States(20_000)), Traversal::DepthFirstCounterexample)
@@ -190,7 +190,19 @@ fn a_violation_beyond_the_reach_of_the_breadth_first_search_gets_a_shrunk_counte
         assert_eq!(steps(&outcome), Some(30));
     }
     let erased = Arc::new(AnyModel::new(Arc::new(Counter { of_step: false })));
-    assert_eq!(steps(&search(&erased, Options { max_states: Some(20_000), ..threads(1) }).0), Some(30));
+    assert_eq!(steps(&search_and_shrink(&erased, &Options { max_states: Some(20_000), ..threads(1) }).0), Some(30));
+}
+
+/// Searches a [`Counter`]. Shrinking stops after two seconds, so this repeats a search that may have run out of time.
+fn search_and_shrink<D: Describe>(model: &Arc<D>, options: &Options) -> (Outcome, Comparison) {
+    let deadline = Instant::now() + Duration::from_mins(2);
+    loop {
+        let started = Instant::now();
+        let (outcome, comparison) = search(model, options.clone());
+        if steps(&outcome) <= Some(30) || started.elapsed() < Duration::from_secs(2) || started > deadline {
+            return (outcome, comparison);
+        }
+    }
 }
 
 #[test]

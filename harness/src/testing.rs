@@ -1,6 +1,6 @@
 //! Checks for `#[test]` functions.
 //!
-//! For a single model, use the much smaller crate `proofmark-testing`. Its [`check!`](proofmark_testing::check) does
+//! For a single model, use the much smaller crate `proofmark-testing`. Its [`check!`](proofmark_engine::check) does
 //! the work of all functions here that take a model as a value.
 //!
 //! | function | checks |
@@ -20,7 +20,7 @@
 //! Searches of one process take turns, since each uses all processors. They end as *incomplete* before the process takes
 //! more than 80 % of the memory that is available.
 
-pub use proofmark_testing::{drive, driver};
+pub use proofmark_engine::{drive, driver};
 
 use crate::cli::human;
 use crate::cli::trace::MOST_STATES;
@@ -31,15 +31,15 @@ use proofmark_conform::external_trace::TraceOptions;
 use proofmark_conform::links::{Link, LinkResult, Linked, Plan};
 use proofmark_conform::outcome::{ConformVerdict, Conformance};
 use proofmark_conform::steps::Protocol;
+use proofmark_engine::Config;
+use proofmark_engine::internal::config;
+use proofmark_engine::internal::failure::{behaviour, require_ok};
+use proofmark_engine::internal::kind::{ActorKind, DescribedKind, PlainKind};
+use proofmark_engine::internal::search::{self, in_turn};
 use proofmark_export::write_trace_page;
 use proofmark_registry::trace::{case_for, follow_with, open};
 use proofmark_registry::{ModelEntry, Registry, SystemEntry};
 use proofmark_report::format;
-use proofmark_testing::Config;
-use proofmark_testing::internal::config;
-use proofmark_testing::internal::failure::{behaviour, require_ok};
-use proofmark_testing::internal::kind::{ActorKind, DescribedKind, PlainKind};
-use proofmark_testing::internal::search::{self, in_turn};
 use proofmark_vocabulary::{Catalogued, Checkable, Describe, Profile};
 use std::fmt::Write as _;
 use std::path::Path;

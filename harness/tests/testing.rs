@@ -162,7 +162,7 @@ saved as: ";
 fn a_registry_replays_the_counterexample_that_a_test_has_saved() {
     use proofmark_harness::replay::{self, Replay};
 
-    let (message, _) = failure(|| _ = proofmark_testing::check!(Counter { has_lock: false }));
+    let (message, _) = failure(|| _ = proofmark_engine::check!(Counter { has_lock: false }));
     let path = message.lines().find_map(|line| line.strip_prefix("saved as: ")).unwrap();
 
     let registry = Registry::new().plain("Counter", "", || Counter { has_lock: false });

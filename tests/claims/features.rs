@@ -11,7 +11,7 @@ use proofmark_vocabulary::{Bound, Describe};
 use rayon::prelude::*;
 
 /// A constant of a model, and the evidence that it has an effect. A constant may have several rows.
-pub(super) struct Feature {
+pub(crate) struct Feature {
     constant: &'static str,
     /// The values that switch it off.
     off: &'static [&'static str],
@@ -27,28 +27,28 @@ enum Evidence {
 
 impl Feature {
     /// Declares a constant that switches nothing on, such as the number of servers.
-    pub(super) const fn size(constant: &'static str) -> Self {
+    pub(crate) const fn size(constant: &'static str) -> Self {
         Self::new(constant, Evidence::None)
     }
 
     /// Requires that each of these kinds of action fires, and that the model does not list it as switched off.
-    pub(super) const fn fires(constant: &'static str, kinds: &'static [&'static str]) -> Self {
+    pub(crate) const fn fires(constant: &'static str, kinds: &'static [&'static str]) -> Self {
         Self::new(constant, Evidence::Actions(kinds))
     }
 
     /// Requires that a state satisfies this `can` property.
-    pub(super) const fn reaches(constant: &'static str, property: &'static str) -> Self {
+    pub(crate) const fn reaches(constant: &'static str, property: &'static str) -> Self {
         Self::new(constant, Evidence::Property(property))
     }
 
     /// Requires other counts of actions than with the constant switched off. This is for a feature that only changes
     /// the guards or effects of other actions.
-    pub(super) const fn changes_counts(constant: &'static str) -> Self {
+    pub(crate) const fn changes_counts(constant: &'static str) -> Self {
         Self::new(constant, Evidence::OtherCounts)
     }
 
     /// Names the values that switch the feature off, if they are not `0` and `false`.
-    pub(super) const fn unless(self, off: &'static [&'static str]) -> Self {
+    pub(crate) const fn unless(self, off: &'static [&'static str]) -> Self {
         Self { off, ..self }
     }
 

@@ -11,7 +11,7 @@ use rayon::prelude::*;
 use std::collections::BTreeSet;
 
 /// A mutant or constants with which a property fails.
-pub(super) struct Refutation {
+pub(crate) struct Refutation {
     property: &'static str,
     bound: Option<&'static str>,
     set: &'static str,
@@ -19,21 +19,21 @@ pub(super) struct Refutation {
 }
 
 impl Refutation {
-    pub(super) const fn of(property: &'static str) -> Self {
+    pub(crate) const fn of(property: &'static str) -> Self {
         Self { property, bound: None, set: "", mutant: None }
     }
 
     /// Chooses the bound. The default is that of the mutant, or else the first.
-    pub(super) const fn at(self, bound: &'static str) -> Self {
+    pub(crate) const fn at(self, bound: &'static str) -> Self {
         Self { bound: Some(bound), ..self }
     }
 
     /// Changes constants, such as `terms=1 blank=false`.
-    pub(super) const fn set(self, set: &'static str) -> Self {
+    pub(crate) const fn set(self, set: &'static str) -> Self {
         Self { set, ..self }
     }
 
-    pub(super) const fn mutant(self, mutant: &'static str) -> Self {
+    pub(crate) const fn mutant(self, mutant: &'static str) -> Self {
         Self { mutant: Some(mutant), ..self }
     }
 

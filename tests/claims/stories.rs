@@ -11,7 +11,7 @@ use rayon::prelude::*;
 /// The steps and the final state that a counterexample must have.
 ///
 /// A pattern matches a text that contains it, and `*` in it stands for any text.
-pub(super) struct Story {
+pub(crate) struct Story {
     subject: Subject,
     steps: &'static [&'static str],
     loop_steps: &'static [&'static str],
@@ -31,12 +31,12 @@ enum Subject {
 
 impl Story {
     /// Starts the story of the property that kills a mutant, at the mutant's bound.
-    pub(super) const fn of_mutant(name: &'static str) -> Self {
+    pub(crate) const fn of_mutant(name: &'static str) -> Self {
         Self::of(Subject::Mutant(name))
     }
 
     /// Starts the story of a failure that a bound expects.
-    pub(super) const fn of_bound(bound: &'static str, property: &'static str) -> Self {
+    pub(crate) const fn of_bound(bound: &'static str, property: &'static str) -> Self {
         Self::of(Subject::ExpectedFailure { bound, property })
     }
 
@@ -54,38 +54,38 @@ impl Story {
     }
 
     /// Requires steps that match these patterns, in this order. Other steps may come between them.
-    pub(super) const fn steps(self, steps: &'static [&'static str]) -> Self {
+    pub(crate) const fn steps(self, steps: &'static [&'static str]) -> Self {
         Self { steps, ..self }
     }
 
     /// Requires steps in the loop that match these patterns, in any order.
-    pub(super) const fn repeats(self, loop_steps: &'static [&'static str]) -> Self {
+    pub(crate) const fn repeats(self, loop_steps: &'static [&'static str]) -> Self {
         Self { loop_steps, ..self }
     }
 
     /// Requires that no step matches one of these patterns.
-    pub(super) const fn without(self, absent_steps: &'static [&'static str]) -> Self {
+    pub(crate) const fn without(self, absent_steps: &'static [&'static str]) -> Self {
         Self { absent_steps, ..self }
     }
 
     /// Requires values such as `rm_state[0] = prepared` in the last state, and in all states of a loop. These patterns
     /// must match the whole of a path and its value.
-    pub(super) const fn ends_with(self, final_values: &'static [&'static str]) -> Self {
+    pub(crate) const fn ends_with(self, final_values: &'static [&'static str]) -> Self {
         Self { final_values, ..self }
     }
 
     /// Requires that no state satisfies the `can` property. Such a failure has no counterexample.
-    pub(super) const fn unreachable(self) -> Self {
+    pub(crate) const fn unreachable(self) -> Self {
         Self { is_unreachable: true, ..self }
     }
 
     /// Shortens a long search by changing constants, such as `requests=0`. A deep run searches the bound itself.
-    pub(super) const fn reduced_by(self, set: &'static str) -> Self {
+    pub(crate) const fn reduced_by(self, set: &'static str) -> Self {
         Self { reduction: set, ..self }
     }
 
     /// Leaves a long search to deep runs. A script in `models/behaviours` should have the same steps.
-    pub(super) const fn deep_only(self) -> Self {
+    pub(crate) const fn deep_only(self) -> Self {
         Self { is_deep_only: true, ..self }
     }
 
@@ -233,7 +233,7 @@ fn counterexamples_show_their_stories() {
 #[test]
 fn a_counterexample_of_another_story_is_noticed() {
     const STORY: Story = Story::of_mutant("2pc-heuristic-decision").steps(&["decides to commit"]);
-    let registry = proofmark::registry();
+    let registry = crate::registry();
     let entry = registry.find("two-phase-commit").unwrap();
     assert_eq!(STORY.ends_with(&["rm_state[*] = aborted"]).check(entry), Ok(()));
 

@@ -58,15 +58,15 @@ pub(crate) fn workspace() -> PathBuf {
     Path::new(env!("CARGO_TARGET_TMPDIR")).join("users")
 }
 
-/// Returns the projects that the guides describe, except those that belong to another workspace.
+/// Returns the projects that the guides describe, except the members of our workspaces.
 pub(crate) fn of_guides() -> Vec<PathBuf> {
     in_directory(&root().join("examples"))
 }
 
-/// Returns the subdirectories that hold a project with a workspace of its own.
+/// Returns the subdirectories that hold a project outside our workspaces.
 fn in_directory(directory: &Path) -> Vec<PathBuf> {
     let is_project = |path: &PathBuf| {
-        fs::read_to_string(path.join("Cargo.toml")).is_ok_and(|text| text.lines().any(|line| line == "[workspace]"))
+        fs::read_to_string(path.join("Cargo.toml")).is_ok_and(|text| text.lines().any(workspace::is_marker))
     };
     let paths = fs::read_dir(directory).unwrap().map(|entry| entry.unwrap().path());
     let mut projects: Vec<_> = paths.filter(is_project).collect();

@@ -89,12 +89,19 @@ pub(super) fn copy_of(source: &Path) -> PathBuf {
     workspace().join(source.strip_prefix(root()).expect("the project belongs to the repository"))
 }
 
-/// Copies a project. Its manifest loses the line `[workspace]`.
+/// Returns whether a line of a manifest marks a project. Some frozen programs name the workspace that had the simulator
+/// at their release.
+pub(super) fn is_marker(line: &str) -> bool {
+    ["[workspace]", r#"workspace = "../../../../recorders""#].contains(&line)
+}
+
+/// Copies a project. Its manifest loses the marker.
 fn add_project(source: &Path) -> PathBuf {
     let member = copy_of(source);
     copy(source, &member);
     let manifest = fs::read_to_string(source.join("Cargo.toml")).unwrap();
-    write(&member.join("Cargo.toml"), manifest.replace("\n[workspace]", "\n"));
+    let lines: Vec<_> = manifest.lines().filter(|line| !is_marker(line)).collect();
+    write(&member.join("Cargo.toml"), lines.join("\n"));
     member
 }
 

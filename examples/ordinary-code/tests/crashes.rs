@@ -6,7 +6,7 @@ mod model;
 
 use model::{Action, OutboxModel};
 use outbox::{Options, Outbox};
-use proofmark_sim::crash_points::Reopen;
+use proofmark_testing::crash_points::Reopen;
 use tokio::runtime::Builder;
 
 #[test]

@@ -2,7 +2,8 @@
 //!
 //! With arguments, this program is the whole command line for those models, without the explorer's server.
 
-use proofmark_harness::{cli, registry::Registry};
+use proofmark_harness::cli;
+use quickstart::registry;
 use std::process::ExitCode;
 
 #[global_allocator]
@@ -18,19 +19,6 @@ fn main() -> ExitCode {
     let code = cli::main_with_arguments(registry(), &arguments);
     println!("{NEXT}");
     code
-}
-
-fn registry() -> Registry {
-    Registry::new()
-        .model_entry(proofmark_model_single_decree_paxos::row())
-        .model_entry(proofmark_model_multi_paxos::row())
-        .model_entry(proofmark_model_raft::row())
-        .model_entry(proofmark_model_two_phase_commit::row())
-        .model_entry(proofmark_model_lock_table::row())
-        .system_entry(proofmark_mapping_paxos::row())
-        .system_entry(proofmark_mapping_raft::row())
-        .system_entry(proofmark_mapping_two_phase_commit::row())
-        .system_entry(proofmark_mapping_lock_table::row())
 }
 
 /// Mutants that repeat bugs of real systems. `list` shows their sources.

@@ -25,12 +25,22 @@ pub mod interleave;
 pub mod links;
 pub mod mapping;
 pub mod outcome;
+mod service_entry;
 pub mod sim;
 mod step;
 pub mod steps;
+mod system_entry;
 pub mod trace;
 
 pub use proofmark_history as history;
+
+/// The entries that `proofmark-registry` re-exports. Our mappings import them from here, so that a change to the
+/// registry or to `drive!` does not rebuild them.
+#[doc(hidden)]
+pub mod internal {
+    pub use crate::service_entry::{Plan, ServiceEntry, Suite};
+    pub use crate::system_entry::SystemEntry;
+}
 
 // Former names, which released programs use.
 #[doc(hidden)]

@@ -42,6 +42,8 @@ mod run;
 #[cfg(unix)]
 mod single;
 #[cfg(unix)]
+mod stretch;
+#[cfg(unix)]
 mod surroundings;
 
 #[cfg(not(all(target_os = "linux", target_arch = "x86_64")))]

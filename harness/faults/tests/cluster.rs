@@ -1,5 +1,6 @@
 //! Runs with aimed faults, graceful stops, commands in the background, observers and the check of progress.
 
+use crate::stretch::run_stretching;
 use proofmark_faults::{Plan, Report, Run, Test, Verdict};
 use serde_json::json;
 use std::fs;
@@ -114,10 +115,10 @@ fn a_pause_can_hit_a_client_that_waits_for_an_answer() {
 fn a_graceful_stop_waits_for_the_node_and_is_no_exit() {
     needs_python!();
     let test = test("needs-stop", &[]);
-    let verdict = |kind| test.run(&plan(&[(kind, 300, 310, "n1", "")]), &()).unwrap().report.verdict();
+    let verdict = |kind| run_stretching(&test, plan(&[(kind, 300, 310, "n1", "")])).report.verdict();
     assert_eq!([verdict("graceful-stop"), verdict("kill")], [Verdict::Ok, Verdict::Violated]);
     let paused = plan(&[("pause", 250, 400, "n1", ""), ("graceful-stop", 300, 310, "n1", "")]);
-    assert_eq!(test.run(&paused, &()).unwrap().report.verdict(), Verdict::Ok);
+    assert_eq!(run_stretching(&test, paused).report.verdict(), Verdict::Ok);
 }
 
 #[test]
@@ -175,7 +176,7 @@ fn a_follower_may_refuse_its_observers_but_not_lie_to_them() {
             [workload]"#
         );
         let test = test("none", &[("count = 1", "count = 2"), THREE[1], ("[workload]", &observers)]);
-        test.run(&plan(&[("pause", 500, 550, "n1", "")]), &()).unwrap().report
+        run_stretching(&test, plan(&[("pause", 500, 550, "n1", "")])).report
     };
     let report = run("follows");
     assert_eq!(report.verdict(), Verdict::Ok, "{report}");

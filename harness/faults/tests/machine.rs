@@ -224,12 +224,14 @@ fn a_disk_fails_fills_up_and_is_slow() {
     needs_python_and_ptrace!();
     let faults = [
         r#""kind":"failing-disk","start_ms":0,"end_ms":1000"#,
+        &await_line("write EIO", 400),
+        &await_line("sync EIO", 800),
         r#""kind":"full-disk","start_ms":1000,"end_ms":1500"#,
         // The disk stays full until a write has failed.
         r#""kind":"slow-disk","start_ms":1499,"end_ms":2000,"amount_ms":50,"step":"write ENOSPC""#,
     ];
     let outcome = Outcome::brief(STRICT, &["errors"], &faults);
-    assert!(outcome.report.to_string().contains("faults: 3, of which 3 had an effect"), "{}", outcome.report);
+    assert!(outcome.report.to_string().contains("faults: 5, of which 5 had an effect"), "{}", outcome.report);
     for (call, expected) in [("write", &["EIO", "ENOSPC"][..]), ("sync", &["EIO"])] {
         let mut errors = outcome.lines("errors", call);
         errors.dedup();
@@ -243,7 +245,9 @@ fn clocks_jump_for_a_node_and_its_children_and_deadlines_move_with_them() {
     let faults = [
         r#""kind":"clock-drift","start_ms":0,"end_ms":500"#,
         r#""kind":"clock-jump","start_ms":500,"end_ms":500,"amount_ms":3600000"#,
-        r#""kind":"wall-clock-jump","start_ms":2000,"end_ms":3500,"amount_ms":10800000,"backward":true"#,
+        &await_line("all clocks are ahead", 600),
+        r#""kind":"wall-clock-jump","start_ms":700,"end_ms":900,"amount_ms":10800000,"backward":true"#,
+        &await_line("the wall clock is behind", 800),
     ];
     let hours = Outcome::of(&["clocks"], &faults).lines("clocks", "hours");
     assert!(["1 1 1 1 1 1", "1 -2 -2 -2 -2 -2"].iter().all(|line| hours.iter().any(|it| it == line)), "{hours:?}");

@@ -1,5 +1,6 @@
 //! Whole runs, of a server and a client in Python.
 
+use crate::stretch::run_stretching;
 use proofmark_faults::{Error, Plan, Run, Test, Verdict, Watch};
 use proofmark_history::{Limits, Outcome, RecordedHistory};
 use proofmark_scenario::{Fault, FaultKind};
@@ -63,7 +64,7 @@ fn run(variables: &[(&str, &str)], kinds: &[FaultKind]) -> Result<Run, Error> {
 #[test]
 fn a_correct_server_passes_and_its_saved_files_can_be_read() {
     needs_python!();
-    let run = run(&[], &[FaultKind::PauseClient, FaultKind::Pause, FaultKind::Kill]).unwrap();
+    let run = run_stretching(&test(&[]), plan(&[FaultKind::PauseClient, FaultKind::Pause, FaultKind::Kill]));
     assert_eq!(run.report.verdict(), Verdict::Ok, "{}", run.report);
     let parent = tempfile::tempdir().unwrap();
     let [first, second] = [(); 2].map(|()| run.save(parent.path(), "set").unwrap());
@@ -85,7 +86,7 @@ fn a_lagging_replica_may_catch_up_in_a_test_without_faults() {
     let file = fs::read_to_string(FILE).unwrap().replace("[faults]", "[faults]\nkinds = []");
     let (without_poison, _) = file.split_once("[fault.poison]").unwrap();
     let test = Test::parse(without_poison, Path::new(FILE), &[("flaw".into(), "lags".into())]).unwrap();
-    let report = test.run(&test.plan(SEED), &()).unwrap().report;
+    let report = run_stretching(&test, test.plan(SEED)).report;
     assert_eq!(report.verdict(), Verdict::Ok, "{report}");
 }
 
@@ -245,7 +246,7 @@ fn without_namespaces_the_other_faults_are_used_and_the_first_line_names_the_res
 
 #[cfg(all(target_os = "linux", target_arch = "x86_64"))]
 mod with_machines {
-    use super::{FILE, FaultKind, Path, Test, Verdict, fs, plan, run};
+    use super::{FILE, FaultKind, Path, Test, Verdict, fs, plan, run, run_stretching};
 
     #[test]
     fn only_a_crash_shows_a_missing_sync_and_the_report_names_the_lost_bytes() {
@@ -274,7 +275,7 @@ mod with_machines {
         let mut plan = plan(&[FaultKind::FailingDisk]);
         (plan.faults[0].end_ms, plan.duration_ms) = (1_500, 1_600);
         for (flaw, note) in [("none", "after an error of its disk"), ("stays-failed", "since its disk had failed")] {
-            let report = super::test(&[("flaw", flaw)]).run(&plan, &()).unwrap().report;
+            let report = run_stretching(&super::test(&[("flaw", flaw)]), plan.clone()).report;
             assert!(report.rule().is_none() && report.to_string().contains(note), "{report}");
         }
     }

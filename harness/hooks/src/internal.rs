@@ -4,6 +4,12 @@ use crate::{At, Outcome};
 use std::ops::Range;
 use std::{fmt, io};
 
+/// Returns whether a lock of `parking_lot` could go directly to a waiting thread. This tests the effect of
+/// [`postpone_handovers`](crate::postpone_handovers).
+pub fn has_due_handover() -> bool {
+    crate::has_due_handover()
+}
+
 /// The details of Linux that a [`System`](crate::System) cannot express.
 pub trait Linux: FileDetails + SocketDetails + Mappings {}
 

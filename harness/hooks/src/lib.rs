@@ -10,22 +10,24 @@
 pub mod internal;
 mod system;
 
-cfg_select! {
-    all(
+cfg_if::cfg_if! {
+    if #[cfg(all(
         feature = "symbols",
         target_os = "linux",
         target_env = "gnu",
         any(target_arch = "x86_64", target_arch = "aarch64"),
         not(target_feature = "crt-static"),
-    ) => {
+    ))] {
         #[expect(unsafe_code, reason = "see the documentation of the crate")]
         mod symbols;
         pub use symbols::fairness::{postpone_handovers, reserve_lock_table};
-        use symbols::{mappings::create_memory_file, trap};
+        use symbols::{fairness::has_due_handover, mappings::create_memory_file, trap};
         /// Whether this build redirects any calls.
         pub const IS_AVAILABLE: bool = true;
-    }
-    _ => {
+    } else {
+        fn has_due_handover() -> bool {
+            false
+        }
         fn trap() -> bool {
             false
         }

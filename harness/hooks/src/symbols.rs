@@ -51,13 +51,12 @@ mod raw;
 mod sockets;
 mod transfers;
 
-cfg_select! {
-    target_arch = "x86_64" => {
+cfg_if::cfg_if! {
+    if #[cfg(target_arch = "x86_64")] {
         mod trap;
         mod vdso;
         pub(crate) use trap::trap;
-    }
-    _ => {
+    } else {
         pub(crate) fn trap() -> bool {
             false
         }

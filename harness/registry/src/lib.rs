@@ -14,10 +14,11 @@ pub mod service;
 pub mod store;
 pub mod trace;
 
+pub use proofmark_check::internal::{WriteError, write_atomically};
+pub use proofmark_conform::internal::SystemEntry;
 pub use proofmark_input::names::InputError;
 pub use proofmark_row::{Case, Claim, ModelEntry, MutantEntry, Subject, labels};
-pub use proofmark_testing::internal::write::{WriteError, write_atomically};
-pub use registry::{Registry, SystemEntry};
+pub use registry::Registry;
 
 // Former names, which released programs use.
 #[doc(hidden)]

@@ -4,16 +4,15 @@ use crate::InputError;
 use crate::internal::driver::{self, DriverEntry};
 use crate::service::ServiceEntry;
 use proofmark_check::actors::{Actors, CheckableActor, CheckableHistory};
-use proofmark_conform::cluster::Cluster;
 use proofmark_conform::external_trace::{Event, Format, GeneralFormat, Line, Traces, header};
-use proofmark_conform::interleave::{self, Interleavings};
-use proofmark_conform::links::{CodeMutant, Link, Linked, Links, links_of};
-use proofmark_conform::steps::{self, Protocol};
+use proofmark_conform::internal::SystemEntry;
+use proofmark_conform::links::Linked;
+use proofmark_conform::steps::Protocol;
+use proofmark_engine::driver::Driver;
+use proofmark_engine::internal::link;
+use proofmark_engine::internal::store::is_valid_name;
+use proofmark_row::ModelEntry;
 use proofmark_row::internal::Story;
-use proofmark_row::{BuildResult, ModelEntry, MutantEntry};
-use proofmark_testing::driver::Driver;
-use proofmark_testing::internal::link;
-use proofmark_testing::internal::store::is_valid_name;
 use proofmark_vocabulary::{
     Bound, Catalogued, Checkable, Constant, Constants, Describe, Plain, Profile, PropertySet, Value,
 };
@@ -29,20 +28,6 @@ pub struct Registry {
     pub(crate) drivers: Vec<DriverEntry>,
     pub(crate) stories: Vec<Story>,
     traces: Vec<(&'static str, Box<dyn Traces>)>,
-}
-
-/// A system: code that is linked to its model.
-pub struct SystemEntry {
-    /// The name on the command line.
-    pub name: &'static str,
-    /// Description of the code.
-    pub about: &'static str,
-    /// The cluster of its nodes as a model. Its name is the system's with the suffix `.cluster`.
-    pub cluster: ModelEntry,
-    /// The links that judge runs.
-    pub links: Box<dyn Links>,
-    /// The cases of its concurrent code, if it has any.
-    pub interleavings: Option<&'static dyn Interleavings>,
 }
 
 impl Registry {
@@ -92,7 +77,7 @@ impl Registry {
     /// Adds ordinary code that a model drives, and that model under the same name. `conform` and `verify` report it as
     /// model-driven tests (L3).
     ///
-    /// The closure returns what [`drive!`](proofmark_testing::drive) builds, without `run`. It may be called several times.
+    /// The closure returns what [`drive!`](proofmark_engine::drive) builds, without `run`. It may be called several times.
     #[must_use]
     #[track_caller]
     pub fn driver<M, C>(
@@ -340,7 +325,7 @@ impl Registry {
             return Err(InputError::new(format!("registry: duplicate or invalid name `{name}` of a service")));
         }
         self.validate_stories()?;
-        self.systems.iter().try_for_each(SystemEntry::validate_cases)
+        self.systems.iter().try_for_each(validate_cases)
     }
 
     /// Checks that each story belongs to a model, and has a title of its own there.
@@ -361,73 +346,16 @@ impl Registry {
     }
 }
 
-impl SystemEntry {
-    /// Returns the entry of code that is linked to its model.
-    #[track_caller]
-    pub fn of<S: Linked>() -> Self {
-        let cluster = cluster_entry(S::NAME, S::ABOUT, (S::constants(), S::bounds()), S::MUTANTS, |constants, bug| {
-            Ok(Box::new(Arc::new(Cluster::of(S::new(constants, bug)?))))
-        });
-        Self { name: S::NAME, about: S::ABOUT, cluster, links: links_of::<S>(), interleavings: S::interleavings() }
-    }
-
-    /// Returns the entry of a protocol's code that is checked step by step.
-    #[track_caller]
-    pub fn of_protocol<P: Protocol>() -> Self {
-        let cluster = cluster_entry(P::NAME, P::ABOUT, (P::constants(), P::bounds()), P::MUTANTS, |constants, bug| {
-            Ok(Box::new(Arc::new(steps::Cluster::of(P::new(constants, bug)?))))
-        });
-        Self { name: P::NAME, about: P::ABOUT, cluster, links: steps::links_of::<P>(), interleavings: None }
-    }
-
-    /// The links that it has, in order.
-    pub fn own_links(&self) -> Vec<Link> {
-        let of_cases = self.interleavings.map(|_| Link::L6);
-        self.links.offered().into_iter().chain(of_cases).collect()
-    }
-
-    /// The cases of its concurrent code.
-    pub fn cases(&self) -> Vec<interleave::Case> {
-        self.interleavings.map(Interleavings::cases).unwrap_or_default()
-    }
-
-    /// Checks that the names of the cases are valid and unique, since cases are run and reported by name.
-    fn validate_cases(&self) -> Result<(), InputError> {
-        let cases = self.cases();
-        let mut seen = BTreeSet::new();
-        match cases.iter().find(|case| !is_valid_name(case.name) || !seen.insert(case.name)) {
-            Some(case) => Err(InputError::new(format!(
-                "registry: duplicate or invalid case name `{}` of {}: use letters, digits, `-`, `_` and `.`, and do not \
+/// Checks that the names of the cases are valid and unique, since cases are run and reported by name.
+fn validate_cases(system: &SystemEntry) -> Result<(), InputError> {
+    let cases = system.cases();
+    let mut seen = BTreeSet::new();
+    match cases.iter().find(|case| !is_valid_name(case.name) || !seen.insert(case.name)) {
+        Some(case) => Err(InputError::new(format!(
+            "registry: duplicate or invalid case name `{}` of {}: use letters, digits, `-`, `_` and `.`, and do not \
                  begin with `-` or `.`",
-                case.name, self.name
-            ))),
-            None => Ok(()),
-        }
+            case.name, system.name
+        ))),
+        None => Ok(()),
     }
-}
-
-/// Returns the entry of a system's cluster, whose own check is refinement. Its name is the system's with the suffix
-/// `.cluster`.
-#[track_caller]
-fn cluster_entry<B: Copy + Send + Sync + 'static>(
-    system: &'static str,
-    about: &'static str,
-    (constants, bounds): (Vec<Constant>, Vec<Bound>),
-    mutants: &'static [CodeMutant<B>],
-    make: fn(&Constants, Option<B>) -> BuildResult,
-) -> ModelEntry {
-    // Names live as long as the program; there are as many as there are systems.
-    let name = Box::leak(format!("{system}.cluster").into_boxed_str());
-    let mut entry = ModelEntry::new(name, about, move |constants, name| {
-        make(constants, mutants.iter().find(|mutant| Some(mutant.name) == name).map(|mutant| mutant.bug))
-    });
-    let planted = mutants.iter().map(|mutant| MutantEntry {
-        name: mutant.name,
-        bound: mutant.bound,
-        expected: mutant.expected.to_vec(),
-        lesson: mutant.lesson,
-    });
-    (entry.constants, entry.bounds, entry.mutants) = (constants, bounds, planted.collect());
-    entry.target = (system, Link::L1);
-    entry
 }

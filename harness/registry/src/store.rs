@@ -6,7 +6,7 @@ pub use proofmark_check::counterexample_file::{SCHEMA, Saved, counterexamples, i
 
 use crate::{WriteError, itf, write_atomically};
 use proofmark_check::verdict::Judgement;
-use proofmark_testing::internal::store;
+use proofmark_engine::internal::store;
 use std::path::{Path, PathBuf};
 
 /// A directory of stored counterexamples.

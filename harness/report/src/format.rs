@@ -3,17 +3,17 @@
 pub use proofmark_check::text::{
     all_of, bytes, capitalised, changes, count, duration, median, plural, probability, prose, rate,
 };
-pub use proofmark_testing::internal::explanation::{explanation, reason_and_state};
+pub use proofmark_engine::internal::explanation::{explanation, reason_and_state};
 #[doc(hidden)]
-pub use proofmark_testing::internal::verdict::boundary_reservation;
+pub use proofmark_engine::internal::verdict::boundary_reservation;
 
 use proofmark_check::verdict::{Judgement, PropertyVerdict, Verdict};
 use proofmark_conform::interleave::CaseResult;
 use proofmark_conform::links::Link;
 use proofmark_conform::outcome::{ConformVerdict, Conformance};
+use proofmark_engine::internal::verdict as sentences;
 use proofmark_registry::labels::label;
 use proofmark_registry::mutants::MutantVerdict;
-use proofmark_testing::internal::verdict as sentences;
 
 /// Returns the verdict on a model at a bound.
 pub const fn verdict(verdict: Verdict) -> &'static str {

@@ -8,6 +8,7 @@ mod page;
 pub(crate) mod report;
 mod run;
 mod search;
+mod self_test;
 mod servers;
 pub(crate) mod simulation;
 pub(crate) mod statics;

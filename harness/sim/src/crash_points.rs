@@ -21,9 +21,9 @@ mod test;
 pub use coverage::Coverage;
 
 use crate::kernel::fs::disk::Durability;
+use proofmark_engine::driver::{Driver, Result};
+use proofmark_engine::internal::link::{Link, Recovery};
 use proofmark_scenario::FaultKind;
-use proofmark_testing::driver::{Driver, Result};
-use proofmark_testing::internal::link::{Link, Recovery};
 use proofmark_vocabulary::Checkable;
 use std::path::{Path, PathBuf};
 
@@ -193,5 +193,5 @@ const KINDS: [FaultKind; 4] =
 mod sealed {
     pub trait Sealed {}
 
-    impl<M, C> Sealed for proofmark_testing::driver::Driver<M, C> {}
+    impl<M, C> Sealed for proofmark_engine::driver::Driver<M, C> {}
 }

@@ -6,7 +6,7 @@ pub(crate) mod failure;
 pub(crate) mod fs;
 pub(crate) mod guard;
 pub(crate) mod network;
-mod preemption;
+pub(crate) mod preemption;
 pub(crate) mod process;
 mod random;
 mod roster;

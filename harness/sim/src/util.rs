@@ -21,7 +21,7 @@ pub(crate) struct Progress(Duration);
 impl Progress {
     /// Returns whether to print it again. The intervals double from ten seconds up to a minute.
     pub(crate) fn is_due(&mut self, elapsed: Duration) -> bool {
-        let is_due = elapsed >= self.0 + self.0.clamp(Duration::from_secs(10), Duration::from_mins(1));
+        let is_due = elapsed >= self.0 + self.0.clamp(Duration::from_secs(10), Duration::from_secs(60));
         if is_due {
             self.0 = elapsed;
         }

@@ -1,270 +1,115 @@
-//! Tests of crash points, with the standard library's files.
+//! Crash points of `SQLite`, used as a map. `proofmark-testing` has the tests that need no C library.
 
-mod log;
-mod sqlite;
+#[path = "../../testing/tests/crash_points/report.rs"]
+mod report;
 
-use log::{Action, Bug, Log, Register};
 use proofmark_sim::crash_points::{CrashTest, Reopen};
-use proofmark_sim::{Durability, FaultKind};
 use proofmark_testing::drive;
-use proofmark_testing::driver::Driver;
-use std::panic::{AssertUnwindSafe, catch_unwind};
-use std::sync::{OnceLock, mpsc};
-use std::time::{Duration, Instant};
-use std::{fs, thread};
+use proofmark_testing::driver::Result;
+use proofmark_testing::stateright::Model;
+use report::fails;
+use rusqlite::Connection;
+use std::collections::BTreeMap;
+use std::env;
 
-fn driver(bug: Option<Bug>) -> Driver<Register, Log> {
-    drive!(Register)
-        .create(move |_| Ok(Log::open(bug)?))
-        .perform(|log, action, _| Ok(log.perform(action)?))
-        .agree(|log, model| model.equals("value", log.value, |value| *value))
+/// The creation of the log has the same failure as that of a journal, below.
+#[test]
+fn sqlite_with_its_log_survives_crashes_and_failed_calls() {
+    let coverage = test("wal", "FULL").skip_creation().run();
+    assert!(coverage.states > 100 && coverage.second_crash_states > 0 && coverage.failed_calls > 100, "{coverage}");
+}
+
+/// Failed calls are tried last, so it has survived all crashes. examples/ordinary-code/DEFECTS.md has the failure.
+#[test]
+fn sqlite_with_its_journal_fails_only_if_it_cannot_open_its_directory() {
+    fails(test("delete", "EXTRA"), &["after a failed call and a crash", "open /: fails with EIO"]);
+}
+
+#[test]
+fn sqlite_without_syncs_fails() {
+    fails(test("delete", "OFF"), &["diverges: after a crash", "The disk loses:", "A sync of /"]);
+}
+
+fn test(mode: &'static str, synchronous: &'static str) -> CrashTest<Map, Connection> {
+    let open = move || -> Result<Connection> {
+        let database = Connection::open("/map.db")?;
+        database.execute(&format!("PRAGMA synchronous = {synchronous}"), ())?;
+        // The change commits after its only row, so `pragma_update` would miss an error.
+        for row in
+            database.prepare(&format!("PRAGMA journal_mode = {mode}"))?.query_map((), |row| row.get::<_, String>(0))?
+        {
+            assert_eq!(row?, mode);
+        }
+        database.execute("CREATE TABLE IF NOT EXISTS map (key INTEGER PRIMARY KEY, value BLOB)", ())?;
+        Ok(database)
+    };
+
+    // The long value needs an overflow page.
+    let is_deep = env::var_os("PROOFMARK_DEEP").is_some();
+    let map = if is_deep { Map { keys: 2, lengths: &[10, 10_000] } } else { Map { keys: 1, lengths: &[5_000] } };
+    let test = drive!(map)
+        .create(move |_| open())
+        .perform(|database, action, _| perform(database, *action))
+        .agree(|database, model| model.equals("lengths", lengths(database)?, BTreeMap::clone))
         .walk_steps(0)
-}
-
-fn with_bug(bug: Bug) -> CrashTest<Register, Log> {
-    driver(Some(bug)).reopen(move || Ok(Log::open(Some(bug))?))
-}
-
-/// Requires that a test fails with a report that has these parts in this order, and returns the report.
-#[track_caller]
-fn fails<M, C>(test: CrashTest<M, C>, parts: &[&str]) -> String {
-    let panic = catch_unwind(AssertUnwindSafe(|| test.run())).expect_err("the test should fail");
-    let report = *panic.downcast::<String>().unwrap();
-    let mut rest = report.as_str();
-    for part in parts {
-        rest = rest.split_once(part).unwrap_or_else(|| panic!("`{part}` is missing in:\n{report}")).1;
-    }
-    report
-}
-
-#[test]
-fn a_correct_log_passes_with_the_same_first_crashes_on_any_number_of_threads() {
-    let run = |threads| driver(None).threads(threads).reopen(|| Ok(Log::open(None)?)).all_faults().run();
-    let coverage = run(1);
-    assert!(coverage.tour.is_complete);
-    assert_eq!(coverage.sampled_points, 0);
-    assert!(coverage.states > 20 && coverage.second_crash_states > 0 && coverage.failed_calls > 50, "{coverage}");
-    assert_eq!(run(1), coverage);
-
-    let parallel = run(3);
-    assert_eq!((parallel.points, parallel.states), (coverage.points, coverage.states));
-}
-
-#[test]
-fn the_second_initialisation_of_a_static_is_incomplete() {
-    static STARTED: OnceLock<()> = OnceLock::new();
-    let open = || {
-        STARTED.set(()).unwrap();
-        Ok(Log::open(None)?)
-    };
-    let parts = ["is incomplete: ", "The static `STARTED` was already set.", "Initialise such a value once"];
-    fails(driver(None).reopen(open), &parts);
-
-    let creating = drive!(Register)
-        .create(move |_| open())
-        .perform(|log, action, _| Ok(log.perform(action)?))
-        .agree(|log, model| model.equals("value", log.value, |value| *value));
-    assert!(!fails(creating.reopen(open), &parts).contains("diverges"));
-}
-
-#[test]
-fn a_sample_of_states_is_reported() {
-    let coverage = driver(None).reopen(|| Ok(Log::open(None)?)).states_per_point(2).run();
-    assert!(coverage.sampled_points > 0);
-    assert!(coverage.to_string().contains("had more than 2 states, so single losses and samples were tried"));
-}
-
-#[test]
-fn a_missing_sync_is_named_with_its_place() {
-    fails(with_bug(Bug::NoSync), &["after a crash, `value` disagrees", "A sync of /log after call", "before Set("]);
-    fails(with_bug(Bug::NoSyncOfCreation), &["all of call 1: the creation of /log", "A sync of / after call 1"]);
-    fails(with_bug(Bug::NoSyncOfRename), &["the rename of /new to /log", "A sync of / after call"]);
-    let parts = ["7  write 0..2 of /new", "8  rename /new to /log", "after call 7, before call 8, would prevent"];
-    fails(with_bug(Bug::RenameBeforeSync), &parts);
-}
-
-#[test]
-fn the_classic_rename_also_fails_on_ext4_where_a_sync_of_a_new_file_keeps_its_name() {
-    fails(with_bug(Bug::RenameBeforeSync).durability(Durability::Ext4), &["before call 8"]);
-    assert!(with_bug(Bug::NoSyncOfCreation).durability(Durability::Ext4).run().states > 0);
-}
-
-#[test]
-fn no_sync_is_advised_for_a_torn_write() {
-    fails(
-        with_bug(Bug::NoChecksum),
-        &["The power fails before `fdatasync /log`", "A crash can tear call", "atomic_sectors"],
-    );
-    assert!(with_bug(Bug::NoChecksum).without([FaultKind::TornWrite]).run().states > 0);
-}
-
-#[test]
-fn recovered_code_must_keep_later_writes() {
-    fails(with_bug(Bug::TornTailKept), &["after 2 crashes", "`reopen`", "Set(", "The disk loses nothing"]);
-}
-
-#[test]
-fn the_recovery_crashes_too() {
-    fails(with_bug(Bug::RepairInPlace), &["after 2 crashes", "  `reopen`", "The power fails before `write"]);
-}
-
-#[test]
-fn each_call_fails_once() {
-    fails(with_bug(Bug::SyncErrorIgnored), &["after a failed call and a crash", "fdatasync /log: fails with EIO"]);
-    fails(with_bug(Bug::ShortWriteIgnored), &["of /log: writes only 1 byte"]);
-    fails(with_bug(Bug::ReadErrorIgnored), &["  `reopen`", "open /log: fails with EIO"]);
-    let coverage = with_bug(Bug::SyncErrorIgnored).without([FaultKind::FailingDisk, FaultKind::FullDisk]).run();
-    assert_eq!(coverage.failed_calls, 0);
-}
-
-#[test]
-fn a_failed_sync_discards_data_only_on_request() {
-    assert!(with_bug(Bug::SyncRetried).run().failed_calls > 0);
-    fails(with_bug(Bug::SyncRetried).all_faults(), &["fails with EIO, and discards the data"]);
-}
-
-#[test]
-fn what_succeeds_after_an_error_must_be_durable_unless_callers_stop() {
-    fails(with_bug(Bug::WorksAfterError), &[", which fails", "Set(", "`stop_after_errors()`"]);
-    assert!(with_bug(Bug::WorksAfterError).stop_after_errors().run().failed_calls > 0);
-}
-
-#[test]
-fn any_state_since_the_last_durable_action_is_allowed() {
-    let compacts = |action: &Action| *action == Action::Compact;
-    assert!(with_bug(Bug::NoSync).durable(compacts).run().states > 0);
-    fails(with_bug(Bug::NoSync).durable(|action| *action == Action::Set(3)), &["before Set(3) returns"]);
-}
-
-#[test]
-fn code_may_choose_refuse_and_take_internal_steps() {
-    let test = |bug| {
-        driver(bug)
-            .perform(|log, action, _| match *action {
-                Action::Set(value) if value > log.value => {
-                    log.perform(&Action::Compact)?;
-                    Ok(log.perform(&Action::Set(value.max(2)))?)
-                }
-                _ => Err("the value must rise".into()),
-            })
-            .may_choose(|requested, other| *requested == Action::Set(1) && *other == Action::Set(2))
-            .internal(|action| *action == Action::Compact)
-            .try_forbidden(|_| [Action::Set(2)])
-            .reopen(move || Ok(Log::open(bug)?))
-    };
-    assert!(test(None).run().tour.refused > 0);
-    fails(test(Some(Bug::NoSync)), &["after a crash", "before Set("]);
-    fails(test(Some(Bug::SyncErrorIgnored)), &["after a failed call and a crash"]);
-}
-
-#[test]
-fn the_creation_crashes_unless_it_is_skipped() {
-    let needs_file = || driver(None).reopen(|| Ok(fs::metadata("/log").and_then(|_| Log::open(None))?));
-    fails(needs_file(), &["the code returns an error in `reopen`", "NotFound", "`skip_creation()`"]);
-    assert!(needs_file().skip_creation().run().to_string().contains("`create` had no faults"));
-}
-
-#[test]
-fn a_failure_that_needs_no_crash_says_so() {
-    let forgets = driver(None).reopen(|| Ok(fs::remove_file("/log").and_then(|()| Log::open(None))?));
-    let report = fails(forgets, &["after a clean restart", "`drop`", "`reopen`", "No fault is needed"]);
-    assert!(!report.contains("power"), "{report}");
-}
-
-#[test]
-fn a_known_failure_is_counted_and_hides_no_other() {
-    let needs_file = |bug| {
-        let test = driver(bug).reopen(move || Ok(fs::metadata("/log").and_then(|_| Log::open(bug))?));
-        test.known_failure("NotFound")
-    };
-    assert!(needs_file(None).run().to_string().contains("runs ended with the known failure \"NotFound\""));
-    fails(needs_file(Some(Bug::RepairInPlace)), &["after 2 crashes"]);
-    fails(driver(None).reopen(|| Err("broken".into())).known_failure("broken"), &["is vacuous"]);
-}
-
-#[test]
-fn a_test_that_would_not_notice_a_loss_is_vacuous() {
-    fails(with_bug(Bug::NoSync).durable(|_| false), &["is vacuous: it would also pass if a crash lost all"]);
-}
-
-#[test]
-fn a_model_that_cannot_restart_everywhere_is_incomplete() {
-    fails(with_bug(Bug::NoSync).restart(|_| false), &["is incomplete", "at which the model cannot restart"]);
-}
-
-#[test]
-fn a_pin_finds_its_bug_again_and_passes_after_the_fix() {
-    let report = fails(with_bug(Bug::NoSyncOfRename), &["saved as: "]);
-    let file = report.lines().find_map(|line| line.strip_prefix("saved as: ")).unwrap();
-    let pinned = |bug| driver(bug).seed(7).pin(file).reopen(move || Ok(Log::open(bug)?));
-    assert_eq!(fails(pinned(Some(Bug::NoSyncOfRename)), &[]), report);
-    assert!(pinned(None).run().states > 0);
-}
-
-#[test]
-fn a_recovery_may_neither_panic_nor_hang() {
-    let on_torn_record = |react: fn()| {
-        driver(None).threads(1).step_timeout(Duration::from_secs(2)).reopen(move || {
-            if fs::read("/log").is_ok_and(|bytes| bytes.len() % 2 == 1) {
-                react();
-            }
-            Ok(Log::open(None)?)
-        })
-    };
-    fails(on_torn_record(|| panic!("half a record")), &["the code panics in `reopen`", "half a record"]);
-    fails(
-        on_torn_record(|| _ = thread::spawn(|| panic!("in a worker")).join()),
-        &["in `reopen`", "A thread panicked", "in a worker"],
-    );
-    fails(on_torn_record(thread::park), &["the code hangs in `reopen`", "The power fails"]);
-}
-
-#[test]
-fn the_calls_of_a_background_thread_are_crash_points() {
-    let open = || {
-        let (requests, received) = mpsc::channel::<()>();
-        thread::spawn(move || {
-            for () in received {
-                _ = fs::read("/log").and_then(|bytes| fs::write("/log", bytes));
-            }
-        });
-        Ok((Log::open(None)?, requests))
-    };
-    let test = drive!(Register)
-        .create(move |_| open())
-        .perform(|(log, requests), action, _| match action {
-            Action::Compact => Ok(requests.send(())?),
-            Action::Set(_) => Ok(log.perform(action)?),
-        })
-        .agree(|(log, _), model| model.equals("value", log.value, |value| *value))
         .reopen(open);
-    fails(test, &["Compact", "or a thread of the code", "The power fails"]);
+    // The default settings take minutes, so only deep runs have them.
+    if is_deep { test } else { test.skip_creation().states_per_point(4) }
 }
 
-#[test]
-fn a_runtime_that_waits_in_epoll_lets_its_blocking_threads_run() {
-    let test = driver(Some(Bug::NoSync))
-        .runtime(|run| tokio::runtime::Builder::new_current_thread().enable_all().build().unwrap().block_on(run))
-        .reopen_async(async || Ok(tokio::task::spawn_blocking(|| Log::open(None)).await??));
-    fails(test, &["after a crash, `value` disagrees"]);
+fn perform(database: &Connection, action: Action) -> Result {
+    match action {
+        Action::Put(key, length) => {
+            _ = database.execute("REPLACE INTO map VALUES (?, ?)", (key, vec![!key; length]))?;
+        }
+        Action::Remove(key) => _ = database.execute("DELETE FROM map WHERE key = ?", [key])?,
+    }
+    Ok(())
 }
 
-#[test]
-fn the_monotonic_clock_advances_across_a_sync() {
-    let test = driver(None).reopen(|| {
-        let start = Instant::now();
-        let log = Log::open(None)?;
-        assert!(Instant::now() > start);
-        Ok(log)
-    });
-    assert!(test.without([FaultKind::TornWrite, FaultKind::FailingDisk]).run().states > 0);
+fn lengths(database: &Connection) -> Result<BTreeMap<u8, usize>> {
+    let mut lengths = BTreeMap::new();
+    for row in database.prepare("SELECT key, value FROM map")?.query_map((), |row| row.try_into())? {
+        let (key, value): (u8, Vec<u8>) = row?;
+        assert!(value == vec![!key; value.len()], "a value is damaged");
+        lengths.insert(key, value.len());
+    }
+    Ok(lengths)
 }
 
-#[test]
-fn a_call_that_cannot_be_simulated_is_incomplete() {
-    let test = driver(None).reopen(|| {
-        std::env::set_current_dir("/")?;
-        Ok(Log::open(None)?)
-    });
-    fails(test, &["is incomplete: the code calls `chdir`"]);
+/// A map from keys to the lengths of their values.
+struct Map {
+    keys: u8,
+    lengths: &'static [usize],
+}
+
+#[derive(Clone, Copy, Debug, PartialEq)]
+enum Action {
+    Put(u8, usize),
+    Remove(u8),
+}
+
+impl Model for Map {
+    type State = BTreeMap<u8, usize>;
+    type Action = Action;
+
+    fn init_states(&self) -> Vec<Self::State> {
+        vec![BTreeMap::new()]
+    }
+
+    fn actions(&self, _: &Self::State, actions: &mut Vec<Action>) {
+        for key in 0..self.keys {
+            actions.extend(self.lengths.iter().map(|&length| Action::Put(key, length)));
+            actions.push(Action::Remove(key));
+        }
+    }
+
+    fn next_state(&self, map: &Self::State, action: Action) -> Option<Self::State> {
+        let mut next = map.clone();
+        match action {
+            Action::Put(key, length) => next.insert(key, length),
+            Action::Remove(key) => next.remove(&key),
+        };
+        Some(next)
+    }
 }

@@ -1,5 +1,6 @@
 //! Variations, distinct failures, and the measures that make runs cheaper.
 
+use crate::faults::{A, observe};
 use crate::{TIMEOUT, add_idle_client, forever, plan, sleep};
 use proofmark_sim::net::UdpSocket;
 use proofmark_sim::{Cluster, FaultKind, Plan, Reply, Simulation, Verdict, now, violation};
@@ -130,6 +131,38 @@ fn skipping_idle_time_delays_no_timer_and_no_wake_from_another_host() {
         let report = simulation.replay(&plan).unwrap();
         assert_eq!(report.verdict(), Verdict::Ok, "{report}");
     }
+}
+
+#[test]
+fn skipping_idle_time_delays_no_message_and_no_signal() {
+    let mut plan = plan(0, &[("graceful-stop", 100, 200, A)]);
+    plan.skips_idle_time = true;
+    let (log, report) = observe(&plan, async |is_a, log| {
+        let socket = UdpSocket::bind("0.0.0.0:1").await?;
+        if is_a {
+            // tokio wakes spawned and local tasks in different ways.
+            let echo = async move {
+                while let Ok((_, sender)) = socket.recv_from(&mut [0]).await {
+                    socket.send_to(&[0], sender).await.unwrap();
+                }
+            };
+            tokio::spawn(echo);
+            proofmark_sim::signal::ctrl_c().await?;
+            log.add(&"signal");
+            return Err(io::ErrorKind::Interrupted.into());
+        }
+        for _ in 0..5 {
+            socket.send_to(&[0], "a:1").await?;
+            socket.recv_from(&mut [0]).await?;
+        }
+        log.add(&"echoed");
+        Ok(())
+    });
+
+    // Each of the ten messages takes 1 to 4 ms.
+    assert!(matches!(log.time_of("echoed"), Some(10..=40)), "{report}");
+    assert_eq!(log.time_of("signal"), Some(100));
+    assert!(!report.to_string().contains("idle time cannot be skipped"), "{report}");
 }
 
 #[test]

@@ -82,6 +82,17 @@ fn a_trace_that_cannot_be_checked_is_neither_ok_nor_a_violation() {
     assert!(report.verdict() == Verdict::Incomplete && report.to_string().contains("lust"), "{report}");
 }
 
+/// `.ci/newest` runs this with a feature of `serde_json` that passes on fractions as objects.
+#[test]
+fn a_fraction_in_a_trace_is_refused() {
+    let fractional = simulation(async |recorder| {
+        recorder.event("a").action("Issue(1)").sent(0.5).record();
+        crate::forever().await
+    });
+    let report = fractional.run();
+    assert!(report.verdict() == Verdict::Incomplete && report.to_string().contains("a whole number"), "{report}");
+}
+
 /// A store that may acknowledge only after a flush. The state is whether it has flushed.
 struct Store;
 

@@ -3,7 +3,7 @@
 use super::output::{BAD, FAINT, GOOD, STRONG, plain};
 use proofmark_check::Step;
 use proofmark_check::steps_text::Format;
-use proofmark_testing::internal::steps;
+use proofmark_engine::internal::steps;
 
 const FORMAT: Format<'static> = Format { strong: &STRONG, faint: &FAINT, removed: &BAD, added: &GOOD, escape: plain };
 

@@ -11,10 +11,10 @@ use super::watch::Watcher;
 use super::{CommandResult, Failure, exit, interrupt, panics};
 use proofmark_check::verdict::{self, Judgement};
 use proofmark_check::{Comparison, Progress, Watch};
+use proofmark_engine::internal::link::{Divergence, Link, Verdict};
 use proofmark_export::RunView;
 use proofmark_registry::internal::driver::{self, DriverEntry};
 use proofmark_registry::{InputError, Registry};
-use proofmark_testing::internal::link::{Divergence, Link, Verdict};
 use result::DriverResult;
 use std::time::Instant;
 

@@ -5,13 +5,13 @@ use super::output::{BAD, DOUBT, FAINT, GOOD, Output, STRONG, plain, plain_lines}
 use anstyle::Style;
 use proofmark_check::verdict::{JudgedProperty, Judgement, KeptCounterexample, PropertyVerdict, Verdict};
 use proofmark_check::{Comparison, Undecided};
+use proofmark_engine::internal::verdict::{BOUNDARY_ADVICE, incomplete};
 use proofmark_registry::Case;
 use proofmark_registry::labels::{self, label};
 pub(super) use proofmark_report::format::partly_tested;
 use proofmark_report::format::{
     bytes, changes, count, duration, plural, probability, rate, reason_and_state, reservations,
 };
-use proofmark_testing::internal::verdict::{BOUNDARY_ADVICE, incomplete};
 use proofmark_vocabulary::Value;
 use std::fmt::Write as _;
 

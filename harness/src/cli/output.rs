@@ -3,7 +3,7 @@
 //! A closed pipe (`| head`) silently ends the output, but not the work: the exit code and the reports still have the
 //! verdict.
 
-pub(super) use proofmark_testing::internal::steps::{plain, plain_lines};
+pub(super) use proofmark_engine::internal::steps::{plain, plain_lines};
 
 use anstream::{AutoStream, ColorChoice};
 use anstyle::{AnsiColor, Style};

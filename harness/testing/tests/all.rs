@@ -6,4 +6,3 @@ mod kinds;
 mod models;
 mod options;
 mod oracle;
-mod weight;

@@ -4,7 +4,7 @@
 //! `ORACLE_SEEDS` sets the number of tables for each test.
 
 use fastrand::Rng;
-use proofmark_testing::internal::link::{Link, Outcome, Replay, Verdict};
+use proofmark_engine::internal::link::{Link, Outcome, Replay, Verdict};
 use proofmark_testing::stateright::Model;
 use proofmark_testing::{Config, drive};
 use std::collections::{BTreeMap, BTreeSet};

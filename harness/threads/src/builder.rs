@@ -307,21 +307,7 @@ impl<T, H> Threads<T, H> {
 
 impl Test {
     fn new(explorer: &'static dyn Explorer, create: Box<dyn Fn() -> Box<dyn Any> + Send + Sync>) -> Self {
-        let processors = std::thread::available_parallelism().map_or(1, usize::from);
-        let options = Options {
-            max_calls: 4,
-            max_threads: 3,
-            preemptions: 2,
-            max_branches: if explorer.is_exhaustive() { 5_000 } else { 100_000 },
-            random_scenarios: if explorer.is_exhaustive() { 0 } else { 100 },
-            random_calls: 8,
-            runs: 200,
-            seed: 0,
-            processes: (processors / explorer.processors()).max(1),
-            timeout: Duration::MAX,
-            run_timeout: Duration::from_secs(20),
-            pins: Vec::new(),
-        };
+        let options = Options::new(explorer);
         Self { explorer, create, roles: Vec::new(), operations: Vec::new(), specification: None, options }
     }
 

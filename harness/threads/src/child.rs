@@ -6,8 +6,8 @@ use crate::isolate::{self, Exploration};
 use crate::judge::judge;
 use crate::protocol::{Failure, Job, Kind, Report, Skip};
 use crate::specification::Specification;
-use crate::table;
 use crate::test::Test;
+use crate::{self_test, table};
 use proofmark_child::internal::process::wait_for_stop;
 use std::sync::Arc;
 use std::{process, thread};
@@ -25,6 +25,9 @@ pub(crate) fn run(test: &'static Test, identity: &str, job: &Job) -> ! {
     });
     isolate::catch_panics();
 
+    if job.scenarios.is_empty() {
+        self_test::run(test.explorer).send();
+    }
     for scenario in &job.scenarios {
         let report = check(&Arc::new(Program::new(test, scenario)), job);
         report.send();

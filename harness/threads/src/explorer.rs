@@ -40,6 +40,7 @@ pub(crate) use self::loom::Loom;
 pub(crate) use self::shuttle::Shuttle;
 pub(crate) use real::Real;
 
+use crate::protocol::Kind;
 use crate::test::Options;
 use std::sync::Arc;
 
@@ -91,6 +92,23 @@ pub(crate) trait Explorer: Sync {
     fn take_trace(&self) -> Trace {
         Trace::default()
     }
+
+    /// Returns the programs of the self-test.
+    fn samples(&self) -> &'static [Sample] {
+        &[]
+    }
+
+    /// Returns false if the explorer relies on a log that lacks the steps of a known program.
+    fn can_trace(&self, _options: &Options) -> bool {
+        true
+    }
+}
+
+/// A small program whose result is known.
+pub(crate) struct Sample {
+    pub name: &'static str,
+    pub failure: Option<Kind>,
+    pub body: fn(),
 }
 
 /// A count of notifications, for which one thread can wait. It has no spurious wakeups, which would hide lost ones.
@@ -117,6 +135,8 @@ pub(crate) struct Trace {
     pub has_doubtful_load: bool,
     /// Whether one thread stores to an atomic that another reads and modifies, which loom may leave unordered.
     pub has_doubtful_store: bool,
+    /// Whether threads have switched, but no backtrace names a function of loom.
+    pub lacks_symbols: bool,
 }
 
 impl Trace {

@@ -5,6 +5,7 @@
 use crate::execution::{Log, Pass, Program, Record};
 use crate::protocol::{Failure, Kind, Report};
 use crate::{lock, value};
+use proofmark_check::internal::panic_text;
 use proofmark_check::text::duration;
 use proofmark_child::internal::panics::{self, PanicKind};
 use proofmark_child::internal::process::{message_of, park_forever};
@@ -33,7 +34,8 @@ pub(crate) fn catch_panics() {
     let judge = thread::current().id();
     panic::set_hook(Box::new(move |panic| {
         // The coroutines of loom and shuttle end with a panic. Their own hook hides it, unless this one has replaced that.
-        if panic.payload_as_str().is_none() && panic.location().is_some_and(|place| place.file().contains("generator"))
+        if panic_text(panic.payload()).is_none()
+            && panic.location().is_some_and(|place| place.file().contains("generator"))
         {
             return;
         }
@@ -49,6 +51,14 @@ pub(crate) fn catch_panics() {
         }
         park_forever();
     }));
+}
+
+/// Calls a function that uses an explorer, and returns its result or the meaning of its panic.
+pub(crate) fn catch(work: impl FnOnce() -> bool + Send + 'static) -> Result<bool, Failure> {
+    let (end, ended) = mpsc::channel();
+    *lock(&END) = Some(end.clone());
+    thread::spawn(move || end.send(Ok(work())));
+    ended.recv().expect("`END` keeps a sender")
 }
 
 /// Runs a program in all interleavings. The explorer traces the execution with the number `traced`.

@@ -17,6 +17,7 @@ mod judge;
 mod protocol;
 mod scenario;
 mod search;
+mod self_test;
 mod specification;
 mod table;
 mod test;

@@ -14,6 +14,7 @@ pub(crate) struct Job {
     pub earlier: Vec<Result<Summary, String>>,
     /// The place and the operations of the check, by which the child verifies that it has reached the same one.
     pub check: String,
+    /// Without any scenario, the child tests the explorer instead, and sends one report.
     pub scenarios: Vec<Scenario>,
     /// Whether to skip a scenario that does the same as a smaller one.
     pub prunes: bool,
@@ -31,7 +32,7 @@ pub(crate) struct Summary {
     pub text: String,
 }
 
-/// The result of one scenario.
+/// The result of one scenario, or of the self-test.
 #[derive(Default, Serialize, Deserialize)]
 pub(crate) struct Report {
     pub interleavings: u64,
@@ -42,6 +43,8 @@ pub(crate) struct Report {
     pub has_lower_bound: bool,
     /// The operations of which a call has returned in a thread.
     pub returned: BTreeSet<usize>,
+    /// Whether the self-test could not read the explorer's log.
+    pub lacks_log: bool,
     pub skipped: Option<Skip>,
     pub failure: Option<Failure>,
 }

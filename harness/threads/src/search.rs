@@ -4,7 +4,7 @@ use crate::execution::Program;
 use crate::protocol::{CANNOT_REPORT, DIRECTORY_VARIABLE, Failure, Job, Kind, Report, Summary};
 use crate::scenario::Scenario;
 use crate::test::{Body, Test};
-use crate::{Coverage, child, generate, lock, table};
+use crate::{Coverage, child, generate, lock, self_test, table};
 use proofmark_check::shrink::{Attempt, Schedule, shrink};
 use proofmark_child::internal::process::{self, Termination};
 use std::cell::RefCell;
@@ -63,6 +63,30 @@ struct Search<'a> {
 
 impl Search<'_> {
     fn run(&self) -> Result<Summary, Failure> {
+        let self_test = self.test_explorer();
+        // At the `timeout`, the search itself reports how far it has come.
+        if let Some(failure) = self_test.failure
+            && self.started.elapsed() < self.test.options.timeout
+        {
+            return Err(failure);
+        }
+
+        let mut result = self.check_all();
+        if self_test.lacks_log {
+            let (Ok(Summary { text, .. }) | Err(Failure { text, .. })) = &mut result;
+            *text = format!("{text}\n{}", self_test::NO_LOG);
+        }
+        result
+    }
+
+    fn test_explorer(&self) -> Report {
+        if self.test.explorer.samples().is_empty() {
+            return Report::default();
+        }
+        self.run_job(&self.job(Vec::new()), &|| false).pop().unwrap_or_default()
+    }
+
+    fn check_all(&self) -> Result<Summary, Failure> {
         let test = self.test;
         let unusable = |text| Failure::new(Kind::Unusable, text);
         for operation in &test.operations {
@@ -210,13 +234,14 @@ impl Search<'_> {
         let output =
             process::run(command, limit, is_needless, &|| ()).map_err(|why| Failure::new(Kind::Unusable, why))?;
         // With only pins, the user is debugging, and the output is short enough to read.
-        if self.test.options.max_calls == 0 && self.test.options.random_scenarios == 0 {
+        if self.test.options.max_calls == 0 && self.test.options.random_scenarios == 0 && !job.scenarios.is_empty() {
             eprint!("{}", output.err);
         }
         let sent = Report::read_all(directory.path());
         let has_begun = sent.is_some();
         *reports = sent.unwrap_or_default();
-        let is_over = reports.len() == job.scenarios.len() || reports.iter().any(|report| report.failure.is_some());
+        let is_over =
+            reports.len() == job.scenarios.len().max(1) || reports.iter().any(|report| report.failure.is_some());
         if is_over {
             return Ok(());
         }
@@ -235,7 +260,10 @@ impl Search<'_> {
                 format!("a child process did not reach this check. {advice}\n{why}"),
             ));
         }
-        let program = Program::new(self.test, &job.scenarios[reports.len()]);
+        let Some(scenario) = job.scenarios.get(reports.len()) else {
+            return Err(Failure::new(Kind::Unusable, format!("the self-test of the explorer aborts: {why}")));
+        };
+        let program = Program::new(self.test, scenario);
         Err(Failure::new(Kind::Abort, format!("{why}\n\n{}", table::of_program(&program))))
     }
 

@@ -22,6 +22,10 @@ pub(crate) fn of_history(program: &Program, records: &[Record], trace: &Trace) -
         rows.push(Row { time: switch.time, thread: Some(switch.thread), text: format!("  pauses at [{number}]") });
         let _ = writeln!(notes, "  [{number}] {}", switch.place);
     }
+    if trace.lacks_symbols {
+        notes += "Backtraces lack loom's functions, so the switches are unknown, and a deadlock in `try_lock` may be a \
+                  false alarm.\nBuild the test with debug information, and do not strip it.\n";
+    }
     if trace.has_doubtful_load {
         notes += "A `SeqCst` load races with a `SeqCst` write here. loom may let it read an older value than \
                   Rust allows.\nIf the failure disappears with `fence(SeqCst)` around these accesses, it may be a false alarm.\n";

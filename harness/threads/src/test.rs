@@ -38,6 +38,27 @@ pub(crate) struct Options {
     pub pins: Vec<String>,
 }
 
+impl Options {
+    /// Returns the defaults for an explorer.
+    pub(crate) fn new(explorer: &dyn Explorer) -> Self {
+        let processors = std::thread::available_parallelism().map_or(1, usize::from);
+        Self {
+            max_calls: 4,
+            max_threads: 3,
+            preemptions: 2,
+            max_branches: if explorer.is_exhaustive() { 5_000 } else { 100_000 },
+            random_scenarios: if explorer.is_exhaustive() { 0 } else { 100 },
+            random_calls: 8,
+            runs: 200,
+            seed: 0,
+            processes: (processors / explorer.processors()).max(1),
+            timeout: Duration::MAX,
+            run_timeout: Duration::from_secs(20),
+            pins: Vec::new(),
+        }
+    }
+}
+
 pub(crate) struct Role {
     pub name: String,
     pub max_threads: usize,

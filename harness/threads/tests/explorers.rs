@@ -3,6 +3,7 @@
 use crate::fails;
 use proofmark_threads::Threads;
 use std::future::poll_fn;
+use std::panic::catch_unwind;
 use std::sync::atomic::Ordering::SeqCst;
 use std::task::{Poll, Waker};
 use std::time::Duration;
@@ -36,11 +37,11 @@ fn shuttle_finds_a_lost_wakeup() {
 
 #[test]
 fn real_threads_give_a_sample() {
-    let gate = |wakes: bool| {
+    let gate = |wakes: bool, delay: Duration| {
         Threads::real(<std::sync::Mutex<(bool, Vec<Waker>)>>::default)
             .operation("open", move |gate, _| {
                 // Calls then overlap even on one processor.
-                std::thread::sleep(Duration::from_millis(1));
+                std::thread::sleep(delay);
                 let mut gate = gate.lock().unwrap();
                 gate.0 = true;
                 gate.1.drain(..).filter(|_| wakes).for_each(Waker::wake);
@@ -57,6 +58,25 @@ fn real_threads_give_a_sample() {
             .random_scenarios(2, 4)
             .runs(10)
     };
-    assert!(gate(true).run().to_string().contains("on real threads; this is only a sample"));
-    fails(gate(false), &["loses a wakeup"]);
+
+    // On a busy machine, `pass` may never run during a short delay. The sample is then vacuous, or misses the bug.
+    let sample = "on real threads; this is only a sample";
+    for (wakes, expected) in [(true, sample), (false, "loses a wakeup")] {
+        let mut delay = Duration::from_millis(1);
+        loop {
+            match catch_unwind(|| gate(wakes, delay).run().to_string()) {
+                Ok(summary) if summary.contains(expected) => break,
+                Ok(summary) => assert!(summary.contains(sample), "{summary}"),
+                Err(panic) => {
+                    let message = panic.downcast::<String>().unwrap();
+                    if !wakes && message.contains(expected) {
+                        break;
+                    }
+                    assert!(message.contains("no thread ever ran in the middle"), "{message}");
+                }
+            }
+            assert!(delay < Duration::from_secs(1), "no run has said `{expected}`");
+            delay *= 4;
+        }
+    }
 }

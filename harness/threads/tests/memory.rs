@@ -45,6 +45,17 @@ fn two_threads_that_spin_for_a_third_lower_the_bound() {
     assert!(coverage.to_string().contains("only 1 preemption in 1 scenario"), "{coverage}");
 }
 
+/// `.ci/newest` also runs this with a feature of tracing that removes the log.
+#[test]
+fn each_result_says_if_the_log_of_loom_is_missing() {
+    let is_missing = tracing::level_filters::STATIC_MAX_LEVEL < tracing::Level::TRACE;
+    let pass = spin_lock(Acquire, Release).run().to_string();
+    let failure = fails(spin_lock(Acquire, Relaxed), &["has a data race"]);
+    for text in [pass, failure] {
+        assert_eq!(text.contains("loom's log is missing"), is_missing, "{text}");
+    }
+}
+
 /// Passes a message in four calls. The write returns before the read starts, so the clock of the first pass orders them.
 fn message<D: Default + Send + Sync + 'static>(
     ordering: Ordering,

@@ -1,10 +1,11 @@
 //! Reads the values and actions of events, as serde writes them.
 
 use proofmark_vocabulary::Value;
-use serde::de::{Deserialize, Deserializer, MapAccess, SeqAccess, Visitor};
-use serde_json::Value as Json;
+use serde::de::value::MapDeserializer;
+use serde::de::{Deserialize, Deserializer, Error, MapAccess, SeqAccess, Unexpected, Visitor};
+use serde_json::{Number, Value as Json};
 use std::collections::BTreeMap;
-use std::fmt;
+use std::{fmt, iter};
 
 /// A value in a trace. Unlike a stored [`Value`], it may contain `null` and any `u64`. Both become texts where
 /// necessary, as they do in the values of a model.
@@ -59,6 +60,10 @@ impl<'de> Visitor<'de> for RecordedVisitor {
             fields.insert(name, value);
         }
 
+        if is_number(&fields) {
+            return Err(A::Error::invalid_type(Unexpected::Other("a fraction or a number beyond 64 bits"), &self));
+        }
+
         // ITF writes sets and variants as objects.
         Ok(match (fields.len(), fields.get("#set"), fields.get("tag"), fields.get("value")) {
             (1, Some(Value::List(members)), ..) => Value::set(members.iter().cloned()),
@@ -66,6 +71,14 @@ impl<'de> Visitor<'de> for RecordedVisitor {
             _ => Value::Record(fields),
         })
     }
+}
+
+/// Returns whether an object stands for a number. If any crate enables its feature `arbitrary_precision`, `serde_json`
+/// passes on fractions as objects, in a private form that its own `Number` recognises.
+fn is_number(fields: &BTreeMap<String, Value>) -> bool {
+    let (1, Some((name, Value::Text(text)))) = (fields.len(), fields.first_key_value()) else { return false };
+    let object = MapDeserializer::<_, serde_json::Error>::new(iter::once((name.as_str(), text.as_str())));
+    text.parse::<f64>().is_ok() && Number::deserialize(object).is_ok()
 }
 
 /// Converts JSON to a value.

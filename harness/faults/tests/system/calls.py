@@ -311,6 +311,11 @@ def clocks() -> None:
         if now != last:
             print("hours", *now, flush=True)
         last = now
+        # A plan waits for these lines, since it cannot tell numbers apart.
+        if min(now) > 0:
+            print("all clocks are ahead", flush=True)
+        elif max(now[1:]) < 0:
+            print("the wall clock is behind", flush=True)
 
 
 def deadlines() -> None:

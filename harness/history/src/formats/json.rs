@@ -3,8 +3,11 @@
 use super::scratch::Scratch;
 use super::{CUT_OFF, Record};
 use crate::Value;
-use serde_core::de::{DeserializeSeed, Deserializer, Error, IgnoredAny, MapAccess, SeqAccess, Visitor};
-use std::fmt;
+use serde_core::de::value::MapDeserializer;
+use serde_core::de::{Deserialize, DeserializeSeed, Deserializer, Error, IgnoredAny, MapAccess, SeqAccess, Visitor};
+use serde_json::Number;
+use std::sync::LazyLock;
+use std::{fmt, iter};
 
 /// Returns whether the text starts with `{"name":`.
 pub(super) fn is_object(text: &str) -> bool {
@@ -132,12 +135,29 @@ impl<'de> Visitor<'de> for ValueVisitor<'_> {
     fn visit_map<A: MapAccess<'de>>(self, mut entries: A) -> Result<Value, A::Error> {
         let map = self.0.open().map_err(A::Error::custom)?;
         while let Some(key) = entries.next_key_seed(ValueVisitor(self.0))? {
-            self.0.push(map, key).map_err(A::Error::custom)?;
             let value = entries.next_value_seed(ValueVisitor(self.0))?;
+            if let Some(number) = number_in_entry(&key, &value) {
+                self.0.map(map).map_err(A::Error::custom)?;
+                return self.visit_f64(number);
+            }
+            self.0.push(map, key).map_err(A::Error::custom)?;
             self.0.push(map, value).map_err(A::Error::custom)?;
         }
         self.0.map(map).map_err(A::Error::custom)
     }
+}
+
+/// Returns the number that an entry of a map stands for. If any crate enables its feature `arbitrary_precision`,
+/// `serde_json` passes on fractions as maps, in a private form that its own `Number` recognises.
+fn number_in_entry(key: &Value, value: &Value) -> Option<f64> {
+    static ARE_FRACTIONS_MAPS: LazyLock<bool> =
+        LazyLock::new(|| "0.50".parse::<Number>().is_ok_and(|number| number.to_string() == "0.50"));
+    if !*ARE_FRACTIONS_MAPS {
+        return None;
+    }
+
+    let map = MapDeserializer::<_, serde_json::Error>::new(iter::once((key.as_text()?, value.as_text()?)));
+    Some(Number::deserialize(map).ok()?.as_f64().unwrap_or(f64::INFINITY))
 }
 
 /// The least number above all `i64`.

@@ -6,6 +6,7 @@
 use crate::outside;
 use parking_lot_core::{DEFAULT_PARK_TOKEN, DEFAULT_UNPARK_TOKEN, park, unpark_one};
 use std::cell::Cell;
+use std::ops::RangeInclusive;
 use std::sync::{Barrier, Once};
 use std::thread;
 use std::time::Duration;
@@ -32,30 +33,44 @@ pub fn reserve_lock_table() {
 /// Moves all those times into the far future. That lasts until the table grows, which it does with the number of
 /// threads. This number must be at least that of the threads which exist.
 pub fn postpone_handovers(threads: usize) {
-    IS_POSTPONING.set(true);
+    // The table has at most six places for each thread, and twice as many consecutive keys reach them all.
+    renew_handovers(1..=12 * threads.max(RESERVED_THREADS), FAR_FUTURE);
+}
+
+/// Returns whether a sample of other keys finds a place whose time is not in the far future.
+pub(crate) fn has_due_handover() -> bool {
+    renew_handovers(SAMPLE_KEYS, FAR_FUTURE / 2)
+}
+
+/// Parks and wakes this thread with each key, while all clocks read `time`. Returns whether any handover was due.
+fn renew_handovers(keys: RangeInclusive<usize>, time: Duration) -> bool {
+    let mut was_due = false;
+    PRETENDED_TIME.set(Some(time));
     outside(|| {
-        // The table has at most six places for each thread, and twice as many consecutive keys reach them all.
-        for key in 1..=12 * threads.max(RESERVED_THREADS) {
+        for key in keys {
             let wake = || {
                 // SAFETY: No lock has so low an address, and the callback does nothing.
-                unsafe { unpark_one(key, |_| DEFAULT_UNPARK_TOKEN) };
+                was_due |= unsafe { unpark_one(key, |_| DEFAULT_UNPARK_TOKEN) }.be_fair;
             };
             // SAFETY: The same holds here, and the function before the sleep may wake a thread.
             unsafe { park(key, || true, wake, |_, _| {}, DEFAULT_PARK_TOKEN, None) };
         }
     });
-    IS_POSTPONING.set(false);
+    PRETENDED_TIME.set(None);
+    was_due
 }
 
-/// Returns what all clocks read while this thread postpones the handovers.
+/// Returns what all clocks read while this thread renews the handovers.
 pub(super) fn now() -> Option<Duration> {
-    IS_POSTPONING.get().then_some(FAR_FUTURE)
+    PRETENDED_TIME.get()
 }
 
 thread_local! {
-    static IS_POSTPONING: Cell<bool> = const { Cell::new(false) };
+    static PRETENDED_TIME: Cell<Option<Duration>> = const { Cell::new(None) };
 }
 
+/// These addresses lie in the first page, which is never mapped.
+const SAMPLE_KEYS: RangeInclusive<usize> = 3_072..=4_095;
 /// The table then has 256 places, and grows again at 86 threads.
 const RESERVED_THREADS: usize = 64;
 const FAR_FUTURE: Duration = Duration::from_secs(1 << 48);

@@ -3,13 +3,13 @@
 mod alignment;
 
 pub use alignment::align;
-pub use proofmark_testing::internal::link::{KIND, Replay};
+pub use proofmark_engine::internal::link::{KIND, Replay};
 
 use crate::store::Saved;
 use crate::{InputError, Registry};
 use proofmark_check::{Watch, panics};
 use proofmark_conform::outcome::ConformVerdict;
-use proofmark_testing::internal::link::{Divergence, Link, Rule};
+use proofmark_engine::internal::link::{Divergence, Link, Rule};
 use std::sync::{Arc, Mutex, PoisonError};
 
 /// A driver with its types erased. The registry has its model under the same name.

@@ -1,8 +1,8 @@
 //! The result of a simulation, and its text.
 
-use crate::campaign::page;
 use crate::campaign::run::Run;
 use crate::campaign::statics::FirstRuns;
+use crate::campaign::{page, self_test};
 use crate::kernel::event::{Event, EventKind, Status};
 use crate::kernel::failure::Failure;
 use proofmark_scenario::run::{Counts, Coverage, Finding, ReportText, Rule, history_lines};
@@ -348,6 +348,7 @@ impl Tally {
         } else if !crate::kernel::system::sees_raw_calls() {
             lines.push(format!("note: {NO_RAW_CALLS}"));
         }
+        lines.extend(self_test::findings().notes.iter().map(|note| format!("note: {note}")));
         if !cfg!(tokio_unstable) {
             lines.push(format!("note: {MISSING_FLAG}"));
         }
@@ -374,7 +375,8 @@ fn add_difference(text: &mut ReportText, run: &Run, other: &Run) {
     }
     let unhooked = if proofmark_hooks::IS_AVAILABLE { &[] } else { CAUSES_WITHOUT_HOOKS };
     let flag = (!cfg!(tokio_unstable)).then_some(&MISSING_FLAG);
-    text.add_section("The usual causes:", flag.into_iter().chain(unhooked).chain(CAUSES));
+    let libraries = &self_test::findings().causes_of_differences;
+    text.add_section("The usual causes:", libraries.iter().chain(flag).chain(unhooked).chain(CAUSES));
 }
 
 /// Shows where two events of one kind begin to differ, since their lines may end before that.

@@ -3,6 +3,7 @@
 use crate::campaign::clients::Clients;
 use crate::campaign::cluster::{Check, Cluster};
 use crate::campaign::driver::{Driver, check_all};
+use crate::campaign::self_test;
 use crate::campaign::simulation::Simulation;
 use crate::faults::aiming::Aiming;
 use crate::faults::plans;
@@ -11,7 +12,7 @@ use crate::kernel::failure::Failure;
 use crate::kernel::guard::{self, Disturbed};
 use crate::kernel::shared::Shared;
 use crate::kernel::system;
-use crate::kernel::world::{self, World};
+use crate::kernel::world::{self, Options, World};
 use proofmark_history::{CheckResult, Limits, Outcome, RecordedHistory, durability};
 use proofmark_hooks::outside;
 use proofmark_scenario::run::{Ending, Errors, Evidence, Finding, Rule};
@@ -70,18 +71,25 @@ pub(crate) struct CheckedTrace {
 impl Run {
     /// Runs a valid plan.
     pub(crate) fn of(simulation: &Simulation, plan: &Plan) -> Self {
-        Self::undisturbed(|| Self::attempt(simulation, plan.clone(), None))
+        Self::undisturbed(simulation, plan, None)
     }
 
     /// Runs the plan of a seed, and aims its faults at the leader, at syncs and at the steps of the program.
     pub(crate) fn of_seed(simulation: &Simulation, nemesis: &Nemesis, seed: u64) -> Self {
         let mut plan = plans::draw(nemesis, seed, simulation.preempts);
         plan.distinct_instants = simulation.distinct_instants;
-        Self::undisturbed(|| Self::attempt(simulation, plan.clone(), Some(nemesis)))
+        Self::undisturbed(simulation, &plan, Some(nemesis))
     }
 
-    /// Makes a run, which escapes if other threads keep disturbing it.
-    fn undisturbed(attempt: impl Fn() -> Self) -> Self {
+    /// Makes a run, which escapes if the self-test has failed or other threads keep disturbing it.
+    fn undisturbed(simulation: &Simulation, plan: &Plan, nemesis: Option<&Nemesis>) -> Self {
+        let findings = self_test::findings();
+        if findings.refusal.is_some() {
+            return Self { escape: findings.refusal.clone(), ..Self::empty(plan.clone(), Vec::new()) };
+        }
+
+        let options = Options { needs_every_tick: findings.needs_every_tick, ..simulation.options() };
+        let attempt = || Self::attempt(simulation, options.clone(), plan.clone(), nemesis);
         let mut run = guard::undisturbed(attempt, |run| match run {
             Self { is_disturbed: true, .. } => Disturbed::Yes,
             Self { may_be_disturbed: true, .. } => Disturbed::Perhaps,
@@ -94,13 +102,13 @@ impl Run {
     }
 
     /// Runs a plan on a thread of its own. With a nemesis, the run aims further faults.
-    fn attempt(simulation: &Simulation, mut plan: Plan, nemesis: Option<&Nemesis>) -> Self {
+    fn attempt(simulation: &Simulation, options: Options, mut plan: Plan, nemesis: Option<&Nemesis>) -> Self {
         let aiming = Aiming::new(&mut plan, nemesis);
         let shared = Arc::new(Shared::new(plan));
         let execute = {
             let (simulation, shared) = (simulation.clone(), Arc::clone(&shared));
             move || {
-                World::install(Arc::clone(&shared), simulation.options(), aiming);
+                World::install(Arc::clone(&shared), options, aiming);
                 Self::execute(&simulation, &shared)
             }
         };
@@ -297,7 +305,7 @@ impl Run {
 
 /// Seeds this thread's fastrand, unless the setup has done so. This follows the setup, whose temporary files need names
 /// that no other run has. `unseeded` is the state before it.
-fn seed_fastrand(unseeded: u64, seed: u64) {
+pub(super) fn seed_fastrand(unseeded: u64, seed: u64) {
     let mut earlier = fastrand::Rng::with_seed(unseeded);
     for _ in 0..MOST_DRAWS_OF_SETUP {
         if earlier.get_seed() == fastrand::get_seed() {
@@ -309,6 +317,6 @@ fn seed_fastrand(unseeded: u64, seed: u64) {
 
 const EVENTS_OF_HANG: usize = 10;
 const MOST_DRAWS_OF_SETUP: usize = 10_000;
-const LONGEST_CHECK: Duration = Duration::from_mins(1);
+const LONGEST_CHECK: Duration = Duration::from_secs(60);
 const DISTURBED: &str = "A host waits for a thread that it has not started, such as one of a global pool. Let \
                          each server start its own threads.";

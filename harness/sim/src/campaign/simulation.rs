@@ -50,7 +50,7 @@ impl Simulation {
         Self {
             setup: Arc::new(setup),
             timeout_ms: 1_000,
-            watchdog: Duration::from_mins(1),
+            watchdog: Duration::from_secs(60),
             operation_timeout_ms: None,
             preempts: true,
             distinct_instants: false,
@@ -302,6 +302,7 @@ impl Simulation {
             socket_buffer: self.socket_buffer,
             sync_ms: 1..4,
             grace_ms: 4 * self.timeout_ms,
+            needs_every_tick: false,
             real_files: self.real_files.clone(),
         }
     }

@@ -6,7 +6,7 @@ use super::recorder::{FIRST_ACTION, Place, RecorderOptions};
 use super::report::{Numbers, stage_name};
 use super::search::Search;
 use super::shrink::Shrunk;
-use proofmark_testing::internal::link::{Rule, Stage};
+use proofmark_engine::internal::link::{Rule, Stage};
 
 /// Returns sentences about a failure.
 pub(super) fn advise(search: &Search<'_>, shrunk: &Shrunk, numbers: &Numbers) -> Vec<String> {
@@ -130,7 +130,7 @@ fn frames_of_code(backtrace: &str) -> Vec<String> {
         let place = lines.next_if(|next| next.starts_with("at "));
         let function = line.split_once(": ").map_or(line, |(_, function)| function);
         let root = function.trim_start_matches(['<', '&']);
-        if root.starts_with("proofmark_testing") || frames.len() == MAX_FRAMES {
+        if root.starts_with("proofmark_engine") || frames.len() == MAX_FRAMES {
             break;
         }
 

@@ -8,7 +8,7 @@ use std::fmt::{self, Display};
 #[non_exhaustive]
 pub struct Coverage {
     /// The coverage of the model by the runs without faults.
-    pub tour: proofmark_testing::driver::Coverage,
+    pub tour: proofmark_engine::driver::Coverage,
     /// Number of crash points in those runs.
     pub points: usize,
     /// Number of those points that had too many states to try them all.

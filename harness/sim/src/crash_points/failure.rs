@@ -5,7 +5,7 @@ use super::recorder::Point;
 use crate::kernel::fs::disk::Loss;
 use proofmark_check::AnyAction;
 use proofmark_disk::{CrashStates, State};
-use proofmark_testing::internal::link::{Path, Stage, Start, Symptom};
+use proofmark_engine::internal::link::{Path, Stage, Start, Symptom};
 use std::sync::Arc;
 
 pub(super) struct Failure {

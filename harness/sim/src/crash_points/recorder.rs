@@ -4,8 +4,8 @@ use crate::kernel::fs::call::{Call, CallFault, CallKind, DiskObserver};
 use crate::kernel::fs::disk::Disk;
 use crate::util::lock;
 use proofmark_disk::{Contents, PAGE};
+use proofmark_engine::internal::link::Stage;
 use proofmark_scenario::FaultKind;
-use proofmark_testing::internal::link::Stage;
 use std::backtrace::Backtrace;
 use std::sync::{Arc, Mutex};
 

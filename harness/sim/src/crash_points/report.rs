@@ -6,7 +6,7 @@ use super::recorder::{LoggedCall, Place, only_reads};
 use crate::kernel::fs::call::CallFault;
 use proofmark_check::internal::debug_line;
 use proofmark_check::text::{abridge, plural};
-use proofmark_testing::internal::link::{Rule, Stage, Start};
+use proofmark_engine::internal::link::{Rule, Stage, Start};
 
 /// The numbers by which a report names calls. They rise through all incarnations, and skip the reads that succeed.
 pub(super) struct Numbers(Vec<Vec<usize>>);

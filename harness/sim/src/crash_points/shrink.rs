@@ -3,7 +3,7 @@
 use super::failure::{Crash, Failure};
 use super::search::{Pass, Search, Stop};
 use proofmark_check::shrink::{self, Attempt, Schedule};
-use proofmark_testing::internal::link::{Path, Rule, Stage};
+use proofmark_engine::internal::link::{Path, Rule, Stage};
 use std::time::{Duration, Instant};
 
 pub(super) struct Shrunk {

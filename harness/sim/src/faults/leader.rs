@@ -63,7 +63,9 @@ impl Leader {
 
     /// Aims the faults that start in the next millisecond. A crash can already interrupt a sync in this one.
     pub(crate) fn aim(&mut self, schedule: &mut Schedule, now_ms: u64) {
-        while let Some((start_ms, named)) = self.aims.pop_front_if(|(start_ms, _)| *start_ms <= now_ms + 1) {
+        while self.aims.front().is_some_and(|(start_ms, _)| *start_ms <= now_ms + 1)
+            && let Some((start_ms, named)) = self.aims.pop_front()
+        {
             let Some((leader, LEAST_STREAK..)) = self.streak else { continue };
             if start_ms > now_ms && leader < schedule.servers {
                 let mut aliases = Aliases::default();

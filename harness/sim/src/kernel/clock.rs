@@ -93,9 +93,9 @@ impl Clock {
 }
 
 /// The wall clock at the start of a run: 1 January 2025.
-pub(crate) const START: Duration = Duration::from_hours(482_136);
+pub(crate) const START: Duration = Duration::from_secs(1_735_689_600);
 /// The monotonic clock at the start of a run.
-pub(super) const UPTIME: Duration = Duration::from_hours(24);
+pub(super) const UPTIME: Duration = Duration::from_secs(24 * 3_600);
 const READINGS_IN_A_MILLISECOND: u64 = 100_000;
 /// The readings in each further millisecond of such a loop.
 const READINGS_IN_A_BUSY_WAIT: u64 = 1_000;

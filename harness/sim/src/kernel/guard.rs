@@ -191,7 +191,9 @@ fn replace_hook() {
             previous(panic);
         } else if !has_panicked() {
             let location = panic.location().map(ToString::to_string).unwrap_or_default();
-            let text = format!(" panicked at {location}: {}", panic.payload_as_str().unwrap_or("no message"));
+            let payload = panic.payload();
+            let message = payload.downcast_ref::<&str>().copied().or(payload.downcast_ref().map(String::as_str));
+            let text = format!(" panicked at {location}: {}", message.unwrap_or("no message"));
             let failure = Failure {
                 origin: location.into(),
                 backtrace: Some(Backtrace::capture().into()),

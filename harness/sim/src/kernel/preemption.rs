@@ -16,6 +16,19 @@ pub(crate) fn shorten_budget() {
     }
 }
 
+/// Returns whether tokio's budget works as [`shorten_budget`] assumes.
+pub(crate) fn can_shorten_budget() -> bool {
+    let test = || {
+        let runtime = tokio::runtime::Builder::new_current_thread().build().expect("cannot start a runtime");
+        runtime.block_on(async {
+            leave_budget(1);
+            spend(LARGEST_BUDGET) == 1
+        })
+    };
+    // The caller's thread may have a runtime already.
+    std::thread::spawn(test).join().unwrap_or(false)
+}
+
 /// Sometimes lets the other threads of the process run before the current one goes on.
 pub(crate) fn switch_threads() {
     if (threads::is_secondary() || has_fine_preemption())

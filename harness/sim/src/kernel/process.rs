@@ -4,11 +4,12 @@ pub(super) mod idle;
 
 use crate::kernel::world::{self, World};
 use crate::kernel::{fs, guard, system, threads};
-use idle::Probe;
+use idle::{Alarm, Probe};
 use std::future::poll_fn;
 use std::mem::take;
 use std::pin::{Pin, pin};
-use std::task::{Context, Poll, Waker};
+use std::sync::Arc;
+use std::task::{Context, Waker};
 use std::time::Duration;
 use tokio::runtime::{Builder, Handle, Runtime};
 use tokio::task::{LocalSet, yield_now};
@@ -29,8 +30,8 @@ pub(crate) struct Pace {
     start: (Instant, u64),
     /// The end of the current millisecond.
     deadline: Instant,
-    /// Keeps the runtime from parking, which would advance its clock.
-    waker: Waker,
+    /// The waker of the latest tick. It keeps the runtime from parking, which would advance its clock.
+    alarm: Arc<Alarm>,
     handle: Handle,
     probe: Probe,
     /// The time on the host's clock before which no timer expires.
@@ -52,11 +53,12 @@ impl Process {
                 builder.on_before_task_poll(|_| crate::kernel::preemption::shorten_budget());
             }
             let runtime = builder.build().expect("cannot start a runtime");
-            let (now, waker) = runtime.block_on(poll_fn(|it| Poll::Ready((Instant::now(), it.waker().clone()))));
+            let now = runtime.block_on(async { Instant::now() });
+            let alarm = Alarm::new(Waker::noop());
             world::with(|world| {
                 let (start, handle) = ((now, world.clock_ms(host)), runtime.handle().clone());
                 world.hosts[host].pace =
-                    Some(Pace { start, deadline: now, waker, handle, probe: Probe::Off, idle_until_ms: 0 });
+                    Some(Pace { start, deadline: now, alarm, handle, probe: Probe::Off, idle_until_ms: 0 });
             });
             let local = LocalSet::new();
             local.spawn_local(main);
@@ -72,7 +74,7 @@ impl Process {
         }
         world::as_host(host, || {
             fs::complete_writes(host);
-            self.runtime.block_on(self.local.run_until(async {
+            let tasks = self.local.run_until(async {
                 let now = Instant::now();
                 let (due, deadline) = world::with(|world| {
                     let due = tokio_time(world, host).map_or(now, |due| due.max(now));
@@ -95,7 +97,8 @@ impl Process {
                     end.as_mut().poll(context)
                 };
                 poll_fn(poll).await;
-            }));
+            });
+            self.runtime.block_on(idle::with_alarm(host, tasks));
         });
     }
 
@@ -192,7 +195,7 @@ fn before_park(host: usize) {
     let deadline = world::with(|world| {
         let pace = world.hosts[host].pace.as_ref()?;
         if is_busy {
-            world.wakers.push(pace.waker.clone());
+            world.wakers.push(pace.alarm.waker());
         }
         // tokio advances its clock by itself, but not while `spawn_blocking` runs.
         (!is_busy && !world.hosts[host].threads.is_empty()).then_some(pace.deadline)

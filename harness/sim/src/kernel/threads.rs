@@ -88,6 +88,12 @@ pub(crate) fn spawn(host: usize, create: &mut dyn FnMut(Prologue) -> io::Result<
     Ok(())
 }
 
+/// Returns whether the locks of `parking_lot` can be kept from making runs differ.
+pub(crate) fn can_postpone_handovers() -> bool {
+    proofmark_hooks::postpone_handovers(seat::count() + OTHER_THREADS);
+    !proofmark_hooks::internal::has_due_handover()
+}
+
 /// Returns whether so many threads have outlived their processes that Linux may soon refuse further ones.
 pub(crate) fn has_leaked_many() -> bool {
     LEAKED.load(Ordering::Relaxed) >= MOST_LEAKED

@@ -81,6 +81,8 @@ pub(crate) struct Options {
     pub(crate) sync_ms: Range<u64>,
     /// The time that a process has to stop.
     pub(crate) grace_ms: u64,
+    /// Whether idle hosts run too, whatever the plan says.
+    pub(crate) needs_every_tick: bool,
     /// Absolute paths.
     pub(crate) real_files: Vec<PathBuf>,
 }

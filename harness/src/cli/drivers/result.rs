@@ -8,11 +8,11 @@ use proofmark_check::source_location::Place;
 use proofmark_check::verdict;
 use proofmark_conform::links;
 use proofmark_conform::outcome::{ConformVerdict, Conformance, FoundDivergence};
+use proofmark_engine::driver::Coverage;
+use proofmark_engine::internal::link::{Divergence, Link, Outcome, Rule, Verdict};
 use proofmark_registry::internal::driver;
 use proofmark_report::format::{self, count, duration, plural};
 use proofmark_report::internal::DriverDetails;
-use proofmark_testing::driver::Coverage;
-use proofmark_testing::internal::link::{Divergence, Link, Outcome, Rule, Verdict};
 use serde_json::json;
 use std::time::Duration;
 

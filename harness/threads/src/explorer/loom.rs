@@ -1,10 +1,12 @@
 //! All interleavings up to a number of preemptions, explored by loom.
 
-use super::{Body, Cell, Explorer, STACK_BYTES, Signal, Task, Trace, loom_log};
+use super::{Body, Cell, Explorer, STACK_BYTES, Sample, Signal, Task, Trace, loom_log};
+use crate::protocol::Kind;
 use crate::test::Options;
 use loom::cell::UnsafeCell;
 use loom::sync::{Condvar, Mutex};
 use loom::thread;
+use std::rc::Rc;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, AtomicUsize, Ordering};
 
@@ -92,6 +94,23 @@ impl Explorer for Loom {
     fn take_trace(&self) -> Trace {
         loom_log::take_trace()
     }
+
+    fn samples(&self) -> &'static [Sample] {
+        &[
+            Sample { name: "a correct program", failure: None, body: || () },
+            Sample { name: "a deadlock", failure: Some(Kind::Deadlock), body: thread::park },
+            Sample { name: "a data race", failure: Some(Kind::Race), body: race },
+            Sample { name: "a leak", failure: Some(Kind::Leak), body: || std::mem::forget(loom::sync::Arc::new(())) },
+            Sample { name: "an endless loop", failure: Some(Kind::Incomplete), body: spin },
+            Sample { name: "an excess of threads", failure: Some(Kind::Incomplete), body: spawn_too_many },
+            Sample { name: "`unpark` during `join`", failure: Some(Kind::Incomplete), body: unpark_during_join },
+        ]
+    }
+
+    fn can_trace(&self, options: &Options) -> bool {
+        self.explore(options, 2, Arc::new(log_each_event));
+        loom_log::has_seen_each_event()
+    }
 }
 
 /// Runs loom. Returns whether the search was abandoned because an interleaving had too many yields.
@@ -119,6 +138,53 @@ fn search(options: &Options, preemptions: u8, max_yields: usize, body: Body) -> 
     };
     loom_log::listen(|| builder.check(execution));
     result.load(Ordering::Relaxed)
+}
+
+fn race() {
+    let cell = Rc::new(UnsafeCell::new(()));
+    let same_cell = Rc::clone(&cell);
+    thread::spawn(move || same_cell.write());
+    thread::yield_now();
+    // The panic hook needs this thread's larger stack.
+    cell.write();
+}
+
+fn spin() {
+    loop {
+        thread::yield_now();
+    }
+}
+
+fn spawn_too_many() {
+    loom::skip_branch();
+    for _ in 0..loom::MAX_THREADS {
+        thread::spawn(|| ());
+    }
+}
+
+fn unpark_during_join() {
+    let parent = thread::current();
+    let child = thread::spawn(move || {
+        parent.unpark();
+        thread::yield_now();
+    });
+    child.join().expect("a panic does not unwind");
+}
+
+/// Traces one interleaving of two threads that yield, and that access two atomics in every way.
+fn log_each_event() {
+    loom::skip_branch();
+    loom_log::start_trace(Box::new(|| 0));
+    let atomics = Arc::new([0, 0].map(loom::sync::atomic::AtomicUsize::new));
+    let task = move || {
+        for atomic in &*atomics {
+            atomic.fetch_add(1, Ordering::SeqCst);
+            atomic.load(Ordering::SeqCst);
+            atomic.store(0, Ordering::SeqCst);
+        }
+        thread::yield_now();
+    };
+    Loom.parallel(vec![Box::new(task.clone()), Box::new(task)]);
 }
 
 impl Cell for UnsafeCell<()> {

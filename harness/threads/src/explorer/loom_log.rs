@@ -1,8 +1,11 @@
 //! Reads the log of loom 0.7, which alone tells when threads yield and switch.
+//!
+//! Its texts are no part of loom's API, and features of tracing can remove them. The self-test notices both.
 
 use super::{Switch, Trace};
 use crate::lock;
 use std::backtrace::Backtrace;
+use std::collections::BTreeSet;
 use std::fmt::Debug;
 use std::sync::atomic::{AtomicBool, AtomicUsize, Ordering};
 use std::sync::{LazyLock, Mutex};
@@ -41,7 +44,16 @@ pub(super) fn take_trace() -> Trace {
         switches: recorder.stops.iter().filter_map(switch).collect(),
         has_doubtful_load: recorder.has_doubtful_load(),
         has_doubtful_store: recorder.has_doubtful_store(),
+        lacks_symbols: recorder.stops.first().is_some_and(|stop| !stop.stack.to_string().contains("loom::")),
     }
+}
+
+/// Takes the trace, and returns whether it has a yield, a switch away from each of two threads, and both kinds of
+/// doubtful access. Unlike [`take_trace`], it does not resolve backtraces, which is slow.
+pub(super) fn has_seen_each_event() -> bool {
+    let Some(recorder) = lock(&RECORDER).take() else { return false };
+    let stopped: BTreeSet<_> = recorder.stops.iter().map(|stop| stop.thread).collect();
+    yields() > 0 && stopped == BTreeSet::from([0, 1]) && recorder.has_doubtful_load() && recorder.has_doubtful_store()
 }
 
 struct Recorder {

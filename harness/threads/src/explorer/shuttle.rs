@@ -1,6 +1,7 @@
 //! Random interleavings, chosen by shuttle.
 
-use super::{Body, Explorer, STACK_BYTES, Signal, Task};
+use super::{Body, Explorer, STACK_BYTES, Sample, Signal, Task};
+use crate::protocol::Kind;
 use crate::test::Options;
 use shuttle::scheduler::{PctScheduler, RandomScheduler};
 use shuttle::sync::{Condvar, Mutex};
@@ -57,6 +58,20 @@ impl Explorer for Shuttle {
 
     fn signal(&self) -> Box<dyn Signal> {
         Box::<Counter>::default()
+    }
+
+    fn samples(&self) -> &'static [Sample] {
+        &[
+            Sample { name: "a correct program", failure: None, body: || () },
+            Sample { name: "a deadlock", failure: Some(Kind::Deadlock), body: || _ = Counter::default().wait(0) },
+            Sample { name: "an endless loop", failure: Some(Kind::Incomplete), body: spin },
+        ]
+    }
+}
+
+fn spin() {
+    loop {
+        thread::yield_now();
     }
 }
 

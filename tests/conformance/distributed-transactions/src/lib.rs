@@ -23,6 +23,7 @@ mod view;
 
 use explanation::Explanation;
 use group::{Config, Group, Turn};
+use proofmark_conform::internal::SystemEntry;
 use proofmark_conform::links::CodeMutant;
 use proofmark_conform::steps::{Cluster, Envelope, Event, Node, Protocol, Run, Scenario, State as ClusterState};
 use proofmark_core::{Input, NodeId, Time};
@@ -32,7 +33,6 @@ use proofmark_model_parts::Few;
 use proofmark_model_serializable_transactions::{
     self as model, Action, Body, Budget, Guard, SerializableTransactions, State, Step,
 };
-use proofmark_registry::SystemEntry;
 use proofmark_vocabulary::{Bound, Constant, ConstantError, Constants, Temporal, Value};
 use requests::{Keys, Kind, Request};
 use std::sync::Arc;

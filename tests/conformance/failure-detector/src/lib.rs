@@ -22,13 +22,13 @@ mod properties;
 mod view;
 
 use proofmark_conform::cluster::Envelope;
+use proofmark_conform::internal::SystemEntry;
 use proofmark_conform::links::CodeMutant;
 use proofmark_conform::steps::{Cluster, Event, Node, Protocol, Run, Scenario};
 use proofmark_core::{NodeId, Time, Wait};
 use proofmark_impl::Planted;
 use proofmark_impl::failure_detector::{Bug, Config, Detector, Join, Message, Probe, ProbeId, Settings};
 use proofmark_model_failure_detector::{self as model, Action};
-use proofmark_registry::SystemEntry;
 use proofmark_vocabulary::{Bound, Constant, ConstantError, Constants, Temporal, Value};
 use std::time::Duration;
 

@@ -27,7 +27,7 @@ mod workload;
 #[cfg(unix)]
 pub use processes::run_if_child;
 
-use proofmark_registry::service::ServiceEntry;
+use proofmark_conform::internal::ServiceEntry;
 
 /// The clients that a cluster serves, besides one that changes its members.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, serde::Serialize, serde::Deserialize)]

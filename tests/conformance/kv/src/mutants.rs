@@ -14,7 +14,7 @@ use proofmark_conform::steps::REFINES;
 use proofmark_impl::locks::service;
 use proofmark_impl::{Planted, drive, kv, paxos, wal};
 use proofmark_mapping_paxos::running::{self, SYNCED};
-use proofmark_registry::MutantEntry;
+use proofmark_row::MutantEntry;
 
 /// Returns mutants for the registry. `bound` describes the runs in which they must be killed.
 pub(crate) fn rows<B>(mutants: &[CodeMutant<B>], bound: &'static str) -> Vec<MutantEntry> {

@@ -2,10 +2,10 @@
 
 use crate::locks::history::History;
 use crate::specification::State;
+use proofmark_check::internal::{WriteError, write_atomically};
 use proofmark_conform::outcome::FoundDivergence;
 use proofmark_conform::sim::FaultCounts;
 use proofmark_impl::kv::{Outcome, Request, Response};
-use proofmark_registry::{WriteError, write_atomically};
 use std::collections::BTreeMap;
 use std::fmt;
 use std::path::Path;

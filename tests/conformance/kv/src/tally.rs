@@ -2,13 +2,13 @@
 
 use crate::recording::{Counts, Recording};
 use crate::{Load, history, locks, mutants, shards, trace};
+use proofmark_conform::internal::Plan;
 use proofmark_conform::links::Link;
 use proofmark_conform::outcome::{ConformVerdict, Conformance, FoundDivergence};
 use proofmark_conform::sim::Fault;
 use proofmark_impl::kv::Protocol;
 use proofmark_mapping_lock_service::LogJudge;
 use proofmark_mapping_paxos::running;
-use proofmark_registry::service::Plan;
 use std::path::{Path, PathBuf};
 use std::time::Instant;
 

@@ -2,12 +2,13 @@
 
 use crate::mutants;
 use crate::recording::violation;
+use proofmark_check::Watch;
+use proofmark_conform::internal::{Plan, Suite};
 use proofmark_conform::links::Link;
 use proofmark_conform::outcome::{ConformVerdict, Conformance, FoundDivergence};
 use proofmark_conform::sim::Fault;
 use proofmark_impl::wal::testing::{Counts, check};
-use proofmark_registry::MutantEntry;
-use proofmark_registry::service::{Plan, Suite, Watch};
+use proofmark_row::MutantEntry;
 use std::time::Instant;
 
 pub(crate) struct CrashPoints;

@@ -25,13 +25,13 @@ mod world;
 pub use log::LogJudge;
 
 use proofmark_conform::cluster::Envelope;
+use proofmark_conform::internal::SystemEntry;
 use proofmark_conform::links::CodeMutant;
 use proofmark_conform::steps::{Cluster, Event, Node, Protocol, Run, Scenario, State};
 use proofmark_core::{Never, NodeId, Time};
 use proofmark_impl::Planted;
 use proofmark_impl::locks::service::{Bug, Mode};
 use proofmark_model_lock_service::{self as model, Action, Resource};
-use proofmark_registry::SystemEntry;
 use proofmark_vocabulary::{Bound, Constant, ConstantError, Constants, Temporal, Value};
 use world::{Config, NAME, TICK, World};
 

@@ -26,6 +26,7 @@ use clients::Locks;
 use entries::{Config, Entries, Key, Operation, Reply, Request, number};
 use proofmark_conform::cluster::{Cluster, Envelope, Event, Member, RequestFilter, State, System};
 use proofmark_conform::interleave::Interleavings;
+use proofmark_conform::internal::SystemEntry;
 use proofmark_conform::links::{self, CodeMutant, Linked};
 use proofmark_conform::mapping::{Field, Mapping, Refines, Whole};
 use proofmark_conform::sim::SimRng;
@@ -36,7 +37,6 @@ use proofmark_model_lock_table::{
 use proofmark_protocols::Planted;
 use proofmark_protocols::locks::table::entry::Entry;
 use proofmark_protocols::locks::table::{Bug, Mode};
-use proofmark_registry::SystemEntry;
 use proofmark_vocabulary::{
     Bound, BoundRow, Clause, Constant, ConstantError, Constants, Counts, Domain, Model, Refinement, Temporal, Value,
 };

@@ -4,13 +4,13 @@
 
 mod task;
 
+use proofmark_engine::drive;
+use proofmark_engine::driver::{Driver, Result, States};
+use proofmark_engine::internal::link::{Link, Verdict};
 use proofmark_model_lock_table::Mode::{Exclusive, IntentionExclusive, IntentionShared, Shared, Update};
 use proofmark_model_lock_table::{self as model, Action, LockTable as Rules, State, place};
 use proofmark_protocols::Planted;
 use proofmark_protocols::locks::table::{Bug, Config, LockTable, Mode, Policy, Refused};
-use proofmark_testing::drive;
-use proofmark_testing::driver::{Driver, Result, States};
-use proofmark_testing::internal::link::{Link, Verdict};
 use proofmark_vocabulary::Model;
 use std::hash::RandomState;
 use task::{Table, Task};

@@ -23,6 +23,7 @@ mod view;
 
 use clients::Clients;
 use proofmark_conform::cluster::Envelope;
+use proofmark_conform::internal::SystemEntry;
 use proofmark_conform::links::CodeMutant;
 use proofmark_conform::sim::Checkpoint;
 use proofmark_conform::steps::{Cluster, Event, Node, Protocol, Run, Scenario, State};
@@ -32,7 +33,6 @@ use proofmark_model_multi_paxos::{self as model, Action, Budget, Guard, MultiPax
 use proofmark_protocols::Planted;
 use proofmark_protocols::paxos::{self, Bug, Config, Members, Message, Request, Role};
 use proofmark_protocols::replicated::ReplicatedLog;
-use proofmark_registry::SystemEntry;
 use proofmark_vocabulary::{Bound, Constant, ConstantError, Constants, Temporal, Value};
 use std::sync::Arc;
 

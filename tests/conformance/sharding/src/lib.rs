@@ -28,6 +28,7 @@ mod view;
 
 use member::{Layout, Member, Message, Request};
 use proofmark_conform::cluster::Envelope;
+use proofmark_conform::internal::SystemEntry;
 use proofmark_conform::links::CodeMutant;
 use proofmark_conform::sim::Checkpoint;
 use proofmark_conform::steps::{Cluster, Event, Node, Protocol, Run, Scenario};
@@ -35,7 +36,6 @@ use proofmark_core::{NodeId, Time};
 use proofmark_impl::Planted;
 use proofmark_impl::sharding::{Bug, Settings};
 use proofmark_model_sharding::{self as model, Action};
-use proofmark_registry::SystemEntry;
 use proofmark_vocabulary::{Bound, Constant, ConstantError, Constants, Temporal, Value};
 use std::num::NonZeroUsize;
 use std::sync::Arc;

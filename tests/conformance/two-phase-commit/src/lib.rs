@@ -18,6 +18,7 @@ mod mutants;
 
 use proofmark_conform::cluster::{Cluster, Envelope, Event, Member, State, System};
 use proofmark_conform::history::Sequential;
+use proofmark_conform::internal::SystemEntry;
 use proofmark_conform::links::{self, CodeMutant, Linked};
 use proofmark_conform::mapping::{Field, Mapping, Refines};
 use proofmark_conform::sim::SimRng;
@@ -29,7 +30,6 @@ use proofmark_protocols::two_phase::{
     Bug, Config, CoordinatorConfig, Decision, Message, Node, Operation, ParticipantConfig, Record, Reply, Request,
     Timer, TransactionId, Work,
 };
-use proofmark_registry::SystemEntry;
 use proofmark_vocabulary::{
     BitSet, Bound, BoundRow, Clause, Constant, ConstantError, Constants, Counts, Domain, Temporal, Value,
 };

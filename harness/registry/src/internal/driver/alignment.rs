@@ -2,7 +2,7 @@
 
 use proofmark_conform::alignment::{AlignedEvent, AlignedInstance, AlignedRun, AlignmentVerdict};
 use proofmark_conform::trace::{AllowedState, Difference};
-use proofmark_testing::internal::link::{Allowed, Failure, Rule, Transcript, TranscriptStep};
+use proofmark_engine::internal::link::{Allowed, Failure, Rule, Transcript, TranscriptStep};
 use proofmark_vocabulary::{Scene, Value};
 use std::collections::BTreeMap;
 

@@ -293,7 +293,8 @@ impl Disk {
         }
         let unsynced = self.model.unsynced_names();
         let needed: BTreeSet<_> = unsynced.filter_map(|(_, change)| names::unlinked_by(change)).collect();
-        for number in self.removed.extract_if(.., |number| !needed.contains(number)) {
+        for number in &self.removed - &needed {
+            self.removed.remove(&number);
             self.nodes.remove(&number);
             self.model.forget(number);
         }

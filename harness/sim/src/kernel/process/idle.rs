@@ -2,14 +2,21 @@
 //!
 //! tokio does not tell when its next timer expires. But if its clock is not paused, it passes that time to
 //! `epoll_wait`. So a *probe* resumes the clock for one park. No time passes meanwhile, since the hooks provide both
-//! `epoll_wait` and the clock. A task that is woken from outside makes tokio write to an `eventfd`, which is an event.
+//! `epoll_wait` and the clock.
+//!
+//! A message, a signal or another host can wake a task before that time. tokio documents that a spawned task then waits
+//! in its global queue, and a local task rings the [`Alarm`]. A self-test checks all this before the first run. If it
+//! fails, no time is skipped.
 
 use super::look_for_events;
 use crate::kernel::world::{self, World};
 use crate::kernel::{system, threads};
 use std::future::poll_fn;
 use std::mem::take;
-use std::task::Poll;
+use std::pin::pin;
+use std::sync::Arc;
+use std::sync::atomic::{AtomicBool, Ordering};
+use std::task::{Context, Poll, Wake, Waker};
 use std::time::Duration;
 use tokio::time::Instant;
 
@@ -29,9 +36,54 @@ pub(super) enum Probe {
     },
 }
 
+/// The waker of the local tasks of a process.
+pub(super) struct Alarm {
+    /// Whether it has been woken since those tasks were last polled.
+    has_rung: AtomicBool,
+    runtime: Waker,
+}
+
+impl Alarm {
+    pub(super) fn new(runtime: &Waker) -> Arc<Self> {
+        Arc::new(Self { has_rung: AtomicBool::new(false), runtime: runtime.clone() })
+    }
+
+    pub(super) fn waker(self: &Arc<Self>) -> Waker {
+        Arc::clone(self).into()
+    }
+}
+
+impl Wake for Alarm {
+    fn wake(self: Arc<Self>) {
+        self.has_rung.store(true, Ordering::Relaxed);
+        self.runtime.wake_by_ref();
+    }
+}
+
+/// Polls the local tasks of a host with a new alarm, which they keep until the next tick.
+pub(super) async fn with_alarm(host: usize, tasks: impl Future<Output = ()>) {
+    let alarm = poll_fn(|context| Poll::Ready(Alarm::new(context.waker()))).await;
+    world::with(|world| {
+        if let Some(pace) = &mut world.hosts[host].pace {
+            pace.alarm = Arc::clone(&alarm);
+        }
+    });
+
+    let waker = alarm.waker();
+    let mut tasks = pin!(tasks);
+    poll_fn(|_| {
+        alarm.has_rung.store(false, Ordering::Relaxed);
+        tasks.as_mut().poll(&mut Context::from_waker(&waker))
+    })
+    .await;
+}
+
 /// Returns whether no task and no thread of a host can go on in this millisecond.
 pub(super) fn is_idle(world: &World, host: usize) -> bool {
-    world.hosts[host].pace.as_ref().is_some_and(|pace| world.clock_ms(host) < pace.idle_until_ms)
+    let Some(pace) = &world.hosts[host].pace else { return false };
+    world.clock_ms(host) < pace.idle_until_ms
+        && !pace.alarm.has_rung.load(Ordering::Relaxed)
+        && pace.handle.metrics().global_queue_depth() == 0
         && world.hosts[host].writes.is_empty()
         && !system::has_events(world, host)
         && threads::ready(world, host).is_empty()
@@ -55,7 +107,7 @@ pub(crate) fn note_wait_for_events(world: &mut World, host: usize, timeout: Opti
 pub(super) async fn run_until_idle(host: usize) -> bool {
     let is_wanted = world::with(|world| {
         let Some(pace) = &mut world.hosts[host].pace else { return false };
-        if proofmark_hooks::IS_AVAILABLE && world.faults.plan.skips_idle_time {
+        if proofmark_hooks::IS_AVAILABLE && world.faults.plan.skips_idle_time && !world.options.needs_every_tick {
             pace.idle_until_ms = 0;
             pace.probe = Probe::Wanted;
         }
@@ -115,7 +167,7 @@ pub(super) fn finish_probe(host: usize) {
             && let Probe::Parking { idle_ms } = pace.probe
         {
             pace.probe = Probe::Done { idle_ms };
-            world.wakers.push(pace.waker.clone());
+            world.wakers.push(pace.alarm.waker());
         }
     });
 }
@@ -126,10 +178,10 @@ pub(super) fn cancel_probe(host: usize) {
         if let Some(pace) = &mut world.hosts[host].pace
             && take(&mut pace.probe) == Probe::Wanted
         {
-            world.wakers.push(pace.waker.clone());
+            world.wakers.push(pace.alarm.waker());
         }
     });
 }
 
-/// A process runs at least this often, since a thread outside of the run can wake its tasks without an event.
+/// A process runs at least this often, since code outside of it can set one of its timers without an event.
 const MAX_IDLE: Duration = Duration::from_millis(64);

@@ -13,7 +13,6 @@ use proofmark_hooks::internal::{FileDetails, FileFlags};
 use proofmark_hooks::{At, Change, Descriptors, Files, OpenFlags, Outcome, Status, Transfer};
 use proofmark_scenario::FaultKind;
 use std::ffi::OsString;
-use std::fs::TryLockError;
 use std::io::{self, ErrorKind, Seek, SeekFrom};
 use std::ops::Range;
 use std::path::{Path, PathBuf};
@@ -140,10 +139,13 @@ impl Files for Kernel {
     fn lock(&self, descriptor: i32, is_exclusive: Option<bool>, waits: bool) -> io::Result<()> {
         loop {
             let (host, file) = find_file(descriptor)?;
-            match file.set_lock(is_exclusive) {
-                Err(TryLockError::WouldBlock) if waits => threads::sleep(host, Duration::from_millis(1)),
-                result => return Ok(result?),
+            if file.set_lock(is_exclusive)? {
+                return Ok(());
             }
+            if !waits {
+                return Err(ErrorKind::WouldBlock.into());
+            }
+            threads::sleep(host, Duration::from_millis(1));
         }
     }
 

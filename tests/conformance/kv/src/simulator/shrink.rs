@@ -2,8 +2,8 @@
 
 use super::{faults, run};
 use crate::tally::{self, Checked, Part};
+use proofmark_check::Watch;
 use proofmark_conform::outcome::{Conformance, FoundDivergence};
-use proofmark_registry::service::Watch;
 use proofmark_scenario::Plan;
 use std::panic::catch_unwind;
 

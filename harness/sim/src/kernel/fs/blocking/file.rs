@@ -8,6 +8,7 @@ use crate::kernel::system::note_large_file;
 use crate::kernel::world::{self, World};
 use proofmark_hooks::internal::Errno;
 use proofmark_scenario::FaultKind;
+#[rustversion::since(1.89)]
 use std::fs::TryLockError;
 use std::io::{self, ErrorKind, Read, Seek, SeekFrom, Write};
 use std::ops::Range;
@@ -80,19 +81,23 @@ impl File {
         Ok(Self(Arc::clone(&self.0)))
     }
 
-    /// Takes an exclusive lock, unless the file is locked through another handle.
+    /// Takes an exclusive lock, unless the file is locked through another handle. It needs Rust 1.89.
+    #[rustversion::since(1.89)]
+    #[clippy::msrv = "1.89"]
     pub fn try_lock(&self) -> Result<(), TryLockError> {
-        self.set_lock(Some(true))
+        if self.set_lock(Some(true)).map_err(TryLockError::Error)? { Ok(()) } else { Err(TryLockError::WouldBlock) }
     }
 
-    /// Takes a shared lock, unless another handle has an exclusive one.
+    /// Takes a shared lock, unless another handle has an exclusive one. It needs Rust 1.89.
+    #[rustversion::since(1.89)]
+    #[clippy::msrv = "1.89"]
     pub fn try_lock_shared(&self) -> Result<(), TryLockError> {
-        self.set_lock(Some(false))
+        if self.set_lock(Some(false)).map_err(TryLockError::Error)? { Ok(()) } else { Err(TryLockError::WouldBlock) }
     }
 
     /// Releases the lock.
     pub fn unlock(&self) -> io::Result<()> {
-        Ok(self.set_lock(None)?)
+        self.set_lock(None).map(drop)
     }
 
     /// Makes a sync that takes no time.
@@ -214,9 +219,9 @@ impl File {
         self.0.appends.store(appends, Ordering::Relaxed);
     }
 
-    /// Takes an exclusive or a shared lock, or releases it.
-    pub(crate) fn set_lock(&self, is_exclusive: Option<bool>) -> Result<(), TryLockError> {
-        let is_free = with_disk(|disk| {
+    /// Takes an exclusive or a shared lock, or releases it. Returns false if another handle has a conflicting lock.
+    pub(crate) fn set_lock(&self, is_exclusive: Option<bool>) -> io::Result<bool> {
+        with_disk(|disk| {
             disk.locks.retain(|(holder, _)| holder.upgrade().is_some_and(|holder| !Arc::ptr_eq(&holder, &self.0)));
             let Some(is_exclusive) = is_exclusive else { return Ok(true) };
             let is_same = |holder: Arc<Open>| holder.inode.number == self.0.inode.number;
@@ -224,8 +229,7 @@ impl File {
             let is_free = others.all(|&(_, is_other_exclusive)| !is_exclusive && !is_other_exclusive);
             disk.locks.extend(is_free.then(|| (Arc::downgrade(&self.0), is_exclusive)));
             Ok(is_free)
-        });
-        if is_free.map_err(TryLockError::Error)? { Ok(()) } else { Err(TryLockError::WouldBlock) }
+        })
     }
 
     pub(crate) fn inode(&self) -> Inode {

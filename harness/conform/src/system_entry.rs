@@ -1,0 +1,80 @@
+//! A system with its types erased, as an entry of a registry.
+
+use crate::cluster::Cluster;
+use crate::interleave::{self, Interleavings};
+use crate::links::{CodeMutant, Link, Linked, Links, links_of};
+use crate::steps::{self, Protocol};
+use proofmark_row::{BuildResult, ModelEntry, MutantEntry};
+use proofmark_vocabulary::{Bound, Constant, Constants};
+use std::sync::Arc;
+
+/// A system: code that is linked to its model.
+pub struct SystemEntry {
+    /// The name on the command line.
+    pub name: &'static str,
+    /// Description of the code.
+    pub about: &'static str,
+    /// The cluster of its nodes as a model. Its name is the system's with the suffix `.cluster`.
+    pub cluster: ModelEntry,
+    /// The links that judge runs.
+    pub links: Box<dyn Links>,
+    /// The cases of its concurrent code, if it has any.
+    pub interleavings: Option<&'static dyn Interleavings>,
+}
+
+impl SystemEntry {
+    /// Returns the entry of code that is linked to its model.
+    #[track_caller]
+    pub fn of<S: Linked>() -> Self {
+        let cluster = cluster_entry(S::NAME, S::ABOUT, (S::constants(), S::bounds()), S::MUTANTS, |constants, bug| {
+            Ok(Box::new(Arc::new(Cluster::of(S::new(constants, bug)?))))
+        });
+        Self { name: S::NAME, about: S::ABOUT, cluster, links: links_of::<S>(), interleavings: S::interleavings() }
+    }
+
+    /// Returns the entry of a protocol's code that is checked step by step.
+    #[track_caller]
+    pub fn of_protocol<P: Protocol>() -> Self {
+        let cluster = cluster_entry(P::NAME, P::ABOUT, (P::constants(), P::bounds()), P::MUTANTS, |constants, bug| {
+            Ok(Box::new(Arc::new(steps::Cluster::of(P::new(constants, bug)?))))
+        });
+        Self { name: P::NAME, about: P::ABOUT, cluster, links: steps::links_of::<P>(), interleavings: None }
+    }
+
+    /// The links that it has, in order.
+    pub fn own_links(&self) -> Vec<Link> {
+        let of_cases = self.interleavings.map(|_| Link::L6);
+        self.links.offered().into_iter().chain(of_cases).collect()
+    }
+
+    /// The cases of its concurrent code.
+    pub fn cases(&self) -> Vec<interleave::Case> {
+        self.interleavings.map(Interleavings::cases).unwrap_or_default()
+    }
+}
+
+/// Returns the entry of a system's cluster, whose own check is refinement. Its name is the system's with the suffix
+/// `.cluster`.
+#[track_caller]
+fn cluster_entry<B: Copy + Send + Sync + 'static>(
+    system: &'static str,
+    about: &'static str,
+    (constants, bounds): (Vec<Constant>, Vec<Bound>),
+    mutants: &'static [CodeMutant<B>],
+    make: fn(&Constants, Option<B>) -> BuildResult,
+) -> ModelEntry {
+    // Names live as long as the program; there are as many as there are systems.
+    let name = Box::leak(format!("{system}.cluster").into_boxed_str());
+    let mut entry = ModelEntry::new(name, about, move |constants, name| {
+        make(constants, mutants.iter().find(|mutant| Some(mutant.name) == name).map(|mutant| mutant.bug))
+    });
+    let planted = mutants.iter().map(|mutant| MutantEntry {
+        name: mutant.name,
+        bound: mutant.bound,
+        expected: mutant.expected.to_vec(),
+        lesson: mutant.lesson,
+    });
+    (entry.constants, entry.bounds, entry.mutants) = (constants, bounds, planted.collect());
+    entry.target = (system, Link::L1);
+    entry
+}

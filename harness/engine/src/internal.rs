@@ -1,0 +1,25 @@
+//! Parts for the macros and for the other crates of proofmark. They are not public API.
+
+pub mod explanation;
+pub mod failure;
+pub mod kind;
+pub mod link;
+pub mod search;
+pub mod steps;
+pub mod store;
+pub mod verdict;
+
+pub use crate::is_optimised;
+
+use crate::Config;
+use proofmark_check::Options;
+
+/// Returns the configuration for the options that the functions of `proofmark_harness::testing` take.
+pub fn config(options: &Options) -> Config {
+    Config { settings: options.clone().into(), ..Config::new() }
+}
+
+/// Adds whether the test is optimised.
+pub fn with_build(config: Config, is_optimised: bool) -> Config {
+    Config { is_optimised, ..config }
+}

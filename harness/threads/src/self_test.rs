@@ -1,0 +1,58 @@
+//! Tests that the user's versions of loom and shuttle still say what this crate expects.
+//!
+//! They report failures only in the texts of their panics, which any release may change. A correct object that waits
+//! would then seem to panic.
+
+use crate::explorer::{Explorer, Sample};
+use crate::isolate;
+use crate::protocol::{Failure, Kind, Report};
+use crate::test::Options;
+use std::sync::Arc;
+
+/// Runs the samples of an explorer. The caller must be a child process that catches panics.
+pub(crate) fn run(explorer: &'static dyn Explorer) -> Report {
+    let options = move || Options { max_branches: MAX_BRANCHES, runs: 1, ..Options::new(explorer) };
+    for sample in explorer.samples() {
+        let ended = isolate::catch(move || explorer.explore(&options(), 0, Arc::new(sample.body)));
+        if let Err(symptom) = compare(sample, ended.err()) {
+            let text = format!("the self-test {} fails, because {symptom}\n{REMEDY}", explorer.place());
+            return Report { failure: Some(Failure::new(Kind::Unusable, text)), ..Report::default() };
+        }
+    }
+
+    let can_trace = isolate::catch(move || explorer.can_trace(&options())).unwrap_or(false);
+    Report { lacks_log: !can_trace, ..Report::default() }
+}
+
+/// Compares the end of a sample with the expected one.
+fn compare(sample: &Sample, failure: Option<Failure>) -> Result<(), String> {
+    match failure {
+        Some(failure) if Some(failure.kind) == sample.failure => Ok(()),
+        Some(failure) => Err(format!("{} gives an unknown message: {}", sample.name, failure.text)),
+        // A later version may lift a limit.
+        None if !sample.failure.is_some_and(Kind::is_bug) => Ok(()),
+        None => Err(format!("{} goes unnoticed.", sample.name)),
+    }
+}
+
+/// The note for each result of a build in which loom's log cannot be read.
+pub(crate) const NO_LOG: &str = "note: loom's log is missing or has changed. Turn off tracing's features `max_level_*` \
+    and `release_max_level_*` in tests, or use loom 0.7.3.\nA pass is still valid. But three threads that spin may \
+    never finish, and loom's false alarms about `try_lock`, `SeqCst` and `store` are not recognised.";
+const REMEDY: &str = "Update proofmark, or select loom 0.7.3 or shuttle 0.8.1 with `cargo update --precise`.";
+/// Only an endless sample has more.
+const MAX_BRANCHES: usize = 100;
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_reworded_or_missed_failure_is_refused_but_a_lifted_limit_is_not() {
+        let deadlock = Sample { name: "a deadlock", failure: Some(Kind::Deadlock), body: || () };
+        let reworded = Failure::new(Kind::Panic, "stuck");
+        assert_eq!(compare(&deadlock, Some(reworded)).unwrap_err(), "a deadlock gives an unknown message: stuck");
+        assert_eq!(compare(&deadlock, None).unwrap_err(), "a deadlock goes unnoticed.");
+        assert_eq!(compare(&Sample { failure: Some(Kind::Incomplete), ..deadlock }, None), Ok(()));
+    }
+}

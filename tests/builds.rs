@@ -1,0 +1,110 @@
+//! The documented commands and users' tests build only what they need, and nothing expensive twice.
+
+use std::collections::BTreeSet;
+use std::process::Command;
+
+/// Cargo compiles a crate again, with all that depends on it, if it has other features.
+#[test]
+fn the_tests_reuse_the_build_of_the_first_command() {
+    assert_reused(&crates("-p quickstart --edges normal,build"), &of_main_tests());
+
+    // The whole program gives the command line more features. It is not optimised, and compiles quickly.
+    let optimised = crates("-p quickstart --edges normal,build --prune proofmark-harness");
+    assert_reused(&optimised, &crates("--workspace"));
+}
+
+#[test]
+fn the_first_command_builds_neither_the_store_nor_a_server() {
+    let built = crates("-p quickstart --edges normal,build");
+    assert_lacks(&built, STORE_AND_SERVERS);
+    assert_lacks(&built, &["proofmark-testing", "tokio"]);
+}
+
+#[test]
+fn the_main_tests_build_neither_the_store_nor_a_server() {
+    assert_lacks(&of_main_tests(), STORE_AND_SERVERS);
+}
+
+/// Only `--workspace` gives them the features that the simulator needs.
+#[test]
+fn installed_programs_get_neither_the_simulator_nor_a_clock_that_can_be_paused() {
+    let built = crates("-p proofmark -p proofmark-kv -p proofmark-ring-cli --edges normal,build");
+    assert_lacks(&built, &["proofmark-hooks"]);
+
+    let has_test_util = |line: &String| name(line) == "tokio" && line.contains("test-util");
+    assert!(!built.iter().any(has_test_util));
+    assert!(crates("--workspace").iter().any(has_test_util));
+}
+
+#[test]
+fn an_edit_of_the_driver_rebuilds_no_model_and_no_mapping() {
+    let users = crates("--workspace --invert proofmark-engine --edges normal,build");
+    assert!(users.iter().any(|line| name(line) == "proofmark-registry"));
+    for line in users {
+        assert!(!line.starts_with("proofmark-mapping") && !line.starts_with("proofmark-model"), "{line}");
+    }
+}
+
+#[test]
+fn a_users_first_test_builds_few_crates() {
+    let built = crates("-p proofmark-testing --edges normal,build");
+    assert!(count(&built) <= MAX_CRATES, "{built:#?}");
+    assert_lacks(&built, HEAVY);
+    // It needs a C compiler. loom's coroutines depend on it, but use it only on rare targets.
+    assert_lacks(&built, &["cc"]);
+}
+
+#[test]
+fn loom_adds_few_crates() {
+    let built = crates("-p proofmark-testing --features loom --edges normal,build");
+    assert!(count(&built) <= MAX_CRATES + 25, "{built:#?}");
+    assert_lacks(&built, HEAVY);
+}
+
+#[track_caller]
+fn assert_reused(earlier: &BTreeSet<String>, later: &BTreeSet<String>) {
+    let differing: Vec<_> = earlier.difference(later).collect();
+    let wanted: Vec<_> = later.iter().filter(|line| differing.iter().any(|other| name(other) == name(line))).collect();
+    assert!(differing.is_empty(), "let quickstart enable the features of {wanted:#?} instead of {differing:#?}");
+}
+
+#[track_caller]
+fn assert_lacks(built: &BTreeSet<String>, unwanted: &[&str]) {
+    assert!(built.iter().any(|line| name(line) == "proofmark-check"), "{built:#?}");
+    for line in built {
+        assert!(!unwanted.contains(&name(line)), "it builds {line}");
+    }
+}
+
+/// Returns the crates that `cargo test-main` builds.
+fn of_main_tests() -> BTreeSet<String> {
+    let lines = include_str!("../.cargo/config.toml").lines();
+    crates(&lines.filter(|line| line.starts_with("    -p ")).collect::<String>())
+}
+
+/// Returns a line with the name, the version and the features of each crate that `cargo tree` lists.
+fn crates(selection: &str) -> BTreeSet<String> {
+    let options = ["tree", "--offline", "--prefix", "none", "--format", "{p} [{f}]"];
+    let output = Command::new(env!("CARGO")).args(options).args(selection.split_whitespace()).output().unwrap();
+    assert!(output.status.success(), "{}", String::from_utf8_lossy(&output.stderr));
+
+    let lines = String::from_utf8(output.stdout).unwrap();
+    lines.lines().map(|line| line.trim_end_matches(" (*)").to_owned()).collect()
+}
+
+/// Counts a crate once, even if build scripts need it with other features.
+fn count(built: &BTreeSet<String>) -> usize {
+    built.iter().map(|line| line.split('[').next()).collect::<BTreeSet<_>>().len()
+}
+
+fn name(line: &str) -> &str {
+    line.split(' ').next().unwrap_or_default()
+}
+
+const MAX_CRATES: usize = 90;
+
+/// Crates that a user's test must not need. tokio also loses modules under `--cfg loom`.
+const HEAVY: &[&str] = &["askama", "axum", "chrono", "clap", "shuttle", "tokio"];
+
+const STORE_AND_SERVERS: &[&str] =
+    &["axum", "cel", "proofmark-impl", "proofmark-ring", "rusqlite", "rustls", "timely", "utoipa"];
