@@ -45,7 +45,7 @@ fn the_search_is_breadth_first_where_the_order_matters() {
         (Graph { goal: Some(7_050), ..square() }, threads(2)),
         (Graph { text: Text::NoiseFrom(0), ..square() }, threads(2)),
         (square(), Options { max_states: Some(5_000), ..threads(2) }),
-        (square(), Options { timeout: Some(Duration::from_hours(1)), ..threads(2) }),
+        (square(), Options { timeout: Some(Duration::from_secs(3_600)), ..threads(2) }),
     ] {
         assert_eq!(agrees(graph, options).traversal, Traversal::BreadthFirst);
     }

@@ -42,7 +42,11 @@ fn it_searches_breadth_first_where_it_must_and_says_why() {
     let square = Arc::new(Graph::square(3));
     let partial = Arc::new(Graph { hash_omits: Some("nothing"), ..Graph::square(3) });
     for (model, options, expected) in [
-        (&live, Options { timeout: Some(Duration::from_hours(1)), ..threads(1) }, Traversal::BreadthFirstForLiveness),
+        (
+            &live,
+            Options { timeout: Some(Duration::from_secs(3_600)), ..threads(1) },
+            Traversal::BreadthFirstForLiveness,
+        ),
         (&partial, threads(1), Traversal::BreadthFirstForPartialHash),
         (&square, Options { max_depth: Some(9), ..threads(1) }, Traversal::BreadthFirstForDepthLimit),
         (&square, Options { engine: Engine::Stateright, ..threads(1) }, Traversal::BreadthFirstForEngine),
@@ -266,7 +270,7 @@ fn each_thread_gets_work() {
         recorded.0.lock().unwrap().insert(std::thread::current().id());
         if at < 1 << 60 { vec![2 * at + 1, 2 * at + 2] } else { Vec::new() }
     });
-    let options = Options { timeout: Some(Duration::from_mins(1)), ..threads(3) };
+    let options = Options { timeout: Some(Duration::from_secs(60)), ..threads(3) };
     assert_eq!(watched(&Arc::new(huge), options, seen.as_ref()).0.cut, Some(Cut::Interrupted));
 }
 

@@ -104,22 +104,22 @@ impl Picture {
 
     /// Adds a row. Rows are drawn one below the other, so that their cells line up.
     pub fn row(&mut self, name: &dyn Display) -> &mut Row {
-        self.rows.push_mut(Row::new(name))
+        append(&mut self.rows, Row::new(name))
     }
 
     /// Adds a table.
     pub fn table(&mut self, name: &dyn Display) -> &mut Table {
-        self.tables.push_mut(Table { name: name.to_string(), columns: Vec::new(), rows: Vec::new() })
+        append(&mut self.tables, Table { name: name.to_string(), columns: Vec::new(), rows: Vec::new() })
     }
 
     /// Adds a ring. Its cells are equal arcs, clockwise from the top, and the mark of a cell labels the end of its arc.
     pub fn ring(&mut self, name: &dyn Display) -> &mut Row {
-        self.rings.push_mut(Row::new(name))
+        append(&mut self.rings, Row::new(name))
     }
 
     /// Adds an arrow between two processes.
     pub fn arrow(&mut self, from: usize, to: usize, text: &dyn Display) -> &mut Arrow {
-        self.arrows.push_mut(Arrow { from, to, text: text.to_string(), highlighted: false })
+        append(&mut self.arrows, Arrow { from, to, text: text.to_string(), highlighted: false })
     }
 
     /// Adds a sentence on what is remarkable in this state, such as "Servers 0 and 2 both lead term 1."
@@ -171,7 +171,10 @@ impl Row {
 
     /// Appends a cell.
     pub fn cell(&mut self, text: &dyn Display) -> &mut Cell {
-        self.cells.push_mut(Cell { text: text.to_string(), index: None, colour: None, mark: None, highlighted: false })
+        append(
+            &mut self.cells,
+            Cell { text: text.to_string(), index: None, colour: None, mark: None, highlighted: false },
+        )
     }
 }
 
@@ -211,7 +214,7 @@ impl Table {
 
     /// Appends a row, which needs a cell for each column.
     pub fn row(&mut self, name: &dyn Display) -> &mut Row {
-        self.rows.push_mut(Row::new(name))
+        append(&mut self.rows, Row::new(name))
     }
 }
 
@@ -221,4 +224,11 @@ impl Arrow {
         self.highlighted |= condition;
         self
     }
+}
+
+/// Appends an item, and returns it for further changes.
+fn append<T>(items: &mut Vec<T>, item: T) -> &mut T {
+    let index = items.len();
+    items.push(item);
+    &mut items[index]
 }

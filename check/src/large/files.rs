@@ -2,7 +2,7 @@
 
 use super::Disk;
 use serde::{Deserialize, Serialize};
-use std::fs::{self, File, TryLockError};
+use std::fs::{self, File};
 use std::io::{self, ErrorKind, Read, Seek, SeekFrom, Write};
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
@@ -219,15 +219,39 @@ impl Usage {
 /// Locks a directory. It waits a while, because the workers of a killed search need a moment to end.
 fn lock(directory: &Path) -> Result<File, String> {
     let path = directory.join("lock");
-    let file = File::options().create(true).append(true).open(&path).map_err(|error| failed("open", &path, &error))?;
     let started = Instant::now();
     loop {
-        match file.try_lock() {
-            Ok(()) => return Ok(file),
-            Err(TryLockError::WouldBlock) if started.elapsed() < LOCK_WAIT => std::thread::sleep(LOCK_WAIT / 100),
-            Err(TryLockError::WouldBlock) => return Err(format!("another search is using {}", directory.display())),
-            Err(TryLockError::Error(error)) => return Err(failed("lock", &path, &error)),
+        match try_lock(&path)? {
+            Some(file) => return Ok(file),
+            None if started.elapsed() < LOCK_WAIT => std::thread::sleep(LOCK_WAIT / 100),
+            None => return Err(format!("another search is using {}", directory.display())),
         }
+    }
+}
+
+/// Opens a file, and locks it until it is closed. Returns `None` if it is already locked.
+#[cfg(unix)]
+fn try_lock(path: &Path) -> Result<Option<File>, String> {
+    use rustix::fs::{FlockOperation, flock};
+
+    let file = File::options().create(true).append(true).open(path).map_err(|error| failed("open", path, &error))?;
+    match flock(&file, FlockOperation::NonBlockingLockExclusive) {
+        Ok(()) => Ok(Some(file)),
+        Err(rustix::io::Errno::WOULDBLOCK) => Ok(None),
+        Err(error) => Err(failed("lock", path, &error.into())),
+    }
+}
+
+/// Opens a file that nobody else can open until it is closed. Returns `None` if it is already open.
+#[cfg(windows)]
+fn try_lock(path: &Path) -> Result<Option<File>, String> {
+    use std::os::windows::fs::OpenOptionsExt as _;
+    const ERROR_SHARING_VIOLATION: i32 = 32;
+
+    match File::options().create(true).append(true).share_mode(0).open(path) {
+        Ok(file) => Ok(Some(file)),
+        Err(error) if error.raw_os_error() == Some(ERROR_SHARING_VIOLATION) => Ok(None),
+        Err(error) => Err(failed("open", path, &error)),
     }
 }
 

@@ -41,8 +41,11 @@ pub fn high_water() -> u64 {
 /// this.
 pub fn attainable() -> Option<u64> {
     let what = RefreshKind::nothing().with_memory(MemoryRefreshKind::nothing().with_ram());
-    let machine = System::new_with_specifics(what).ok()?.available_memory();
-    Some(resident() + machine.min(available_in_groups().unwrap_or(u64::MAX)))
+    let machine = System::new_with_specifics(what);
+    if machine.total_memory() == 0 {
+        return None;
+    }
+    Some(resident() + machine.available_memory().min(available_in_groups().unwrap_or(u64::MAX)))
 }
 
 #[cfg(target_os = "linux")]
@@ -63,7 +66,7 @@ pub fn safe_share() -> Option<u64> {
 
 fn resident_by_sysinfo() -> u64 {
     let me = Pid::from_u32(std::process::id());
-    let Ok(mut system) = System::new() else { return 0 };
+    let mut system = System::new();
     let what = ProcessRefreshKind::nothing().with_memory();
     system.refresh_processes_specifics(ProcessesToUpdate::Some(&[me]), false, what);
     system.process(me).map_or(0, sysinfo::Process::memory)

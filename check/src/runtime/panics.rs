@@ -1,5 +1,6 @@
 //! Catches panics. They are reported as internal errors, and never mistaken for a verdict.
 
+use super::panic_text;
 use serde::{Deserialize, Serialize};
 use std::cell::{Cell, RefCell};
 use std::panic::{self, AssertUnwindSafe};
@@ -19,7 +20,7 @@ pub fn install() {
             PLACE.set(Some(place));
             return;
         }
-        let message = panic.payload_as_str().unwrap_or(WITHOUT_TEXT).to_owned();
+        let message = panic_text(panic.payload()).unwrap_or(WITHOUT_TEXT).to_owned();
         // The first panic is the cause; later ones come from threads that depend on it.
         FIRST_PANIC.lock().unwrap_or_else(PoisonError::into_inner).get_or_insert((message, place));
     }));
@@ -32,7 +33,7 @@ pub fn install() {
 pub fn catch<T>(work: impl FnOnce() -> T) -> Result<T, String> {
     panic::catch_unwind(AssertUnwindSafe(work)).map_err(|payload| {
         let message = FIRST_PANIC.lock().unwrap_or_else(PoisonError::into_inner).take();
-        let text = text_of(payload.as_ref());
+        let text = panic_text(payload.as_ref()).map(str::to_owned);
         match (message, text) {
             // The panic was passed on with its context in front of the message.
             (Some((message, place)), Some(text)) if text.ends_with(&message) => text + &place,
@@ -59,7 +60,7 @@ pub fn isolate<T>(work: impl FnOnce() -> T) -> Result<T, Caught> {
     let done = panic::catch_unwind(AssertUnwindSafe(work));
     ISOLATED.set(outer);
     done.map_err(|payload| {
-        let message = text_of(payload.as_ref()).unwrap_or_else(|| WITHOUT_TEXT.to_owned());
+        let message = panic_text(payload.as_ref()).unwrap_or(WITHOUT_TEXT).to_owned();
         Caught { message, place: PLACE.take() }
     })
 }
@@ -85,11 +86,6 @@ impl Caught {
         }
         panic!("{text}")
     }
-}
-
-fn text_of(payload: &(dyn std::any::Any + Send)) -> Option<String> {
-    let text = payload.downcast_ref::<&str>().map(|text| (*text).to_owned());
-    text.or_else(|| payload.downcast_ref::<String>().cloned())
 }
 
 const WITHOUT_TEXT: &str = "a panic without a text";

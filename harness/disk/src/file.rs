@@ -3,6 +3,7 @@
 //! A change is recorded before its call, which may fail or write less. So the log has no new bytes. They follow from
 //! the later changes and the current contents.
 
+use crate::queue::pop_front_if;
 use crate::ranges::{ALL, Ranges, indices, inner_pages, outer_pages, split};
 use crate::{Before, PAGE, Patch, Stamp};
 use std::collections::{BTreeMap, VecDeque};
@@ -115,7 +116,7 @@ impl File {
     /// Makes all changes up to a stamp durable.
     pub(crate) fn commit(&mut self, until: Stamp) {
         self.commit_metadata(until);
-        while let Some(change) = self.changes.pop_front_if(|change| change.stamp <= until) {
+        while let Some(change) = pop_front_if(&mut self.changes, |change| change.stamp <= until) {
             self.memory -= change.memory();
             self.extend(self.changes.front().map_or(change.end, |next| next.old_length.min(change.end)));
         }
@@ -125,7 +126,7 @@ impl File {
     /// that has altered the durable length or the blocks, or 0.
     pub(crate) fn commit_metadata(&mut self, until: Stamp) -> Stamp {
         let mut last = 0;
-        while let Some(stamp) = self.metadata.pop_front_if(|stamp| *stamp <= until) {
+        while let Some(stamp) = pop_front_if(&mut self.metadata, |stamp| *stamp <= until) {
             // The parts of a punch share a stamp.
             let mut index = self.count(stamp - 1);
             while !self.changes[index].kind.is_metadata() {
@@ -320,6 +321,6 @@ impl Change {
 
 /// Returns whether a part of a page has only zeros.
 fn is_zero(bytes: &[u8]) -> bool {
-    static ZEROS: [u8; PAGE as usize] = [0; _];
+    static ZEROS: [u8; PAGE as usize] = [0; PAGE as usize];
     *bytes == ZEROS[..bytes.len()]
 }

@@ -10,6 +10,7 @@ mod disk;
 mod file;
 mod mask;
 mod names;
+mod queue;
 mod ranges;
 mod space;
 

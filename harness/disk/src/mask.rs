@@ -6,11 +6,11 @@ use std::{array, iter};
 
 /// One bit for each byte of a sector.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
-pub(crate) struct Mask([u64; SECTOR as usize / 64]);
+pub(crate) struct Mask([u64; WORDS]);
 
 impl Mask {
-    pub(crate) const NONE: Self = Self([0; _]);
-    pub(crate) const ALL: Self = Self([u64::MAX; _]);
+    pub(crate) const NONE: Self = Self([0; WORDS]);
+    pub(crate) const ALL: Self = Self([u64::MAX; WORDS]);
 
     /// Returns the bytes of a range that lie in the sector at the offset `sector`.
     pub(crate) fn of(range: &Range<u64>, sector: u64) -> Self {
@@ -85,3 +85,5 @@ impl Sub for Mask {
         Self(array::from_fn(|word| self.0[word] & !other.0[word]))
     }
 }
+
+const WORDS: usize = SECTOR as usize / 64;

@@ -97,20 +97,24 @@ impl Debug for Rust<'_> {
             Value::Set(members) => f.debug_set().entries(members.iter().map(Rust)).finish(),
             Value::List(members) => f.debug_list().entries(members.iter().map(Rust)).finish(),
             Value::Record(fields) => {
-                let entries =
-                    fields.iter().map(|(name, value)| (fmt::from_fn(move |f| f.write_str(name)), Rust(value)));
-                f.debug_map().entries(entries).finish()
+                let mut map = f.debug_map();
+                for (name, value) in fields {
+                    map.entry(&format_args!("{name}"), &Rust(value));
+                }
+                map.finish()
             }
             Value::Variant(name, content) => match &**content {
                 Value::Record(fields) if name == "Envelope" && fields.keys().eq(["dst", "msg", "src"]) => {
                     write!(f, "({} → {}: {:?})", fields["src"], fields["dst"], Rust(&fields["msg"]))
                 }
-                Value::Record(fields) if let Some(calls) = calls(name, fields) => Rust(&calls).fmt(f),
                 Value::List(members) if name != "Some" && members.len() > 1 => {
                     let mut named = f.debug_tuple(name);
                     members.iter().fold(&mut named, |named, member| named.field(&Rust(member))).finish()
                 }
                 Value::Record(fields) if name != "Some" => {
+                    if let Some(calls) = calls(name, fields) {
+                        return Rust(&calls).fmt(f);
+                    }
                     let mut named = f.debug_struct(name);
                     fields.iter().fold(&mut named, |named, (name, value)| named.field(name, &Rust(value))).finish()
                 }

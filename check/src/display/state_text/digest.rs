@@ -40,7 +40,8 @@ fn of_text(text: &[u8]) -> u64 {
                 // The first member of a set has no space before it, and the others have.
                 at += usize::from(text.get(at) == Some(&b' '));
             }
-            b'}' | b']' | b')' if let Some(parent) = outer.pop() => {
+            b'}' | b']' | b')' => {
+                let Some(parent) = outer.pop() else { continue };
                 group.end_member(before);
                 let members = std::mem::replace(&mut group, parent).members;
                 group.add(&members.to_le_bytes());

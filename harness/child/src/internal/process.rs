@@ -88,7 +88,9 @@ pub fn park_forever() -> ! {
 
 /// Returns the message of a panic, shortened for a report.
 pub fn message_of(panic: &PanicHookInfo<'_>) -> String {
-    let message = panic.payload_as_str().unwrap_or("panic without a message").trim();
+    let payload = panic.payload();
+    let text = payload.downcast_ref::<&str>().copied().or_else(|| payload.downcast_ref().map(String::as_str));
+    let message = text.unwrap_or("panic without a message").trim();
     // Shuttle says behind it how to replay the schedule with shuttle itself.
     let message = message.split("\nfailing schedule:").next().unwrap_or(message);
     message.chars().take(MAX_PANIC_CHARS).collect()

@@ -106,7 +106,9 @@ impl<'a> Source<'a> {
         };
         self.rest()[..length].clone_into(line);
         self.consume(length);
-        while self.invalid.pop_front_if(|invalid| invalid.line < number).is_some() {}
+        while self.invalid.front().is_some_and(|invalid| invalid.line < number) {
+            self.invalid.pop_front();
+        }
         self.scratch.begin_event();
         Ok((length > 0).then_some(number))
     }

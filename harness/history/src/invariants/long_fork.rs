@@ -37,7 +37,7 @@ impl Checker<'_> {
         }
         for mut snapshots in self.snapshots(reads)? {
             snapshots.sort_by_key(|snapshot| snapshot.written.len());
-            for [fewer, more] in snapshots.array_windows() {
+            for (fewer, more) in snapshots.iter().zip(snapshots.iter().skip(1)) {
                 let only = |keys: &[Value], others: &[Value]| {
                     keys.iter().find(|key| others.binary_search(key).is_err()).map(Value::brief)
                 };

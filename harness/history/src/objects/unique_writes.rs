@@ -163,7 +163,9 @@ impl Register<'_> {
         // A chain is left out if an earlier one has a later call.
         let mut open: VecDeque<&Chain> = VecDeque::new();
         for chain in &chains {
-            while open.pop_front_if(|other| other.last_call.time < chain.first_return.time).is_some() {}
+            while open.front().is_some_and(|other| other.last_call.time < chain.first_return.time) {
+                open.pop_front();
+            }
             // This chain must precede all of them. If the first need not precede it, no other must.
             if let Some(other) = open.front().filter(|other| other.first_return.time < chain.last_call.time) {
                 let (old, new) = if self.is_older(other, chain) { (*other, chain) } else { (chain, *other) };

@@ -138,7 +138,7 @@ impl<'a> Check<'a> {
             for (writer, first) in writers {
                 self.compare(&reads, first, &all_writes[offsets[writer]..offsets[writer + 1]]);
             }
-            for &[(earlier, _), (later, _)] in reads.array_windows() {
+            for (&(earlier, _), &(later, _)) in reads.iter().zip(reads.iter().skip(1)) {
                 if key(earlier.version) == key(later.version) && versions.get(earlier.version).writer != NONE {
                     self.infer(later, earlier.version);
                 }

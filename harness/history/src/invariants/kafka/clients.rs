@@ -166,7 +166,9 @@ impl<'a, 'b> Follower<'a, 'b> {
             )
         });
         let gap = (Bound::Included((name, start)), Bound::Excluded((name, to)));
-        for ((_, offset), records) in self.unseen.extract_if(gap, |_, _| true) {
+        while let Some((&key, _)) = self.unseen.range(gap).next()
+            && let Some(((_, offset), records)) = self.unseen.remove_entry(&key)
+        {
             self.losses.extend(records.into_iter().map(|(value, witness)| Loss {
                 proof: index,
                 witness,

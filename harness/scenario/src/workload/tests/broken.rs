@@ -45,7 +45,9 @@ struct System {
 
 impl System {
     fn execute(&mut self, now: u64, client: usize, request: &Request) -> Option<Value> {
-        while let Some((_, writer, update)) = self.backlog.pop_front_if(|(time, ..)| *time + LAG <= now) {
+        while self.backlog.front().is_some_and(|(time, ..)| *time + LAG <= now)
+            && let Some((_, writer, update)) = self.backlog.pop_front()
+        {
             self.replica.execute(writer, &update);
         }
         match (self.flaw, is_update(request)) {
