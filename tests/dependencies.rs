@@ -240,7 +240,13 @@ const RULE: &[Row] = &[
     Row { name: "outbox", ours: &["proofmark-testing"], stateright: true },
     Row { name: "spsc", ours: &["proofmark-testing"], stateright: false },
     Row { name: "tutorials", ours: &["outbox", "proofmark-testing"], stateright: true },
+    Row { name: "proofmark-bench-launcher", ours: &[], stateright: false },
     // A workspace of its own: nothing else builds it, and nothing may import it.
+    Row {
+        name: "proofmark-protocol-benches",
+        ours: &["proofmark-lock-table-benches", "proofmark-replication-benches"],
+        stateright: false,
+    },
     Row {
         name: "proofmark-benches",
         ours: &["proofmark-check", "proofmark-measurement", "proofmark-model-two-phase-commit", "proofmark-vocabulary"],
@@ -312,6 +318,7 @@ const SUPPORT: &str = "proofmark-test-support";
 /// Packages that are workspaces of their own, with their directories.
 const ALONE: &[(&str, &str)] = &[
     ("proofmark-benches", "benches"),
+    ("proofmark-protocol-benches", "benches"),
     ("proofmark-replication-benches", "benches"),
     ("proofmark-lock-table-benches", "benches"),
     ("proofmark-history-benches", "benches"),
