@@ -88,7 +88,7 @@ mod tests {
 
     #[test]
     fn the_guide_has_the_same_lines() {
-        let guide = include_str!("../../../docs/how-to/own-model.md");
+        let guide = include_str!("../../../docs/how-to/own-model.md").replace("\r\n", "\n");
         let (_, block) = guide.split_once("[profile.test.package]").unwrap();
         let (lines, _) = block.split_once("```").unwrap();
         assert!(advice("election").contains(lines), "{lines}");

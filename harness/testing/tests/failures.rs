@@ -36,7 +36,24 @@ fn a_violation_has_its_steps_its_file_and_the_guide() {
     assert_eq!(fs::read_to_string(path.with_file_name(".gitignore")).unwrap(), "*\n");
 
     assert!(message.contains("docs/how-to/own-model.md#add-the-explorer"), "{message}");
-    assert!(include_str!("../../../docs/how-to/own-model.md").contains("\n## Add the explorer\n"));
+    assert!(include_str!("../../../docs/how-to/own-model.md").lines().any(|line| line == "## Add the explorer"));
+}
+
+/// Windows cannot replace an open file.
+#[test]
+fn a_violation_is_saved_again_if_its_file_is_open_or_damaged() {
+    let directory = tempfile::tempdir().unwrap();
+    let first = violation_in(directory.path());
+    let path = first.lines().find_map(|line| line.strip_prefix("saved as: ")).unwrap();
+    let text = fs::read_to_string(path).unwrap();
+
+    fs::write(path, "damaged").unwrap();
+    violation_in(directory.path());
+    assert_eq!(fs::read_to_string(path).unwrap(), text);
+
+    let _open = fs::File::open(path).unwrap();
+    let again = violation_in(directory.path());
+    assert!(again.contains(&format!("saved as: {path}")), "{again}");
 }
 
 #[test]

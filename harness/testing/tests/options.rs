@@ -3,6 +3,7 @@
 use crate::models::{Counter, Lamps, Lit, failure};
 use proofmark_testing::stateright::{Model, Property};
 use proofmark_testing::{Adapted, Config, check};
+use std::path::MAIN_SEPARATOR;
 use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
@@ -109,7 +110,8 @@ fn exactly_the_expected_properties_must_fail() {
 #[test]
 fn a_name_is_used_in_the_message_and_the_file() {
     let message = failure(|| check!(with_two_violations(), Config::new().name("hall-4")));
-    assert!(message.starts_with("hall-4 violates") && message.contains("counterexamples/hall-4-"), "{message}");
+    let file = format!("counterexamples{MAIN_SEPARATOR}hall-4-");
+    assert!(message.starts_with("hall-4 violates") && message.contains(&file), "{message}");
 
     let refusal = failure(|| check!(Lamps::new(), Config::new().name("../hall")));
     assert!(refusal.starts_with("invalid model name"), "{refusal}");

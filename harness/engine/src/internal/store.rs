@@ -20,7 +20,7 @@ pub fn path(directory: &Path, id: &str) -> PathBuf {
 /// If the file cannot be written.
 pub fn write(directory: &Path, id: &str, saved: &Saved) -> Result<(), WriteError> {
     let text = serde_json::to_string_pretty(saved).unwrap_or_default() + "\n";
-    write_atomically(&path(directory, id), text)
+    ensure_content(&path(directory, id), &text)
 }
 
 /// Saves the counterexample of a test, and returns its path.
@@ -29,10 +29,23 @@ pub(crate) fn save_for_test(id: &str, saved: &Saved) -> Result<PathBuf, WriteErr
     let directory = directory(&std::env::current_dir().unwrap_or_default());
     // A test that is meant to fail must leave a clean checkout.
     if !directory.exists() {
-        write_atomically(&directory.join(".gitignore"), "*\n")?;
+        ensure_content(&directory.join(".gitignore"), "*\n")?;
     }
     write(&directory, id, saved)?;
     Ok(path(&directory, id))
+}
+
+/// Writes a file unless it already has this text. Several tests may save the same failure at once, and Windows cannot
+/// replace a file while it is open.
+fn ensure_content(path: &Path, text: &str) -> Result<(), WriteError> {
+    let has_text = || path.is_file() && std::fs::read(path).is_ok_and(|bytes| bytes == text.as_bytes());
+    if has_text() {
+        return Ok(());
+    }
+    match write_atomically(path, text) {
+        Err(_) if has_text() => Ok(()),
+        result => result,
+    }
 }
 
 /// Returns whether a name can be typed on a command line, and be part of a file's name.

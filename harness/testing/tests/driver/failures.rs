@@ -2,7 +2,9 @@
 
 use super::log::Action::{Append, Crash, Sync};
 use super::log::{Log, correct, fails_with, lossy, performing, steps, with_effect};
+use crate::models::failure;
 use proofmark_testing::drive;
+use proofmark_testing::driver::Driver;
 use std::sync::atomic::{AtomicUsize, Ordering::Relaxed};
 use std::task::{Context, Poll, Waker};
 use std::time::Duration;
@@ -86,6 +88,20 @@ fn a_panic_in_drop_is_a_failure_and_hides_no_earlier_one() {
     fails_with(fragile(true), "Log diverges: the code panics in Sync\n  bad sync");
 }
 
+/// Like [`fails_with`], for code that hangs. A short timeout keeps the test fast, but a busy machine may stall another
+/// call for as long. If the report blames such a call, the driver runs again with a longer timeout.
+#[track_caller]
+fn hangs_and_fails_with<C>(driver: impl Fn() -> Driver<Log, C>, start: &str) -> String {
+    for seconds in [1, 8] {
+        let message = failure(|| driver().step_timeout(Duration::from_secs(seconds)).run());
+        if message.starts_with(start) {
+            return message;
+        }
+        assert!(message.starts_with("Log diverges: the code hangs"), "{message}");
+    }
+    fails_with(driver().step_timeout(Duration::from_secs(64)), start)
+}
+
 /// Never returns from its drop once it is stuck.
 struct Joining {
     is_stuck: bool,
@@ -101,11 +117,13 @@ impl Drop for Joining {
 
 #[test]
 fn a_hang_in_drop_hides_no_earlier_failure() {
-    let driver = drive!(Log).create(|_| Ok(Joining { is_stuck: false })).perform(|code, _, _| {
-        code.is_stuck = true;
-        Err("broken".into())
-    });
-    fails_with(driver.step_timeout(Duration::from_secs(1)), "Log diverges: the code returns an error");
+    let driver = || {
+        drive!(Log).create(|_| Ok(Joining { is_stuck: false })).perform(|code, _, _| {
+            code.is_stuck = true;
+            Err("broken".into())
+        })
+    };
+    hangs_and_fails_with(driver, "Log diverges: the code returns an error");
 }
 
 #[test]
@@ -130,14 +148,16 @@ fn a_panic_that_the_runtime_catches_is_a_failure() {
 
 #[test]
 fn a_hang_is_reported_with_its_path() {
-    let driver = correct().step_timeout(Duration::from_secs(1)).perform_async(async |code, &action, _| {
-        if action == Sync {
-            std::future::pending::<()>().await;
-        }
-        code.apply(action);
-        Ok(())
-    });
-    let message = fails_with(driver, "Log diverges: the code hangs in Sync");
+    let driver = || {
+        correct().perform_async(async |code, &action, _| {
+            if action == Sync {
+                std::future::pending::<()>().await;
+            }
+            code.apply(action);
+            Ok(())
+        })
+    };
+    let message = hangs_and_fails_with(driver, "Log diverges: the code hangs in Sync");
     assert!(steps(&message).contains(&"Append") && steps(&message).ends_with(&["Sync"]), "{message}");
 }
 

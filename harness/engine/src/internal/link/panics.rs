@@ -2,6 +2,7 @@
 
 use super::code::Pending;
 use super::record::Cause;
+use proofmark_check::internal::panic_text;
 use std::any::Any;
 use std::backtrace::{Backtrace, BacktraceStatus};
 use std::cell::RefCell;
@@ -75,7 +76,7 @@ pub(super) fn of_other_task() -> Option<Cause> {
 
 impl Panics {
     fn add(&mut self, panic: &PanicHookInfo<'_>) {
-        let mut text = panic.payload_as_str().unwrap_or(WITHOUT_TEXT).to_owned();
+        let mut text = panic_text(panic.payload()).unwrap_or(WITHOUT_TEXT).to_owned();
         if ABORTS.contains(&text.as_str()) {
             let cause = self.of_call.as_ref().or(self.other.as_ref()).map_or("", String::as_str);
             let _ = writeln!(io::stderr(), "the code under test aborts the process with a {text}: {cause}");
@@ -116,8 +117,7 @@ fn update<T>(change: impl FnOnce(&mut Panics) -> T) -> Option<T> {
 
 /// Returns the recorded text of a panic. There is none if a test has replaced the hook, or for `resume_unwind`.
 fn message(recorded: Option<String>, payload: &(dyn Any + Send)) -> String {
-    let text = payload.downcast_ref::<String>().map(String::as_str).or_else(|| payload.downcast_ref::<&str>().copied());
-    recorded.unwrap_or_else(|| text.unwrap_or(WITHOUT_TEXT).to_owned())
+    recorded.unwrap_or_else(|| panic_text(payload).unwrap_or(WITHOUT_TEXT).to_owned())
 }
 
 /// The text between the message of a panic and its backtrace.

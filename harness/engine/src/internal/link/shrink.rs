@@ -257,4 +257,4 @@ const MAX_VARIATIONS: usize = 500;
 /// Limits on shrinking.
 const MAX_STEPS: usize = 200_000;
 const MAX_HANGS: usize = 8;
-const MAX_TIME: Duration = Duration::from_mins(1);
+const MAX_TIME: Duration = Duration::from_secs(60);
