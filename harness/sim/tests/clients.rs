@@ -124,3 +124,11 @@ fn a_plan_that_aims_at_the_leader_is_refused() {
     let error = pair(false, false).replay(&plan).unwrap_err();
     assert!(error.to_string().ends_with("which only tests of processes support"), "{error}");
 }
+
+/// `.ci/newest` runs this with a feature of `serde_json` that passes on fractions as objects.
+#[test]
+fn a_history_in_json_may_have_fractions() {
+    let line = r#"{"process":0,"f":"write","value":[1,2.50,3],"call":0.5,"return":1}"#;
+    let history = proofmark_sim::history::RecordedHistory::parse(line).unwrap();
+    assert_eq!(history.operations()[0].to_string(), "write [1 2.5 3]");
+}

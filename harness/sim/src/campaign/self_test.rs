@@ -64,7 +64,7 @@ impl Findings {
     }
 }
 
-/// Runs [`await_each_cause`] as the only host of a simulation.
+/// Runs [`await_each_cause`] as the only server of a simulation.
 fn test_timing(skips_idle_time: bool) -> Result<(), String> {
     let attempt = || {
         let mut plan = Plan::new(0, 0, Vec::new());
@@ -88,7 +88,8 @@ fn test_timing(skips_idle_time: bool) -> Result<(), String> {
 }
 
 fn run_host() -> Result<(), String> {
-    let names = ["runtime".to_owned()];
+    // The kernel lets a single host block in its runtime, as crash points need. So there is a client, which never runs.
+    let names = ["server", "client"].map(str::to_owned);
     world::with(|world| world.add_hosts(&names, 1));
     let (wake, wakeups) = mpsc::unbounded_channel();
     let (finish, mut finished) = oneshot::channel();
