@@ -3,7 +3,35 @@
 
 use serde::Serialize;
 use std::iter::repeat_n;
-use std::time::Instant;
+use std::time::{Duration, Instant};
+
+/// A library, with its settings.
+pub struct Subject {
+    /// The name in every output.
+    pub name: &'static str,
+    /// Returns the time that a new cluster takes to commit a number of commands, without its election. The number must
+    /// be a multiple of the batch.
+    pub time: fn(Load, usize) -> Duration,
+}
+
+/// Our protocols and their peers.
+pub const SUBJECTS: &[Subject] = &[
+    Subject { name: "proofmark, Raft", time: |load, commands| time(proofmark::raft(), load, commands) },
+    Subject { name: "proofmark, Multi-Paxos", time: |load, commands| time(proofmark::paxos(), load, commands) },
+    #[cfg(feature = "raft-rs")]
+    Subject {
+        name: "raft-rs 0.7",
+        time: |load, commands| time(raft_rs::Cluster::new().expect("valid settings"), load, commands),
+    },
+    Subject {
+        name: "omnipaxos 0.2",
+        time: |load, commands| time(omnipaxos::Cluster::new(1).expect("valid settings"), load, commands),
+    },
+    Subject {
+        name: "omnipaxos 0.2, with batch_size",
+        time: |load, commands| time(omnipaxos::Cluster::new(load.batch).expect("valid settings"), load, commands),
+    },
+];
 
 /// The commands of a run.
 #[derive(Clone, Copy, Serialize)]
@@ -13,9 +41,6 @@ pub struct Load {
     /// Number of commands that are proposed at once. The next batch follows when this one is committed.
     pub batch: usize,
 }
-
-/// Number of commands that a run commits.
-const COMMANDS: usize = 400_000;
 
 impl Load {
     /// Makes the commands in the type that a cluster stores.
@@ -30,13 +55,15 @@ pub trait Replicates {
     fn commit(&mut self, load: Load) -> usize;
 }
 
-/// Returns how many commands are committed in a second.
-pub fn measure(mut cluster: impl Replicates, load: Load) -> f64 {
-    let (mut committed, start) = (0, Instant::now());
-    while committed < COMMANDS {
+fn time(mut cluster: impl Replicates, load: Load, commands: usize) -> Duration {
+    let mut committed = 0;
+    let start = Instant::now();
+    for _ in 0..commands / load.batch {
         committed += cluster.commit(load);
     }
-    committed as f64 / start.elapsed().as_secs_f64()
+    let elapsed = start.elapsed();
+    assert_eq!(committed, commands, "each proposed command is committed once");
+    elapsed
 }
 
 /// Our Raft and our Multi-Paxos.
@@ -125,6 +152,7 @@ pub mod proofmark {
 }
 
 /// raft-rs, the library of `TiKV`.
+#[cfg(feature = "raft-rs")]
 pub mod raft_rs {
     use super::{Load, Replicates};
     use raft::eraftpb::{ConfState, Entry};

@@ -3,7 +3,7 @@
 use clap::Parser;
 use proofmark_measurement::options::Runs;
 use proofmark_measurement::{Measurement, json};
-use proofmark_replication_benches::{Load, measure, omnipaxos, proofmark, raft_rs};
+use proofmark_replication_benches::{Load, SUBJECTS};
 
 #[global_allocator]
 static ALLOCATOR: mimalloc::MiMalloc = mimalloc::MiMalloc;
@@ -16,26 +16,23 @@ struct Options {
     runs: Runs,
 }
 
-const SUBJECTS: [&str; 5] =
-    ["proofmark, Raft", "proofmark, Multi-Paxos", "raft-rs 0.7", "omnipaxos 0.2", "omnipaxos 0.2, with batch_size"];
+/// Number of commands that a run commits.
+const COMMANDS: usize = 400_000;
 
-fn main() -> Result<(), Box<dyn std::error::Error>> {
+fn main() {
     let Options { runs } = Options::parse();
     for bytes in [16, 256] {
         for batch in [1, 64] {
             let load = Load { bytes, batch };
             let mut rates = [const { Vec::new() }; SUBJECTS.len()];
             for _ in 0..runs.get() {
-                rates[0].push(measure(proofmark::raft(), load));
-                rates[1].push(measure(proofmark::paxos(), load));
-                rates[2].push(measure(raft_rs::Cluster::new()?, load));
-                rates[3].push(measure(omnipaxos::Cluster::new(1)?, load));
-                rates[4].push(measure(omnipaxos::Cluster::new(batch)?, load));
+                for (subject, rates) in SUBJECTS.iter().zip(&mut rates) {
+                    rates.push(COMMANDS as f64 / (subject.time)(load, COMMANDS).as_secs_f64());
+                }
             }
-            for (subject, rates) in SUBJECTS.into_iter().zip(rates) {
-                Measurement::of("replication", subject, json!(load), "commands/s", rates).print();
+            for (subject, rates) in SUBJECTS.iter().zip(rates) {
+                Measurement::of("replication", subject.name, json!(load), "commands/s", rates).print();
             }
         }
     }
-    Ok(())
 }

@@ -1,4 +1,4 @@
-//! The command line.
+//! The command line. `harness/src/cli/bench.rs` repeats these options, so that they need no `--`.
 
 use clap::{Parser, value_parser};
 use std::path::PathBuf;

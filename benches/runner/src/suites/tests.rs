@@ -1,7 +1,8 @@
-//! Each suite builds only what it measures. These tests ask `cargo tree`, and compile nothing.
+//! Each suite builds only what it measures. These tests ask `cargo tree`, and compile no suite.
 
 use super::SUITES;
 use crate::launch::workspace;
+use proofmark_measurement::Json;
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
 use std::process::Command;
@@ -28,7 +29,11 @@ const ALLOWED: &[Allowed] = &[
     Allowed { suite: "plain", ours: CHECKER, others: "stateright" },
     Allowed { suite: "actors", ours: CHECKER, others: "stateright" },
     Allowed { suite: "large", ours: "input vocabulary", others: "stateright" },
-    Allowed { suite: "driver", ours: "check shrink testing vocabulary", others: "proptest-state-machine stateright" },
+    Allowed {
+        suite: "driver",
+        ours: "check engine shrink testing vocabulary",
+        others: "proptest-state-machine stateright",
+    },
     Allowed {
         suite: "history",
         ours: "check history linearizability shrink vocabulary",
@@ -76,6 +81,30 @@ fn each_suite_builds_only_what_it_measures() {
         }
     }
     assert!(problems.is_empty(), "{problems:#?}");
+}
+
+#[test]
+fn cargo_bench_builds_only_the_protocols_without_planted_bugs() {
+    let allowed = "core lock-table-benches measurement protocol-benches protocols replication-benches";
+    let crates = crates(&workspace().join("protocols"), &[]);
+    let ours: Vec<_> = crates.keys().filter_map(|name| name.strip_prefix("proofmark-")).collect();
+    assert_eq!(ours.join(" "), allowed);
+    assert!(!crates["proofmark-protocols"].contains("mutants"));
+}
+
+/// Any other target would be compiled with all its dependencies, and then refuse criterion's options.
+#[test]
+fn cargo_bench_at_the_root_builds_only_the_launcher() {
+    let target = tempfile::tempdir().unwrap();
+    let mut cargo = Command::new(env!("CARGO"));
+    cargo.current_dir(workspace().join("..")).env("CARGO_TARGET_DIR", target.path());
+    let output = cargo.args(["bench", "--locked", "--no-run", "--message-format=json"]).output().unwrap();
+    assert!(output.status.success(), "{}", String::from_utf8_lossy(&output.stderr));
+
+    let messages = serde_json::Deserializer::from_slice(&output.stdout).into_iter::<Json>().map(Result::unwrap);
+    let artifacts = messages.filter(|message| message["reason"] == "compiler-artifact");
+    let built: Vec<_> = artifacts.map(|artifact| artifact["target"]["name"].clone()).collect();
+    assert_eq!(built, ["launcher"], "set `bench = false` for the other targets of the default members");
 }
 
 #[test]
