@@ -178,7 +178,7 @@ fn execute(session: &mut Session<'_>, command: Option<Command>, added: &Added) -
         Some(Command::Replay { counterexample }) => replay::run(session, &counterexample),
         Some(Command::Pin { counterexample, corpus }) => pin::run(session, &counterexample, corpus.as_deref()),
         Some(Command::Explore(options)) => explore::run(session, &options),
-        Some(Command::Bench { names }) => bench::run(session, &names),
+        Some(Command::Bench(options)) => bench::run(session, &options),
         Some(Command::Completions { shell }) => pages::completions(session, shell, added),
         Some(Command::Man) => pages::man(session, added),
     }

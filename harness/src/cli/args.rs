@@ -89,11 +89,7 @@ pub(super) enum Command {
     /// Explore a model's states in a browser
     Explore(Explore),
     /// Run the benchmarks of a checkout beside other tools
-    Bench {
-        /// Benchmarks to run (default: all); options after `--` go to their runner
-        #[arg(value_name = "NAME")]
-        names: Vec<String>,
-    },
+    Bench(super::bench::Options),
     /// Print shell completions
     Completions {
         /// Shell

@@ -2,16 +2,90 @@
 
 use super::session::Session;
 use super::{CommandResult, Failure, exit, interrupt};
+use clap::{Args, ValueHint};
+use std::ffi::OsString;
 use std::io::{BufRead, BufReader};
 use std::path::{Path, PathBuf};
 use std::process::{Child, Command, Stdio};
 use std::sync::mpsc::{self, RecvTimeoutError};
 use std::time::Duration;
 
-pub(super) fn run(session: &mut Session<'_>, names: &[String]) -> CommandResult {
+/// The options of the runner, which checks their values.
+#[derive(Debug, Args)]
+pub(super) struct Options {
+    /// Suites to run, or the beginnings of their names (default: all); a suite's own options follow `-- --`
+    #[arg(value_name = "NAME")]
+    names: Vec<String>,
+    /// List the suites
+    #[arg(long)]
+    list: bool,
+    /// Compare with this saved run, and exit with 32 on a regression (default: the latest run, without failing)
+    #[arg(long, value_name = "FILE", value_hint = ValueHint::FilePath)]
+    baseline: Option<OsString>,
+    /// Show this saved run instead of measuring
+    #[arg(long, value_name = "FILE", value_hint = ValueHint::FilePath)]
+    from: Option<OsString>,
+    /// Directory for the saved run and its page (default: benches/target/runs)
+    #[arg(long, value_name = "DIR", value_hint = ValueHint::DirPath)]
+    output: Option<OsString>,
+    /// Number of runs of each measurement
+    #[arg(long, value_name = "N")]
+    runs: Option<OsString>,
+    /// Length of a run, in suites that run for a fixed time
+    #[arg(long, value_name = "N")]
+    milliseconds: Option<OsString>,
+    /// Number of participants in two-phase commit
+    #[arg(long, value_name = "N")]
+    participants: Option<OsString>,
+    /// Leave out the small cases of `check` and `lock-table`
+    #[arg(long)]
+    large: bool,
+    /// Draw a chart into this file: rates against threads if their number varies, and otherwise ratios to other tools
+    #[arg(long, value_name = "FILE", value_hint = ValueHint::FilePath)]
+    svg: Option<OsString>,
+    /// Write the results into this file, as Markdown tables
+    #[arg(long, value_name = "FILE", value_hint = ValueHint::FilePath)]
+    markdown: Option<OsString>,
+}
+
+impl Options {
+    /// Returns the arguments for the runner.
+    fn arguments(&self) -> Vec<OsString> {
+        let flags = [("--list", self.list), ("--large", self.large)];
+        let valued = [
+            ("--baseline=", &self.baseline),
+            ("--from=", &self.from),
+            ("--output=", &self.output),
+            ("--runs=", &self.runs),
+            ("--milliseconds=", &self.milliseconds),
+            ("--participants=", &self.participants),
+            ("--svg=", &self.svg),
+            ("--markdown=", &self.markdown),
+        ];
+
+        let mut arguments = Vec::new();
+        for (flag, is_set) in flags {
+            if is_set {
+                arguments.push(flag.into());
+            }
+        }
+        for (prefix, value) in valued {
+            if let Some(value) = value {
+                let mut argument = OsString::from(prefix);
+                argument.push(value);
+                arguments.push(argument);
+            }
+        }
+        // The names come last, since they include all that follows `--`, and so may end with a suite's own options.
+        arguments.extend(self.names.iter().map(OsString::from));
+        arguments
+    }
+}
+
+pub(super) fn run(session: &mut Session<'_>, options: &Options) -> CommandResult {
     session.refuse_outputs("bench")?;
     let manifest = manifest()?;
-    let mut child = start(session, &manifest, names)?;
+    let mut child = start(session, &manifest, options)?;
     listen(session, &mut child);
     let ended = child.wait().map_err(|cause| Failure::Internal(format!("the benchmarks were lost: {cause}")))?;
     if interrupt::requested() {
@@ -37,12 +111,12 @@ fn manifest() -> Result<PathBuf, Failure> {
     })
 }
 
-fn start(session: &Session<'_>, manifest: &Path, names: &[String]) -> Result<Child, Failure> {
+fn start(session: &Session<'_>, manifest: &Path, options: &Options) -> Result<Child, Failure> {
     let cargo = std::env::var_os("CARGO").unwrap_or_else(|| "cargo".into());
     let mut command = Command::new(cargo);
     command.args(["run", "-p", "proofmark-bench-runner", "--manifest-path"]).arg(manifest);
     let quiet = session.global.quiet.then_some("--quiet");
-    command.args(quiet).arg("--").args(quiet).args(session.json().then_some("--json")).args(names);
+    command.args(quiet).arg("--").args(quiet).args(session.json().then_some("--json")).args(options.arguments());
     // A group of their own, so that they can be stopped with all that they have started.
     #[cfg(unix)]
     std::os::unix::process::CommandExt::process_group(&mut command, 0);
@@ -93,3 +167,32 @@ fn stop(child: &mut Child) {
 
 /// Maximum time until Ctrl-C is noticed.
 const ATTENTION: Duration = Duration::from_millis(50);
+
+#[cfg(test)]
+mod tests {
+    use crate::cli::args::{Cli, Command};
+    use clap::Parser;
+
+    fn passed_on(typed: &str) -> String {
+        let cli = Cli::try_parse_from(["proofmark", "bench"].into_iter().chain(typed.split(' '))).unwrap();
+        let Some(Command::Bench(options)) = cli.command else { panic!("`{typed}` selects another command") };
+        options.arguments().join(std::ffi::OsStr::new(" ")).into_string().unwrap()
+    }
+
+    #[test]
+    fn the_options_of_the_runner_need_no_separator() {
+        assert_eq!(passed_on("--list"), "--list");
+        assert_eq!(passed_on("ring --baseline old.jsonl log --quiet"), "--baseline=old.jsonl ring log");
+
+        let others = "--large --from=a --output=b --runs=1 --milliseconds=2 --participants=3 --svg=-c --markdown=d";
+        assert_eq!(passed_on(others), others);
+    }
+
+    #[test]
+    fn arguments_after_a_separator_are_passed_on_unchanged() {
+        assert_eq!(passed_on("-- --list"), "--list");
+        assert_eq!(passed_on("ring -- --baseline old.jsonl"), "ring --baseline old.jsonl");
+        assert_eq!(passed_on("-- kv --runs 1 -- --clients 64"), "kv --runs 1 -- --clients 64");
+        assert_eq!(passed_on("kv --runs 1 -- -- --clients 64"), "--runs=1 kv -- --clients 64");
+    }
+}
