@@ -18,7 +18,7 @@ pub(crate) struct Simulated {
     sync_ms: u64,
 }
 
-struct Listening(TcpListener);
+pub(crate) struct Listening(pub(crate) TcpListener);
 
 impl Host for Simulated {
     fn connect<'a>(&self, address: &'a str) -> IoFuture<'a, Box<dyn Stream>> {

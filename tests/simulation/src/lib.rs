@@ -9,6 +9,7 @@ mod host;
 mod locks;
 mod nodes;
 mod relay;
+mod scripted;
 mod store;
 #[cfg(all(target_os = "linux", target_env = "gnu"))]
 mod wal;

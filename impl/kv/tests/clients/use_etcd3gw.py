@@ -92,10 +92,17 @@ def watches(client: Etcd3Client, other: Etcd3Client) -> None:
         pass
 
 
-def expiry(client: Etcd3Client, other: Etcd3Client) -> None:
+def expiry(client: Etcd3Client, other: Etcd3Client, ttl: int = 2) -> None:
     start = next_revision(client)
-    lock = client.lock("abandoned", ttl=5)
-    equal(lock.acquire(), True)
+    lock = client.lock("abandoned", ttl=ttl)
+    try:
+        equal(lock.acquire(), True)
+    except Etcd3Exception as error:
+        # On a busy machine, the lease can expire between its grant and its use.
+        if "requested lease not found" not in error.detail_text:
+            raise
+        expiry(client, other, 2 * ttl)
+        return
     equal(other.watch_once(lock.key, start_revision=start, filters=["NOPUT"])["type"], "DELETE")
     equal(other.lock("abandoned").acquire(), True)
 

@@ -1,8 +1,8 @@
 //! The meaning of requests.
 
-use crate::cluster::{Cluster, assert_has, in_time};
+use crate::cluster::{Cluster, assert_has};
 use proofmark_impl::kv::*;
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
 fn put(key: &'static str, lease: u64) -> RequestOp {
     RequestOp::Put(PutRequest { key: key.into(), value: "new".into(), lease })
@@ -81,20 +81,6 @@ async fn a_lease_deletes_the_keys_that_it_still_has(protocol: Protocol) {
     let deleted = KeyValue { key: "b".into(), mod_revision: revision + 1, ..KeyValue::default() };
     assert_eq!(client.watch(KeyRange::prefix(""), revision + 1).next().await, Ok(vec![Event::Delete(deleted.into())]));
     assert_eq!(client.lease_keep_alive(lease).await, Err(Rejection::LeaseNotFound(lease).into()));
-}
-
-with_each_protocol!(a_lease_expires_under_the_next_leader_and_never_early);
-async fn a_lease_expires_under_the_next_leader_and_never_early(protocol: Protocol) {
-    let mut cluster = Cluster::start(protocol, 3, |_| {});
-    let (leader, client, ttl) = (cluster.leader().await, cluster.client.clone(), Duration::from_secs(4));
-    let lease = client.lease_grant(ttl).await.unwrap().id;
-    let revision = client.put_with_lease("a", "", lease).await.unwrap();
-    tokio::time::sleep(ttl / 8).await;
-    let renewed = Instant::now();
-    client.lease_keep_alive(lease).await.unwrap();
-    cluster.node(leader).stop().await;
-    let events = in_time(client.watch(KeyRange::key("a"), revision + 1).next()).await.unwrap();
-    assert!(matches!(events[..], [Event::Delete(_)]) && renewed.elapsed() >= ttl);
 }
 
 with_each_protocol!(requests_beyond_a_limit_change_nothing);

@@ -5,7 +5,7 @@ use crate::process::{Shell, send, suggested};
 use proofmark_impl::kv::Protocol;
 use rustix::process::Signal;
 
-with_each_protocol!(a_local_cluster_survives_the_kill_of_each_node);
+with_each_protocol!(a_local_cluster_survives_the_kill_of_each_node, paxos: deep);
 async fn a_local_cluster_survives_the_kill_of_each_node(protocol: Protocol) {
     let port = ports();
     let shell = Shell::new(&[0, 1, 2].map(|node| format!("127.0.0.1:{}", port + node)));

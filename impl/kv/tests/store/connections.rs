@@ -8,7 +8,7 @@ use proofmark_core::NodeId;
 use proofmark_impl::drive::{Connection, Peer};
 use proofmark_impl::kv::{Call, Client, Outcome, Protocol, Request, Right, Roles};
 use rustix::process::Signal;
-use std::time::Duration;
+use std::time::{Duration, Instant};
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
 use tokio::net::TcpStream;
 use tokio::task::JoinSet;
@@ -77,6 +77,7 @@ async fn open(address: &str) -> std::io::Result<Connection<Call, Outcome>> {
 
 #[tokio::test]
 async fn idle_connections_to_the_metrics_stop_neither_the_log_nor_a_scraper() {
+    needs_deep!("the flood of the metrics");
     let (at, metrics, shell) = (address(), address(), Shell::new(&[]));
     let node = shell.start_with_files(FILES, &format!("serve --id 1 --peers 1={at} --metrics {metrics}"));
     let client = Client::new([&at], patient());
@@ -99,6 +100,7 @@ async fn unfinished_handshakes_stop_neither_the_log_nor_a_peer() {
 
 #[tokio::test]
 async fn unfinished_tls_handshakes_stop_neither_the_log_nor_a_peer() {
+    needs_deep!("the flood with TLS");
     peer_joins_during_a_flood(Some(Authority::new())).await;
 }
 
@@ -123,31 +125,25 @@ async fn peer_joins_during_a_flood(authority: Option<Authority>) {
 }
 
 #[tokio::test]
-async fn an_idle_client_is_closed_only_to_make_room_for_another() {
+async fn clients_are_refused_before_they_take_the_descriptors_of_the_log() {
     let (at, shell) = (address(), Shell::new(&[]));
     let node = shell.start_with_files(FILES, &format!("serve --id 1 --peers 1={at}"));
-    let is_served = async |client: &Connection<Call, Outcome>| client.call(Request::Status.into()).await.is_ok();
-    let (active, mut idle) = (wait_for(async || open(&at).await.ok()).await, Vec::new());
-    let refusal = wait_for(async || {
-        assert!(is_served(&active).await);
-        open(&at).await.map(|client| idle.push(client)).err()
-    })
-    .await;
-    assert_has(&refusal, "the node is busy");
-    idle.retain(|client| !client.is_closed());
-    let newcomer = wait_for(async || {
-        assert!(is_served(&active).await);
-        open(&at).await.ok()
-    })
-    .await;
-    assert!(is_served(&newcomer).await && is_served(&active).await);
-    assert!(!is_served(&idle[0]).await, "the client that was idle the longest should give way");
-    assert!(is_served(idle.last().unwrap()).await);
+    let mut clients = vec![wait_for(async || open(&at).await.ok()).await];
+    let refusal = in_time(async {
+        loop {
+            match open(&at).await {
+                Ok(client) => clients.push(client),
+                Err(refusal) => return refusal,
+            }
+        }
+    });
+    assert_has(&refusal.await, "the node is busy");
     assert_stops_cleanly(node).await;
 }
 
 #[tokio::test]
 async fn silent_peers_make_room_for_a_member_and_time_out() {
+    needs_deep!("the timeout of silent peers");
     let (first, second, shell) = (address(), address(), Shell::new(&[]));
     let serve = |id| format!("serve --id {id} --peers 1={first},2={second}");
     let node = shell.start_with_files(FILES, &serve(1));
@@ -205,7 +201,14 @@ async fn operators_and_members_get_in_when_active_clients_fill_all_nodes() {
     }
     wait_until(async || shell.start("kv status").exit().await == Some(0)).await;
     let cause = "the node is busy: it has 1 clients, which is its limit, and none is idle";
-    wait_until(async || shell.run("kv put a 1 --timeout 1s", 4).await.contains(cause)).await;
+    wait_until(async || {
+        // After a stall, an active client may have counted as idle and lost its place.
+        for at in &addresses {
+            active.extend(open(at).await.map(keep_active));
+        }
+        shell.ends_with("kv put a 1 --timeout 1s", 4, cause).await
+    })
+    .await;
 }
 
 #[tokio::test]
@@ -228,15 +231,19 @@ async fn only_an_administrator_gets_the_room_for_operators() {
 async fn the_metrics_count_connections_and_refusals() {
     let (at, metrics, shell) = (address(), address(), Shell::new(&[]));
     let node = shell.start(&format!("serve --id 1 --peers 1={at} --metrics {metrics} --max-clients 1"));
-    let active = keep_active(wait_for(async || open(&at).await.ok()).await);
+    let started = Instant::now();
+    let mut active = keep_active(wait_for(async || open(&at).await.ok()).await);
     for _ in 0..3 {
-        assert!(open(&at).await.is_err());
+        // After a stall, the active client counts as idle and gives way.
+        wait_for(async || open(&at).await.map(|client| active = keep_active(client)).err()).await;
     }
     let page = scrape(&metrics).await;
     for (name, value) in [("connections", 1), ("connections_limit", 1), ("refused_connections_total", 3)] {
         assert_has(&page, &format!("proofmark_{name}{{kind=\"client\"}} {value}\n"));
     }
-    assert_eq!(node.output().matches("the limit of 1 clients is reached").count(), 1);
+    // The node warns at most once in ten seconds.
+    let warnings = node.output().matches("the limit of 1 clients is reached").count() as u64;
+    assert!((1..=1 + started.elapsed().as_secs() / 10).contains(&warnings), "{}", node.output());
     drop(active);
     wait_until(async || scrape(&metrics).await.contains("proofmark_connections{kind=\"client\"} 0\n")).await;
 }

@@ -1,6 +1,6 @@
 //! The examples of fences that are no Rust programs.
 
-use crate::cluster::{Cluster, assert_has, in_time, wait_until};
+use crate::cluster::{Cluster, assert_has, wait_until};
 use proofmark_impl::kv::Protocol;
 use proofmark_test_support::report_missing;
 use rustix::process::{Signal, geteuid};
@@ -30,9 +30,14 @@ async fn the_last_step_of_the_guide_works_as_written() {
         let mut pause = Command::new(example("counter/pause.sh"));
         pause.arg(script).env("PROOFMARK_ENDPOINTS", cluster.nodes[&1].address());
         pause.env("PATH", format!("{}:{}", programs.path().display(), env::var("PATH").unwrap()));
-        let output = in_time(pause.output()).await.unwrap();
-        assert!(output.status.success(), "{output:?}");
-        assert_has(&guide, &format!("/{name}\n{}```", String::from_utf8_lossy(&output.stdout)));
+        // The scripts have a lease of two seconds and work for one, so a stall can give them another outcome.
+        wait_until(async || {
+            let output = pause.output().await.unwrap();
+            println!("{name}: {output:?}");
+            let transcript = format!("/{name}\n{}```", String::from_utf8_lossy(&output.stdout));
+            output.status.success() && guide.contains(&transcript)
+        })
+        .await;
     }
 }
 

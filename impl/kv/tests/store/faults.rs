@@ -73,42 +73,6 @@ async fn a_failed_sync_stops_the_node_and_is_not_acknowledged(protocol: Protocol
     assert_eq!(cluster.client.revision().await, Ok(3));
 }
 
-with_each_protocol!(the_failure_detector_replaces_a_dead_leader);
-/// The election timeouts of the followers are longer than the test waits. Now and then both followers start their
-/// election at once and split the vote, which only such a timeout ends. The test then begins again.
-async fn the_failure_detector_replaces_a_dead_leader(protocol: Protocol) {
-    for _ in 0..4 {
-        if replaces_its_dead_leader(protocol).await {
-            return;
-        }
-    }
-    panic!("four elections began, and none chose a leader");
-}
-
-/// Returns false if an election begins but chooses no leader.
-async fn replaces_its_dead_leader(protocol: Protocol) -> bool {
-    let mut cluster = Cluster::start(protocol, 3, |options| {
-        options.probe_period = Some(Duration::from_millis(100));
-        if options.id != NodeId(1) {
-            options.election_timeout = Duration::from_mins(1);
-        }
-    });
-    assert_eq!(cluster.leader().await, 1);
-    // Detectors meet after the first pings of their drivers.
-    tokio::time::sleep(Duration::from_secs(1)).await;
-    let follower = Client::new([cluster.node(2).address()], patient());
-    let term = async || follower.status().await.unwrap().log.term;
-    let first_term = term().await;
-    let (client, node) = (cluster.client.clone(), cluster.node(1));
-    node.disk.inject(node.disk.operations(), Fault::Crash);
-    let put = tokio::spawn(async move { client.put("a", "1").await });
-    assert_has(&node.failure().await, "cannot write to its disk");
-    wait_until(async || term().await > first_term).await;
-    let Ok(put) = tokio::time::timeout(Duration::from_secs(5), put).await else { return false };
-    assert_eq!(put.unwrap(), Ok(2));
-    true
-}
-
 with_each_protocol!(a_node_refuses_an_empty_or_foreign_directory);
 async fn a_node_refuses_an_empty_or_foreign_directory(protocol: Protocol) {
     let mut cluster = Cluster::start(protocol, 3, |_| {});

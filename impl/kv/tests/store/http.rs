@@ -121,6 +121,7 @@ async fn without_a_quorum_a_write_times_out_and_a_node_is_unhealthy_but_readable
 
 #[tokio::test]
 async fn a_lock_request_that_times_out_leaves_no_lease() {
+    needs_deep!("the timeout of a lock request");
     let cluster = Cluster::start(2, "").await;
     let status = cluster.nodes[0].ok("maintenance/status", json!({})).await;
     let at = usize::from(status["leader"] == "2");

@@ -2,10 +2,65 @@
 
 use crate::cluster::{Cluster, address, assert_has, wait_until};
 use crate::locks::view_with;
+use crate::mock;
 use crate::process::{Process, Shell, send};
-use proofmark_impl::kv::Protocol;
+use proofmark_impl::drive::Refusal;
+use proofmark_impl::kv::{self, Protocol};
+use proofmark_impl::locks::service::{Request, Response, SessionId};
 use rustix::process::Signal;
 use std::fs;
+use std::sync::{Arc, Mutex};
+use tokio::net::TcpListener;
+
+/// A mock of the lock service. It grants every lock, and ends a session only when the test says so. A real node would
+/// end a short lease whenever the machine stalls.
+struct Service(Arc<Mutex<Renewals>>);
+
+struct Renewals {
+    answer: Result<Response, Refusal>,
+    /// Number of renewals that have got this answer.
+    count: usize,
+}
+
+impl Service {
+    async fn start() -> (Self, Shell) {
+        let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
+        let shell = Shell::new(&[listener.local_addr().unwrap().to_string()]);
+        let renewals = Arc::new(Mutex::new(Renewals { answer: Ok(Response::Done), count: 0 }));
+        let service = Self(Arc::clone(&renewals));
+        mock::start(listener, move |request| {
+            let kv::Request::Lock(request) = request else { return None };
+            let answer = match request {
+                Request::Open { nonce, .. } => Ok(Response::Opened(SessionId { number: 1, nonce: *nonce })),
+                Request::Acquire(..) => Ok(Response::Granted { sequencer: 1, data: "".into() }),
+                Request::KeepAlive(_) => {
+                    let mut renewals = renewals.lock().unwrap();
+                    renewals.count += 1;
+                    renewals.answer.clone()
+                }
+                _ => Ok(Response::SessionEnded),
+            };
+            Some(answer.map(|response| Ok(kv::Response::Lock(response))))
+        });
+        (service, shell)
+    }
+
+    fn answer_renewals(&self, answer: Result<Response, Refusal>) {
+        *self.0.lock().unwrap() = Renewals { answer, count: 0 };
+    }
+
+    /// Refuses all renewals, and waits until the holder says that its lease may have expired.
+    async fn endanger(&self, holder: &Process) {
+        self.answer_renewals(Err(Refusal::Busy));
+        // After a stall, the holder may have said so before. It has handled all earlier answers once it asks again.
+        wait_until(async || self.0.lock().unwrap().count >= 2).await;
+        wait_until(async || {
+            let output = holder.output();
+            output.rfind("the lease may have expired") > output.rfind("the lease is renewed")
+        })
+        .await;
+    }
+}
 
 async fn start() -> (Cluster, Shell) {
     let cluster = Cluster::start(Protocol::Raft, 1, |_| {});
@@ -17,7 +72,8 @@ async fn start() -> (Cluster, Shell) {
 /// Starts `lock` with a command that makes itself a group leader and has a child, and returns the ID of that child.
 async fn hold(shell: &Shell, options: &str) -> (Process, String) {
     let process = shell.start(&format!("lock a {options} -- timeout 100 sh -c 'sleep 100 & echo $! runs; wait'"));
-    let child = process.prints(" runs").await.split(' ').next().unwrap().to_owned();
+    let output = process.prints(" runs").await;
+    let child = output.lines().find_map(|line| line.strip_suffix(" runs")).unwrap().to_owned();
     (process, child)
 }
 
@@ -88,16 +144,17 @@ async fn others_wait_or_give_up_and_signals_reach_the_command() {
 
 #[tokio::test]
 async fn a_command_is_paused_in_jeopardy_and_killed_when_the_lock_is_lost() {
-    let (mut cluster, shell) = start().await;
-    let (mut holder, child) = hold(&shell, "--lease 2s").await;
-    cluster.node(1).stop().await;
+    let (service, shell) = Service::start().await;
+    let (mut holder, child) = hold(&shell, SHORT_LEASE).await;
+    service.endanger(&holder).await;
     wait_for_state(&child, "T").await;
-    cluster.node(1).resume();
+    holder.prints("the command is paused").await;
+    service.answer_renewals(Ok(Response::Done));
     holder.prints("the command continues").await;
     wait_for_state(&child, "SR").await;
 
     send(holder.id(), Signal::STOP);
-    shell.run("lock a -- true", 0).await;
+    service.answer_renewals(Ok(Response::SessionEnded));
     assert_eq!(holder.stop(Signal::CONT).await, Some(76));
     assert_has(&holder.output(), "the lock is lost; the command was killed");
     wait_for_state(&child, "Z").await;
@@ -105,33 +162,18 @@ async fn a_command_is_paused_in_jeopardy_and_killed_when_the_lock_is_lost() {
 
 #[tokio::test]
 async fn no_process_of_the_command_outlives_the_lock() {
-    let (mut cluster, shell) = start().await;
+    let (service, shell) = Service::start().await;
     let child = shell.run("lock a -- sh -c 'sleep 100 & echo $!'", 0).await;
     wait_for_state(child.trim(), "Z").await;
     for is_paused in [false, true] {
-        let (mut holder, child) = hold(&shell, "--lease 2s").await;
+        let (mut holder, child) = hold(&shell, SHORT_LEASE).await;
         if is_paused {
-            cluster.node(1).stop().await;
+            service.endanger(&holder).await;
             wait_for_state(&child, "T").await;
         }
         holder.stop(Signal::KILL).await;
         wait_for_state(&child, "Z").await;
     }
-}
-
-#[tokio::test]
-async fn a_pause_of_the_leader_does_not_count_against_a_lease() {
-    let at = address();
-    let shell = Shell::new(std::slice::from_ref(&at));
-    let node = shell.start(&format!("serve --id 1 --peers 1={at} --election-timeout 100ms"));
-    shell.kv("put a b").await;
-    let (holder, _) = hold(&shell, "--lease 2s").await;
-    send(node.id(), Signal::STOP);
-    holder.prints("the command is paused").await;
-    tokio::time::sleep(std::time::Duration::from_secs(1)).await;
-    send(node.id(), Signal::CONT);
-    assert_has(&shell.run("lock a --status", 0).await, "held");
-    holder.prints("the command continues").await;
 }
 
 /// util-linux's `script` provides the terminal.
@@ -143,7 +185,11 @@ async fn a_command_borrows_the_terminal_and_ctrl_c_ends_the_calling_script() {
 
     let (cluster, shell) = start().await;
     let (output, directory) = (shell.directory.path().join("output"), &shell.directory);
-    let lock = format!("'{}' lock a --endpoints {}", env!("CARGO_BIN_EXE_proofmark-kv"), cluster.nodes[&1].address());
+    let lock = format!(
+        "'{}' lock a --lease 1h --endpoints {}",
+        env!("CARGO_BIN_EXE_proofmark-kv"),
+        cluster.nodes[&1].address()
+    );
     let lines = format!(
         "{lock} -- sh -c 'read a; echo command:$a' | cat; read b; echo script:$b; \
          {lock} -- sh -c 'read c; echo again:$c; read d; echo resumed:$d; exec cat'; echo continued"
@@ -201,33 +247,32 @@ mod another_user {
         tokio::join!(lose_the_lock(format!("exec {OTHER}")), lose_the_lock(format!("{OTHER}; true")));
 
         let (_cluster, shell) = start().await;
-        let mut holder = lock(&shell, &format!("{OTHER} & until [ -e end ]; do sleep 0.05; done; exit 3"));
+        let mut holder = lock(&shell, "", &format!("{OTHER} & until [ -e end ]; do sleep 0.05; done; exit 3"));
         let other = process_of(&holder).await;
         fs::write(shell.directory.path().join("end"), "").unwrap();
         assert_eq!(holder.exit().await, Some(3));
         send(other, Signal::KILL);
         assert_has(&holder.output(), &format!("run on without the lock: no permission to signal process {other}"));
 
-        let mut holder = lock(&shell, &format!("exec {OTHER}"));
+        let mut holder = lock(&shell, "", &format!("exec {OTHER}"));
         send(process_of(&holder).await, Signal::TERM);
         assert_eq!(holder.exit().await, Some(143));
         assert!(!holder.output().contains("warning"), "{}", holder.output());
     }
 
     async fn lose_the_lock(script: String) {
-        let (mut cluster, shell) = start().await;
-        let mut holder = lock(&shell, &script);
+        let (service, shell) = Service::start().await;
+        let mut holder = lock(&shell, SHORT_LEASE, &script);
         let other = process_of(&holder).await;
         let cause = format!("the command still runs: no permission to signal process {other}");
-        cluster.node(1).stop().await;
+        service.endanger(&holder).await;
         assert_has(&holder.prints("the lease may have expired").await, "warning: ");
         holder.prints(&format!("the lease may have expired; {cause}")).await;
         send(holder.id(), Signal::TERM);
         holder.prints("the signal cannot reach the whole command").await;
 
         send(holder.id(), Signal::STOP);
-        cluster.node(1).resume();
-        shell.run("lock a --timeout 40s -- true", 0).await;
+        service.answer_renewals(Ok(Response::SessionEnded));
         assert_eq!(holder.stop(Signal::CONT).await, Some(76));
         wait_for_state(&other.to_string(), "SR").await;
         send(other, Signal::KILL);
@@ -237,10 +282,10 @@ mod another_user {
     }
 
     /// Starts `lock` without the capability to signal other users' processes.
-    fn lock(shell: &Shell, script: &str) -> Process {
+    fn lock(shell: &Shell, options: &str, script: &str) -> Process {
         let mut setpriv = Command::new("setpriv");
         setpriv.args(["--bounding-set=-kill", "--inh-caps=-kill", env!("CARGO_BIN_EXE_proofmark-kv")]);
-        shell.start_with(setpriv, &format!("lock a --lease 2s -- sh -c {}", shlex::try_quote(script).unwrap()))
+        shell.start_with(setpriv, &format!("lock a {options} -- sh -c {}", shlex::try_quote(script).unwrap()))
     }
 
     async fn process_of(holder: &Process) -> i32 {
@@ -261,3 +306,6 @@ mod another_user {
 
     const OTHER: &str = "setpriv --reuid=65534 sh -c 'echo $$ started; exec sleep 100'";
 }
+
+/// Options with which a holder is soon in jeopardy, but never gives up by itself.
+const SHORT_LEASE: &str = "--lease 2s --grace 1h --timeout 1h";

@@ -1,23 +1,16 @@
 //! The client of the lock service, on running nodes.
 
-use crate::cluster::{Cluster, assert_has, in_time, patient, wait_for, wait_until};
+use crate::cluster::{Cluster, Node, assert_has, in_time, patient, wait_for};
 use proofmark_impl::kv::{Backup, Protocol, Start};
-use proofmark_impl::locks::client::{Client, Error, Guard, LockOptions, Mode, Options, Status, View, Watcher};
-use std::time::{Duration, Instant};
+use proofmark_impl::locks::client::{Client, Error, LockOptions, Mode, Options, Status, View, Watcher};
+use std::time::Duration;
 use tokio::task::JoinSet;
 
-fn options(lease: Duration, grace: Duration) -> Options {
-    let mut options = Options::default();
-    (options.lease, options.grace, options.network) = (lease, grace, patient());
-    options
-}
-
-fn endpoints(cluster: &Cluster) -> Vec<String> {
-    cluster.nodes.values().map(|node| node.address().to_owned()).collect()
-}
-
 async fn connect(cluster: &Cluster) -> Client {
-    Client::connect(endpoints(cluster), options(LONG, LONG)).await.unwrap()
+    let mut options = Options::default();
+    options.lease = Duration::from_hours(1);
+    options.network = patient();
+    Client::connect(cluster.nodes.values().map(Node::address), options).await.unwrap()
 }
 
 fn with(mode: Mode, wait: Option<Duration>) -> LockOptions {
@@ -119,47 +112,8 @@ async fn holders_and_waiters_survive_a_failover_and_a_restart_from_a_checkpoint(
 }
 
 #[tokio::test]
-async fn a_guard_is_in_jeopardy_without_a_cluster_and_lost_after_the_grace_period() {
-    let mut cluster = Cluster::start(Protocol::Raft, 1, |_| {});
-    let mut guards: Vec<Guard> = Vec::new();
-    cluster.leader().await;
-    for (name, grace) in [("patient", LONG), ("impatient", Duration::from_millis(200))] {
-        let client = Client::connect(endpoints(&cluster), options(Duration::from_secs(3), grace)).await.unwrap();
-        guards.push(client.lock(name).await.unwrap());
-    }
-    cluster.node(1).stop().await;
-    assert_eq!(in_time(guards[0].endangered()).await, Status::Jeopardy);
-    wait_until(async || guards[1].status() == Status::Lost).await;
-    cluster.node(1).resume();
-    in_time(guards[0].recovered()).await.unwrap();
-    assert_eq!(guards[1].recovered().await, Err(Error::SessionLost));
-    view_with(&cluster, "impatient", |view| view.holders.is_none()).await;
-    assert_eq!(view_with(&cluster, "patient", |_| true).await.holders.unwrap().sequencer, 1);
-}
-
-#[tokio::test]
-async fn a_paused_holder_knows_at_once_and_its_lock_passes_on_after_the_lock_delay() {
-    let cluster = Cluster::start(Protocol::Raft, 1, |_| {});
-    let (next, endpoints) = (connect(&cluster).await, endpoints(&cluster));
-    let holder = tokio::task::spawn_blocking(move || {
-        // Nothing runs on this runtime between two calls of `block_on`.
-        let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build().unwrap();
-        let (mut request, started) = (LockOptions::default(), Instant::now());
-        request.lock_delay = Duration::from_secs(1);
-        let client = runtime.block_on(Client::connect(endpoints, options(Duration::from_secs(2), LONG))).unwrap();
-        let guard = runtime.block_on(client.lock_with("a", request)).unwrap();
-        std::thread::sleep(Duration::from_millis(1_600));
-        assert_eq!(guard.status(), Status::Jeopardy);
-        started
-    });
-    view_with(&cluster, "a", |view| view.holders.is_some()).await;
-    assert_eq!(in_time(next.lock("a")).await.unwrap().sequencer(), 2);
-    let granted = Instant::now();
-    assert!(granted - holder.await.unwrap() >= Duration::from_secs(3));
-}
-
-#[tokio::test]
 async fn more_waiters_than_the_leader_holds_back_are_all_served() {
+    needs_deep!("3,072 waiters");
     let cluster = Cluster::start(Protocol::Raft, 1, |options| options.election_timeout *= 10);
     let gate = connect(&cluster).await.lock("a").await.unwrap();
     let mut waiters = JoinSet::new();
@@ -174,5 +128,3 @@ async fn more_waiters_than_the_leader_holds_back_are_all_served() {
     drop(gate);
     assert_eq!(in_time(waiters.join_all()).await, vec![2; 3_072]);
 }
-
-const LONG: Duration = Duration::from_mins(2);

@@ -11,6 +11,7 @@ use tokio::process::Command;
 
 #[tokio::test]
 async fn a_node_returns_freed_memory_before_an_allocation_would() {
+    needs_deep!("a checkpoint of 60 MiB");
     let (at, shell, mut command) = (address(), Shell::new(&[]), Command::new(PROGRAM));
     // By itself, the allocator now keeps freed memory for a day.
     command.env("MIMALLOC_PURGE_DELAY", "86400000");

@@ -78,7 +78,7 @@ pub(crate) async fn healthy(shell: &Shell) {
     wait_until(async || shell.start("kv status").exit().await == Some(0)).await;
 }
 
-with_each_protocol!(nodes_restart_one_at_a_time);
+with_each_protocol!(nodes_restart_one_at_a_time, paxos: deep);
 async fn nodes_restart_one_at_a_time(protocol: Protocol) {
     let (addresses, commands) = plan(protocol);
     let (shell, load) = (Shell::new(&addresses), Load::start(&addresses));
@@ -94,7 +94,7 @@ async fn nodes_restart_one_at_a_time(protocol: Protocol) {
     load.finish().await;
 }
 
-with_each_protocol!(all_members_are_replaced);
+with_each_protocol!(all_members_are_replaced, paxos: deep);
 async fn all_members_are_replaced(protocol: Protocol) {
     let ((old, commands), (new, _)) = (plan(protocol), plan(protocol));
     // A client learns of new members when it connects. The writers follow the leader, but the watcher may keep its
@@ -126,7 +126,7 @@ async fn all_members_are_replaced(protocol: Protocol) {
     load.finish().await;
 }
 
-with_each_protocol!(a_snapshot_is_consistent_and_starts_a_new_cluster);
+with_each_protocol!(a_snapshot_is_consistent_and_starts_a_new_cluster, paxos: deep);
 async fn a_snapshot_is_consistent_and_starts_a_new_cluster(protocol: Protocol) {
     let (addresses, commands) = plan(protocol);
     let (shell, load) = (Shell::new(&addresses), Load::start(&addresses));
@@ -155,7 +155,7 @@ async fn a_snapshot_is_consistent_and_starts_a_new_cluster(protocol: Protocol) {
     assert_eq!(client.compare_and_set("end", None, "").await, Ok(true));
 }
 
-with_each_protocol!(a_node_of_an_earlier_cluster_with_the_same_settings_is_rejected);
+with_each_protocol!(a_node_of_an_earlier_cluster_with_the_same_settings_is_rejected, paxos: deep);
 async fn a_node_of_an_earlier_cluster_with_the_same_settings_is_rejected(protocol: Protocol) {
     let (addresses, commands) = plan(protocol);
     let shell = Shell::new(&addresses);

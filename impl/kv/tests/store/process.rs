@@ -52,21 +52,29 @@ impl Shell {
         (output.status.code(), String::from_utf8(output.stderr).unwrap())
     }
 
-    /// Starts a command that has been prepared, with further arguments.
+    /// Starts a command that has been prepared, with further arguments. The default lease of `lock` is an hour.
     pub(crate) fn start_with(&self, mut command: Command, line: &str) -> Process {
-        command.args(shlex::split(line).unwrap()).env("PROOFMARK_ENDPOINTS", &self.endpoints);
+        let line = with_default(line, &["lock"], "--lease", "1h");
+        command.args(shlex::split(&line).unwrap()).env("PROOFMARK_ENDPOINTS", &self.endpoints);
         Process(proofmark_test_support::Process::start(command.as_std_mut(), self.directory.path()))
     }
 
-    /// Runs a command, checks its exit code, and returns its output.
-    pub(crate) async fn run(&self, line: &str, code: i32) -> String {
+    /// Runs a command, and returns whether it has this exit code and has printed this text.
+    pub(crate) async fn ends_with(&self, line: &str, code: i32, text: &str) -> bool {
         let mut process = self.start(line);
+        process.exit().await == Some(code) && process.output().contains(text)
+    }
+
+    /// Runs a command, checks its exit code, and returns its output. A client that is to succeed gets a long timeout.
+    pub(crate) async fn run(&self, line: &str, code: i32) -> String {
+        let line = if code == 0 { with_default(line, &["kv", "lock"], "--timeout", "40s") } else { line.to_owned() };
+        let mut process = self.start(&line);
         assert_eq!(process.exit().await, Some(code), "{line}: {}", process.output());
         process.output()
     }
 
     pub(crate) async fn kv(&self, line: &str) -> String {
-        self.run(&format!("kv --timeout 40s {line}"), 0).await
+        self.run(&format!("kv {line}"), 0).await
     }
 }
 
@@ -103,6 +111,16 @@ impl Process {
     pub(crate) async fn stop(&mut self, signal: Signal) -> Option<i32> {
         send(self.id(), signal);
         self.exit().await
+    }
+}
+
+/// Adds an option to a line that runs one of these commands, unless the line has it.
+fn with_default(line: &str, commands: &[&str], option: &str, value: &str) -> String {
+    match line.split_once(' ') {
+        Some((command, rest)) if commands.contains(&command) && !rest.contains(option) => {
+            format!("{command} {option} {value} {rest}")
+        }
+        _ => line.to_owned(),
     }
 }
 

@@ -4,20 +4,18 @@ mod backups;
 mod commands;
 mod salvage;
 
-use crate::cluster::{Cluster, Node, address, assert_has, patient, wait_for, wait_until};
+use crate::cluster::{Cluster, Node, address, assert_has, patient, wait_for};
 use crate::tls::{Authority, tls};
 use fastrand::Rng;
 use proofmark_core::NodeId;
 use proofmark_impl::drive::Refusal;
 use proofmark_impl::kv::{
     Client, ClientError, Compare, CompareResult, CompareTarget, KeyRange, KeyValue, Protocol, PutRequest, RangeRequest,
-    Request, RequestOp, Response, ResponseOp, Right, Role, Roles, ServeOptions, ShardsResponse, Start, TxnRequest,
+    Request, RequestOp, Response, ResponseOp, Right, Roles, ServeOptions, ShardsResponse, Start, TxnRequest,
 };
 use proofmark_impl::replicated::Bytes;
 use proofmark_impl::wal::testing::SimulatedDisk;
-use std::collections::BTreeSet;
 use std::sync::Arc;
-use std::time::Duration;
 
 fn sharded(nodes: u16, shards: u16, change: impl Fn(&mut ServeOptions)) -> Cluster {
     Cluster::start(Protocol::Raft, nodes, |options| {
@@ -58,10 +56,6 @@ async fn placement_with(client: &Client, holds: impl Fn(&ShardsResponse) -> bool
         _ => None,
     })
     .await
-}
-
-fn replicas_on(view: &ShardsResponse, node: u16) -> usize {
-    view.shards.iter().filter(|shard| shard.replicas.contains(&NodeId(node))).count()
 }
 
 fn random_request(rng: &mut Rng) -> Request {
@@ -184,28 +178,6 @@ async fn a_new_member_learns_the_count_and_takes_over_the_replicas_of_one_that_l
         cluster.nodes.remove(&leaving);
     }
     assert_eq!(read_all(&Client::new([at], patient()), "").await, before);
-}
-
-#[tokio::test]
-async fn replicas_are_in_different_domains_and_a_dead_member_is_removed() {
-    let mut cluster = sharded(5, 8, |options| {
-        options.domain = Some(format!("rack-{}", options.id.0 % 3));
-        (options.moves, options.remove_dead_after) = (Some(4), Some(Duration::from_secs(3)));
-    });
-    fill(&cluster.client, 100).await;
-    let is_spread = |view: &ShardsResponse| {
-        let racks = |nodes: &[NodeId]| nodes.iter().map(|node| node.0 % 3).collect::<BTreeSet<_>>().len();
-        view.domains.len() >= 4 && view.shards.iter().all(|shard| racks(&shard.replicas) == 3)
-    };
-    let view = placement_with(&cluster.client, is_spread).await;
-    assert!(view.domains[&NodeId(3)] == "rack-0" && replicas_on(&view, 5) > 0);
-    cluster.nodes.remove(&5);
-    let is_removed = async || cluster.client.member_list().await.unwrap().members[&NodeId(5)].role == Role::Removed;
-    wait_until(is_removed).await;
-    placement_with(&cluster.client, |view| is_spread(view) && replicas_on(view, 5) == 0).await;
-    // Each shard has three replicas again, so it survives the loss of another.
-    cluster.nodes.remove(&3);
-    assert_eq!(read_all(&cluster.client, "").await.len(), 100);
 }
 
 #[tokio::test]

@@ -35,7 +35,7 @@ async fn the_expected_members_are_shown_before_there_is_a_leader(protocol: Proto
     assert_has(&output, "an election needs 2 of the 3 voters, but only 1 answered");
 }
 
-with_each_protocol!(followers_are_healthy_when_only_this_client_cannot_use_the_leader);
+with_each_protocol!(followers_are_healthy_when_only_this_client_cannot_use_the_leader, paxos: deep);
 async fn followers_are_healthy_when_only_this_client_cannot_use_the_leader(protocol: Protocol) {
     let addresses = [address(), address(), address()];
     // The followers wait far longer than node 1 before they start an election.
@@ -55,7 +55,7 @@ async fn followers_are_healthy_when_only_this_client_cannot_use_the_leader(proto
     assert_has(&members[0]["error"], "follows it as the leader");
 }
 
-with_each_protocol!(a_node_on_an_outdated_copy_of_its_directory_is_named);
+with_each_protocol!(a_node_on_an_outdated_copy_of_its_directory_is_named, paxos: deep);
 async fn a_node_on_an_outdated_copy_of_its_directory_is_named(protocol: Protocol) {
     // The evidence lasts only as long as the leader, so nothing may replace that.
     let mut cluster = Cluster::start(protocol, 3, |options| {

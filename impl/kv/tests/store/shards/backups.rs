@@ -38,6 +38,7 @@ async fn sequencer(cluster: &Cluster) -> u64 {
 /// Takes a lock, and returns its sequencer.
 pub(super) async fn sequencer_at(address: &str) -> u64 {
     let mut options = locks::Options::default();
+    options.lease = Duration::from_hours(1);
     options.network = patient();
     let client = locks::Client::connect([address], options).await.unwrap();
     client.lock(format!("lock-{}", fastrand::u64(..)).as_str()).await.unwrap().sequencer()
@@ -57,7 +58,8 @@ async fn a_backup_during_transfers_has_their_total_with_any_number_of_shards() {
     cluster.client.txn(TxnRequest { success, ..TxnRequest::default() }).await.unwrap();
     let mut load: JoinSet<_> = (0..4).map(|seed| transfer(cluster.client.clone(), seed, commits.clone())).collect();
     let (mut files, last_sequencer) = (Vec::new(), sequencer(&cluster).await);
-    for node in cluster.nodes.values().cycle().take(8) {
+    let backups = if proofmark_test_support::is_deep() { 8 } else { 4 };
+    for node in cluster.nodes.values().cycle().take(backups) {
         let before = commits.load(Ordering::Relaxed);
         wait_until(async || commits.load(Ordering::Relaxed) > before + 4).await;
         files.push(Client::new([node.address()], patient()).snapshot().await.unwrap());

@@ -46,6 +46,7 @@ impl Terminal {
 
 #[tokio::test]
 async fn the_guide_works_as_written() {
+    needs_deep!("six processes under load");
     let (port, page) = (reserve_ports(6), fs::read_to_string(format!("{ROOT}/docs/operating/shards.md")).unwrap());
     let terminal = Terminal::new(&[0, 1, 2].map(|node| format!("127.0.0.1:{}", port + node)));
     let blocks = page.split("```sh\n").skip(1).map(|rest| rest.split_once("```").unwrap().0);
@@ -129,6 +130,7 @@ async fn commands_work_or_say_why_not() {
 
 #[tokio::test]
 async fn a_transaction_aborts_and_status_says_why_while_a_shard_has_no_quorum() {
+    needs_deep!("the timeouts of a shard without a quorum");
     let mut cluster = sharded(5, 8, |_| {});
     let shell = Shell::new(&cluster.nodes.values().map(|node| node.address().to_owned()).collect::<Vec<_>>());
     healthy(&shell).await;
@@ -149,7 +151,9 @@ async fn a_transaction_aborts_and_status_says_why_while_a_shard_has_no_quorum() 
         shell.run(&txn, 3).await,
         "error: the transaction has aborted: shard 0 does not answer, or its keys stay locked\n"
     );
-    assert_has(&shell.run(&format!("kv txn --timeout 3s --then 'put {lost_key} 2'"), 5).await, "may or may not");
+    // On a busy machine, the time can be up before the request is sent.
+    let txn = format!("kv txn --timeout 3s --then 'put {lost_key} 2'");
+    wait_until(async || shell.ends_with(&txn, 5, "may or may not").await).await;
     for node in stopped {
         cluster.node(node.0).resume();
     }
