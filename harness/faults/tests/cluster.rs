@@ -190,10 +190,14 @@ fn a_majority_must_make_progress_while_a_node_is_down() {
     needs_python!();
     // The clients know all nodes, but the service depends on the first.
     let knows_all = ("count = 2\nenv = {", "count = 2\nenv = { NODES = '{addresses}',");
-    let test = test("clings", &[THREE[0], THREE[1], knows_all, ("[faults]", "[faults]\nprogress = '5s'")]);
-    let run = |node| test.run(&plan(&[("kill", 100, 500, node, "")]), &()).unwrap().report;
-    let report = run("n2");
+    let run = |node, limit: &str| {
+        let rule = format!("[faults]\nprogress = '{limit}'");
+        let test = test("clings", &[THREE[0], THREE[1], knows_all, ("[faults]", &rule)]);
+        test.run(&plan(&[("kill", 100, 500, node, "")]), &()).unwrap().report
+    };
+    // The wait ends with the first update, so a limit that outlasts a stall costs no time.
+    let report = run("n2", "60s");
     assert_eq!((report.rule(), &report.json()["progress_checks"]), (None, &json!(1)), "{report}");
-    let report = run("n1");
+    let report = run("n1", "5s");
     assert_eq!((report.verdict(), report.rule()), (Verdict::NotRecovered, Some("progress")), "{report}");
 }
