@@ -49,10 +49,18 @@ struct Invocation {
 }
 
 #[test]
+fn the_tests_of_each_crate_still_pass() {
+    // A client without tests of its own runs only against the stored data.
+    let stores = parts("store").into_iter().filter(|store| store.join("tests").exists());
+    for directory in ["program", "sim", "guide"].into_iter().flat_map(parts).chain(stores) {
+        project::test(&directory);
+    }
+}
+
+#[test]
 fn programs_still_build_and_behave_as_before() {
     let mut differences = Vec::new();
     for release in releases() {
-        project::test(&release.join("program"));
         for file in files(&release.join("sessions"), "json") {
             differences.extend(repeat(&release, &file));
         }

@@ -2,7 +2,6 @@
 
 use super::program::{path_of, run};
 use super::{files, parts};
-use crate::project;
 use proofmark_test_support::reserve_address;
 use std::path::Path;
 use std::process::{Child, Command, Stdio};
@@ -11,9 +10,6 @@ use std::{fs, thread};
 #[test]
 fn stored_data_opens_and_clients_still_work() {
     for project in parts("store") {
-        if project.join("tests").exists() {
-            project::test(&project);
-        }
         let release = project.parent().unwrap();
         let client = &path_of(&format!("{}-client", release.file_name().unwrap().display()));
         let data = release.join("data");
