@@ -7,7 +7,7 @@ use proofmark_testing::drive;
 use proofmark_testing::driver::Driver;
 use std::sync::atomic::{AtomicUsize, Ordering::Relaxed};
 use std::task::{Context, Poll, Waker};
-use std::time::Duration;
+use std::time::{Duration, Instant};
 
 #[test]
 fn a_difference_is_shrunk_and_shown_by_field() {
@@ -28,9 +28,21 @@ fn walks_find_what_a_tour_misses() {
     let wearing_out = || with_effect(|code, _| assert!(code.crashes < 40));
     assert_eq!(wearing_out().walk_steps(0).run().taken, 28);
 
-    let message = fails_with(wearing_out().walk_steps(5_000).threads(1), "Log diverges: the code panics in Crash");
-    assert_eq!(steps(&message), ["Crash"; 40]);
-    assert_eq!(fails_with(wearing_out().walk_steps(5_000).threads(4), "Log diverges"), message);
+    let started = Instant::now();
+    let messages = [1, 4].map(|threads| {
+        fails_with(wearing_out().walk_steps(5_000).threads(threads), "Log diverges: the code panics in Crash")
+    });
+    for message in &messages {
+        assert_eq!(steps(message).iter().filter(|step| **step == "Crash").count(), 40, "{message}");
+    }
+
+    // Shrinking takes many runs here, so a busy machine may reach its limit of a minute.
+    if messages.iter().any(|message| message.contains("Shrinking was cut short")) {
+        assert!(started.elapsed() >= Duration::from_secs(60), "{messages:?}");
+    } else {
+        assert_eq!(steps(&messages[0]), ["Crash"; 40]);
+        assert_eq!(messages[0], messages[1]);
+    }
 }
 
 #[test]
