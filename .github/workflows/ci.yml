@@ -61,3 +61,18 @@ jobs:
           path: .proofmark/faults
           include-hidden-files: true
           if-no-files-found: ignore
+
+  # `check!` and `drive!` on the other platforms. On Windows, git checks the files out with CRLF, as it does for users.
+  platforms:
+    name: ${{ matrix.runner }}
+    runs-on: ${{ matrix.runner }}
+    timeout-minutes: 30
+    strategy:
+      fail-fast: false
+      matrix:
+        runner: [windows-2025, macos-15]
+    steps:
+      - uses: actions/checkout@de0fac2e4500dabe0009e67214ff5f5447ce83dd # v6.0.2
+        with:
+          persist-credentials: false
+      - run: cargo test --locked --no-fail-fast -p proofmark-testing -p proofmark-engine

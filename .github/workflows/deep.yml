@@ -42,6 +42,8 @@ jobs:
           - simulated_services
           - disk
           - unreached
+          - newest
+          - oldest
           - install
           - macos
           - bounds consensus voting single-decree-paxos replicated-log register
