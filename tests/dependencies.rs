@@ -14,9 +14,10 @@ const RULE: &[Row] = &[
     Row { name: "proofmark-ring-core", ours: &[], stateright: false },
     Row { name: "proofmark-ring", ours: &["proofmark-ring-core"], stateright: false },
     Row { name: "proofmark-ring-cli", ours: &["proofmark-ring", "proofmark-input"], stateright: false },
+    Row { name: "proofmark-protocols", ours: &["proofmark-core"], stateright: false },
     Row {
-        name: "proofmark-protocols",
-        ours: &["proofmark-core", "proofmark-loom", "proofmark-shuttle", "proofmark-threads"],
+        name: "proofmark-protocols-tests",
+        ours: &["proofmark-protocols", "proofmark-core", "proofmark-loom", "proofmark-shuttle", "proofmark-threads"],
         stateright: false,
     },
     Row {

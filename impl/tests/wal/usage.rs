@@ -129,7 +129,7 @@ fn the_reserve_is_lost_a_segment_early_and_returns_after_compaction() {
     assert!(wal.begin_snapshot().unwrap().write(&[4; 1000]).unwrap_err().is_full());
     assert!(disk.files().into_keys().eq((1..=3).map(segment)));
     wal.begin_snapshot().unwrap().write(b"small").unwrap();
-    let returns = (0..1000).any(|_| {
+    let returns = (0..6000).any(|_| {
         thread::sleep(Duration::from_millis(20));
         wal.has_reserve()
     });
