@@ -80,6 +80,7 @@ impl Story {
     }
 
     /// Shortens a long search by changing constants, such as `requests=0`. A deep run searches the bound itself.
+    #[allow(dead_code, reason = "only the tables of the main models need it")]
     pub(crate) const fn reduced_by(self, set: &'static str) -> Self {
         Self { reduction: set, ..self }
     }
