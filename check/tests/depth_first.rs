@@ -199,7 +199,7 @@ fn a_violation_beyond_the_reach_of_the_breadth_first_search_gets_a_shrunk_counte
 
 /// Searches a [`Counter`]. Shrinking stops after two seconds, so this repeats a search that may have run out of time.
 fn search_and_shrink<D: Describe>(model: &Arc<D>, options: &Options) -> (Outcome, Comparison) {
-    let deadline = Instant::now() + Duration::from_mins(2);
+    let deadline = Instant::now() + Duration::from_secs(120);
     loop {
         let started = Instant::now();
         let (outcome, comparison) = search(model, options.clone());
