@@ -90,8 +90,14 @@ const fn upgraders_deadlock(property: &'static str) -> Refutation {
 #[test]
 fn no_general_claim_of_progress_holds_beside_a_permanent_deadlock() {
     let judged = check(&case("lock-table", None, "", Some("rwlock-upgradable-deadlock")));
-    for claim in ["every deadlock is resolved", "every waiter is granted", "a released lock", "can always come to rest"]
-    {
+    for claim in [
+        "every deadlock is resolved",
+        "every waiter is granted",
+        "every waiter is granted, times out or is cancelled: owner 1",
+        "every waiter is granted, times out or is cancelled: owner 2",
+        "a released lock",
+        "can always come to rest",
+    ] {
         let shown = judged.properties.iter().filter(|property| property.name.starts_with(claim));
         let mut verdicts: Vec<_> = shown.map(|property| property.verdict).collect();
         verdicts.dedup();
