@@ -150,13 +150,6 @@ check_with_loom_flag() {
     RUSTFLAGS="--cfg loom" in_workspace . check -p proofmark-testing --features loom
 }
 
-# A broken link is an error. `--examples` enables the same features as clippy, so cargo reuses its check of
-# dependencies.
-docs() {
-    RUSTC_WORKSPACE_WRAPPER="$PWD/.ci/clippy" RUSTDOCFLAGS="-D warnings" \
-        cargo doc --workspace --no-deps --lib --examples
-}
-
 verify() {
     local -a github=()
     [ -z "${GITHUB_ACTIONS:-}" ] || github=(--github)
