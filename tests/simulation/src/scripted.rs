@@ -139,7 +139,7 @@ impl Store {
         wait_for(async || {
             let view = client.member_list().await.unwrap();
             let started = view.members.values().filter(|member| member.has_started).count();
-            view.log.leader.filter(|_| started == self.nodes.len())
+            if started == self.nodes.len() { view.log.leader } else { None }
         })
         .await
     }
