@@ -26,14 +26,6 @@ fn check(row: &ModelEntry, bound: &str, set: &[(&str, &str)], options: &Options)
 }
 
 #[test]
-fn the_tests_are_restricted_only_to_models_that_exist() {
-    for named in scope::only().unwrap_or_default() {
-        let is_known = registry().models_and_clusters().any(|row| row.target.0 == named);
-        assert!(is_known, "PROOFMARK_ONLY: no model or system is named `{named}`");
-    }
-}
-
-#[test]
 fn every_bound_has_recorded_counts() {
     for row in registry().models_and_clusters() {
         for bound in ci_bounds(row) {

@@ -42,6 +42,13 @@ pub(crate) fn includes(name: &str) -> bool {
 }
 
 /// Returns the names in `PROOFMARK_ONLY`. If it is set and empty, no model is tested.
-pub(crate) fn only() -> Option<Vec<String>> {
-    Some(env::var("PROOFMARK_ONLY").ok()?.split_whitespace().map(ToOwned::to_owned).collect())
+fn only() -> Option<Vec<String>> {
+    let names: Vec<_> = env::var("PROOFMARK_ONLY").ok()?.split_whitespace().map(ToOwned::to_owned).collect();
+    for name in &names {
+        assert!(MODELS.contains(&format!("\n| [{name}](")), "PROOFMARK_ONLY: no model or system is named `{name}`");
+    }
+    Some(names)
 }
+
+/// The table of all models, which `pages.rs` compares with the registry. `main_models.rs` registers only a few of them.
+const MODELS: &str = include_str!("../docs/reference/models.md");
