@@ -1,7 +1,9 @@
 //! One value type behind JSON, ITF, differences and the explorer.
 
+use serde::de::value::MapDeserializer;
 use serde::de::{self, Deserialize, Deserializer, MapAccess, SeqAccess, Visitor};
 use serde::ser::{Serialize, SerializeMap, Serializer};
+use serde_json::Number;
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
 
@@ -242,6 +244,15 @@ impl<'de> Visitor<'de> for ValueVisitor {
         i64::try_from(value).map(Value::Integer).map_err(|_| E::custom("a number beyond 64 bits with sign"))
     }
 
+    // `serde_json` passes on such large numbers as floats, unless it has the feature `arbitrary_precision`.
+    fn visit_i128<E: de::Error>(self, value: i128) -> Result<Value, E> {
+        self.visit_f64(value as f64)
+    }
+
+    fn visit_u128<E: de::Error>(self, value: u128) -> Result<Value, E> {
+        self.visit_f64(value as f64)
+    }
+
     fn visit_str<E>(self, value: &str) -> Result<Value, E> {
         Ok(Value::Text(value.to_owned()))
     }
@@ -259,8 +270,20 @@ impl<'de> Visitor<'de> for ValueVisitor {
         while let Some((name, value)) = entries.next_entry::<String, Value>()? {
             fields.insert(name, value);
         }
-        Ok(Value::from_fields(fields))
+        match number_in(&fields) {
+            Some(number) => self.visit_f64(number),
+            None => Ok(Value::from_fields(fields)),
+        }
     }
+}
+
+/// Returns the number that an object stands for. If any crate enables its feature `arbitrary_precision`, `serde_json`
+/// passes on fractions as objects, in a private form that its own `Number` recognises.
+fn number_in(fields: &BTreeMap<String, Value>) -> Option<f64> {
+    let (1, Some((name, Value::Text(text)))) = (fields.len(), fields.first_key_value()) else { return None };
+    let number = text.parse().ok()?;
+    let object = MapDeserializer::<_, serde_json::Error>::new(std::iter::once((name.as_str(), text.as_str())));
+    Number::deserialize(object).is_ok().then_some(number)
 }
 
 impl Value {
@@ -312,6 +335,29 @@ mod tests {
             prop_assert_eq!(a.changes(&b).is_empty(), a == b);
             prop_assert!(a.changes(&a).is_empty());
         }
+    }
+
+    /// `.ci/newest` repeats this test and the next with the features `arbitrary_precision` and `preserve_order`.
+    #[test]
+    fn fractions_and_huge_numbers_are_refused() {
+        for text in ["0.5", "1.00", "1e3", "18446744073709551616", "-9223372036854775809", r#"{"a":[0.50]}"#] {
+            let json: serde_json::Value = text.parse().unwrap();
+            for read in [serde_json::from_str::<Value>(text), serde_json::from_value(json)] {
+                let error = read.expect_err(text).to_string();
+                assert!(error.contains("floating point") && error.contains("a whole number"), "{text}: {error}");
+            }
+        }
+    }
+
+    #[test]
+    fn objects_are_read_in_any_order_and_written_in_one() {
+        let json = serde_json::json!({ "b": { "value": -1, "tag": "Vote" }, "a": { "share": "0.5" } });
+        let vote = Value::Variant("Vote".into(), Box::new(Value::Integer(-1)));
+        let value = Value::record([("b", vote), ("a", Value::record([("share", "0.5".into())]))]);
+        assert_eq!(serde_json::from_value::<Value>(json).unwrap(), value);
+
+        let written = serde_json::to_value(value).unwrap().to_string();
+        assert_eq!(written, r#"{"a":{"share":"0.5"},"b":{"tag":"Vote","value":-1}}"#);
     }
 
     #[test]
