@@ -5,10 +5,12 @@
 //! comparison. Each case runs in a child process, since an explorer may abort the process on a failure.
 //!
 //! A case reports a failure by panicking. [`evidence_of`] classifies the message: it comes from an explorer, from
-//! [`unexplained`], or else from an assertion of the case.
+//! [`unexplained`], or else from an assertion of the case. An unknown message from the sources of loom or shuttle
+//! makes the case *incomplete*.
 
 mod child;
 mod limits;
+mod origin;
 mod runner;
 
 pub use child::run as run_here;

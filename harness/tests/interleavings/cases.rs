@@ -21,6 +21,9 @@ pub(crate) enum Bug {
     Harmless,
     Spins,
     NeverEnds,
+    StopsLoom,
+    StopsShuttle,
+    WritesWhileReading,
 }
 
 pub(crate) struct Cases;
@@ -66,6 +69,8 @@ impl Interleavings for Cases {
         print!("this is no verdict: {{\"case\":\"{case}\"}} ");
         match case {
             "waiter" => loom_of(None).check(move || waiter(bug, &count)),
+            // This scheduler refuses a case without threads, in words that proofmark does not know.
+            "crowd" if bug == Some(Bug::StopsShuttle) => shuttle::check_pct(move || count.interleaving(), 2, 1),
             "crowd" => shuttle::check_random_with_seed(move || crowd(bug, &count), 7, 100),
             "pressed" => (0..20).for_each(|_| pressed(bug, &count)),
             _ => loom_of(Some(2)).check(move || pair(bug, &count)),
@@ -137,7 +142,7 @@ fn pair(bug: Option<Bug>, count: &Counter) {
     }
 }
 
-/// Injects the bugs that do not depend on the explorer.
+/// Injects the bugs that do not depend on the interleaving.
 fn misbehave(bug: Option<Bug>) {
     match bug {
         Some(Bug::Asserts) => panic!("the lamp is dark"),
@@ -145,6 +150,12 @@ fn misbehave(bug: Option<Bug>) {
         Some(Bug::Spins) => loop {
             loom::thread::yield_now();
         },
+        // loom is exploring already, and says so in words that proofmark does not know.
+        Some(Bug::StopsLoom) => loom::explore(),
+        Some(Bug::WritesWhileReading) => {
+            let cell = loom::cell::UnsafeCell::new(());
+            cell.with(|_| cell.with_mut(|_| ()));
+        }
         Some(Bug::NeverEnds) => {
             // The lock is free as soon as the process has ended.
             let alive = std::env::var_os("LAMP_ALIVE").map(|file| File::open(file).unwrap());

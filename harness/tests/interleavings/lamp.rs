@@ -42,6 +42,9 @@ impl System for Lamps {
         mutant("harmless", Bug::Harmless, &[]),
         mutant("spins", Bug::Spins, &[]),
         mutant("never-ends", Bug::NeverEnds, &[]),
+        mutant("stops-loom", Bug::StopsLoom, &[]),
+        mutant("stops-shuttle", Bug::StopsShuttle, &[]),
+        mutant("writes-while-reading", Bug::WritesWhileReading, &[(Link::L6, ASSERTIONS)]),
         mutant("wrongly-foreseen", Bug::Asserts, &[(Link::L6, NO_DEADLOCK)]),
     ];
 

@@ -159,6 +159,9 @@ fn each_bug_is_told_by_its_evidence(directory: &Path) {
             Bug::Harmless => (0, "", "", ""),
             Bug::Spins => (20, "", "pair", "Model exceeded maximum number of branches."),
             Bug::NeverEnds => (20, "", "pair", "the time limit of 5s was reached"),
+            Bug::StopsLoom => (20, "", "pair", "loom stopped with an unknown message"),
+            Bug::StopsShuttle => (20, "", "crowd", "shuttle stopped with an unknown message"),
+            Bug::WritesWhileReading => (30, ASSERTIONS, "pair", "currently reading from cell"),
         };
         let odd = found[0]["cases"].as_array().unwrap().iter().find(|case| case["verdict"] != "ok");
         let of_case = |field: &str| odd.and_then(|case| case[field].as_str()).unwrap_or_default();
@@ -188,7 +191,7 @@ fn the_matrix_has_a_column(directory: &Path) {
         let name = line["mutant"].as_str().unwrap();
         let (verdict, foreseen) = match name {
             "harmless" => ("survived", true),
-            "spins" | "never-ends" => ("incomplete", false),
+            "spins" | "never-ends" | "stops-loom" | "stops-shuttle" => ("incomplete", false),
             "wrongly-foreseen" => ("wrong-evidence", false),
             _ => ("killed", true),
         };
@@ -205,7 +208,7 @@ fn the_matrix_has_a_column(directory: &Path) {
     assert_eq!(by_cases[2], first);
 
     let (_, out, _) = as_text.join().unwrap();
-    assert!(out.contains("stress tests alone catch 1 of 8 mutants that L6 kills"), "{out}");
+    assert!(out.contains("stress tests alone catch 1 of 9 mutants that L6 kills"), "{out}");
 }
 
 fn a_child_is_refused_what_is_not_there(directory: &Path) {

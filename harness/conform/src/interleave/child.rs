@@ -1,6 +1,6 @@
 //! The child process: runs one case, and reports the result as one line on standard output.
 
-use super::{ASSERTIONS, Counter, HistorySelector, Interleavings, NewHistory, PanicKind, evidence_of};
+use super::{ASSERTIONS, Counter, HistorySelector, Interleavings, NewHistory, PanicKind, evidence_of, origin};
 use proofmark_child::internal::process::{message_of, park_forever, wait_for_stop};
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeSet;
@@ -124,14 +124,17 @@ fn end_of(panic: &PanicHookInfo<'_>) -> End {
     let mut why = message_of(panic);
     match evidence_of(&why) {
         PanicKind::Limit => End::Limit(why),
-        PanicKind::Wrong(evidence) => {
+        PanicKind::Wrong(ASSERTIONS) => {
+            if let Some(doubt) = panic.location().and_then(|place| origin::doubt_about(&why, place.file())) {
+                return End::Limit(doubt);
+            }
+
             // A place within the sources that are built here; others are no business of a reader's.
-            let place =
-                panic.location().filter(|place| evidence == ASSERTIONS && Path::new(place.file()).is_relative());
-            if let Some(place) = place {
+            if let Some(place) = panic.location().filter(|place| Path::new(place.file()).is_relative()) {
                 let _ = write!(why, " ({place})");
             }
-            End::Wrong { evidence: evidence.to_owned(), why }
+            End::Wrong { evidence: ASSERTIONS.to_owned(), why }
         }
+        PanicKind::Wrong(evidence) => End::Wrong { evidence: evidence.to_owned(), why },
     }
 }
