@@ -33,7 +33,7 @@ pub(crate) struct Summary {
 }
 
 /// The result of one scenario, or of the self-test.
-#[derive(Default, Serialize, Deserialize)]
+#[derive(Clone, Default, Serialize, Deserialize)]
 pub(crate) struct Report {
     pub interleavings: u64,
     pub histories: u64,

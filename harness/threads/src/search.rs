@@ -79,11 +79,24 @@ impl Search<'_> {
         result
     }
 
+    /// Runs the explorer's self-test, unless it has passed in this process before.
     fn test_explorer(&self) -> Report {
-        if self.test.explorer.samples().is_empty() {
+        static PASSED: Mutex<BTreeMap<&str, Report>> = Mutex::new(BTreeMap::new());
+
+        let explorer = self.test.explorer;
+        if explorer.samples().is_empty() {
             return Report::default();
         }
-        self.run_job(&self.job(Vec::new()), &|| false).pop().unwrap_or_default()
+        if let Some(report) = lock(&PASSED).get(explorer.place()) {
+            return report.clone();
+        }
+
+        let report = self.run_job(&self.job(Vec::new()), &|| false).pop().unwrap_or_default();
+        // A failure may be due to this test alone, for example to its `timeout`.
+        if report.failure.is_none() {
+            lock(&PASSED).insert(explorer.place(), report.clone());
+        }
+        report
     }
 
     fn check_all(&self) -> Result<Summary, Failure> {

@@ -30,6 +30,29 @@ fn a_child_that_builds_another_check_is_refused() {
     fails(counter().operation(&name, |_, _| ()), &["cannot run: a child process has reached another check"]);
 }
 
+#[cfg(unix)]
+#[test]
+fn a_second_search_does_not_repeat_the_self_test() {
+    use std::fs::{self, File};
+    use std::io::Write as _;
+
+    let search = || Threads::loom(|| ()).operation("rest", |_, _| ()).max_calls(0).pin("rest;;").run();
+    search();
+
+    // Only the children of the second search get here. Each adds a line to the file of its parent.
+    let file_of = |process: u32| format!("{}/children-of-{process}", env!("CARGO_TARGET_TMPDIR"));
+    let own_file = file_of(std::process::id());
+    match File::options().append(true).open(file_of(std::os::unix::process::parent_id())) {
+        Ok(mut file) => writeln!(file, "child").unwrap(),
+        Err(_) => fs::write(&own_file, "").unwrap(),
+    }
+    search();
+
+    let children = fs::read_to_string(&own_file).unwrap().lines().count();
+    fs::remove_file(own_file).unwrap();
+    assert_eq!(children, 1, "only the pin needs a child process");
+}
+
 #[test]
 fn a_pin_needs_calls_but_no_threads() {
     let test = || Threads::loom(|| ()).operation("rest", |_, _| ()).max_calls(0);
