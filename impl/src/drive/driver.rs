@@ -33,6 +33,8 @@ pub struct Driver<S: Service> {
     /// The number of writes that have begun.
     writes: u64,
     is_writing: bool,
+    /// The time at which the last write began.
+    write_began: Instant,
     checkpoints: Checkpoints,
     tasks: Tasks<Prepared<S::Message>>,
     /// Whether a tick has passed or a task has ended since the last call of [`Service::maintain`].
@@ -40,6 +42,8 @@ pub struct Driver<S: Service> {
     pauses: Pauses,
     space: Space,
     timers: Timers<Timer<S::Timer>>,
+    /// The timer that begins an election, and at which a leader checks its quorum, if the driver knows it.
+    pub(crate) election_timer: Option<S::Timer>,
     detector: Option<Hosted>,
     start: Instant,
     now: Instant,
@@ -145,11 +149,13 @@ impl<S: Service> Driver<S> {
             disk: wal.map(|wal| Disk::start(wal, identity, sizes, options, observer)).transpose()?,
             writes: 0,
             is_writing: false,
+            write_began: start,
             tasks: Tasks::new(),
             needs_maintenance: false,
             pauses: Pauses::default(),
             space: Space::default(),
             timers: Timers::new(),
+            election_timer: None,
             start,
             now: start,
             callers: HashMap::default(),
@@ -256,7 +262,7 @@ impl<S: Service> Driver<S> {
                     driver.submit(&mut calls);
                 }
                 match timer {
-                    Some(Timer::Node(timer)) => driver.input(Input::Fired(timer)),
+                    Some(Timer::Node(timer)) => driver.fire(timer),
                     Some(Timer::Tick) => driver.tick(network),
                     None => {}
                 }
@@ -274,6 +280,21 @@ impl<S: Service> Driver<S> {
             self.pauses.end(start);
         }
         result
+    }
+
+    fn fire(&mut self, timer: S::Timer) {
+        if self.election_timer.as_ref() == Some(&timer) && self.awaits_only_its_disk() {
+            self.timers.arm(Timer::Node(timer), self.now, Wait::of(TICK));
+        } else {
+            self.input(Input::Fired(timer));
+        }
+    }
+
+    /// Returns whether the node is the only voter, and waits for a write that is likely to end. An election cannot help
+    /// then, and could repeat for ever: each one needs a sync, and Multi-Paxos writes its uncommitted values again.
+    fn awaits_only_its_disk(&self) -> bool {
+        let is_disk_working = self.is_writing && !self.space.is_full && self.now - self.write_began < LONGEST_WRITE;
+        is_disk_working && self.node.status().voters.into_iter().eq([self.id])
     }
 
     fn flush_detector(&mut self, network: &mut dyn Network<S>) {
@@ -359,7 +380,9 @@ impl<S: Service> Driver<S> {
             }
             let effects = std::mem::take(&mut self.effects);
             if let Some(disk) = self.disk.as_ref().filter(|_| needs_disk) {
-                (self.writes, self.is_writing) = (self.writes + 1, true);
+                self.writes += 1;
+                self.is_writing = true;
+                self.write_began = self.now;
                 self.observe(|observer| observer.writing(self.writes));
                 disk.write(Job { number: self.writes, effects, checkpoint });
                 return Ok(());
@@ -555,6 +578,8 @@ impl<R> Log<R> for NoDisk {
 
 const TICK: Duration = Duration::from_millis(100);
 const HAND_OVER: Duration = Duration::from_secs(2);
+/// The time after which the only voter stops waiting for a write. It then steps down, so that operators see the stall.
+const LONGEST_WRITE: Duration = Duration::from_secs(30);
 /// The number of calls or messages that are taken at once.
 const BATCH: usize = 1_024;
 /// The number of outputs that wait for the disk at which the node takes no more messages.

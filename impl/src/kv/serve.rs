@@ -162,7 +162,8 @@ async fn run(mut options: ServeOptions, stop: Boxed<()>) -> Result<(), ServeErro
 
 pub(super) async fn run_on<L: Consensus>(prepared: Prepared) -> Result<(), ServeError> {
     let observer = L::observer(&prepared.options);
-    run_service::<Node<L>>(prepared, ServeOptions::config::<L>, restore::<L>, observer).await
+    let election_timer = super::node::Timer::Log(L::ELECTION);
+    run_service::<Node<L>>(prepared, ServeOptions::config::<L>, restore::<L>, observer, Some(election_timer)).await
 }
 
 async fn run_service<S: Service<Command = Call, Output = Outcome>>(
@@ -170,6 +171,7 @@ async fn run_service<S: Service<Command = Call, Output = Outcome>>(
     configure: fn(&ServeOptions, &Identity) -> S::Config,
     restore: Restore<S>,
     observer: Option<Arc<dyn Observer<S>>>,
+    election_timer: Option<S::Timer>,
 ) -> Result<(), ServeError> {
     let Prepared { mut options, opened, listener, stop } = prepared;
     let is_recovered = matches!(opened, Opened::Used(_));
@@ -187,7 +189,8 @@ async fn run_service<S: Service<Command = Call, Output = Outcome>>(
     let identity = storage.identity().clone();
     let (config, address) = (configure(&options, &identity), options.listen_address());
     options.driver.failure_detector = options.driver.failure_detector.or(options.failure_detector());
-    let driver = Driver::recover_observed(storage, &config, options.driver, observer)?;
+    let mut driver = Driver::recover_observed(storage, &config, options.driver, observer)?;
+    driver.election_timer = election_timer;
     if is_recovered {
         tracing::info!("{origin}");
     } else {

@@ -4,6 +4,7 @@ use proofmark_impl::drive::host::{self, Host, IoFuture, Listener, Stream};
 use proofmark_sim::FaultKind;
 use proofmark_sim::net::{TcpListener, TcpStream};
 use std::net::SocketAddr;
+use std::ops::RangeInclusive;
 use std::time::Duration;
 
 /// Makes the nodes and clients of this thread deterministic. All hosts are of one of these kinds.
@@ -14,8 +15,10 @@ pub(crate) fn install(seed: u64, kinds: &'static [Simulated]) {
 
 /// A kind of host.
 pub(crate) struct Simulated {
-    /// The longest sync without a fault.
-    sync_ms: u64,
+    /// The time of a sync without a fault.
+    pub(crate) sync_ms: RangeInclusive<u64>,
+    /// The time from which a sync outlasts the run.
+    pub(crate) hangs_at: Option<Duration>,
 }
 
 pub(crate) struct Listening(pub(crate) TcpListener);
@@ -30,8 +33,11 @@ impl Host for Simulated {
     }
 
     fn sync_time(&self) -> Duration {
+        if self.hangs_at.is_some_and(|time| time <= proofmark_sim::now()) {
+            return Duration::from_hours(1);
+        }
         let slowness_ms = proofmark_sim::disk_fault(FaultKind::SlowDisk).map_or(0, |fault| fault.amount_ms);
-        Duration::from_millis(fastrand::u64(1..=self.sync_ms + slowness_ms))
+        Duration::from_millis(fastrand::u64(*self.sync_ms.start()..=self.sync_ms.end() + slowness_ms))
     }
 
     fn uptime(&self) -> Duration {
@@ -45,5 +51,5 @@ impl Listener for Listening {
     }
 }
 
-pub(crate) const FAST_DISK: Simulated = Simulated { sync_ms: 3 };
-pub(crate) const SLOW_DISK: Simulated = Simulated { sync_ms: 30 };
+pub(crate) const FAST_DISK: Simulated = Simulated { sync_ms: 1..=3, hangs_at: None };
+pub(crate) const SLOW_DISK: Simulated = Simulated { sync_ms: 1..=30, hangs_at: None };

@@ -1,8 +1,9 @@
-//! A node gives up on a silent leader, member or client, and on no other.
+//! A node gives up on a silent leader, disk, member or client, and on no other.
 
 use super::{PROTOCOLS, SECOND, patient, plan_with, run, run_plan, sleep_until, wait_for, wait_until};
+use crate::host::Simulated;
 use proofmark_core::NodeId;
-use proofmark_impl::drive::Connection;
+use proofmark_impl::drive::{Connection, host};
 use proofmark_impl::kv::{
     Call, Client, KeyRange, Outcome, Protocol, PutRequest, Request, RequestOp, Response, Role, ShardsResponse,
     TxnRequest,
@@ -12,7 +13,7 @@ use std::collections::BTreeSet;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
-use tokio::time::timeout;
+use tokio::time::{sleep, timeout};
 
 /// The election timeouts of the followers are longer than the test waits. With some seeds, both followers start their
 /// election at once and split the vote, which only such a timeout ends.
@@ -56,6 +57,43 @@ fn replaces_its_dead_leader(protocol: Protocol, seed: u64) -> bool {
         });
     });
     result.load(Ordering::Relaxed)
+}
+
+/// Each sync takes longer than the longest election timeout, which is 200 ms.
+#[test]
+fn the_only_voter_is_elected_and_keeps_its_term_on_a_slow_disk() {
+    static SLOW: Simulated = Simulated { sync_ms: 500..=500, hangs_at: None };
+    for protocol in PROTOCOLS {
+        run(move |hosts| {
+            host::simulate(&SLOW);
+            let store = hosts.store(protocol, 1, |_| {});
+            hosts.script("writer", async move {
+                timeout(10 * SECOND, store.leader()).await.expect("the node elects itself");
+                let client = store.client();
+                let term = client.status().await.unwrap().log.term;
+                assert_eq!(client.put("a", "1").await, Ok(2));
+                assert_eq!(client.status().await.unwrap().log.term, term);
+            });
+        });
+    }
+}
+
+#[test]
+fn the_only_voter_steps_down_if_its_disk_hangs() {
+    static HANGING: Simulated = Simulated { sync_ms: 1..=3, hangs_at: Some(SECOND) };
+    run(|hosts| {
+        host::simulate(&HANGING);
+        let store = hosts.store(Protocol::Raft, 1, |_| {});
+        hosts.script("writer", async move {
+            sleep_until(SECOND).await;
+            let client = store.client();
+            timeout(29 * SECOND, client.put("a", "1")).await.unwrap_err();
+            assert_eq!(client.status().await.unwrap().log.leader, Some(NodeId(1)));
+
+            sleep(2 * SECOND).await;
+            assert_eq!(client.status().await.unwrap().log.leader, None);
+        });
+    });
 }
 
 #[test]
