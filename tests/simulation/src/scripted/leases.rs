@@ -89,15 +89,24 @@ fn a_paused_holder_knows_at_once_and_its_lock_passes_on_after_the_lock_delay() {
 
 #[test]
 fn a_pause_of_the_leader_does_not_count_against_a_lease() {
-    run_plan(&plan_with(FaultKind::Pause, "node-1", SECOND..4 * SECOND), |hosts| {
+    // A renewal that waits in the leader's socket saves its lease anyway, so a second holder sends none.
+    let mut plan = plan_with(FaultKind::Pause, "silent", Duration::from_millis(900)..5 * SECOND);
+    plan.faults.extend(plan_with(FaultKind::Pause, "node-1", SECOND..4 * SECOND).faults);
+    run_plan(&plan, |hosts| {
         let store = hosts.store(Protocol::Raft, 1, |_| {});
+        let store_of_silent = store.clone();
+        hosts.script("silent", async move {
+            let _guard = connect(&store_of_silent, 2 * SECOND, LONG).await.lock("b").await.unwrap();
+            sleep_until(5 * SECOND).await;
+        });
         hosts.script("holder", async move {
             let guard = connect(&store, 2 * SECOND, LONG).await.lock("a").await.unwrap();
             assert_eq!(guard.endangered().await, Status::Jeopardy);
 
-            sleep_until(4 * SECOND).await;
+            sleep_until(Duration::from_millis(4_600)).await;
+            assert!(sequencer(&store, "b").await.is_some(), "the pause has counted against the silent holder");
             guard.recovered().await.unwrap();
-            assert_eq!(sequencer(&store, "a").await, Some(1));
+            assert_eq!(sequencer(&store, "a").await, Some(guard.sequencer()));
         });
     });
 }
