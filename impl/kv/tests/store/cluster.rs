@@ -36,6 +36,13 @@ impl Cluster {
         Self { nodes: (1..=size).map(node).collect(), client: Client::new(peers.values(), patient()) }
     }
 
+    /// Starts one node, with a client for large values.
+    pub(crate) fn for_large_values(protocol: Protocol) -> Self {
+        let mut cluster = Self::start(protocol, 1, |_| {});
+        cluster.client = Client::new([cluster.nodes[&1].address()], without_attempt_timeout());
+        cluster
+    }
+
     pub(crate) fn node(&mut self, id: u16) -> &mut Node {
         self.nodes.get_mut(&id).unwrap()
     }
@@ -97,6 +104,14 @@ pub(crate) fn address() -> String {
 pub(crate) fn patient() -> ClientOptions {
     let mut options = ClientOptions::default();
     options.timeout = PATIENCE;
+    options
+}
+
+/// Returns options for a client whose attempts are costly, as with TLS or large values. On a busy machine, each one could
+/// time out and add to the load. Such a client does not leave a silent node.
+pub(crate) fn without_attempt_timeout() -> ClientOptions {
+    let mut options = patient();
+    options.attempt_timeout = PATIENCE;
     options
 }
 

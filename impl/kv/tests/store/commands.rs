@@ -74,7 +74,7 @@ async fn commands_print_results_and_exit_with_their_codes(protocol: Protocol) {
 
 with_each_protocol!(large_ranges_and_snapshots_come_in_parts);
 async fn large_ranges_and_snapshots_come_in_parts(protocol: Protocol) {
-    let cluster = Cluster::start(protocol, 1, |options| options.election_timeout *= 10);
+    let cluster = Cluster::for_large_values(protocol);
     let shell = Shell::new(&[cluster.nodes[&1].address().to_owned()]);
     for key in 0..6 {
         cluster.client.put(key.to_string(), vec![b'x'; 1 << 20]).await.unwrap();

@@ -6,8 +6,10 @@ use base64::Engine;
 use base64::engine::general_purpose::STANDARD;
 use rustix::process::Signal;
 use serde_json::{Value, json};
-use std::time::Instant;
-use tokio::io::{AsyncBufReadExt, AsyncReadExt, AsyncWriteExt, BufReader};
+use std::io::Read;
+use std::sync::mpsc;
+use std::time::{Duration, Instant};
+use tokio::io::{AsyncBufReadExt, AsyncRead, AsyncReadExt, AsyncWriteExt, BufReader, DuplexStream};
 use tokio::net::TcpStream;
 
 struct Cluster {
@@ -23,7 +25,7 @@ struct Node {
 }
 
 /// A request and its answer. The test speaks HTTP itself, since it must see the chunks.
-struct Exchange(BufReader<TcpStream>);
+struct Exchange<S = TcpStream>(BufReader<S>);
 
 async fn every_node_answers_and_watches_and_locks_survive_the_leader(protocol: proofmark_impl::kv::Protocol) {
     let mut cluster = Cluster::start(3, &format!("--protocol {}", protocol.name())).await;
@@ -229,7 +231,8 @@ async fn a_slow_reader_misses_nothing_and_large_revisions_come_in_fragments() {
     let cluster = Cluster::start(1, "").await;
     let node = &cluster.nodes[0];
     let options = json!({"key": b64("0"), "range_end": b64("9"), "prev_kv": true, "fragment": true});
-    let (mut watch, value) = (node.watch(options).await, "x".repeat(700_000));
+    let (mut watch, brake) = node.watch(options).await.read_slowly();
+    let value = "x".repeat(700_000);
     // This is more than the sockets hold.
     for _ in 0..2 {
         for key in ["0", "1", "2"] {
@@ -237,6 +240,7 @@ async fn a_slow_reader_misses_nothing_and_large_revisions_come_in_fragments() {
         }
     }
     node.ok("kv/deleterange", json!({"key": b64("0"), "range_end": b64("9")})).await;
+    drop(brake);
 
     let (mut revisions, mut last_is_fragment) = (Vec::new(), false);
     while revisions.len() < 9 {
@@ -371,6 +375,28 @@ impl Exchange {
         self.0.write_all(format!("{:x}\r\n{text}\r\n", text.len()).as_bytes()).await.unwrap();
     }
 
+    /// Reads from the socket once a second until the sender is dropped, and then at full speed. A node closes a
+    /// connection that takes nothing for five seconds, so a thread does this, however long the test's own work takes.
+    fn read_slowly(self) -> (Exchange<DuplexStream>, mpsc::Sender<()>) {
+        assert!(self.0.buffer().is_empty());
+        let mut socket = self.0.into_inner().into_std().unwrap();
+        socket.set_nonblocking(false).unwrap();
+        let (reader, mut writer) = tokio::io::duplex(usize::MAX);
+        let (brake, released) = mpsc::channel();
+        let runtime = tokio::runtime::Handle::current();
+        std::thread::spawn(move || {
+            let mut buffer = vec![0; 256 << 10];
+            while let Ok(length @ 1..) = socket.read(&mut buffer)
+                && runtime.block_on(writer.write_all(&buffer[..length])).is_ok()
+            {
+                let _ = released.recv_timeout(Duration::from_secs(1));
+            }
+        });
+        (Exchange(BufReader::new(reader)), brake)
+    }
+}
+
+impl<S: AsyncRead + Unpin> Exchange<S> {
     /// Returns the status, and the length of the body unless that is streamed.
     async fn head(&mut self) -> (u16, Option<usize>) {
         let (status, mut length) = (self.line().await[9..12].parse().unwrap(), None);

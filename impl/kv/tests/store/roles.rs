@@ -1,6 +1,6 @@
 //! Roles, on the native protocol. The rule for each request has its unit test in `kv::access`.
 
-use crate::cluster::{Cluster, address, assert_has, in_time, patient};
+use crate::cluster::{Cluster, address, assert_has, in_time, without_attempt_timeout};
 use crate::process::{Shell, send};
 use crate::tls::{Authority, save, tls};
 use proofmark_core::NodeId;
@@ -33,7 +33,7 @@ fn cluster(authority: &Authority, protocol: Protocol, size: u16, has_roles: bool
 }
 
 fn client(authority: &Authority, name: &str, address: &str) -> Client {
-    let mut options = patient();
+    let mut options = without_attempt_timeout();
     options.tls = Some(tls(&authority.issue(name)));
     Client::new([address], options)
 }

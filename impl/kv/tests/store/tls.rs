@@ -1,6 +1,6 @@
 //! Mutual TLS.
 
-use crate::cluster::{Cluster, address, assert_has, patient, ports, wait_for, wait_until};
+use crate::cluster::{Cluster, address, assert_has, ports, wait_for, wait_until, without_attempt_timeout};
 use crate::connections::scrape;
 use crate::process::{Shell, send};
 use proofmark_core::NodeId;
@@ -35,7 +35,7 @@ impl Authority {
         let mut cluster = Cluster::start(protocol, size, |node| {
             node.network.tls = Some(tls(&self.issue(&format!("node-{}", node.id))));
         });
-        let mut options = patient();
+        let mut options = without_attempt_timeout();
         options.tls = Some(tls(&self.issue("client")));
         cluster.client = Client::new([cluster.node(1).address()], options);
         cluster

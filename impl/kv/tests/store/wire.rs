@@ -113,7 +113,7 @@ async fn locks_stay_unused_while_a_peer_has_only_version_1() {
 
 with_each_protocol!(answers_that_a_client_cannot_read_in_time_are_dropped);
 async fn answers_that_a_client_cannot_read_in_time_are_dropped(protocol: Protocol) {
-    let cluster = Cluster::start(protocol, 1, |options| options.election_timeout *= 10);
+    let cluster = Cluster::for_large_values(protocol);
     cluster.client.put("a", vec![0; 1 << 20]).await.unwrap();
     let get = frame(&postcard::to_allocvec(&(1, Call::from(Request::Range(KeyRange::key("a").into())))).unwrap());
     let mut stream = TcpStream::connect(cluster.nodes[&1].address()).await.unwrap();

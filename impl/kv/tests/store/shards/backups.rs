@@ -83,7 +83,7 @@ async fn a_backup_during_transfers_has_their_total_with_any_number_of_shards() {
 
 #[tokio::test]
 async fn a_store_gets_shards_and_drops_them_unless_it_has_leases_or_exceeds_the_quota() {
-    let plain = Cluster::start(Protocol::Paxos, 1, |_| {});
+    let plain = Cluster::for_large_values(Protocol::Paxos);
     fill(&plain.client, 300).await;
     plain.client.put("large", vec![7; 1_200_000]).await.unwrap();
     let (lease, last_sequencer) = (plain.client.lease_grant(Duration::from_hours(1)).await, sequencer(&plain).await);
