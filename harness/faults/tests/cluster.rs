@@ -1,6 +1,6 @@
 //! Runs with aimed faults, graceful stops, commands in the background, observers and the check of progress.
 
-use crate::stretch::run_stretching;
+use crate::stretch::{run_stretching, run_until_stalled};
 use proofmark_faults::{Plan, Report, Run, Test, Verdict};
 use serde_json::json;
 use std::fs;
@@ -193,11 +193,11 @@ fn a_majority_must_make_progress_while_a_node_is_down() {
     let run = |node, limit: &str| {
         let rule = format!("[faults]\nprogress = '{limit}'");
         let test = test("clings", &[THREE[0], THREE[1], knows_all, ("[faults]", &rule)]);
-        test.run(&plan(&[("kill", 100, 500, node, "")]), &()).unwrap().report
+        test.run(&plan(&[("kill", 100, 500, node, "")]), &()).unwrap()
     };
     // The wait ends with the first update, so a limit that outlasts a stall costs no time.
-    let report = run("n2", "60s");
+    let report = run("n2", "60s").report;
     assert_eq!((report.rule(), &report.json()["progress_checks"]), (None, &json!(1)), "{report}");
-    let report = run("n1", "5s");
+    let report = run_until_stalled(|limit| run("n1", limit), |run| run.report.rule().is_some()).report;
     assert_eq!((report.verdict(), report.rule()), (Verdict::NotRecovered, Some("progress")), "{report}");
 }

@@ -1,5 +1,6 @@
 //! Runs that are paced by events and checked as they go. Their plans would take hours at the pace of their times.
 
+use crate::stretch::run_until_stalled;
 use proofmark_faults::internal::SecondChance;
 use proofmark_faults::{Plan, Run, Test, Verdict, Watch};
 use proofmark_history::{Operation, Outcome};
@@ -175,26 +176,26 @@ fn the_faults_resume_if_the_missing_updates_were_only_late() {
 #[test]
 fn a_stall_ends_the_faults_only_if_it_breaks_the_rule_of_progress() {
     needs_python!();
-    let run = |known: &str| {
+    let run = |known: &str, limit: &str| {
         let clients = format!("count = 2\nenv = {{ NODES = '{known}',");
         let test = test(&[
             ("count = 2\nenv = {", &clients),
             ("count = 1", "count = 3"),
             (r#""client", "{address}""#, r#""client", "{n1.address}""#),
-            ("[faults]", "[faults]\nprogress = '2s'"),
+            ("[faults]", &format!("[faults]\nprogress = '{limit}'")),
         ]);
         let mut plan = series("kill", 2, MINUTE_MS, &json!({"ready": true, "start_after": 5}));
         plan.faults[0].end_ms += 400;
         test.run(&plan, &Alone).unwrap()
     };
 
-    let unasked = run("");
-    assert_eq!((unasked.report.rule(), unasked.plan.faults.len()), (None, 2), "{}", unasked.report);
-    // On a busy machine, even clients that know all nodes may not have asked often enough.
-    let asked = run("{addresses}");
-    assert_eq!(asked.report.rule() == Some("progress"), asked.plan.faults.len() == 1, "{}", asked.report);
-    for run in [unasked, asked] {
+    let summary = |run: &Run| {
         let is_confirmed = run.report.to_string().contains("stuck for another");
-        assert_eq!(is_confirmed, run.report.rule() == Some("progress"), "{}", run.report);
-    }
+        (run.plan.faults.len(), is_confirmed)
+    };
+    let unasked = run("", "1s");
+    assert_eq!((unasked.report.rule(), summary(&unasked)), (None, (2, false)), "{}", unasked.report);
+    // The rule alone is no evidence, since a slow restart of the node can break it too.
+    let asked = run_until_stalled(|limit| run("{addresses}", limit), |run| summary(run) == (1, true));
+    assert_eq!((asked.report.rule(), summary(&asked)), (Some("progress"), (1, true)), "{}", asked.report);
 }

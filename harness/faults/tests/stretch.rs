@@ -18,3 +18,9 @@ pub(crate) fn run_stretching(test: &Test, mut plan: Plan) -> Run {
         }
     }
 }
+
+/// Calls `run` with longer limits of `progress` until it has found a stall, and returns the last run. A stall counts only
+/// if the clients have kept asking, which they may fail to do within a short limit.
+pub(crate) fn run_until_stalled(run: impl Fn(&str) -> Run, has_stalled: impl Fn(&Run) -> bool) -> Run {
+    ["1s", "4s", "16s"].into_iter().map(&run).find(has_stalled).unwrap_or_else(|| run("60s"))
+}

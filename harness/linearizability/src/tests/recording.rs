@@ -104,7 +104,8 @@ fn a_recording_can_end_while_threads_go_on() {
             let begun = &begun;
             scope.spawn(move || {
                 begun.wait();
-                for turn in 0_usize.. {
+                // Without an end, the history would outgrow the budget if the main thread wakes late.
+                for turn in 0..5_000_usize {
                     let access = if turn % 2 == 0 { Write(thread * 60 + turn as u8 % 60) } else { Read };
                     client.call(access, || register.apply(access, &mut None));
                     if stop.load(Ordering::Relaxed) {

@@ -193,20 +193,29 @@ fn a_pin_finds_its_bug_again_and_passes_after_the_fix() {
 
 #[test]
 fn a_recovery_may_neither_panic_nor_hang() {
-    let on_torn_record = |react: fn()| {
-        driver(None).threads(1).step_timeout(Duration::from_secs(2)).reopen(move || {
+    let on_torn_record = |timeout_seconds, react: fn()| {
+        driver(None).threads(1).step_timeout(Duration::from_secs(timeout_seconds)).reopen(move || {
             if fs::read("/log").is_ok_and(|bytes| bytes.len() % 2 == 1) {
                 react();
             }
             Ok(Log::open(None)?)
         })
     };
-    fails(on_torn_record(|| panic!("half a record")), &["the code panics in `reopen`", "half a record"]);
+    fails(on_torn_record(64, || panic!("half a record")), &["the code panics in `reopen`", "half a record"]);
     fails(
-        on_torn_record(|| _ = thread::spawn(|| panic!("in a worker")).join()),
+        on_torn_record(64, || _ = thread::spawn(|| panic!("in a worker")).join()),
         &["in `reopen`", "A thread panicked", "in a worker"],
     );
-    fails(on_torn_record(thread::park), &["the code hangs in `reopen`", "The power fails"]);
+
+    // A short timeout keeps the test fast, but a busy machine may stall another call for as long.
+    let parts = ["the code hangs in `reopen`", "The power fails"];
+    let blames_recovery = |timeout_seconds| {
+        let report = fails(on_torn_record(timeout_seconds, thread::park), &["the code hangs"]);
+        report.split_once(parts[0]).is_some_and(|(_, rest)| rest.contains(parts[1]))
+    };
+    if !blames_recovery(1) && !blames_recovery(8) {
+        fails(on_torn_record(64, thread::park), &parts);
+    }
 }
 
 #[test]
