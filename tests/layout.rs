@@ -1,4 +1,4 @@
-//! Every test in the workspace runs.
+//! Every test and every debug assertion in the workspace runs.
 //!
 //! To save time, manifests turn off the test executables and doc tests that would be empty, and a package's files in
 //! `tests/` are modules of one executable. Cargo does not warn of a test that is added where it no longer looks.
@@ -33,6 +33,22 @@ fn a_test_that_is_left_out_is_noticed() {
     write("Cargo.toml", &format!("{package}{targets}"));
     let expected = [("src/outer/inner.rs", TESTS), ("src/outer.rs", EXAMPLES), ("tests/forgotten.rs", TESTS)];
     assert_eq!(left_out(directory.path()), expected.map(|(file, problem)| format!("{file}: {problem}")));
+}
+
+#[test]
+fn each_crate_with_debug_assertions_enables_them() {
+    let manifest = include_str!("../Cargo.toml");
+    let marks = ["debug_assert!", "debug_assert_", "debug_assertions", "unsafe {"];
+    let needs_them = |file: PathBuf| {
+        let text = fs::read_to_string(file).unwrap();
+        marks.iter().any(|mark| text.contains(mark))
+    };
+
+    for package in MetadataCommand::new().no_deps().exec().unwrap().packages {
+        let line = format!("\n{}.debug-assertions = true\n", package.name);
+        let is_needed = sources(package.manifest_path.with_file_name("src").as_std_path()).into_iter().any(needs_them);
+        assert_eq!(manifest.contains(&line), is_needed, "add or remove this line in Cargo.toml:{line}");
+    }
 }
 
 const TESTS: &str = "its tests do not run; add it to tests/all.rs, or remove `test = false` from the manifest";

@@ -44,7 +44,7 @@ pub(super) fn generate() -> Vec<PathBuf> {
     let mut config = String::from("[profile.dev.package]\n");
     for package in generated.workspace_packages() {
         if is_deep() || !is_reused(folder(&generated, package)) {
-            writeln!(config, "{} = {{ opt-level = 0, debug = false }}", package.name).unwrap();
+            writeln!(config, "{} = {{ opt-level = 0, debug-assertions = true }}", package.name).unwrap();
         }
     }
     write(&directory.join(".cargo/config.toml"), config);

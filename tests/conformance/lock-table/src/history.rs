@@ -88,7 +88,7 @@ pub(super) fn calls(history: &[Moment], eventual: bool) -> Vec<Call<FairTable>> 
     for (moment, happened) in history.iter().copied().enumerate() {
         match happened {
             Moment::Invoked { call, owner, operation } => {
-                debug_assert_eq!(call, asked.len(), "calls are numbered by their invocations");
+                assert_eq!(call, asked.len(), "calls are numbered by their invocations");
                 asked.push((owner, operation));
                 calls.push(Call { invoked: moment, responded: None, ways: ways(owner, operation, None, eventual) });
             }
