@@ -35,10 +35,6 @@ fn the_guide_quotes_the_reports() {
     let plan = failure.plan().unwrap();
     let mut guide = GUIDE.to_owned();
     replace_report(&mut guide, "ok: ", "```", &success);
-    // The counts of random runs change with the versions of libraries, so only the failure is compared exactly.
-    if !overwrites && without_digits(&guide) == without_digits(GUIDE) {
-        GUIDE.clone_into(&mut guide);
-    }
     replace_report(&mut guide, "violated: ", "page: ", &failure);
     if !searches {
         // A pinned plan does not say from how many faults it was shrunk.
@@ -68,8 +64,4 @@ fn replace_report(guide: &mut String, start: &str, end: &str, report: &Report) {
     let end = start + guide[start..].find(&format!("\n{end}")).unwrap();
     // The notes depend on the build.
     guide.replace_range(start..end, report.to_string().split("\n  note: ").next().unwrap());
-}
-
-fn without_digits(text: &str) -> String {
-    text.replace(|character: char| character.is_ascii_digit(), "")
 }
