@@ -125,10 +125,11 @@ const RULE: &[Row] = &[
         ],
         stateright: false,
     },
-    // Stateright is for its tests, which compare the two checkers.
+    // Stateright is for its tests, which compare the two checkers. The guides among them use `proofmark-testing`.
     Row {
         name: "proofmark-harness",
         ours: &[
+            "proofmark-testing",
             "proofmark-core",
             "proofmark-vocabulary",
             "proofmark-input",

@@ -61,7 +61,7 @@ pub use proofmark_sim as sim;
 #[doc(inline)]
 pub use proofmark_sim::crash_points;
 #[cfg(feature = "threads")]
-pub use proofmark_threads as threads;
+pub use proofmark_threads as threads; // `Threads::loom` and `shuttle` need the features of those names.
 pub use proofmark_vocabulary::{self as vocabulary, Adapted};
 pub use stateright;
 
