@@ -45,7 +45,11 @@ const RULE: &[Row] = &[
         ours: &["proofmark-vocabulary", "proofmark-shrink", "proofmark-threads"],
         stateright: true,
     },
-    Row { name: "proofmark-engine", ours: &["proofmark-vocabulary", "proofmark-check"], stateright: true },
+    Row {
+        name: "proofmark-engine",
+        ours: &["proofmark-vocabulary", "proofmark-check", "proofmark-child"],
+        stateright: true,
+    },
     // The tests of users depend on it alone.
     Row {
         name: "proofmark-testing",

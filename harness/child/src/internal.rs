@@ -2,3 +2,4 @@
 
 pub mod panics;
 pub mod process;
+pub mod reservation;

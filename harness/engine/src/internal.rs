@@ -10,6 +10,7 @@ pub mod store;
 pub mod verdict;
 
 pub use crate::is_optimised;
+pub use proofmark_child::internal::reservation;
 
 use crate::Config;
 use proofmark_check::Options;
