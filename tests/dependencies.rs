@@ -218,7 +218,11 @@ const RULE: &[Row] = &[
         stateright: false,
     },
     // Only its tests import the simulator.
-    Row { name: "proofmark-hooks", ours: &["proofmark-shrink", "proofmark-sim"], stateright: false },
+    Row {
+        name: "proofmark-hooks",
+        ours: &["proofmark-shrink", "proofmark-sim", "proofmark-testing"],
+        stateright: false,
+    },
     // All but the first four are optional, or only for its tests.
     Row {
         name: "proofmark-sim",

@@ -2,6 +2,7 @@
 
 use crate::{At, Outcome};
 use std::ops::Range;
+use std::time::Duration;
 use std::{fmt, io};
 
 /// Returns whether a lock of `parking_lot` could go directly to a waiting thread. This tests the effect of
@@ -10,8 +11,27 @@ pub fn has_due_handover() -> bool {
     crate::has_due_handover()
 }
 
+/// Calls [`Scheduling::interrupt`] on this thread once that has used this much processor time. It needs x86-64.
+pub fn interrupt_after(time: Duration) {
+    crate::interrupt_after(time);
+}
+
+/// Returns whether the global allocator is known to be the `malloc` of a shared library. No interruption falls into that.
+pub fn allocates_with_malloc() -> bool {
+    crate::allocates_with_malloc()
+}
+
 /// The details of Linux that a [`System`](crate::System) cannot express.
-pub trait Linux: FileDetails + SocketDetails + Mappings {}
+pub trait Linux: FileDetails + SocketDetails + Mappings + Scheduling {}
+
+/// The identity of a process, and its share of the processor.
+pub trait Scheduling {
+    /// Returns the ID of the caller's process, unless that is the real one. It must not allocate.
+    fn process_id(&self) -> Option<i32>;
+    /// Handles an interruption, and returns the processor time until the next. It runs in a signal handler, and may
+    /// allocate only if [`allocates_with_malloc`].
+    fn interrupt(&self) -> Duration;
+}
 
 /// Further calls for files.
 pub trait FileDetails {

@@ -22,12 +22,17 @@ cfg_if::cfg_if! {
         mod symbols;
         pub use symbols::fairness::{postpone_handovers, reserve_lock_table};
         use symbols::{fairness::has_due_handover, mappings::create_memory_file, trap};
+        use symbols::{allocates_with_malloc, interrupt_after};
         /// Whether this build redirects any calls.
         pub const IS_AVAILABLE: bool = true;
     } else {
         fn has_due_handover() -> bool {
             false
         }
+        fn allocates_with_malloc() -> bool {
+            false
+        }
+        fn interrupt_after(_time: std::time::Duration) {}
         fn trap() -> bool {
             false
         }

@@ -53,10 +53,16 @@ mod transfers;
 
 cfg_if::cfg_if! {
     if #[cfg(target_arch = "x86_64")] {
+        mod interrupts;
         mod trap;
         mod vdso;
+        pub(crate) use interrupts::{allocates_with_malloc, interrupt_after};
         pub(crate) use trap::trap;
     } else {
+        pub(crate) fn allocates_with_malloc() -> bool {
+            false
+        }
+        pub(crate) fn interrupt_after(_time: std::time::Duration) {}
         pub(crate) fn trap() -> bool {
             false
         }

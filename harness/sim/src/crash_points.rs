@@ -9,8 +9,13 @@
 
 mod advice;
 mod coverage;
+mod failed_calls;
 mod failure;
+mod faults;
 mod host;
+mod overtaking;
+mod pins;
+mod process_ids;
 mod recorder;
 mod report;
 mod search;
@@ -21,6 +26,7 @@ mod test;
 pub use coverage::Coverage;
 
 use crate::kernel::fs::disk::Durability;
+use faults::{Faults, KINDS};
 use proofmark_engine::driver::{Driver, Result};
 use proofmark_engine::internal::link::{Link, Recovery};
 use proofmark_scenario::FaultKind;
@@ -44,7 +50,7 @@ impl<M, C: 'static> Reopen<M, C> for Driver<M, C> {
         let options = Options {
             durability: Durability::Strict,
             atomic_sectors: false,
-            kinds: vec![FaultKind::TornWrite, FaultKind::FailingDisk, FaultKind::FullDisk],
+            faults: Faults::default(),
             skips_creation: false,
             states_per_point: 64,
             known_failures: Vec::new(),
@@ -69,7 +75,7 @@ pub struct CrashTest<M, C> {
 struct Options {
     durability: Durability,
     atomic_sectors: bool,
-    kinds: Vec<FaultKind>,
+    faults: Faults,
     skips_creation: bool,
     states_per_point: usize,
     known_failures: Vec<String>,
@@ -129,10 +135,14 @@ impl<M, C> CrashTest<M, C> {
         self
     }
 
-    /// Adds failed syncs that discard their data, as on Linux. Later versions may add more. Call
-    /// [`without`](Self::without) afterwards.
+    /// Adds rarer faults, except those that [`without`](Self::without) excludes. Later versions may add more.
+    ///
+    /// - A failed sync discards its data, as on Linux.
+    /// - `stat` or the listing of a directory fails.
+    /// - A second call fails while the code handles an error.
+    /// - The wall clock is set back during a crash.
     pub fn all_faults(mut self) -> Self {
-        self.options.kinds = KINDS.to_vec();
+        self.options.faults.has_rare = true;
         self
     }
 
@@ -141,9 +151,10 @@ impl<M, C> CrashTest<M, C> {
     /// | Kind | Without it |
     /// | --- | --- |
     /// | `TornWrite` | A crash loses all unsynced changes or none. |
-    /// | `FailingDisk` | No call fails with `EIO`. |
+    /// | `FailingDisk` | No call fails with `EIO`, except for a sync that discards its data. |
     /// | `FullDisk` | No write is short, or fails with `ENOSPC`. |
     /// | `DiscardingSync` | A failed sync leaves its data for the next one. |
+    /// | `WallClockJump` | The wall clock is never set back. |
     ///
     /// # Panics
     /// For any other kind.
@@ -151,7 +162,7 @@ impl<M, C> CrashTest<M, C> {
     pub fn without(mut self, kinds: impl IntoIterator<Item = FaultKind>) -> Self {
         for excluded in kinds {
             assert!(KINDS.contains(&excluded), "a test of crash points can exclude only {KINDS:?}, not {excluded:?}");
-            self.options.kinds.retain(|&kind| kind != excluded);
+            self.options.faults.excluded.push(excluded);
         }
         self
     }
@@ -175,8 +186,8 @@ impl<M, C> CrashTest<M, C> {
         self
     }
 
-    /// Runs the driver without faults, then with each crash, with a second crash in each recovery, and with each failed
-    /// call.
+    /// Runs the driver without faults, then with each crash, with a second crash in each recovery, with each overtaken
+    /// thread, and with each failed call.
     ///
     /// # Panics
     /// Unless the code conforms, as [`Driver::run`] does. The test is also *vacuous* if it would not notice lost data,
@@ -186,9 +197,6 @@ impl<M, C> CrashTest<M, C> {
         test::run(Link::of(self.driver), self.recovery, &self.options)
     }
 }
-
-const KINDS: [FaultKind; 4] =
-    [FaultKind::TornWrite, FaultKind::FailingDisk, FaultKind::FullDisk, FaultKind::DiscardingSync];
 
 mod sealed {
     pub trait Sealed {}

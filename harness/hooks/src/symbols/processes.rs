@@ -1,7 +1,7 @@
 //! Clocks, random numbers, threads, signals and other programs.
 
 use super::pointers::{In, Out, Text};
-use super::{fairness, keeping_errno, number_of, raw, refuse, status, system, value};
+use super::{fairness, keeping_errno, linux, number_of, raw, refuse, status, system, value};
 use crate::{Escape, Prologue, SYSTEM, outside};
 use libc::{c_int, c_long, c_uint, c_void, clockid_t, pthread_attr_t, pthread_t, time_t, timespec, timeval};
 use std::sync::atomic::AtomicU32;
@@ -140,6 +140,15 @@ hooks! {
     // Each thread of Rust calls it three times, and this spares those calls the trap.
     fn sigaltstack(_new: *const libc::stack_t, _old: *mut libc::stack_t) -> c_int {
         None
+    }
+
+    fn getpid() -> c_int {
+        linux()?.process_id()
+    }
+
+    fn kill(id: c_int, signal: c_int) -> c_int {
+        // The signal 0 only asks whether the process exists.
+        if signal == 0 && linux()?.process_id()? == id { Some(0) } else { None }
     }
 
     fn fork() -> c_int {

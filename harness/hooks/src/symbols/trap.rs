@@ -9,7 +9,7 @@
 //!   real unless they have a simulated descriptor or path.
 
 use super::raw::{self, Arguments};
-use super::{errno, fail, keeping_errno, refuse, vdso};
+use super::{errno, fail, interrupts, keeping_errno, refuse, vdso};
 use crate::{Escape, HELD_LOCKS, IS_SIMULATED, outside};
 use libc::{c_int, c_long, c_void, ucontext_t};
 use std::cell::Cell;
@@ -43,6 +43,8 @@ impl Handler {
         let mut action: libc::sigaction = unsafe { mem::zeroed() };
         action.sa_sigaction = (handle as *const ()).addr();
         action.sa_flags = libc::SA_SIGINFO | libc::SA_NODEFER;
+        // SAFETY: The set is part of a local variable.
+        unsafe { libc::sigaddset(&raw mut action.sa_mask, interrupts::SIGNAL) };
         // SAFETY: The handler has the signature that `SA_SIGINFO` demands.
         unsafe { libc::sigaction(libc::SIGSYS, &raw const action, ptr::null_mut()) };
         // SAFETY: This only writes the current action to a local variable.
@@ -105,8 +107,10 @@ unsafe fn dispatch(number: c_long, arguments: Arguments, is_of_program: bool, co
         libc::SYS_rt_sigprocmask => outside(|| {
             let result = call();
             let mask = context.wrapping_byte_add(mem::offset_of!(ucontext_t, uc_sigmask)).cast::<u64>();
+            // Interruptions are blocked only within this handler.
+            let blocked = unblock_signal() & !(1 << (interrupts::SIGNAL - 1));
             // SAFETY: The kernel's context has a mask of 64 bits there.
-            unsafe { mask.write(unblock_signal()) };
+            unsafe { mask.write(blocked) };
             result
         }),
         libc::SYS_sigaltstack => outside(|| {
@@ -145,7 +149,7 @@ fn unblock_signal() -> u64 {
     former & !signal
 }
 
-fn is_in_program(address: usize) -> bool {
+pub(super) fn is_in_program(address: usize) -> bool {
     // The linker defines both. Only their addresses are used.
     unsafe extern "C" {
         static __executable_start: u8;

@@ -4,6 +4,7 @@
 #![expect(unsafe_code, reason = "the tests call the C library as C programs do")]
 
 mod allocator;
+mod crash_points;
 mod differential;
 mod mappings;
 mod support;

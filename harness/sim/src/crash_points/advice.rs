@@ -6,6 +6,7 @@ use super::recorder::{FIRST_ACTION, Place, RecorderOptions};
 use super::report::{Numbers, stage_name};
 use super::search::Search;
 use super::shrink::Shrunk;
+use crate::kernel::fs::call::CallKind;
 use proofmark_engine::internal::link::{Rule, Stage};
 
 /// Returns sentences about a failure.
@@ -16,6 +17,8 @@ pub(super) fn advise(search: &Search<'_>, shrunk: &Shrunk, numbers: &Numbers) ->
     let failed = failure.recordings().enumerate().find_map(|(index, it)| Some((index, it, it.failed_call()?)));
     if let Some((index, recording, call)) = failed {
         lines.extend(callers(search, recording, call, numbers.of(index, call)));
+    } else if failure.has_clock_jump() {
+        lines.push(CLOCK_JUMP.to_owned());
     } else if let Some(index) = failure.crashes.iter().rposition(|crash| !crash.losses().is_empty()) {
         lines.extend(about_loss(search, shrunk, index, numbers));
     } else if failure.is_clean_restart() {
@@ -24,6 +27,9 @@ pub(super) fn advise(search: &Search<'_>, shrunk: &Shrunk, numbers: &Numbers) ->
         lines.push("Nothing is lost, so no sync would help, and a kill of the process would do the same.".to_owned());
     }
 
+    if failure.overtaking().is_some() {
+        lines.push(OVERTAKEN.to_owned());
+    }
     lines.extend(settings(search, failure).into_iter().map(str::to_owned));
     lines
 }
@@ -84,7 +90,7 @@ fn settings(search: &Search<'_>, failure: &Failure) -> Vec<&'static str> {
     }
 
     if failure.symptom().rule == Rule::Agreement
-        && !failure.has_failed_call()
+        && failure.has_only_crashes()
         && !search.link.recovery().is_customised()
         && let Some(last) = failure.crashes.last().filter(|crash| crash.point().place == Place::Idle)
         && failure.crashes.len() == 1
@@ -117,7 +123,9 @@ fn callers(search: &Search<'_>, recording: &Recording, call: usize, number: usiz
     let mut lines: Vec<_> =
         frames_of_code(&backtrace.to_string()).into_iter().map(|frame| format!("  {frame}")).collect();
     if !lines.is_empty() {
-        lines.insert(0, format!("Call {number} is made in:"));
+        let is_store = matches!(recording.log.calls[call].call.kind, CallKind::Store(_));
+        let relation = if is_store { "is first noticed" } else { "is made" };
+        lines.insert(0, format!("Call {number} {relation} in:"));
     }
     lines
 }
@@ -145,5 +153,8 @@ fn frames_of_code(backtrace: &str) -> Vec<String> {
 
 const CLEAN_RESTART: &str = "No fault is needed. `reopen` must use the same path as `create`, and `drop` must not remove \
                              the files, as that of a temporary directory does.";
+const CLOCK_JUMP: &str =
+    "If the code may rely on a wall clock that never goes back, add `without([FaultKind::WallClockJump])`.";
+const OVERTAKEN: &str = "A thread that relies on the overtaken call must wait until that has returned.";
 const LIBRARIES: [&str; 6] = ["proofmark_sim::", "proofmark_hooks::", "std::", "core::", "alloc::", "tokio::"];
 const MAX_FRAMES: usize = 5;

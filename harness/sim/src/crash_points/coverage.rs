@@ -19,6 +19,8 @@ pub struct Coverage {
     pub later_crash_states: usize,
     /// Number of states from which it has recovered after a second crash, in its recovery.
     pub second_crash_states: usize,
+    /// Number of runs in which a thread was overtaken at a change or a sync.
+    pub overtaken_calls: usize,
     /// Number of runs in which one call has failed.
     pub failed_calls: usize,
     /// Number of states from which the code has recovered after those.
@@ -42,6 +44,13 @@ impl Display for Coverage {
             if number > 0 {
                 write!(f, "\n  and from a sample of {} after a second crash, in {place}", states(number))?;
             }
+        }
+        if self.overtaken_calls > 0 {
+            write!(
+                f,
+                "\n  and after a thread was overtaken at each of {}",
+                plural(self.overtaken_calls, "call", "calls")
+            )?;
         }
         if self.failed_calls > 0 {
             let calls = plural(self.failed_calls, "failed call", "failed calls");

@@ -1,7 +1,7 @@
 //! A failure: incarnations that each end in a crash, and a last one that fails.
 
 use super::host::Recording;
-use super::recorder::Point;
+use super::recorder::{Chance, Point};
 use crate::kernel::fs::disk::Loss;
 use proofmark_check::AnyAction;
 use proofmark_disk::{CrashStates, State};
@@ -72,7 +72,21 @@ impl Failure {
     /// Returns whether it needs no fault: the code was dropped, and opened again on intact files.
     pub(super) fn is_clean_restart(&self) -> bool {
         let [crash] = &self.crashes[..] else { return false };
-        crash.point + 1 == crash.recording.log.points.len() && crash.losses().is_empty() && !self.has_failed_call()
+        crash.point + 1 == crash.recording.log.points.len() && crash.losses().is_empty() && self.has_only_crashes()
+    }
+
+    pub(super) fn has_only_crashes(&self) -> bool {
+        !self.has_failed_call() && self.overtaking().is_none() && !self.has_clock_jump()
+    }
+
+    /// Returns the call of the first incarnation at which a thread was overtaken.
+    pub(super) fn overtaking(&self) -> Option<&Chance> {
+        self.recordings().next()?.overtaking()
+    }
+
+    /// Returns whether the wall clock was set back in the first crash.
+    pub(super) fn has_clock_jump(&self) -> bool {
+        self.last.trial.boot.set_back_ms > 0
     }
 
     pub(super) fn has_failed_call(&self) -> bool {
@@ -117,6 +131,11 @@ impl Recording {
     pub(super) fn actions_until(&self, stage: usize) -> Vec<AnyAction> {
         let action = |stage: &Stage| if let Stage::Perform(action) = stage { Some(action.clone()) } else { None };
         self.log.stages.iter().take(stage.saturating_add(1)).filter_map(action).collect()
+    }
+
+    /// Returns the call at which a thread was overtaken.
+    pub(super) fn overtaking(&self) -> Option<&Chance> {
+        self.log.chances.get(self.trial.options.overtaking?)
     }
 
     /// Returns the index of the first call with a fault.

@@ -10,6 +10,8 @@ use crate::kernel::fs::call::DiskObserver;
 use crate::kernel::fs::disk::Disk;
 use crate::kernel::guard::{self, Disturbed};
 use crate::kernel::shared::Shared;
+use crate::kernel::threads::overtaking;
+use crate::kernel::threads::polling::Polling;
 use crate::kernel::world::{self, World};
 use crate::kernel::{fs, process, system, threads};
 use crate::util::lock;
@@ -26,6 +28,7 @@ pub(super) struct Hosts {
     seed: u64,
     /// The first thing that the code has done and that cannot be simulated.
     pub(super) escape: OnceLock<String>,
+    pub(super) polling: Arc<Polling>,
 }
 
 /// An incarnation with its surroundings.
@@ -34,8 +37,18 @@ pub(super) struct Trial {
     pub(super) incarnation: Incarnation,
     /// `None` for an empty disk.
     pub(super) disk: Option<Arc<Disk>>,
-    pub(super) clock_ms: u64,
+    pub(super) boot: Boot,
     pub(super) options: RecorderOptions,
+}
+
+/// The clocks and the identity with which a process starts.
+#[derive(Clone, Copy, Default)]
+pub(super) struct Boot {
+    pub(super) clock_ms: u64,
+    /// The time by which the wall clock has been set back.
+    pub(super) set_back_ms: u64,
+    /// `None` for the ID of the test program.
+    pub(super) process_id: Option<i32>,
 }
 
 /// A trial that has ended or hangs.
@@ -45,13 +58,30 @@ pub(super) struct Recording {
     pub(super) ended: Ended,
 }
 
+impl Boot {
+    /// Returns the start that follows a crash at this time.
+    pub(super) fn after_crash(self, clock_ms: u64) -> Self {
+        Self { clock_ms: clock_ms + DOWNTIME_MS, process_id: self.process_id.map(|id| id + 1), ..self }
+    }
+
+    /// Sets the wall clock to a time before the creation of the code.
+    pub(super) fn set_clock_back(&mut self) {
+        self.set_back_ms = self.clock_ms + BEFORE_CREATION_MS;
+    }
+}
+
 impl Hosts {
     pub(super) fn new(options: &Options, seed: u64) -> Self {
         let simulation = Simulation::new(|_| {})
             .durability(options.durability)
             .atomic_sectors(options.atomic_sectors)
             .real_files(&options.real_files);
-        Self { options: world::Options { sync_ms: 0..1, ..simulation.options() }, seed, escape: OnceLock::new() }
+        Self {
+            options: world::Options { sync_ms: 0..1, ..simulation.options() },
+            seed,
+            escape: OnceLock::new(),
+            polling: Arc::default(),
+        }
     }
 
     pub(super) fn are_available() -> bool {
@@ -82,7 +112,7 @@ impl Hosts {
             let link = Arc::clone(link);
             let trial = trial.clone();
             move || {
-                hosts.install(shared, recorder, trial.disk.as_deref(), trial.clock_ms);
+                hosts.install(shared, recorder, trial.disk.as_deref(), trial.boot);
                 run_as_host(|| link.run(&trial.incarnation))
             }
         };
@@ -90,12 +120,14 @@ impl Hosts {
         let timeout = link.link().options.step_timeout;
         let result = guard::watch(timeout.saturating_mul(2), &shared, work);
         self.note_escape(&shared);
-        let log: Log = mem::take(&mut *lock(&log));
+        let mut log: Log = mem::take(&mut *lock(&log));
+        log.has_read_process_id = shared.has_read_process_id.load(Ordering::Relaxed);
         let last_stage = log.stages.len().saturating_sub(1);
 
         let (mut ended, is_disturbed) = if let Ok((ended, is_disturbed)) = result {
             (ended.unwrap_or_else(|text| panic!("outside the code under test: {text}")), is_disturbed)
         } else {
+            self.note_hang();
             let mut hung = Ended::default();
             hung.symptom = Some((last_stage, Symptom::hang(timeout)));
             (hung, false)
@@ -108,18 +140,35 @@ impl Hosts {
     }
 
     /// Gives this thread a world with one host.
-    fn install(&self, shared: Arc<Shared>, recorder: Recorder, disk: Option<&Disk>, clock_ms: u64) {
+    fn install(&self, shared: Arc<Shared>, recorder: Recorder, disk: Option<&Disk>, boot: Boot) {
         fastrand::seed(shared.plan().seed);
         World::install(shared, self.options.clone(), Aiming::default());
         world::with(|world| {
             world.add_hosts(&[NAME.to_owned()], 1);
-            world.now_ms = clock_ms;
+            world.now_ms = boot.clock_ms;
+            world.threading.polling = Some(Arc::clone(&self.polling));
             world.disk_observer = Some(Box::new(recorder));
+
+            let host = &mut world.hosts[HOST];
             if let Some(disk) = disk {
-                world.hosts[HOST].disk = disk.fork();
+                host.disk = disk.fork();
+            }
+            host.disk.syncs_origins = false;
+            host.clock.set_back_ms = boot.set_back_ms;
+            host.process_id = boot.process_id;
+            if let Some(id) = boot.process_id {
+                // This fails only if the real machine has no `/proc` either.
+                _ = host.disk.add_process(id);
             }
         });
         system::enter();
+    }
+
+    /// Takes the blame for a hang if another thread could have run.
+    pub(super) fn note_hang(&self) {
+        if self.polling.is_starving.load(Ordering::Relaxed) {
+            _ = self.escape.set(STARVING.to_owned());
+        }
     }
 
     fn note_escape(&self, shared: &Shared) {
@@ -135,7 +184,7 @@ impl Machine for Hosts {
         let shared = shared(self.seed);
         let work = || {
             let recorder = Recorder::new(Arc::new(Mutex::default()), RecorderOptions::default());
-            self.install(Arc::clone(&shared), recorder, None, 0);
+            self.install(Arc::clone(&shared), recorder, None, Boot::default());
             run_as_host(run);
         };
         thread::scope(|scope| _ = guard::new_thread().spawn_scoped(scope, work).expect("cannot start a thread"));
@@ -151,10 +200,12 @@ impl Machine for Hosts {
                 let stages = recorder.begin_stage(stage, &mut world.hosts[HOST].disk, clock_ms);
                 world.shared.heartbeat.beat(stages as u64);
             }
+            world.threading.polls = 0;
             // Work in the background, such as a compaction, sometimes keeps up and sometimes falls behind.
             is_idle && world.rng(HOST).one_in(2)
         });
-        if lets_threads_run {
+        let catches_up = is_idle && with_recorder(|recorder| recorder.has_overtaken_by_action()) && overtaking::end();
+        if lets_threads_run || catches_up {
             with_recorder(|recorder| recorder.is_in_background = true);
             fs::complete_writes(HOST);
             threads::run_until_blocked(HOST);
@@ -181,6 +232,7 @@ fn run_as_host<R>(function: impl FnOnce() -> R) -> (R, bool) {
         world.threading.disturbance.load(Ordering::Relaxed)
     });
 
+    overtaking::end();
     process::finish(HOST, || {});
     // The thread-local values of the code are dropped last.
     world::with(|world| world.is_dropping = true);
@@ -209,6 +261,12 @@ fn shared(seed: u64) -> Arc<Shared> {
 }
 
 const HOST: usize = 0;
+/// Time between a crash and the next start.
+const DOWNTIME_MS: u64 = 1_000;
+/// It is short, since correct code may wait until the clock has caught up.
+const BEFORE_CREATION_MS: u64 = 10_000;
+const STARVING: &str = "a thread of the code polls while another is ready to run. It cannot be interrupted, since it \
+                        holds a pthread lock or the test has an allocator of its own. Let the loop sleep or yield.";
 const NAME: &str = "the code";
 const DISTURBED: &str = "the code waits for a thread that it has not started, such as one of a global pool. Let each \
                          instance start its own threads.";

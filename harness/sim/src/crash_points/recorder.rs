@@ -1,12 +1,14 @@
-//! Records the calls and the crash points of an incarnation, and lets one call fail.
+//! Records the calls and the crash points of an incarnation, and injects its faults.
 
-use crate::kernel::fs::call::{Call, CallFault, CallKind, DiskObserver};
+use super::faults::{Fault, applies, effect};
+use crate::kernel::fs::call::{Access, Call, CallFault, CallKind, DiskObserver};
 use crate::kernel::fs::disk::Disk;
 use crate::util::lock;
-use proofmark_disk::{Contents, PAGE};
 use proofmark_engine::internal::link::Stage;
 use proofmark_scenario::FaultKind;
 use std::backtrace::Backtrace;
+use std::mem::take;
+use std::path::{Path, PathBuf};
 use std::sync::{Arc, Mutex};
 
 /// The observer of a host's disk.
@@ -30,16 +32,8 @@ pub(super) struct RecorderOptions {
     /// Whether the first stage has no crash points, and is followed by a sync of everything.
     pub(super) skips_open: bool,
     pub(super) fault: Option<Fault>,
-}
-
-/// The failure of one call.
-#[derive(Clone, Copy, Hash)]
-pub(super) struct Fault {
-    /// The index of the call.
-    pub(super) call: usize,
-    pub(super) kind: FaultKind,
-    /// Whether discarded data stays in the cache.
-    pub(super) is_cached: bool,
+    /// The index of the chance at which a thread is overtaken.
+    pub(super) overtaking: Option<usize>,
 }
 
 /// The events of an incarnation so far.
@@ -48,6 +42,8 @@ pub(super) struct Log {
     pub(super) stages: Vec<Stage>,
     pub(super) calls: Vec<LoggedCall>,
     pub(super) points: Vec<Point>,
+    pub(super) chances: Vec<Chance>,
+    pub(super) has_read_process_id: bool,
     /// The stage and the message of the first panic of a thread that the code has started.
     pub(super) panic_of_thread: Option<(usize, String)>,
 }
@@ -61,6 +57,16 @@ pub(super) struct LoggedCall {
     /// Whether `agree` has made it, and not a thread of the code.
     pub(super) is_of_comparison: bool,
     pub(super) backtrace: Option<Backtrace>,
+}
+
+/// A change or a sync during which another thread could run.
+pub(super) struct Chance {
+    pub(super) stage: usize,
+    /// Number of calls, and of crash points, before it.
+    pub(super) calls: usize,
+    pub(super) points: usize,
+    pub(super) access: Access,
+    pub(super) path: PathBuf,
 }
 
 /// A moment at which the code may crash.
@@ -111,6 +117,7 @@ impl Recorder {
     pub(super) fn add_point(&self, place: Place, disk: &mut Disk, clock_ms: u64) {
         disk.advance(clock_ms);
         disk.observe_all_stores();
+        self.log_stores(disk);
         if !self.options.records_points || self.is_skipping() {
             return;
         }
@@ -130,6 +137,31 @@ impl Recorder {
         }
     }
 
+    /// Returns whether a whole action has run since a thread was overtaken, provided that the code is idle.
+    pub(super) fn has_overtaken_by_action(&self) -> bool {
+        let log = lock(&self.log);
+        let chance = self.options.overtaking.and_then(|index| log.chances.get(index));
+        chance
+            .is_some_and(|chance| log.stages[chance.stage + 1..].iter().any(|stage| matches!(stage, Stage::Perform(_))))
+    }
+
+    /// Lists the stores through mappings as calls, so that no other call is blamed for their loss.
+    fn log_stores(&self, disk: &mut Disk) {
+        for store in take(disk.stores.get_or_insert_default()) {
+            let path = disk.latest_path(store.file).into();
+            let call = Call { kind: CallKind::Store(store.range), path, number: Some(store.file) };
+            self.log_call(call, store.stamp_before, None);
+        }
+    }
+
+    fn log_call(&self, call: Call, stamp_before: u64, fault: Option<CallFault>) {
+        let mut log = lock(&self.log);
+        let Some(stage) = log.stages.len().checked_sub(1) else { return };
+        let backtrace = if self.options.records_backtraces { Some(Backtrace::force_capture()) } else { None };
+        let is_of_comparison = matches!(log.stages[stage], Stage::Agree) && !self.is_in_background;
+        log.calls.push(LoggedCall { call, stage, stamp_before, fault, is_of_comparison, backtrace });
+    }
+
     fn is_skipping(&self) -> bool {
         self.options.skips_open && lock(&self.log).stages.len() == 1
     }
@@ -138,19 +170,22 @@ impl Recorder {
 impl DiskObserver for Recorder {
     fn begin_call(&mut self, call: &Call, disk: &mut Disk, clock_ms: u64) -> Option<CallFault> {
         // The user's runtime may use files before the code is opened.
-        let stage = lock(&self.log).stages.len().checked_sub(1)?;
+        if lock(&self.log).stages.is_empty() {
+            return None;
+        }
         match call.kind {
-            _ if only_reads(call) => {}
+            _ if only_reads(call) => self.log_stores(disk),
             CallKind::Sync(_) | CallKind::SyncAll => self.add_point(Place::BeforeSync, disk, clock_ms),
             _ => self.add_point(Place::BeforeChange, disk, clock_ms),
         }
 
-        let mut log = lock(&self.log);
+        let index = lock(&self.log).calls.len();
         let fault = match self.options.fault {
-            Some(fault) if fault.call == log.calls.len() && applies(fault.kind, call) => {
+            Some(fault) if fault.call == index && applies(fault.kind, call) => {
                 disk.caches_discards = fault.is_cached;
                 Some(effect(fault.kind, call, disk))
             }
+            Some(fault) if fault.second_call == Some(index) => Some(CallFault::Io),
             _ if self.is_full && applies(FaultKind::FullDisk, call) => Some(CallFault::NoSpace),
             _ => None,
         };
@@ -166,53 +201,23 @@ impl DiskObserver for Recorder {
         {
             call.path = path.into();
         }
-        let backtrace = if self.options.records_backtraces { Some(Backtrace::force_capture()) } else { None };
-        let is_of_comparison = matches!(log.stages[stage], Stage::Agree) && !self.is_in_background;
-        log.calls.push(LoggedCall { call, stage, stamp_before: disk.stamp(), fault, is_of_comparison, backtrace });
+        self.log_call(call, disk.stamp(), fault);
         fault
     }
-}
 
-/// Returns the faults of some kinds that apply to the call with this index.
-pub(super) fn faults_of(kinds: &[FaultKind], index: usize, call: &Call) -> Vec<Fault> {
-    let mut faults = Vec::new();
-    for &kind in kinds.iter().filter(|&&kind| applies(kind, call)) {
-        faults.push(Fault { call: index, kind, is_cached: false });
-        if kind == FaultKind::DiscardingSync {
-            faults.push(Fault { call: index, kind, is_cached: true });
+    fn overtakes(&mut self, access: Access, path: &Path) -> bool {
+        if self.is_skipping() {
+            return false;
         }
+        let Log { stages, calls, points, chances, .. } = &mut *lock(&self.log);
+        let Some(stage) = stages.len().checked_sub(1) else { return false };
+        chances.push(Chance { stage, calls: calls.len(), points: points.len(), access, path: path.to_owned() });
+        self.options.overtaking == Some(chances.len() - 1)
     }
-    faults
 }
 
 pub(super) fn only_reads(call: &Call) -> bool {
-    matches!(call.kind, CallKind::Open | CallKind::Read(_))
-}
-
-fn applies(kind: FaultKind, call: &Call) -> bool {
-    match kind {
-        FaultKind::FailingDisk => call.kind != CallKind::SyncAll,
-        FaultKind::FullDisk => matches!(call.kind, CallKind::Write(_)),
-        FaultKind::DiscardingSync => matches!(call.kind, CallKind::Sync(_)),
-        _ => false,
-    }
-}
-
-/// Returns the effect of a fault that applies to a call.
-fn effect(kind: FaultKind, call: &Call, disk: &Disk) -> CallFault {
-    match (kind, &call.kind) {
-        (FaultKind::FullDisk, CallKind::Write(range)) => {
-            // Space ends at the border of a block. After other earlier data, that could be anywhere in an append.
-            let is_append = call.number.is_some_and(|file| range.start >= Contents::length(disk, file));
-            match (range.start + 1).next_multiple_of(PAGE) {
-                border if border < range.end => CallFault::ShortWrite(border - range.start),
-                _ if is_append && range.end - range.start > 1 => CallFault::ShortWrite((range.end - range.start) / 2),
-                _ => CallFault::NoSpace,
-            }
-        }
-        (FaultKind::DiscardingSync, _) => CallFault::DiscardingSync,
-        _ => CallFault::Io,
-    }
+    matches!(call.kind, CallKind::Open | CallKind::Status | CallKind::List | CallKind::Read(_))
 }
 
 /// Index of the stage that follows the opening of the code and its comparison.

@@ -2,11 +2,12 @@
 
 use super::failure::{Crash, Failure};
 use super::host::Recording;
-use super::recorder::{LoggedCall, Place, only_reads};
-use crate::kernel::fs::call::CallFault;
+use super::recorder::{Chance, LoggedCall, Place, only_reads};
+use crate::kernel::fs::call::{Access, CallFault};
 use proofmark_check::internal::debug_line;
-use proofmark_check::text::{abridge, plural};
+use proofmark_check::text::{abridge, duration, plural};
 use proofmark_engine::internal::link::{Rule, Stage, Start};
+use std::time::Duration;
 
 /// The numbers by which a report names calls. They rise through all incarnations, and skip the reads that succeed.
 pub(super) struct Numbers(Vec<Vec<usize>>);
@@ -38,15 +39,26 @@ impl Numbers {
 
 /// Returns a clause such as ``after a crash, the code panics in `reopen` ``.
 pub(super) fn headline(failure: &Failure) -> String {
-    let faults = match (failure.has_failed_call(), failure.crashes.len()) {
-        _ if failure.is_clean_restart() => "after a clean restart".to_owned(),
-        (false, 0) => "without a fault".to_owned(),
-        (false, 1) => "after a crash".to_owned(),
-        (false, crashes) => format!("after {crashes} crashes"),
-        (true, 0) => "after a failed call".to_owned(),
-        (true, 1) => "after a failed call and a crash".to_owned(),
-        (true, crashes) => format!("after a failed call and {crashes} crashes"),
-    };
+    let mut causes = Vec::new();
+    if failure.overtaking().is_some() {
+        causes.push("a switch of threads".to_owned());
+    }
+    if failure.has_failed_call() {
+        let has_second =
+            failure.recordings().filter_map(|it| it.trial.options.fault).any(|it| it.second_call.is_some());
+        causes.push(if has_second { "2 failed calls" } else { "a failed call" }.to_owned());
+    }
+    if failure.has_clock_jump() {
+        causes.push("a jump of the clock".to_owned());
+    }
+    match failure.crashes.len() {
+        0 => {}
+        1 if failure.is_clean_restart() => causes.push("a clean restart".to_owned()),
+        1 => causes.push("a crash".to_owned()),
+        crashes => causes.push(format!("{crashes} crashes")),
+    }
+    let faults =
+        if causes.is_empty() { "without a fault".to_owned() } else { format!("after {}", causes.join(" and ")) };
 
     let stage = failure.failed_stage();
     let place = match failure.last.log.stages.get(stage) {
@@ -73,7 +85,11 @@ pub(super) fn events(failure: &Failure, numbers: &Numbers) -> Vec<String> {
         }
         // The calls of earlier actions are synced or have survived.
         let first_stage = match index {
-            0 => notable.iter().map(|&call| calls[call].stage).fold(last_stage.saturating_sub(1), usize::min),
+            0 => notable
+                .iter()
+                .map(|&call| calls[call].stage)
+                .chain(recording.overtaking().map(|chance| chance.stage))
+                .fold(last_stage.saturating_sub(1), usize::min),
             _ => 0,
         };
 
@@ -81,16 +97,29 @@ pub(super) fn events(failure: &Failure, numbers: &Numbers) -> Vec<String> {
             let is_shown =
                 |&call: &usize| stage >= first_stage && calls[call].stage == stage && is_listed(&calls[call]);
             let shown: Vec<_> = (0..calls.len()).filter(is_shown).collect();
-            if !shown.is_empty() || !matches!(recording.log.stages.get(stage), Some(Stage::Agree)) {
+            let overtaking = recording.overtaking().filter(|chance| chance.stage == stage);
+            if !shown.is_empty()
+                || overtaking.is_some()
+                || !matches!(recording.log.stages.get(stage), Some(Stage::Agree))
+            {
                 let remark = if recording.ended.errors.contains(&stage) { ", which fails" } else { "" };
                 lines.push(format!("  {}{remark}", stage_name(recording, stage)));
             }
-            add_calls(&mut lines, &shown, &notable, |call| call_line(numbers.of(index, call), &calls[call]));
+
+            let line = |call| call_line(numbers.of(index, call), &calls[call]);
+            let earlier = shown.partition_point(|&call| overtaking.is_none_or(|chance| call < chance.calls));
+            add_calls(&mut lines, &shown[..earlier], &notable, line);
+            lines.extend(overtaking.map(overtaking_line));
+            add_calls(&mut lines, &shown[earlier..], &notable, line);
         }
         if let Some(crash) = crash
             && !failure.is_clean_restart()
         {
             add_crash(&mut lines, crash, |call| numbers.of(index, call));
+        }
+        if index == 0 && failure.has_clock_jump() {
+            let time = Duration::from_millis(failure.last.trial.boot.set_back_ms);
+            lines.push(format!("The wall clock is set back by {}.", duration(time.as_secs_f64())));
         }
     }
     lines
@@ -119,6 +148,14 @@ fn add_calls(lines: &mut Vec<String>, calls: &[usize], notable: &[usize], line: 
         }
         lines.push(line(*call));
     }
+}
+
+fn overtaking_line(chance: &Chance) -> String {
+    let call = match chance.access {
+        Access::Change => "is about to change",
+        Access::Sync => "begins to sync",
+    };
+    format!("         a thread {call} {}, and the others overtake it", chance.path.display())
 }
 
 fn call_line(number: usize, logged: &LoggedCall) -> String {

@@ -5,8 +5,8 @@
 //! files may differ in the order of their inodes and their unsynced changes.
 
 use super::failure::{Crash, Depth, Failure, Next};
-use super::host::{Hosts, Recording, Trial};
-use super::recorder::{FIRST_ACTION, Place, Point, RecorderOptions, faults_of};
+use super::host::{Boot, Hosts, Recording, Trial};
+use super::recorder::{FIRST_ACTION, Place, Point, RecorderOptions};
 use super::states::Effort;
 use super::{Coverage, Options};
 use crate::util::{hash, lock};
@@ -27,6 +27,8 @@ pub(super) struct Search<'a> {
     pub(super) pass: Pass,
     /// Whether every crash point gets a sample, so that a failure shows at the earliest point.
     pub(super) samples_each_point: bool,
+    /// The start of the process that creates the code.
+    pub(super) boot: Boot,
     pub(super) tally: Mutex<Tally>,
 }
 
@@ -37,7 +39,9 @@ pub(super) enum Pass {
     Crashes,
     LaterSteps,
     SecondCrashes,
+    Overtaking,
     FailedCalls,
+    ClockJumps,
 }
 
 /// The tests that have passed.
@@ -53,6 +57,8 @@ pub(super) struct Tally {
     pub(super) panics: usize,
     /// Number of runs that have ended with each known failure.
     pub(super) known_failures: BTreeMap<String, usize>,
+    /// Number of those runs that followed a single crash.
+    pub(super) skipped_states: usize,
 }
 
 /// A reason why the search ends.
@@ -77,7 +83,7 @@ impl Search<'_> {
             skips_open: self.options.skips_creation,
             ..RecorderOptions::default()
         };
-        self.record(&Trial { incarnation, disk: None, clock_ms: 0, options })
+        self.record(&Trial { incarnation, disk: None, boot: self.boot, options })
     }
 
     /// Applies the current pass to a run of the tour, from a stage on.
@@ -95,6 +101,9 @@ impl Search<'_> {
             find_first(threads, count as u64, |index| test(index as usize).err()).map_or(Ok(()), Err)
         };
 
+        if self.pass == Pass::Overtaking {
+            return each(run.log.chances.len(), &|chance| self.overtake(run, chance, first_stage, &prefixes));
+        }
         if self.pass == Pass::FailedCalls {
             each(run.log.calls.len(), &|call| match run.log.calls[call].stage {
                 stage if stage < first_stage => Ok(()),
@@ -124,7 +133,10 @@ impl Search<'_> {
             Pass::LaterSteps => self.try_point(run, point, effort, Next::KeepWorking(Depth::Thorough))?,
             Pass::SecondCrashes => self.try_point(run, point, effort, Next::CrashAgain(Depth::Thorough))?,
             Pass::FailedCalls if place == Place::Idle => self.try_point(run, point, Effort::NONE, Next::FailCalls)?,
-            Pass::CleanRestarts | Pass::FailedCalls => return Ok(()),
+            Pass::ClockJumps if place == Place::Idle => {
+                self.try_point(run, point, Effort::NONE, Next::KeepWorking(Depth::Thorough))?
+            }
+            Pass::CleanRestarts | Pass::Overtaking | Pass::FailedCalls | Pass::ClockJumps => return Ok(()),
         };
 
         self.note_passed(key, |tally| {
@@ -137,7 +149,13 @@ impl Search<'_> {
     }
 
     /// Tries some states of a crash point, and returns whether those are all.
-    fn try_point(&self, recording: &Arc<Recording>, point: usize, effort: Effort, next: Next) -> Result<bool, Stop> {
+    pub(super) fn try_point(
+        &self,
+        recording: &Arc<Recording>,
+        point: usize,
+        effort: Effort,
+        next: Next,
+    ) -> Result<bool, Stop> {
         let disk = &recording.log.points[point].disk;
         let space = Arc::new(disk.crash_states());
         let try_state = |state, next| {
@@ -151,7 +169,7 @@ impl Search<'_> {
         try_state(Some(space.all_lost()), next)?;
 
         let mut is_complete = true;
-        if self.options.kinds.contains(&FaultKind::TornWrite) {
+        if self.options.faults.includes(FaultKind::TornWrite) {
             let mut rng = Rng::of(recording.trial.incarnation.seed, &[hash(disk.fingerprint())]);
             let selection = effort.select(&space, &mut rng);
             for state in selection.states {
@@ -185,6 +203,10 @@ impl Search<'_> {
             return Ok(());
         }
 
+        let mut boot = crash.recording.trial.boot.after_crash(point.clock_ms);
+        if self.pass == Pass::ClockJumps && boot.set_back_ms == 0 {
+            boot.set_clock_back();
+        }
         let trial = Trial {
             incarnation: Incarnation {
                 start: Start::Reopen(Arc::clone(allowed)),
@@ -193,7 +215,7 @@ impl Search<'_> {
                 seed,
             },
             disk: Some(Arc::new(disk)),
-            clock_ms: point.clock_ms + DOWNTIME_MS,
+            boot,
             options: RecorderOptions { records_points: crash.next != Next::Compare, ..RecorderOptions::default() },
         };
         if let Err(mut stop) = self.try_recovery(&trial, crash.next) {
@@ -272,44 +294,6 @@ impl Search<'_> {
         self.try_point(recording, point, effort, Next::Compare).map(drop)
     }
 
-    /// Repeats an incarnation with each fault of one call, and crashes at each later point. `prefix` is a hash
-    /// of all that has led to the call's stage.
-    fn fail_call(&self, original: &Recording, call: usize, prefix: u64) -> Result<(), Stop> {
-        let logged = &original.log.calls[call];
-        if logged.is_of_comparison || logged.stage == 0 && original.trial.options.skips_open {
-            return Ok(());
-        }
-
-        for fault in faults_of(&self.options.kinds, call, &logged.call) {
-            let key = hash(("call", prefix, fault));
-            if self.has_passed(key) {
-                continue;
-            }
-
-            let mut trial = original.trial.clone();
-            trial.incarnation.actions = original.actions_until(logged.stage);
-            trial.incarnation.keeps_working = !matches!(original.log.stages[logged.stage], Stage::Drop);
-            trial.options.fault = Some(fault);
-            let failed = match self.record(&trial) {
-                Err(stop) if self.skips_as_known(key, &stop) => continue,
-                result => result?,
-            };
-
-            for (index, point) in failed.log.points.iter().enumerate().filter(|(_, point)| point.calls > call) {
-                match point.place {
-                    Place::BeforeReturn => {}
-                    Place::Idle => _ = self.try_point(&failed, index, Effort::NONE, Next::KeepWorking(Depth::Brief))?,
-                    _ => _ = self.try_point(&failed, index, Effort::NONE, Next::Compare)?,
-                }
-            }
-            self.note_passed(key, |tally| {
-                tally.coverage.failed_calls += usize::from(failed.failed_call().is_some());
-                tally.panics += usize::from(failed.ended.has_panicked);
-            });
-        }
-        Ok(())
-    }
-
     /// Returns whether the comparison would fail somewhere in a run, if a crash lost all changes since the creation.
     pub(super) fn notices_loss(&self, run: &Recording) -> Result<bool, Stop> {
         let idle: Vec<_> =
@@ -322,8 +306,8 @@ impl Search<'_> {
             let start = Start::Reopen(Arc::clone(allowed));
             let incarnation = Incarnation { start, actions: Vec::new(), keeps_working: false, seed: 0 };
             let disk = Some(Arc::clone(&created));
-            match self.record(&Trial { incarnation, disk, clock_ms: DOWNTIME_MS, options: RecorderOptions::default() })
-            {
+            let boot = self.boot.after_crash(0);
+            match self.record(&Trial { incarnation, disk, boot, options: RecorderOptions::default() }) {
                 Ok(_) => {}
                 Err(stop) if self.known_failure(&stop).is_some() => {}
                 Err(Stop::Failed(_)) => return Ok(true),
@@ -351,9 +335,12 @@ impl Search<'_> {
     }
 
     /// Returns whether a test has ended with one of the user's known failures, and counts it if so.
-    fn skips_as_known(&self, key: u64, stop: &Stop) -> bool {
+    pub(super) fn skips_as_known(&self, key: u64, stop: &Stop) -> bool {
         let Some(known) = self.known_failure(stop) else { return false };
-        self.note_passed(key, |tally| *tally.known_failures.entry(known.clone()).or_default() += 1);
+        self.note_passed(key, |tally| {
+            *tally.known_failures.entry(known.clone()).or_default() += 1;
+            tally.skipped_states += usize::from(self.pass == Pass::Crashes);
+        });
         true
     }
 
@@ -385,12 +372,12 @@ impl Search<'_> {
         run.log.stages.iter().map(add).collect()
     }
 
-    fn has_passed(&self, key: u64) -> bool {
+    pub(super) fn has_passed(&self, key: u64) -> bool {
         lock(&self.tally).keys.contains(&key)
     }
 
     /// Remembers a test, and counts it unless another thread has done the same meanwhile.
-    fn note_passed(&self, key: u64, count: impl FnOnce(&mut Tally)) {
+    pub(super) fn note_passed(&self, key: u64, count: impl FnOnce(&mut Tally)) {
         let mut tally = lock(&self.tally);
         if tally.keys.insert(key) {
             count(&mut tally);
@@ -402,6 +389,3 @@ impl Search<'_> {
 fn allowed(recording: &Recording, point: usize) -> Option<&Arc<[AnyState]>> {
     recording.ended.allowed[recording.log.points[point].stage].as_ref()
 }
-
-/// Time between a crash and the next start.
-const DOWNTIME_MS: u64 = 1_000;

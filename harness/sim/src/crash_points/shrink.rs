@@ -74,7 +74,7 @@ impl Shrunk {
     fn lose_less(&mut self, search: &Search<'_>, index: usize) -> bool {
         let crash = self.failure.crashes[index].clone();
         let Some(state) = &crash.state else { return false };
-        if !search.options.kinds.contains(&proofmark_scenario::FaultKind::TornWrite) {
+        if !search.options.faults.includes(proofmark_scenario::FaultKind::TornWrite) {
             return false;
         }
 

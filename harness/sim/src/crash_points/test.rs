@@ -1,21 +1,23 @@
 //! Runs the passes over the tour, and turns their verdict into a panic.
 
 use super::failure::Failure;
-use super::host::Hosts;
+use super::host::{Boot, Hosts};
 use super::report::{self, Numbers};
 use super::search::{Pass, Search, Stop};
-use super::{Coverage, Options, advice, shrink};
+use super::{Coverage, Options, advice, pins, process_ids, shrink};
 use crate::campaign::statics;
 use crate::util::{Progress, lock};
 use proofmark_check::text::{abridge, count, duration, plural};
 use proofmark_engine::internal::link::{Link, Path, RecoveringLink, Recovery, Rule, Symptom, Verdict, test};
+use proofmark_engine::internal::reservation;
 use proofmark_engine::internal::search::in_turn;
 use proofmark_engine::internal::steps::plain_lines;
 use proofmark_scenario::{FaultKind, saved};
 use std::convert::Infallible;
-use std::iter;
+use std::sync::atomic::Ordering;
 use std::sync::{Arc, Mutex};
 use std::time::Instant;
+use std::{iter, mem};
 
 #[track_caller]
 pub(super) fn run(mut link: Link, recovery: Recovery, options: &Options) -> Coverage {
@@ -36,6 +38,9 @@ pub(super) fn run(mut link: Link, recovery: Recovery, options: &Options) -> Cove
 
     let name = &link.name;
     let outcome = test::run(&link);
+    if matches!(&outcome.verdict, Verdict::Diverges(divergence) if divergence.failure.rule == Rule::NoHang) {
+        hosts.note_hang();
+    }
     // Any failure may be a result of the escape.
     if let Some(escape) = hosts.escape.get() {
         panic!("{name} is incomplete: {}", plain_lines(escape));
@@ -57,6 +62,7 @@ pub(super) fn run(mut link: Link, recovery: Recovery, options: &Options) -> Cove
             deadline,
             pass: Pass::Crashes,
             samples_each_point: false,
+            boot: Boot::default(),
             tally,
         };
         let test = Test {
@@ -95,10 +101,19 @@ struct Test<'a> {
 impl Test<'_> {
     /// Returns the coverage, or the text that follows the model's name in a panic.
     fn judge(mut self, paths: &[Path]) -> Result<Coverage, String> {
-        let (pins, tour) = paths.split_at(paths.partition_point(|path| path.is_pinned));
-        // A test that may run out of time should still have tried each kind of fault.
-        let batch = if self.search.deadline.is_some() { 1 } else { usize::MAX };
-        let ended = iter::once(pins).chain(tour.chunks(batch)).try_for_each(|paths| self.run_passes(paths));
+        let mut ended = self.run_batches(paths);
+        if let Err(Stop::Failed(failure)) = &ended
+            && let Some(search) = self.search.with_new_process_ids(failure)
+        {
+            let former = mem::replace(&mut self.search, search);
+            match (ended, self.run_batches(paths)) {
+                (Err(Stop::Failed(first)), Err(Stop::Failed(second))) if process_ids::may_come_from_paths(&second) => {
+                    self.search = former;
+                    return Err(format!("{}\n{SAME_PROCESS_ID}", self.explain(first)));
+                }
+                (_, second) => ended = second,
+            }
+        }
 
         let mut coverage = self.coverage();
         let options = &self.search.link.link().options;
@@ -122,32 +137,60 @@ impl Test<'_> {
             gaps.push((format!("the code made other choices in {runs}"), "Make its choices deterministic"));
         }
 
+        let mut weaknesses = Vec::new();
         for (reason, advice) in gaps {
             if options.sample.is_none() || !self.notices_loss {
                 return Err(format!("is incomplete: {reason}\n{advice}, or ask for a `sample`.\n{coverage}"));
             }
-            coverage.reservations.push(reason);
+            weaknesses.push(reason);
         }
         if !crate::kernel::system::sees_raw_calls() {
-            coverage
-                .reservations
-                .push("this system cannot trap system calls, so those without a hook were real".into());
+            weaknesses.push("this system cannot trap system calls, so those without a hook were real".into());
         }
+        let skipped = lock(&self.search.tally).skipped_states;
+        if skipped > coverage.states {
+            let all = count((skipped + coverage.states) as u64);
+            weaknesses.push(format!("{} of its {all} recoveries ended with a known failure", count(skipped as u64)));
+        }
+        coverage.reservations.extend_from_slice(&weaknesses);
+
         if !self.notices_loss {
             return Err(format!("is vacuous: {BLIND}\n{coverage}"));
         }
         if coverage.states == 0 {
             return Err(format!("is vacuous: the code never recovered\n{coverage}"));
         }
+        if let Some(reason) = pins::find_stale(self.search.link.link(), &self.search.options.faults) {
+            return Err(format!("is vacuous: {reason}"));
+        }
+
+        if !weaknesses.is_empty() {
+            reservation::print(&weaknesses.join("; "));
+        }
         Ok(coverage)
     }
 
+    fn run_batches(&mut self, paths: &[Path]) -> Result<(), Stop> {
+        self.finished_runs = 0;
+        self.changed_runs = 0;
+        let (pins, tour) = paths.split_at(paths.partition_point(|path| path.is_pinned));
+        // A test that may run out of time should still have tried each kind of fault.
+        let batch = if self.search.deadline.is_some() { 1 } else { usize::MAX };
+        iter::once(pins).chain(tour.chunks(batch)).try_for_each(|paths| self.run_passes(paths))
+    }
+
     fn run_passes(&mut self, paths: &[Path]) -> Result<(), Stop> {
-        let fails_calls = self.search.options.kinds.iter().any(|&kind| kind != FaultKind::TornWrite);
-        for pass in [Pass::CleanRestarts, Pass::Crashes, Pass::LaterSteps, Pass::SecondCrashes, Pass::FailedCalls] {
-            if pass == Pass::FailedCalls && !fails_calls {
-                break;
-            }
+        let faults = &self.search.options.faults;
+        let mut passes =
+            vec![Pass::CleanRestarts, Pass::Crashes, Pass::LaterSteps, Pass::SecondCrashes, Pass::Overtaking];
+        if faults.fails_calls() {
+            passes.push(Pass::FailedCalls);
+        }
+        if faults.includes(FaultKind::WallClockJump) {
+            passes.push(Pass::ClockJumps);
+        }
+
+        for pass in passes {
             self.search.pass = pass;
 
             for (index, path) in paths.iter().enumerate() {
@@ -195,15 +238,20 @@ impl Test<'_> {
                 "after some failed calls, the model's state was in doubt and later steps were not judged".to_owned(),
             );
         }
-        if tally.coverage.failed_calls > 0 && !options.kinds.contains(&FaultKind::DiscardingSync) {
-            reservations.push("no failed sync discarded its data; `all_faults()` adds that".to_owned());
+        if tally.coverage.failed_calls > 0 && !options.faults.has_rare {
+            reservations
+                .push("no failed sync discarded its data; `all_faults()` adds that and other faults".to_owned());
         }
         if tally.panics > 0 {
             reservations
                 .push(format!("the code panicked after {}", plural(tally.panics, "failed call", "failed calls")));
         }
-        if !options.kinds.contains(&FaultKind::TornWrite) {
+        if !options.faults.includes(FaultKind::TornWrite) {
             reservations.push("each crash lost all unsynced changes or none".to_owned());
+        }
+        if self.search.hosts.polling.has_spun.load(Ordering::Relaxed) {
+            reservations
+                .push("a thread polled without any call, so the order of threads depended on real time".to_owned());
         }
         if options.skips_creation {
             reservations.push("`create` had no faults, and all its changes counted as synced".to_owned());
@@ -240,7 +288,8 @@ impl Test<'_> {
         // The file has only the actions. All their faults are tried again, so it survives a change of the code's calls.
         let path = failure.path();
         if let Ok(run) = search.record_path(&path) {
-            let divergence = search.link.divergence(&path, &run.ended, symptom, headline);
+            let explanation = [vec![headline], pins::needs(failure)].concat().join("\n");
+            let divergence = search.link.divergence(&path, &run.ended, symptom, explanation);
             lines.push(test::save(&search.link.link().name, &divergence));
         }
         lines.join("\n")
@@ -253,10 +302,14 @@ fn label(pass: Pass) -> &'static str {
         Pass::Crashes => "crashes",
         Pass::LaterSteps => "further steps after each crash",
         Pass::SecondCrashes => "crashes in the recovery",
+        Pass::Overtaking => "overtaken threads",
         Pass::FailedCalls => "failed calls",
+        Pass::ClockJumps => "jumps of the clock",
     }
 }
 
+const SAME_PROCESS_ID: &str = "The process ID stayed the same, since the code also fails on intact files with a new one. \
+    If it has a lock file with that ID, keep the ID out of the test's paths.";
 const UNDECIDED: &str = "it skipped crash points at which the model cannot restart, or has left its boundary";
 const UNDECIDED_ADVICE: &str = "Enable a restart in every state, also after a restart";
 const BLIND: &str = "it would also pass if a crash lost all changes since `create`\n\

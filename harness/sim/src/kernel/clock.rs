@@ -10,6 +10,8 @@ use std::time::Duration;
 pub(crate) struct Clock {
     /// The time that faults have added since the start of the run.
     lead_ms: u64,
+    /// The time by which the wall clock was set back before the run.
+    pub(crate) set_back_ms: u64,
     /// The true time that the host has reached by blocking its main thread. Other hosts cannot run meanwhile, so it
     /// runs ahead, and then stands still until they have caught up.
     busy_until_ms: u64,
@@ -35,7 +37,8 @@ impl Clock {
     /// Returns the time since 1970 on the wall clock.
     pub(crate) fn wall_time(&self, now_ms: u64, faults: &Schedule, host: usize) -> Duration {
         let jumps = faults.server_faults(FaultKind::WallClockJump, host).map(|jump| &faults.plan.faults[jump.index]);
-        jumps.fold(START + Duration::from_millis(self.elapsed_ms(now_ms)), |time, jump| {
+        let start = START.saturating_sub(Duration::from_millis(self.set_back_ms));
+        jumps.fold(start + Duration::from_millis(self.elapsed_ms(now_ms)), |time, jump| {
             let amount = Duration::from_millis(jump.amount_ms);
             if jump.backward { time.saturating_sub(amount) } else { time + amount }
         })

@@ -31,6 +31,7 @@ pub(crate) fn can_shorten_budget() -> bool {
 
 /// Sometimes lets the other threads of the process run before the current one goes on.
 pub(crate) fn switch_threads() {
+    threads::polling::note_call();
     if (threads::is_secondary() || has_fine_preemption())
         && !proofmark_hooks::holds_real_lock()
         && let Some((host, _)) = draw()

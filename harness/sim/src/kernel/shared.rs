@@ -4,7 +4,7 @@ use crate::kernel::event::{Event, EventKind};
 use crate::kernel::guard::Heartbeat;
 use crate::util::lock;
 use proofmark_scenario::Plan;
-use std::sync::atomic::{AtomicUsize, Ordering};
+use std::sync::atomic::{AtomicBool, AtomicUsize, Ordering};
 use std::sync::{Arc, Mutex, MutexGuard, OnceLock};
 
 pub(crate) struct Shared {
@@ -13,6 +13,8 @@ pub(crate) struct Shared {
     pub(crate) escape: OnceLock<String>,
     /// The names of the hosts, once the setup has returned.
     pub(crate) names: OnceLock<Vec<String>>,
+    /// Whether a host has asked for the ID of its process.
+    pub(crate) has_read_process_id: AtomicBool,
     /// A copy of the plan, with the faults that the run has aimed so far.
     pub(super) plan: Arc<Mutex<Plan>>,
     events: Mutex<Vec<Event>>,
@@ -22,8 +24,16 @@ pub(crate) struct Shared {
 
 impl Shared {
     pub(crate) fn new(plan: Plan) -> Self {
-        let (heartbeat, escape, names, events) = Default::default();
-        Self { heartbeat, escape, names, plan: Arc::new(plan.into()), events, host: NO_HOST.into() }
+        let (heartbeat, escape, names, has_read_process_id, events) = Default::default();
+        Self {
+            heartbeat,
+            escape,
+            names,
+            has_read_process_id,
+            plan: Arc::new(plan.into()),
+            events,
+            host: NO_HOST.into(),
+        }
     }
 
     pub(crate) fn plan(&self) -> Plan {

@@ -14,9 +14,9 @@ pub(crate) use escape::note_large_file;
 pub(crate) use events::has_events;
 
 use crate::kernel::threads::futex::{self, Outsider};
-use crate::kernel::threads::{self};
+use crate::kernel::threads::{self, polling};
 use crate::kernel::{preemption, world};
-use proofmark_hooks::internal::Linux;
+use proofmark_hooks::internal::{Linux, Scheduling};
 use proofmark_hooks::{Escape, Outcome, Processes, Prologue, System, outside};
 use std::cell::Cell;
 use std::io;
@@ -68,10 +68,25 @@ impl System for Kernel {
 
 impl Linux for Kernel {}
 
+impl Scheduling for Kernel {
+    fn process_id(&self) -> Option<i32> {
+        world::peek(|world| {
+            world.shared.has_read_process_id.store(true, Ordering::Relaxed);
+            world.hosts[world.current?].process_id
+        })?
+    }
+
+    fn interrupt(&self) -> Duration {
+        polling::interrupt()
+    }
+}
+
 impl Processes for Kernel {
     fn now(&self, is_wall_clock: bool) -> Option<Duration> {
         if is_wall_clock {
             preemption::switch_threads();
+        } else {
+            polling::note_reading();
         }
         world::peek(|world| world.read_clock(world.current, is_wall_clock))
     }

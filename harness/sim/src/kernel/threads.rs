@@ -4,6 +4,8 @@
 //! thread that can go on, and gets it back when that thread blocks or ends. So the seed decides the order.
 
 pub(crate) mod futex;
+pub(crate) mod overtaking;
+pub(crate) mod polling;
 mod seat;
 
 use crate::kernel::process;
@@ -20,6 +22,7 @@ pub(crate) use seat::{is_released, is_secondary};
 
 /// The facts about the threads of all hosts of a run.
 #[derive(Default)]
+#[expect(clippy::struct_excessive_bools, reason = "the facts are independent")]
 pub(crate) struct Threading {
     pub(crate) disturbance: futex::Disturbance,
     /// Whether any host has started a thread.
@@ -28,6 +31,14 @@ pub(crate) struct Threading {
     pub(crate) has_threaded_server: bool,
     /// Whether a process has ended while a thread waited for a mutex. That is a disturbance, or a deadlock.
     pub(crate) may_be_disturbed: bool,
+    /// `None` unless threads that poll are put to sleep.
+    pub(crate) polling: Option<Arc<polling::Polling>>,
+    /// Number of calls since the last sign of progress.
+    pub(crate) polls: u64,
+    /// Whether a thread is being overtaken.
+    is_overtaking: bool,
+    /// The wait of the main thread, while that lets others run because it blocks.
+    main_wait: Option<Wait>,
 }
 
 /// A thread other than the main thread.
@@ -51,6 +62,10 @@ pub(crate) enum Cause {
     Network,
     /// It could go on, but lets the other threads run first.
     Preemption,
+    /// It is held at a change or a sync.
+    Overtaken,
+    /// It has polled for long.
+    Polling,
 }
 
 /// The end of a wait.
@@ -76,6 +91,7 @@ struct Wait {
 pub(crate) fn spawn(host: usize, create: &mut dyn FnMut(Prologue) -> io::Result<u64>) -> io::Result<()> {
     if !world::with(|world| std::mem::replace(&mut world.threading.has_started_thread, true)) {
         proofmark_hooks::postpone_handovers(seat::count() + OTHER_THREADS);
+        polling::watch_thread();
     }
     let seat = Arc::<Seat>::default();
     let its_seat = Arc::clone(&seat);
@@ -128,7 +144,7 @@ pub(crate) fn block(
             Some(Some(outcome)) => return outcome,
             Some(None) if is_secondary() => seat::pass(wait.clone()),
             Some(None) if cause == Cause::Network => return Waited::Stuck,
-            Some(None) if run_next(host, false) || run_ahead(host, deadline_ms) => {}
+            Some(None) if run_during(host, &wait) || overtaking::end() || run_ahead(host, deadline_ms) => {}
             Some(None) if real_wait_ms < MAX_REAL_WAIT_MS && may_await_outside_lock(host) => {
                 outside(|| std::thread::sleep(Duration::from_millis(1)));
                 real_wait_ms += 1;
@@ -136,6 +152,21 @@ pub(crate) fn block(
             Some(None) | None => return Waited::Stuck,
         }
     }
+}
+
+/// Like [`run_next`], while the main thread waits.
+fn run_during(host: usize, wait: &Wait) -> bool {
+    world::peek(|world| world.threading.main_wait = Some(wait.clone()));
+    let has_run = run_next(host, false);
+    world::peek(|world| world.threading.main_wait = None);
+    has_run
+}
+
+/// Returns the waits of a host's threads other than the current one. That of the main thread is `None` if it has only
+/// given way.
+fn other_waits(world: &World, host: usize) -> impl Iterator<Item = Option<&Wait>> {
+    let of_main = is_secondary().then_some(world.threading.main_wait.as_ref());
+    world.hosts[host].threads.iter().filter_map(|thread| thread.wait.as_ref()).map(Some).chain(of_main)
 }
 
 /// Returns whether a thread of a running process waits for a mutex, which a thread outside of the run may soon release.
@@ -158,7 +189,7 @@ pub(crate) fn give_way(host: usize) {
 /// Lets a thread sleep that keeps yielding. A few calls prove nothing: a lock makes them while any thread holds it.
 pub(crate) fn note_yield(host: usize) {
     if YIELDS.replace(YIELDS.get() + 1) >= MOST_YIELDS {
-        sleep(host, Duration::from_millis(1));
+        polling::sleep(host, Duration::from_millis(1));
     }
 }
 
@@ -246,6 +277,7 @@ fn run_turn(host: usize, may_be_late: bool) -> bool {
     let Some(seat) = next else { return false };
     let wait = seat.run();
     world::with(|world| {
+        world.threading.polls = 0;
         let threads = &mut world.hosts[host].threads;
         threads.retain(|thread| thread.wait.is_some() || wait.is_some());
         threads.iter_mut().filter(|thread| thread.wait.is_none()).for_each(|thread| thread.wait.clone_from(&wait));

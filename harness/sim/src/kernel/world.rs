@@ -26,6 +26,7 @@ use std::mem::take;
 use std::ops::Range;
 use std::path::PathBuf;
 use std::sync::Arc;
+use std::sync::atomic::{AtomicBool, Ordering, compiler_fence};
 use std::task::Waker;
 use std::time::Duration;
 
@@ -101,6 +102,8 @@ pub(crate) struct Host {
     pub(crate) changes: u64,
 
     // The other fields belong to the running process.
+    /// Its ID, unless it has that of the test program.
+    pub(crate) process_id: Option<i32>,
     pub(crate) pace: Option<Pace>,
     pub(crate) threads: Vec<Thread>,
     pub(crate) descriptors: Table,
@@ -115,6 +118,8 @@ pub(crate) struct Host {
 
 thread_local! {
     static WORLD: RefCell<Option<Box<World>>> = const { RefCell::new(None) };
+    /// Whether this thread has used the world. It is atomic since a signal handler reads it.
+    static IS_USED: AtomicBool = const { AtomicBool::new(false) };
 }
 
 /// Calls a function with the world of this thread. The function must not run users' code.
@@ -132,7 +137,18 @@ pub(crate) fn try_with<R>(function: impl FnOnce(&mut World) -> R) -> Option<R> {
 
 /// Like [`try_with`], for a function that wakes no task. It does not allocate.
 pub(crate) fn peek<R>(function: impl FnOnce(&mut World) -> R) -> Option<R> {
+    note_use();
     WORLD.try_with(|world| Some(function(world.try_borrow_mut().ok()?.as_mut()?))).ok()?
+}
+
+fn note_use() {
+    IS_USED.with(|is_used| is_used.store(true, Ordering::Relaxed));
+    compiler_fence(Ordering::SeqCst);
+}
+
+/// Returns whether this thread has begun to use the world since the previous call.
+pub(super) fn take_use() -> bool {
+    IS_USED.with(|is_used| is_used.swap(false, Ordering::Relaxed))
 }
 
 /// Adds a task to those that wait for something, unless it is among them.

@@ -4,6 +4,8 @@
 
 mod log;
 mod report;
+mod stores;
+mod threads;
 
 use log::{Action, Bug, Log, Register};
 use proofmark_testing::crash_points::{CrashTest, Reopen};
@@ -189,6 +191,24 @@ fn a_pin_finds_its_bug_again_and_passes_after_the_fix() {
     let pinned = |bug| driver(bug).seed(7).pin(file).reopen(move || Ok(Log::open(bug)?));
     assert_eq!(fails(pinned(Some(Bug::NoSyncOfRename)), &[]), report);
     assert!(pinned(None).run().states > 0);
+}
+
+#[test]
+fn a_pin_is_vacuous_without_its_fault_or_its_action() {
+    let report = fails(with_bug(Bug::SyncRetried).all_faults(), &["saved as: "]);
+    let file = report.lines().find_map(|line| line.strip_prefix("saved as: ")).unwrap();
+    let pinned = |file| driver(Some(Bug::SyncRetried)).pin(file).reopen(|| Ok(Log::open(Some(Bug::SyncRetried))?));
+    fails(pinned(file), &["is vacuous: the pin", "It needs the fault `DiscardingSync`"]);
+
+    let renamed = tempfile::NamedTempFile::new().unwrap();
+    fs::write(&renamed, fs::read_to_string(file).unwrap().replace("Set", "Assign")).unwrap();
+    fails(pinned(renamed.path().to_str().unwrap()).all_faults(), &["is vacuous: the pin", "Assign("]);
+}
+
+#[test]
+fn all_faults_keeps_earlier_exclusions() {
+    let excluded = [FaultKind::FailingDisk, FaultKind::FullDisk, FaultKind::DiscardingSync];
+    assert_eq!(with_bug(Bug::SyncErrorIgnored).without(excluded).all_faults().run().failed_calls, 0);
 }
 
 #[test]

@@ -104,6 +104,7 @@ impl RecoveringLink {
                 incarnation,
                 window: Window(None),
                 is_stopped: false,
+                failed_request: None,
                 ended: Ended::default(),
             };
 
@@ -136,6 +137,8 @@ struct Runner<'a> {
     window: Window,
     /// Whether no further request may follow.
     is_stopped: bool,
+    /// The previous request, if it has failed.
+    failed_request: Option<ActionId>,
     ended: Ended,
 }
 
@@ -250,6 +253,7 @@ impl Runner<'_> {
     }
 
     async fn step(&mut self, code: &mut dyn Any, request: ActionId) -> Result<(), Cause> {
+        let is_retry = self.failed_request.take() == Some(request);
         let earlier = self.run.candidates.all.clone();
         let before = self.window_of_candidates();
         self.run.request(request)?;
@@ -275,6 +279,7 @@ impl Runner<'_> {
             // The action may or may not have taken effect.
             _ => {
                 self.note_error();
+                self.failed_request = Some(request);
                 self.run.candidates.all = [earlier, possible].concat();
                 return self.agree(code).await;
             }
@@ -283,8 +288,9 @@ impl Runner<'_> {
         let returned = self.states();
         let agreed = self.agree(code).await;
         let after = self.window_of_confirmed(returned);
+        // The success of a retry tells the caller that the action is done, whichever attempt has done it.
         let may_be_repeated =
-            self.run.findings.skips_comparisons && possible.iter().any(|next| next.state == next.before);
+            !is_retry && self.run.findings.skips_comparisons && possible.iter().any(|next| next.state == next.before);
         let is_change = after != before && !may_be_repeated;
         let is_durable = !is_refused && self.recovery.is_durable(self.run.graph.action(request), is_change);
         self.window = if is_durable { after } else { settled.union(&after) };

@@ -106,6 +106,13 @@ pub(super) fn replay(link: &Link, saved: &Saved, watch: &dyn Watch) -> Result<Re
     Ok(Replay::Stale(format!("its step {}, {}, can no longer be requested", farthest + 1, script[farthest])))
 }
 
+impl Link {
+    /// Returns the pins that can be read, each with the explanation of its failure.
+    pub fn pin_explanations(&self) -> impl Iterator<Item = (&Path, String)> {
+        self.options.pins.iter().filter_map(|file| Some((file.as_path(), read(file).ok()?.explanation?)))
+    }
+}
+
 fn read(file: &Path) -> Result<Saved, String> {
     let mut bytes = Vec::new();
     File::open(file)

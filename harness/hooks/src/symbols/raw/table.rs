@@ -77,7 +77,8 @@ pub(super) fn find(number: c_long) -> Option<SystemCall> {
             SYS_gettimeofday => Int(gettimeofday), SYS_nanosleep => Int(nanosleep),
             SYS_clock_nanosleep => ErrorNumber(clock_nanosleep), SYS_socket => Int(socket),
             SYS_epoll_create1 => Int(epoll_create1), SYS_eventfd2 => Int(eventfd), SYS_munmap => Int(munmap),
-            SYS_mremap => Long(mremap), SYS_mprotect => Int(mprotect), SYS_msync => Int(msync);
+            SYS_mremap => Long(mremap), SYS_mprotect => Int(mprotect), SYS_msync => Int(msync),
+            SYS_getpid => Int(getpid), SYS_kill => Int(kill);
         [Descriptor(0)]: SYS_read => Long(read), SYS_readv => Long(readv), SYS_pread64 => Long(pread),
             SYS_preadv => Long(preadv), SYS_preadv2 => Long(preadv2), SYS_write => Long(write),
             SYS_writev => Long(writev), SYS_pwrite64 => Long(pwrite), SYS_pwritev => Long(pwritev),

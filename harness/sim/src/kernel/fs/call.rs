@@ -31,6 +31,13 @@ pub(crate) struct Call {
 pub(crate) enum CallKind {
     /// The opening of an existing file or directory. No plan lets it fail.
     Open,
+    /// `stat` of an existing path. Only an observer sees this kind and the next two.
+    Status,
+    /// The reading of a directory.
+    List,
+    /// Stores into these pages through a mapping, which have already happened.
+    #[cfg_attr(not(feature = "crash-points"), allow(dead_code, reason = "only crash points list stores"))]
+    Store(Range<u64>),
     Read(Range<u64>),
     Write(Range<u64>),
     Resize(u64),
@@ -85,6 +92,16 @@ pub(crate) enum CallFault {
 pub(crate) trait DiskObserver: Any + Send {
     /// Notes a call that has not taken effect yet, and returns its fault.
     fn begin_call(&mut self, call: &Call, disk: &mut Disk, clock_ms: u64) -> Option<CallFault>;
+
+    /// Notes that another thread could run during a call, and returns whether it is to do so.
+    fn overtakes(&mut self, access: Access, path: &Path) -> bool;
+}
+
+/// A kind of call at which a thread can be overtaken.
+#[derive(Clone, Copy)]
+pub(crate) enum Access {
+    Change,
+    Sync,
 }
 
 /// The disk of one host, with the sources of its faults. It is borrowed from the world for one call.
@@ -116,7 +133,7 @@ impl Device<'_> {
     }
 
     /// Begins a call that takes effect wholly or not at all, and records its event.
-    pub(super) fn admit_call(&mut self, call: &Call) -> io::Result<()> {
+    pub(crate) fn admit_call(&mut self, call: &Call) -> io::Result<()> {
         if let Some(fault) = self.begin_call(call) {
             return Err(self.fail_call(call, fault));
         }
@@ -132,8 +149,8 @@ impl Device<'_> {
             crashes.note_layout_change(self.host);
         }
         let (action, path) = match &call.kind {
-            CallKind::Open | CallKind::Read(_) => return,
-            CallKind::Write(_) => ("writes to", &call.path),
+            CallKind::Open | CallKind::Status | CallKind::List | CallKind::Read(_) => return,
+            CallKind::Store(_) | CallKind::Write(_) => ("writes to", &call.path),
             CallKind::Resize(_) => ("resizes", &call.path),
             CallKind::PunchHole(_) => ("punches a hole in", &call.path),
             CallKind::Truncate => ("truncates", &call.path),
@@ -153,8 +170,8 @@ impl Device<'_> {
         let action = match call.kind {
             _ if fault == CallFault::NoSpace => "has no space for",
             CallKind::Open => "cannot open",
-            CallKind::Read(_) => "cannot read",
-            CallKind::Write(_) | CallKind::PunchHole(_) => "cannot write to",
+            CallKind::Status | CallKind::List | CallKind::Read(_) => "cannot read",
+            CallKind::Store(_) | CallKind::Write(_) | CallKind::PunchHole(_) => "cannot write to",
             CallKind::Resize(_) | CallKind::Truncate => "cannot resize",
             CallKind::Allocate { .. } => "cannot allocate space for",
             CallKind::Sync(_) | CallKind::SyncAll => "cannot sync",
@@ -255,6 +272,9 @@ impl fmt::Display for Call {
         let path = self.path.display();
         match &self.kind {
             CallKind::Open => write!(f, "open {path}"),
+            CallKind::Status => write!(f, "stat {path}"),
+            CallKind::List => write!(f, "list {path}"),
+            CallKind::Store(range) => write!(f, "store to {range:?} of {path}, through a mapping"),
             CallKind::Read(range) => write!(f, "read {range:?} of {path}"),
             CallKind::Write(range) => write!(f, "write {range:?} of {path}"),
             CallKind::Resize(length) => write!(f, "resize {path} to {length} bytes"),

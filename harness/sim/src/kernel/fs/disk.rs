@@ -14,7 +14,7 @@ use super::blocking::Open;
 use super::call::SyncScope;
 use super::contents::Contents;
 use super::real::Underlay;
-use mirrors::Mirror;
+use mirrors::{Mirror, Store};
 use proofmark_disk::{Before, Settings, Stamp};
 use std::collections::{BTreeMap, BTreeSet};
 use std::ffi::OsString;
@@ -59,6 +59,10 @@ pub(crate) struct Disk {
     pub(super) underlay: Underlay,
     /// Whether the data that a failed sync discards can still be read until the next crash.
     pub(crate) caches_discards: bool,
+    /// Whether the sync of a directory also covers its own name. Saved plans depend on that.
+    pub(crate) syncs_origins: bool,
+    /// The stores through mappings that an observer has not taken yet; `None` if there is no observer.
+    pub(crate) stores: Option<Vec<Store>>,
 }
 
 /// The identity of a file or a directory.
@@ -100,6 +104,8 @@ impl Disk {
             synchronous_writes: BTreeMap::new(),
             underlay: Underlay::default(),
             caches_discards: false,
+            syncs_origins: true,
+            stores: None,
         }
     }
 
@@ -178,9 +184,11 @@ impl Disk {
 
     /// Records a sync that began after the change with the stamp `last`.
     pub(super) fn sync(&mut self, number: u64, scope: &SyncScope, last: Stamp) {
+        let is_directory = self.contents(number).is_err();
         match scope {
             SyncScope::Disk => self.model.sync_all(last),
-            _ if self.contents(number).is_err() => self.model.sync_directory_and_origin(number, last),
+            _ if is_directory && self.syncs_origins => self.model.sync_directory_and_origin(number, last),
+            _ if is_directory => self.model.sync_directory(number, last),
             SyncScope::File => self.model.fsync(number, last),
             SyncScope::Data => self.model.fdatasync(number, last),
             SyncScope::Range { range, with_inode } => {

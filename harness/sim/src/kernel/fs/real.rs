@@ -52,6 +52,17 @@ impl Disk {
         Ok(false)
     }
 
+    /// Lets `/proc/ID` stand for the real `/proc/self`.
+    #[cfg(feature = "crash-points")]
+    pub(crate) fn add_process(&mut self, id: i32) -> io::Result<()> {
+        self.copy_real(Path::new("/proc"), false)?;
+        let name = self.name(Path::new(&format!("/proc/{id}")))?;
+        let inode = self.add_durable(name, None)?;
+        self.underlay.directories.insert(inode.number, "/proc/self".into());
+        self.underlay.only_read.insert(inode.number);
+        Ok(())
+    }
+
     /// Returns whether the host has created, changed or removed what is at an absolute path, or a directory above it.
     pub(crate) fn differs_from_real(&self, path: &Path) -> bool {
         let mut inode = ROOT;

@@ -79,6 +79,7 @@ impl Events for Kernel {
     }
 
     fn next_events(&self, epoll: i32, count: usize, timeout: Option<Duration>) -> io::Result<Vec<(u64, Readiness)>> {
+        threads::polling::note_call();
         let events = wait_for_events(epoll, count, timeout);
         if !matches!(Caller::current(), Some(Caller::Ending(_) | Caller::Released)) {
             return events;

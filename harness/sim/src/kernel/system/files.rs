@@ -4,9 +4,10 @@ use super::descriptors::{Object, add, find};
 use super::paths::{self, Ending, Located, locate};
 use super::{Kernel, host, names};
 use crate::kernel::fs::blocking::{self, File};
-use crate::kernel::fs::call::SyncScope;
+use crate::kernel::fs::call::{Access, Call, CallKind, SyncScope};
 use crate::kernel::fs::disk::Inode;
 use crate::kernel::fs::{self};
+use crate::kernel::threads::{overtaking, polling};
 use crate::kernel::world;
 use crate::kernel::{clock, preemption, threads};
 use proofmark_hooks::internal::{FileDetails, FileFlags};
@@ -55,7 +56,11 @@ impl Files for Kernel {
     }
 
     fn status(&self, at: At<'_>) -> Outcome<Status> {
-        Some(locate(at, false)?.and_then(|found| Ok(status(found.host, found.find()?))))
+        Some(locate(at, false)?.and_then(|found| {
+            let inode = found.find()?;
+            look_up(found.host, CallKind::Status, &found.path)?;
+            Ok(status(found.host, inode))
+        }))
     }
 
     fn canonicalize(&self, at: At<'_>) -> Outcome<PathBuf> {
@@ -77,6 +82,7 @@ impl Files for Kernel {
     fn list(&self, descriptor: i32) -> io::Result<Vec<(OsString, Status)>> {
         let (host, file) = find_file(descriptor)?;
         let directory = file.inode().expect(true)?;
+        look_up(host, CallKind::List, file.path())?;
         let mut entries = world::with(|world| world.hosts[host].disk.list_with_real(directory));
         let mut rng = world::with(|world| world.rng(host));
         entries.sort_by_cached_key(|_| rng.next_u64());
@@ -116,12 +122,14 @@ impl Files for Kernel {
     }
 
     fn sync_all_disks(&self) -> Outcome<()> {
-        Some(host()?.and_then(|host| wait_for_sync(host, None)).and_then(blocking::sync_disk))
+        Some(host()?.and_then(|host| wait_for_sync(host, None)).and_then(|last| {
+            overtaking::offer(Access::Sync, Path::new("/"));
+            blocking::sync_disk(last)
+        }))
     }
 
     fn allocate(&self, descriptor: i32, range: Range<u64>, keeps_length: bool) -> io::Result<()> {
-        preemption::switch_threads();
-        find_file(descriptor)?.1.allocate(range, keeps_length)
+        begin_change(descriptor)?.allocate(range, keeps_length)
     }
 
     fn set_attribute(&self, descriptor: i32) {
@@ -131,12 +139,12 @@ impl Files for Kernel {
     }
 
     fn resize(&self, descriptor: i32, length: u64) -> io::Result<()> {
-        preemption::switch_threads();
-        let (_, file) = find_file(descriptor)?;
+        let file = begin_change(descriptor)?;
         if file.is_writable() { file.set_len(length) } else { Err(ErrorKind::InvalidInput.into()) }
     }
 
     fn lock(&self, descriptor: i32, is_exclusive: Option<bool>, waits: bool) -> io::Result<()> {
+        polling::note_call();
         loop {
             let (host, file) = find_file(descriptor)?;
             if file.set_lock(is_exclusive)? {
@@ -186,8 +194,7 @@ impl FileDetails for Kernel {
     }
 
     fn punch_hole(&self, descriptor: i32, range: Range<u64>) -> io::Result<()> {
-        preemption::switch_threads();
-        find_file(descriptor)?.1.punch_hole(range)
+        begin_change(descriptor)?.punch_hole(range)
     }
 
     fn write_synced(&self, descriptor: i32, bytes: &[u8], offset: Option<u64>, with_inode: bool) -> io::Result<usize> {
@@ -217,6 +224,7 @@ impl OpenFile {
 
     pub(super) fn write(&self, host: usize, bytes: &[u8], offset: Option<u64>) -> io::Result<usize> {
         preemption::switch_threads();
+        overtaking::offer(Access::Change, self.file.path());
         if self.is_direct() {
             check_alignment(self.file.start_of_write(offset)?, bytes.len())?;
         }
@@ -279,9 +287,29 @@ pub(super) fn find_file(descriptor: i32) -> io::Result<(usize, Arc<File>)> {
     }
 }
 
+/// Returns the file that a call is about to change. Other threads may run first.
+fn begin_change(descriptor: i32) -> io::Result<Arc<File>> {
+    preemption::switch_threads();
+    let (_, file) = find_file(descriptor)?;
+    overtaking::offer(Access::Change, file.path());
+    Ok(file)
+}
+
+/// Passes a call that only reads names to the observer of the disk. Plans do not know such calls.
+fn look_up(host: usize, kind: CallKind, path: &Path) -> io::Result<()> {
+    world::with(|world| {
+        if world.disk_observer.is_none() {
+            return Ok(());
+        }
+        world.device(host).admit_call(&Call { kind, path: path.into(), number: None })
+    })
+}
+
 pub(super) fn sync(host: usize, file: &File, scope: &SyncScope) -> io::Result<()> {
     let last = wait_for_sync(host, if *scope == SyncScope::Disk { None } else { Some(file.inode()) })?;
-    if threads::is_secondary() { file.sync_until(scope, last) } else { file.sync_now(scope) }
+    // The sync does not cover what other threads write meanwhile.
+    let is_overtaken = overtaking::offer(Access::Sync, file.path());
+    if threads::is_secondary() || is_overtaken { file.sync_until(scope, last) } else { file.sync_now(scope) }
 }
 
 /// Waits for the latency of a sync of an inode or of everything, and returns the stamp of the last change before it.

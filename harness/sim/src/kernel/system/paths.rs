@@ -3,8 +3,10 @@
 use super::files::find_file;
 use super::{Caller, escape, host};
 use crate::kernel::fs::blocking;
+use crate::kernel::fs::call::Access;
 use crate::kernel::fs::disk::Inode;
 use crate::kernel::preemption;
+use crate::kernel::threads::overtaking;
 use crate::kernel::world::{self, World};
 use proofmark_hooks::{At, FIRST_DESCRIPTOR, Outcome, outside};
 use std::io::{self, ErrorKind};
@@ -141,8 +143,16 @@ fn directory_path(descriptor: i32) -> io::Result<PathBuf> {
 /// Returns whether a call for an absolute path is real.
 pub(super) fn is_real(path: &Path, changes: bool) -> bool {
     let devices: &[_] = if changes { &OUTPUTS } else { &["/dev", "/proc", "/sys"] };
-    let is_device = devices.iter().any(|it| path.starts_with(it)) && !path.starts_with("/dev/shm");
+    let is_device = devices.iter().any(|it| path.starts_with(it))
+        && !path.starts_with("/dev/shm")
+        && !is_of_simulated_process(path);
     is_device || world::peek(|world| world.options.real_files.iter().any(|it| path.starts_with(it))) == Some(true)
+}
+
+/// Returns whether a path is below `/proc/ID`, for the simulated ID of the caller.
+fn is_of_simulated_process(path: &Path) -> bool {
+    let id = world::peek(|world| world.hosts[world.current?].process_id).flatten();
+    id.is_some_and(|id| path.starts_with(format!("/proc/{id}")))
 }
 
 /// Copies what a call needs of the real files, and returns the host and the absolute path, unless the call is real.
@@ -163,6 +173,9 @@ fn take_over(at: At<'_>, changes: bool) -> Outcome<(usize, PathBuf)> {
     }
     escape::check_access(path);
     preemption::switch_threads();
+    if changes {
+        overtaking::offer(Access::Change, path);
+    }
     let copy = |world: &mut World| {
         // The host may change a file of the setup while it reads that through this call's descriptor.
         let with_file = changes || must_copy || world.test.paths.iter().any(|it| path.starts_with(it));

@@ -2,7 +2,7 @@
 //!
 //! A channel cannot do that. It parks its thread, which may happen while the program parks the same thread.
 
-use super::{LEAKED, Wait};
+use super::{LEAKED, Wait, polling};
 use crate::kernel::guard::{self, Panic};
 use crate::kernel::world::{self, World};
 use proofmark_hooks::outside;
@@ -43,6 +43,7 @@ impl Seat {
         TAKEN.fetch_add(1, Ordering::Relaxed);
         self.await_turn();
         SEAT.with(|seat| _ = seat.set(Taken(self)));
+        polling::watch_thread();
         crate::kernel::system::enter();
     }
 

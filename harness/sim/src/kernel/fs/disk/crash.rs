@@ -45,6 +45,8 @@ impl Disk {
             synchronous_writes: BTreeMap::new(),
             underlay: self.underlay.clone(),
             caches_discards: false,
+            syncs_origins: self.syncs_origins,
+            stores: None,
         };
         fork.record_closes();
         fork.handles.clear();

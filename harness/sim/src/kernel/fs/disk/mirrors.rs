@@ -4,7 +4,7 @@
 //! and become writes of whole pages. That must happen before any other use of the file.
 
 use super::Disk;
-use proofmark_disk::PAGE;
+use proofmark_disk::{PAGE, Stamp};
 use proofmark_hooks::internal::create_memory_file;
 use proofmark_hooks::outside;
 use std::fs::File;
@@ -17,6 +17,15 @@ pub(super) struct Mirror {
     descriptor: i32,
     /// Whether a shared mapping has been writable.
     may_have_stores: bool,
+}
+
+/// Adjacent pages that have changed through a mapping.
+pub(crate) struct Store {
+    pub(crate) file: u64,
+    pub(crate) range: Range<u64>,
+    /// The stamp of the disk's last change before it.
+    #[cfg_attr(not(feature = "crash-points"), allow(dead_code, reason = "only crash points list stores"))]
+    pub(crate) stamp_before: Stamp,
 }
 
 impl Disk {
@@ -77,6 +86,15 @@ impl Disk {
         })
     }
 
+    fn note_store(&mut self, file: u64, range: Range<u64>) {
+        let stamp_before = self.stamp();
+        let Some(stores) = &mut self.stores else { return };
+        match stores.last_mut() {
+            Some(last) if last.file == file && last.range.end == range.start => last.range.end = range.end,
+            _ => stores.push(Store { file, range, stamp_before }),
+        }
+    }
+
     fn copy_from(&mut self, number: u64, mut mirror: &File) -> io::Result<()> {
         let length = self.contents(number)?.len();
         let mut old = vec![0; length.min(CHUNK_BYTES) as usize];
@@ -89,7 +107,9 @@ impl Disk {
             let pages = old[..count].chunks(PAGE as usize).zip(new[..count].chunks(PAGE as usize));
             for (index, (old, new)) in (0..).zip(pages) {
                 if old != new {
-                    self.write(number, start + index * PAGE, new, false)?;
+                    let offset = start + index * PAGE;
+                    self.note_store(number, offset..offset + new.len() as u64);
+                    self.write(number, offset, new, false)?;
                 }
             }
         }

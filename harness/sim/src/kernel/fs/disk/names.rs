@@ -139,7 +139,7 @@ impl Disk {
     }
 
     /// Like [`path_of`](Self::path_of), but returns the former path of what has been removed.
-    pub(super) fn latest_path(&self, number: u64) -> PathBuf {
+    pub(crate) fn latest_path(&self, number: u64) -> PathBuf {
         self.path_of(number).or_else(|| Some(self.nodes.get(&number)?.path.to_path_buf())).unwrap_or_default()
     }
 

@@ -1,0 +1,51 @@
+//! Lets the other threads overtake one that is changing or syncing a file.
+//!
+//! Each chance gets a run of its own, as with a bound of one preemption (Musuvathi and Qadeer, PLDI 2007). Code whose
+//! other threads wait for the one that writes has no such chance, and costs nothing here.
+
+use super::failure::Next;
+use super::host::Recording;
+use super::recorder::Place;
+use super::search::{Search, Stop};
+use super::states::Effort;
+use crate::util::hash;
+
+impl Search<'_> {
+    /// Repeats a run of the tour until shortly after one of its chances, takes that, and crashes at each later point.
+    pub(super) fn overtake(
+        &self,
+        run: &Recording,
+        index: usize,
+        first_stage: usize,
+        prefixes: &[u64],
+    ) -> Result<(), Stop> {
+        let chance = &run.log.chances[index];
+        let last_stage = (chance.stage + LATER_STAGES).min(prefixes.len() - 1);
+        let key = hash(("overtaking", prefixes[last_stage], index));
+        if last_stage < first_stage || self.has_passed(key) {
+            return Ok(());
+        }
+
+        let mut trial = run.trial.clone();
+        trial.incarnation.actions = run.actions_until(last_stage);
+        trial.options.overtaking = Some(index);
+        let overtaken = match self.record(&trial) {
+            Err(stop) if self.skips_as_known(key, &stop) => return Ok(()),
+            result => result?,
+        };
+
+        for (point, moment) in overtaken.log.points.iter().enumerate().skip(chance.points) {
+            let effort = match moment.place {
+                Place::BeforeReturn => continue,
+                Place::BeforeChange => Effort::NONE,
+                Place::BeforeSync | Place::Idle => Effort { limit: 0, has_single_losses: true, sample: 1 },
+            };
+            self.try_point(&overtaken, point, effort, Next::Compare)?;
+        }
+        self.note_passed(key, |tally| tally.coverage.overtaken_calls += usize::from(overtaken.overtaking().is_some()));
+        Ok(())
+    }
+}
+
+/// Two actions with their comparisons: one overtakes the thread, and one follows after that has caught up.
+const LATER_STAGES: usize = 4;

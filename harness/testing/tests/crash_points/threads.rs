@@ -1,0 +1,113 @@
+//! Stores with threads of their own. The value is the length of a file.
+
+use crate::report::fails;
+use crate::stores::{Byte, Store, sync, test_of};
+use proofmark_testing::sim::FaultKind;
+use std::fs::{self, File};
+use std::io::{Error, Result};
+use std::sync::mpsc::{self, Receiver, Sender};
+use std::thread;
+
+type Reply = Result<()>;
+
+/// Starts a thread that serves each request with `write`. The caller gets the reply with `wait`.
+fn open(write: fn(&File, u64, &Sender<Reply>), wait: fn(&Receiver<Reply>) -> Reply) -> Result<Store> {
+    let file = File::options().append(true).create(true).open("/length")?;
+    sync("/")?;
+    let value = u8::try_from(file.metadata()?.len()).unwrap();
+
+    let (requests, queue) = mpsc::channel();
+    let (reply, replies) = mpsc::channel();
+    thread::spawn(move || {
+        for length in queue {
+            write(&file, length, &reply);
+        }
+    });
+    Ok(Store::new(value, move |value| {
+        requests.send(value.into()).map_err(Error::other)?;
+        wait(&replies)
+    }))
+}
+
+fn reply_last(file: &File, length: u64, reply: &Sender<Reply>) {
+    _ = reply.send(file.set_len(length).and_then(|()| file.sync_all()));
+}
+
+fn reply_before_sync(file: &File, length: u64, reply: &Sender<Reply>) {
+    _ = reply.send(file.set_len(length));
+    while file.sync_all().is_err() {}
+}
+
+fn block(replies: &Receiver<Reply>) -> Reply {
+    replies.recv().map_err(Error::other)?
+}
+
+fn poll(replies: &Receiver<Reply>, between: impl Fn()) -> Reply {
+    loop {
+        if let Ok(reply) = replies.try_recv() {
+            return reply;
+        }
+        between();
+    }
+}
+
+#[test]
+fn the_caller_overtakes_a_thread_that_replies_early() {
+    let parts = ["after a switch of threads and a crash", "a thread begins to sync /length", "before Set(1) returns"];
+    fails(test_of(Byte(1), || open(reply_before_sync, block)), &parts);
+
+    let reply_first = |file: &File, length, reply: &Sender<Reply>| {
+        _ = reply.send(Ok(()));
+        file.set_len(length).and_then(|()| file.sync_all()).unwrap();
+    };
+    fails(test_of(Byte(1), move || open(reply_first, block)), &["a thread is about to change /length"]);
+    assert_eq!(test_of(Byte(2), || open(reply_last, block)).run().overtaken_calls, 0);
+}
+
+#[test]
+fn harmless_work_may_be_overtaken() {
+    let write = |file: &File, length, reply: &Sender<Reply>| {
+        reply_last(file, length, reply);
+        _ = fs::write("/statistics", "1");
+    };
+    assert!(test_of(Byte(1), move || open(write, block)).run().overtaken_calls > 0);
+}
+
+#[test]
+fn a_thread_overtakes_the_caller() {
+    // The sync does not wait for the change that it is meant for.
+    let open = || {
+        let file = File::options().append(true).create(true).open("/length")?;
+        sync("/")?;
+        Ok(Store::new(u8::try_from(file.metadata()?.len()).unwrap(), move |value| {
+            let syncer = thread::spawn(|| sync("/length"));
+            file.set_len(value.into())?;
+            syncer.join().unwrap()
+        }))
+    };
+    fails(test_of(Byte(1), open), &["a thread is about to change /length", "fsync /length", "resize /length"]);
+}
+
+/// Requires that a caller which waits in this way lets the writer run, and overtakes it. Returns the coverage.
+fn check_polling(wait: fn(&Receiver<Reply>) -> Reply) -> String {
+    let test = |write| test_of(Byte(1), move || open(write, wait)).without([FaultKind::FailingDisk]).skip_creation();
+    fails(test(reply_before_sync as fn(&File, u64, &Sender<Reply>)), &["a thread begins to sync /length"]);
+    test(reply_last).run().to_string()
+}
+
+#[test]
+fn a_caller_may_poll_with_calls() {
+    let coverage = check_polling(|replies| poll(replies, || _ = fs::exists("/length")));
+    assert!(coverage.contains("after a thread was overtaken"), "{coverage}");
+}
+
+#[cfg(all(target_arch = "x86_64", not(feature = "mimalloc")))]
+#[test]
+fn a_caller_may_spin() {
+    check_polling(|replies| {
+        let start = std::time::Instant::now();
+        poll(replies, || assert!(start.elapsed().as_millis() < 100))
+    });
+    let coverage = check_polling(|replies| poll(replies, std::hint::spin_loop));
+    assert!(coverage.contains("a thread polled without any call"), "{coverage}");
+}
