@@ -1,6 +1,6 @@
-//! Runs explorers of interleavings in child processes, since a failure may abort them.
+//! Runs tests in child processes, since a failure may abort them.
 //!
-//! This crate is shared by `proofmark-conform` and `proofmark-threads`, and is no public API.
+//! This crate is shared by `proofmark-conform`, `proofmark-engine` and `proofmark-threads`, and is no public API.
 
 #![forbid(unsafe_code)]
 

@@ -19,6 +19,8 @@ pub struct Config {
     pub(crate) expected_failures: Vec<String>,
     /// Whether the crate of the test is optimised. Only `check!` can find out that it is not.
     pub(crate) is_optimised: bool,
+    /// Whether that crate is built with `panic = "abort"`.
+    pub(crate) panics_abort: bool,
 }
 
 impl Config {
@@ -26,7 +28,14 @@ impl Config {
     pub fn new() -> Self {
         let mut settings = Settings::default();
         settings.options.fail_fast = true;
-        Self { settings, is_breadth_first: false, name: None, expected_failures: Vec::new(), is_optimised: true }
+        Self {
+            settings,
+            is_breadth_first: false,
+            name: None,
+            expected_failures: Vec::new(),
+            is_optimised: true,
+            panics_abort: false,
+        }
     }
 
     /// Names the model in messages and saved counterexamples. The default is the name of its type, or of its actor's.
@@ -119,6 +128,18 @@ impl Config {
     pub fn expect_failure(mut self, property: &str) -> Self {
         self.expected_failures.push(property.to_owned());
         self
+    }
+
+    /// Returns the names of the stated options that limit or reduce a search of the model's properties.
+    pub(crate) fn options_of_search(&self) -> impl Iterator<Item = &'static str> {
+        let options = &self.settings.options;
+        let all = [
+            ("max_states", options.max_states.is_some()),
+            ("max_depth", options.max_depth.is_some()),
+            ("timeout", options.timeout.is_some()),
+            ("symmetry", options.symmetry),
+        ];
+        all.into_iter().filter(|(_, is_stated)| *is_stated).map(|(name, _)| name)
     }
 }
 

@@ -8,8 +8,9 @@ pub use compare::{States, Step, Transition};
 pub use coverage::Coverage;
 pub use error::{Error, Result};
 
+use crate::internal::isolation::Journal;
 use crate::internal::link::roles::{Predicate, Role};
-use crate::internal::link::{Link, test};
+use crate::internal::link::{Link, child, test};
 use crate::internal::steps::plain_lines;
 use proofmark_check::internal::{action_of, erase_action, state_of};
 use proofmark_vocabulary::Checkable;
@@ -25,7 +26,8 @@ use std::time::Duration;
 /// It needs [`create`](Self::create) and [`perform`](Self::perform), and usually [`agree`](Self::agree). An error or a
 /// panic in one of these fails the test. Each run has code of its own, which stays on one thread.
 ///
-/// The methods that select actions can be called several times, and their selections add up.
+/// Several calls of `agree`, `accept_panic`, `pin` or a method that selects actions add up. A later `create`, `perform`
+/// or `runtime` replaces the earlier one, and the result says so.
 #[must_use = "call `run`"]
 pub struct Driver<M, C> {
     link: Link,
@@ -48,13 +50,17 @@ impl<M: Checkable, C: 'static> Driver<M, C> {
         self.perform_async(async move |code, action, step| perform(code, action, step))
     }
 
-    /// Sets how to compare the code with the model's state. It is called once after `create`, and once after each step.
+    /// Adds a comparison of the code with the model's state. It is called once after `create`, and once after each step.
+    /// All comparisons must fit the same state.
     pub fn agree(self, agree: impl Fn(&mut C, &mut States<'_, M>) -> Result + Send + Sync + 'static) -> Self {
         self.agree_async(async move |code, states| agree(code, states))
     }
 
     /// Like [`create`](Self::create), with an async closure.
     pub fn create_async(mut self, create: impl AsyncFn(&M::State) -> Result<C> + Send + Sync + 'static) -> Self {
+        if self.link.code.create.is_some() {
+            self.link.code.replaced.insert("create");
+        }
         let create = Arc::new(create);
         self.link.code.create = Some(Arc::new(move |initial| {
             let create = Arc::clone(&create);
@@ -68,6 +74,9 @@ impl<M: Checkable, C: 'static> Driver<M, C> {
         mut self,
         perform: impl AsyncFn(&mut C, &M::Action, &mut Step<'_, M>) -> Result + Send + Sync + 'static,
     ) -> Self {
+        if self.link.code.perform.is_some() {
+            self.link.code.replaced.insert("perform");
+        }
         let perform = Arc::new(perform);
         self.link.code.perform = Some(Arc::new(move |code, action, filter| {
             let perform = Arc::clone(&perform);
@@ -82,7 +91,7 @@ impl<M: Checkable, C: 'static> Driver<M, C> {
         agree: impl AsyncFn(&mut C, &mut States<'_, M>) -> Result + Send + Sync + 'static,
     ) -> Self {
         let agree = Arc::new(agree);
-        self.link.code.agree = Some(Arc::new(move |code, filter| {
+        self.link.code.agree.push(Arc::new(move |code, filter| {
             let agree = Arc::clone(&agree);
             Box::pin(async move { agree(typed(code), &mut States::new(filter)).await })
         }));
@@ -95,13 +104,35 @@ impl<M: Checkable, C: 'static> Driver<M, C> {
     /// .runtime(|run| Builder::new_current_thread().enable_all().start_paused(true).build().unwrap().block_on(run))
     /// ```
     ///
-    /// A panic of another task on the same thread fails the test too. Futures that need no particular runtime work
-    /// without this method.
+    /// The runtime's other tasks run after `create` and after each action, before the comparisons. Half of the random
+    /// walks let them fall behind instead. Futures that need no particular runtime work without this method.
     pub fn runtime(
         mut self,
         block_on: impl Fn(Pin<&mut (dyn Future<Output = ()> + '_)>) + Send + Sync + 'static,
     ) -> Self {
+        if self.link.code.runtime.is_some() {
+            self.link.code.replaced.insert("runtime");
+        }
         self.link.code.runtime = Some(Arc::new(block_on));
+        self
+    }
+
+    /// Accepts the panics whose message or place contains this text, if they do not unwind out of the driver's closures.
+    /// An empty text accepts all of those.
+    ///
+    /// By default, a panic fails its run even if a runtime, the end of a thread or `catch_unwind` stops it.
+    pub fn accept_panic(mut self, text: &str) -> Self {
+        self.link.code.panics.accepted.push(text.to_owned());
+        self
+    }
+
+    /// Performs the runs in a child process, one at a time. Code that aborts, exits, overflows its stack or allocates
+    /// without limit then fails only this test, with the shrunk steps.
+    ///
+    /// The child repeats the test from its start, so call [`run`](Self::run) on the test's own thread. Changes that the
+    /// closures make to captured variables stay in the child.
+    pub fn child_process(mut self) -> Self {
+        self.link.options.child_process = true;
         self
     }
 }
@@ -246,6 +277,11 @@ impl<M, C> Driver<M, C> {
     #[track_caller]
     pub fn run(self) -> Coverage {
         let link = self.into_link();
+        // The child gets here a second time, and then has a journal.
+        if link.options.child_process && Journal::get().is_none() {
+            return child::run(&link, &|| Self::new(link.clone()).run());
+        }
+
         let outcome = test::run(&link);
         test::require_conformance(&link.name, &outcome);
         println!("{} conforms: {}", link.name, plain_lines(&outcome.coverage.to_string()));

@@ -2,6 +2,7 @@
 
 pub mod explanation;
 pub mod failure;
+pub mod isolation;
 pub mod kind;
 pub mod link;
 pub mod search;
@@ -23,4 +24,9 @@ pub fn config(options: &Options) -> Config {
 /// Adds whether the test is optimised.
 pub fn with_build(config: Config, is_optimised: bool) -> Config {
     Config { is_optimised, ..config }
+}
+
+/// Adds whether a panic aborts the test.
+pub fn with_panic_strategy(config: Config, panics_abort: bool) -> Config {
+    Config { panics_abort, ..config }
 }

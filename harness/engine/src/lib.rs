@@ -97,6 +97,7 @@ macro_rules! drive {
         use $crate::internal::kind::Classify as _;
         let model = $model;
         let kind = (&&&$crate::internal::kind::Probe(&model)).kind_of_model();
-        kind.drive(model, $crate::internal::with_build($config, $crate::is_optimised!()))
+        let config = $crate::internal::with_panic_strategy($config, ::core::cfg!(panic = "abort"));
+        kind.drive(model, $crate::internal::with_build(config, $crate::is_optimised!()))
     }};
 }

@@ -10,20 +10,29 @@
 //! | `record` | what happened in a run |
 //! | `candidates` | the states that explain a run, and the actions that can be requested in all of them |
 //! | `filter` | the comparisons, which remove candidates |
-//! | `machine`, `code`, `panics` | where the user's closures run, the closures, and their panics |
+//! | `machine`, `code` | where the user's closures run, and the closures |
+//! | `inbox`, `thread_tags`, `panics` | the panics of a run, those of other threads, and the hook |
 //! | `map`, `plan` | where the code has been, and what a run requests next |
-//! | `run`, `workers` | one run; many runs on several threads, and hangs |
+//! | `conditions`, `journal`, `run` | what runs adapt to the code, their notes in a child process, and one run |
+//! | `workers`, `experiments` | many runs on several threads, hangs, and whether a run is to blame |
 //! | `tally`, `search` | the tour and the walks, and what they have covered |
 //! | `transcript`, `divergence`, `shrink`, `pin` | a failure, for people and for files |
 //! | `recovery`, `symptom`, `incarnation` | the runs before and after a crash, which `proofmark-sim` arranges |
 //! | `test` | the verdict of a `#[test]` function |
+//! | `last_words`, `child` | code that ends the test's own process, or a child process |
 
 mod candidates;
+pub(crate) mod child;
 mod code;
+mod conditions;
 mod divergence;
+mod experiments;
 pub(crate) mod filter;
 mod graph;
+mod inbox;
 mod incarnation;
+mod journal;
+mod last_words;
 mod machine;
 mod map;
 mod panics;
@@ -38,6 +47,7 @@ mod shrink;
 mod symptom;
 mod tally;
 pub mod test;
+mod thread_tags;
 mod transcript;
 mod workers;
 
@@ -49,6 +59,7 @@ pub use recovery::Recovery;
 pub use symptom::Symptom;
 pub use transcript::{Allowed, Failure, Rule, Transcript, TranscriptStep};
 
+use super::isolation::Journal;
 use super::search::ModelCheck;
 use crate::Config;
 use crate::driver::{Coverage, Driver};
@@ -99,6 +110,8 @@ pub struct Options {
     pub step_timeout: Duration,
     /// See [`Driver::pin`].
     pub pins: Vec<PathBuf>,
+    /// See [`Driver::child_process`].
+    pub child_process: bool,
     /// Number of steps that a run of the tour may take besides those for the model's depth.
     tour_slack: usize,
 }
@@ -139,6 +152,8 @@ pub enum Verdict {
 impl Link {
     #[track_caller]
     pub(super) fn new(model: AnyModel, default_name: &str, config: Config) -> Self {
+        let mut code = code::Code::default();
+        code.panics.aborts = config.panics_abort;
         Self {
             name: config.name.clone().unwrap_or_else(|| default_name.to_owned()),
             model,
@@ -152,10 +167,11 @@ impl Link {
                 timeout: None,
                 step_timeout: Duration::from_secs(20),
                 pins: Vec::new(),
+                child_process: false,
                 tour_slack: 200,
             },
             config,
-            code: code::Code::default(),
+            code,
             roles: roles::Roles::default(),
         }
     }
@@ -206,6 +222,10 @@ impl Link {
         if model.is_none() {
             coverage.reservations.push("the model has no properties of its own".to_owned());
         }
+        coverage.reservations.extend(self.unused_statements(model.is_some()));
+        if context.conditions().needs_new_threads {
+            coverage.reservations.push(THREAD_LOCALS.to_owned());
+        }
         if let Some(cut) = model_cut {
             let reason = format!("the check of the model's own properties was cut short: {cut}");
             if matches!(verdict, Verdict::Conforms) && self.options.sample.is_none() {
@@ -227,6 +247,25 @@ impl Link {
     pub fn replay(&self, saved: &Saved, watch: &dyn Watch) -> Result<Replay, String> {
         self.code.validate()?;
         pin::replay(self, saved, watch)
+    }
+
+    /// Returns a reservation for each thing that the user has stated without effect.
+    fn unused_statements(&self, has_checked_model: bool) -> Vec<String> {
+        let replaced = self.code.replaced.iter();
+        let mut unused: Vec<_> =
+            replaced.map(|name| format!("an earlier `{name}`, which a later one replaces")).collect();
+        // A machine has a default of its own.
+        if self.options.sample.is_some() && self.options.walk_steps.is_some() && self.code.machine.is_none() {
+            unused.push("`walk_steps`, which `sample` overrides".to_owned());
+        }
+        if self.options.child_process && Journal::get().is_none() {
+            unused.push("`child_process`, since the runs were not started by `Driver::run`".to_owned());
+        }
+        if !has_checked_model {
+            let options = self.config.options_of_search();
+            unused.extend(options.map(|name| format!("`Config::{name}`, which concerns only the model's properties")));
+        }
+        unused.iter().map(|statement| format!("not used: {statement}")).collect()
     }
 
     /// Returns the number of transitions up to which the model is searched before the runs.
@@ -261,4 +300,5 @@ impl Link {
     }
 }
 
+const THREAD_LOCALS: &str = "each run got a new thread, since the thread-local state of one run made the next one fail";
 const MODEL_ADVICE: &str = "Choose smaller constants, raise the limit as in `drive!(model, Config::new().max_states(N))`, or ask for a `sample`.";

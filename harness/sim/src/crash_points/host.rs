@@ -133,7 +133,8 @@ impl Hosts {
             (hung, false)
         };
         // That panic is likelier to be the cause than what the main thread has seen of it.
-        if let Some((stage, message)) = &log.panic_of_thread {
+        if let Some((stage, message)) = log.panics_of_threads.iter().find(|(_, text)| !link.link().accepts_panic(text))
+        {
             ended.symptom = Some((*stage, Symptom::panic(message.clone())));
         }
         (Recording { trial: trial.clone(), log, ended }, is_disturbed)
@@ -211,6 +212,10 @@ impl Machine for Hosts {
             threads::run_until_blocked(HOST);
             with_recorder(|recorder| recorder.is_in_background = false);
         }
+    }
+
+    fn set_background(&self, is_in_background: bool) {
+        with_recorder(|recorder| recorder.is_in_background = is_in_background);
     }
 
     fn has_failed(&self) -> bool {

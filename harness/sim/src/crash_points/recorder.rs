@@ -44,8 +44,8 @@ pub(super) struct Log {
     pub(super) points: Vec<Point>,
     pub(super) chances: Vec<Chance>,
     pub(super) has_read_process_id: bool,
-    /// The stage and the message of the first panic of a thread that the code has started.
-    pub(super) panic_of_thread: Option<(usize, String)>,
+    /// The panics of the code's threads before any fault, each with its stage.
+    pub(super) panics_of_threads: Vec<(usize, String)>,
 }
 
 pub(super) struct LoggedCall {
@@ -133,7 +133,7 @@ impl Recorder {
         if !self.has_failed {
             let mut log = lock(&self.log);
             let stage = log.stages.len().saturating_sub(1);
-            log.panic_of_thread.get_or_insert((stage, message));
+            log.panics_of_threads.push((stage, message));
         }
     }
 

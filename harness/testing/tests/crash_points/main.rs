@@ -261,6 +261,21 @@ fn the_calls_of_a_background_thread_are_crash_points() {
 }
 
 #[test]
+fn the_calls_of_a_background_task_are_crash_points() {
+    let test = driver(None)
+        .runtime(|run| tokio::runtime::Builder::new_current_thread().build().unwrap().block_on(run))
+        .perform(|log, action, _| {
+            match action {
+                Action::Compact => drop(tokio::spawn(async { fs::write("/log", fs::read("/log")?) })),
+                Action::Set(_) => log.perform(action)?,
+            }
+            Ok(())
+        })
+        .reopen(|| Ok(Log::open(None)?));
+    fails(test, &["Compact", "The power fails"]);
+}
+
+#[test]
 fn a_runtime_that_waits_in_epoll_lets_its_blocking_threads_run() {
     let test = driver(Some(Bug::NoSync))
         .runtime(|run| tokio::runtime::Builder::new_current_thread().enable_all().build().unwrap().block_on(run))

@@ -1,7 +1,9 @@
 //! Excluded, chosen, internal, forbidden and ignored actions.
 
 use super::log::Action::{Append, Crash, Sync, Truncate};
-use super::log::{Code, Log, correct, fails_with, performing, steps, with_effect};
+use super::log::{
+    Code, Log, by_equality, correct, fails_with, performing, steps, uncompared, uncompared_lossy, with_effect,
+};
 use proofmark_testing::driver::Driver;
 
 #[test]
@@ -20,14 +22,14 @@ fn excluded_actions_are_counted_and_never_requested() {
 #[test]
 fn a_relation_accepts_lazy_code_that_equality_rejects() {
     let lazy = || {
-        performing(|code, action| {
+        uncompared(|code, action| {
             if action != Truncate || code.records.durable >= 2 {
                 code.apply(action);
             }
             Ok(())
         })
     };
-    fails_with(lazy(), "Log diverges: `records` disagrees with the model after Truncate");
+    fails_with(by_equality(lazy()), "Log diverges: `records` disagrees with the model after Truncate");
 
     let at_least = |driver: Driver<Log, Code>| {
         driver.agree(|code, model| model.allows("durable", code.records.durable, |&code, state| code >= state.durable))
@@ -35,16 +37,22 @@ fn a_relation_accepts_lazy_code_that_equality_rejects() {
     assert_eq!(at_least(lazy()).run().taken, 28);
 
     let message =
-        fails_with(at_least(super::log::lossy()), "Log diverges: `durable` disagrees with the model after Crash");
+        fails_with(at_least(uncompared_lossy()), "Log diverges: `durable` disagrees with the model after Crash");
     assert!(message.contains("code:  1\n    model: Records { buffered: 0, durable: 2 }\n"), "{message}");
 }
 
 /// Returns a driver whose code syncs as soon as its buffer is full.
 fn eager() -> Driver<Log, Code> {
-    with_effect(|code, _| {
+    by_equality(uncompared_eager())
+}
+
+fn uncompared_eager() -> Driver<Log, Code> {
+    uncompared(|code, action| {
+        code.apply(action);
         if code.records.buffered == 2 {
             code.apply(Sync);
         }
+        Ok(())
     })
 }
 
@@ -76,10 +84,10 @@ fn a_hidden_step_is_resolved_by_a_later_comparison() {
             model.equals("total", code.records.buffered + code.records.durable, |state| state.buffered + state.durable)
         })
     };
-    assert!(by_total(eager()).run().is_complete);
+    assert!(by_total(uncompared_eager()).run().is_complete);
 
     let message =
-        fails_with(by_total(super::log::lossy()), "Log diverges: `total` disagrees with the model after Crash");
+        fails_with(by_total(uncompared_lossy()), "Log diverges: `total` disagrees with the model after Crash");
     assert_eq!(steps(&message), ["Append", "Append", "Sync", "Crash"]);
 }
 
@@ -87,7 +95,7 @@ fn a_hidden_step_is_resolved_by_a_later_comparison() {
 fn a_request_that_is_always_in_doubt_makes_the_tour_incomplete() {
     // After two appends, the buffer may be full or synced.
     let unobserved = || {
-        eager()
+        uncompared_eager()
             .agree(|code, model| {
                 model.equals("total", code.records.buffered + code.records.durable, |state| {
                     state.buffered + state.durable

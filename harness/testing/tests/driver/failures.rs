@@ -5,6 +5,7 @@ use super::log::{Log, correct, fails_with, lossy, performing, steps, with_effect
 use crate::models::failure;
 use proofmark_testing::drive;
 use proofmark_testing::driver::Driver;
+use std::cell::Cell;
 use std::sync::atomic::{AtomicUsize, Ordering::Relaxed};
 use std::task::{Context, Poll, Waker};
 use std::time::{Duration, Instant};
@@ -139,20 +140,26 @@ fn a_hang_in_drop_hides_no_earlier_failure() {
 }
 
 #[test]
-fn a_panic_that_the_code_catches_is_no_failure() {
-    let catching = with_effect(|_, _| drop(std::panic::catch_unwind(|| panic!("expected"))));
-    assert_eq!(catching.run().taken, 28);
+fn a_second_comparison_adds_to_the_first() {
+    let driver = lossy().agree(|code, model| model.equals("buffered", code.records.buffered, |state| state.buffered));
+    fails_with(driver, "Log diverges: `records` disagrees");
+    fails_with(
+        correct().agree(|_, model| model.equals("zero", 0, |state| state.durable)),
+        "Log diverges: `zero` disagrees",
+    );
 }
 
 #[test]
-fn a_panic_that_the_runtime_catches_is_a_failure() {
+fn a_panic_that_the_runtime_catches_ends_the_call_that_waits() {
+    thread_local!(static IS_WAITING: Cell<bool> = const { Cell::new(false) });
     let waiting = correct().perform_async(async |code, &action, _| {
         code.apply(action);
+        IS_WAITING.set(action == Sync);
         std::future::poll_fn(|_| if action == Sync { Poll::Pending } else { Poll::Ready(Ok(())) }).await
     });
     let driver = waiting.runtime(|mut run| {
         while run.as_mut().poll(&mut Context::from_waker(Waker::noop())).is_pending() {
-            drop(std::panic::catch_unwind(|| panic!("bad flush")));
+            drop(std::panic::catch_unwind(|| assert!(!IS_WAITING.take(), "bad flush")));
         }
     });
     fails_with(driver, "Log diverges: the code panics in Sync\n  in another task: bad flush");

@@ -91,19 +91,30 @@ pub(super) fn with_effect(effect: impl Fn(&mut Code, Action) + Send + Sync + 'st
 }
 
 pub(super) fn performing(perform: impl Fn(&mut Code, Action) -> Result + Send + Sync + 'static) -> Driver<Log, Code> {
-    drive!(Log)
-        .create(|_| Ok(Code::default()))
-        .perform(move |code, &action, _| perform(code, action))
-        .agree(|code, model| model.equals("records", code.records, |records| *records))
-        .walk_steps(500)
+    by_equality(uncompared(perform))
+}
+
+pub(super) fn by_equality(driver: Driver<Log, Code>) -> Driver<Log, Code> {
+    driver.agree(|code, model| model.equals("records", code.records, |records| *records))
+}
+
+/// Returns a driver without `agree`.
+pub(super) fn uncompared(perform: impl Fn(&mut Code, Action) -> Result + Send + Sync + 'static) -> Driver<Log, Code> {
+    drive!(Log).create(|_| Ok(Code::default())).perform(move |code, &action, _| perform(code, action)).walk_steps(500)
 }
 
 /// Returns a driver whose code loses a durable record in a crash.
 pub(super) fn lossy() -> Driver<Log, Code> {
-    with_effect(|code, action| {
+    by_equality(uncompared_lossy())
+}
+
+pub(super) fn uncompared_lossy() -> Driver<Log, Code> {
+    uncompared(|code, action| {
+        code.apply(action);
         if action == Action::Crash && code.records.durable == 2 {
             code.records.durable = 1;
         }
+        Ok(())
     })
 }
 

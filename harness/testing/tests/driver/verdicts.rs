@@ -1,6 +1,6 @@
 //! A test passes only if it has tested what it claims.
 
-use super::log::{Code, Log, correct, fails_with, steps};
+use super::log::{Code, Log, correct, fails_with, steps, uncompared_lossy};
 use crate::models::{Counter, Lamps, Lit};
 use proofmark_testing::driver::Driver;
 use proofmark_testing::stateright::Property;
@@ -23,7 +23,7 @@ fn a_link_that_accepts_everything_is_vacuous() {
     let start = "Log is vacuous: it checks no result, and accepts every state";
     fails_with(drive!(Log).create(|_| Ok(())).perform(|(), _, _| Ok(())).walk_steps(0), start);
     fails_with(drive!(Log).create(|_| Ok(())).perform(|(), _, step| step.returns((), |_| ())).walk_steps(0), start);
-    fails_with(correct().agree(|code, model| model.equals("itself", code.records, |_| code.records)), start);
+    fails_with(uncompared_lossy().agree(|code, model| model.equals("itself", code.records, |_| code.records)), start);
 }
 
 #[test]
@@ -112,6 +112,18 @@ fn the_boundary_is_not_crossed_and_blames_no_code() {
 fn endless_internal_steps_are_incomplete() {
     let endless = counter(u64::MAX, 1).internal_or_requested(|()| true).max_transitions(100).sample(100);
     fails_with(endless, "Counter is incomplete: more than 10,000 states may explain `create`");
+}
+
+#[test]
+fn a_statement_without_effect_is_named() {
+    let coverage = correct().create(|_| Ok(Code::default())).sample(500).run();
+    assert_eq!(
+        coverage.reservations,
+        [
+            "not used: an earlier `create`, which a later one replaces",
+            "not used: `walk_steps`, which `sample` overrides"
+        ]
+    );
 }
 
 #[test]

@@ -1,10 +1,12 @@
 //! The user's closures, with the types of the model and the code erased.
 
 use super::filter::Filter;
+use super::inbox::Policy;
 use super::machine::Machine;
 use crate::driver::Result;
 use proofmark_check::{AnyAction, AnyState};
 use std::any::Any;
+use std::collections::BTreeSet;
 use std::pin::{Pin, pin};
 use std::sync::Arc;
 
@@ -13,8 +15,11 @@ use std::sync::Arc;
 pub(crate) struct Code {
     pub(crate) create: Option<Arc<Create>>,
     pub(crate) perform: Option<Arc<Perform>>,
-    pub(crate) agree: Option<Arc<Agree>>,
+    pub(crate) agree: Vec<Arc<Agree>>,
     pub(crate) runtime: Option<Arc<BlockOn>>,
+    /// The names of the closures that a later one has replaced.
+    pub(crate) replaced: BTreeSet<&'static str>,
+    pub(crate) panics: Policy,
     /// `None` for the real machine.
     pub(super) machine: Option<Arc<dyn Machine>>,
 }
@@ -40,6 +45,16 @@ impl Code {
 
     pub(super) fn create<'a>(&self, initial: &'a AnyState) -> Pending<'a, Box<dyn Any>> {
         self.create.as_ref().expect("the driver was validated")(initial)
+    }
+
+    /// Returns whether runs may differ in their pace. A crash needs runs that their actions alone repeat.
+    pub(super) fn can_hurry(&self) -> bool {
+        self.runtime.is_some() && self.machine.is_none()
+    }
+
+    /// Returns whether a panic says that the code needs tokio, for which the driver has no runtime.
+    pub(super) fn lacks_runtime(&self, panic: &str) -> bool {
+        self.runtime.is_none() && panic.contains("must be called from the context of a Tokio")
     }
 
     pub(super) fn block_on(&self, run: Pin<&mut (dyn Future<Output = ()> + '_)>) -> Result<(), String> {

@@ -2,12 +2,12 @@
 
 use super::candidates::{Candidate, Candidates};
 use super::graph::Graph;
+use super::panics;
 use super::record::{Manner, Mismatch};
 use crate::driver::Result;
 use proofmark_check::internal::debug_line;
 use proofmark_check::{AnyAction, AnyState};
 use std::fmt::Debug;
-use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::sync::atomic::{AtomicBool, Ordering};
 
 /// The candidates of a run, for the duration of one call.
@@ -61,7 +61,7 @@ impl<'a> Filter<'a> {
         expected: &dyn Fn(&'a AnyState) -> Option<String>,
     ) -> Result {
         // A closure that panics for an unrelated state depends on the state too.
-        let is_rejected = |decoy: &&'a AnyState| !catch_unwind(AssertUnwindSafe(|| fits(decoy))).unwrap_or(false);
+        let is_rejected = |decoy: &&'a AnyState| !panics::tolerate(|| fits(decoy)).unwrap_or(false);
         self.findings.is_selective |= self.decoys.iter().any(is_rejected);
 
         let graph = self.graph;

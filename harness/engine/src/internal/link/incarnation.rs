@@ -6,9 +6,10 @@
 use super::candidates::Candidates;
 use super::divergence::Divergence;
 use super::graph::{ActionId, Graph, RunGraph, StateId, Status};
+use super::inbox::Inbox;
 use super::machine::Path;
 use super::plan::{Plan, Planner};
-use super::record::{Call, Cause, Manner, Record};
+use super::record::{Cause, Manner, Record};
 use super::recovery::{Recovery, StateSet, Window, after_internal_steps};
 use super::run::{Context, Mode, Monitor, Run};
 use super::symptom::Symptom;
@@ -68,7 +69,7 @@ impl RecoveringLink {
     /// If the driver lacks a closure.
     pub fn new(link: &Link, recovery: Recovery) -> Result<Self, String> {
         link.code.validate()?;
-        if link.code.agree.is_none() {
+        if link.code.agree.is_empty() {
             return Err("the driver cannot compare the recovered code: add `.agree(|code, model| …)`".to_owned());
         }
         Ok(Self { context: Context::new(link, Graph::new(&link.model, &link.roles), false), recovery })
@@ -94,12 +95,13 @@ impl RecoveringLink {
             Start::Create(initial) => vec![initial.clone()],
             Start::Reopen(states) => states.to_vec(),
         };
-        panics::record(false, || {
+        let inbox = Inbox::new(&link.code.panics, false, None);
+        panics::record(&inbox, || {
             let graph = RunGraph::Own(Box::new(Graph::starting_at(&link.model, &link.roles, states)));
             let candidates = Candidates::new(0..graph.initial);
             let monitor = Monitor::default();
             let mut runner = Runner {
-                run: Run::new(&self.context, &monitor, graph, candidates, Mode::Search, incarnation.seed),
+                run: Run::new(&self.context, &monitor, &inbox, graph, candidates, Mode::Search, incarnation.seed),
                 recovery: &self.recovery,
                 incarnation,
                 window: Window(None),
@@ -109,7 +111,7 @@ impl RecoveringLink {
             };
 
             link.code.block_on(pin!(runner.drive()))?;
-            if let Some(cause) = panics::of_other_task() {
+            if let Some(cause) = inbox.take_caught() {
                 runner.end_with(&cause);
             }
             Ok(Ended { record: std::mem::take(&mut *monitor.record()), ..runner.ended })
@@ -149,12 +151,11 @@ impl Runner<'_> {
         self.window = self.window_of_candidates().union(&opened);
         self.add_stage();
 
-        self.run.begin(Call::Create);
         let opening = match &self.incarnation.start {
             Start::Create(initial) => self.run.context.link.code.create(initial),
             Start::Reopen(_) => (self.recovery.reopen)(),
         };
-        let mut code = match panics::call(opening).await {
+        let mut code = match self.run.open(opening).await {
             Ok(code) => code,
             Err(cause) => return self.end_with(&cause),
         };
@@ -162,7 +163,7 @@ impl Runner<'_> {
         if let Err(cause) = self.take_steps(&mut *code).await {
             self.end_with(&cause);
         }
-        if let Some(cause) = panics::of_other_task() {
+        if let Some(cause) = self.run.inbox.take_caught() {
             self.end_with(&cause);
         }
         self.add_stage();

@@ -12,6 +12,9 @@ pub trait Machine: Send + Sync {
     /// Notes that a stage of the run begins.
     fn begin(&self, stage: Stage);
 
+    /// Notes whether only the code's own tasks run, at the start of [`Stage::Agree`].
+    fn set_background(&self, is_in_background: bool);
+
     /// Returns whether the code has got an injected error.
     fn has_failed(&self) -> bool;
 }
@@ -48,6 +51,11 @@ impl Link {
         self.code.machine = Some(machine);
         self.options.tour_slack = TOUR_SLACK;
         self.options.walk_steps.get_or_insert(WALK_STEPS);
+    }
+
+    /// Returns whether a thread of the code may end with a panic that has this text.
+    pub fn accepts_panic(&self, text: &str) -> bool {
+        self.code.panics.accepts(text)
     }
 }
 

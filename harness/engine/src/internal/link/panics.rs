@@ -1,129 +1,123 @@
-//! Records the panics of runs instead of printing them, since shrinking causes hundreds.
+//! The panic hook, which passes each panic of a run to that run's inbox, and all others to the previous hook.
 
 use super::code::Pending;
+use super::inbox::{Inbox, Origin};
 use super::record::Cause;
-use proofmark_check::internal::panic_text;
-use std::any::Any;
-use std::backtrace::{Backtrace, BacktraceStatus};
-use std::cell::RefCell;
-use std::fmt::Write as _;
-use std::io::{self, Write as _};
+use super::thread_tags;
+use std::cell::{Cell, RefCell};
 use std::panic::{self, AssertUnwindSafe, PanicHookInfo};
-use std::sync::Once;
+use std::sync::atomic::{AtomicUsize, Ordering::Relaxed};
+use std::sync::{Arc, Mutex, PoisonError};
 use std::task::Poll;
 
-/// The panics of the run on this thread.
-#[derive(Default)]
-struct Panics {
-    /// Whether one of the user's closures is being polled.
-    is_in_call: bool,
-    wants_backtrace: bool,
-    /// The last panic in such a closure. The closure may catch it.
-    of_call: Option<String>,
-    /// The first panic anywhere else, such as in a spawned task.
-    other: Option<String>,
-}
+/// Puts our hook in front of the current one, unless it is there already. A test may replace it at any time.
+pub(super) fn install_hook() {
+    static TURN: Mutex<()> = Mutex::new(());
+    let _turn = TURN.lock().unwrap_or_else(PoisonError::into_inner);
 
-thread_local! {
-    static PANICS: RefCell<Option<Panics>> = const { RefCell::new(None) };
+    let previous = panic::take_hook();
+    if address(&*previous) == NEWEST_HOOK.load(Relaxed) {
+        return panic::set_hook(previous);
+    }
+    let state = HookState { previous };
+    let hook: Box<Hook> = Box::new(move |panic| state.handle(panic));
+    NEWEST_HOOK.store(address(&*hook), Relaxed);
+    panic::set_hook(hook);
 }
 
 /// Performs a run. Returns the message of a panic that [`call`] has not caught.
-pub(super) fn record<T>(wants_backtrace: bool, run: impl FnOnce() -> T) -> Result<T, String> {
-    static HOOK: Once = Once::new();
-    HOOK.call_once(|| {
-        let print = panic::take_hook();
-        panic::set_hook(Box::new(move |panic| {
-            if update(|panics| panics.add(panic)).is_none() {
-                print(panic);
-            }
-        }));
-    });
-
-    PANICS.set(Some(Panics { wants_backtrace, ..Panics::default() }));
+pub(super) fn record<T>(inbox: &Arc<Inbox>, run: impl FnOnce() -> T) -> Result<T, String> {
+    RUN.with_borrow_mut(|current| current.0 = Some(Arc::clone(inbox)));
     let result = panic::catch_unwind(AssertUnwindSafe(run));
-    let other = PANICS.take().and_then(|panics| panics.other);
-    result.map_err(|payload| message(other, &*payload))
+    RUN.with_borrow_mut(|current| current.0 = None);
+    result.map_err(|payload| inbox.take_unwound(&*payload))
 }
 
 /// Awaits one of the user's closures. A panic ends here, so the code is not dropped while the thread unwinds, where a
 /// second panic would abort the process.
-pub(super) async fn call<T>(mut pending: Pending<'_, T>) -> Result<T, Cause> {
+pub(super) async fn call<T>(inbox: &Inbox, mut pending: Pending<'_, T>) -> Result<T, Cause> {
     std::future::poll_fn(|context| {
-        if let Some(cause) = of_other_task() {
-            return Poll::Ready(Err(cause));
-        }
-
-        update(|panics| panics.is_in_call = true);
+        restore_hook();
+        ORIGIN.set(Some(Origin::Call));
         let polled = panic::catch_unwind(AssertUnwindSafe(|| pending.as_mut().poll(context)));
-        let recorded = update(|panics| {
-            panics.is_in_call = false;
-            panics.of_call.take()
-        });
+        ORIGIN.set(Some(Origin::Task));
+        restore_hook();
+
         match polled {
+            // The call may wait for the task that has died.
+            Ok(Poll::Pending) if inbox.has_failed() => {
+                inbox.take_caught().map_or(Poll::Pending, |cause| Poll::Ready(Err(cause)))
+            }
             Ok(poll) => poll.map_err(|error| Cause::Error(error.to_string())),
-            Err(payload) => Poll::Ready(Err(Cause::Panic(message(recorded.flatten(), &*payload)))),
+            Err(payload) => Poll::Ready(Err(Cause::Panic(inbox.take_unwound(&*payload)))),
         }
     })
     .await
 }
 
-/// Returns the panic of another task of the run, which its runtime has caught.
-pub(super) fn of_other_task() -> Option<Cause> {
-    let text = update(|panics| panics.other.take())??;
-    Some(Cause::Panic(format!("in another task: {text}")))
+/// Calls a function whose panic is no fault, and returns `None` if it panics.
+pub(super) fn tolerate<T>(function: impl FnOnce() -> T) -> Option<T> {
+    let outer = ORIGIN.replace(None);
+    let result = panic::catch_unwind(AssertUnwindSafe(function));
+    ORIGIN.set(outer);
+    result.ok()
 }
 
-impl Panics {
-    fn add(&mut self, panic: &PanicHookInfo<'_>) {
-        let mut text = panic_text(panic.payload()).unwrap_or(WITHOUT_TEXT).to_owned();
-        if ABORTS.contains(&text.as_str()) {
-            let cause = self.of_call.as_ref().or(self.other.as_ref()).map_or("", String::as_str);
-            let _ = writeln!(io::stderr(), "the code under test aborts the process with a {text}: {cause}");
-        }
+/// Installs our hook again if `set_hook` has dropped it.
+fn restore_hook() {
+    if NEWEST_HOOK.load(Relaxed) == 0 {
+        install_hook();
+    }
+}
 
-        if let Some(place) = panic.location() {
-            let _ = write!(text, " ({place})");
-        }
-        if self.wants_backtrace {
-            let backtrace = Backtrace::capture();
-            if backtrace.status() == BacktraceStatus::Captured {
-                let _ = write!(text, "{BACKTRACE}{}", frames_of_code(&backtrace.to_string()));
-            }
-        }
+type Hook = dyn Fn(&PanicHookInfo<'_>) + Send + Sync;
 
-        if self.is_in_call {
-            self.of_call = Some(text);
-        } else {
-            self.other.get_or_insert(text);
+struct HookState {
+    previous: Box<Hook>,
+}
+
+impl HookState {
+    fn handle(&self, panic: &PanicHookInfo<'_>) {
+        let inbox = RUN.try_with(|current| current.borrow().0.clone()).ok().flatten();
+        match (inbox, ORIGIN.get()) {
+            (Some(inbox), Some(origin)) => inbox.add(panic, origin),
+            (Some(inbox), None) if !inbox.always_aborts() => {}
+            (Some(_), None) => (self.previous)(panic),
+            (None, _) => match thread_tags::owner_of(panic) {
+                Some(inbox) => inbox.add(panic, Origin::Thread),
+                None => (self.previous)(panic),
+            },
         }
     }
 }
 
-/// Returns the frames of a backtrace between the machinery of the panic and that of the run.
-fn frames_of_code(backtrace: &str) -> String {
-    let lines: Vec<_> = backtrace.lines().collect();
-    let Some(first) = lines.iter().position(|line| line.contains("core::panicking::")) else {
-        return backtrace.to_owned();
-    };
-    let length = lines[first..].iter().take_while(|line| !line.contains("proofmark_engine::internal::")).count();
-    lines[first..first + length].join("\n")
+impl Drop for HookState {
+    fn drop(&mut self) {
+        NEWEST_HOOK.store(0, Relaxed);
+    }
 }
 
-/// Changes the record of this thread. Returns `None` if the thread has no run.
-fn update<T>(change: impl FnOnce(&mut Panics) -> T) -> Option<T> {
-    PANICS.try_with(|panics| panics.borrow_mut().as_mut().map(change)).ok().flatten()
+fn address(hook: &Hook) -> usize {
+    std::ptr::from_ref(hook).addr()
 }
 
-/// Returns the recorded text of a panic. There is none if a test has replaced the hook, or for `resume_unwind`.
-fn message(recorded: Option<String>, payload: &(dyn Any + Send)) -> String {
-    recorded.unwrap_or_else(|| panic_text(payload).unwrap_or(WITHOUT_TEXT).to_owned())
+/// The inbox of a thread's run.
+struct CurrentRun(Option<Arc<Inbox>>);
+
+impl Drop for CurrentRun {
+    /// Only `exit` drops a thread's locals in the middle of a run. With the code 0, it would let all tests pass.
+    fn drop(&mut self) {
+        if let Some(inbox) = &self.0 {
+            inbox.report_end("exits");
+        }
+    }
 }
 
-/// The text between the message of a panic and its backtrace.
-pub(super) const BACKTRACE: &str = "\nstack backtrace of the code:\n";
+/// The address of our newest hook; 0 if it may have been dropped.
+static NEWEST_HOOK: AtomicUsize = AtomicUsize::new(0);
 
-const WITHOUT_TEXT: &str = "a panic without a text";
-
-/// The messages with which the standard library aborts. No report can follow them.
-const ABORTS: [&str; 2] = ["panic in a destructor during cleanup", "panic in a function that cannot unwind"];
+thread_local! {
+    static RUN: RefCell<CurrentRun> = const { RefCell::new(CurrentRun(None)) };
+    /// The origin that a panic would now have; `None` within [`tolerate`].
+    static ORIGIN: Cell<Option<Origin>> = const { Cell::new(Some(Origin::Task)) };
+}

@@ -4,8 +4,8 @@ use super::divergence::{Divergence, FLAKY, KIND};
 use super::graph::Graph;
 use super::machine;
 use super::plan::Plan;
-use super::run::{Context, Job, Mode};
-use super::shrink::run_alone;
+use super::run::{Context, Mode};
+use super::shrink::run_at_each_pace;
 use super::transcript::Transcript;
 use super::{Link, Verdict};
 use proofmark_check::counterexample_file::{SCHEMA, Saved};
@@ -76,13 +76,13 @@ pub(super) fn replay(link: &Link, saved: &Saved, watch: &dyn Watch) -> Result<Re
     };
 
     let context = Context::new(link, graph, true);
-    let job = Job { initial, plan: Plan::Script(script.clone()), seed: 0, mode: Mode::Detailed };
+    let job = context.job(initial, Plan::Script(script.clone()), 0, Mode::Detailed);
     let mut farthest = 0;
     let mut passed = None;
     let was_flaky = saved.explanation.iter().flat_map(|text| text.lines()).any(|line| line.starts_with(FLAKY));
     let tries = if was_flaky || !link.roles.is_deterministic() { TRIES } else { 1 };
     for _ in 0..tries {
-        let Some(record) = run_alone(&context, job.clone(), link.options.step_timeout, watch) else {
+        let Some(record) = run_at_each_pace(&context, &job, watch) else {
             return Ok(Replay::Interrupted);
         };
         if record.cause.is_some() {

@@ -2,6 +2,7 @@
 
 use super::graph::{EdgeId, StateId};
 use proofmark_check::AnyAction;
+use serde::{Deserialize, Serialize};
 use std::time::Duration;
 
 /// The events of a run so far.
@@ -9,6 +10,7 @@ use std::time::Duration;
 pub(super) struct Record {
     /// The initial state, in the shared graph.
     pub(super) initial: StateId,
+    pub(super) pace: Pace,
     /// The requested actions, including the current one.
     pub(super) requests: Vec<AnyAction>,
     /// The position before each request, and after the last one if that has passed.
@@ -24,6 +26,16 @@ pub(super) struct Record {
     pub(super) cause: Option<Cause>,
     /// Whether the run has left its thread behind. That can also happen in the drop after another failure.
     pub(super) has_hung: bool,
+}
+
+/// The time that the other tasks of a run's runtime get. Each pace hides bugs that the other shows.
+#[derive(Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub(super) enum Pace {
+    /// They also run after `create` and after each action.
+    #[default]
+    Yielding,
+    /// They run only while a call waits, and so fall behind.
+    Hurried,
 }
 
 /// A *position* of a run: the set of states that explain it.
@@ -76,11 +88,13 @@ pub(super) struct Observation {
 }
 
 /// A call of the code.
-#[derive(Clone, Copy, Default, PartialEq, Eq)]
+#[derive(Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub(super) enum Call {
     #[default]
     Create,
     Perform,
+    /// The time in which only the code's own tasks and threads run.
+    Background,
     Agree,
     Drop,
 }
@@ -92,6 +106,7 @@ pub(super) enum Cause {
     Error(String),
     Panic(String),
     Hang(Duration),
+    Fatal(Fatal),
     /// The code has not refused a forbidden action.
     Accepted,
     /// The model violates this invariant, in a state that its own check did not reach.
@@ -100,6 +115,14 @@ pub(super) enum Cause {
     BeyondBoundary(Box<Cause>),
     /// Internal steps lead to more states than a run can follow.
     TooManyStates,
+}
+
+/// A failure that the process cannot survive.
+#[derive(Clone, Serialize, Deserialize)]
+pub(super) struct Fatal {
+    /// The words after "the code", such as "aborts".
+    pub(super) verb: String,
+    pub(super) message: String,
 }
 
 /// A comparison that no candidate has passed.

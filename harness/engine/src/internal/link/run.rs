@@ -1,19 +1,28 @@
 //! One run: creates the code, performs actions, compares, and drops the code.
 
 use super::candidates::{Candidates, Doubts};
+use super::code::Pending;
+use super::conditions::Conditions;
 use super::filter::{Filter, Findings};
 use super::graph::{ActionId, Graph, Kind, RunGraph, StateId};
+use super::inbox::{Inbox, Report};
+use super::journal::{Entry, FatalCall};
 use super::machine::Stage;
 use super::plan::{Plan, Planner};
-use super::record::{Call, Cause, Manner, Observation, Record, Visit};
+use super::record::{Call, Cause, Manner, Observation, Pace, Record, Visit};
+use super::thread_tags::{self, Claim};
 use super::{Link, panics};
+use crate::internal::isolation::Journal;
 use fastrand::Rng;
+use proofmark_check::internal::debug_line;
 use proofmark_check::{AnyModel, AnyState};
 use proofmark_vocabulary::{Describe, Formula, StatePredicate};
 use std::any::Any;
 use std::pin::pin;
 use std::sync::atomic::{AtomicU64, Ordering};
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::{Arc, Mutex, MutexGuard, OnceLock, PoisonError};
+use std::task::Poll;
+use std::time::Duration;
 
 /// The data that all runs of a link share.
 pub(super) struct Context {
@@ -21,6 +30,9 @@ pub(super) struct Context {
     pub(super) graph: Graph,
     /// The invariants that runs must check, since the model's own check has not reached every state.
     invariants: Vec<(&'static str, StatePredicate<AnyModel>)>,
+    conditions: Mutex<Conditions>,
+    /// The call that has ended an earlier process. A run fails there without making it.
+    pub(super) fatal_call: OnceLock<FatalCall>,
 }
 
 /// A run that is to be done.
@@ -30,6 +42,7 @@ pub(super) struct Job {
     pub(super) plan: Plan,
     pub(super) seed: u64,
     pub(super) mode: Mode,
+    pub(super) pace: Pace,
 }
 
 #[derive(Clone, Copy, PartialEq, Eq)]
@@ -47,6 +60,8 @@ pub(super) enum Mode {
 pub(super) struct Monitor {
     /// The record of the current run. It is never locked during a call of the code.
     pub(super) record: Mutex<Record>,
+    /// The panics of the current run.
+    inbox: Mutex<Option<Arc<Inbox>>>,
     /// Number of calls of the code, and of steps, in all runs of this thread.
     pub(super) calls: AtomicU64,
     pub(super) steps: AtomicU64,
@@ -64,9 +79,16 @@ pub(super) struct Finished {
     pub(super) moves: Vec<Moves>,
     /// The kinds of the run's graph, if it had one of its own.
     pub(super) own_kinds: Option<Vec<Kind>>,
+    /// Whether the tour must not try to reach its positions.
+    pub(super) is_off_tour: bool,
     pub(super) doubts: Doubts,
     /// Whether a result was checked or a state rejected.
     pub(super) is_selective: bool,
+    /// The indices of its job and its worker.
+    pub(super) job: usize,
+    pub(super) worker: usize,
+    /// Number of the process's stray panics at its end.
+    pub(super) strays: u64,
 }
 
 /// Numbers of moves.
@@ -88,17 +110,44 @@ impl Context {
                 }
             }
         }
-        Arc::new(Self { link: link.clone(), graph, invariants })
+
+        panics::install_hook();
+        let conditions = Mutex::new(Conditions::new());
+        Arc::new(Self { link: link.clone(), graph, invariants, conditions, fatal_call: OnceLock::new() })
+    }
+
+    /// Returns a run of the search. Half of the walks are hurried.
+    pub(super) fn job(&self, initial: StateId, plan: Plan, seed: u64, mode: Mode) -> Job {
+        let is_hurried = self.link.code.can_hurry() && matches!(plan, Plan::Walk { .. }) && seed.is_multiple_of(2);
+        Job { initial, plan, seed, mode, pace: if is_hurried { Pace::Hurried } else { Pace::Yielding } }
+    }
+
+    pub(super) fn conditions(&self) -> MutexGuard<'_, Conditions> {
+        self.conditions.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+
+    /// Returns the resident memory at which the runs must end.
+    pub(super) fn memory_limit(&self) -> u64 {
+        self.conditions().memory_limit(self.link.config.settings.options.memory)
+    }
+
+    /// Returns the journal, if the runs must keep one.
+    pub(super) fn journal(&self) -> Option<&'static Journal> {
+        if self.link.options.child_process && self.link.code.machine.is_none() { Journal::get() } else { None }
     }
 }
 
 impl Monitor {
+    pub(super) fn inbox(&self) -> MutexGuard<'_, Option<Arc<Inbox>>> {
+        self.inbox.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+
     pub(super) fn record(&self) -> MutexGuard<'_, Record> {
         self.record.lock().unwrap_or_else(PoisonError::into_inner)
     }
 }
 
-/// Performs a run, which ends early once it is cancelled.
+/// Performs a run, which ends early once it is cancelled. It calls `report` if the code is about to end the process.
 ///
 /// # Errors
 /// If anything but the code panics, or the runtime does not finish the run.
@@ -106,24 +155,41 @@ pub(super) fn run(
     context: &Context,
     job: &Job,
     monitor: &Monitor,
+    report: &Arc<Report>,
     is_cancelled: &(dyn Fn() -> bool + Sync),
 ) -> Result<Finished, String> {
-    let run_here = || {
-        panics::record(job.mode == Mode::Detailed, || {
-            *monitor.record() = Record { initial: job.initial, ..Record::default() };
-            let (graph, initial) = RunGraph::new(&context.graph, job.initial);
-            let mut run = Run::new(context, monitor, graph, Candidates::new([initial]), job.mode, job.seed);
+    let code = &context.link.code;
+    let is_real = code.machine.is_none();
+    let report = if is_real { Some(Arc::clone(report)) } else { None };
+    let inbox = Inbox::new(&code.panics, job.mode == Mode::Detailed, report);
+    *monitor.inbox() = Some(Arc::clone(&inbox));
 
-            context.link.code.block_on(pin!(run.drive(job, is_cancelled)))?;
+    let run_here = || {
+        panics::record(&inbox, || {
+            *monitor.record() = Record { initial: job.initial, pace: job.pace, ..Record::default() };
+            let (graph, initial) = RunGraph::new(&context.graph, job.initial);
+            let mut run = Run::new(context, monitor, &inbox, graph, Candidates::new([initial]), job.mode, job.seed);
+            if is_real {
+                run.watch_threads(job);
+            }
+
+            if let Some(journal) = context.journal() {
+                Entry::Start { initial: job.initial, pace: job.pace }.add_to(journal);
+            }
+            code.block_on(pin!(run.drive(job, is_cancelled)))?;
+            if let Some(journal) = context.journal() {
+                journal.clear();
+            }
+
             // The runtime has dropped the remaining tasks.
-            if let Some(cause) = panics::of_other_task() {
+            if let Some(cause) = inbox.take_caught() {
                 run.fail(cause);
             }
             Ok(run.finish())
         })?
     };
 
-    let Some(machine) = &context.link.code.machine else { return run_here() };
+    let Some(machine) = &code.machine else { return run_here() };
     let mut finished = Err("the simulated machine has not started".to_owned());
     machine.run(&mut || finished = run_here());
     finished
@@ -132,6 +198,11 @@ pub(super) fn run(
 pub(super) struct Run<'a> {
     pub(super) context: &'a Context,
     monitor: &'a Monitor,
+    pub(super) inbox: &'a Arc<Inbox>,
+    /// The claim to the panics of other threads. It ends before the drop, since many threads end by panicking at a
+    /// closed channel.
+    claim: Option<Claim>,
+    waits_for_threads: bool,
     mode: Mode,
     pub(super) graph: RunGraph<'a>,
     pub(super) candidates: Candidates,
@@ -143,6 +214,7 @@ impl<'a> Run<'a> {
     pub(super) fn new(
         context: &'a Context,
         monitor: &'a Monitor,
+        inbox: &'a Arc<Inbox>,
         graph: RunGraph<'a>,
         candidates: Candidates,
         mode: Mode,
@@ -150,12 +222,29 @@ impl<'a> Run<'a> {
     ) -> Self {
         let observed = if mode == Mode::Detailed { Some(Vec::new()) } else { None };
         let findings = Findings { observed, ..Findings::default() };
-        Self { context, monitor, mode, graph, candidates, findings, decoy_rng: Rng::with_seed(seed) }
+        Self {
+            context,
+            monitor,
+            inbox,
+            claim: None,
+            waits_for_threads: false,
+            mode,
+            graph,
+            candidates,
+            findings,
+            decoy_rng: Rng::with_seed(seed),
+        }
+    }
+
+    fn watch_threads(&mut self, job: &Job) {
+        let conditions = self.context.conditions();
+        let is_saved = matches!(job.plan, Plan::Script(_));
+        self.waits_for_threads = is_saved || conditions.waits_for_threads || conditions.adopted.is_some();
+        self.claim = Some(Claim::new(self.inbox, conditions.adopted.clone()));
     }
 
     async fn drive(&mut self, job: &Job, is_cancelled: &dyn Fn() -> bool) {
-        self.begin(Call::Create);
-        let mut code = match panics::call(self.context.link.code.create(self.context.graph.state(job.initial))).await {
+        let mut code = match self.open(self.context.link.code.create(self.context.graph.state(job.initial))).await {
             Ok(code) => code,
             Err(cause) => return self.fail(cause),
         };
@@ -163,9 +252,7 @@ impl<'a> Run<'a> {
         if let Err(cause) = self.take_steps(&mut *code, job, is_cancelled).await {
             self.fail(cause);
         }
-
-        // Otherwise the call would return that panic, and drop the code outside its protection.
-        if let Some(cause) = panics::of_other_task() {
+        if let Err(cause) = self.release_threads() {
             self.fail(cause);
         }
         if let Err(cause) = self.drop_code(code).await {
@@ -173,13 +260,31 @@ impl<'a> Run<'a> {
         }
     }
 
+    /// Awaits `create` or `reopen`.
+    pub(super) async fn open(&self, opening: Pending<'_, Box<dyn Any>>) -> Result<Box<dyn Any>, Cause> {
+        self.begin_stage(Call::Create)?;
+        panics::call(self.inbox, opening).await.map_err(|cause| self.inbox.take_caught().unwrap_or(cause))
+    }
+
+    fn release_threads(&mut self) -> Result<(), Cause> {
+        if self.waits_for_threads {
+            self.begin(Call::Background)?;
+            std::thread::sleep(TIME_FOR_THREADS);
+        }
+        self.claim = None;
+        self.judge_panics()
+    }
+
     pub(super) async fn drop_code(&self, code: Box<dyn Any>) -> Result<(), Cause> {
-        self.begin(Call::Drop);
+        if let Err(cause) = self.begin_stage(Call::Drop) {
+            std::mem::forget(code);
+            return Err(cause);
+        }
         let dropping = Box::pin(async move {
             drop(code);
             Ok(())
         });
-        panics::call(dropping).await
+        panics::call(self.inbox, dropping).await
     }
 
     async fn take_steps(
@@ -190,6 +295,7 @@ impl<'a> Run<'a> {
     ) -> Result<(), Cause> {
         let mut planner = Planner::new(&job.plan, job.seed);
         let mut requests = Vec::new();
+        self.judge_panics()?;
         loop {
             self.agree(code).await?;
             self.check_invariants()?;
@@ -218,10 +324,17 @@ impl<'a> Run<'a> {
         self.monitor.steps.fetch_add(1, Ordering::Relaxed);
 
         let perform = self.context.link.code.perform.as_ref().expect("the driver was validated");
-        self.begin(Call::Perform);
+        self.begin_stage(Call::Perform)?;
         let graph = &*self.graph;
         let filter = Filter { graph, candidates: &mut self.candidates, findings: &mut self.findings, decoys: &[] };
-        let result = panics::call(perform(code, graph.action(request), filter)).await;
+        let result = panics::call(self.inbox, perform(code, graph.action(request), filter)).await;
+        // Code may refuse by panicking, as `Vec::remove` does, if `perform` turns that into an error.
+        if matches!(result, Err(Cause::Error(_)))
+            && self.candidates.all.iter().any(|candidate| candidate.manner == Manner::Refused)
+        {
+            self.inbox.forgive_calls();
+        }
+        self.judge_panics()?;
         self.judge_comparisons()?;
 
         match result {
@@ -236,20 +349,62 @@ impl<'a> Run<'a> {
         }
     }
 
+    /// Lets the code's tasks run, and then compares it with the model.
     pub(super) async fn agree(&mut self, code: &mut dyn Any) -> Result<(), Cause> {
         self.candidates.add_internal_steps(&mut self.graph, &mut self.monitor.record())?;
-        let Some(agree) = &self.context.link.code.agree else { return Ok(()) };
-
-        let decoys = &self.decoys();
-        self.begin(Call::Agree);
-        if self.findings.skips_comparisons {
+        let closures = &self.context.link.code;
+        if closures.runtime.is_some() && self.monitor.record().pace == Pace::Yielding {
+            self.run_background_tasks().await?;
+        } else if closures.machine.is_some() {
+            self.begin_stage(Call::Background)?;
+        }
+        if closures.agree.is_empty() || self.findings.skips_comparisons {
             return Ok(());
         }
-        let filter =
-            Filter { graph: &self.graph, candidates: &mut self.candidates, findings: &mut self.findings, decoys };
-        let result = panics::call(agree(code, filter)).await;
-        self.judge_comparisons()?;
-        result
+
+        let decoys = &self.decoys();
+        self.begin(Call::Agree)?;
+        for agree in &closures.agree {
+            let filter =
+                Filter { graph: &self.graph, candidates: &mut self.candidates, findings: &mut self.findings, decoys };
+            let result = panics::call(self.inbox, agree(code, filter)).await;
+            self.judge_panics()?;
+            self.judge_comparisons()?;
+            result?;
+        }
+        Ok(())
+    }
+
+    /// Yields to the runtime. The run stays ready, so a paused clock does not advance.
+    async fn run_background_tasks(&self) -> Result<(), Cause> {
+        let set_background = |is_in_background| {
+            if let Some(machine) = &self.context.link.code.machine {
+                machine.set_background(is_in_background);
+            }
+        };
+        self.begin_stage(Call::Background)?;
+
+        set_background(true);
+        let mut remaining = YIELDS;
+        std::future::poll_fn(|context| {
+            if remaining == 0 {
+                return Poll::Ready(());
+            }
+            remaining -= 1;
+            context.waker().wake_by_ref();
+            Poll::Pending
+        })
+        .await;
+        set_background(false);
+        self.judge_panics()
+    }
+
+    /// Fails at a panic that has been caught. It comes before any other cause, which is likely to be its result.
+    fn judge_panics(&self) -> Result<(), Cause> {
+        match self.inbox.take_caught() {
+            Some(cause) => Err(cause),
+            None => Ok(()),
+        }
     }
 
     fn decoys(&mut self) -> Vec<&'a AnyState> {
@@ -289,8 +444,8 @@ impl<'a> Run<'a> {
         Ok(())
     }
 
-    /// Notes that a call begins, in case that it never returns.
-    pub(super) fn begin(&self, call: Call) {
+    /// Notes that a call begins, in case that it never returns. Fails if the call is known to end the process.
+    fn begin(&self, call: Call) -> Result<(), Cause> {
         let mut record = self.monitor.record();
         self.monitor.calls.fetch_add(1, Ordering::Relaxed);
         if record.cause.is_none() {
@@ -298,17 +453,33 @@ impl<'a> Run<'a> {
             record.tip = self.candidates.all[0].tip;
         }
 
+        let Some(journal) = self.context.journal() else { return Ok(()) };
+        if call == Call::Perform {
+            Entry::Request(debug_line(record.requests.last().expect("a request comes first"))).add_to(journal);
+        }
+        Entry::Call(call).add_to(journal);
+        match self.context.fatal_call.get() {
+            Some(known) if known.is_next(&record, call) => Err(Cause::Fatal(known.fatal.clone())),
+            _ => Ok(()),
+        }
+    }
+
+    /// Begins the first call of a machine's stage.
+    fn begin_stage(&self, call: Call) -> Result<(), Cause> {
+        self.begin(call)?;
         if let Some(machine) = &self.context.link.code.machine {
             let stage = match call {
                 Call::Create => Stage::Open,
-                Call::Perform => Stage::Perform(record.requests.last().expect("a request comes first").clone()),
-                Call::Agree => Stage::Agree,
+                Call::Perform => {
+                    Stage::Perform(self.monitor.record().requests.last().expect("a request comes first").clone())
+                }
+                Call::Background | Call::Agree => Stage::Agree,
                 Call::Drop => Stage::Drop,
             };
-            // The machine may run the code's own threads, which can hang too.
-            drop(record);
+            // The record is not locked, since the machine may run the code's own threads, which can hang too.
             machine.begin(stage);
         }
+        Ok(())
     }
 
     /// Notes a failure, unless it follows another.
@@ -339,6 +510,8 @@ impl<'a> Run<'a> {
         }
 
         let steps = record.requests.len() as u64;
+        // The tour is not hurried, so it could not return to the positions of this run.
+        let is_off_tour = record.pace == Pace::Hurried && !self.graph.roles.is_deterministic();
         if record.cause.is_none() && self.mode != Mode::Detailed && self.context.link.code.machine.is_none() {
             record = Record { initial: record.initial, visits: record.visits, ..Record::default() };
         }
@@ -352,11 +525,17 @@ impl<'a> Run<'a> {
             taken,
             moves,
             own_kinds,
-            doubts: self.candidates.doubts,
+            is_off_tour,
+            doubts: if is_off_tour { Doubts::default() } else { self.candidates.doubts },
             is_selective: self.findings.is_selective,
+            strays: thread_tags::stray_count(),
+            ..Finished::default()
         }
     }
 }
 
 /// Number of unrelated states for each call of `agree`.
 const DECOYS: usize = 16;
+/// Number of times that a run yields after a step. tokio polls up to 61 tasks each time, but one that yields only once.
+const YIELDS: usize = 4;
+const TIME_FOR_THREADS: Duration = Duration::from_millis(5);

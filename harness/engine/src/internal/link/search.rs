@@ -7,14 +7,14 @@ use super::graph::{ActionId, StateId};
 use super::map::{Hop, Map};
 use super::plan::Plan;
 use super::record::Record;
-use super::run::{Context, Job, Mode};
+use super::run::{Context, Mode};
 use super::tally::Tally;
-use super::workers::{self, Control};
-use super::{Options, Verdict, machine, shrink};
+use super::workers::Control;
+use super::{Options, Verdict, experiments, machine, shrink};
 use crate::driver::Coverage;
 use fastrand::Rng;
 use proofmark_check::internal::{Path, cover_lazily, debug_line};
-use proofmark_check::text::{abridge, count, duration, plural};
+use proofmark_check::text::{abridge, bytes, count, duration, plural};
 use proofmark_check::{Progress, Watch, memory};
 use std::sync::Arc;
 use std::time::Instant;
@@ -78,6 +78,7 @@ struct Search<'a> {
 enum Stop {
     Failed(Box<Record>),
     Timeout,
+    Memory,
     Interrupted,
 }
 
@@ -256,7 +257,7 @@ impl Search<'_> {
     /// Walks until a comparison has rejected an unrelated state, unless one is known to be selective. That takes at most
     /// as many steps as the search so far.
     fn try_decoys(&mut self) -> Result<(), Stop> {
-        if self.context.link.code.agree.is_none() {
+        if self.context.link.code.agree.is_empty() {
             return Ok(());
         }
         let mut remaining = self.tally.steps.min(MIN_WALK_STEPS);
@@ -275,10 +276,10 @@ impl Search<'_> {
         }
 
         let jobs =
-            plans.into_iter().map(|(initial, plan)| Job { initial, plan, seed: self.rng.u64(..), mode }).collect();
+            plans.into_iter().map(|(initial, plan)| self.context.job(initial, plan, self.rng.u64(..), mode)).collect();
         let mut stop = None;
-        let runs = workers::perform(self.context, jobs, self.options.step_timeout, &mut |steps| {
-            stop = self.poll(steps, mode);
+        let runs = experiments::perform(self.context, jobs, &mut |steps| {
+            stop = self.poll(steps, mode).or(stop.take());
             match stop {
                 None => Control::Continue,
                 Some(Stop::Interrupted) => Control::Interrupt,
@@ -288,7 +289,7 @@ impl Search<'_> {
 
         for run in runs {
             self.tally.add(&run);
-            if self.learns && !self.is_map_full() {
+            if self.learns && !run.is_off_tour && !self.is_map_full() {
                 Arc::make_mut(&mut self.map).learn(run.record.initial, &run.record.visits);
             }
             if run.record.ends_search() {
@@ -313,18 +314,22 @@ impl Search<'_> {
     fn poll(&self, steps_of_round: u64, mode: Mode) -> Option<Stop> {
         let elapsed = self.start.elapsed();
         let generated = self.tally.steps + steps_of_round;
+        let memory = memory::resident();
         self.watch.progress(&Progress {
             phase: "runs",
             generated,
             distinct: self.tally.runs,
             queue: Some(self.planned_steps.saturating_sub(generated)),
             depth: 0,
-            memory: memory::resident(),
+            memory,
             elapsed,
         });
 
         if self.watch.interrupted() {
             return Some(Stop::Interrupted);
+        }
+        if memory > self.context.memory_limit() {
+            return Some(Stop::Memory);
         }
         // A sample that has used up its time still needs the decoys for its verdict.
         if mode != Mode::Decoys && self.options.timeout.is_some_and(|timeout| elapsed >= timeout) {
@@ -338,6 +343,12 @@ impl Search<'_> {
         match ended {
             Err(Stop::Failed(record)) => return shrink::explain(self.context, *record, self.watch).verdict(),
             Err(Stop::Interrupted) => return Verdict::Incomplete("it was interrupted".to_owned()),
+            Err(Stop::Memory) => {
+                let limit = bytes(self.context.memory_limit());
+                return Verdict::Incomplete(format!(
+                    "the process grew beyond {limit} during the runs\nIf the code leaks nothing, raise `max_memory`."
+                ));
+            }
             Err(Stop::Timeout) if is_sample => {
                 let ended = self.try_decoys();
                 return self.verdict(ended);

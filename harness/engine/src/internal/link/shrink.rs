@@ -2,14 +2,17 @@
 
 use super::divergence::{Divergence, FLAKY};
 use super::graph::StateId;
+use super::inbox::IN_THREAD;
 use super::plan::Plan;
-use super::record::{Cause, Record};
+use super::record::{Cause, Pace, Record};
 use super::run::{Context, Job, Mode};
+use super::transcript::RUNTIME_ADVICE;
 use super::workers::{self, Control};
 use fastrand::Rng;
 use proofmark_check::shrink::{Attempt, Schedule, delete_chunks};
 use proofmark_check::text::plural;
 use proofmark_check::{AnyAction, Watch};
+use std::backtrace::Backtrace;
 use std::mem::discriminant;
 use std::ops::Range;
 use std::sync::Arc;
@@ -17,6 +20,10 @@ use std::time::{Duration, Instant};
 
 /// Returns the shortest run that it finds with the same kind of cause.
 pub(super) fn explain(context: &Arc<Context>, record: Record, watch: &dyn Watch) -> Divergence {
+    if matches!(&record.cause, Some(Cause::Panic(text)) if text.starts_with(IN_THREAD)) {
+        context.conditions().waits_for_threads = true;
+    }
+
     let found_steps = record.requests.len();
     let mut shrinker = Shrinker {
         context,
@@ -40,12 +47,31 @@ pub(super) fn explain(context: &Arc<Context>, record: Record, watch: &dyn Watch)
         divergence.remarks.push(format!("The run was shrunk from {}.", plural(found_steps, "step", "steps")));
     }
     if shrinker.is_exhausted() {
-        divergence.remarks.push("Shrinking was cut short, so fewer steps may fail too.".to_owned());
+        divergence.remarks.push(CUT_SHORT.to_owned());
     }
     if !watch.interrupted() {
-        divergence.remarks.extend(repetition);
+        divergence.remarks.extend(repetition.or_else(|| shrinker.explain_pace()));
+    }
+    if matches!(shrinker.best.cause, Some(Cause::Hang(_))) && is_within_tokio() {
+        divergence.remarks.push(format!("`run` blocks the test's own tasks and timers. {RUNTIME_ADVICE}"));
     }
     divergence
+}
+
+/// Returns whether a runtime of tokio has called the test. Only its frames show that, since we do not depend on it.
+fn is_within_tokio() -> bool {
+    Backtrace::force_capture().to_string().contains("runtime::scheduler::current_thread")
+}
+
+/// Performs a run at each pace, since a file has none. Returns the one that fails, or else the longer one.
+pub(super) fn run_at_each_pace(context: &Arc<Context>, job: &Job, watch: &dyn Watch) -> Option<Record> {
+    let run = |pace| run_alone(context, Job { pace, ..job.clone() }, context.link.options.step_timeout, watch);
+    let yielding = run(Pace::Yielding)?;
+    if yielding.cause.is_some() || !context.link.code.can_hurry() {
+        return Some(yielding);
+    }
+    let hurried = run(Pace::Hurried)?;
+    Some(if hurried.cause.is_some() || hurried.requests.len() > yielding.requests.len() { hurried } else { yielding })
 }
 
 /// Performs a single run. Returns `None` if it is interrupted.
@@ -54,7 +80,7 @@ pub(super) fn run_alone(context: &Arc<Context>, job: Job, step_timeout: Duration
         return None;
     }
     let mut control = |_| if watch.interrupted() { Control::Interrupt } else { Control::Continue };
-    let run = workers::perform(context, vec![job], step_timeout, &mut control).pop()?;
+    let run = workers::perform(context, Arc::new([job]), 1, step_timeout, &mut control).pop()?;
     if watch.interrupted() { None } else { Some(run.record) }
 }
 
@@ -122,6 +148,22 @@ impl Shrinker<'_> {
             return None;
         }
         Some(format!("{FLAKY}: these steps did not hang again. {SHARING}"))
+    }
+
+    /// Returns a sentence if the code differs from the model at only one pace.
+    fn explain_pace(&self) -> Option<String> {
+        let link = &self.context.link;
+        if !link.code.can_hurry() || !matches!(self.best.cause, Some(Cause::Differs(_) | Cause::Error(_))) {
+            return None;
+        }
+        let (pace, remark) = match self.best.pace {
+            Pace::Yielding => (Pace::Hurried, ONLY_YIELDING),
+            Pace::Hurried => (Pace::Yielding, ONLY_HURRIED),
+        };
+        let plan = Plan::Actions(self.best.requests.clone());
+        let job = Job { initial: self.best.initial, plan, seed: 0, mode: Mode::Search, pace };
+        let other = run_alone(self.context, job, self.step_timeout, self.watch)?;
+        if other.cause.is_none() { Some(remark.to_owned()) } else { None }
     }
 
     fn shrink(&mut self) {
@@ -235,7 +277,7 @@ impl Shrinker<'_> {
     }
 
     fn run(&mut self, initial: StateId, plan: Plan, mode: Mode) -> Option<Record> {
-        let job = Job { initial, plan, seed: self.rng.u64(..), mode };
+        let job = Job { initial, plan, seed: self.rng.u64(..), mode, pace: self.best.pace };
         let record = run_alone(self.context, job, self.step_timeout, self.watch)?;
         self.steps += record.visits.len() + 1;
         self.hangs += usize::from(record.has_hung);
@@ -247,9 +289,15 @@ impl Shrinker<'_> {
     }
 }
 
-const SHARING: &str = "If runs share a file, a port or a global variable, give each its own, or set `threads(1)`.";
+pub(super) const CUT_SHORT: &str = "Shrinking was cut short, so fewer steps may fail too.";
+const SHARING: &str = "If runs share a file, a port or a global or thread-local variable, give each its own, or reset \
+    it in `create` and set `threads(1)`.";
+const ONLY_YIELDING: &str = "It fails only if background tasks run between the steps. If their work is an action of \
+    the model, select that with `internal` or `internal_or_requested`.";
+const ONLY_HURRIED: &str = "It fails only if background tasks do not run between the steps. If a call may return \
+    before their work is done, await that in `perform`, or make it an `internal` action.";
 
-const REPETITIONS: usize = 10;
+pub(super) const REPETITIONS: usize = 10;
 const MAX_PAIR_DISTANCE: usize = 12;
 const VARIATIONS_FOR_STEP: usize = 30;
 const MAX_VARIATIONS: usize = 500;
@@ -257,4 +305,4 @@ const MAX_VARIATIONS: usize = 500;
 /// Limits on shrinking.
 const MAX_STEPS: usize = 200_000;
 const MAX_HANGS: usize = 8;
-const MAX_TIME: Duration = Duration::from_secs(60);
+pub(super) const MAX_TIME: Duration = Duration::from_secs(60);

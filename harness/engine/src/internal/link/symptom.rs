@@ -51,6 +51,7 @@ impl Symptom {
                 let advice = format!("The call did not return within {limit}. If it is slow, raise `step_timeout`.");
                 new(Rule::NoHang, "the code hangs", &advice)
             }
+            Cause::Fatal(fatal) => new(Rule::NoAbort, &format!("the code {}", fatal.verb), &fatal.message),
             Cause::Accepted => new(Rule::Refusal, "the code accepts an action that the model forbids", ""),
             Cause::Violates(name) => new(Rule::Invariant, &format!("the model's invariant `{name}` is false"), ""),
             Cause::BeyondBoundary(_) | Cause::TooManyStates => new(

@@ -2,7 +2,7 @@
 
 use super::candidates::MAX_CANDIDATES;
 use super::graph::kind_name;
-use super::panics::BACKTRACE;
+use super::inbox::BACKTRACE;
 use super::record::{Call, Cause, Manner, Mismatch, MoveId, Record};
 use super::run::Context;
 use proofmark_check::internal::debug_line;
@@ -65,6 +65,8 @@ pub enum Rule {
     NoPanic,
     /// Each call of the code returns.
     NoHang,
+    /// The code neither aborts, exits nor allocates without limit.
+    NoAbort,
     /// The code refuses forbidden actions.
     Refusal,
     /// The model keeps its own invariant, which is the evidence.
@@ -92,6 +94,7 @@ impl Rule {
             Self::NoError => "the code must return no error",
             Self::NoPanic => "the code must not panic",
             Self::NoHang => "the code must not hang",
+            Self::NoAbort => "the code must not end its process",
             Self::Refusal => "the code must refuse forbidden actions",
             Self::Invariant => "the model must keep its invariants",
             Self::Undecided => "the run must be decidable",
@@ -160,6 +163,7 @@ pub(super) fn describe(context: &Context, record: &Record, cause: &Cause) -> (Tr
     let request = last.map_or_else(|| "`create`".to_owned(), |request| debug_line(request));
     let when = match record.call {
         Call::Create | Call::Perform => format!("in {request}"),
+        Call::Background => format!("in the background, after {request}"),
         Call::Agree => format!("in `agree`, after {request}"),
         Call::Drop => format!("when it is dropped, after {request}"),
     };
@@ -184,6 +188,11 @@ pub(super) fn describe(context: &Context, record: &Record, cause: &Cause) -> (Tr
             return (transcript, Failure { rule: Rule::Undecided, headline, message: Some(message), ..failure });
         }
         Cause::Error(text) => new(Rule::NoError, format!("the code returns an error {when}"), Some(text)),
+        Cause::Panic(text) if context.link.code.lacks_runtime(text) => {
+            let message = format!("{}\n{RUNTIME_ADVICE}", text.lines().next().unwrap_or_default());
+            new(Rule::Undecided, format!("the code needs a tokio runtime {when}"), Some(&message))
+        }
+        Cause::Fatal(fatal) => new(Rule::NoAbort, format!("the code {} {when}", fatal.verb), Some(&fatal.message)),
         Cause::Panic(text) => {
             let mut parts = text.splitn(2, BACKTRACE);
             let failure = new(Rule::NoPanic, format!("the code panics {when}"), parts.next());
@@ -284,3 +293,6 @@ const SHORT: usize = 60;
 const MAX_ALLOWED: usize = 3;
 const BOUNDARY_ADVICE: &str =
     "Internal steps beyond the boundary might explain this. Change the boundary so that only requests leave it.";
+pub(super) const RUNTIME_ADVICE: &str = "Runs cannot use the runtime of `#[tokio::test]`. Start the code's tasks in \
+    `create`, and give each run a runtime:\n\
+    .runtime(|run| tokio::runtime::Builder::new_current_thread().enable_all().build().unwrap().block_on(run))";

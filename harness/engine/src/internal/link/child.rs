@@ -1,0 +1,157 @@
+//! Runs a driver in child processes, and explains a call that ends one.
+//!
+//! The first child searches. If it dies, a second one repeats the fatal run. A third one then fails that run just before
+//! the fatal call, and so shrinks and reports it like any other failure. Each shorter run that is fatal too costs
+//! another child, which goes on from there.
+
+use super::divergence::{Divergence, FLAKY};
+use super::graph::Graph;
+use super::journal::FatalCall;
+use super::plan::Plan;
+use super::record::{Call, Fatal};
+use super::run::{Context, Job, Mode};
+use super::{Link, shrink, test};
+use crate::driver::Coverage;
+use crate::internal::isolation::{Death, in_children};
+use crate::internal::steps::plain_lines;
+use proofmark_check::text::plural;
+use proofmark_child::internal::process::is_killed;
+use serde::{Deserialize, Serialize};
+use std::collections::BTreeMap;
+use std::time::Instant;
+
+/// Returns the result of `search` in a child process.
+///
+/// # Panics
+/// If `search` panics, or the code ends the process.
+#[track_caller]
+pub(crate) fn run(link: &Link, search: &dyn Fn() -> Coverage) -> Coverage {
+    let work = |task: Option<Task>| match task {
+        None => Passed(search()),
+        Some(task) => panic!("{} {}", link.name, explain(link, &task)),
+    };
+
+    let mut task = None;
+    let mut first_death = None;
+    let after_death = |death: Death| {
+        let is_late = first_death.get_or_insert_with(Instant::now).elapsed() > shrink::MAX_TIME;
+        let next = next_task(task.take(), &death, is_late);
+        task = next.clone().ok();
+        next.map_err(|text| format!("{} {}", link.name, plain_lines(&text)))
+    };
+    in_children(&link.name, work, after_death).0
+}
+
+/// The task of a child after the first.
+#[derive(Clone, Serialize, Deserialize)]
+struct Task {
+    phase: Phase,
+    shortest: FatalCall,
+    /// Number of steps of the first fatal run.
+    found_steps: usize,
+}
+
+#[derive(Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+enum Phase {
+    Repeat,
+    Shrink,
+    Describe,
+}
+
+/// Returns the task that follows a death, or the verdict.
+fn next_task(previous: Option<Task>, death: &Death, is_late: bool) -> Result<Task, String> {
+    let found = FatalCall::of(death);
+    let Some(previous) = previous else {
+        let Death { status, last_output, .. } = death;
+        return match found {
+            None => Err(format!("is incomplete: its process ended between two runs ({status})\n{last_output}")),
+            Some(found) if is_killed(*status) => Err(format!(
+                "is incomplete: its process was killed, perhaps for lack of memory ({status})\n{}",
+                requests(&found)
+            )),
+            Some(shortest) => Ok(Task { phase: Phase::Repeat, found_steps: shortest.script.len(), shortest }),
+        };
+    };
+
+    let phase = if is_late { Phase::Describe } else { Phase::Shrink };
+    match (previous.phase, found) {
+        (Phase::Describe, _) => Err(without_model(&previous.shortest)),
+        (Phase::Repeat, Some(shortest)) => Ok(Task { phase, shortest, ..previous }),
+        (Phase::Shrink, Some(shortest)) if shortest.script.len() < previous.shortest.script.len() => {
+            Ok(Task { phase, shortest, ..previous })
+        }
+        (Phase::Shrink, Some(found)) if found.call == Call::Drop && !previous.shortest.skips_drop => {
+            Ok(Task { phase, shortest: FatalCall { skips_drop: true, ..previous.shortest }, ..previous })
+        }
+        _ => Ok(Task { phase: Phase::Describe, ..previous }),
+    }
+}
+
+/// Does a task, and returns the verdict if the process survives.
+fn explain(link: &Link, task: &Task) -> String {
+    let FatalCall { initial, pace, ref script, call, .. } = task.shortest;
+    let mut graph = Graph::new(&link.model, &link.roles);
+    // The graph serves only for shortcuts, and each child computes it again.
+    graph.explore(link.graph_limit().min(MAX_TRANSITIONS), link.config.settings.options.memory, &());
+    let context = Context::new(link, graph, false);
+    let job = Job { initial, plan: Plan::Script(script.clone()), seed: 0, mode: Mode::Detailed, pace };
+    let repeat = || shrink::run_alone(&context, job.clone(), link.options.step_timeout, &());
+
+    if task.phase == Phase::Repeat {
+        for _ in 0..shrink::REPETITIONS {
+            repeat();
+        }
+    }
+    context.conditions().waits_for_threads = call == Call::Background;
+    context.fatal_call.get_or_init(|| task.shortest.clone());
+    let Some(record) = repeat().filter(|record| record.cause.is_some()) else {
+        return plain_lines(&without_model(&task.shortest));
+    };
+
+    let mut divergence = match task.phase {
+        Phase::Shrink => shrink::explain(&context, record, &()),
+        Phase::Repeat | Phase::Describe => Divergence::new(&context, &record),
+    };
+    if script.len() < task.found_steps {
+        divergence.remarks.push(format!("The run was shrunk from {}.", plural(task.found_steps, "step", "steps")));
+    }
+    match task.phase {
+        Phase::Repeat => divergence.remarks.push(format!("{FLAKY}: these steps did not end a new process.")),
+        Phase::Describe => divergence.remarks.push(shrink::CUT_SHORT.to_owned()),
+        Phase::Shrink => {}
+    }
+    divergence.text() + &test::save(&link.name, &divergence)
+}
+
+/// Returns the verdict for a run that no child could repeat up to its fatal call.
+fn without_model(found: &FatalCall) -> String {
+    let Fatal { verb, message } = &found.fatal;
+    format!("diverges: the code {verb}\n  {}\n{}", message.trim_end().replace('\n', "\n  "), requests(found))
+}
+
+fn requests(found: &FatalCall) -> String {
+    let mut lines = vec!["The requests of the run:".to_owned(), "  0  `create`".to_owned()];
+    lines.extend(found.script.iter().zip(1..).map(|(text, number)| format!("  {number}  {text}")));
+    lines.join("\n")
+}
+
+/// A coverage that can be sent. The public type does not expose serde.
+#[derive(Serialize, Deserialize)]
+struct Passed(#[serde(with = "CoverageFields")] Coverage);
+
+#[derive(Serialize, Deserialize)]
+#[serde(remote = "Coverage")]
+struct CoverageFields {
+    transitions: Option<u64>,
+    taken: u64,
+    excluded: u64,
+    is_complete: bool,
+    steps: u64,
+    runs: u64,
+    refused: u64,
+    ignored: u64,
+    actions: BTreeMap<String, u64>,
+    reservations: Vec<String>,
+}
+
+const MAX_TRANSITIONS: u64 = 10_000;

@@ -1,0 +1,36 @@
+//! The conditions of a link's runs, which adapt to what the code does.
+
+use super::thread_tags;
+use proofmark_check::memory;
+use std::collections::BTreeSet;
+
+/// The conditions of a link's runs. They start with those that are fastest.
+#[derive(Default)]
+pub(super) struct Conditions {
+    /// Whether each run gets a new thread, since the code keeps state in thread-locals.
+    pub(super) needs_new_threads: bool,
+    /// Whether each run gives other threads time to panic before it drops the code.
+    pub(super) waits_for_threads: bool,
+    /// The place of the stray panics that count as those of the current run. Runs then wait for threads too.
+    pub(super) adopted: Option<String>,
+    /// Number of the process's strays that need no further look, and the places of those that have had one.
+    pub(super) judged_strays: u64,
+    pub(super) investigated: BTreeSet<String>,
+    memory_limit: Option<u64>,
+}
+
+impl Conditions {
+    pub(super) fn new() -> Self {
+        Self { judged_strays: thread_tags::stray_count(), ..Self::default() }
+    }
+
+    /// Returns the resident memory at which the runs must end. `stated` is the user's `max_memory`.
+    pub(super) fn memory_limit(&mut self, stated: Option<u64>) -> u64 {
+        *self.memory_limit.get_or_insert_with(|| {
+            stated.or_else(memory::safe_share).unwrap_or(u64::MAX).max(memory::resident() + MIN_ALLOWANCE)
+        })
+    }
+}
+
+/// Memory that the runs get even if the model's states or other tests have used up the limit.
+const MIN_ALLOWANCE: u64 = 256 << 20;

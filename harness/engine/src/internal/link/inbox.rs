@@ -1,0 +1,189 @@
+//! The panics of a run, which its own thread, the code's threads and the supervisor share.
+
+use super::record::{Cause, Fatal};
+use crate::internal::steps::plain_lines;
+use proofmark_check::internal::panic_text;
+use std::any::Any;
+use std::backtrace::{Backtrace, BacktraceStatus};
+use std::collections::BTreeSet;
+use std::io::{self, Write as _};
+use std::panic::PanicHookInfo;
+use std::sync::atomic::{AtomicBool, Ordering::Relaxed};
+use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+
+/// The treatment of panics in all runs of a link.
+#[derive(Clone, Default)]
+pub(crate) struct Policy {
+    /// Parts of the texts of the panics that the code may catch.
+    pub(crate) accepted: Vec<String>,
+    /// Whether the program was built with `panic = "abort"`.
+    pub(crate) aborts: bool,
+    /// The places whose first panic was printed. Shrinking causes hundreds more.
+    printed: Arc<Mutex<BTreeSet<String>>>,
+}
+
+/// The panics of a run that have not been judged yet.
+pub(super) struct Inbox {
+    policy: Policy,
+    wants_backtrace: bool,
+    /// Reports the run and ends the process; `None` on a simulated machine.
+    report: Option<Arc<Report>>,
+    panics: Mutex<Vec<Panic>>,
+    /// Whether any has arrived, which spares other runs the lock.
+    is_used: AtomicBool,
+}
+
+pub(super) type Report = dyn Fn(Fatal) + Send + Sync;
+
+/// The part of the code that has panicked.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(super) enum Origin {
+    /// One of the user's closures, or a task of a runtime that this blocks on.
+    Call,
+    /// Anything else on the run's thread.
+    Task,
+    Thread,
+}
+
+struct Panic {
+    origin: Origin,
+    message: String,
+    /// The message with its place.
+    text: String,
+    /// Empty, or [`BACKTRACE`] and the frames.
+    backtrace: String,
+}
+
+impl Policy {
+    pub(super) fn accepts(&self, text: &str) -> bool {
+        self.accepted.iter().any(|part| text.contains(part))
+    }
+}
+
+impl Inbox {
+    pub(super) fn new(policy: &Policy, wants_backtrace: bool, report: Option<Arc<Report>>) -> Arc<Self> {
+        let policy = policy.clone();
+        Arc::new(Self { policy, wants_backtrace, report, panics: Mutex::default(), is_used: AtomicBool::new(false) })
+    }
+
+    /// Adds a panic of the calling thread.
+    pub(super) fn add(&self, panic: &PanicHookInfo<'_>, origin: Origin) {
+        let message = message_of(panic.payload()).to_owned();
+        let text = text_of(panic);
+        let backtrace = if self.wants_backtrace { backtrace_of_code() } else { String::new() };
+        self.panics().push(Panic { origin, message, text: text.clone(), backtrace });
+        self.is_used.store(true, Relaxed);
+
+        if self.policy.aborts || !can_unwind(panic) {
+            self.report_end("aborts");
+        } else if self.is_first_at(place_of(panic)) {
+            eprintln!("note: a panic of the code: {}", plain_lines(&text));
+        }
+    }
+
+    /// Reports that the process is about to end, with the panics that may have led to that.
+    pub(super) fn report_end(&self, verb: &str) {
+        let texts: Vec<_> = self.panics().iter().map(|panic| panic.text.clone()).collect();
+        let message = texts.join("\n");
+        // libtest would lose the text of `eprintln!`. This comes first because the report calls the user's model.
+        if !message.is_empty() {
+            let _ = writeln!(io::stderr(), "the code under test {verb} after a panic: {}", plain_lines(&message));
+        }
+        if let Some(report) = &self.report {
+            report(Fatal { verb: verb.to_owned(), message });
+        }
+    }
+
+    /// Removes the panic that has unwound with this payload, and returns its text.
+    pub(super) fn take_unwound(&self, payload: &(dyn Any + Send)) -> String {
+        let message = message_of(payload);
+        let mut panics = self.panics();
+        // `resume_unwind` does not call the hook.
+        let Some(index) = panics.iter().rposition(|panic| panic.message == message) else { return message.to_owned() };
+        let panic = panics.remove(index);
+        panic.text + &panic.backtrace
+    }
+
+    /// Removes all panics, and returns the first that is not accepted.
+    pub(super) fn take_caught(&self) -> Option<Cause> {
+        if !self.is_used.load(Relaxed) {
+            return None;
+        }
+        let panics = std::mem::take(&mut *self.panics());
+        let Panic { origin, text, backtrace, .. } = panics.iter().find(|panic| !self.policy.accepts(&panic.text))?;
+        let prefix = match origin {
+            Origin::Call => "caught within the call: ",
+            Origin::Task => "in another task: ",
+            Origin::Thread => IN_THREAD,
+        };
+        Some(Cause::Panic(format!("{prefix}{text}\n{ADVICE}{backtrace}")))
+    }
+
+    /// Returns whether a task or a thread has failed the run, whatever the current call returns.
+    pub(super) fn has_failed(&self) -> bool {
+        self.panics().iter().any(|panic| panic.origin != Origin::Call && !self.policy.accepts(&panic.text))
+    }
+
+    /// Removes the panics that the user's closures have caught.
+    pub(super) fn forgive_calls(&self) {
+        self.panics().retain(|panic| panic.origin != Origin::Call);
+    }
+
+    /// Returns whether no panic can be caught.
+    pub(super) fn always_aborts(&self) -> bool {
+        self.policy.aborts
+    }
+
+    fn is_first_at(&self, place: String) -> bool {
+        // A simulated machine must not wait for another one.
+        self.policy.printed.try_lock().is_ok_and(|mut printed| printed.insert(place))
+    }
+
+    fn panics(&self) -> MutexGuard<'_, Vec<Panic>> {
+        self.panics.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+}
+
+/// Returns the message of a panic with its place.
+pub(super) fn text_of(panic: &PanicHookInfo<'_>) -> String {
+    format!("{} ({})", message_of(panic.payload()), place_of(panic))
+}
+
+pub(super) fn place_of(panic: &PanicHookInfo<'_>) -> String {
+    panic.location().map(ToString::to_string).unwrap_or_default()
+}
+
+fn message_of(payload: &(dyn Any + Send)) -> &str {
+    panic_text(payload).unwrap_or("a panic without a text")
+}
+
+/// Reads the field from the `Debug` text, since its method is unstable. If that text changes, a panic that aborts is
+/// still printed, but without the steps.
+fn can_unwind(panic: &PanicHookInfo<'_>) -> bool {
+    !format!("{panic:?}").contains("can_unwind: false")
+}
+
+fn backtrace_of_code() -> String {
+    let backtrace = Backtrace::capture();
+    if backtrace.status() != BacktraceStatus::Captured {
+        return String::new();
+    }
+    format!("{BACKTRACE}{}", frames_of_code(&backtrace.to_string()))
+}
+
+/// Returns the frames of a backtrace between the machinery of the panic and that of the run.
+fn frames_of_code(backtrace: &str) -> String {
+    let lines: Vec<_> = backtrace.lines().collect();
+    let Some(first) = lines.iter().position(|line| line.contains("core::panicking::")) else {
+        return backtrace.to_owned();
+    };
+    let length = lines[first..].iter().take_while(|line| !line.contains("proofmark_engine::internal::")).count();
+    lines[first..first + length].join("\n")
+}
+
+/// The text between the message of a panic and its backtrace.
+pub(super) const BACKTRACE: &str = "\nstack backtrace of the code:\n";
+/// The start of the cause for a panic on another thread.
+pub(super) const IN_THREAD: &str = "in another thread: ";
+
+const ADVICE: &str = "If the code is meant to handle this panic, add `.accept_panic(TEXT)` with a part of its message.";

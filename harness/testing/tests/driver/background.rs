@@ -1,0 +1,217 @@
+//! The code's tasks, threads and thread-locals.
+
+use super::log::Action::{self, Append, Sync};
+use super::log::{Code, Log, Records, correct, fails_with, performing, steps, with_effect};
+use proofmark_testing::drive;
+use proofmark_testing::driver::Driver;
+use std::cell::Cell;
+use std::panic::catch_unwind;
+use std::sync::atomic::{AtomicBool, Ordering::Relaxed};
+use std::sync::{Arc, Mutex, mpsc};
+use std::thread;
+use std::time::Duration;
+use tokio::runtime::{Builder, Runtime};
+
+fn runtime() -> Runtime {
+    Builder::new_current_thread().enable_time().start_paused(true).build().unwrap()
+}
+
+fn on_tokio<C: 'static>(driver: Driver<Log, C>) -> Driver<Log, C> {
+    driver.runtime(|run| runtime().block_on(run))
+}
+
+/// Returns a driver whose code starts a task in each action, and never waits for it.
+pub(super) fn dying_task() -> Driver<Log, Code> {
+    on_tokio(with_effect(|_, action| {
+        tokio::spawn(async move {
+            tokio::task::yield_now().await;
+            assert!(action != Sync, "bad flush");
+        });
+    }))
+}
+
+#[test]
+fn a_task_runs_although_no_call_waits() {
+    let start = "Log diverges: the code panics in the background, after Sync\n  in another task: bad flush";
+    assert_eq!(steps(&fails_with(dying_task(), start)), ["Append", "Sync"]);
+
+    fails_with(dying_task().accept_panic("bad job"), start);
+    assert_eq!(dying_task().accept_panic("bad flush").accept_panic("bad job").run().taken, 28);
+}
+
+#[test]
+fn a_paused_clock_stands_still_between_steps() {
+    let driver = with_effect(|_, _| {
+        tokio::spawn(async {
+            tokio::time::sleep(Duration::from_millis(1)).await;
+            panic!("time has passed");
+        });
+    });
+    assert_eq!(on_tokio(driver).run().taken, 28);
+}
+
+fn apply(records: &Mutex<Records>, action: Action) {
+    let mut code = Code::default();
+    code.records = *records.lock().unwrap();
+    code.apply(action);
+    *records.lock().unwrap() = code.records;
+}
+
+/// Returns a driver whose code shares its records with its tasks.
+fn sharing(perform: fn(Arc<Mutex<Records>>, Action)) -> Driver<Log, Arc<Mutex<Records>>> {
+    on_tokio(drive!(Log))
+        .create(|_| Ok(Arc::new(Mutex::new(Records::default()))))
+        .perform(move |records, &action, _| {
+            perform(Arc::clone(records), action);
+            Ok(())
+        })
+        .agree(|records, model| model.equals("records", *records.lock().unwrap(), |records| *records))
+        .walk_steps(500)
+}
+
+#[test]
+fn a_reply_before_the_work_is_found_and_can_be_pinned() {
+    let early = || sharing(|records, action| drop(tokio::spawn(async move { apply(&records, action) })));
+    let start = "Log diverges: `records` disagrees with the model after Append";
+    let message = fails_with(early(), start);
+    assert!(message.contains("only if background tasks do not run between the steps"), "{message}");
+
+    let file = message.lines().find_map(|line| line.strip_prefix("saved as: ")).unwrap();
+    assert!(fails_with(early().pin(file), start).contains("pinned in: "));
+}
+
+#[test]
+fn the_work_of_a_task_is_an_internal_step() {
+    let syncing = || {
+        sharing(|records, action| {
+            apply(&records, action);
+            tokio::spawn(async move { apply(&records, Sync) });
+        })
+    };
+    let message = fails_with(syncing(), "Log diverges: `records` disagrees with the model after Append");
+    assert!(message.contains("only if background tasks run between the steps"), "{message}");
+
+    let coverage = syncing().internal(|&action| action == Sync).run();
+    assert!(coverage.is_complete && coverage.actions["Sync"] > 0, "{coverage}");
+}
+
+#[test]
+fn a_task_panics_in_the_runtime_of_a_blocking_client() {
+    let driver = with_effect(|_, action| {
+        runtime().block_on(async {
+            tokio::spawn(async move { assert!(action != Sync, "bad flush") });
+            tokio::task::yield_now().await;
+        });
+    });
+    let message = fails_with(driver, "Log diverges: the code panics in Sync\n  caught within the call: bad flush");
+    assert!(message.contains(".accept_panic("), "{message}");
+}
+
+#[test]
+fn only_a_panic_that_is_caught_can_be_accepted() {
+    let catching = with_effect(|_, _| drop(catch_unwind(|| panic!("bad job"))));
+    assert_eq!(catching.accept_panic("bad job").run().taken, 28);
+    fails_with(with_effect(|_, _| panic!("bad job")).accept_panic("bad job"), "Log diverges: the code panics");
+}
+
+#[test]
+fn a_caught_panic_can_be_a_refusal() {
+    let driver = performing(|code, action| {
+        catch_unwind(|| assert!(action != Sync || code.records.buffered > 0))?;
+        code.apply(action);
+        Ok(())
+    });
+    assert!(driver.try_forbidden(|_| [Sync]).run().refused > 0);
+}
+
+#[test]
+#[cfg(target_os = "linux")]
+fn a_panic_on_a_thread_of_the_code_fails_the_run() {
+    let start = "Log diverges: the code panics in Sync\n  in another thread: bad flush";
+    let joining = || with_effect(|_, action| drop(thread::spawn(move || assert!(action != Sync, "bad flush")).join()));
+    assert_eq!(steps(&fails_with(joining(), start)), ["Append", "Sync"]);
+    assert_eq!(joining().accept_panic("bad flush").walk_steps(0).run().taken, 28);
+}
+
+#[test]
+fn a_task_panics_on_a_runtime_that_existed_before() {
+    let shared = Builder::new_multi_thread().worker_threads(1).build().unwrap();
+    let driver = with_effect(move |_, action| {
+        drop(shared.block_on(shared.spawn(async move { assert!(action != Sync, "bad flush") })));
+    });
+    let message = fails_with(driver, "Log diverges: the code panics in Sync\n  in another thread: bad flush");
+    assert_eq!(steps(&message), ["Append", "Sync"]);
+}
+
+#[test]
+fn the_panic_of_another_test_blames_no_run() {
+    for name in ["another::test", "pool-of-another-test"] {
+        let (start, started) = mpsc::channel();
+        let other = thread::Builder::new().name(name.to_owned()).spawn(move || {
+            started.recv().unwrap();
+            panic!("this is expected");
+        });
+
+        // The other thread panics in the middle of the first step.
+        let other = Mutex::new(other.ok());
+        let driver = with_effect(move |_, _| {
+            if let Some(other) = other.lock().unwrap().take() {
+                start.send(()).unwrap();
+                other.join().unwrap_err();
+            }
+        });
+        assert_eq!(driver.run().taken, 28);
+    }
+}
+
+#[test]
+fn code_with_a_thread_local_gets_new_threads() {
+    thread_local!(static CLOCK: Cell<u32> = const { Cell::new(0) });
+    for threads in [1, 2] {
+        let ticking = with_effect(|_, _| CLOCK.set(CLOCK.get() + 1)).create(|_| {
+            assert_eq!(CLOCK.get(), 0);
+            Ok(Code::default())
+        });
+        let coverage = ticking.threads(threads).run();
+        assert!(coverage.is_complete && coverage.to_string().contains("thread-local state"), "{coverage}");
+    }
+}
+
+#[test]
+fn a_single_failure_on_a_used_thread_is_not_excused() {
+    thread_local!(static RUNS: Cell<u32> = const { Cell::new(0) });
+    let has_failed = AtomicBool::new(false);
+    let driver = correct().threads(1).create(move |_| {
+        RUNS.set(RUNS.get() + 1);
+        assert!(RUNS.get() < 3 || has_failed.swap(true, Relaxed));
+        Ok(Code::default())
+    });
+    assert!(fails_with(driver, "Log diverges: the code panics in `create`").contains("flaky"));
+}
+
+#[tokio::test]
+async fn a_tokio_test_is_told_to_add_a_runtime() {
+    let sleeping = || {
+        correct().perform_async(async |code, &action, _| {
+            if action == Append {
+                tokio::time::sleep(Duration::ZERO).await;
+            }
+            code.apply(action);
+            Ok(())
+        })
+    };
+    let message = fails_with(sleeping(), "Log is incomplete: the code needs a tokio runtime in Append");
+    assert!(message.contains(".runtime(|run|"), "{message}");
+    assert_eq!(on_tokio(sleeping()).run().taken, 28);
+}
+
+#[tokio::test]
+async fn waiting_for_the_runtime_of_a_tokio_test_is_explained() {
+    let handle = tokio::runtime::Handle::current();
+    let driver = correct().create_async(async move |_| {
+        handle.spawn(async {}).await?;
+        Ok(Code::default())
+    });
+    let message = fails_with(driver.step_timeout(Duration::from_millis(100)), "Log diverges: the code hangs");
+    assert!(message.contains("`run` blocks the test's own tasks and timers"), "{message}");
+}
