@@ -4,13 +4,12 @@ use crate::execution::{Outcome, Pass, Program, Record};
 use crate::explorer::Trace;
 use crate::isolate::{self, Exploration};
 use crate::judge::judge;
-use crate::protocol::{Failure, Job, Kind, Report, Skip};
+use crate::protocol::{self, Failure, Job, Kind, Report, Skip};
 use crate::specification::Specification;
 use crate::test::Test;
 use crate::{self_test, table};
-use proofmark_child::internal::process::wait_for_stop;
+use std::process;
 use std::sync::Arc;
-use std::{process, thread};
 
 pub(crate) fn run(test: &'static Test, identity: &str, job: &Job) -> ! {
     Report::begin();
@@ -19,10 +18,7 @@ pub(crate) fn run(test: &'static Test, identity: &str, job: &Job) -> ! {
         Report { failure: Some(Failure::new(Kind::Unusable, reason)), ..Report::default() }.send();
         process::exit(0);
     }
-    thread::spawn(|| {
-        wait_for_stop();
-        process::exit(0);
-    });
+    protocol::exit_with_parent();
     isolate::catch_panics();
 
     if job.scenarios.is_empty() {

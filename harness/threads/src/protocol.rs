@@ -1,11 +1,16 @@
-//! The messages between a test and its child processes. They are files, since the object may print anything.
+//! The messages between a test and its child processes.
+//!
+//! The object may print anything, so they are in a file. That has no name, so nothing is left behind if the processes
+//! are killed. The child gets it as its standard input. It starts with the job, and the child appends a newline when it
+//! reaches the check, and then its reports.
 
 use crate::scenario::Scenario;
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeSet;
-use std::io::{self, Write as _};
-use std::path::{Path, PathBuf};
-use std::{env, fs, process};
+use std::fs::File;
+use std::io::{self, BufRead as _, BufReader, Read as _, Seek as _, SeekFrom, Write as _};
+use std::time::Duration;
+use std::{env, process, thread};
 
 /// The work of a child process.
 #[derive(Serialize, Deserialize)]
@@ -85,19 +90,29 @@ pub(crate) enum Kind {
 impl Job {
     /// Returns the job of this process, if it is a child.
     pub(crate) fn of_this_process() -> Option<Self> {
-        let text = fs::read(directory()?.join(JOB_FILE)).expect("the parent process has written a job");
-        Some(serde_json::from_slice(&text).expect("the parent process is the same program"))
+        env::var_os(CHILD_VARIABLE)?;
+        let read = || -> io::Result<Self> {
+            let mut file = duplicate(io::stdin())?;
+            file.rewind()?;
+            let mut line = String::new();
+            BufReader::new(file).read_line(&mut line)?;
+            Ok(serde_json::from_str(&line)?)
+        };
+        Some(read().expect("the parent process has written a job"))
     }
 
-    pub(crate) fn write(&self, directory: &Path) -> io::Result<()> {
-        fs::write(directory.join(JOB_FILE), serde_json::to_vec(self)?)
+    /// Returns the file for a child with this job.
+    pub(crate) fn to_file(&self) -> io::Result<File> {
+        let mut file = tempfile::tempfile()?;
+        file.write_all(&serde_json::to_vec(self)?)?;
+        Ok(file)
     }
 }
 
 impl Report {
     /// Tells the parent that this child has reached its check.
     pub(crate) fn begin() {
-        append("");
+        append("\n");
     }
 
     pub(crate) fn send(&self) {
@@ -105,9 +120,13 @@ impl Report {
     }
 
     /// Returns the reports of a child, or `None` if it has not reached its check.
-    pub(crate) fn read_all(directory: &Path) -> Option<Vec<Self>> {
-        let bytes = fs::read(directory.join(REPORT_FILE)).ok()?;
-        Some(serde_json::Deserializer::from_slice(&bytes).into_iter().map_while(Result::ok).collect())
+    pub(crate) fn read_all(mut file: File) -> io::Result<Option<Vec<Self>>> {
+        let mut bytes = Vec::new();
+        file.rewind()?;
+        file.read_to_end(&mut bytes)?;
+        let Some(end_of_job) = bytes.iter().position(|&byte| byte == b'\n') else { return Ok(None) };
+        let reports = serde_json::Deserializer::from_slice(&bytes[end_of_job..]).into_iter();
+        Ok(Some(reports.map_while(Result::ok).collect()))
     }
 }
 
@@ -138,22 +157,41 @@ impl Kind {
     }
 }
 
-fn directory() -> Option<PathBuf> {
-    env::var_os(DIRECTORY_VARIABLE).map(PathBuf::from)
+/// Ends this child process once its parent has died, which closes the pipe of the standard output.
+pub(crate) fn exit_with_parent() {
+    // An abandoned thread may hold the lock of `Stdout`.
+    let mut output = duplicate(io::stdout()).expect("the parent process has opened a pipe");
+    thread::spawn(move || {
+        while output.write_all(b"\n").is_ok() {
+            thread::sleep(PROBE_INTERVAL);
+        }
+        process::exit(0);
+    });
 }
 
 fn append(text: &str) {
-    let path = directory().unwrap_or_default().join(REPORT_FILE);
-    let file = fs::File::options().create(true).append(true).open(&path);
-    if let Err(error) = file.and_then(|mut file| file.write_all(text.as_bytes())) {
-        eprintln!("cannot write {}: {error}", path.display());
+    let written = duplicate(io::stdin()).and_then(|mut file| {
+        file.seek(SeekFrom::End(0))?;
+        file.write_all(text.as_bytes())
+    });
+    if let Err(error) = written {
+        eprintln!("cannot write a report in {}: {error}", env::temp_dir().display());
         process::exit(CANNOT_REPORT);
     }
 }
 
-/// The environment variable that makes a process a child, and names the directory of its files.
-pub(crate) const DIRECTORY_VARIABLE: &str = "PROOFMARK_THREADS_JOB";
+#[cfg(not(windows))]
+fn duplicate(stream: impl std::os::fd::AsFd) -> io::Result<File> {
+    stream.as_fd().try_clone_to_owned().map(File::from)
+}
+
+#[cfg(windows)]
+fn duplicate(stream: impl std::os::windows::io::AsHandle) -> io::Result<File> {
+    stream.as_handle().try_clone_to_owned().map(File::from)
+}
+
+/// The environment variable that makes a process a child.
+pub(crate) const CHILD_VARIABLE: &str = "PROOFMARK_THREADS_JOB";
 /// Exit code of a child that cannot write its report: `EX_IOERR` of `sysexits.h`.
 pub(crate) const CANNOT_REPORT: i32 = 74;
-const JOB_FILE: &str = "job.json";
-const REPORT_FILE: &str = "reports.jsonl";
+const PROBE_INTERVAL: Duration = Duration::from_millis(100);

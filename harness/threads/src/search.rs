@@ -1,7 +1,7 @@
 //! The test's own process: hands scenarios to child processes, shrinks a failure, and gives the verdict.
 
 use crate::execution::Program;
-use crate::protocol::{CANNOT_REPORT, DIRECTORY_VARIABLE, Failure, Job, Kind, Report, Summary};
+use crate::protocol::{CANNOT_REPORT, CHILD_VARIABLE, Failure, Job, Kind, Report, Summary};
 use crate::scenario::Scenario;
 use crate::test::{Body, Test};
 use crate::{Coverage, child, generate, lock, self_test, table};
@@ -234,23 +234,25 @@ impl Search<'_> {
 
     fn run_child(&self, job: &Job, is_needless: &dyn Fn() -> bool, reports: &mut Vec<Report>) -> Result<(), Failure> {
         let unprepared = |error| Failure::new(Kind::Unusable, format!("cannot prepare a child process: {error}"));
-        let directory = tempfile::tempdir().map_err(unprepared)?;
-        job.write(directory.path()).map_err(unprepared)?;
+        let file = job.to_file().map_err(unprepared)?;
+        let input = file.try_clone().map_err(unprepared)?.into();
         let mut command = process::test_command(self.name).map_err(unprepared)?;
-        command.env(DIRECTORY_VARIABLE, directory.path());
+        command.env(CHILD_VARIABLE, "1");
 
         let limit = self.test.options.timeout.saturating_sub(self.started.elapsed());
         let late = || Failure::new(Kind::Incomplete, "the search has reached its `timeout`");
         if limit.is_zero() {
             return Err(late());
         }
-        let output =
-            process::run(command, limit, is_needless, &|| ()).map_err(|why| Failure::new(Kind::Unusable, why))?;
+        let output = process::run_with_input(command, input, limit, is_needless, &|| ())
+            .map_err(|why| Failure::new(Kind::Unusable, why))?;
         // With only pins, the user is debugging, and the output is short enough to read.
         if self.test.options.max_calls == 0 && self.test.options.random_scenarios == 0 && !job.scenarios.is_empty() {
             eprint!("{}", output.err);
         }
-        let sent = Report::read_all(directory.path());
+        let sent = Report::read_all(file).map_err(|error| {
+            Failure::new(Kind::Incomplete, format!("cannot read the reports of a child process: {error}"))
+        })?;
         let has_begun = sent.is_some();
         *reports = sent.unwrap_or_default();
         let is_over =

@@ -3,6 +3,7 @@
 mod explorers;
 mod histories;
 mod memory;
+mod processes;
 mod verdicts;
 mod waiting;
 

@@ -32,7 +32,22 @@ pub enum Termination {
 /// # Errors
 /// If the process cannot be started or waited for.
 pub fn run(
+    command: Command,
+    limit: Duration,
+    interrupted: &dyn Fn() -> bool,
+    progress: &dyn Fn(),
+) -> Result<Output, String> {
+    // Standard input stays open as long as this process lives, and its end is the end of the child.
+    run_with_input(command, Stdio::piped(), limit, interrupted, progress)
+}
+
+/// Like [`run`], with another standard input. Unless that is a pipe, the child is stopped without notice.
+///
+/// # Errors
+/// If the process cannot be started or waited for.
+pub fn run_with_input(
     mut command: Command,
+    input: Stdio,
     limit: Duration,
     interrupted: &dyn Fn() -> bool,
     progress: &dyn Fn(),
@@ -43,8 +58,7 @@ pub fn run(
     {
         command.env_remove(name);
     }
-    // Standard input stays open as long as this process lives, and its end is the end of the child.
-    command.stdin(Stdio::piped()).stdout(Stdio::piped()).stderr(Stdio::piped());
+    command.stdin(input).stdout(Stdio::piped()).stderr(Stdio::piped());
 
     let program = command.get_program().display().to_string();
     let mut child = command
@@ -145,9 +159,9 @@ fn wait(
         thread::sleep(POLL_INTERVAL);
     };
     // A child whose standard input ends tells how far it is, and ends too.
-    drop(child.stdin.take());
+    let is_asked = child.stdin.take().is_some();
     let asked = Instant::now();
-    while child.try_wait()?.is_none() && asked.elapsed() < STOP_TIMEOUT {
+    while is_asked && child.try_wait()?.is_none() && asked.elapsed() < STOP_TIMEOUT {
         thread::sleep(POLL_INTERVAL);
     }
     // One that has ended cannot be killed, and need not be.
