@@ -130,6 +130,7 @@ impl<T: 'static, H: 'static> Threads<T, H> {
         perform: impl Fn(&mut H, &Call) -> Option<R> + Send + Sync + 'static,
     ) -> Self {
         match &mut self.test.last_operation().body {
+            Body::Blocking { attempt: Some(_), .. } => misuse("an operation can have only one `nonblocking_form`"),
             Body::Blocking { attempt, .. } => {
                 *attempt = Some(Box::new(move |handle, call| Some(text(&perform(typed(handle), call)?))));
             }
@@ -150,17 +151,25 @@ impl<T: 'static, H: 'static> Threads<T, H> {
     }
 
     /// Skips calls of the last operation unless the handle meets a condition, such as holding a guard. The condition must
-    /// not read what threads share.
+    /// not read what threads share. If an operation has several conditions, all must hold.
     #[track_caller]
     pub fn when(mut self, condition: impl Fn(&H) -> bool + Send + Sync + 'static) -> Self {
-        self.test.last_operation().condition = Some(Box::new(move |handle| condition(typed(handle))));
+        let operation = self.test.last_operation();
+        let earlier = operation.condition.take();
+        operation.condition = Some(Box::new(move |handle| {
+            earlier.as_ref().is_none_or(|earlier| earlier(handle)) && condition(typed(handle))
+        }));
         self
     }
 
     /// Lets the last operation fail spuriously: a call that overlaps another may return this result and have no effect.
     #[track_caller]
     pub fn may_fail(mut self, result: impl Debug) -> Self {
-        self.test.last_operation().failures.push(text(&result));
+        let operation = self.test.last_operation();
+        if operation.is_drop() {
+            misuse("`may_fail` must follow the operation that it describes");
+        }
+        operation.failures.push(text(&result));
         self
     }
 
@@ -175,15 +184,17 @@ impl<T: 'static, H: 'static> Threads<T, H> {
         self
     }
 
-    /// Sets the specification, which replaces the object on one thread. A response is the `Debug` text of a result.
+    /// Adds a specification, which replaces the object on one thread. A response is the `Debug` text of a result.
     ///
     /// Without a response, [`Sequential::after`] must return the state after the call, or `None` if the call has to wait
     /// or its [condition](Self::when) is false. A cancelled call must have no effect, and is not passed on.
+    ///
+    /// If there are several specifications, one order of the calls must satisfy them all.
     pub fn specification(
         mut self,
         specification: impl Sequential<Operation = Call, Response = String> + Send + Sync + 'static,
     ) -> Self {
-        self.test.specification = Some(Box::new(specification));
+        self.test.specifications.push(Box::new(specification));
         self
     }
 
@@ -244,7 +255,11 @@ impl<T, H> Threads<T, H> {
 
     /// Sets the number of random scenarios that follow the small ones, and their calls. The default is none under loom,
     /// and otherwise 100 of 8 calls.
+    #[track_caller]
     pub fn random_scenarios(mut self, scenarios: usize, calls: usize) -> Self {
+        if scenarios > 0 && calls < 2 {
+            misuse("`random_scenarios` needs at least 2 calls");
+        }
         self.test.options.random_scenarios = scenarios;
         self.test.options.random_calls = calls;
         self
@@ -284,8 +299,15 @@ impl<T, H> Threads<T, H> {
         self
     }
 
+    /// Limits the resident memory of each child process. The result is then *incomplete*. The default is 4 GiB, or a
+    /// process's share of the free memory if that is less.
+    pub fn max_memory(mut self, bytes: u64) -> Self {
+        self.test.options.max_memory = Some(bytes);
+        self
+    }
+
     /// Runs a scenario of any size before the others. A failure prints this text: the calls before, in and after the
-    /// threads, as in `"push; pop | pop, push; pop"`.
+    /// threads, as in `"push; pop | pop, push; pop"`. The test is *vacuous* if it has no such call.
     pub fn pin(mut self, scenario: &str) -> Self {
         self.test.options.pins.push(scenario.to_owned());
         self
@@ -308,7 +330,7 @@ impl<T, H> Threads<T, H> {
 impl Test {
     fn new(explorer: &'static dyn Explorer, create: Box<dyn Fn() -> Box<dyn Any> + Send + Sync>) -> Self {
         let options = Options::new(explorer);
-        Self { explorer, create, roles: Vec::new(), operations: Vec::new(), specification: None, options }
+        Self { explorer, create, roles: Vec::new(), operations: Vec::new(), specifications: Vec::new(), options }
     }
 
     #[track_caller]
@@ -348,11 +370,15 @@ impl Test {
 }
 
 impl<S: Sequential<Operation = Call, Response = String> + Send + Sync> Explicit for S {
-    fn start(&self) -> Transitions<'_> {
+    fn start(&self, merges: bool) -> Transitions<'_> {
         let mut states = vec![self.initial()];
         let mut numbers = HashMap::from([(self.initial(), 0)]);
         Box::new(move |state, call, response| {
             let next = self.after(&states[state], call, response)?;
+            if !merges {
+                states.push(next);
+                return Some(states.len() - 1);
+            }
             Some(*numbers.entry(next).or_insert_with_key(|next| {
                 states.push(next.clone());
                 states.len() - 1

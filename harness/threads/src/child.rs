@@ -7,7 +7,7 @@ use crate::judge::judge;
 use crate::protocol::{self, Failure, Job, Kind, Report, Skip};
 use crate::specification::Specification;
 use crate::test::Test;
-use crate::{self_test, table};
+use crate::{diagnosis, self_test, table};
 use std::process;
 use std::sync::Arc;
 
@@ -19,7 +19,7 @@ pub(crate) fn run(test: &'static Test, identity: &str, job: &Job) -> ! {
         process::exit(0);
     }
     protocol::exit_with_parent();
-    isolate::catch_panics();
+    isolate::catch_panics(test.explorer);
 
     if job.scenarios.is_empty() {
         self_test::run(test.explorer).send();
@@ -39,6 +39,9 @@ fn check(program: &Arc<Program>, job: &Job) -> Report {
     let specification = Specification::new(Arc::clone(program));
     let mut report = Report { skipped: specification.reason_to_skip(job.prunes), ..Report::default() };
     let with_table = |failure: Failure, history: &[Record], trace: &Trace| {
+        if history.is_empty() {
+            return Some(failure);
+        }
         let text = format!("{}\n\n{}", failure.text, table::of_history(program, history, trace));
         Some(Failure { text, ..failure })
     };
@@ -57,6 +60,7 @@ fn check(program: &Arc<Program>, job: &Job) -> Report {
                     specification.check_determinism();
                 }
                 let trace = explorer.take_trace();
+                diagnosis::note_thread_locals(&mut failure, &trace);
                 let running = history.iter().filter(|record| record.outcome == Outcome::Running);
                 if matches!(failure.kind, Kind::Deadlock | Kind::LostWakeup)
                     && running
@@ -83,9 +87,12 @@ fn count(program: &Program, exploration: &Exploration, report: &mut Report) {
     report.histories += exploration.histories.len() as u64;
     report.interrupted.extend(exploration.interrupted.iter().map(|&call| program.steps[call].operation));
     report.has_lower_bound |= exploration.has_lower_bound;
+    report.has_yielded |= exploration.has_yielded;
     for record in exploration.histories.keys().flatten() {
-        if matches!(record.outcome, Outcome::Returned(_)) && program.thread_of(record.call).is_some() {
-            report.returned.insert(program.steps[record.call].operation);
+        if let Outcome::Returned(response) = &record.outcome
+            && program.thread_of(record.call).is_some()
+        {
+            report.results.entry(program.steps[record.call].operation).or_default().insert(response.clone());
         }
     }
 }
@@ -104,14 +111,19 @@ fn first_failure<'a>(
         let running: Vec<_> = history.iter().filter(|record| record.outcome == Outcome::Running).collect();
         let all_can_wait = !running.is_empty() && running.iter().all(|record| program.can_wait(record.call));
         // After any other failure, the abandoned thread may hold locks, so the object must not run again.
-        if failure.kind != Kind::Deadlock || !all_can_wait {
+        if !matches!(failure.kind, Kind::Deadlock | Kind::TimedWait) || !all_can_wait {
             return Some((Failure { execution: Some(exploration.executions), ..failure.clone() }, history));
         }
         histories.push((history, exploration.executions));
     }
 
     histories.into_iter().find_map(|(history, execution)| {
-        let failure = judge(specification, pass, history).err()?;
+        let mut failure = judge(specification, pass, history).err()?;
+        let is_timed_wait = exploration.failure.as_ref().is_some_and(|(end, _)| end.kind == Kind::TimedWait);
+        if failure.kind == Kind::LostWakeup && is_timed_wait && execution == exploration.executions {
+            failure.text += "\nA thread is in `wait_timeout`, which never expires under loom. If the object relies on \
+                             that timeout, use `Threads::real`.";
+        }
         Some((Failure { execution: Some(execution), ..failure }, history.as_slice()))
     })
 }

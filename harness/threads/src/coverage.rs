@@ -2,10 +2,11 @@
 
 use crate::protocol::{Report, Skip, Summary};
 use crate::test::{Options, Test};
-use proofmark_check::text::plural;
+use proofmark_check::text::{abridge, all_of, plural};
+use std::collections::{BTreeSet, HashSet};
 use std::fmt::{self, Write as _};
 
-/// The counts of a test that has passed. `Display` also states its bounds.
+/// The counts of a test that has passed. `Display` also states its bounds and the results of each operation.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Coverage {
     /// Number of scenarios that were checked.
@@ -26,11 +27,14 @@ impl fmt::Display for Coverage {
 }
 
 impl Summary {
-    pub(crate) fn of(test: &Test, reports: &[Report]) -> Self {
+    /// Sums up reports. Only a finished search of generated scenarios should exercise every operation, so there are no
+    /// reservations without `has_searched`.
+    pub(crate) fn of(test: &Test, reports: &[Report], has_searched: bool) -> Self {
         let count = |is_counted: fn(&Report) -> bool| reports.iter().filter(|report| is_counted(report)).count();
         let scenarios = count(|report| report.skipped.is_none());
         let skipped = count(|report| report.skipped == Some(Skip::Blocks));
         let lowered = count(|report| report.has_lower_bound);
+        let yielding = count(|report| report.has_yielded);
         let interleavings: u64 = reports.iter().map(|report| report.interleavings).sum();
         let histories: u64 = reports.iter().map(|report| report.histories).sum();
 
@@ -51,30 +55,107 @@ impl Summary {
         let Options { max_calls, max_threads, .. } = test.options;
         let _ =
             write!(line, "\n  bounds of the small scenarios: `max_calls({max_calls})`, `max_threads({max_threads})`");
+        for operation in (0..test.operations.len()).filter(|&operation| is_listed(test, reports, operation)) {
+            let _ = write!(line, "\n  `{}` returned {}", test.name_of(operation), list(&results(reports, operation)));
+        }
+        if yielding > 0 {
+            let _ = write!(
+                line,
+                "\n  a thread spins or yields in {}; the others then run first, so code \
+                 that follows a bounded spin may be untested",
+                in_words(yielding)
+            );
+        }
         if lowered > 0 {
             let _ = write!(line, "\n  only 1 preemption in {} of three threads that spin", in_words(lowered));
         }
         if skipped > 0 {
             let _ = write!(line, "\n  left out: {} in which a thread may rightly block for ever", in_words(skipped));
         }
-        if test.explorer.is_exhaustive() && max_calls >= 2 {
-            for (index, operation) in test.operations.iter().enumerate() {
-                let has_run = reports.iter().any(|report| report.returned.contains(&index));
-                if has_run && !operation.is_drop() && !reports.iter().any(|report| report.interrupted.contains(&index))
-                {
-                    let _ = write!(
-                        line,
-                        "\n  no thread ran in the middle of `{}`; check that it uses loom's types",
-                        operation.name
-                    );
-                }
-            }
+
+        let reservations = if has_searched { reservations(test, reports) } else { Vec::new() };
+        for reservation in &reservations {
+            let _ = write!(line, "\n  {reservation}");
         }
-        Self { scenarios: scenarios as u64, interleavings, histories, skipped: skipped as u64, text: line }
+        Self {
+            scenarios: scenarios as u64,
+            interleavings,
+            histories,
+            skipped: skipped as u64,
+            text: line,
+            reservations,
+        }
     }
 
     pub(crate) fn into_coverage(self) -> Coverage {
-        let Self { scenarios, interleavings, histories, skipped, text } = self;
+        let Self { scenarios, interleavings, histories, skipped, text, .. } = self;
         Coverage { scenarios, interleavings, histories, skipped, text }
     }
 }
+
+pub(crate) fn has_interleaved(reports: &[Report]) -> bool {
+    reports.iter().any(|report| !report.interrupted.is_empty())
+}
+
+pub(crate) fn is_interrupted(reports: &[Report], operation: usize) -> bool {
+    reports.iter().any(|report| report.interrupted.contains(&operation))
+}
+
+pub(crate) fn has_returned(reports: &[Report], operation: usize) -> bool {
+    reports.iter().any(|report| report.results.contains_key(&operation))
+}
+
+fn is_listed(test: &Test, reports: &[Report], operation: usize) -> bool {
+    !test.operations[operation].is_drop() && has_returned(reports, operation)
+}
+
+fn results(reports: &[Report], operation: usize) -> BTreeSet<&String> {
+    reports.iter().filter_map(|report| report.results.get(&operation)).flatten().collect()
+}
+
+/// Names the operations that were never interrupted, and those that never succeeded.
+fn reservations(test: &Test, reports: &[Report]) -> Vec<String> {
+    let mut reservations = Vec::new();
+    let mut uninterrupted = Vec::new();
+    for operation in (0..test.operations.len()).filter(|&operation| is_listed(test, reports, operation)) {
+        let name = format!("`{}`", test.name_of(operation));
+        let results = results(reports, operation);
+        let failures = &test.operations[operation].failures;
+        if results.iter().all(|result| REFUSALS.contains(&variant(result)) || failures.contains(result)) {
+            reservations.push(format!("{name} returned only {}", list(&results)));
+        }
+        if !is_interrupted(reports, operation) {
+            uninterrupted.push(name);
+        }
+    }
+
+    if !uninterrupted.is_empty() {
+        let place = test.explorer.place();
+        reservations.push(format!("no thread ran in the middle of {} {place}", all_of(&uninterrupted)));
+    }
+    reservations
+}
+
+/// Lists some results. One of each variant comes first, so that many errors do not hide a success.
+fn list(results: &BTreeSet<&String>) -> String {
+    let mut variants = HashSet::new();
+    let (first, others): (Vec<&String>, Vec<&String>) =
+        results.iter().partition(|result| variants.insert(variant(result)));
+    let shown = first.iter().chain(&others).take(MAX_RESULTS);
+    let mut texts: Vec<_> = shown.map(|result| abridge(result, MAX_RESULT_CHARS).replace('\n', " ")).collect();
+    texts.sort();
+    if results.len() > MAX_RESULTS {
+        texts.push(format!("{} more", results.len() - MAX_RESULTS));
+    }
+    all_of(&texts)
+}
+
+/// Returns the word at the start of a result, such as `Some`.
+fn variant(result: &str) -> &str {
+    result.split(|character: char| !character.is_alphabetic()).next().unwrap_or_default()
+}
+
+/// The results that usually mean that a call has done nothing.
+const REFUSALS: [&str; 3] = ["None", "Err", "false"];
+const MAX_RESULTS: usize = 6;
+const MAX_RESULT_CHARS: usize = 40;

@@ -4,7 +4,7 @@ use crate::executor::{Executor, poll, poll_alone};
 use crate::explorer::Task;
 use crate::scenario::{Mode, Scenario, Step};
 use crate::test::{Body, Handle, Operation, Test};
-use crate::{Call, lock};
+use crate::{Call, lock, value};
 use std::ops::Range;
 use std::sync::atomic::{AtomicBool, AtomicUsize, Ordering};
 use std::sync::{Arc, Mutex};
@@ -59,12 +59,20 @@ pub(crate) struct Log {
     records: Vec<Mutex<Option<Record>>>,
     /// The calls in the middle of whose code another thread has run.
     pub interrupted: Mutex<Vec<usize>>,
+    /// Whether threads pause in the middle of each write to a `Value`.
+    pub pauses_writes: bool,
+}
+
+impl Record {
+    pub(crate) fn overlaps(&self, other: &Self) -> bool {
+        self.call != other.call && other.invoked < self.returned && self.invoked < other.returned
+    }
 }
 
 impl Log {
-    pub(crate) fn new(calls: usize) -> Self {
+    pub(crate) fn new(calls: usize, pauses_writes: bool) -> Self {
         let records = (0..calls).map(|_| Mutex::new(None)).collect();
-        Self { clock: AtomicUsize::new(0), records, interrupted: Mutex::default() }
+        Self { clock: AtomicUsize::new(0), records, interrupted: Mutex::default(), pauses_writes }
     }
 
     pub(crate) fn now(&self) -> usize {
@@ -165,7 +173,9 @@ impl Program {
             let run = Arc::clone(&run);
             Box::new(move || run.run_thread(thread)) as Task
         };
+        value::pause_writes(run.log.pauses_writes);
         explorer.parallel((0..self.threads.len()).map(task).collect());
+        value::pause_writes(false);
         if is_timed {
             // This tells loom that the final calls follow all others, so that it does not try to reorder them.
             (run.tick)();

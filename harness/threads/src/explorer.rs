@@ -57,6 +57,12 @@ pub(crate) trait Explorer: Sync {
         false
     }
 
+    /// Returns whether its threads take turns on one real thread. They then share std's thread-locals, and all stop if
+    /// one blocks in a lock that the explorer does not see.
+    fn shares_thread(&self) -> bool {
+        true
+    }
+
     /// Returns the number of processors that one search needs.
     fn processors(&self) -> usize {
         1
@@ -76,6 +82,14 @@ pub(crate) trait Explorer: Sync {
 
     /// Lets other threads run while this one spins.
     fn yield_now(&self);
+
+    /// Returns whether a yield in this execution has ruled out interleavings.
+    fn has_yielded(&self) -> bool {
+        false
+    }
+
+    /// Gives other threads a chance to run in the middle of a write. An explorer with a [`Cell`] has no need to.
+    fn pause(&self) {}
 
     /// Tries only one interleaving of the rest of this execution.
     fn stop_branching(&self) {}
@@ -155,10 +169,12 @@ pub(crate) struct Switch {
     /// Time of the next invocation or response.
     pub time: usize,
     pub place: String,
+    /// Whether the thread is using a thread-local of std.
+    pub is_in_thread_local: bool,
 }
 
 pub(crate) type Body = Arc<dyn Fn() + Send + Sync>;
 pub(crate) type Task = Box<dyn FnOnce() + Send>;
 
 /// Size of a thread's stack. The defaults of loom and shuttle are too small for unoptimised code.
-const STACK_BYTES: usize = 256 << 10;
+pub(crate) const STACK_BYTES: usize = 256 << 10;

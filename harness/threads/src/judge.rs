@@ -9,10 +9,28 @@ use std::fmt::Write as _;
 
 /// Checks the responses of a history, and that its unfinished calls rightly wait.
 pub(crate) fn judge(specification: &Specification, pass: &Pass, records: &[Record]) -> Result<(), Failure> {
+    let Err(failure) = judge_once(specification, pass, records) else { return Ok(()) };
+    // Merging equal states shortens the search, but confuses them if their `==` omits a field.
+    match specification.without_merging() {
+        Some(exact) if failure.kind.is_bug() && judge_once(&exact, pass, records).is_ok() => Ok(()),
+        _ => Err(failure),
+    }
+}
+
+fn judge_once(specification: &Specification, pass: &Pass, records: &[Record]) -> Result<(), Failure> {
     let (finished, waiting): (Vec<_>, Vec<_>) = records.iter().partition(|record| record.returned != usize::MAX);
     let waiting = waiting.iter().map(|record| record.call).collect();
     let is_timed = *pass == Pass::RealTime;
-    let judge = Judge { specification, records, finished, waiting, is_timed, is_ordered: true, stale_effects: None };
+    let judge = Judge {
+        specification,
+        records,
+        finished,
+        waiting,
+        is_timed,
+        is_ordered: true,
+        stale_effects: None,
+        excused: None,
+    };
 
     let history = judge.history(Responses::All);
     let order = match judge.order(&history)? {
@@ -40,6 +58,8 @@ struct Judge<'a> {
     is_ordered: bool,
     /// If set, a call may have a stale result. It then takes effect only if the bit of its index in `finished` is set.
     stale_effects: Option<u64>,
+    /// A call that may fail spuriously although the user has not said so.
+    excused: Option<usize>,
 }
 
 /// The calls whose results a history must explain, besides those before the threads.
@@ -66,7 +86,7 @@ impl Sequential for Judge<'_> {
     type Response = ();
 
     fn initial(&self) -> Self::State {
-        (State::default(), vec![false; self.finished.len()])
+        (self.specification.initial(), vec![false; self.finished.len()])
     }
 
     fn after(&self, (state, done): &Self::State, event: &Event, response: Option<&()>) -> Option<Self::State> {
@@ -119,11 +139,11 @@ impl Judge<'_> {
         }
         // A future may be pending at its first poll for any reason.
         let Outcome::Returned(response) = &record.outcome else { return true };
-        let overlaps = |other: &Record| {
-            other.call != record.call && other.invoked < record.returned && record.invoked < other.returned
-        };
+        if self.excused == Some(record.call) {
+            return true;
+        }
         self.specification.program.operation(record.call).failures.contains(response)
-            && (!self.is_timed || self.records.iter().any(overlaps))
+            && (!self.is_timed || self.records.iter().any(|other| other.overlaps(record)))
     }
 
     /// Returns the history of the finished calls.
@@ -220,18 +240,48 @@ impl Judge<'_> {
     fn unexplained(&self, history: &History<Event, ()>, stuck: &Stuck) -> Failure {
         let (state, order) = self.follow(history, &stuck.prefix);
         let mut text = format!("no order of the calls explains their results\nThe longest valid order is: {order}");
+        let mut has_fields = false;
         for (id, _) in &stuck.next {
             let Some(&Event::Call(index)) = history.operation(*id) else { continue };
             let record = self.finished[index];
             let reason = match self.specification.replay(&state, record.call) {
-                Some(Outcome::Returned(response)) => format!("on one thread it returns {response}"),
+                Some(Outcome::Returned(response)) => {
+                    has_fields |= response.contains(" { ");
+                    format!("on one thread it returns {response}")
+                }
                 Some(_) => "on one thread it waits".to_owned(),
                 None => "the specification does not allow it".to_owned(),
             };
             let _ =
                 write!(text, "\n  `{}` cannot come next: {reason}", table::call(&self.specification.program, record));
         }
+        if has_fields {
+            text +=
+                "\nResults are compared by their `Debug` text, not by `==`. Return only the fields that are promised.";
+        }
+        if let Some(advice) = self.finished.iter().find_map(|record| self.advice_on_waiter(history, record)) {
+            text += &advice;
+        }
         Failure::new(Kind::NotLinearizable, text)
+    }
+
+    /// Returns advice if the only wrong result is that of this call, and it overlaps a call that has waited in vain.
+    fn advice_on_waiter(&self, history: &History<Event, ()>, record: &Record) -> Option<String> {
+        let Outcome::Returned(response) = &record.outcome else { return None };
+        let mut waiters = self.records.iter().filter(|other| !matches!(other.outcome, Outcome::Returned(_)));
+        let waiter = waiters.find(|waiter| waiter.overlaps(record))?;
+        let lenient = Judge { excused: Some(record.call), ..self.clone() };
+        if response == "()" || !matches!(lenient.order(history), Ok(Ok(_))) {
+            return None;
+        }
+
+        let program = &self.specification.program;
+        let name = &program.operation(record.call).name;
+        let waiter = program.label(waiter.call);
+        Some(format!(
+            "\n`{name}` overlaps the waiting `{waiter}`. A fair lock or semaphore reserves permits for a waiter, even \
+             one that is then cancelled.\nIf that is intended, add `.may_fail({response})` after `{name}`."
+        ))
     }
 
     fn lost_wakeup(&self, history: &History<Event, ()>, order: &[OperationId]) -> Failure {

@@ -8,6 +8,7 @@
 mod builder;
 mod child;
 mod coverage;
+mod diagnosis;
 mod execution;
 mod executor;
 mod explorer;

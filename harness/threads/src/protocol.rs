@@ -6,7 +6,7 @@
 
 use crate::scenario::Scenario;
 use serde::{Deserialize, Serialize};
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::fs::File;
 use std::io::{self, BufRead as _, BufReader, Read as _, Seek as _, SeekFrom, Write as _};
 use std::time::Duration;
@@ -35,6 +35,8 @@ pub(crate) struct Summary {
     pub histories: u64,
     pub skipped: u64,
     pub text: String,
+    /// The reasons why the pass is weaker than it looks.
+    pub reservations: Vec<String>,
 }
 
 /// The result of one scenario, or of the self-test.
@@ -46,8 +48,10 @@ pub(crate) struct Report {
     pub interrupted: BTreeSet<usize>,
     /// Whether the bound on preemptions was lowered to 1.
     pub has_lower_bound: bool,
-    /// The operations of which a call has returned in a thread.
-    pub returned: BTreeSet<usize>,
+    /// Whether a yield has kept the explorer from trying some interleavings.
+    pub has_yielded: bool,
+    /// The distinct responses of each operation that has returned in a thread.
+    pub results: BTreeMap<usize, BTreeSet<String>>,
     /// Whether the self-test could not read the explorer's log.
     pub lacks_log: bool,
     pub skipped: Option<Skip>,
@@ -76,6 +80,8 @@ pub(crate) enum Kind {
     Race,
     LostWakeup,
     Deadlock,
+    /// All threads are blocked, but one waits with a timeout, which the explorer ignores.
+    TimedWait,
     Leak,
     Panic,
     Abort,
@@ -146,14 +152,17 @@ impl Kind {
             Kind::Leak => "leaks",
             Kind::Panic => "panics",
             Kind::Abort => "aborts",
-            Kind::Hang | Kind::Incomplete | Kind::Unmodelled => "is incomplete",
+            Kind::Hang | Kind::Incomplete | Kind::TimedWait | Kind::Unmodelled => "is incomplete",
             Kind::Vacuous => "is vacuous",
             Kind::Unusable => "cannot run",
         }
     }
 
     pub(crate) fn is_bug(self) -> bool {
-        !matches!(self, Kind::Hang | Kind::Incomplete | Kind::Unmodelled | Kind::Vacuous | Kind::Unusable)
+        !matches!(
+            self,
+            Kind::Hang | Kind::Incomplete | Kind::TimedWait | Kind::Unmodelled | Kind::Vacuous | Kind::Unusable
+        )
     }
 }
 

@@ -32,6 +32,13 @@ pub(crate) enum Mode {
     Repoll,
 }
 
+/// The reason why a pin cannot run.
+pub(crate) enum PinError {
+    Invalid(&'static str),
+    /// It names a call that the test does not have.
+    Stale(String),
+}
+
 impl Scenario {
     /// Returns all steps. A call is identified by its index in this order.
     pub(crate) fn steps(&self) -> impl Iterator<Item = &Step> {
@@ -60,17 +67,17 @@ impl Scenario {
         format!("{}; {}; {}", list(&self.before), threads.join(" | "), list(&self.after)).trim().to_owned()
     }
 
-    pub(crate) fn parse(pin: &str, test: &Test) -> Result<Self, String> {
-        let list = |pin: &str| -> Result<Vec<Step>, String> {
+    pub(crate) fn parse(pin: &str, test: &Test) -> Result<Self, PinError> {
+        let list = |pin: &str| -> Result<Vec<Step>, PinError> {
             pin.split(',').map(str::trim).filter(|step| !step.is_empty()).map(|step| Step::parse(step, test)).collect()
         };
         let [before, threads, after] = pin.split(';').collect::<Vec<_>>()[..] else {
-            return Err("it must have the form `BEFORE; THREAD | THREAD; AFTER`".to_owned());
+            return Err(PinError::Invalid("it must have the form `BEFORE; THREAD | THREAD; AFTER`"));
         };
         let mut threads = threads.split('|').map(list).collect::<Result<Vec<_>, _>>()?;
         threads.retain(|steps| !steps.is_empty());
         if threads.len() > test.options.max_threads {
-            return Err("it has more threads than `max_threads`".to_owned());
+            return Err(PinError::Invalid("it has more threads than `max_threads`"));
         }
 
         let mut taken = Vec::new();
@@ -82,14 +89,14 @@ impl Scenario {
             }
             let owner = steps[0].owner(test);
             if taken.contains(&owner) || steps.iter().any(|step| step.owner(test) != owner) {
-                return Err("each thread must use one handle of its own".to_owned());
+                return Err(PinError::Invalid("each thread must use one handle of its own"));
             }
             taken.push(owner);
         }
 
         let scenario = Self { before: list(before)?, threads, after: list(after)? };
         if scenario.steps().next().is_none() {
-            return Err("it has no calls".to_owned());
+            return Err(PinError::Invalid("it has no calls"));
         }
         Ok(scenario)
     }
@@ -130,7 +137,7 @@ impl Step {
         if test.has_roles() { format!("{}#{}.{name}{mode}", role.name, self.handle) } else { format!("{name}{mode}") }
     }
 
-    fn parse(pin: &str, test: &Test) -> Result<Self, String> {
+    fn parse(pin: &str, test: &Test) -> Result<Self, PinError> {
         let mut known = Vec::new();
         for (index, role) in test.roles.iter().enumerate() {
             let handles = if test.has_roles() { role.max_threads.min(test.options.max_threads) } else { 1 };
@@ -138,7 +145,7 @@ impl Step {
         }
         known.iter().copied().find(|step| step.text(test) == pin).ok_or_else(|| {
             let names: Vec<_> = known.iter().map(|step| step.text(test)).collect();
-            format!("`{pin}` is none of the calls {}", names.join(", "))
+            PinError::Stale(format!("`{pin}` is none of the calls {}", names.join(", ")))
         })
     }
 }

@@ -1,12 +1,14 @@
 //! The test's own process: hands scenarios to child processes, shrinks a failure, and gives the verdict.
 
+use crate::coverage::{has_interleaved, has_returned, is_interrupted};
 use crate::execution::Program;
 use crate::protocol::{CANNOT_REPORT, CHILD_VARIABLE, Failure, Job, Kind, Report, Summary};
-use crate::scenario::Scenario;
+use crate::scenario::{PinError, Scenario};
 use crate::test::{Body, Test};
 use crate::{Coverage, child, generate, lock, self_test, table};
 use proofmark_check::shrink::{Attempt, Schedule, shrink};
 use proofmark_child::internal::process::{self, Termination};
+use proofmark_child::internal::reservation;
 use std::cell::RefCell;
 use std::collections::BTreeMap;
 use std::io::{self, Write as _};
@@ -39,7 +41,13 @@ pub(crate) fn run(test: Test) -> Coverage {
         let _turn = lock(&TURN);
         let search =
             Search { test, name, identity, earlier, started: Instant::now(), next_note: Mutex::new(FIRST_NOTE) };
-        search.run().map_err(|failure| format!("{name} {}: {}", failure.kind.verdict(), failure.text))
+        let result = search.run();
+        if let Ok(summary) = &result
+            && !summary.reservations.is_empty()
+        {
+            reservation::print(&summary.reservations.join(", and "));
+        }
+        result.map_err(|failure| format!("{name} {}: {}", failure.kind.verdict(), failure.text))
     };
 
     EARLIER.with_borrow_mut(|earlier| earlier.push(result.clone()));
@@ -103,16 +111,24 @@ impl Search<'_> {
         let test = self.test;
         let unusable = |text| Failure::new(Kind::Unusable, text);
         for operation in &test.operations {
-            if matches!(operation.body, Body::Blocking { attempt: None, .. }) && test.specification.is_none() {
+            if matches!(operation.body, Body::Blocking { attempt: None, .. }) && test.specifications.is_empty() {
                 return Err(unusable(format!("`{}` needs a `nonblocking_form` or a `specification`", operation.name)));
             }
         }
 
         let mut reports = Vec::new();
         let mut has_parallel_pin = false;
+        let mut stale_pins = Vec::new();
         for pin in &test.options.pins {
-            let scenario =
-                Scenario::parse(pin, test).map_err(|why| unusable(format!("the pin {pin:?} is invalid: {why}")))?;
+            let scenario = match Scenario::parse(pin, test) {
+                Ok(scenario) => scenario,
+                Err(PinError::Invalid(why)) => return Err(unusable(format!("the pin {pin:?} is invalid: {why}"))),
+                // The other scenarios still run, since they may find a bug.
+                Err(PinError::Stale(why)) => {
+                    stale_pins.push(format!("the pin {pin:?} tests nothing: {why}. Update or remove it."));
+                    continue;
+                }
+            };
             has_parallel_pin |= scenario.threads.len() > 1;
             self.check(&[scenario], false, &mut reports)?;
             if reports.iter().any(|report| report.skipped.is_some()) {
@@ -123,20 +139,21 @@ impl Search<'_> {
         self.check(&generate::small(test).map_err(unusable)?, true, &mut reports)?;
         self.check(&generate::random(test), false, &mut reports)?;
 
-        let summary = Summary::of(test, &reports);
+        let has_searched = reports.len() > pins;
+        let summary = Summary::of(test, &reports, has_searched);
         let vacuous = |why: &str| Err(Failure::new(Kind::Vacuous, format!("{why}\n{}", summary.text)));
+        if !stale_pins.is_empty() {
+            return vacuous(&stale_pins.join("\n"));
+        }
         if summary.interleavings == 0 {
             return vacuous("no scenario has run. It takes two threads, with calls that can all return.");
         }
         // A failure may shrink to a pin without threads.
-        if (has_parallel_pin || reports.len() > pins) && !has_interleaved(&reports) {
+        if (has_parallel_pin || has_searched) && !has_interleaved(&reports) {
             return vacuous(&format!("no thread ever ran in the middle of another's call. {}", test.explorer.remedy()));
         }
-        for (index, operation) in test.operations.iter().enumerate() {
-            if reports.len() > pins && !reports.iter().any(|report| report.returned.contains(&index)) {
-                let advice = "Raise `max_calls`, or add an operation that enables it.";
-                return vacuous(&format!("`{}` never returned in a thread. {advice}", operation.name));
-            }
+        if has_searched && let Some(why) = untested_operations(test, &reports) {
+            return vacuous(&why);
         }
         Ok(summary)
     }
@@ -180,7 +197,7 @@ impl Search<'_> {
                         lines.push(self.test.explorer.remedy().to_owned());
                     }
                     lines.push(format!("stopped at: {:?}", scenario.text(self.test)));
-                    lines.push(format!("passed: {}", Summary::of(self.test, reports).text));
+                    lines.push(format!("passed: {}", Summary::of(self.test, reports, false).text));
                     return Err(Failure::new(failure.kind, lines.join("\n")));
                 }
             }
@@ -295,8 +312,20 @@ impl Search<'_> {
     }
 }
 
-fn has_interleaved(reports: &[Report]) -> bool {
-    reports.iter().any(|report| !report.interrupted.is_empty())
+/// Returns the reason why generated scenarios say nothing about the user's operations, if any.
+fn untested_operations(test: &Test, reports: &[Report]) -> Option<String> {
+    let operations = 0..test.operations.len();
+    if let Some(operation) = operations.clone().find(|&operation| !has_returned(reports, operation)) {
+        let advice = "Raise `max_calls`, or add an operation that enables it.";
+        return Some(format!("`{}` never returned in a thread. {advice}", test.name_of(operation)));
+    }
+
+    // A test without operations of its own is about the drops.
+    let own: Vec<_> = operations.filter(|&operation| !test.operations[operation].is_drop()).collect();
+    if own.is_empty() || own.iter().any(|&operation| is_interrupted(reports, operation)) {
+        return None;
+    }
+    Some(format!("no thread ever ran in the middle of another's call, except `drop`. {}", test.explorer.remedy()))
 }
 
 /// Number of child processes among which the scenarios are divided, as far as the sizes of a batch allow.

@@ -4,7 +4,7 @@ use crate::execution::{Outcome, Pass, Program, Record};
 use crate::isolate::explore;
 use crate::protocol::{Failure, Kind, Skip};
 use crate::scenario::Mode;
-use crate::test::{Body, Transitions};
+use crate::test::{Body, Operation, Transitions};
 use std::cell::{OnceCell, RefCell};
 use std::collections::{BTreeMap, HashSet};
 use std::ops::Range;
@@ -12,17 +12,18 @@ use std::sync::Arc;
 
 pub(crate) struct Specification {
     pub program: Arc<Program>,
-    explicit: Option<RefCell<Transitions<'static>>>,
+    /// The user's specifications. Without any, the object is its own.
+    explicit: Vec<RefCell<Transitions<'static>>>,
     /// The outcome of the last call of each sequence that has run on one thread; `None` if that call was skipped.
     replays: RefCell<BTreeMap<Vec<usize>, Option<Outcome>>>,
-    /// The first failure on one thread, with its history. All later answers are meaningless.
+    /// The first failure on one thread with its history, or a contradiction. All later answers are meaningless.
     pub failure: OnceCell<(Failure, Vec<Record>)>,
 }
 
 #[derive(Clone, Default, PartialEq, Eq, Hash)]
 pub(crate) struct State {
-    /// Number of the state of the user's specification.
-    number: usize,
+    /// Number of the state of each of the user's specifications.
+    numbers: Vec<usize>,
     /// Without one, the calls so far, since the object can be neither copied nor compared.
     calls: Vec<usize>,
 }
@@ -36,24 +37,42 @@ pub(crate) enum Effect {
 
 impl Specification {
     pub(crate) fn new(program: Arc<Program>) -> Self {
-        let explicit = program.test.specification.as_ref().map(|explicit| RefCell::new(explicit.start()));
+        Self::with_merging(program, true)
+    }
+
+    /// Returns the user's specifications in a form that never takes one state for an equal one.
+    pub(crate) fn without_merging(&self) -> Option<Self> {
+        (!self.explicit.is_empty()).then(|| Self::with_merging(Arc::clone(&self.program), false))
+    }
+
+    fn with_merging(program: Arc<Program>, merges: bool) -> Self {
+        let explicit =
+            program.test.specifications.iter().map(|explicit| RefCell::new(explicit.start(merges))).collect();
         Self { program, explicit, replays: RefCell::default(), failure: OnceCell::new() }
+    }
+
+    pub(crate) fn initial(&self) -> State {
+        State { numbers: vec![0; self.explicit.len()], calls: Vec::new() }
     }
 
     /// Returns the state after a call with this outcome, if that is allowed.
     pub(crate) fn allows(&self, state: &State, call: usize, outcome: &Outcome) -> Option<State> {
-        if self.explicit.is_none() {
+        if self.explicit.is_empty() {
             return (self.replay(state, call)? == *outcome).then(|| state.followed_by(call));
         }
         match outcome {
-            Outcome::Returned(response) => self.ask(state, call, Some(response)),
+            Outcome::Returned(response) => {
+                let next = self.ask(state, call, Some(response))?;
+                self.check_consistency(state, call, response, &next);
+                Some(next)
+            }
             _ => self.ask(state, call, None).is_none().then(|| state.clone()),
         }
     }
 
     pub(crate) fn effect(&self, state: &State, call: usize) -> Effect {
         let can_wait = self.program.can_wait(call);
-        if self.explicit.is_none() {
+        if self.explicit.is_empty() {
             return match self.replay(state, call) {
                 None => Effect::Skipped,
                 Some(Outcome::NotReady) if can_wait => Effect::Waits,
@@ -70,15 +89,37 @@ impl Specification {
     }
 
     fn ask(&self, state: &State, call: usize, response: Option<&String>) -> Option<State> {
-        let number = self.explicit.as_ref()?.borrow_mut()(state.number, &self.program.calls[call], response)?;
-        Some(State { number, calls: Vec::new() })
+        let mut next = State::default();
+        for (explicit, &number) in self.explicit.iter().zip(&state.numbers) {
+            next.numbers.push(explicit.borrow_mut()(number, &self.program.calls[call], response)?);
+        }
+        Some(next)
+    }
+
+    /// Sets `failure` if the user's specification has accepted the response of a call that it does not let return.
+    fn check_consistency(&self, state: &State, call: usize, response: &String, next: &State) {
+        // A total operation is then taken to have no effect, which can only hide that it enables another.
+        let operation = self.program.operation(call);
+        let is_harmless =
+            operation.is_total() && (next == state || self.program.test.operations.iter().all(Operation::is_total));
+        if is_harmless || operation.failures.contains(response) || self.ask(state, call, None).is_some() {
+            return;
+        }
+
+        let label = self.program.label(call);
+        let text = format!(
+            "the specification contradicts itself: it accepts `{label} → {response}` in a state in which it says that \
+             the call cannot return.\nWithout a response, `after` must return the next state unless the call has to \
+             wait. Use `response.is_none_or(…)`, not `response?`."
+        );
+        let _ = self.failure.set((Failure::new(Kind::Unusable, text), Vec::new()));
     }
 
     /// Returns the outcome of a call on one thread, if the object is its own specification.
     pub(crate) fn replay(&self, state: &State, call: usize) -> Option<Outcome> {
         let asked = state.followed_by(call).calls;
         let mut replays = self.replays.borrow_mut();
-        if self.explicit.is_none() && !replays.contains_key(&asked) {
+        if self.explicit.is_empty() && !replays.contains_key(&asked) {
             // The other final calls will be asked for next.
             let mut calls = asked.clone();
             if self.program.after.contains(&call) {
@@ -143,7 +184,7 @@ impl Specification {
     /// since a smaller scenario then does the same.
     pub(crate) fn reason_to_skip(&self, prunes: bool) -> Option<Skip> {
         let program = &self.program;
-        let mut state = State::default();
+        let mut state = self.initial();
         for call in program.before.clone() {
             let is_cancelled = program.steps[call].mode == Mode::Cancel;
             if prunes && is_cancelled && self.allows(&state, call, &Outcome::NotReady).is_none() {
@@ -197,7 +238,7 @@ impl Specification {
 
 impl State {
     fn followed_by(&self, call: usize) -> Self {
-        Self { number: 0, calls: [&self.calls, &[call][..]].concat() }
+        Self { numbers: Vec::new(), calls: [&self.calls, &[call][..]].concat() }
     }
 }
 

@@ -13,13 +13,19 @@ pub(crate) struct Test {
     /// The user's roles, or else one role without a name, whose handles share the object.
     pub roles: Vec<Role>,
     pub operations: Vec<Operation>,
-    pub specification: Option<Box<dyn Explicit>>,
+    pub specifications: Vec<Box<dyn Explicit>>,
     pub options: Options,
 }
 
 impl Test {
     pub(crate) fn has_roles(&self) -> bool {
         self.roles.first().is_some_and(|role| !role.name.is_empty())
+    }
+
+    /// Returns the name of an operation, with its role if there are roles.
+    pub(crate) fn name_of(&self, operation: usize) -> String {
+        let Operation { name, role, .. } = &self.operations[operation];
+        if self.has_roles() { format!("{}.{name}", self.roles[*role].name) } else { name.to_string() }
     }
 }
 
@@ -35,6 +41,7 @@ pub(crate) struct Options {
     pub processes: usize,
     pub timeout: Duration,
     pub run_timeout: Duration,
+    pub max_memory: Option<u64>,
     pub pins: Vec<String>,
 }
 
@@ -54,6 +61,7 @@ impl Options {
             processes: (processors / explorer.processors()).max(1),
             timeout: Duration::MAX,
             run_timeout: Duration::from_secs(20),
+            max_memory: None,
             pins: Vec::new(),
         }
     }
@@ -80,6 +88,11 @@ impl Operation {
         matches!(self.body, Body::Blocking { .. } | Body::Future { .. })
     }
 
+    /// Returns whether a call can be made and return in every state.
+    pub(crate) fn is_total(&self) -> bool {
+        !self.can_wait() && self.condition.is_none()
+    }
+
     pub(crate) fn is_drop(&self) -> bool {
         matches!(self.body, Body::Drop)
     }
@@ -95,8 +108,9 @@ pub(crate) enum Body {
 
 /// The user's `Sequential`.
 pub(crate) trait Explicit: Send + Sync {
-    /// Returns a copy that has seen only the initial state, whose number is 0.
-    fn start(&self) -> Transitions<'_>;
+    /// Returns a copy that has seen only the initial state, whose number is 0. With `merges`, equal states get the same
+    /// number.
+    fn start(&self, merges: bool) -> Transitions<'_>;
 }
 
 /// `Sequential::after`, with numbered states.

@@ -3,6 +3,7 @@
 use crate::explorer::{Cell, Explorer};
 use crate::lock;
 use std::fmt;
+use std::panic::Location;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, Mutex};
 
@@ -51,6 +52,8 @@ impl Call {
 /// The test fails if a value is leaked, dropped twice, used after its drop or read from uninitialised memory. Under
 /// loom, creating, replacing and dropping it are writes to an `UnsafeCell`, and other uses are reads. So handing it to
 /// another thread without `Release` and `Acquire` is a data race, even if the object keeps it where loom does not look.
+/// Under shuttle and on real threads, other threads can run in the middle of [`replace`](Self::replace), and any use of
+/// the value by them is a data race.
 pub struct Value {
     /// A value owns no memory, so that a wrong copy of it can be reported.
     id: u64,
@@ -69,7 +72,7 @@ impl Value {
             cell.write();
         }
         let id = values.first_id + values.slots.len() as u64;
-        values.slots.push(Slot { number, cell, is_dropped: false });
+        values.slots.push(Slot { number, cell, is_dropped: false, unfinished_write: None });
         Self { id }
     }
 
@@ -77,7 +80,7 @@ impl Value {
     #[track_caller]
     pub fn get(&self) -> usize {
         let mut values = lock(&VALUES);
-        let slot = values.live_slot(self.id, "read after its drop");
+        let slot = values.live_slot(self.id, Access::Read);
         if let Some(cell) = &slot.cell {
             cell.read();
         }
@@ -88,11 +91,23 @@ impl Value {
     #[track_caller]
     pub fn replace(&mut self, number: usize) -> usize {
         let mut values = lock(&VALUES);
-        let slot = values.live_slot(self.id, "written after its drop");
+        let slot = values.live_slot(self.id, Access::Write);
         if let Some(cell) = &slot.cell {
             cell.write();
         }
-        std::mem::replace(&mut slot.number, number)
+        let old = std::mem::replace(&mut slot.number, number);
+
+        // Only a write pauses. That reveals every conflict, and readers may share the value through a lock of std.
+        if values.pauses_writes
+            && let Some(explorer) = values.explorer
+        {
+            let id = self.id;
+            values.slot(id).unfinished_write = Some(Location::caller());
+            drop(values);
+            explorer.pause();
+            lock(&VALUES).slot(id).unfinished_write = None;
+        }
+        old
     }
 }
 
@@ -112,7 +127,7 @@ impl fmt::Debug for Value {
 impl Drop for Value {
     fn drop(&mut self) {
         let mut values = lock(&VALUES);
-        let slot = values.live_slot(self.id, "dropped twice");
+        let slot = values.live_slot(self.id, Access::Drop);
         slot.is_dropped = true;
         if let Some(cell) = &slot.cell {
             cell.write();
@@ -126,6 +141,17 @@ pub(crate) fn reset(explorer: &'static dyn Explorer) {
     values.explorer = Some(explorer);
     values.first_id += values.slots.len() as u64;
     values.slots.clear();
+    values.pauses_writes = false;
+}
+
+/// Sets whether other threads get to run in the middle of each write.
+pub(crate) fn pause_writes(pauses: bool) {
+    lock(&VALUES).pauses_writes = pauses;
+}
+
+/// Returns the place of a write in which a thread has paused.
+pub(crate) fn unfinished_write() -> Option<&'static Location<'static>> {
+    VALUES.try_lock().ok()?.slots.iter().find_map(|slot| slot.unfinished_write)
 }
 
 /// Panics if a value of the finished execution was not dropped.
@@ -140,27 +166,89 @@ struct Values {
     explorer: Option<&'static dyn Explorer>,
     first_id: u64,
     slots: Vec<Slot>,
+    pauses_writes: bool,
 }
 
 struct Slot {
     number: usize,
     cell: Option<Box<dyn Cell>>,
     is_dropped: bool,
+    unfinished_write: Option<&'static Location<'static>>,
+}
+
+#[derive(Clone, Copy)]
+enum Access {
+    Read,
+    Write,
+    Drop,
 }
 
 impl Values {
     #[track_caller]
-    fn live_slot(&mut self, id: u64, misuse: &str) -> &mut Slot {
+    fn slot(&mut self, id: u64) -> &mut Slot {
         let slot = self.slots.get_mut(id.wrapping_sub(self.first_id) as usize);
-        let slot = slot.expect("the object has produced a value that nobody wrote");
+        slot.expect("the object has produced a value that nobody wrote")
+    }
+
+    #[track_caller]
+    fn live_slot(&mut self, id: u64, access: Access) -> &mut Slot {
+        let (verb, misuse) = match access {
+            Access::Read => ("reads", "read after its drop"),
+            Access::Write => ("writes", "written after its drop"),
+            Access::Drop => ("drops", "dropped twice"),
+        };
+        let slot = self.slot(id);
         assert!(!slot.is_dropped, "the value {} is {misuse}", slot.number);
+        if let Some(place) = slot.unfinished_write {
+            panic!("{OVERLAP}({place}), another {verb} it");
+        }
         slot
     }
 }
 
 /// The first ID is one that uninitialised memory is unlikely to hold.
 static VALUES: Mutex<Values> =
-    Mutex::new(Values { explorer: None, first_id: 0x243f_6a88_85a3_08d3, slots: Vec::new() });
+    Mutex::new(Values { explorer: None, first_id: 0x243f_6a88_85a3_08d3, slots: Vec::new(), pauses_writes: false });
 
 /// Start of the message about a leaked value.
 pub(crate) const LEAKED: &str = "the object never drops the value ";
+/// Start of the message about overlapping accesses.
+pub(crate) const OVERLAP: &str = "while one thread writes a value ";
+
+/// Only unsafe code can share a value wrongly, so these tests forge a second reference from its ID.
+#[cfg(all(test, feature = "shuttle"))]
+mod tests {
+    use super::*;
+    use crate::Threads;
+    use shuttle::sync::RwLock;
+    use std::mem::ManuallyDrop;
+    use std::panic::{AssertUnwindSafe, catch_unwind};
+
+    fn write(value: &Value, call: &Call) -> usize {
+        ManuallyDrop::new(Value { id: value.id }).replace(call.number())
+    }
+
+    fn assert_race<T>(test: Threads<T>, text: &str) {
+        let panic = catch_unwind(AssertUnwindSafe(|| test.run())).expect_err("the test passes");
+        let message = panic.downcast::<String>().unwrap();
+        assert!(message.contains("has a data race") && message.contains(text), "{message}");
+    }
+
+    #[test]
+    fn shuttle_finds_a_writer_that_excludes_nobody() {
+        let test = || {
+            Threads::shuttle(|| RwLock::new(Value::new(0)))
+                .operation("read", |value, _| value.read().unwrap().get())
+                .operation("write", |value, call| write(&value.read().unwrap(), call))
+        };
+        assert_race(test().pin("; write | write;"), "another writes it");
+        assert_race(test().pin("; write | read;"), "another reads it");
+    }
+
+    #[test]
+    fn real_threads_find_a_writer_that_excludes_nobody() {
+        // If a busy machine hides the race in the pin, over a hundred scenarios follow.
+        let test = Threads::real(|| Value::new(0)).operation("write", |value, call| write(value, call));
+        assert_race(test.pin("; write | write;"), "another writes it");
+    }
+}

@@ -1,9 +1,11 @@
 //! Tests of every feature and verdict, on small objects with and without bugs.
 
+mod advice;
 mod explorers;
 mod histories;
 mod memory;
 mod processes;
+mod specifications;
 mod verdicts;
 mod waiting;
 

@@ -1,7 +1,7 @@
 //! shuttle and real threads.
 
 use crate::fails;
-use proofmark_threads::Threads;
+use proofmark_threads::{Threads, Value};
 use std::future::poll_fn;
 use std::panic::catch_unwind;
 use std::sync::atomic::Ordering::SeqCst;
@@ -22,8 +22,18 @@ fn shuttle_finds_a_bug_that_needs_a_large_scenario() {
 
 #[test]
 fn an_object_without_the_types_of_shuttle_is_vacuous() {
-    let test = Threads::shuttle(|| ()).operation("nothing", |_, _| ()).runs(10).random_scenarios(0, 0);
-    fails(test, &["is vacuous", "shuttle 0.8"]);
+    let test = Threads::shuttle(|| std::sync::Mutex::new(Value::new(0)))
+        .operation("write", |value, call| value.lock().unwrap().replace(call.number()));
+    fails(test.runs(10).random_scenarios(0, 0), &["is vacuous", "shuttle 0.8"]);
+}
+
+/// The mutex of std stands in for raw memory.
+#[test]
+fn a_value_that_a_lock_of_shuttle_protects_has_no_race() {
+    let test = Threads::shuttle(|| shuttle::sync::RwLock::new(std::sync::Mutex::new(Value::new(0))))
+        .operation("read", |value, _| value.read().unwrap().lock().unwrap().get())
+        .operation("write", |value, call| value.write().unwrap().lock().unwrap().replace(call.number()));
+    assert_eq!(test.max_calls(2).runs(20).random_scenarios(0, 0).run().scenarios, 6);
 }
 
 #[test]

@@ -48,8 +48,23 @@ fn a_pin_runs_alone_and_is_shrunk() {
 #[test]
 fn a_wrong_pin_is_refused() {
     fails(counter().pin("add | get"), &["cannot run", "BEFORE; THREAD"]);
-    fails(counter().pin("; add | sub;"), &["`sub` is none of the calls add, get"]);
     fails(counter().pin("; add | add | add | add;"), &["`max_threads`"]);
+}
+
+#[test]
+fn a_pin_of_a_missing_operation_is_vacuous_and_hides_no_bug() {
+    fails(counter().pin("; add | sub;"), &["is vacuous", "`sub` is none of the calls add, get"]);
+    fails(losing_counter().pin("; add | sub;"), &["is not linearizable"]);
+}
+
+#[test]
+fn the_distinct_results_of_each_operation_are_listed() {
+    let result = counter().run().to_string();
+    assert!(result.ends_with("\n  `add` returned ()\n  `get` returned 0 and 1"), "{result}");
+
+    let test = counter().operation("try", |_, call| if call.number() < 8 { Err(call.number()) } else { Ok(()) });
+    let result = test.max_calls(0).pin(&format!("; {};", ["try"; 8].join(", "))).run().to_string();
+    assert!(result.ends_with("Err(4), Err(5), Ok(()) and 2 more"), "{result}");
 }
 
 /// Some order explains these results, but not one that respects real time.
@@ -83,12 +98,13 @@ fn a_spurious_failure_must_be_declared_and_needs_contention() {
 }
 
 #[test]
-fn a_condition_skips_calls() {
+fn each_condition_skips_calls() {
     let coverage = Threads::loom(|| std::sync::Arc::new(Mutex::new(0)))
         .role("voter", 2, |votes| Some(votes.clone()))
         .without_drop()
         .operation("vote", |votes, _| *votes.take().unwrap().lock().unwrap() += 1)
         .when(Option::is_some)
+        .when(|_| true)
         .run();
     // Only `vote | vote` remains, with two endings.
     assert_eq!(coverage.scenarios, 2);

@@ -43,6 +43,7 @@ fn a_later_acquire_does_not_hide_a_missing_one() {
 fn two_threads_that_spin_for_a_third_lower_the_bound() {
     let coverage = spin_lock(Acquire, Release).max_calls(0).pin("; replace | replace | replace;").run();
     assert!(coverage.to_string().contains("only 1 preemption in 1 scenario"), "{coverage}");
+    assert!(coverage.to_string().contains("code that follows a bounded spin may be untested"), "{coverage}");
 }
 
 /// `.ci/newest` also runs this with a feature of tracing that removes the log.

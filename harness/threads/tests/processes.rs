@@ -1,5 +1,6 @@
 //! What a test program prints and leaves behind.
 
+use crate::histories::counter;
 use proofmark_threads::Threads;
 use std::process::Command;
 use std::{env, thread};
@@ -9,6 +10,21 @@ fn inner_test() -> Command {
     let mut command = Command::new(env::current_exe().unwrap());
     command.args([thread::current().name().unwrap(), "--exact"]).env(INNER, "1").env_remove("RUST_TEST_NOCAPTURE");
     command
+}
+
+#[test]
+fn only_a_weak_pass_prints_a_line_past_the_capture() {
+    if env::var_os(INNER).is_some() {
+        counter().run();
+        counter().operation("send", |_, _| None::<()>).run();
+        return;
+    }
+
+    let output = inner_test().output().unwrap();
+    assert!(output.status.success(), "{output:?}");
+    let printed = String::from_utf8(output.stderr).unwrap();
+    let warnings: Vec<_> = printed.lines().filter_map(|line| Some(line.split_once(" passes, but ")?.1)).collect();
+    assert_eq!(warnings, ["`send` returned only None, and no thread ran in the middle of `send` under loom"]);
 }
 
 #[cfg(unix)]

@@ -21,7 +21,28 @@ fn an_operation_without_the_types_of_loom_is_named() {
         .operation("seen", |counters, _| counters.0.fetch_add(1, SeqCst))
         .operation("unseen", |counters, _| counters.1.fetch_add(1, SeqCst));
     let result = test.max_calls(2).run().to_string();
-    assert!(result.contains("no thread ran in the middle of `unseen`") && !result.contains("`seen`"), "{result}");
+    assert!(result.contains("no thread ran in the middle of `unseen` under loom"), "{result}");
+}
+
+#[test]
+fn an_interrupted_drop_counts_only_in_a_test_of_drops() {
+    let test = || {
+        Threads::loom(|| loom::sync::Arc::new(AtomicUsize::new(0))).role("user", 2, |count| count.clone()).max_calls(2)
+    };
+    fails(test().operation("next", |count, _| count.fetch_add(1, SeqCst)), &["is vacuous", "except `drop`"]);
+    assert_eq!(test().run().scenarios, 1);
+}
+
+#[test]
+fn a_statement_that_would_be_lost_is_refused() {
+    let refusal = |build: fn()| *std::panic::catch_unwind(build).unwrap_err().downcast::<String>().unwrap();
+    let two_forms = || {
+        let test = counter().blocking("wait", |_, _| ());
+        drop(test.nonblocking_form(|_, _| Some(())).nonblocking_form(|_, _| Some(())));
+    };
+    assert!(refusal(two_forms).contains("only one `nonblocking_form`"));
+    assert!(refusal(|| drop(Threads::loom(|| 0).role("user", 1, |_| ()).may_fail(false))).contains("must follow"));
+    assert!(refusal(|| drop(counter().random_scenarios(10, 1))).contains("at least 2 calls"));
 }
 
 #[test]
@@ -94,6 +115,35 @@ fn an_abort_names_its_scenario() {
         }
     });
     fails(test, &["aborts: the process ended", "; add | crash;"]);
+}
+
+#[test]
+fn a_successful_exit_is_no_pass() {
+    let test = counter().operation::<()>("quit", |_, _| std::process::exit(0));
+    fails(test.pin("; quit;"), &["aborts: the process ended", "| quit"]);
+}
+
+#[test]
+fn a_call_that_takes_too_much_memory_is_named() {
+    let test = counter().operation("grow", |_, _| {
+        let _memory = std::hint::black_box(vec![1_u8; 100 << 20]);
+        std::thread::sleep(Duration::MAX);
+    });
+    let texts = ["is incomplete", "100 MiB (`max_memory`)", "grow starts (unfinished)"];
+    fails(test.max_memory(100 << 20).pin("; grow;"), &texts);
+}
+
+#[cfg(unix)]
+#[test]
+fn a_stack_overflow_is_named() {
+    fn recurse(depth: u64) -> u64 {
+        if depth == 0 { 0 } else { std::hint::black_box(recurse(depth - 1)) + 1 }
+    }
+
+    let test = |test: Threads<()>| test.operation("recurse", |_, _| recurse(u64::MAX)).pin("; recurse;");
+    fails(test(Threads::loom(|| ())), &["overflows its stack of 256 KiB", "recurse starts"]);
+    fails(test(Threads::shuttle(|| ())), &["overflows its stack of 256 KiB", "recurse starts"]);
+    fails(test(Threads::real(|| ())), &["aborts", "stack overflow"]);
 }
 
 #[test]

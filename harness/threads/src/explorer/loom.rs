@@ -75,6 +75,10 @@ impl Explorer for Loom {
         thread::yield_now();
     }
 
+    fn has_yielded(&self) -> bool {
+        loom_log::yields() > 0
+    }
+
     fn signal(&self) -> Box<dyn Signal> {
         Box::<Counter>::default()
     }

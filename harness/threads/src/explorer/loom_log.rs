@@ -38,7 +38,13 @@ pub(super) fn start_trace(now: Box<dyn Fn() -> usize + Send>) {
 pub(super) fn take_trace() -> Trace {
     let Some(recorder) = lock(&RECORDER).take() else { return Trace::default() };
     let switch = |stop: &Stop| {
-        Some(Switch { thread: stop.thread, time: stop.time, place: caller_of_loom(&stop.stack.to_string())? })
+        let stack = stop.stack.to_string();
+        Some(Switch {
+            thread: stop.thread,
+            time: stop.time,
+            place: caller_of_loom(&stack)?,
+            is_in_thread_local: is_in_thread_local(&stack),
+        })
     };
     Trace {
         switches: recorder.stops.iter().filter_map(switch).collect(),
@@ -169,32 +175,60 @@ fn field(event: &Event<'_>, name: &str) -> String {
     text
 }
 
-/// Describes the frame of a backtrace that calls loom, unless it belongs to this crate.
-fn caller_of_loom(backtrace: &str) -> Option<String> {
+/// A function in a backtrace.
+struct Frame<'a> {
+    function: &'a str,
+    /// The text ` at FILE:LINE:COLUMN`, which is empty without debug information.
+    place: String,
+}
+
+impl Frame<'_> {
+    fn crate_name(&self) -> &str {
+        self.function.trim_start_matches('<').split("::").next().unwrap_or_default()
+    }
+
+    fn name(&self) -> &str {
+        self.function.rsplit("::").next().unwrap_or_default()
+    }
+}
+
+/// Returns the name of the function of loom that the user's code has called, and the frames of that code.
+fn user_frames(backtrace: &str) -> Option<(String, Vec<Frame<'_>>)> {
     let mut callee = None;
-    let mut lines = backtrace.lines().map(str::trim);
+    let mut callers = Vec::new();
+    let mut lines = backtrace.lines().map(str::trim).peekable();
     while let Some(line) = lines.next() {
         let Some((_, function)) = line.split_once(": ") else { continue };
-        match (function.trim_start_matches('<').split("::").next()?, callee) {
-            ("loom", _) => callee = function.rsplit("::").next(),
-            (_, None) | ("std" | "core" | "alloc" | "scoped_tls", _) => {}
-            ("proofmark_threads" | "generator", _) => return None,
-            (_, Some(callee)) => {
-                let place = format!("`{callee}` in {function}");
-                let next = lines.next().unwrap_or_default();
-                if next.starts_with("at ") {
-                    return Some(format!("{place} {next}"));
-                }
-                // Without line numbers, only its caller tells the uses of a wrapper apart.
-                let is_wrapper = function.ends_with(&format!("::{callee}"));
-                return Some(match next.split_once(": ") {
-                    Some((_, outer)) if is_wrapper => format!("{place}, called by {outer}"),
-                    _ => place,
-                });
-            }
+        let place = lines.next_if(|line| line.starts_with("at ")).map(|line| format!(" {line}")).unwrap_or_default();
+        let frame = Frame { function, place };
+        match frame.crate_name() {
+            "loom" if callers.is_empty() => callee = Some(frame.name().to_owned()),
+            _ if callee.is_none() => {}
+            "std" | "core" | "alloc" | "scoped_tls" if callers.is_empty() => {}
+            "proofmark_threads" | "generator" => break,
+            _ => callers.push(frame),
         }
     }
-    None
+    Some((callee?, callers))
+}
+
+/// Describes the frame of a backtrace that calls loom, unless it belongs to this crate.
+fn caller_of_loom(backtrace: &str) -> Option<String> {
+    let (callee, callers) = user_frames(backtrace)?;
+    let caller = callers.first()?;
+    let text = format!("`{callee}` in {}{}", caller.function, caller.place);
+    // Only its caller tells the uses of a wrapper apart.
+    Some(match callers.get(1) {
+        Some(outer) if caller.name().contains(&callee) => {
+            format!("{text}, called by {}{}", outer.function, outer.place)
+        }
+        _ => text,
+    })
+}
+
+fn is_in_thread_local(backtrace: &str) -> bool {
+    let is_access = |frame: &Frame<'_>| frame.crate_name() == "std" && frame.function.contains("LocalKey");
+    user_frames(backtrace).is_some_and(|(_, callers)| callers.iter().any(is_access))
 }
 
 static YIELDS: AtomicUsize = AtomicUsize::new(0);
@@ -204,3 +238,22 @@ static RECORDER: Mutex<Option<Recorder>> = Mutex::new(None);
 /// loom's number for the first thread of a scenario.
 const FIRST_THREAD: usize = 2;
 const MAX_STOPS: usize = 40;
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_pause_in_a_wrapper_names_the_line_of_its_caller() {
+        let backtrace = "0: std::thread::local::LocalKey<T>::with
+                         1: loom::sync::mutex::Mutex<T>::lock
+                                at loom/src/sync/mutex.rs:35:9
+                         2: counter::lock
+                                at src/lib.rs:3:5
+                         3: counter::next
+                                at src/lib.rs:8:6";
+        let text = "`lock` in counter::lock at src/lib.rs:3:5, called by counter::next at src/lib.rs:8:6";
+        assert_eq!(caller_of_loom(backtrace).unwrap(), text);
+        assert!(!is_in_thread_local(backtrace));
+    }
+}

@@ -5,6 +5,7 @@ use crate::test::Options;
 use std::hash::{BuildHasher, RandomState};
 use std::sync::atomic::{AtomicUsize, Ordering};
 use std::sync::{Arc, Condvar, Mutex};
+use std::time::Duration;
 use std::{hint, thread};
 
 pub(crate) struct Real;
@@ -16,6 +17,10 @@ impl Explorer for Real {
 
     fn remedy(&self) -> &'static str {
         "Real threads need two idle processors, or more `runs`."
+    }
+
+    fn shares_thread(&self) -> bool {
+        false
     }
 
     fn processors(&self) -> usize {
@@ -64,6 +69,11 @@ impl Explorer for Real {
         thread::yield_now();
     }
 
+    fn pause(&self) {
+        // Unlike a spin, this lets the others run even on one processor.
+        thread::sleep(PAUSE);
+    }
+
     fn signal(&self) -> Box<dyn Signal> {
         Box::<Counter>::default()
     }
@@ -71,5 +81,6 @@ impl Explorer for Real {
 
 define_counter!();
 
+const PAUSE: Duration = Duration::from_micros(20);
 const SPINS_PER_YIELD: usize = 2_000;
 const MAX_DELAY_SPINS: u64 = 32;

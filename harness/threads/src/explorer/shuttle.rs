@@ -48,8 +48,12 @@ impl Explorer for Shuttle {
     }
 
     fn ticker(&self, _: bool) -> Box<dyn Fn() + Send + Sync> {
+        Box::new(|| Shuttle.pause())
+    }
+
+    fn pause(&self) {
         // Unlike `yield_now`, this does not lower the thread's priority.
-        Box::new(|| thread::sleep(Duration::ZERO))
+        thread::sleep(Duration::ZERO);
     }
 
     fn yield_now(&self) {

@@ -1,0 +1,138 @@
+//! Tells whether the object or a limit of the explorer has ended an execution, and names the remedy.
+
+use crate::explorer::{Explorer, STACK_BYTES, Trace};
+use crate::protocol::{Failure, Kind};
+use crate::test::Test;
+use crate::value;
+use proofmark_check::internal::panic_text;
+use proofmark_check::text::duration;
+use proofmark_child::internal::panics::{self, PanicKind};
+use proofmark_child::internal::process::message_of;
+use std::any::Any;
+use std::panic::PanicHookInfo;
+
+pub(crate) fn of_panic(panic: &PanicHookInfo<'_>, explorer: &dyn Explorer) -> Failure {
+    let message = message_of(panic);
+    let place = panic.location().map(ToString::to_string).unwrap_or_default();
+    match panics::evidence_of(&message) {
+        PanicKind::Limit => of_limit(&message),
+        PanicKind::Wrong(panics::NO_DEADLOCK) => of_deadlock(&message, &place),
+        PanicKind::Wrong(panics::RACES) => {
+            // loom's first two threads only start those of the scenario.
+            let rename =
+                |text: String, id: usize| text.replace(&format!("thread #{id}"), &format!("thread {}", id - 1));
+            Failure::new(Kind::Race, (2..5).fold(message.replace("thread #1", "main thread"), rename))
+        }
+        // loom's receiver drains its channel when it is dropped.
+        PanicKind::Wrong(panics::LEAKS) if message.starts_with("Messages leaked") => Failure::new(
+            Kind::Incomplete,
+            "loom's channel cannot model a `send` after the drop of its receiver. Keep the receiver in a role \
+             `without_drop`, or use shuttle.\nIf there is no such `send`, the object leaks the receiver.",
+        ),
+        PanicKind::Wrong(evidence) if evidence == panics::LEAKS || message.starts_with(value::LEAKED) => {
+            Failure::new(Kind::Leak, message)
+        }
+        PanicKind::Wrong(_) => of_assertion(&message, &place, explorer),
+    }
+}
+
+/// Explains an unwinding that has bypassed the panic hook. Coroutines report a stack overflow in that way.
+pub(crate) fn of_unwinding(payload: &(dyn Any + Send)) -> Failure {
+    if let Some(text) = panic_text(payload) {
+        return Failure::new(Kind::Panic, text);
+    }
+    let text = format!(
+        "a thread overflows its stack of {} KiB, or calls `resume_unwind`. Look for endless recursion, and keep large \
+         values on the heap.",
+        STACK_BYTES >> 10
+    );
+    Failure::new(Kind::Incomplete, text)
+}
+
+pub(crate) fn of_hang(test: &Test) -> Failure {
+    let time = duration(test.options.run_timeout.as_secs_f64());
+    let text = format!("an interleaving hangs: it has not ended after {time} (`run_timeout`)");
+    match value::unfinished_write() {
+        Some(place) if test.explorer.shares_thread() => {
+            let advice = "Another may be waiting for a lock of std around it. Protect the value with shuttle's types.";
+            Failure::new(Kind::Hang, format!("{text}\nOne thread is writing a value ({place}). {advice}"))
+        }
+        _ => Failure::new(Kind::Hang, text),
+    }
+}
+
+/// Adds advice to a failure in which threads may have used each other's thread-locals.
+pub(crate) fn note_thread_locals(failure: &mut Failure, trace: &Trace) {
+    if trace.switches.iter().any(|switch| switch.is_in_thread_local) && !failure.text.contains(SHARED_THREAD_LOCALS) {
+        failure.text += "\nA thread pauses while it uses a thread-local. ";
+        failure.text += SHARED_THREAD_LOCALS;
+    }
+}
+
+fn of_limit(message: &str) -> Failure {
+    let text = if message.contains("exceeded max") {
+        "an interleaving is longer than `max_branches`. Raise it, or make each spin loop yield. If they all do, this may \
+         be a livelock.\nUnder loom, a loop that spins on `swap` can also miss a `store` for ever: unlock with `swap`."
+    } else if message.contains("threads.len() <") {
+        "loom can run only three threads, including those that the object starts. If it starts one, set \
+         `max_threads(2)`; otherwise use shuttle."
+    } else if message.contains("determinis") {
+        &format!("{message}\nStatics and thread-locals of std outlive an interleaving. Reset them in the constructor.")
+    } else {
+        message
+    };
+    Failure::new(Kind::Incomplete, text)
+}
+
+fn of_deadlock(message: &str, place: &str) -> Failure {
+    // loom lists the callers of the blocking functions. Only for `wait_timeout` is that caller in its own `Condvar`.
+    let with_slashes = |text: &str| text.replace(r"\\", "/").replace('\\', "/");
+    if let Some((source, _)) = with_slashes(place).rsplit_once("/rt/")
+        && with_slashes(message).contains(&format!("{source}/sync/condvar.rs"))
+    {
+        let text = format!("a thread is in `wait_timeout`, which never expires under loom. {TIMED_WAITS}");
+        return Failure::new(Kind::TimedWait, text);
+    }
+
+    // shuttle does not tell where its threads wait.
+    if message.starts_with("deadlock! blocked tasks") {
+        let text = format!("all threads are blocked\nNo timed wait expires under shuttle. {TIMED_WAITS}");
+        return Failure::new(Kind::Deadlock, text);
+    }
+    Failure::new(Kind::Deadlock, "all threads are blocked")
+}
+
+fn of_assertion(message: &str, place: &str, explorer: &dyn Explorer) -> Failure {
+    let says = |texts: &[&str]| texts.iter().any(|text| message.contains(text));
+    let text = format!("{message} ({place})");
+    if message.starts_with(value::OVERLAP) {
+        Failure::new(Kind::Race, text)
+    } else if says(&["invalid internal loom state"]) && place.contains("rwlock.rs") {
+        let text = "loom cannot model a thread that holds two read locks of one `RwLock`. Release the first, since \
+                    std's lock can deadlock there if a writer waits.";
+        Failure::new(Kind::Incomplete, text)
+    } else if says(&LOOM_ASSERTIONS) {
+        Failure::new(Kind::Incomplete, format!("loom cannot model this interleaving: {text}"))
+    } else if says(&["the context of a Tokio 1.x runtime"]) {
+        let advice = "The closures run on other threads, which have no runtime even under `#[tokio::test]`. Leave out \
+                      timers and tasks, or call `block_on` of your own runtime in an `operation` of `Threads::real`.";
+        Failure::new(Kind::Unusable, format!("{text}\n{advice}"))
+    } else if says(&["already borrowed", "already mutably borrowed"]) && explorer.shares_thread() {
+        Failure::new(Kind::Panic, format!("{text}\nThis `RefCell` may be a thread-local. {SHARED_THREAD_LOCALS}"))
+    } else {
+        Failure::new(Kind::Panic, text)
+    }
+}
+
+const SHARED_THREAD_LOCALS: &str =
+    "Under loom and shuttle, all threads share those of std: use the explorer's `thread_local!`.";
+const TIMED_WAITS: &str = "Add an operation that can time out with `blocking`, and let its `nonblocking_form` return \
+                           `None` where it waits. To test the timeout too, use `Threads::real`.";
+/// Panics of loom 0.7 that correct code can cause: by unparking a thread that is blocked on something else, with two
+/// stores that loom cannot order, or with `recv_timeout`.
+const LOOM_ASSERTIONS: [&str; 4] = [
+    "expected to be able to acquire",
+    "assertion failed: state.notified",
+    "left: VersionVec",
+    "not supported yet in Loom",
+];

@@ -1,0 +1,69 @@
+//! Several specifications, and flawed ones.
+
+use crate::fails;
+use crate::histories::counter;
+use proofmark_threads::{Call, Sequential};
+use std::hash::{Hash, Hasher};
+
+/// A specification that starts in the default state.
+struct Rule<S>(fn(&S, &str, Option<&String>) -> Option<S>);
+
+impl<S: Clone + Default + Eq + Hash> Sequential for Rule<S> {
+    type State = S;
+    type Operation = Call;
+    type Response = String;
+
+    fn initial(&self) -> S {
+        S::default()
+    }
+
+    fn after(&self, state: &S, call: &Call, response: Option<&String>) -> Option<S> {
+        self.0(state, call.name(), response)
+    }
+}
+
+fn count(count: usize, name: &str, response: Option<&String>) -> Option<usize> {
+    if name == "add" {
+        return Some(count + 1);
+    }
+    response.is_none_or(|response| *response == count.to_string()).then_some(count)
+}
+
+#[test]
+fn all_specifications_must_hold() {
+    let right = || Rule(|&state, name, response| count(state, name, response));
+    let wrong = || Rule(|_, name, response| count(0, name, response));
+    let test = || counter().max_calls(0).pin("add;; get");
+    test().specification(right()).specification(right()).run();
+    fails(test().specification(wrong()).specification(right()), &["is not linearizable"]);
+    fails(test().specification(right()).specification(wrong()), &["is not linearizable"]);
+}
+
+#[test]
+fn a_contradiction_is_refused_if_it_can_hide_a_lost_wakeup() {
+    let needs_response = || Rule(|&state, name, response| count(state, name, Some(response?)));
+    counter().specification(needs_response()).run();
+
+    let test = || counter().future("wait", async |_, _| 0).specification(needs_response());
+    fails(test().pin("; wait;"), &["cannot run: the specification contradicts itself", "`wait → 0`"]);
+    fails(test(), &["contradicts itself", "`add → ()`"]);
+}
+
+#[test]
+fn a_field_that_equality_omits_raises_no_false_alarm() {
+    #[derive(Clone, Default, Eq)]
+    struct Ignored(usize);
+
+    impl PartialEq for Ignored {
+        fn eq(&self, _: &Self) -> bool {
+            true
+        }
+    }
+
+    impl Hash for Ignored {
+        fn hash<H: Hasher>(&self, _: &mut H) {}
+    }
+
+    let rule = Rule(|state: &Ignored, name, response| count(state.0, name, response).map(Ignored));
+    assert_eq!(counter().specification(rule).run().scenarios, 6);
+}
