@@ -87,6 +87,7 @@ fn registry(version: &str) -> Registry {
         "broken" => registry.driver("counter", "A counter", broken),
         "fixed" => registry.driver("counter", "A counter", || counter(SMALL, |_| 0)),
         "smaller" => registry.driver("counter", "A counter", || counter(Counter { limit: 1, ..SMALL }, |_| 0)),
+        "excluded" => registry.driver("counter", "A counter", || broken().exclude(|action| *action == Action::Reset)),
         _ => registry
             .driver("panics", "", || counter(SMALL, |_| 0).exclude(|_| panic!("no selection")))
             .driver("sound", "A counter", || counter(SMALL, |_| 0))
@@ -244,16 +245,19 @@ fn a_failure_of_a_command_or_of_a_test_is_replayed_on_the_code() {
         let id = &project.store().ids()[0];
         project.run("broken", &format!("pin {id}"), 0);
 
-        for (version, code, verdict) in
-            [("broken", 30, "reproduced"), ("fixed", 0, "harmless"), ("smaller", 21, "changed")]
-        {
+        for (version, code, verdict) in [
+            ("broken", 30, "reproduced"),
+            ("fixed", 0, "harmless"),
+            ("smaller", 0, "harmless"),
+            ("excluded", 21, "changed"),
+        ] {
             assert_eq!(project.json(version, &format!("replay {id}"), code)["verdict"], verdict);
             assert_eq!(project.json(version, "verify", code)["pinned"].is_string(), code != 0);
         }
         let judge = |version| corpus::judge(&registry(version), &project.store().path(id));
         assert!(matches!(judge("broken"), Ok(PinnedResult::Fails { .. })));
         assert!(matches!(judge("fixed"), Ok(PinnedResult::Holds)));
-        assert!(judge("smaller").is_err());
+        assert!(judge("excluded").is_err());
 
         let error = if command == "test" { "several drivers have the model `Counter`" } else { "no driver is named" };
         assert_contains(&project.run("all", &format!("replay {id}"), 2), &[error]);

@@ -265,6 +265,8 @@ impl<M, C> Driver<M, C> {
 
     /// Checks the model's properties, and tests the code: first in a tour of all transitions, then in random walks.
     ///
+    /// If a pass is much weaker than it looks, it prints a warning that `cargo test` does not hide.
+    ///
     /// # Panics
     /// Unless the code conforms. The message starts with the model's name and one of these:
     ///
@@ -273,7 +275,7 @@ impl<M, C> Driver<M, C> {
     /// | `diverges` | The code differs from the model, fails, panics or hangs. The steps are shown and saved. |
     /// | `violates` | The model violates one of its own properties. |
     /// | `is incomplete` | The tour or the check of the model was cut short. |
-    /// | `is vacuous` | An action never ran, or the comparisons accept everything. |
+    /// | `is vacuous` | A kind of action never ran, the code refused everything, or the comparisons accept everything. |
     #[track_caller]
     pub fn run(self) -> Coverage {
         let link = self.into_link();
@@ -285,6 +287,7 @@ impl<M, C> Driver<M, C> {
         let outcome = test::run(&link);
         test::require_conformance(&link.name, &outcome);
         println!("{} conforms: {}", link.name, plain_lines(&outcome.coverage.to_string()));
+        test::warn(&outcome.weaknesses);
         outcome.coverage
     }
 

@@ -3,7 +3,10 @@
 mod actions;
 mod background;
 mod failures;
+mod gaps;
 mod log;
+mod machine;
 mod pins;
 mod process;
+mod unusual_models;
 mod verdicts;

@@ -26,7 +26,8 @@ pub struct Coverage {
     pub refused: u64,
     /// Number of times that the code performed an action that the model ignores.
     pub ignored: u64,
-    /// Number of times that the code took each kind of action. A kind is usually a variant of the model's enum.
+    /// Number of times that the code took each kind of action. A kind is usually a variant of the model's enum. Nested
+    /// variants have no entries.
     pub actions: BTreeMap<String, u64>,
     /// Sentences about what was not tested.
     pub reservations: Vec<String>,

@@ -2,7 +2,7 @@
 
 use super::explanation::explanation;
 use super::steps::{self, plain, plain_lines};
-use super::{store, verdict};
+use super::{reservation, store, verdict};
 use proofmark_check::counterexample_file::counterexamples;
 use proofmark_check::steps_text::{Format, UNSTYLED};
 use proofmark_check::text::count;
@@ -10,14 +10,18 @@ use proofmark_check::verdict::{Judgement, PropertyVerdict, Verdict};
 use proofmark_check::{Comparison, Step};
 use std::fmt::Write as _;
 
-/// Fails the test unless the verdict is *ok*. `next` says what to do about a violation.
+/// Fails the test unless the verdict is *ok*, and warns of a weak one. `next` says what to do about a violation.
 ///
 /// # Panics
 /// Unless the verdict is *ok*.
 #[track_caller]
 pub fn require_ok(title: &str, judgement: &Judgement, comparison: &Comparison, next: &str) {
     match judgement.verdict {
-        Verdict::Ok => {}
+        Verdict::Ok => {
+            if let Some(clause) = verdict::weakness(judgement) {
+                reservation::print(&plain(&clause));
+            }
+        }
         Verdict::Violated => panic!("{}{}{next}", violation(title, judgement), save(judgement)),
         Verdict::Incomplete => panic!("{}", incomplete(title, judgement, comparison)),
         Verdict::Vacuous => panic!("{}", vacuous(title, judgement)),

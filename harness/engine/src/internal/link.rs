@@ -6,16 +6,17 @@
 //! | Module | Job |
 //! | --- | --- |
 //! | `roles` | what the user has said about the actions |
+//! | `kinds`, `determinism` | the kinds of an action; whether the model repeats its answers |
 //! | `graph` | the model's states and transitions, by number |
-//! | `record` | what happened in a run |
+//! | `record`, `moves` | what happened in a run, and how often for each kind |
 //! | `candidates` | the states that explain a run, and the actions that can be requested in all of them |
-//! | `filter` | the comparisons, which remove candidates |
+//! | `exact`, `filter` | the states that comparisons get, and the comparisons, which remove candidates |
 //! | `machine`, `code` | where the user's closures run, and the closures |
 //! | `inbox`, `thread_tags`, `panics` | the panics of a run, those of other threads, and the hook |
 //! | `map`, `plan` | where the code has been, and what a run requests next |
 //! | `conditions`, `journal`, `run` | what runs adapt to the code, their notes in a child process, and one run |
 //! | `workers`, `experiments` | many runs on several threads, hangs, and whether a run is to blame |
-//! | `tally`, `search` | the tour and the walks, and what they have covered |
+//! | `liveness`, `tally`, `search` | the tour and the walks, and what they have covered or missed |
 //! | `transcript`, `divergence`, `shrink`, `pin` | a failure, for people and for files |
 //! | `recovery`, `symptom`, `incarnation` | the runs before and after a crash, which `proofmark-sim` arranges |
 //! | `test` | the verdict of a `#[test]` function |
@@ -25,16 +26,21 @@ mod candidates;
 pub(crate) mod child;
 mod code;
 mod conditions;
+mod determinism;
 mod divergence;
+mod exact;
 mod experiments;
 pub(crate) mod filter;
 mod graph;
 mod inbox;
 mod incarnation;
 mod journal;
+mod kinds;
 mod last_words;
+mod liveness;
 mod machine;
 mod map;
+mod moves;
 mod panics;
 mod pin;
 mod plan;
@@ -129,10 +135,18 @@ pub struct Outcome {
     pub verdict: Verdict,
     /// The coverage, up to a failure.
     pub coverage: Coverage,
+    /// Clauses about what makes a pass much weaker than it looks.
+    pub weaknesses: Vec<String>,
     /// The check of the model's own properties; `None` if it has none, or if a pin has failed before.
     pub model: Option<(Judgement, Comparison)>,
     /// The pins that have passed, and on a [`Machine`] also the other runs.
     pub paths: Vec<Path>,
+}
+
+impl Outcome {
+    fn without_search(verdict: Verdict) -> Self {
+        Self { verdict, coverage: Coverage::default(), weaknesses: Vec::new(), model: None, paths: Vec::new() }
+    }
 }
 
 /// The verdict of a link.
@@ -187,23 +201,25 @@ impl Link {
     /// are known to remain as `queue`.
     ///
     /// # Errors
-    /// If the driver lacks a closure, a pin cannot be read, or the options do not fit the model.
+    /// If the driver lacks a closure, a pin cannot be read, the model is random, or the options do not fit it.
     ///
     /// # Panics
     /// If the model, the runtime, or a closure that selects actions panics.
     pub fn run(&self, watch: &dyn Watch) -> Result<Outcome, String> {
         self.code.validate()?;
         let mut paths = Vec::new();
+        let mut pin_reservations = Vec::new();
         for file in &self.options.pins {
-            if let Some(verdict) = pin::judge(self, file, &mut paths, watch)? {
-                return Ok(Outcome { verdict, coverage: Coverage::default(), model: None, paths });
+            if let Some(verdict) = pin::judge(self, file, &mut paths, &mut pin_reservations, watch)? {
+                return Ok(Outcome { paths, ..Outcome::without_search(verdict) });
             }
         }
 
         let mut settings = self.config.settings.clone();
-        settings.options.memory = settings.options.memory.or_else(memory::safe_share);
-        let mut graph = Graph::new(&self.model, &self.roles);
+        settings.options.memory = self.max_memory();
+        let mut graph = Graph::new(&self.model, &self.roles)?;
         graph.explore(self.graph_limit(), settings.options.memory, watch);
+        determinism::check_states(&self.model, &graph.expanded_states())?;
 
         let model = self.check_model(&graph, settings, watch)?;
         let mut model_cut = None;
@@ -213,14 +229,17 @@ impl Link {
                 verdict::Verdict::Incomplete if comparison.undecided.is_empty() => {
                     model_cut = Some(super::verdict::incomplete(judgement, super::verdict::unlabelled));
                 }
-                _ => return Ok(Outcome { verdict: Verdict::WrongModel, coverage: Coverage::default(), model, paths }),
+                _ => return Ok(Outcome { model, paths, ..Outcome::without_search(Verdict::WrongModel) }),
             }
         }
 
         let context = Context::new(self, graph, model_cut.is_some());
-        let (mut verdict, mut coverage) = search::search(&context, &mut paths, watch);
-        if model.is_none() {
-            coverage.reservations.push("the model has no properties of its own".to_owned());
+        let Outcome { mut verdict, mut coverage, mut weaknesses, paths: runs, .. } = search::search(&context, watch);
+        paths.extend(runs);
+        coverage.reservations.extend(pin_reservations);
+        match &model {
+            Some((judgement, _)) => weaknesses.extend(super::verdict::weakness(judgement)),
+            None => coverage.reservations.push("the model has no properties of its own".to_owned()),
         }
         coverage.reservations.extend(self.unused_statements(model.is_some()));
         if context.conditions().needs_new_threads {
@@ -234,7 +253,7 @@ impl Link {
                 coverage.reservations.push(reason);
             }
         }
-        Ok(Outcome { verdict, coverage, model, paths })
+        Ok(Outcome { verdict, coverage, weaknesses, model, paths })
     }
 
     /// Repeats a saved failure.
@@ -273,6 +292,10 @@ impl Link {
         // A step of a walk computes about ten transitions, so a small sample does not wait long for a large model.
         let of_sample = self.options.sample.map_or(u64::MAX, |steps| steps.saturating_mul(10).max(10_000));
         self.options.max_transitions.min(of_sample)
+    }
+
+    fn max_memory(&self) -> Option<u64> {
+        self.config.settings.options.memory.or_else(memory::safe_share)
     }
 
     fn check_model(

@@ -44,6 +44,16 @@ pub fn partly_tested(judgement: &Judgement, label: Label) -> Vec<String> {
     clauses.collect()
 }
 
+/// Returns a clause about the properties that are [partly tested](partly_tested), if any are.
+pub(super) fn weakness(judgement: &Judgement) -> Option<String> {
+    let partly = properties(judgement, PropertyVerdict::Holds).filter(|property| property.witnessed.contains_key(LEFT));
+    let names: Vec<_> = partly.map(|property| format!("`{}`", property.name)).collect();
+    if names.is_empty() {
+        return None;
+    }
+    Some(format!("the model's boundary leaves {} only partly tested", names.join(", ")))
+}
+
 fn properties(judgement: &Judgement, verdict: PropertyVerdict) -> impl Iterator<Item = &JudgedProperty> {
     judgement.properties.iter().filter(move |property| property.verdict == verdict)
 }

@@ -108,6 +108,7 @@ impl ReplaySummary {
     /// Summarises a replay.
     pub fn of(replay: &Replay) -> Self {
         let (verdict, reason) = match replay {
+            Replay::Passes { disabled: Some(clause), .. } => (ConformVerdict::Ok, clause.clone()),
             Replay::Passes { was_flaky: true, .. } => {
                 (ConformVerdict::Ok, "these steps pass, but their failure was flaky, so the bug may remain".to_owned())
             }

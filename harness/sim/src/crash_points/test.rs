@@ -9,7 +9,6 @@ use crate::campaign::statics;
 use crate::util::{Progress, lock};
 use proofmark_check::text::{abridge, count, duration, plural};
 use proofmark_engine::internal::link::{Link, Path, RecoveringLink, Recovery, Rule, Symptom, Verdict, test};
-use proofmark_engine::internal::reservation;
 use proofmark_engine::internal::search::in_turn;
 use proofmark_engine::internal::steps::plain_lines;
 use proofmark_scenario::{FaultKind, saved};
@@ -74,7 +73,7 @@ pub(super) fn run(mut link: Link, recovery: Recovery, options: &Options) -> Cove
             runs: outcome.paths.len(),
             finished_runs: 0,
         };
-        Ok::<_, Infallible>(test.judge(&outcome.paths))
+        Ok::<_, Infallible>(test.judge(&outcome.paths, &outcome.weaknesses))
     });
     match verdict {
         Ok(coverage) => {
@@ -100,7 +99,7 @@ struct Test<'a> {
 
 impl Test<'_> {
     /// Returns the coverage, or the text that follows the model's name in a panic.
-    fn judge(mut self, paths: &[Path]) -> Result<Coverage, String> {
+    fn judge(mut self, paths: &[Path], tour_weaknesses: &[String]) -> Result<Coverage, String> {
         let mut ended = self.run_batches(paths);
         if let Err(Stop::Failed(failure)) = &ended
             && let Some(search) = self.search.with_new_process_ids(failure)
@@ -164,9 +163,8 @@ impl Test<'_> {
             return Err(format!("is vacuous: {reason}"));
         }
 
-        if !weaknesses.is_empty() {
-            reservation::print(&weaknesses.join("; "));
-        }
+        weaknesses.extend_from_slice(tour_weaknesses);
+        test::warn(&weaknesses);
         Ok(coverage)
     }
 

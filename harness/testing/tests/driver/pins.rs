@@ -1,6 +1,8 @@
 //! Saved failures as regression tests.
 
 use super::log::{Action, correct, fails_with, lossy, steps, with_effect};
+use super::machine::Machine;
+use proofmark_testing::drive;
 use std::fs;
 use std::path::PathBuf;
 use std::sync::atomic::{AtomicUsize, Ordering::Relaxed};
@@ -51,6 +53,34 @@ fn a_pin_whose_steps_are_gone_is_vacuous() {
     let driver = correct().exclude(|&action| action == Action::Sync).pin(saved_failure());
     let message = fails_with(driver, "Log is vacuous: the pin ");
     assert!(message.contains("its step 3, Sync, can no longer be requested"), "{message}");
+}
+
+#[test]
+fn a_disabled_step_means_fixed_but_a_missing_action_does_not() {
+    // The code fails at its third step.
+    let test = |model: Machine<u8, char>| {
+        drive!(model).create(|_| Ok(())).perform(|(), _, step| step.returns(0, |model| model.after / 3)).walk_steps(0)
+    };
+    let up_to_three = |&count: &u8, _| (count < 3).then_some(count + 1);
+    let up_to_two = |&count: &u8, _| (count < 2).then_some(count + 1);
+    let file = file_in(&fails_with(test(Machine::new(|_| vec!['a'], up_to_three)), "Machine diverges"));
+
+    let with_guard = Machine::new(|_| vec!['a'], up_to_two);
+    let not_listed = Machine::new(|&count| if count < 2 { vec!['a'] } else { Vec::new() }, up_to_three);
+    for fixed in [with_guard, not_listed] {
+        let coverage = test(fixed).pin(&file).run();
+        assert!(coverage.to_string().contains("ends early: the model now disables step 3, 'a'"), "{coverage}");
+    }
+
+    let renamed = Machine::new(|_| vec!['b'], up_to_three);
+    let smaller = Machine::new(|_| vec!['a'], up_to_three).within(|&count| count < 3);
+    for (model, reason) in [
+        (renamed, "its step 1, 'a', is no longer an action of the model"),
+        (smaller, "its step 3, 'a', can no longer be requested"),
+    ] {
+        let message = fails_with(test(model).pin(&file), "Machine is vacuous: the pin ");
+        assert!(message.contains(reason), "{message}");
+    }
 }
 
 #[test]

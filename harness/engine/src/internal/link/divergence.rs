@@ -38,7 +38,12 @@ impl Divergence {
     pub(super) fn new(context: &Context, record: &Record) -> Self {
         let cause = record.cause.as_ref().expect("the run has not passed");
         let (transcript, failure) = transcript::describe(context, record, cause);
-        Self { transcript, failure, remarks: Vec::new(), pinned_in: None }
+        let mut remarks = Vec::new();
+        if failure.rule == Rule::Agreement && context.graph.omits_variables() && !context.link.roles.is_deterministic()
+        {
+            remarks.push(OMITTED_VARIABLE.to_owned());
+        }
+        Self { transcript, failure, remarks, pinned_in: None }
     }
 
     pub(super) fn verdict(self) -> Verdict {
@@ -118,6 +123,9 @@ impl Divergence {
         counterexample_file::keep(&request(name, &Options::default()), self.failure.rule.name(), KIND, found)
     }
 }
+
+const OMITTED_VARIABLE: &str = "The model's `==` omits a variable, so choices and internal steps that differ only there \
+    count as one. If this comparison reads that variable, add it to `PartialEq` and `Hash`.";
 
 /// Limits on the text of one state's differences.
 const MAX_DIFFERENCES: usize = 5;

@@ -1,6 +1,7 @@
 //! The comparisons of one call of `perform` or `agree`, which remove candidates.
 
 use super::candidates::{Candidate, Candidates};
+use super::exact::ExactStates;
 use super::graph::Graph;
 use super::panics;
 use super::record::{Manner, Mismatch};
@@ -13,6 +14,7 @@ use std::sync::atomic::{AtomicBool, Ordering};
 /// The candidates of a run, for the duration of one call.
 pub(crate) struct Filter<'a> {
     pub(super) graph: &'a Graph,
+    pub(super) exact: &'a ExactStates,
     pub(super) candidates: &'a mut Candidates,
     pub(super) findings: &'a mut Findings,
     /// Unrelated states, which show whether a comparison can reject anything.
@@ -44,7 +46,7 @@ pub(crate) struct ErasedTransition<'a> {
 impl<'a> Filter<'a> {
     /// Returns the state before the requested action in the simplest behaviour.
     pub(crate) fn before(&self) -> &'a AnyState {
-        self.graph.state(self.candidates.all[0].before)
+        self.exact.before(self.graph, &self.candidates.all[0])
     }
 
     /// Notes that the user has asked for that state.
@@ -64,8 +66,8 @@ impl<'a> Filter<'a> {
         let is_rejected = |decoy: &&'a AnyState| !panics::tolerate(|| fits(decoy)).unwrap_or(false);
         self.findings.is_selective |= self.decoys.iter().any(is_rejected);
 
-        let graph = self.graph;
-        let state = |candidate: &Candidate| graph.state(candidate.state);
+        let Self { graph, exact, .. } = *self;
+        let state = |candidate: &Candidate| exact.after(graph, candidate);
         self.narrow(Some(name), code, &|candidate| fits(state(candidate)), &|candidate| expected(state(candidate)))
     }
 
@@ -79,11 +81,11 @@ impl<'a> Filter<'a> {
         // A result such as `()` cannot be wrong.
         self.findings.is_selective |= size_of_val(code) > 0;
 
-        let graph = self.graph;
+        let Self { graph, exact, .. } = *self;
         let transition = |candidate: &Candidate| ErasedTransition {
-            before: graph.state(candidate.before),
+            before: exact.before(graph, candidate),
             action: graph.action(candidate.action),
-            after: graph.state(candidate.state),
+            after: exact.after(graph, candidate),
         };
         // The model has no result for an action that it forbids.
         let passes = |candidate: &Candidate| candidate.manner == Manner::Refused || fits(transition(candidate));

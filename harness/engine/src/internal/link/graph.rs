@@ -3,16 +3,19 @@
 //! All runs share the graph of a model that is small enough for a tour. Otherwise each run has a graph of its own, which
 //! grows along its path.
 
+use super::determinism::Order;
+use super::kinds::{Kind, MAX_KINDS, kind_names};
 use super::roles::{Roles, Usage};
 use foldhash::quality::FixedState;
 use proofmark_check::distinct::Distinct;
+use proofmark_check::internal::debug_line;
 use proofmark_check::{AnyAction, AnyModel, AnyState, Progress, Watch, memory};
-use proofmark_vocabulary::{Describe, Model};
+use proofmark_vocabulary::Model;
 use std::collections::VecDeque;
 use std::fmt::{self, Debug};
 use std::hash::{BuildHasher, Hash, Hasher};
 use std::ops::{Deref, Range};
-use std::sync::Arc;
+use std::sync::atomic::{AtomicBool, Ordering::Relaxed};
 use std::time::Instant;
 
 pub(super) type StateId = u32;
@@ -38,6 +41,9 @@ pub(super) struct Graph {
     /// Number of steps to the farthest state that the code can reach.
     pub(super) depth: u32,
     extent: Extent,
+    order: Order,
+    /// Whether two equal states are known to have different texts.
+    omits_variables: AtomicBool,
 }
 
 struct Node {
@@ -63,6 +69,12 @@ pub(super) struct Edge {
     pub(super) is_request: bool,
 }
 
+impl Edge {
+    pub(super) fn is_change(&self) -> bool {
+        self.to != self.from
+    }
+}
+
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(super) enum Status {
     Enabled,
@@ -73,21 +85,17 @@ pub(super) enum Status {
 struct ActionFacts {
     usage: Usage,
     kind: usize,
+    nested_kinds: Box<[usize]>,
     /// The action that was listed after this one last time. Trying it first saves most lookups by text.
     follower: ActionId,
     /// The last state that got an edge with this action.
     last_state: Option<StateId>,
 }
 
-/// A kind of action.
-#[derive(Clone)]
-pub(super) struct Kind {
-    pub(super) name: Arc<str>,
-    /// Whether the model lists such an action that is neither excluded nor internal.
-    pub(super) is_required: bool,
-    /// Whether the model has a transition of this kind.
-    pub(super) is_enabled: bool,
-    pub(super) has_excluded: bool,
+impl ActionFacts {
+    fn kinds(&self) -> impl Iterator<Item = usize> {
+        std::iter::once(self.kind).chain(self.nested_kinds.iter().copied())
+    }
 }
 
 #[derive(Clone, Copy, PartialEq, Eq)]
@@ -100,14 +108,23 @@ enum Extent {
 
 impl Graph {
     /// Returns a graph with only the initial states.
-    pub(super) fn new(model: &AnyModel, roles: &Roles) -> Self {
+    ///
+    /// # Errors
+    /// If the model is random.
+    pub(super) fn new(model: &AnyModel, roles: &Roles) -> Result<Self, String> {
+        let order = Order::of(model, roles)?;
         let mut initial = model.init_states();
         initial.retain(|state| model.within_boundary(state));
-        Self::starting_at(model, roles, initial)
+        order.apply(&mut initial);
+        Ok(Self::with_states(model, roles, order, initial))
     }
 
-    /// Returns a graph with only these states, which count as its initial ones.
-    pub(super) fn starting_at(model: &AnyModel, roles: &Roles, initial: Vec<AnyState>) -> Self {
+    /// Returns a graph of the same model with only these states, which count as its initial ones.
+    pub(super) fn starting_at(&self, initial: Vec<AnyState>) -> Self {
+        Self::with_states(&self.model, &self.roles, self.order, initial)
+    }
+
+    fn with_states(model: &AnyModel, roles: &Roles, order: Order, initial: Vec<AnyState>) -> Self {
         let mut graph = Self {
             model: model.clone(),
             roles: roles.clone(),
@@ -122,6 +139,8 @@ impl Graph {
             initial: 0,
             depth: 0,
             extent: Extent::Partial,
+            order,
+            omits_variables: AtomicBool::new(false),
         };
         for state in initial {
             graph.add_state(state);
@@ -186,6 +205,33 @@ impl Graph {
         self.extent = Extent::Whole;
     }
 
+    /// Takes some edges again, and notes if one leads to a state that equals the stored one but has another text.
+    ///
+    /// Texts are slow, so it takes the edges in a random order, and stops after about `max_bytes` of text.
+    pub(super) fn look_for_omitted_variables(&self, mut edges: Vec<EdgeId>, max_bytes: usize) {
+        let mut rng = fastrand::Rng::with_seed(0);
+        let mut bytes = 0;
+        while !edges.is_empty() && bytes < max_bytes && !self.omits_variables() {
+            let edge = self.edges[edges.swap_remove(rng.u32(..edges.len() as u32) as usize) as usize];
+            if edge.status == Status::Enabled
+                && let Some(next) = self.model.next_state(self.state(edge.from), self.action(edge.action).clone())
+            {
+                let stored = self.state(edge.to);
+                let text = format!("{next:?}");
+                bytes += text.len().max(MIN_TEXT_BYTES);
+                // The second comparison ignores the order within hash tables.
+                if text != format!("{stored:?}") && debug_line(&next) != debug_line(stored) {
+                    self.omits_variables.store(true, Relaxed);
+                }
+            }
+        }
+    }
+
+    /// Returns whether the model's `==` is known to omit a variable.
+    pub(super) fn omits_variables(&self) -> bool {
+        self.omits_variables.load(Relaxed)
+    }
+
     /// Returns whether every state that the code can reach has its edges.
     pub(super) fn allows_tour(&self) -> bool {
         self.extent != Extent::Partial
@@ -197,6 +243,12 @@ impl Graph {
 
     pub(super) fn states(&self) -> &[AnyState] {
         self.states.all()
+    }
+
+    /// Returns the states whose actions the model has listed.
+    pub(super) fn expanded_states(&self) -> Vec<&AnyState> {
+        let states = self.states().iter().zip(&self.nodes);
+        states.filter(|(_, node)| node.is_inside && node.edges.is_some()).map(|(state, _)| state).collect()
     }
 
     pub(super) fn state(&self, state: StateId) -> &AnyState {
@@ -236,11 +288,21 @@ impl Graph {
         &self.actions.all()[action as usize].0
     }
 
+    /// Returns the IDs of all actions that were listed so far, whether or not they are enabled.
+    pub(super) fn action_ids(&self) -> Range<ActionId> {
+        0..self.facts.len() as ActionId
+    }
+
     pub(super) fn usage(&self, action: ActionId) -> Usage {
         self.facts[action as usize].usage
     }
 
-    /// Returns the index of an action's kind.
+    /// Returns the indices of an action's outer and nested kinds.
+    pub(super) fn kinds_of(&self, action: ActionId) -> impl Iterator<Item = usize> {
+        self.facts[action as usize].kinds()
+    }
+
+    /// Returns the index of an action's outer kind.
     pub(super) fn kind(&self, action: ActionId) -> usize {
         self.facts[action as usize].kind
     }
@@ -268,24 +330,22 @@ impl Graph {
 
         let mut listed = Vec::new();
         self.model.actions(&state, &mut listed);
+        self.order.apply(&mut listed);
         let mut previous = None;
         let mut ignored = Vec::new();
         for action in listed {
             let id = self.add_action(&action, &mut previous);
-            let ActionFacts { usage, kind, .. } = self.facts[id as usize];
-            self.kinds[kind].is_required |= usage.is_requested && !usage.is_internal;
-            self.kinds[kind].has_excluded |= usage.is_excluded();
-
-            if let Some(next) = self.model.next_state(&state, action) {
-                let to = self.add_state(next);
-                self.kinds[kind].is_enabled |= self.is_inside(to);
+            let to = self.model.next_state(&state, action).map(|next| self.add_state(next));
+            self.note_kinds(from, id, to);
+            if let Some(to) = to {
                 self.add_edge(from, id, to, Status::Enabled);
-            } else if usage.is_tried_if_ignored {
+            } else if self.usage(id).is_tried_if_ignored {
                 ignored.push(id);
             }
         }
 
-        let forbidden: Vec<_> = self.roles.forbidden.iter().flat_map(|list| list(&state)).collect();
+        let mut forbidden = self.roles.forbidden_in(&state);
+        self.order.apply(&mut forbidden);
         for action in forbidden {
             let id = self.add_action(&action, &mut previous);
             self.add_edge(from, id, from, Status::Forbidden);
@@ -298,6 +358,31 @@ impl Graph {
         self.nodes[from as usize].edges = Some(edges.clone());
         self.nodes[from as usize].requests = first_request..self.requests.len() as u32;
         edges
+    }
+
+    /// Updates the kinds of an action that the model lists in a state.
+    fn note_kinds(&mut self, from: StateId, action: ActionId, to: Option<StateId>) {
+        let is_enabled = to.is_some_and(|to| self.is_inside(to));
+        let is_change = is_enabled && to != Some(from);
+        let usage = self.usage(action);
+        for index in self.facts[action as usize].kinds() {
+            let kind = &mut self.kinds[index];
+            kind.is_required |= usage.is_requested && !usage.is_internal;
+            kind.is_enabled |= is_enabled;
+            kind.has_excluded |= usage.is_excluded();
+            kind.has_change |= is_change;
+            kind.has_internal_change |= is_change && usage.is_internal;
+        }
+    }
+
+    /// Returns the index of a kind, unless it is nested and there are too many.
+    fn add_kind(&mut self, name: &str, is_nested: bool) -> Option<usize> {
+        let known = self.kinds.iter().position(|kind| *kind.name == *name && kind.is_nested == is_nested);
+        if known.is_some() || (is_nested && self.kinds.len() >= MAX_KINDS) {
+            return known;
+        }
+        self.kinds.push(Kind { name: name.into(), is_nested, ..Kind::default() });
+        Some(self.kinds.len() - 1)
     }
 
     /// Adds an edge, unless the state has one for that action.
@@ -331,12 +416,11 @@ impl Graph {
         let id = if is_right { guess } else { self.actions.insert(Unhashed(action.clone())) };
 
         if id as usize == self.facts.len() {
-            let name = kind_name(&self.model, action);
-            let kind = self.kinds.iter().position(|kind| *kind.name == name).unwrap_or(self.kinds.len());
-            if kind == self.kinds.len() {
-                self.kinds.push(Kind { name: name.into(), is_required: false, is_enabled: false, has_excluded: false });
-            }
-            self.facts.push(ActionFacts { usage: self.roles.usage(action), kind, follower: id, last_state: None });
+            let (outer, nested) = kind_names(&self.model, action);
+            let kind = self.add_kind(&outer, false).expect("outer kinds have no limit");
+            let nested_kinds = nested.iter().filter_map(|name| self.add_kind(name, true)).collect();
+            let usage = self.roles.usage(action);
+            self.facts.push(ActionFacts { usage, kind, nested_kinds, follower: id, last_state: None });
         }
         if let Some(previous) = previous.replace(id) {
             self.facts[previous as usize].follower = id;
@@ -357,7 +441,7 @@ impl<'a> RunGraph<'a> {
         if shared.allows_tour() {
             return (Self::Shared(shared), initial);
         }
-        let own = Graph::starting_at(&shared.model, &shared.roles, vec![shared.state(initial).clone()]);
+        let own = shared.starting_at(vec![shared.state(initial).clone()]);
         (Self::Own(Box::new(own)), 0)
     }
 
@@ -366,6 +450,12 @@ impl<'a> RunGraph<'a> {
         if let Self::Own(graph) = self {
             graph.expand(state);
         }
+    }
+
+    /// Returns whether a stored state may differ from the run's in a variable that `==` omits. A graph of one run is not
+    /// searched for those, since that would cost more than to assume them.
+    pub(super) fn may_omit_variables(&self) -> bool {
+        matches!(self, Self::Own(_)) || self.omits_variables()
     }
 
     /// Returns a fingerprint of a state that is the same in all runs.
@@ -413,24 +503,7 @@ impl Debug for Unhashed {
     }
 }
 
-/// Returns the kind that the model gives an action, or else the first name in its `Debug` text. The delivery of a
-/// message to an actor has the message's name too.
-pub(super) fn kind_name(model: &AnyModel, action: &AnyAction) -> String {
-    fn first_name(text: &str) -> Option<&str> {
-        let mut words = text.split(|c: char| !c.is_alphanumeric() && c != '_');
-        words.find(|word| word.starts_with(char::is_alphabetic))
-    }
-
-    if let Some(&kind) = model.action_kinds().get(model.action_kind(action)) {
-        return kind.to_owned();
-    }
-    let text = format!("{action:?}");
-    let message = text.strip_prefix("Deliver { src: ").and_then(|rest| first_name(rest.split_once("msg: ")?.1));
-    match message {
-        Some(message) => format!("Deliver {message}"),
-        None => first_name(&text).unwrap_or("action").to_owned(),
-    }
-}
-
+/// Length that a shorter text counts as, for the cost of computing its state.
+const MIN_TEXT_BYTES: usize = 32;
 /// Number of edges between two reports of progress.
 const REPORT_EDGES: u64 = 1 << 14;

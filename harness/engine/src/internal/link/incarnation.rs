@@ -66,13 +66,13 @@ impl RecoveringLink {
     /// Joins a link that [runs on a machine](Link::run_on) and its recovery.
     ///
     /// # Errors
-    /// If the driver lacks a closure.
+    /// If the driver lacks a closure, or the model is random.
     pub fn new(link: &Link, recovery: Recovery) -> Result<Self, String> {
         link.code.validate()?;
         if link.code.agree.is_empty() {
             return Err("the driver cannot compare the recovered code: add `.agree(|code, model| …)`".to_owned());
         }
-        Ok(Self { context: Context::new(link, Graph::new(&link.model, &link.roles), false), recovery })
+        Ok(Self { context: Context::new(link, Graph::new(&link.model, &link.roles)?, false), recovery })
     }
 
     /// Returns the link.
@@ -97,7 +97,7 @@ impl RecoveringLink {
         };
         let inbox = Inbox::new(&link.code.panics, false, None);
         panics::record(&inbox, || {
-            let graph = RunGraph::Own(Box::new(Graph::starting_at(&link.model, &link.roles, states)));
+            let graph = RunGraph::Own(Box::new(self.context.graph.starting_at(states)));
             let candidates = Candidates::new(0..graph.initial);
             let monitor = Monitor::default();
             let mut runner = Runner {

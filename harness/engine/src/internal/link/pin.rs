@@ -4,13 +4,16 @@ use super::divergence::{Divergence, FLAKY, KIND};
 use super::graph::Graph;
 use super::machine;
 use super::plan::Plan;
+use super::record::{Manner, Record};
 use super::run::{Context, Mode};
 use super::shrink::run_at_each_pace;
-use super::transcript::Transcript;
+use super::transcript::{Rule, Transcript};
 use super::{Link, Verdict};
 use proofmark_check::counterexample_file::{SCHEMA, Saved};
-use proofmark_check::{Watch, state_text};
-use proofmark_vocabulary::Describe;
+use proofmark_check::internal::debug_line;
+use proofmark_check::{AnyAction, Watch, state_text};
+use proofmark_vocabulary::{Describe, Model};
+use std::collections::HashMap;
 use std::fs::File;
 use std::io::Read as _;
 use std::path::Path;
@@ -18,33 +21,38 @@ use std::path::Path;
 /// The result of repeating a saved failure.
 #[derive(Clone, Debug)]
 pub enum Replay {
-    /// All steps pass.
+    /// All steps pass, or all before one that the model now disables.
     Passes {
         /// The steps.
         transcript: Transcript,
         /// Whether the failure did not always repeat when it was saved, so that the bug may remain.
         was_flaky: bool,
+        /// A clause about the step that the model now disables, if there is one.
+        disabled: Option<String>,
         /// The requests.
         path: machine::Path,
     },
-    /// A step fails, not necessarily as it did before. With [`Rule::Undecided`](super::Rule), it cannot be judged.
+    /// A step fails, not necessarily as it did before. With [`Rule::Undecided`], it cannot be judged.
     Fails(Box<Divergence>),
-    /// The steps cannot be requested any more, for this reason.
+    /// The steps no longer fit the model or the driver, for this reason. The bug may remain.
     Stale(String),
     /// The user has stopped it.
     Interrupted,
 }
 
-/// Repeats a pinned failure, and returns a verdict unless it passes. Then it is added to `paths`.
+/// Repeats a pinned failure, and returns a verdict unless it passes. Then it is added to `paths`, and to
+/// `reservations` if it has ended early.
 pub(super) fn judge(
     link: &Link,
     file: &Path,
     paths: &mut Vec<machine::Path>,
+    reservations: &mut Vec<String>,
     watch: &dyn Watch,
 ) -> Result<Option<Verdict>, String> {
     let replayed = read(file).and_then(|saved| replay(link, &saved, watch));
     Ok(match replayed.map_err(|error| format!("cannot use the pin {}: {error}", file.display()))? {
-        Replay::Passes { path, .. } => {
+        Replay::Passes { path, disabled, .. } => {
+            reservations.extend(disabled.map(|clause| format!("the pin {} ends early: {clause}", file.display())));
             paths.push(path);
             None
         }
@@ -69,7 +77,7 @@ pub(super) fn replay(link: &Link, saved: &Saved, watch: &dyn Watch) -> Result<Re
     let script = script.ok_or("one of its steps has no action")?;
 
     // With a single initial state, a pin survives a change of the model's variables.
-    let graph = Graph::new(&link.model, &link.roles);
+    let graph = Graph::new(&link.model, &link.roles)?;
     let is_saved = |state: &u32| state_text::alike(&link.model.value(graph.state(*state)), &first.state);
     let Some(initial) = (0..graph.initial).find(|state| graph.initial == 1 || is_saved(state)) else {
         return Ok(Replay::Stale("the model no longer has its initial state".to_owned()));
@@ -77,8 +85,7 @@ pub(super) fn replay(link: &Link, saved: &Saved, watch: &dyn Watch) -> Result<Re
 
     let context = Context::new(link, graph, true);
     let job = context.job(initial, Plan::Script(script.clone()), 0, Mode::Detailed);
-    let mut farthest = 0;
-    let mut passed = None;
+    let mut farthest = Record::default();
     let was_flaky = saved.explanation.iter().flat_map(|text| text.lines()).any(|line| line.starts_with(FLAKY));
     let tries = if was_flaky || !link.roles.is_deterministic() { TRIES } else { 1 };
     for _ in 0..tries {
@@ -88,22 +95,82 @@ pub(super) fn replay(link: &Link, saved: &Saved, watch: &dyn Watch) -> Result<Re
         if record.cause.is_some() {
             return Ok(Replay::Fails(Box::new(Divergence::new(&context, &record))));
         }
-        farthest = farthest.max(record.requests.len());
-        if record.requests.len() == script.len() {
-            passed = Some(record);
-            if !was_flaky {
-                break;
-            }
+        if record.requests.len() >= farthest.requests.len() {
+            farthest = record;
+        }
+        if farthest.requests.len() == script.len() && !was_flaky {
+            break;
         }
     }
 
-    if let Some(record) = passed {
-        let transcript = Transcript::new(&context, &record, record.tip);
-        let initial = context.graph.state(initial).clone();
-        let path = machine::Path { initial, actions: record.requests, is_pinned: true };
-        return Ok(Replay::Passes { transcript, was_flaky, path });
+    let done = farthest.requests.len();
+    let mut disabled = None;
+    if done < script.len() {
+        let reason = staleness(&context, saved, &script, &farthest, watch);
+        if watch.interrupted() {
+            return Ok(Replay::Interrupted);
+        }
+        if let Some(reason) = reason {
+            return Ok(Replay::Stale(reason));
+        }
+        disabled = Some(format!("the model now disables step {}, {}", done + 1, script[done]));
     }
-    Ok(Replay::Stale(format!("its step {}, {}, can no longer be requested", farthest + 1, script[farthest])))
+
+    let transcript = Transcript::new(&context, &farthest, farthest.tip);
+    let initial = context.graph.state(initial).clone();
+    let path = machine::Path { initial, actions: farthest.requests, is_pinned: true };
+    Ok(Replay::Passes { transcript, was_flaky, disabled, path })
+}
+
+/// Returns why a pin whose run has ended early is stale, or `None` if a guard of the model now rules its failure out.
+fn staleness(
+    context: &Context,
+    saved: &Saved,
+    script: &[String],
+    record: &Record,
+    watch: &dyn Watch,
+) -> Option<String> {
+    let link = &context.link;
+    let done = record.requests.len();
+    let reason = |index: usize, clause| format!("its step {}, {}, {clause}", index + 1, script[index]);
+
+    // Many models list only the enabled actions, so other states must show whether an action still exists.
+    let mut graph = context.graph.starting_at(context.graph.states().to_vec());
+    graph.explore(link.graph_limit(), link.max_memory(), watch);
+    let actions: HashMap<_, _> = graph.action_ids().map(|id| (debug_line(graph.action(id)), id)).collect();
+    if let Some(index) = (done..script.len()).find(|&index| !actions.contains_key(&script[index])) {
+        let clause = if graph.is_whole() {
+            "is no longer an action of the model"
+        } else {
+            "is no action in the part of the model that was searched"
+        };
+        return Some(reason(index, clause));
+    }
+
+    let action = actions[&script[done]];
+    // A forbidden action was disabled all along, and is only no longer tried.
+    let was_forbidden = done + 1 == script.len() && saved.property == Rule::Refusal.name();
+    if was_forbidden || !graph.usage(action).is_requested || !is_disabled_after(context, record, graph.action(action)) {
+        return Some(reason(done, "can no longer be requested"));
+    }
+    None
+}
+
+/// Returns whether a run ends within the boundary, in a state that does not enable an action.
+fn is_disabled_after(context: &Context, record: &Record, action: &AnyAction) -> bool {
+    let model = &context.link.model;
+    let mut state = context.graph.state(record.initial).clone();
+    let moves: Vec<_> = record.moves_back_from(record.tip).collect();
+    for next in moves.into_iter().rev().filter(|next| !matches!(next.manner, Manner::Refused | Manner::Ignored)) {
+        state = model.next_state(&state, next.action.clone()).expect("a model is deterministic");
+    }
+    if !model.within_boundary(&state) {
+        return false;
+    }
+
+    let mut listed = Vec::new();
+    model.actions(&state, &mut listed);
+    !listed.contains(action) || model.next_state(&state, action.clone()).is_none()
 }
 
 impl Link {

@@ -1,6 +1,7 @@
 //! Chooses the requests of a run.
 
-use super::graph::{ActionId, Graph, StateId, Status, kind_name};
+use super::graph::{ActionId, Graph, StateId, Status};
+use super::kinds::kind_name;
 use super::map::{Hop, Map};
 use fastrand::Rng;
 use foldhash::quality::FixedState;

@@ -57,6 +57,11 @@ impl Roles {
         self.choices.iter().any(|allows| allows(requested, other))
     }
 
+    /// Returns the actions that are tried in a state, unless the model enables them.
+    pub(super) fn forbidden_in(&self, state: &AnyState) -> Vec<AnyAction> {
+        self.forbidden.iter().flat_map(|list| list(state)).collect()
+    }
+
     pub(super) fn has(&self, role: Role) -> bool {
         self.assigned.iter().any(|(assigned, _)| *assigned == role)
     }

@@ -3,11 +3,14 @@
 use super::candidates::{Candidates, Doubts};
 use super::code::Pending;
 use super::conditions::Conditions;
+use super::exact::ExactStates;
 use super::filter::{Filter, Findings};
-use super::graph::{ActionId, Graph, Kind, RunGraph, StateId};
+use super::graph::{ActionId, Graph, RunGraph, StateId};
 use super::inbox::{Inbox, Report};
 use super::journal::{Entry, FatalCall};
+use super::kinds::Kind;
 use super::machine::Stage;
+use super::moves::Moves;
 use super::plan::{Plan, Planner};
 use super::record::{Call, Cause, Manner, Observation, Pace, Record, Visit};
 use super::thread_tags::{self, Claim};
@@ -89,14 +92,6 @@ pub(super) struct Finished {
     pub(super) worker: usize,
     /// Number of the process's stray panics at its end.
     pub(super) strays: u64,
-}
-
-/// Numbers of moves.
-#[derive(Clone, Copy, Default)]
-pub(super) struct Moves {
-    pub(super) taken: u64,
-    pub(super) refused: u64,
-    pub(super) ignored: u64,
 }
 
 impl Context {
@@ -207,6 +202,7 @@ pub(super) struct Run<'a> {
     pub(super) graph: RunGraph<'a>,
     pub(super) candidates: Candidates,
     pub(super) findings: Findings,
+    exact: ExactStates,
     decoy_rng: Rng,
 }
 
@@ -232,6 +228,7 @@ impl<'a> Run<'a> {
             graph,
             candidates,
             findings,
+            exact: ExactStates::default(),
             decoy_rng: Rng::with_seed(seed),
         }
     }
@@ -316,7 +313,9 @@ impl<'a> Run<'a> {
     pub(super) fn request(&mut self, request: ActionId) -> Result<(), Cause> {
         let mut record = self.monitor.record();
         record.requests.push(self.graph.action(request).clone());
-        self.candidates.request(&mut self.graph, request, &mut record)
+        self.candidates.request(&mut self.graph, request, &mut record)?;
+        self.exact.follow(&self.graph, &record);
+        Ok(())
     }
 
     /// Lets the code perform the last [`request`](Self::request).
@@ -326,7 +325,13 @@ impl<'a> Run<'a> {
         let perform = self.context.link.code.perform.as_ref().expect("the driver was validated");
         self.begin_stage(Call::Perform)?;
         let graph = &*self.graph;
-        let filter = Filter { graph, candidates: &mut self.candidates, findings: &mut self.findings, decoys: &[] };
+        let filter = Filter {
+            graph,
+            exact: &self.exact,
+            candidates: &mut self.candidates,
+            findings: &mut self.findings,
+            decoys: &[],
+        };
         let result = panics::call(self.inbox, perform(code, graph.action(request), filter)).await;
         // Code may refuse by panicking, as `Vec::remove` does, if `perform` turns that into an error.
         if matches!(result, Err(Cause::Error(_)))
@@ -351,7 +356,7 @@ impl<'a> Run<'a> {
 
     /// Lets the code's tasks run, and then compares it with the model.
     pub(super) async fn agree(&mut self, code: &mut dyn Any) -> Result<(), Cause> {
-        self.candidates.add_internal_steps(&mut self.graph, &mut self.monitor.record())?;
+        self.add_internal_steps()?;
         let closures = &self.context.link.code;
         if closures.runtime.is_some() && self.monitor.record().pace == Pace::Yielding {
             self.run_background_tasks().await?;
@@ -365,8 +370,13 @@ impl<'a> Run<'a> {
         let decoys = &self.decoys();
         self.begin(Call::Agree)?;
         for agree in &closures.agree {
-            let filter =
-                Filter { graph: &self.graph, candidates: &mut self.candidates, findings: &mut self.findings, decoys };
+            let filter = Filter {
+                graph: &self.graph,
+                exact: &self.exact,
+                candidates: &mut self.candidates,
+                findings: &mut self.findings,
+                decoys,
+            };
             let result = panics::call(self.inbox, agree(code, filter)).await;
             self.judge_panics()?;
             self.judge_comparisons()?;
@@ -405,6 +415,13 @@ impl<'a> Run<'a> {
             Some(cause) => Err(cause),
             None => Ok(()),
         }
+    }
+
+    fn add_internal_steps(&mut self) -> Result<(), Cause> {
+        let mut record = self.monitor.record();
+        self.candidates.add_internal_steps(&mut self.graph, &mut record)?;
+        self.exact.follow(&self.graph, &record);
+        Ok(())
     }
 
     fn decoys(&mut self) -> Vec<&'a AnyState> {
@@ -498,12 +515,7 @@ impl<'a> Run<'a> {
         // A step has passed if a visit follows it.
         for passed in record.moves_back_from(record.tip).filter(|taken| taken.step < record.visits.len()) {
             let Some(edge) = passed.edge.map(|id| &self.graph.edges[id as usize]) else { continue };
-            let of_kind = &mut moves[self.graph.kind(edge.action)];
-            match passed.manner {
-                Manner::Refused => of_kind.refused += 1,
-                Manner::Ignored => of_kind.ignored += 1,
-                Manner::Requested | Manner::Chosen | Manner::Internal => of_kind.taken += 1,
-            }
+            Moves::count(&mut moves, &self.graph, &record, passed, edge);
             if self.graph.is_transition(edge) {
                 taken.push(self.graph.edge_key(edge));
             }

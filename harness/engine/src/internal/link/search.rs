@@ -3,15 +3,14 @@
 //! The runs come in rounds. Each round is planned from the seed and the results of earlier rounds alone, so the number
 //! of threads changes nothing.
 
-use super::graph::{ActionId, StateId};
+use super::graph::{ActionId, EdgeId, Graph, StateId};
 use super::map::{Hop, Map};
 use super::plan::Plan;
 use super::record::Record;
 use super::run::{Context, Mode};
-use super::tally::Tally;
+use super::tally::{Tally, gaps};
 use super::workers::Control;
-use super::{Options, Verdict, experiments, machine, shrink};
-use crate::driver::Coverage;
+use super::{Options, Outcome, Verdict, experiments, machine, shrink};
 use fastrand::Rng;
 use proofmark_check::internal::{Path, cover_lazily, debug_line};
 use proofmark_check::text::{abridge, bytes, count, duration, plural};
@@ -19,14 +18,19 @@ use proofmark_check::{Progress, Watch, memory};
 use std::sync::Arc;
 use std::time::Instant;
 
-/// Tests the code, up to its first failure. Adds the runs on a simulated machine to `paths`.
-pub(super) fn search(context: &Arc<Context>, paths: &mut Vec<machine::Path>, watch: &dyn Watch) -> (Verdict, Coverage) {
+/// Tests the code, up to its first failure. The outcome has neither the model's check nor the pins.
+pub(super) fn search(context: &Arc<Context>, watch: &dyn Watch) -> Outcome {
+    let graph = &context.graph;
+    if graph.allows_tour() {
+        graph.look_for_omitted_variables((0..graph.edges.len() as EdgeId).collect(), SAMPLE_BYTES);
+    }
+
     let options = &context.link.options;
     let mut search = Search {
         context,
         options,
         watch,
-        paths,
+        paths: Vec::new(),
         start: Instant::now(),
         rng: Rng::with_seed(options.seed),
         tally: Tally::new(context),
@@ -38,26 +42,48 @@ pub(super) fn search(context: &Arc<Context>, paths: &mut Vec<machine::Path>, wat
         undecided: None,
     };
     let ended = search.run();
+    if let Err(Stop::Failed(record)) = &ended
+        && reveals_omitted_variable(graph, record)
+    {
+        return self::search(context, watch);
+    }
     if search.tour_cut.is_none()
         && let Some(edge) = search.tally.withheld().next()
     {
         search.tour_cut = Some(Cut::Withheld { state: edge.from, action: edge.action });
     }
 
-    let is_complete = search.tour_cut.is_none() && search.map.untried == 0;
+    let is_complete = search.is_complete();
     let mut coverage = search.tally.coverage(is_complete);
     let verdict = search.verdict(ended);
-    if matches!(verdict, Verdict::Conforms) && !is_complete {
-        coverage.reservations.insert(0, "this is a sample, not a complete tour".to_owned());
+    let mut weaknesses = Vec::new();
+    if matches!(verdict, Verdict::Conforms) {
+        if !is_complete {
+            coverage.reservations.insert(0, "this is a sample, not a complete tour".to_owned());
+        }
+        weaknesses = gaps::weaknesses(&search.tally, &mut coverage);
     }
-    (verdict, coverage)
+    Outcome { verdict, coverage, weaknesses, model: None, paths: search.paths }
+}
+
+/// Returns whether a failed run is the first to show that `==` omits a variable. It may then have got wrong states.
+fn reveals_omitted_variable(graph: &Graph, record: &Record) -> bool {
+    if !graph.allows_tour() || graph.omits_variables() {
+        return false;
+    }
+    let mut edges: Vec<_> = record.moves.iter().filter_map(|candidate| candidate.edge).collect();
+    edges.sort_unstable();
+    edges.dedup();
+    graph.look_for_omitted_variables(edges, usize::MAX);
+    graph.omits_variables()
 }
 
 struct Search<'a> {
     context: &'a Arc<Context>,
     options: &'a Options,
     watch: &'a dyn Watch,
-    paths: &'a mut Vec<machine::Path>,
+    /// The runs that have passed on a simulated machine.
+    paths: Vec<machine::Path>,
     start: Instant,
     rng: Rng,
     tally: Tally<'a>,
@@ -305,6 +331,10 @@ impl Search<'_> {
         stop.map_or(Ok(()), Err)
     }
 
+    fn is_complete(&self) -> bool {
+        self.tour_cut.is_none() && self.map.untried == 0
+    }
+
     /// Returns whether the map takes no more runs. It then keeps an untried request, so the tour stays incomplete.
     fn is_map_full(&self) -> bool {
         self.map.untried > 0 && self.map.tried > self.options.max_transitions
@@ -366,7 +396,7 @@ impl Search<'_> {
         if !is_sample && let Some(cut) = self.tour_cut {
             return Verdict::Incomplete(self.describe(cut));
         }
-        if let Some(reason) = self.tally.untested_actions() {
+        if let Some(reason) = gaps::vacuity(&self.tally, self.is_complete()) {
             return Verdict::Vacuous(reason);
         }
         if !self.tally.is_selective {
@@ -409,6 +439,9 @@ const WITHHELD_ADVICE: &str = "Another state explains the same run, and disables
     Compare more in `agree`, use `internal_on_demand` or `try_forbidden` for that other state, or ask for a `sample`.";
 const ACCEPTS_ALL: &str = "it checks no result, and accepts every state of the model\n\
     Check a result with `step.returns` in `perform`, or a value with `model.equals` in `agree`. Assertions do not count.";
+
+/// Length of the states' texts that are searched for omitted variables before the runs.
+const SAMPLE_BYTES: usize = 128 << 10;
 
 /// Bounds on the default number of steps of all walks.
 const MIN_WALK_STEPS: u64 = 20_000;

@@ -1,8 +1,11 @@
 //! Sums up the runs, and finds what they have not tested.
 
-use super::graph::{Edge, Graph, Kind};
-use super::roles::Role;
-use super::run::{Context, Finished, Moves};
+pub(super) mod gaps;
+
+use super::graph::{Edge, Graph};
+use super::kinds::{Kind, MAX_KINDS};
+use super::moves::Moves;
+use super::run::{Context, Finished};
 use crate::driver::Coverage;
 use foldhash::fast::FixedState;
 use proofmark_check::text::plural;
@@ -11,6 +14,7 @@ use std::collections::HashSet;
 
 /// The sum of the runs so far.
 pub(super) struct Tally<'a> {
+    context: &'a Context,
     graph: &'a Graph,
     pub(super) runs: u64,
     pub(super) steps: u64,
@@ -41,7 +45,7 @@ impl<'a> Tally<'a> {
             kind.is_required &= !switched_off.contains(&&*kind.name);
         }
         let edges = vec![EdgeUse::default(); graph.edges.len()];
-        Self { graph, runs: 0, steps: 0, is_selective: false, edges, taken_keys: HashSet::default(), kinds }
+        Self { context, graph, runs: 0, steps: 0, is_selective: false, edges, taken_keys: HashSet::default(), kinds }
     }
 
     pub(super) fn add(&mut self, run: &Finished) {
@@ -64,53 +68,38 @@ impl<'a> Tally<'a> {
         }
 
         for (index, moves) in run.moves.iter().enumerate() {
-            let index = run.own_kinds.as_ref().map_or(index, |kinds| self.merge(&kinds[index]));
-            let (_, sum) = &mut self.kinds[index];
-            sum.taken += moves.taken;
-            sum.refused += moves.refused;
-            sum.ignored += moves.ignored;
+            if let Some(index) = run.own_kinds.as_ref().map_or(Some(index), |kinds| self.merge(&kinds[index])) {
+                self.kinds[index].1 += *moves;
+            }
         }
     }
 
-    /// Adds a kind of another graph, and returns its index.
-    fn merge(&mut self, other: &Kind) -> usize {
-        let Some(index) = self.kinds.iter().position(|(kind, _)| kind.name == other.name) else {
+    /// Adds a kind of another graph, and returns its index, unless it is nested and there are too many.
+    fn merge(&mut self, other: &Kind) -> Option<usize> {
+        let is_same = |kind: &Kind| kind.name == other.name && kind.is_nested == other.is_nested;
+        let Some(index) = self.kinds.iter().position(|(kind, _)| is_same(kind)) else {
+            if other.is_nested && self.kinds.len() >= MAX_KINDS {
+                return None;
+            }
             self.kinds.push((other.clone(), Moves::default()));
-            return self.kinds.len() - 1;
+            return Some(self.kinds.len() - 1);
         };
         let (kind, _) = &mut self.kinds[index];
         kind.is_required |= other.is_required && other.is_enabled;
         kind.is_enabled |= other.is_enabled;
         kind.has_excluded |= other.has_excluded;
-        index
+        kind.has_change |= other.has_change;
+        kind.has_internal_change |= other.has_internal_change;
+        Some(index)
     }
 
-    /// Returns the reason why the actions make the result vacuous, with advice, if they do.
-    pub(super) fn untested_actions(&self) -> Option<String> {
-        let has_run =
-            |kind: &Kind, moves: &Moves| moves.taken > 0 || (!kind.is_enabled && moves.refused + moves.ignored > 0);
-        if let Some(names) = self.names(|kind, moves| kind.is_required && !kind.is_enabled && !has_run(kind, moves)) {
-            return Some(format!("the model never enables {names}\nChange its constants, or `exclude` such actions."));
+    /// Returns the numbers of all moves.
+    fn total(&self) -> Moves {
+        let mut total = Moves::default();
+        for (_, moves) in self.kinds.iter().filter(|(kind, _)| !kind.is_nested) {
+            total += *moves;
         }
-        if let Some(names) = self.names(|kind, moves| kind.is_required && !has_run(kind, moves)) {
-            return Some(format!(
-                "the code never took {names}\nIf it cannot, or only after excluded actions, `exclude` such actions."
-            ));
-        }
-        if self.steps == 0 {
-            return Some(
-                "no action was requested\nCheck the initial states, the boundary and the exclusions.".to_owned(),
-            );
-        }
-
-        let roles = &self.graph.roles;
-        if !roles.forbidden.is_empty() && self.kinds.iter().all(|(_, moves)| moves.refused == 0) {
-            return Some("no forbidden action was tried\nList one in `try_forbidden` that is not enabled.".to_owned());
-        }
-        if roles.has(Role::TriedIfIgnored) && self.kinds.iter().all(|(_, moves)| moves.ignored == 0) {
-            return Some("no ignored action was tried\nSelect one in `try_ignored` that has no next state.".to_owned());
-        }
-        None
+        total
     }
 
     /// Returns the edges of states that the code may have reached, which no run could request.
@@ -135,7 +124,7 @@ impl<'a> Tally<'a> {
         if graph.is_whole() {
             coverage.transitions = Some(known);
         }
-        for (kind, moves) in &self.kinds {
+        for (kind, moves) in self.kinds.iter().filter(|(kind, _)| !kind.is_nested) {
             coverage.refused += moves.refused;
             coverage.ignored += moves.ignored;
             if kind.is_enabled {
@@ -158,7 +147,7 @@ impl<'a> Tally<'a> {
         if self.taken_keys.len() >= MAX_KEYS {
             lines.push("the code took more transitions than were counted".to_owned());
         }
-        if let Some(names) = self.names(|kind, _| kind.has_excluded) {
+        if let Some(names) = self.outer_names(|kind, _| kind.has_excluded) {
             lines.push(format!("excluded: {} of {names}", transitions(coverage.excluded)));
         }
         let others = known.saturating_sub(coverage.taken + coverage.excluded);
@@ -172,7 +161,10 @@ impl<'a> Tally<'a> {
         }
 
         let is_internal = |kind: &Kind| kind.is_enabled && !kind.is_required && !kind.has_excluded;
-        if let Some(names) = self.names(|kind, moves| is_internal(kind) && moves.taken == 0) {
+        let is_unseen = |kind: &Kind, moves: &Moves| {
+            (is_internal(kind) && moves.taken == 0) || gaps::is_unseen_internal(kind, moves)
+        };
+        if let Some(names) = self.names(is_unseen) {
             lines.push(format!("never seen: the internal {names}; the code's sizes may be larger than the model's"));
         }
         let withheld = self.withheld().count();
@@ -196,13 +188,18 @@ impl<'a> Tally<'a> {
                 names.insert(&graph.kinds[graph.kind(edge.action)].name);
             }
         }
-        self.names(|kind, _| names.contains(&*kind.name)).unwrap_or_default()
+        self.outer_names(|kind, _| names.contains(&*kind.name)).unwrap_or_default()
     }
 
-    /// Returns the names of the selected kinds, if there are any.
+    fn outer_names(&self, selects: impl Fn(&Kind, &Moves) -> bool) -> Option<String> {
+        self.names(|kind, moves| !kind.is_nested && selects(kind, moves))
+    }
+
+    /// Returns the names of the selected kinds, if there are any. A kind stands for those that are nested in it.
     fn names(&self, selects: impl Fn(&Kind, &Moves) -> bool) -> Option<String> {
-        let selected = self.kinds.iter().filter(|(kind, moves)| selects(kind, moves));
-        let names: Vec<_> = selected.map(|(kind, _)| format!("`{}`", kind.name)).collect();
+        let selected: Vec<_> = self.kinds.iter().filter(|(kind, moves)| selects(kind, moves)).collect();
+        let outermost = selected.iter().filter(|(kind, _)| !selected.iter().any(|(other, _)| kind.is_within(other)));
+        let names: Vec<_> = outermost.map(|(kind, _)| format!("`{}`", kind.name)).collect();
         if names.is_empty() { None } else { Some(names.join(", ")) }
     }
 }

@@ -2,8 +2,8 @@
 
 use super::{Divergence, Link, Outcome, Verdict};
 use crate::internal::search::{explorer_advice, in_turn, print_reservations};
-use crate::internal::steps::plain_lines;
-use crate::internal::{failure, store};
+use crate::internal::steps::{plain, plain_lines};
+use crate::internal::{failure, reservation, store};
 use crate::slow_build::SlowBuild;
 use proofmark_check::text::{count, duration};
 use proofmark_check::verdict::Judgement;
@@ -42,6 +42,13 @@ pub fn require_conformance(name: &str, outcome: &Outcome) {
         Verdict::Incomplete(reason) => panic!("{name} is incomplete: {}\n{coverage}", plain_lines(reason)),
         Verdict::Vacuous(reason) => panic!("{name} is vacuous: {}\n{coverage}", plain_lines(reason)),
         Verdict::WrongModel => unreachable!("the model's verdict has failed the test"),
+    }
+}
+
+/// Prints one line that `cargo test` shows, if a test has passed with any of these weaknesses.
+pub fn warn(weaknesses: &[String]) {
+    if !weaknesses.is_empty() {
+        reservation::print(&plain(&weaknesses.join("; ")));
     }
 }
 

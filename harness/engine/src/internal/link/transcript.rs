@@ -1,8 +1,8 @@
 //! A run in words and values, for messages, files and the explorer.
 
 use super::candidates::MAX_CANDIDATES;
-use super::graph::kind_name;
 use super::inbox::BACKTRACE;
+use super::kinds::kind_name;
 use super::record::{Call, Cause, Manner, Mismatch, MoveId, Record};
 use super::run::Context;
 use proofmark_check::internal::debug_line;

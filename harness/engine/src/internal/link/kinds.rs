@@ -1,0 +1,144 @@
+//! The kinds of an action. Unless the model names them, they are read from the action's `Debug` text.
+//!
+//! An action has one outer kind, and a *nested* kind for each variant or struct inside it. `Client(0, Put(Some(1)))` has
+//! the outer kind `Client`, and the nested kinds `Client Put` and `Client Put Some`.
+
+use proofmark_check::{AnyAction, AnyModel};
+use proofmark_vocabulary::Describe;
+use std::sync::Arc;
+
+/// A kind of action.
+#[derive(Clone, Default)]
+#[expect(clippy::struct_excessive_bools, reason = "the facts are independent")]
+pub(super) struct Kind {
+    pub(super) name: Arc<str>,
+    pub(super) is_nested: bool,
+    /// Whether the model lists such an action that is neither excluded nor internal.
+    pub(super) is_required: bool,
+    /// Whether the model has a transition of this kind.
+    pub(super) is_enabled: bool,
+    pub(super) has_excluded: bool,
+    /// Whether such a transition changes the state, and whether an internal one does.
+    pub(super) has_change: bool,
+    pub(super) has_internal_change: bool,
+}
+
+impl Kind {
+    /// Returns whether this kind is nested in another.
+    pub(super) fn is_within(&self, other: &Self) -> bool {
+        self.is_nested && self.name.strip_prefix(&*other.name).is_some_and(|rest| rest.starts_with(' '))
+    }
+}
+
+/// Returns the name of an action's outer kind.
+pub(super) fn kind_name(model: &AnyModel, action: &AnyAction) -> String {
+    kind_names(model, action).0
+}
+
+/// Returns the names of an action's outer kind and of its nested kinds.
+pub(super) fn kind_names(model: &AnyModel, action: &AnyAction) -> (String, Vec<String>) {
+    match model.action_kinds().get(model.action_kind(action)) {
+        Some(&kind) => (kind.to_owned(), Vec::new()),
+        None => names_in(&format!("{action:?}")),
+    }
+}
+
+fn names_in(text: &str) -> (String, Vec<String>) {
+    // The delivery of a message to an actor has the message's name too.
+    let delivery = text.strip_prefix("Deliver { src: ").and_then(|rest| rest.split_once("msg: "));
+    let (prefix, text) = match delivery {
+        Some((_, message)) if first_name(message).is_some() => ("Deliver ", message),
+        _ => ("", text),
+    };
+
+    let outer = first_name(text).unwrap_or("action");
+    let nested = paths(text).into_iter().filter(|path| path != outer);
+    (format!("{prefix}{outer}"), nested.map(|path| format!("{prefix}{path}")).collect())
+}
+
+fn first_name(text: &str) -> Option<&str> {
+    text.split(|c| !is_in_word(c)).find(|word| word.starts_with(char::is_alphabetic))
+}
+
+/// Returns each name of a variant or struct in a text, after the names of those around it. The list is sorted.
+fn paths(mut text: &str) -> Vec<String> {
+    let mut paths = Vec::new();
+    // The name before each open bracket, and the name that the next bracket would get.
+    let mut open: Vec<Option<&str>> = Vec::new();
+    let mut last = None;
+    while let Some(first) = text.chars().next() {
+        let length = match first {
+            '"' | '\'' => literal_length(text, first),
+            _ if is_in_word(first) => text.find(|c| !is_in_word(c)).unwrap_or(text.len()),
+            _ => first.len_utf8(),
+        };
+        let (token, rest) = text.split_at(length);
+        text = rest;
+
+        match token {
+            " " => {}
+            "(" | "[" | "{" => open.push(last.take()),
+            ")" | "]" | "}" => {
+                open.pop();
+                last = None;
+            }
+            _ if is_name(token) => {
+                paths.push(open.iter().flatten().copied().chain([token]).collect::<Vec<_>>().join(" "));
+                last = Some(token);
+            }
+            _ => last = None,
+        }
+    }
+    paths.sort_unstable();
+    paths.dedup();
+    paths
+}
+
+/// Returns the length of the string or character at the start of a text, or 1 for a lone quote.
+fn literal_length(text: &str, quote: char) -> usize {
+    let mut characters = text.char_indices().skip(1);
+    while let Some((at, character)) = characters.next() {
+        if character == quote {
+            return at + 1;
+        }
+        if character == '\\' {
+            characters.next();
+        }
+    }
+    1
+}
+
+fn is_in_word(character: char) -> bool {
+    character.is_alphanumeric() || character == '_'
+}
+
+/// Returns whether a word names a kind. Variants such as `A` and `N1` stand for values, as numbers do.
+fn is_name(word: &str) -> bool {
+    word.starts_with(char::is_uppercase) && word.contains(char::is_lowercase) && word != "NaN"
+}
+
+/// Number of kinds beyond which no nested one is added. A hand-written `Debug` can show endless names.
+pub(super) const MAX_KINDS: usize = 256;
+
+#[cfg(test)]
+mod tests {
+    use super::names_in;
+
+    #[test]
+    fn variants_are_kinds_and_values_are_not() {
+        for (text, outer, nested) in [
+            ("7", "action", &[][..]),
+            ("Put(A, N1, NaN, true)", "Put", &[]),
+            (r#"Put("Key \" (Name", '(', '\'', Forced)"#, "Put", &["Put Forced"]),
+            ("Request { node: 0, op: Put(Some(1)) }", "Request", &["Request Put", "Request Put Some"]),
+            ("Batch([Put(1), Löschen, Put(2)])", "Batch", &["Batch Löschen", "Batch Put"]),
+            ("(Node(0), Accept)", "Node", &["Accept"]),
+            ("Deliver { src: Id(0), dst: Id(1), msg: Peer(Vote) }", "Deliver Peer", &["Deliver Peer Vote"]),
+            ("a node's turn))", "a", &[]),
+        ] {
+            let (found_outer, found_nested) = names_in(text);
+            assert_eq!(found_outer, outer);
+            assert_eq!(found_nested, nested, "{text}");
+        }
+    }
+}

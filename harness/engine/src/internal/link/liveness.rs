@@ -1,0 +1,107 @@
+//! Finds internal actions that a liveness property needs, and that the code has never taken.
+//!
+//! Each internal step is optional, so code that takes none agrees with the model in every run.
+
+use super::graph::{ActionId, Edge, Graph, StateId};
+use super::run::Context;
+use proofmark_check::AnyModel;
+use proofmark_vocabulary::{Describe, Formula, StatePredicate};
+use std::cell::LazyCell;
+
+/// A property that was pending in a run, and whose goal was out of reach without actions that no run has taken.
+pub(super) struct Need {
+    pub(super) property: &'static str,
+    /// One of those actions.
+    pub(super) action: ActionId,
+}
+
+/// Returns the first property that needs one of the `is_unseen` actions. `is_taken` selects the edges of the runs.
+pub(super) fn unmet_need(
+    context: &Context,
+    is_taken: &dyn Fn(&Edge) -> bool,
+    is_unseen: &dyn Fn(ActionId) -> bool,
+) -> Option<Need> {
+    let graph = &context.graph;
+    if !graph.action_ids().any(is_unseen) {
+        return None;
+    }
+    let incoming = LazyCell::new(|| incoming(graph, is_taken));
+    let visited = || reach(graph, (0..graph.initial).collect(), is_taken);
+    let holds = |predicate: &StatePredicate<AnyModel>, state| {
+        graph.is_inside(state) && predicate(&graph.model, graph.state(state))
+    };
+
+    for claim in graph.model.claims() {
+        if context.link.config.expected_failures.iter().any(|name| name == claim.name) {
+            continue;
+        }
+        let (starts, goal) = match &claim.formula {
+            Formula::Inevitable(goal) | Formula::Eventually(goal, _) => ((0..graph.initial).collect(), goal),
+            Formula::EventuallyAlways(goal, _) => (visited(), goal),
+            Formula::LeadsTo(condition, goal, _) => {
+                (visited().into_iter().filter(|&state| holds(condition, state)).collect(), goal)
+            }
+            _ => continue,
+        };
+        let is_goal: Vec<_> = (0..graph.states().len() as StateId).map(|state| holds(goal, state)).collect();
+        let pending = reach(graph, starts, &|edge| is_taken(edge) && !is_goal[edge.from as usize]);
+
+        let needed = needed_actions(&incoming, is_goal, is_unseen);
+        if let Some(action) = pending.into_iter().find_map(|state| needed[state as usize]) {
+            return Some(Need { property: claim.name, action });
+        }
+    }
+    None
+}
+
+/// Returns the transitions into each state that the code can take.
+fn incoming<'a>(graph: &'a Graph, is_taken: &dyn Fn(&Edge) -> bool) -> Vec<Vec<&'a Edge>> {
+    let mut incoming = vec![Vec::new(); graph.states().len()];
+    for edge in &graph.edges {
+        if graph.is_transition(edge) && (is_taken(edge) || !graph.usage(edge.action).is_excluded()) {
+            incoming[edge.to as usize].push(edge);
+        }
+    }
+    incoming
+}
+
+/// Returns these states, and those that the selected edges lead to from them.
+fn reach(graph: &Graph, mut open: Vec<StateId>, follows: &dyn Fn(&Edge) -> bool) -> Vec<StateId> {
+    let mut is_reached = vec![false; graph.states().len()];
+    let mut reached = Vec::new();
+    while let Some(state) = open.pop() {
+        if !std::mem::replace(&mut is_reached[state as usize], true) {
+            reached.push(state);
+            open.extend(graph.edges_of(state).iter().filter(|edge| follows(edge)).map(|edge| edge.to));
+        }
+    }
+    reached
+}
+
+/// Returns an unseen action for each state that can reach a goal, but only with such actions.
+fn needed_actions(
+    incoming: &[Vec<&Edge>],
+    is_goal: Vec<bool>,
+    is_unseen: &dyn Fn(ActionId) -> bool,
+) -> Vec<Option<ActionId>> {
+    let mut reaches_goal = is_goal;
+    let mut needed = vec![None; incoming.len()];
+    // The search goes backwards from the goals. Its second pass adds exactly the states that need an unseen action.
+    for allows_unseen in [false, true] {
+        let mut open: Vec<_> = (0..incoming.len()).filter(|&state| reaches_goal[state]).collect();
+        while let Some(state) = open.pop() {
+            for edge in &incoming[state] {
+                let from = edge.from as usize;
+                if reaches_goal[from] || (!allows_unseen && is_unseen(edge.action)) {
+                    continue;
+                }
+                if allows_unseen {
+                    needed[from] = needed[state].or(Some(edge.action));
+                }
+                reaches_goal[from] = true;
+                open.push(from);
+            }
+        }
+    }
+    needed
+}

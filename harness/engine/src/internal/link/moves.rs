@@ -1,0 +1,57 @@
+//! Counts what a run has done with each kind of action.
+
+use super::graph::{Edge, Graph};
+use super::record::{Manner, Move, Record};
+use std::ops::AddAssign;
+
+/// Numbers of moves of one kind.
+#[derive(Clone, Copy, Default)]
+pub(super) struct Moves {
+    pub(super) taken: u64,
+    /// The taken ones that have changed the state, and those whose action is internal.
+    pub(super) changes: u64,
+    pub(super) internal: u64,
+    pub(super) refused: u64,
+    pub(super) ignored: u64,
+    /// The requests that would have changed the state, and for which the code chose another action.
+    pub(super) declined: u64,
+}
+
+impl Moves {
+    /// Adds a move along an edge to the numbers of the graph's kinds.
+    pub(super) fn count(of_kinds: &mut [Self], graph: &Graph, record: &Record, passed: &Move, edge: &Edge) {
+        for kind in graph.kinds_of(edge.action) {
+            let moves = &mut of_kinds[kind];
+            match passed.manner {
+                Manner::Refused => moves.refused += 1,
+                Manner::Ignored => moves.ignored += 1,
+                Manner::Requested | Manner::Chosen | Manner::Internal => {
+                    moves.taken += 1;
+                    moves.changes += u64::from(edge.is_change());
+                    moves.internal += u64::from(graph.usage(edge.action).is_internal);
+                }
+            }
+        }
+
+        if passed.manner == Manner::Chosen {
+            let request = &record.requests[passed.step - 1];
+            let is_declined = |other: &&Edge| other.is_change() && graph.action(other.action) == request;
+            if let Some(declined) = graph.edges_of(edge.from).iter().find(is_declined) {
+                for kind in graph.kinds_of(declined.action) {
+                    of_kinds[kind].declined += 1;
+                }
+            }
+        }
+    }
+}
+
+impl AddAssign for Moves {
+    fn add_assign(&mut self, other: Self) {
+        self.taken += other.taken;
+        self.changes += other.changes;
+        self.internal += other.internal;
+        self.refused += other.refused;
+        self.ignored += other.ignored;
+        self.declined += other.declined;
+    }
+}

@@ -1,0 +1,159 @@
+//! The gaps that make a result vacuous, or a pass much weaker than it looks.
+//!
+//! Every outer kind must run. The rules for nested kinds are milder, since a nested variant may be a mere argument: no
+//! model of locks enables `Upgrade(Shared)`.
+
+use super::Tally;
+use crate::driver::Coverage;
+use crate::internal::link::graph::{ActionId, Edge};
+use crate::internal::link::kinds::Kind;
+use crate::internal::link::liveness::{self, Need};
+use crate::internal::link::moves::Moves;
+use crate::internal::link::roles::Role;
+use proofmark_check::internal::debug_line;
+use proofmark_check::text::count;
+
+/// Returns the reason why the actions make the result vacuous, with advice, if they do.
+pub(in crate::internal::link) fn vacuity(tally: &Tally<'_>, is_complete: bool) -> Option<String> {
+    untested_actions(tally)
+        .or_else(|| declined_actions(tally, is_complete))
+        .or_else(|| missing_internal_kind(tally))
+        .or_else(|| standstill(tally))
+}
+
+/// Returns the clauses that make a pass much weaker than it looks. Adds those to the coverage that it does not show.
+pub(in crate::internal::link) fn weaknesses(tally: &Tally<'_>, coverage: &mut Coverage) -> Vec<String> {
+    let mut clauses = Vec::new();
+    // Each step of a test of crash points is repeated for hundreds of crashes, so a small sample is usual there.
+    let is_sample_of_crashes = tally.context.link.code.machine.is_some() && !coverage.is_complete;
+    if let Some(all) = coverage.transitions
+        && coverage.taken * 100 < all * MIN_PERCENT
+        && !is_sample_of_crashes
+    {
+        clauses.push(format!("the code took only {} of {} transitions", count(coverage.taken), count(all)));
+    }
+    if let Some(names) = tally.names(is_unseen_internal) {
+        clauses.push(format!("no run showed the internal {names}"));
+    }
+
+    let shown = clauses.len();
+    let is_untested = |kind: &Kind, moves: &Moves| {
+        // Correct code need never choose an outcome that changes nothing, such as a refusal.
+        let is_optional = kind.is_enabled && !kind.has_change && !tally.graph.roles.choices.is_empty();
+        is_missing(kind, moves) && !is_optional
+    };
+    if let Some(names) = tally.names(is_untested) {
+        clauses.push(format!("the code never took {names}"));
+    }
+    if let Some(names) = tally.names(|_, moves| moves.taken > 0 && is_always_declined(moves)) {
+        clauses.push(format!("{names} never changed the state"));
+    }
+    if coverage.is_complete {
+        clauses.extend(missing_internal_action(tally));
+    }
+    coverage.reservations.extend_from_slice(&clauses[shown..]);
+    clauses
+}
+
+pub(super) fn is_unseen_internal(kind: &Kind, moves: &Moves) -> bool {
+    kind.has_internal_change && moves.internal == 0
+}
+
+fn is_missing(kind: &Kind, moves: &Moves) -> bool {
+    let has_run = moves.taken > 0 || (!kind.is_enabled && moves.refused + moves.ignored > 0);
+    kind.is_required && !has_run
+}
+
+fn is_always_declined(moves: &Moves) -> bool {
+    moves.declined > 0 && moves.changes == 0
+}
+
+fn untested_actions(tally: &Tally<'_>) -> Option<String> {
+    if let Some(names) = tally.outer_names(|kind, moves| !kind.is_enabled && is_missing(kind, moves)) {
+        return Some(format!("the model never enables {names}\nChange its constants, or `exclude` such actions."));
+    }
+    if let Some(names) = tally.outer_names(is_missing) {
+        return Some(format!(
+            "the code never took {names}\nIf it cannot, or only after excluded actions, `exclude` such actions."
+        ));
+    }
+    if tally.steps == 0 {
+        return Some("no action was requested\nCheck the initial states, the boundary and the exclusions.".to_owned());
+    }
+
+    let roles = &tally.graph.roles;
+    if !roles.forbidden.is_empty() && tally.total().refused == 0 {
+        return Some("no forbidden action was tried\nList one in `try_forbidden` that is not enabled.".to_owned());
+    }
+    if roles.has(Role::TriedIfIgnored) && tally.total().ignored == 0 {
+        return Some("no ignored action was tried\nSelect one in `try_ignored` that has no next state.".to_owned());
+    }
+    None
+}
+
+/// Finds kinds for which the code chose another action whenever a request would have changed the state.
+fn declined_actions(tally: &Tally<'_>, is_complete: bool) -> Option<String> {
+    let is_declined = |moves: &Moves| is_always_declined(moves) && (is_complete || moves.declined >= MIN_DECLINED);
+    let reason = match tally.names(|_, moves| is_declined(moves) && moves.taken == 0) {
+        Some(names) => format!("the code never took {names}"),
+        None => format!("{} never changed the state", tally.outer_names(|_, moves| is_declined(moves))?),
+    };
+    Some(format!(
+        "{reason}\nThe code always chose another action. If it never needs to take the requested one, `exclude` that."
+    ))
+}
+
+fn missing_internal_kind(tally: &Tally<'_>) -> Option<String> {
+    let is_unseen = |action| tally.graph.kinds_of(action).any(|kind| tally.kinds[kind].1.internal == 0);
+    Some(format!(
+        "{}\nGive the code the time and the sizes that it needs for this step, and compare its effect in `agree`.",
+        unmet_need(tally, &is_unseen)?
+    ))
+}
+
+/// Finds a needed action although others of its kind were taken. The code may only wait for a full batch.
+fn missing_internal_action(tally: &Tally<'_>) -> Option<String> {
+    if !tally.graph.roles.has_internal_steps() {
+        return None;
+    }
+    let mut is_taken = vec![false; tally.graph.action_ids().len()];
+    for (edge, used) in tally.graph.edges.iter().zip(&tally.edges) {
+        is_taken[edge.action as usize] |= used.is_taken;
+    }
+    unmet_need(tally, &|action| !is_taken[action as usize])
+}
+
+fn unmet_need(tally: &Tally<'_>, is_unseen: &dyn Fn(ActionId) -> bool) -> Option<String> {
+    let graph = tally.graph;
+    let is_taken = |edge: &Edge| tally.edges[edge.id as usize].is_taken;
+    let is_unseen = |action| graph.usage(action).is_internal && is_unseen(action);
+    let Need { property, action } = liveness::unmet_need(tally.context, &is_taken, &is_unseen)?;
+    Some(format!("no run showed the internal {}, which `{property}` needs", debug_line(graph.action(action))))
+}
+
+/// Finds code that has done nothing, whatever the kinds of its actions.
+fn standstill(tally: &Tally<'_>) -> Option<String> {
+    let total = tally.total();
+    if total.taken == 0 {
+        return Some(
+            "the code refused or ignored every request\nCheck the model's guards, and the exclusions.".to_owned(),
+        );
+    }
+    if total.changes > 0 {
+        return None;
+    }
+
+    let graph = tally.graph;
+    let leaves =
+        |edge: &&Edge| edge.is_change() && graph.is_transition(edge) && !graph.usage(edge.action).is_excluded();
+    let edge = (0..graph.initial).flat_map(|state| graph.edges_of(state)).find(leaves)?;
+    Some(format!(
+        "the code never left its initial state\nMake it take an action such as {}, and compare the effect.",
+        debug_line(graph.action(edge.action))
+    ))
+}
+
+/// Share of the transitions below which a pass is weak.
+const MIN_PERCENT: u64 = 10;
+/// Number of declined requests from which a sample shows that the code avoids a kind.
+const MIN_DECLINED: u64 = 20;

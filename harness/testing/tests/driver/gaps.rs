@@ -1,0 +1,179 @@
+//! Code that agrees with its model by doing little is vacuous, or gets a warning.
+
+use super::log::{correct, fails_with};
+use super::machine::Machine;
+use crate::models::Counter;
+use Op::{Accept, Deliver, Reject};
+use proofmark_engine::internal::link::{Link, Verdict};
+use proofmark_testing::driver::Driver;
+use proofmark_testing::{check, drive};
+use std::fmt::Debug;
+use std::process::Command;
+use std::{env, thread};
+
+#[derive(Clone, Copy, Debug, PartialEq)]
+enum Op {
+    Accept,
+    Reject,
+    Deliver(u8),
+}
+
+#[derive(Clone, Copy, Debug, PartialEq)]
+struct Request {
+    op: Op,
+}
+
+#[derive(Clone, Copy, Debug, Default, PartialEq, Hash)]
+struct Counts {
+    accepted: u8,
+    delivered: u8,
+}
+
+/// Accepts up to three messages, and delivers them in order.
+#[expect(clippy::trivially_copy_pass_by_ref, reason = "a model gets its state by reference")]
+fn next(&Counts { accepted, delivered }: &Counts, op: Op) -> Option<Counts> {
+    match op {
+        Accept if accepted < 3 => Some(Counts { accepted: accepted + 1, delivered }),
+        Deliver(number) if number == delivered && number < accepted => Some(Counts { accepted, delivered: number + 1 }),
+        Reject => Some(Counts { accepted, delivered }),
+        _ => None,
+    }
+}
+
+/// Returns a driver whose code has the same effect for each request.
+fn driver<A>(model: Machine<Counts, A>, effect: fn(&mut Counts)) -> Driver<Machine<Counts, A>, Counts>
+where
+    A: Clone + Debug + PartialEq + Send + Sync + 'static,
+{
+    drive!(model)
+        .create(|&initial| Ok(initial))
+        .perform(move |counts, _, _| {
+            effect(counts);
+            Ok(())
+        })
+        .agree(|counts, model| model.equals("counts", *counts, |state| *state))
+        .walk_steps(100)
+}
+
+fn accept(counts: &mut Counts) {
+    counts.accepted = 3.min(counts.accepted + 1);
+}
+
+fn requests(actions: fn(&Counts) -> Vec<Request>) -> Machine<Counts, Request> {
+    Machine::new(actions, |counts, request| next(counts, request.op))
+}
+
+fn outbox() -> Machine<Counts, Op> {
+    Machine::new(|counts| vec![Accept, Deliver(counts.delivered)], next)
+}
+
+#[track_caller]
+fn weaknesses<M, C>(driver: Driver<M, C>) -> Vec<String> {
+    let outcome = Link::of(driver).run(&()).unwrap();
+    assert!(matches!(outcome.verdict, Verdict::Conforms));
+    outcome.weaknesses
+}
+
+#[test]
+fn code_that_rejects_everything_is_vacuous_whatever_the_type_of_its_actions() {
+    let flat = Machine::new(|_| vec![Accept, Reject], next);
+    fails_with(driver(flat, |_| {}).may_choose(|_, _| true), "Machine is vacuous: the code never took `Accept`");
+
+    let nested = || driver(requests(|_| vec![Request { op: Accept }, Request { op: Reject }]), |_| {});
+    let start = "Machine is vacuous: the code never took `Request Accept`";
+    fails_with(nested().may_choose(|_, _| true), start);
+    fails_with(nested().may_choose(|_, _| true).max_transitions(1).sample(500), start);
+
+    let numbers = Machine::new(|_| vec![0, 1], |counts, index: usize| next(counts, [Accept, Reject][index]));
+    fails_with(driver(numbers, |_| {}).may_choose(|_, _| true), "Machine is vacuous: `action` never changed the state");
+}
+
+#[test]
+fn code_that_gets_only_forbidden_requests_is_vacuous() {
+    let stuck = Machine::new(|_| vec![Deliver(0)], next);
+    let refusing = drive!(stuck).create(|_| Ok(())).perform(|(), _, _| Err("refused".into())).walk_steps(0);
+    fails_with(refusing.try_forbidden(|_| [Deliver(0)]), "Machine is vacuous: the code refused or ignored every");
+}
+
+#[test]
+fn code_that_never_leaves_its_initial_state_is_vacuous() {
+    let idle = driver(Machine::new(|_| vec![Accept, Reject], next), |_| {}).internal(|&op| op == Accept);
+    fails_with(idle, "Machine is vacuous: the code never left its initial state");
+}
+
+#[test]
+fn a_nested_refusal_need_not_be_chosen() {
+    let actions = |counts: &Counts| match counts.accepted {
+        3 => Vec::new(),
+        _ => vec![Request { op: Accept }, Request { op: Reject }],
+    };
+    let accepting = || driver(requests(actions), accept).may_choose(|_, _| true);
+    assert!(weaknesses(accepting()).is_empty());
+    assert_eq!(accepting().run().actions.keys().collect::<Vec<_>>(), ["Request"]);
+}
+
+#[test]
+fn a_nested_kind_that_is_never_enabled_gets_a_warning() {
+    let test = || driver(requests(|_| vec![Request { op: Accept }, Request { op: Deliver(9) }]), accept);
+    assert_eq!(weaknesses(test()), ["the code never took `Request Deliver`"]);
+    assert!(weaknesses(test().exclude(|request| request.op != Accept)).is_empty());
+}
+
+#[test]
+fn an_internal_action_that_a_goal_needs_must_be_taken() {
+    let test =
+        |effect| driver(outbox().eventually(|counts| counts.delivered == 3), effect).internal(|&op| op != Accept);
+    fails_with(test(accept), "Machine is vacuous: no run showed the internal Deliver(2), which `goal` needs");
+
+    let delivers_all = test(|counts| {
+        accept(counts);
+        counts.delivered = counts.accepted;
+    });
+    assert!(weaknesses(delivers_all).is_empty());
+
+    let keeps_the_last = test(|counts| {
+        counts.delivered = counts.accepted;
+        accept(counts);
+    });
+    assert_eq!(weaknesses(keeps_the_last), ["no run showed the internal Deliver(2), which `goal` needs"]);
+}
+
+#[test]
+fn an_internal_action_that_no_goal_needs_gets_a_warning() {
+    let test = driver(outbox().eventually(|counts| counts.accepted == 3), accept).internal(|&op| op != Accept);
+    assert_eq!(weaknesses(test), ["no run showed the internal `Deliver`"]);
+}
+
+/// Runs itself in a child process, whose output libtest captures.
+#[test]
+fn only_weak_passes_print_past_the_capture() {
+    const IS_CHILD: &str = "PROOFMARK_TEST_WEAK_PASSES";
+    if env::var_os(IS_CHILD).is_some() {
+        correct().run();
+        check!(Counter { boundary: 5 });
+        check!(outbox().eventually(|counts| counts.delivered == 1).within(|counts| counts.accepted < 3));
+
+        // The specification may commit any value, but the test's cluster only ever commits one.
+        let specification = Machine::new(
+            |_| (0..30).collect(),
+            |&counts, value: u8| Some(if value == 0 { counts } else { Counts { accepted: value, delivered: 0 } }),
+        );
+        driver(specification, |counts| counts.accepted = 1).internal(|&value| value != 0).run();
+        return;
+    }
+
+    let name = thread::current().name().unwrap().to_owned();
+    let mut command = Command::new(env::current_exe().unwrap());
+    let output =
+        command.args([&name, "--exact"]).env(IS_CHILD, "1").env_remove("RUST_TEST_NOCAPTURE").output().unwrap();
+    assert!(output.status.success(), "{output:?}");
+
+    let printed = String::from_utf8(output.stderr).unwrap();
+    assert_eq!(
+        printed.lines().filter(|line| line.starts_with("warning")).collect::<Vec<_>>(),
+        [
+            format!("warning: test {name} passes, but the model's boundary leaves `goal` only partly tested"),
+            format!("warning: test {name} passes, but the code took only 2 of 900 transitions"),
+        ]
+    );
+}
