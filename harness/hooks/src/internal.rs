@@ -16,7 +16,7 @@ pub fn interrupt_after(time: Duration) {
     crate::interrupt_after(time);
 }
 
-/// Returns whether the global allocator is known to be the `malloc` of a shared library. No interruption falls into that.
+/// Returns whether the global allocator is known to be the `malloc` of a shared library, which is never interrupted.
 pub fn allocates_with_malloc() -> bool {
     crate::allocates_with_malloc()
 }

@@ -1,7 +1,7 @@
 //! Interrupts a simulated thread that has used some processor time, since a loop without calls reaches no hook.
 //!
 //! The signal is passed on only in the program's own code and outside of the [trap](super::trap). So the thread is not
-//! within the C library's `malloc`, and the system may allocate if that is the [global allocator](allocates_with_malloc).
+//! within the C library's `malloc`, and the system may allocate if that is the global allocator.
 
 use super::trap::is_in_program;
 use super::{keeping_errno, linux};

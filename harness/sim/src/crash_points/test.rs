@@ -306,7 +306,7 @@ fn label(pass: Pass) -> &'static str {
     }
 }
 
-const SAME_PROCESS_ID: &str = "The process ID stayed the same, since the code also fails on intact files with a new one. \
+const SAME_PROCESS_ID: &str = "The process ID stayed the same, since with a new one the code fails on intact files. \
     If it has a lock file with that ID, keep the ID out of the test's paths.";
 const UNDECIDED: &str = "it skipped crash points at which the model cannot restart, or has left its boundary";
 const UNDECIDED_ADVICE: &str = "Enable a restart in every state, also after a restart";

@@ -284,6 +284,21 @@ fn a_runtime_that_waits_in_epoll_lets_its_blocking_threads_run() {
 }
 
 #[test]
+fn code_that_relies_on_the_runtime_of_its_test_gets_advice() {
+    let open = async || Ok(tokio::task::spawn_blocking(|| Log::open(None)).await??);
+    tokio::runtime::Builder::new_current_thread().build().unwrap().block_on(async {
+        let parts = ["is incomplete", "the code needs a tokio runtime", ".runtime("];
+        fails(driver(None).reopen_async(open), &parts);
+
+        let creating = drive!(Register)
+            .create_async(async move |_| open().await)
+            .perform(|log, action, _| Ok(log.perform(action)?))
+            .agree(|log, model| model.equals("value", log.value, |value| *value));
+        fails(creating.reopen_async(open), &parts);
+    });
+}
+
+#[test]
 fn the_monotonic_clock_advances_across_a_sync() {
     let test = driver(None).reopen(|| {
         let start = Instant::now();

@@ -361,6 +361,9 @@ impl Runner<'_> {
                 self.note_error();
             }
             _ if self.ended.symptom.is_some() => {}
+            Cause::Panic(text) if self.run.context.link.code.lacks_runtime(text) => {
+                self.ended.symptom = Some((self.ended.allowed.len() - 1, Symptom::missing_runtime(text)));
+            }
             _ => {
                 let states: Vec<_> = self.states().into_iter().map(|state| self.run.graph.state(state)).collect();
                 self.ended.symptom = Some((self.ended.allowed.len() - 1, Symptom::new(cause, &states)));

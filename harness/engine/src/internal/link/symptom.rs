@@ -1,7 +1,7 @@
 //! The failure of an incarnation, in words. It has no transcript, since recovered code has no single initial state.
 
 use super::record::{Cause, Mismatch};
-use super::transcript::{Rule, differences, name_of, on_one_line};
+use super::transcript::{RUNTIME_ADVICE, Rule, differences, name_of, on_one_line};
 use proofmark_check::AnyState;
 use proofmark_check::internal::debug_line;
 use proofmark_check::text::{duration, plural};
@@ -30,6 +30,12 @@ impl Symptom {
     /// Returns the symptom of a panic.
     pub fn panic(message: String) -> Self {
         Self::new(&Cause::Panic(message), &[])
+    }
+
+    /// Returns the symptom of a panic with which tokio asks for a runtime.
+    pub(super) fn missing_runtime(panic: &str) -> Self {
+        let details = panic.lines().take(1).chain(RUNTIME_ADVICE.lines()).map(str::to_owned).collect();
+        Self { rule: Rule::Undecided, summary: "the code needs a tokio runtime".to_owned(), details }
     }
 
     /// Describes a cause. `states` are those that the model has allowed.
