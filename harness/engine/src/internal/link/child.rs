@@ -4,6 +4,7 @@
 //! the fatal call, and so shrinks and reports it like any other failure. Each shorter run that is fatal too costs
 //! another child, which goes on from there.
 
+use super::conditions::SHORT_WAIT;
 use super::divergence::{Divergence, FLAKY};
 use super::graph::Graph;
 use super::journal::FatalCall;
@@ -105,7 +106,9 @@ fn explain(link: &Link, task: &Task) -> String {
             repeat();
         }
     }
-    context.conditions().waits_for_threads = call == Call::Background;
+    if call == Call::Background {
+        context.conditions().wait_for_threads = SHORT_WAIT;
+    }
     context.fatal_call.get_or_init(|| task.shortest.clone());
     let Some(record) = repeat().filter(|record| record.cause.is_some()) else {
         return plain_lines(&without_model(&task.shortest));

@@ -3,15 +3,16 @@
 use super::thread_tags;
 use proofmark_check::memory;
 use std::collections::BTreeSet;
+use std::time::Duration;
 
 /// The conditions of a link's runs. They start with those that are fastest.
 #[derive(Default)]
 pub(super) struct Conditions {
     /// Whether each run gets a new thread, since the code keeps state in thread-locals.
     pub(super) needs_new_threads: bool,
-    /// Whether each run gives other threads time to panic before it drops the code.
-    pub(super) waits_for_threads: bool,
-    /// The place of the stray panics that count as those of the current run. Runs then wait for threads too.
+    /// The time that each run gives other threads to panic, before it drops the code.
+    pub(super) wait_for_threads: Duration,
+    /// The place of the stray panics that count as those of the current run.
     pub(super) adopted: Option<String>,
     /// Number of the process's strays that need no further look, and the places of those that have had one.
     pub(super) judged_strays: u64,
@@ -31,6 +32,10 @@ impl Conditions {
         })
     }
 }
+
+/// The times in which another thread reacts, usually and on a busy machine.
+pub(super) const SHORT_WAIT: Duration = Duration::from_millis(5);
+pub(super) const LONG_WAIT: Duration = Duration::from_millis(100);
 
 /// Memory that the runs get even if the model's states or other tests have used up the limit.
 const MIN_ALLOWANCE: u64 = 256 << 20;

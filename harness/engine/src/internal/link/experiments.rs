@@ -2,6 +2,9 @@
 //!
 //! A run may fail because of an earlier one on its thread, and may pass although it makes another thread panic.
 
+use super::conditions::{LONG_WAIT, SHORT_WAIT};
+use super::map::Hop;
+use super::plan::Plan;
 use super::run::{Context, Finished, Job};
 use super::thread_tags::{self, Stray};
 use super::workers::{self, Control};
@@ -11,10 +14,12 @@ use std::sync::Arc;
 use std::thread;
 use std::time::{Duration, Instant};
 
-/// Like [`workers::perform`], with the options of the link.
+/// Like [`workers::perform`], with the options of the link. `recent` keeps the last jobs of earlier rounds, whose
+/// threads may still panic.
 pub(super) fn perform(
     context: &Arc<Context>,
     jobs: Vec<Job>,
+    recent: &mut Vec<Job>,
     control: &mut dyn FnMut(u64) -> Control,
 ) -> Vec<Finished> {
     let threads = context.link.options.threads;
@@ -35,14 +40,31 @@ pub(super) fn perform(
     }
 
     context.conditions().judged_strays = thread_tags::stray_count();
-    let witness = runs.iter().find(|run| run.strays > strays_before).map_or(round.jobs.len(), |run| run.job);
-    for stray in thread_tags::strays_since(strays_before) {
-        if let Some(failed) = round.investigate(&stray, witness) {
+    let strays = thread_tags::strays_since(strays_before);
+    if !strays.is_empty() {
+        let witness = runs.iter().find(|run| run.strays > strays_before).map_or(round.jobs.len(), |run| run.job);
+        let jobs = [&recent[..], &round.jobs].concat().into();
+        let mut suspects = Round { context, jobs, control: &mut *round.control };
+        if let Some(failed) = strays.iter().find_map(|stray| suspects.investigate(stray, recent.len() + witness)) {
             runs.push(failed);
-            break;
+            return runs;
         }
     }
+
+    let last_runs = &runs[runs.len().saturating_sub(RECENT_JOBS)..];
+    recent.extend(last_runs.iter().map(|run| without_map(&round.jobs[run.job], run)));
+    recent.drain(..recent.len().saturating_sub(RECENT_JOBS));
     runs
+}
+
+/// Returns a job that repeats a run. The search would have to copy its map if the job referred to that.
+fn without_map(job: &Job, run: &Finished) -> Job {
+    if !matches!(job.plan, Plan::Explore { .. } | Plan::Walk { map: Some(_), .. }) {
+        return job.clone();
+    }
+    let hops = run.record.visits.iter().filter_map(|visit| Some(Hop { key: visit.key, request: visit.chosen? }));
+    let route: Vec<_> = hops.collect();
+    Job { plan: Plan::Explore { length: route.len(), route, map: Arc::default() }, ..*job }
 }
 
 struct Round<'a> {
@@ -74,15 +96,21 @@ impl Round<'_> {
         self.context.conditions().adopted = Some(stray.place.clone());
         let mut suspects: Vec<_> = (0..self.jobs.len()).collect();
         suspects.sort_by_key(|job| job.abs_diff(witness));
-        let start = Instant::now();
-        for (tried, job) in suspects.into_iter().enumerate() {
-            if (tried >= MIN_SUSPECTS && start.elapsed() > MAX_TIME) || (self.control)(0) == Control::Interrupt {
-                break;
-            }
-            if let Some(failed) = self.convict(job, &stray.place) {
-                return Some(failed);
+        for wait in [SHORT_WAIT, LONG_WAIT] {
+            let start = Instant::now();
+            for (tried, &job) in suspects.iter().enumerate() {
+                if (tried >= MIN_SUSPECTS && start.elapsed() > MAX_TIME) || (self.control)(0) == Control::Interrupt {
+                    break;
+                }
+                self.context.conditions().wait_for_threads = wait;
+                if self.failure_of(&[job]).is_some()
+                    && let Some(failed) = self.convict(job, &stray.place)
+                {
+                    return Some(failed);
+                }
             }
         }
+        self.context.conditions().wait_for_threads = Duration::ZERO;
         self.context.conditions().adopted = None;
 
         // libtest would drop the text of `eprintln!` if the test passes.
@@ -92,15 +120,16 @@ impl Round<'_> {
     }
 
     /// Returns the failure of a job if the panic comes in each of its repetitions, and in none of the longer pauses
-    /// between them. Another test's panics would do that by chance less than once in a million times.
+    /// between them. If another test panics at random times, each trial agrees with a chance of at most a quarter.
     fn convict(&mut self, job: usize, place: &str) -> Option<Finished> {
+        self.context.conditions().wait_for_threads = LONG_WAIT;
         for trial in 0..PANIC_TRIALS {
             let start = Instant::now();
             self.failure_of(&[job])?;
 
             let count = thread_tags::stray_count();
             // Pauses of equal length could keep step with a timer.
-            thread::sleep(start.elapsed() + trial * PAUSE_INCREMENT);
+            thread::sleep(3 * start.elapsed() + trial * PAUSE_INCREMENT);
             if thread_tags::strays_since(count).iter().any(|stray| stray.place == place) {
                 return None;
             }
@@ -124,6 +153,7 @@ const THREAD_TRIALS: usize = 3;
 const PANIC_TRIALS: u32 = 10;
 const PAUSE_INCREMENT: Duration = Duration::from_millis(3);
 
-/// Limits on the search for the cause of one stray.
+const RECENT_JOBS: usize = 64;
+/// Limits on each of the two searches for the cause of a stray.
 const MIN_SUSPECTS: usize = 8;
-const MAX_TIME: Duration = Duration::from_secs(2);
+const MAX_TIME: Duration = Duration::from_secs(1);

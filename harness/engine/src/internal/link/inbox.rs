@@ -70,9 +70,13 @@ impl Inbox {
     pub(super) fn add(&self, panic: &PanicHookInfo<'_>, origin: Origin) {
         let message = message_of(panic.payload()).to_owned();
         let text = text_of(panic);
-        let backtrace = if self.wants_backtrace { backtrace_of_code() } else { String::new() };
-        self.panics().push(Panic { origin, message, text: text.clone(), backtrace });
+
+        // A backtrace is slow. The lock keeps the run from ending meanwhile without this panic.
+        let mut panics = self.panics();
         self.is_used.store(true, Relaxed);
+        let backtrace = if self.wants_backtrace { backtrace_of_code() } else { String::new() };
+        panics.push(Panic { origin, message, text: text.clone(), backtrace });
+        drop(panics);
 
         if self.policy.aborts || !can_unwind(panic) {
             self.report_end("aborts");

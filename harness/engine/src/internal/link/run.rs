@@ -2,7 +2,7 @@
 
 use super::candidates::{Candidates, Doubts};
 use super::code::Pending;
-use super::conditions::Conditions;
+use super::conditions::{Conditions, LONG_WAIT, SHORT_WAIT};
 use super::exact::ExactStates;
 use super::filter::{Filter, Findings};
 use super::graph::{ActionId, Graph, RunGraph, StateId};
@@ -197,7 +197,7 @@ pub(super) struct Run<'a> {
     /// The claim to the panics of other threads. It ends before the drop, since many threads end by panicking at a
     /// closed channel.
     claim: Option<Claim>,
-    waits_for_threads: bool,
+    wait_for_threads: Duration,
     mode: Mode,
     pub(super) graph: RunGraph<'a>,
     pub(super) candidates: Candidates,
@@ -223,7 +223,7 @@ impl<'a> Run<'a> {
             monitor,
             inbox,
             claim: None,
-            waits_for_threads: false,
+            wait_for_threads: Duration::ZERO,
             mode,
             graph,
             candidates,
@@ -235,8 +235,14 @@ impl<'a> Run<'a> {
 
     fn watch_threads(&mut self, job: &Job) {
         let conditions = self.context.conditions();
-        let is_saved = matches!(job.plan, Plan::Script(_));
-        self.waits_for_threads = is_saved || conditions.waits_for_threads || conditions.adopted.is_some();
+        self.wait_for_threads = conditions.wait_for_threads;
+        if matches!(job.plan, Plan::Script(_)) {
+            // A saved failure may be that of a thread.
+            self.wait_for_threads = SHORT_WAIT;
+        } else if job.mode == Mode::Detailed && !self.wait_for_threads.is_zero() {
+            // This repetition decides whether a thread's panic is called flaky.
+            self.wait_for_threads = LONG_WAIT;
+        }
         self.claim = Some(Claim::new(self.inbox, conditions.adopted.clone()));
     }
 
@@ -264,9 +270,12 @@ impl<'a> Run<'a> {
     }
 
     fn release_threads(&mut self) -> Result<(), Cause> {
-        if self.waits_for_threads {
+        for _ in 0..self.wait_for_threads.as_millis() / SHORT_WAIT.as_millis() {
             self.begin(Call::Background)?;
-            std::thread::sleep(TIME_FOR_THREADS);
+            std::thread::sleep(SHORT_WAIT);
+            if self.inbox.has_failed() || self.monitor.record().cause.is_some() {
+                break;
+            }
         }
         self.claim = None;
         self.judge_panics()
@@ -550,4 +559,3 @@ impl<'a> Run<'a> {
 const DECOYS: usize = 16;
 /// Number of times that a run yields after a step. tokio polls up to 61 tasks each time, but one that yields only once.
 const YIELDS: usize = 4;
-const TIME_FOR_THREADS: Duration = Duration::from_millis(5);

@@ -7,7 +7,7 @@ use super::graph::{ActionId, EdgeId, Graph, StateId};
 use super::map::{Hop, Map};
 use super::plan::Plan;
 use super::record::Record;
-use super::run::{Context, Mode};
+use super::run::{Context, Job, Mode};
 use super::tally::{Tally, gaps};
 use super::workers::Control;
 use super::{Options, Outcome, Verdict, experiments, machine, shrink};
@@ -36,6 +36,7 @@ pub(super) fn search(context: &Arc<Context>, watch: &dyn Watch) -> Outcome {
         tally: Tally::new(context),
         map: Arc::default(),
         learns: false,
+        recent_jobs: Vec::new(),
         walks: 0,
         planned_steps: 0,
         tour_cut: Some(Cut::Unfinished),
@@ -90,6 +91,7 @@ struct Search<'a> {
     map: Arc<Map>,
     /// Whether runs are added to the map. A tour that is planned in advance needs none.
     learns: bool,
+    recent_jobs: Vec<Job>,
     /// Number of walks so far.
     walks: u64,
     /// Number of steps at which the current phase will have ended, at the earliest.
@@ -304,7 +306,8 @@ impl Search<'_> {
         let jobs =
             plans.into_iter().map(|(initial, plan)| self.context.job(initial, plan, self.rng.u64(..), mode)).collect();
         let mut stop = None;
-        let runs = experiments::perform(self.context, jobs, &mut |steps| {
+        let mut recent = std::mem::take(&mut self.recent_jobs);
+        let runs = experiments::perform(self.context, jobs, &mut recent, &mut |steps| {
             stop = self.poll(steps, mode).or(stop.take());
             match stop {
                 None => Control::Continue,
@@ -312,6 +315,7 @@ impl Search<'_> {
                 Some(_) => Control::Stop,
             }
         });
+        self.recent_jobs = recent;
 
         for run in runs {
             self.tally.add(&run);

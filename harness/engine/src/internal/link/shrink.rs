@@ -1,5 +1,6 @@
 //! Shrinks a failed run, and repeats it to detect flaky code.
 
+use super::conditions::SHORT_WAIT;
 use super::divergence::{Divergence, FLAKY};
 use super::graph::StateId;
 use super::inbox::IN_THREAD;
@@ -21,7 +22,7 @@ use std::time::{Duration, Instant};
 /// Returns the shortest run that it finds with the same kind of cause.
 pub(super) fn explain(context: &Arc<Context>, record: Record, watch: &dyn Watch) -> Divergence {
     if matches!(&record.cause, Some(Cause::Panic(text)) if text.starts_with(IN_THREAD)) {
-        context.conditions().waits_for_threads = true;
+        context.conditions().wait_for_threads = SHORT_WAIT;
     }
 
     let found_steps = record.requests.len();
