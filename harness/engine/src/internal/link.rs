@@ -242,6 +242,9 @@ impl Link {
             None => coverage.reservations.push("the model has no properties of its own".to_owned()),
         }
         coverage.reservations.extend(self.unused_statements(model.is_some()));
+        if self.code.replaced.contains("perform") {
+            weaknesses.push("a second `perform` replaced the first, with its checks of results".to_owned());
+        }
         if context.conditions().needs_new_threads {
             coverage.reservations.push(THREAD_LOCALS.to_owned());
         }

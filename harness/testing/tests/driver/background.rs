@@ -1,6 +1,6 @@
 //! The code's tasks, threads and thread-locals.
 
-use super::log::Action::{self, Append, Sync};
+use super::log::Action::{self, Sync};
 use super::log::{Code, Log, Records, correct, fails_with, performing, steps, with_effect};
 use proofmark_testing::drive;
 use proofmark_testing::driver::Driver;
@@ -192,15 +192,12 @@ fn a_single_failure_on_a_used_thread_is_not_excused() {
 #[tokio::test]
 async fn a_tokio_test_is_told_to_add_a_runtime() {
     let sleeping = || {
-        correct().perform_async(async |code, &action, _| {
-            if action == Append {
-                tokio::time::sleep(Duration::ZERO).await;
-            }
-            code.apply(action);
+        correct().agree_async(async |_, _| {
+            tokio::time::sleep(Duration::ZERO).await;
             Ok(())
         })
     };
-    let message = fails_with(sleeping(), "Log is incomplete: the code needs a tokio runtime in Append");
+    let message = fails_with(sleeping(), "Log is incomplete: the code needs a tokio runtime in `agree`");
     assert!(message.contains(".runtime(|run|"), "{message}");
     assert_eq!(on_tokio(sleeping()).run().taken, 28);
 }

@@ -133,6 +133,19 @@ fn endless_allocation_is_stopped() {
 }
 
 #[test]
+fn the_warning_about_a_replaced_perform_leaves_the_child_process() {
+    let output = in_own_process(|| {
+        let driver = lossy().perform(|code, &action, _| {
+            code.apply(action);
+            Ok(())
+        });
+        driver.child_process().run();
+    });
+    let text = String::from_utf8_lossy(&output.stderr);
+    assert!(output.status.success() && text.contains("passes, but a second `perform` replaced the first"), "{text}");
+}
+
+#[test]
 fn a_replaced_hook_hides_no_panic() {
     let output = in_own_process(|| {
         let start = "Log diverges: the code panics in the background, after Sync";
