@@ -5,6 +5,8 @@ use std::ops::Range;
 use std::time::Duration;
 use std::{fmt, io};
 
+pub use crate::fence::Fence;
+
 /// Returns whether a lock of `parking_lot` could go directly to a waiting thread. This tests the effect of
 /// [`postpone_handovers`](crate::postpone_handovers).
 pub fn has_due_handover() -> bool {

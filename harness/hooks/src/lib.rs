@@ -21,11 +21,13 @@ cfg_if::cfg_if! {
         #[expect(unsafe_code, reason = "see the documentation of the crate")]
         mod symbols;
         pub use symbols::fairness::{postpone_handovers, reserve_lock_table};
-        use symbols::{fairness::has_due_handover, mappings::create_memory_file, trap};
+        use symbols::{fairness::has_due_handover, fence, mappings::create_memory_file, trap};
         use symbols::{allocates_with_malloc, interrupt_after};
         /// Whether this build redirects any calls.
         pub const IS_AVAILABLE: bool = true;
     } else {
+        mod no_fence;
+        use no_fence as fence;
         fn has_due_handover() -> bool {
             false
         }

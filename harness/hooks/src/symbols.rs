@@ -41,6 +41,7 @@ mod directories;
 mod directory_streams;
 mod events;
 pub(crate) mod fairness;
+pub(crate) mod fence;
 mod files;
 mod locks;
 pub(crate) mod mappings;
@@ -153,6 +154,20 @@ fn owner_or_escape(call: &'static str, descriptor: c_int) -> Option<&'static dyn
     owner(descriptor)
 }
 
+/// Like [`owner_or_escape`], for a call that changes a file or sends data. If the descriptor is real and the call must
+/// have no effect, it also returns the system, which then fails the call or discards its data.
+fn owner_of_change(call: &'static str, descriptor: c_int) -> Option<&'static dyn System> {
+    if descriptor < FIRST_DESCRIPTOR {
+        let is_refused = refusal(Escape::Real(call, descriptor)).is_some();
+        // A runtime panics if it cannot be woken, and would then stay asleep for other tests.
+        let is_wake = descriptor > libc::STDERR_FILENO && fence::changes::pass_wake(descriptor);
+        if is_wake || !is_refused {
+            return None;
+        }
+    }
+    SYSTEM.get().copied()
+}
+
 /// Answers a call that sets an attribute, which a simulated file does not have and a real one must keep.
 fn set_attribute(call: &'static str, descriptor: c_int) -> Option<c_int> {
     let Some(system) = owner(descriptor) else { return refuse(Escape::Real(call, descriptor)) };
@@ -162,7 +177,12 @@ fn set_attribute(call: &'static str, descriptor: c_int) -> Option<c_int> {
 
 /// Fails a call that a simulated process may not make.
 fn refuse<T: Returned>(escape: Escape<'_>) -> Option<T> {
-    system()?.refuse(escape).map(|error| fail(number_of(&error)))
+    refusal(escape).map(|error| fail(number_of(&error)))
+}
+
+/// Returns the error of such a call, or `None` if this thread may make it.
+fn refusal(escape: Escape<'_>) -> Option<io::Error> {
+    system().and_then(|system| system.refuse(escape)).or_else(|| fence::changes::check_escape(escape))
 }
 
 /// Fails a call if its descriptor is simulated.

@@ -1,5 +1,6 @@
 //! Changes the names in directories.
 
+use super::fence::changes::check_change;
 use super::pointers::Text;
 use super::{fail, refuse, set_attribute, status, system, unsupported};
 use crate::{Change, Escape, Status};
@@ -28,7 +29,7 @@ hooks! {
     }
 
     fn remove(path: Text<'_>) -> c_int {
-        let found = system()?.status(path.path()?);
+        let found = system().zip(path.path()).and_then(|(system, at)| system.status(at));
         let is_directory = matches!(found, Some(Ok(Status { length: None, .. })));
         change(AT_FDCWD, path, if is_directory { Change::RemoveDirectory } else { Change::RemoveFile })
     }
@@ -42,13 +43,14 @@ hooks! {
     }
 
     fn renameat2(source: c_int, from: Text<'_>, target: c_int, to: Text<'_>, flags: c_uint) -> c_int {
-        let system = system()?;
+        let Some(system) = system().filter(|system| system.is_process()) else {
+            return change(source, from, Change::Rename(to.at(target)?));
+        };
         match (flags, system.linux()) {
             (0, _) => change(source, from, Change::Rename(to.at(target)?)),
             (libc::RENAME_NOREPLACE, Some(linux)) => linux.rename_to_new(from.at(source)?, to.at(target)?).map(status),
             // A file system need not know the other flags.
-            _ if system.is_process() => Some(fail(libc::EINVAL)),
-            _ => None,
+            _ => Some(fail(libc::EINVAL)),
         }
     }
 
@@ -104,5 +106,7 @@ fn change_attributes(call: &'static str, directory: c_int, path: Text<'_>, flags
 }
 
 fn change(directory: c_int, path: Text<'_>, change: Change<'_>) -> Option<c_int> {
-    system()?.change(path.at(directory)?, change).map(status)
+    let at = path.at(directory)?;
+    let simulated = system().and_then(|system| system.change(at, change));
+    simulated.or_else(|| check_change(at, change).map(Err)).map(status)
 }

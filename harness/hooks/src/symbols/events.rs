@@ -1,5 +1,6 @@
 //! `epoll`, `poll` and `eventfd`.
 
+use super::fence::waits;
 use super::pointers::In;
 use super::processes::duration;
 use super::{fail, owner, owner_or_escape, status, system, value};
@@ -31,10 +32,14 @@ hooks! {
         Some(status(system.watch(epoll, descriptor, Some(interest))))
     }
 
+    fn epoll_wait(epoll: c_int, events: *mut epoll_event, count: c_int, timeout_ms: c_int) -> c_int {
+        // SAFETY: Without a mask, the contract is the same.
+        let call = || unsafe { epoll_pwait(epoll, events, count, timeout_ms, 0) };
+        Some(waits::wait_for_epoll(epoll, || call().into()) as c_int)
+    }
+
     // A host gets no signals, so their mask has no effect.
-    fn epoll_wait | epoll_pwait(
-        epoll: c_int, events: *mut epoll_event, count: c_int, timeout_ms: c_int, _mask: usize
-    ) -> c_int {
+    fn epoll_pwait(epoll: c_int, events: *mut epoll_event, count: c_int, timeout_ms: c_int, _mask: usize) -> c_int {
         let system = owner(epoll)?;
         if count <= 0 {
             return Some(fail(libc::EINVAL));

@@ -1,7 +1,10 @@
 //! Opens, describes, syncs and resizes files.
 
+use super::fence::changes::check_path;
 use super::pointers::{Out, Text};
-use super::{fail, linux, number_of, owner, owner_or_escape, refuse, set_attribute, status, system, value};
+use super::{
+    fail, linux, number_of, owner, owner_of_change, owner_or_escape, refuse, set_attribute, status, system, value,
+};
 use crate::{Escape, OpenFlags, Outcome, Status, System, outside};
 use libc::{AT_FDCWD, c_char, c_int, c_uint, off_t};
 use std::io::{self, ErrorKind, SeekFrom};
@@ -24,9 +27,9 @@ hooks! {
 
     // The buffer of a stream would outlive its process.
     fn fopen | fopen64(path: Text<'_>, mode: Text<'_>) -> *mut libc::FILE {
-        let (system, at) = (system()?, path.path()?);
+        let at = path.path()?;
         let writes = mode.get()?.to_bytes().iter().any(|letter| b"wa+".contains(letter));
-        if writes || system.status(at).is_some_and(|found| found.is_ok()) {
+        if writes || system()?.status(at).is_some_and(|found| found.is_ok()) {
             return refuse(Escape::File("fopen", at.path));
         }
         None
@@ -137,15 +140,15 @@ hooks! {
     }
 
     fn ftruncate | ftruncate64(descriptor: c_int, length: off_t) -> c_int {
-        Some(status(owner_or_escape("ftruncate", descriptor)?.resize(descriptor, length.try_into().ok()?)))
+        Some(status(owner_of_change("ftruncate", descriptor)?.resize(descriptor, length.try_into().ok()?)))
     }
 
     fn fallocate | fallocate64(descriptor: c_int, mode: c_int, offset: off_t, length: off_t) -> c_int {
-        Some(status(allocate(owner_or_escape("fallocate", descriptor)?, descriptor, mode, offset, length)))
+        Some(status(allocate(owner_of_change("fallocate", descriptor)?, descriptor, mode, offset, length)))
     }
 
     fn posix_fallocate | posix_fallocate64(descriptor: c_int, offset: off_t, length: off_t) -> c_int {
-        let result = allocate(owner_or_escape("fallocate", descriptor)?, descriptor, 0, offset, length);
+        let result = allocate(owner_of_change("fallocate", descriptor)?, descriptor, 0, offset, length);
         Some(result.map_or_else(|error| number_of(&error), |()| 0))
     }
 
@@ -179,14 +182,13 @@ unsafe extern "C" {
     fn canonicalize_file_name(path: Text<'_>) -> *mut c_char;
 }
 
-/// Opens a simulated file or directory.
+/// Opens a simulated file or directory, or refuses to open a real one.
 pub(super) fn open_at(directory: c_int, path: Text<'_>, flags: c_int) -> Outcome<c_int> {
-    let system = system()?;
     let at = path.at(directory)?;
     let has = |flag| flags & flag == flag;
     if has(libc::O_TMPFILE) {
         // Programs then create a file with a name, and remove that.
-        return system.is_process().then(|| Err(ErrorKind::Unsupported.into()));
+        return system()?.is_process().then(|| Err(ErrorKind::Unsupported.into()));
     }
     let flags = OpenFlags {
         read: flags & libc::O_ACCMODE != libc::O_WRONLY,
@@ -198,7 +200,11 @@ pub(super) fn open_at(directory: c_int, path: Text<'_>, flags: c_int) -> Outcome
         directory: has(libc::O_DIRECTORY),
         sync: has(libc::O_DSYNC),
     };
-    system.open_with(at, flags, has(libc::O_SYNC), has(libc::O_DIRECT))
+    let simulated = system().and_then(|system| system.open_with(at, flags, has(libc::O_SYNC), has(libc::O_DIRECT)));
+    if simulated.is_none() && (flags.write || flags.create || flags.truncate) {
+        return check_path(at, flags.create).map(Err);
+    }
+    simulated
 }
 
 fn allocate(system: &dyn System, descriptor: c_int, mode: c_int, offset: off_t, length: off_t) -> io::Result<()> {

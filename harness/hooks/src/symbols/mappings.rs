@@ -1,6 +1,6 @@
 //! Mapped files. A real file in memory is mapped in place of a simulated one.
 
-use super::{linux, owner, owner_or_escape, status, unsupported};
+use super::{linux, owner, owner_of_change, status, unsupported};
 use crate::internal::MapOptions;
 use crate::outside;
 use libc::{MAP_FAILED, c_int, c_void, off_t};
@@ -26,7 +26,7 @@ hooks! {
         let system = if flags & libc::MAP_ANONYMOUS != 0 {
             None
         } else if is_shared && is_writable {
-            owner_or_escape("mmap", descriptor)
+            owner_of_change("mmap", descriptor)
         } else {
             owner(descriptor)
         };

@@ -3,7 +3,7 @@
 use super::pointers::{In, array};
 use super::sockets::{read_address, write_address};
 use super::transfers::Buffers;
-use super::{owner_or_escape, unsupported, value};
+use super::{owner_of_change, owner_or_escape, unsupported, value};
 use crate::{Escape, System, Transfer};
 use libc::{c_int, c_uint, c_void, cmsghdr, mmsghdr, msghdr, sockaddr, socklen_t, timespec};
 use std::io::{self, ErrorKind};
@@ -121,7 +121,8 @@ struct Sent {
 
 impl Call {
     fn new(name: &'static str, descriptor: c_int, flags: c_int) -> Option<Self> {
-        Some(Self { system: owner_or_escape(name, descriptor)?, name, descriptor, flags })
+        let owner = if name.starts_with("send") { owner_of_change } else { owner_or_escape };
+        Some(Self { system: owner(name, descriptor)?, name, descriptor, flags })
     }
 
     /// Receives a datagram, or the next bytes of a stream.

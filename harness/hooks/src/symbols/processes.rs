@@ -1,7 +1,8 @@
 //! Clocks, random numbers, threads, signals and other programs.
 
+use super::fence::{lineage, waits};
 use super::pointers::{In, Out, Text};
-use super::{fairness, keeping_errno, linux, number_of, raw, refuse, status, system, value};
+use super::{fairness, keeping_errno, linux, number_of, raw, refusal, refuse, status, system, value};
 use crate::{Escape, Prologue, SYSTEM, outside};
 use libc::{c_int, c_long, c_uint, c_void, clockid_t, pthread_attr_t, pthread_t, time_t, timespec, timeval};
 use std::sync::atomic::AtomicU32;
@@ -13,9 +14,11 @@ type Routine = unsafe extern "C" fn(*mut c_void) -> *mut c_void;
 /// The exit code of Rust's test programs.
 const FAILED_TEST: c_int = 101;
 
-/// The work of a simulated thread.
+/// The work of a new thread.
 struct Start {
-    prologue: Prologue,
+    thread: lineage::Thread,
+    /// `None` unless the thread is simulated.
+    prologue: Option<Prologue>,
     routine: Routine,
     argument: *mut c_void,
 }
@@ -74,6 +77,7 @@ hooks! {
         match number {
             libc::SYS_futex if is_wake(b as c_int) => {
                 let system = SYSTEM.get()?;
+                waits::wake_futex(a);
                 // The real waiters come first. One of them may wait for an allocator while it holds a lock of the system.
                 // SAFETY: A wake accesses no memory.
                 let woken = unsafe { raw::call_kernel(number, [a, b, c, d, e, f]) };
@@ -81,7 +85,7 @@ hooks! {
                 Some(woken)
             }
             // SAFETY: futex(2) requires the same of a wait.
-            libc::SYS_futex => unsafe { futex(a, b as c_int, c as u32, ptr::with_exposed_provenance(d)) },
+            libc::SYS_futex => unsafe { wait([a, b, c, d, e, f]) },
             // SAFETY: `syscall` requires the arguments of the call with this number.
             _ => unsafe { raw::redirect(number, [a, b, c, d, e, f]) },
         }
@@ -90,19 +94,27 @@ hooks! {
     fn pthread_create(
         id: *mut pthread_t, options: *const pthread_attr_t, routine: Routine, data: *mut c_void
     ) -> c_int {
-        let mut create = |prologue| {
-            let start = Box::into_raw(Box::new(Start { prologue, routine, argument: data }));
+        type Create = unsafe extern "C" fn(*mut pthread_t, *const pthread_attr_t, Routine, *mut c_void) -> c_int;
+        static CREATE: Original = Original::new("pthread_create\0");
+        // SAFETY: This is the signature of the function.
+        let original = unsafe { std::mem::transmute::<*mut c_void, Create>(CREATE.address()?) };
+
+        let create = |prologue| {
+            let thread = lineage::current().child();
+            let start = Box::into_raw(Box::new(Start { thread, prologue, routine, argument: data }));
             // SAFETY: The ID and the options are the caller's, and `run` gets the box that it requires.
-            let error = outside(|| unsafe { pthread_create(id, options, run, start.cast()) });
+            let error = outside(|| unsafe { original(id, options, run, start.cast()) });
             if error != 0 {
                 // SAFETY: No thread has started, so the box is still ours.
                 drop(unsafe { Box::from_raw(start) });
                 return Err(io::Error::from_raw_os_error(error));
             }
-            // SAFETY: The original has written the ID.
-            Ok(unsafe { id.read() })
+            Ok(())
         };
-        Some(system()?.spawn(&mut create)?.map_or_else(|error| number_of(&error), |()| 0))
+        // SAFETY: The original has written the ID.
+        let mut create_simulated = |prologue| create(Some(prologue)).map(|()| unsafe { id.read() });
+        let simulated = system().and_then(|system| system.spawn(&mut create_simulated));
+        Some(simulated.unwrap_or_else(|| create(None)).map_or_else(|error| number_of(&error), |()| 0))
     }
 
     fn pthread_join(id: pthread_t, _result: *mut *mut c_void) -> c_int {
@@ -166,7 +178,7 @@ hooks! {
     fn posix_spawn | posix_spawnp(
         _id: *mut c_int, _path: Text<'_>, _actions: usize, _options: usize, _words: usize, _variables: usize
     ) -> c_int {
-        system()?.refuse(Escape::Program).map(|error| number_of(&error))
+        refusal(Escape::Program).map(|error| number_of(&error))
     }
 }
 
@@ -206,34 +218,50 @@ fn is_wake(operation: c_int) -> bool {
     matches!(operation & libc::FUTEX_CMD_MASK, libc::FUTEX_WAKE | libc::FUTEX_WAKE_BITSET)
 }
 
-/// Simulates the wait for a futex.
+/// Waits for a futex. Returns `None` for any other operation.
 ///
 /// # Safety
-/// For a wait, `address` must be that of an aligned `u32` which is only accessed atomically, and `time` must be null
-/// or readable.
-unsafe fn futex(address: usize, operation: c_int, number: u32, time: *const timespec) -> Option<c_long> {
-    let system = system()?;
-    let start = match operation & libc::FUTEX_CMD_MASK {
-        libc::FUTEX_WAIT_BITSET if !time.is_null() => system.now(operation & libc::FUTEX_CLOCK_REALTIME != 0)?,
-        libc::FUTEX_WAIT | libc::FUTEX_WAIT_BITSET => Duration::ZERO,
-        _ => return None,
-    };
+/// The arguments must be those that futex(2) requires.
+unsafe fn wait(arguments: raw::Arguments) -> Option<c_long> {
+    let [address, operation, expected, time, ..] = arguments;
+    let operation = operation as c_int;
+    let expected = expected as u32;
+    if !matches!(operation & libc::FUTEX_CMD_MASK, libc::FUTEX_WAIT | libc::FUTEX_WAIT_BITSET) {
+        return None;
+    }
 
     // SAFETY: This is a wait, so the address is that of an atomic number.
     let futex = unsafe { AtomicU32::from_ptr(ptr::with_exposed_provenance_mut(address)) };
     // SAFETY: This is a wait, so the time is null or readable.
-    let time = unsafe { time.as_ref() }.copied().and_then(duration);
-    Some(value(system.wait(futex, number, time.map(|time| time.saturating_sub(start)))?.map(|()| 0)))
+    let time = unsafe { ptr::with_exposed_provenance::<timespec>(time).as_ref() }.copied().and_then(duration);
+    // SAFETY: These are the caller's own arguments.
+    let real = || unsafe { raw::call_kernel(libc::SYS_futex, arguments) };
+    Some(waits::wait_for_futex(futex, expected, || {
+        simulate_wait(futex, operation, expected, time).unwrap_or_else(|| waits::wait_outside(expected, real))
+    }))
 }
 
-/// Runs a simulated thread.
+fn simulate_wait(futex: &AtomicU32, operation: c_int, expected: u32, mut time: Option<Duration>) -> Option<c_long> {
+    let system = system()?;
+    if operation & libc::FUTEX_CMD_MASK == libc::FUTEX_WAIT_BITSET
+        && let Some(deadline) = time
+    {
+        time = Some(deadline.saturating_sub(system.now(operation & libc::FUTEX_CLOCK_REALTIME != 0)?));
+    }
+    Some(value(system.wait(futex, expected, time)?.map(|()| 0)))
+}
+
+/// Runs a new thread.
 ///
 /// # Safety
 /// `start` must be a `Box<Start>` that nobody else owns.
 unsafe extern "C" fn run(start: *mut c_void) -> *mut c_void {
     // SAFETY: `pthread_create` has given up this box.
-    let Start { prologue, routine, argument } = *unsafe { Box::from_raw(start.cast::<Start>()) };
-    prologue();
+    let Start { thread, prologue, routine, argument } = *unsafe { Box::from_raw(start.cast::<Start>()) };
+    thread.install();
+    if let Some(prologue) = prologue {
+        prologue();
+    }
     // SAFETY: The caller of `pthread_create` has asked for this call.
     unsafe { routine(argument) }
 }

@@ -1,7 +1,7 @@
 //! Reads and writes of any descriptor.
 
 use super::pointers::{array, fill};
-use super::{fail, owner, owner_or_escape, unsupported, value};
+use super::{fail, owner, owner_of_change, owner_or_escape, unsupported, value};
 use crate::{System, Transfer};
 use libc::{c_int, c_uint, c_void, iovec, off_t};
 use std::borrow::Cow;
@@ -46,25 +46,25 @@ hooks! {
     }
 
     fn write(descriptor: c_int, buffer: *mut c_void, length: usize) -> isize {
-        let system = owner_or_escape("write", descriptor)?;
+        let system = owner_of_change("write", descriptor)?;
         // SAFETY: `write` requires `length` bytes.
         Some(value(unsafe { write_from(system, descriptor, Buffers::one(buffer, length), None, 0) }))
     }
 
     fn writev(descriptor: c_int, parts: *const iovec, count: c_int) -> isize {
-        let system = owner_or_escape("writev", descriptor)?;
+        let system = owner_of_change("writev", descriptor)?;
         // SAFETY: `writev` requires `count` readable buffers.
         Some(value(unsafe { write_from(system, descriptor, Buffers::Many(parts, count as usize), None, 0) }))
     }
 
     fn pwrite | pwrite64(descriptor: c_int, buffer: *mut c_void, length: usize, offset: off_t) -> isize {
-        let system = owner_or_escape("pwrite", descriptor)?;
+        let system = owner_of_change("pwrite", descriptor)?;
         // SAFETY: `pwrite` requires `length` bytes.
         Some(value(unsafe { write_from(system, descriptor, Buffers::one(buffer, length), Some(offset), 0) }))
     }
 
     fn pwritev | pwritev64(descriptor: c_int, parts: *const iovec, count: c_int, offset: off_t) -> isize {
-        let system = owner_or_escape("pwritev", descriptor)?;
+        let system = owner_of_change("pwritev", descriptor)?;
         // SAFETY: `pwritev` requires `count` readable buffers.
         Some(value(unsafe { write_from(system, descriptor, Buffers::Many(parts, count as usize), Some(offset), 0) }))
     }
@@ -72,7 +72,7 @@ hooks! {
     fn pwritev2 | pwritev64v2(
         descriptor: c_int, parts: *const iovec, count: c_int, offset: off_t, flags: c_int
     ) -> isize {
-        let system = owner_or_escape("pwritev2", descriptor)?;
+        let system = owner_of_change("pwritev2", descriptor)?;
         if flags & !(libc::RWF_HIPRI | SYNC_FLAGS) != 0 {
             return unsupported("pwritev2", descriptor);
         }
@@ -85,11 +85,11 @@ hooks! {
     fn copy_file_range | splice(
         from: c_int, _start: usize, to: c_int, _offset: usize, _length: usize, _flags: c_uint
     ) -> isize {
-        owner_or_escape("splice", to).or(owner(from)).map(|_| fail(libc::EINVAL))
+        owner_of_change("splice", to).or(owner(from)).map(|_| fail(libc::EINVAL))
     }
 
     fn sendfile | sendfile64(to: c_int, from: c_int, _start: usize, _length: usize) -> isize {
-        owner_or_escape("sendfile", to).or(owner(from)).map(|_| fail(libc::EINVAL))
+        owner_of_change("sendfile", to).or(owner(from)).map(|_| fail(libc::EINVAL))
     }
 }
 

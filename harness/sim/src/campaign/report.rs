@@ -401,7 +401,7 @@ const MISSING_FLAG: &str = "`tokio_unstable` is not set, so the seed does not de
                             RUSTFLAGS='--cfg tokio_unstable'.";
 const UNSYNCED_NAMES: &str = "A name is durable only after a sync of its directory. If the program may rely on ext4, \
                               call `Simulation::durability(Durability::Ext4)`.";
-const REAL_LOG: &str = "which no fault affects. If it is only a log, name it in `Simulation::real_files`.";
+const REAL_LOG: &str = "and the data was discarded. If it is only a log, name it in `Simulation::real_files`.";
 const NO_LISTENER: &str = "each graceful stop was a kill, since no server has listened with `proofmark_sim::signal`.";
 const UNEXPLORED_RACES: &str = "a server has several threads, which never switch at a free lock or an atomic. Races \
                                 and deadlocks that need this were not explored. Check such code with loom: see \

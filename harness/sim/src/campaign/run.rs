@@ -14,6 +14,7 @@ use crate::kernel::shared::Shared;
 use crate::kernel::system;
 use crate::kernel::world::{self, Options, World};
 use proofmark_history::{CheckResult, Limits, Outcome, RecordedHistory, durability};
+use proofmark_hooks::internal::Fence;
 use proofmark_hooks::outside;
 use proofmark_scenario::run::{Ending, Errors, Evidence, Finding, Rule};
 use proofmark_scenario::{Nemesis, Plan};
@@ -95,7 +96,9 @@ impl Run {
             Self { may_be_disturbed: true, .. } => Disturbed::Perhaps,
             _ => Disturbed::No,
         });
-        if run.is_disturbed && run.escape.is_none() {
+        if let Some(refusal) = Fence::refusal() {
+            (run.escape, run.failure) = (Some(refusal), None);
+        } else if run.is_disturbed && run.escape.is_none() {
             (run.escape, run.failure) = (Some(DISTURBED.to_owned()), None);
         }
         run

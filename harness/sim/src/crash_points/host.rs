@@ -16,6 +16,7 @@ use crate::kernel::world::{self, World};
 use crate::kernel::{fs, process, system, threads};
 use crate::util::lock;
 use proofmark_engine::internal::link::{Ended, Incarnation, Machine, RecoveringLink, Stage, Symptom};
+use proofmark_hooks::internal::Fence;
 use proofmark_scenario::Plan;
 use std::any::Any;
 use std::sync::atomic::Ordering;
@@ -82,6 +83,11 @@ impl Hosts {
             escape: OnceLock::new(),
             polling: Arc::default(),
         }
+    }
+
+    /// Protects the real files from the threads to which the code may pass work.
+    pub(super) fn fence(&self) -> Fence {
+        Fence::new(&self.options.real_files)
     }
 
     pub(super) fn are_available() -> bool {
@@ -173,8 +179,8 @@ impl Hosts {
     }
 
     fn note_escape(&self, shared: &Shared) {
-        if let Some(escape) = shared.escape.get() {
-            _ = self.escape.set(escape.clone());
+        if let Some(escape) = Fence::refusal().or_else(|| shared.escape.get().cloned()) {
+            _ = self.escape.set(escape);
         }
     }
 }

@@ -23,6 +23,7 @@ pub(super) fn run(mut link: Link, recovery: Recovery, options: &Options) -> Cove
     // Without the hooks, the code would change real files.
     assert!(Hosts::are_available(), "{} is incomplete: crash points need Linux with glibc", link.name);
     let hosts = Arc::new(Hosts::new(options, link.options.seed));
+    let _fence = hosts.fence();
     link.run_on(hosts.clone());
     let recovering = match RecoveringLink::new(&link, recovery) {
         Ok(recovering) => Arc::new(recovering),

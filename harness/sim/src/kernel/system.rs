@@ -16,7 +16,7 @@ pub(crate) use events::has_events;
 use crate::kernel::threads::futex::{self, Outsider};
 use crate::kernel::threads::{self, polling};
 use crate::kernel::{preemption, world};
-use proofmark_hooks::internal::{Linux, Scheduling};
+use proofmark_hooks::internal::{Fence, Linux, Scheduling};
 use proofmark_hooks::{Escape, Outcome, Processes, Prologue, System, outside};
 use std::cell::Cell;
 use std::io;
@@ -40,6 +40,7 @@ enum Caller {
 
 /// Redirects the calls of the current thread.
 pub(crate) fn enter() {
+    Fence::admit_thread();
     SEES_RAW_CALLS.store(proofmark_hooks::enter(&Kernel), Ordering::Relaxed);
 }
 
@@ -57,7 +58,7 @@ thread_local! {
 
 fn enter_from_setup() {
     IS_OF_SETUP.set(true);
-    enter();
+    proofmark_hooks::enter(&Kernel);
 }
 
 impl System for Kernel {

@@ -3,6 +3,7 @@
 #![cfg(all(target_os = "linux", target_env = "gnu"))]
 
 mod log;
+mod real_files;
 mod report;
 mod stores;
 mod threads;

@@ -102,6 +102,9 @@ impl Descriptors for Kernel {
     }
 
     fn write(&self, descriptor: i32, bytes: &[u8], how: Transfer) -> io::Result<usize> {
+        if descriptor < FIRST_DESCRIPTOR && how.offset.is_none() {
+            return escape::discard(descriptor, bytes);
+        }
         // Anybody may wake a runtime, even one that has ended, and tokio panics if that fails.
         if is_counter(descriptor) {
             world::try_with(|world| events::add_to_counter(world, descriptor, bytes));
@@ -165,7 +168,7 @@ fn close(world: &mut World, host: usize, descriptor: i32) {
 
 /// Returns whether a descriptor is that of a counter, even if its process has ended.
 fn is_counter(descriptor: i32) -> bool {
-    descriptor % 2 == 1
+    descriptor >= FIRST_DESCRIPTOR && descriptor % 2 == 1
 }
 
 /// Returns an even number. The descriptor of a counter is the odd one after it.

@@ -3,6 +3,7 @@
 use super::{Caller, files, paths};
 use crate::kernel::fs::blocking;
 use crate::kernel::world;
+use proofmark_hooks::internal::Fence;
 use proofmark_hooks::{At, Escape, outside};
 use std::io::{self, ErrorKind};
 use std::path::{Path, PathBuf};
@@ -18,7 +19,7 @@ pub(super) fn refuse(escape: Escape<'_>) -> Option<io::Error> {
         Escape::Socket => "calls `socket` for neither TCP nor UDP. Use one of those in the test.".to_owned(),
         Escape::Real(_, 1 | 2) => return None,
         Escape::Real("read", descriptor) => {
-            if world::with(|world| !world.real_logs.is_empty()) {
+            if world::peek(|world| !world.real_logs.is_empty())? {
                 check_access(&target(descriptor)?);
             }
             return None;
@@ -26,8 +27,9 @@ pub(super) fn refuse(escape: Escape<'_>) -> Option<io::Error> {
         Escape::Real(call, descriptor) => {
             let target = target(descriptor).filter(|target| !is_harmless(target))?;
             if matches!(call, "write" | "writev") && may_be_log(descriptor, &target) {
-                world::with(|world| world.real_logs.insert(target));
-                return None;
+                Fence::note_discarded(&target);
+                world::try_with(|world| world.real_logs.insert(target));
+                return Some(ErrorKind::PermissionDenied.into());
             }
             let remedy = if target.is_absolute() { REAL_FILE } else { REAL_OTHER };
             format!("calls `{call}` for the real {}. {remedy}", target.display())
@@ -59,7 +61,7 @@ pub(crate) fn note_large_file(error: &io::Error) {
 }
 
 /// Ends the run if a host reads or looks up a real file that hosts have written to. Such a file is no mere log, and
-/// its data would survive every crash.
+/// it lacks their data.
 pub(super) fn check_access(path: &Path) {
     if world::with(|world| world.real_logs.contains(path)) {
         note(format_args!("uses the real {}, to which a host has written. {REAL_FILE}", path.display()));
@@ -68,7 +70,17 @@ pub(super) fn check_access(path: &Path) {
 
 /// Returns whether a real descriptor is that of a regular file, of which the host has no simulated copy.
 fn may_be_log(descriptor: i32, path: &Path) -> bool {
-    outside(|| Path::new(&format!("/proc/self/fd/{descriptor}")).is_file()) && blocking::find(path).is_err()
+    is_regular_file(descriptor) && world::current_host().is_some() && blocking::find(path).is_err()
+}
+
+/// Answers a write that must not reach its real descriptor. A logger may have no way to handle an error, so the data
+/// for a file is discarded.
+pub(super) fn discard(descriptor: i32, bytes: &[u8]) -> io::Result<usize> {
+    if is_regular_file(descriptor) { Ok(bytes.len()) } else { Err(ErrorKind::PermissionDenied.into()) }
+}
+
+fn is_regular_file(descriptor: i32) -> bool {
+    outside(|| Path::new(&format!("/proc/self/fd/{descriptor}")).is_file())
 }
 
 /// Returns the path of a real descriptor, or a text such as `socket:[123]`.

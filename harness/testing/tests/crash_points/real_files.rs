@@ -1,0 +1,245 @@
+//! Real files stay as they are, on whatever way the code tries to reach them.
+
+use crate::log::{Log, Register};
+use crate::report::fails;
+use proofmark_testing::crash_points::{CrashTest, Reopen};
+use proofmark_testing::sim::{FaultKind, Reply, Simulation, Verdict, workload};
+use std::fs::{self, File};
+use std::io::{self, Write};
+use std::path::{Path, PathBuf};
+use std::process::{Command, Stdio};
+use std::sync::mpsc::{self, Sender, TryRecvError};
+use std::sync::{Arc, Mutex};
+use std::thread::{self, JoinHandle};
+use std::time::Duration;
+use tempfile::TempDir;
+use tokio::runtime::{Builder, Runtime};
+
+#[test]
+fn the_blocking_pool_of_an_earlier_runtime_overwrites_nothing() {
+    let real = Real::new();
+    let runtime = runtime();
+    runtime.block_on(tokio::fs::metadata(".")).unwrap();
+    let file = real.file();
+    fails(doing(move || _ = runtime.block_on(tokio::fs::write(&file, "test"))), &[REFUSED, "/value", "`real_files`"]);
+    real.assert_unchanged();
+}
+
+#[test]
+fn a_shared_runtime_removes_nothing_and_still_serves_later_work() {
+    let real = Real::new();
+    let runtime = runtime();
+    let shared = Arc::clone(&runtime);
+    let directory = real.0.path().to_owned();
+    fails(doing(move || _ = shared.block_on(shared.spawn(tokio::fs::remove_dir_all(directory)))), &[REFUSED]);
+    real.assert_unchanged();
+
+    let later = Real::new();
+    runtime.block_on(runtime.spawn(tokio::fs::write(later.file(), "later"))).unwrap().unwrap();
+    assert_eq!(fs::read_to_string(later.file()).unwrap(), "later");
+}
+
+#[test]
+fn a_woken_thread_changes_nothing_even_after_the_test() {
+    let real = Real::new();
+    let file = real.file();
+    let mut replacement = tempfile::NamedTempFile::new().unwrap();
+    replacement.write_all(b"test").unwrap();
+    let (end, ended) = mpsc::channel::<()>();
+    let job = move || {
+        _ = ended.recv();
+        assert!(fs::write(file.with_file_name("new"), "test").is_err());
+        assert!(Command::new("rm").arg(&file).status().is_err());
+        // This is a direct system call.
+        if cfg!(target_arch = "x86_64") {
+            assert!(replacement.persist(&file).is_err());
+        }
+        assert!(thread::spawn(|| fs::remove_file(file)).join().unwrap().is_err());
+    };
+
+    let (sender, receiver) = mpsc::channel();
+    let worker = thread::spawn(move || {
+        sender.send(fs::canonicalize("/proc/thread-self").unwrap()).unwrap();
+        thread::park();
+        job();
+    });
+    await_parked(&receiver.recv().unwrap());
+    let parked = worker.thread().clone();
+    doing(move || parked.unpark()).run();
+    drop(end);
+    worker.join().unwrap();
+    real.assert_unchanged();
+}
+
+#[test]
+fn a_polling_thread_removes_nothing() {
+    let real = Real::new();
+    let file = real.file();
+    let (jobs, poller) = poller();
+    let test = doing(move || jobs.send(Box::new(|| assert!(fs::remove_file(file).is_err()))).unwrap());
+    // The verdict depends on whether the attempt comes before the end of the test.
+    _ = std::panic::catch_unwind(std::panic::AssertUnwindSafe(|| test.run()));
+    assert_eq!(poller.join().unwrap(), 1);
+    real.assert_unchanged();
+}
+
+#[test]
+fn a_polling_thread_for_which_the_code_waits_creates_nothing() {
+    let real = Real::new();
+    let file = real.0.path().join("new");
+    let (jobs, _) = poller();
+    let test = doing(move || {
+        let host = fs::canonicalize("/proc/thread-self").unwrap();
+        let (reply, replied) = mpsc::channel();
+        let job = move || {
+            await_parked(&host);
+            _ = reply.send(fs::write(file, "test"));
+        };
+        jobs.send(Box::new(job)).unwrap();
+        _ = replied.recv();
+    });
+    fails(test, &[REFUSED, "/new"]);
+    real.assert_unchanged();
+}
+
+#[test]
+fn a_descriptor_from_outside_changes_its_file_only_if_that_is_named() {
+    let real = Real::new();
+    let using = |change: fn(File) -> io::Result<()>| {
+        let file = File::options().append(true).open(real.file()).unwrap();
+        doing(move || change(file).unwrap())
+    };
+    using(|mut file| file.write_all(b" log")).run();
+    fails(using(|file| file.set_len(0)), &["is incomplete: the code calls `ftruncate` for the real"]);
+    real.assert_unchanged();
+
+    using(|mut file| file.write_all(b" log")).real_files([real.file()]).run();
+    assert_eq!(fs::read_to_string(real.file()).unwrap(), "precious log");
+}
+
+#[test]
+fn an_earlier_child_process_gets_no_input() {
+    let real = Real::new();
+    let output = File::options().append(true).open(real.file()).unwrap();
+    let mut child = Command::new("cat").stdin(Stdio::piped()).stdout(output).spawn().unwrap();
+    let mut input = child.stdin.take().unwrap();
+    fails(doing(move || _ = input.write_all(b"test")), &["is incomplete: the code calls `write` for the real pipe"]);
+    child.wait().unwrap();
+    real.assert_unchanged();
+}
+
+#[test]
+fn an_outside_thread_reaches_its_own_files_and_named_ones() {
+    let real = Real::new();
+    let named = real.file();
+    let (jobs, poller) = poller();
+    let job = move || {
+        let own = Real::new();
+        fs::write(own.file(), "own").unwrap();
+        fs::copy(own.file(), named).unwrap();
+        own.0.close().unwrap();
+    };
+    doing(move || jobs.send(Box::new(job)).unwrap()).real_files([real.file()]).run();
+    poller.join().unwrap();
+    assert_eq!(fs::read_to_string(real.file()).unwrap(), "own");
+}
+
+#[test]
+fn a_simulated_server_changes_nothing_through_a_shared_runtime() {
+    let real = Real::new();
+    let file = real.file();
+    let runtime = runtime();
+    let handle = runtime.handle().clone();
+    let report = server(move || {
+        let file = file.clone();
+        let (reply, replied) = mpsc::channel();
+        handle.spawn(async move { reply.send(fs::write(file, "test")) });
+        _ = replied.recv();
+    })
+    .run();
+    assert_eq!(report.verdict(), Verdict::Incomplete, "{report}");
+    drop(runtime);
+    real.assert_unchanged();
+}
+
+/// A real directory with one file.
+struct Real(TempDir);
+
+type Job = Box<dyn FnOnce() + Send>;
+
+impl Real {
+    fn new() -> Self {
+        let real = Self(tempfile::tempdir().unwrap());
+        fs::write(real.file(), "precious").unwrap();
+        real
+    }
+
+    fn file(&self) -> PathBuf {
+        self.0.path().join("value")
+    }
+
+    #[track_caller]
+    fn assert_unchanged(&self) {
+        assert_eq!(fs::read_to_string(self.file()).unwrap(), "precious");
+        assert_eq!(fs::read_dir(&self.0).unwrap().count(), 1);
+    }
+}
+
+/// Returns a short test of a correct log, whose first recovery also does something else.
+fn doing(job: impl FnOnce() + Send + 'static) -> CrashTest<Register, Log> {
+    let job = Mutex::new(Some(job));
+    let test = crate::driver(None).threads(1).reopen(move || {
+        let first = job.lock().unwrap().take();
+        if let Some(job) = first {
+            job();
+        }
+        Ok(Log::open(None)?)
+    });
+    test.without([FaultKind::TornWrite, FaultKind::FailingDisk, FaultKind::FullDisk])
+}
+
+/// Returns a simulation of a server that calls a function at each start.
+pub(super) fn server(start: impl Fn() + Clone + Send + Sync + 'static) -> Simulation {
+    let simulation = Simulation::new(move |cluster| {
+        let start = start.clone();
+        cluster.server("a", async move || {
+            start();
+            std::future::pending::<io::Result<()>>().await
+        });
+        cluster.clients(1, workload::counter(), async |_| Ok(()), async |(), _| Ok(Reply::fail("it is idle")));
+    });
+    simulation.timeout(Duration::from_millis(20)).seeds(1).faults([])
+}
+
+fn runtime() -> Arc<Runtime> {
+    Arc::new(Builder::new_multi_thread().worker_threads(1).max_blocking_threads(1).enable_all().build().unwrap())
+}
+
+/// Starts a thread that never waits to be woken, and that returns the number of its jobs.
+fn poller() -> (Sender<Job>, JoinHandle<usize>) {
+    let (sender, receiver) = mpsc::channel::<Job>();
+    let poller = thread::spawn(move || {
+        let mut jobs = 0;
+        loop {
+            match receiver.try_recv() {
+                Ok(job) => {
+                    job();
+                    jobs += 1;
+                }
+                Err(TryRecvError::Empty) => thread::sleep(Duration::from_millis(1)),
+                Err(TryRecvError::Disconnected) => return jobs,
+            }
+        }
+    });
+    (sender, poller)
+}
+
+/// Waits until the thread with this directory in /proc is in the system call of `thread::park`.
+fn await_parked(thread: &Path) {
+    let is_parked = |call: &str| call.split(' ').nth(3).is_some_and(|expected| expected.ends_with("ffffffff"));
+    while !is_parked(&fs::read_to_string(thread.join("syscall")).unwrap()) {
+        thread::sleep(Duration::from_millis(1));
+    }
+}
+
+const REFUSED: &str = "is incomplete: A thread outside of the simulation tried to change the real ";
