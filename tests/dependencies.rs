@@ -223,10 +223,11 @@ const RULE: &[Row] = &[
         ours: &["proofmark-shrink", "proofmark-sim", "proofmark-testing"],
         stateright: false,
     },
-    // All but the first four are optional, or only for its tests.
+    // All but the first five are optional, or only for its tests.
     Row {
         name: "proofmark-sim",
         ours: &[
+            "proofmark-child",
             "proofmark-disk",
             "proofmark-history",
             "proofmark-hooks",

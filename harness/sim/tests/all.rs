@@ -15,6 +15,7 @@ mod hooks;
 #[path = "../../../check/tests/imports.rs"]
 mod imports;
 mod pins;
+mod reservations;
 mod search;
 mod sockets;
 mod statics;

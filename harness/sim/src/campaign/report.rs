@@ -161,6 +161,17 @@ impl Report {
         )
     }
 
+    /// Returns clauses that say why a pass is much weaker than it looks.
+    pub(crate) fn reservations(&self) -> Vec<String> {
+        let Tally { runs, vacuous, vacuous_pins, .. } = &self.tally;
+        let mut clauses = Vec::new();
+        if 2 * vacuous > *runs {
+            clauses.push(format!("{vacuous} of its {runs} runs were vacuous"));
+        }
+        clauses.extend(vacuous_pins.iter().map(|seed| format!("the pinned plan of seed {seed} is vacuous")));
+        clauses
+    }
+
     /// Returns the text of this report and the others, each followed by its appendix.
     pub(crate) fn text_with(&self, appendix: impl Fn(&Self) -> String) -> String {
         let reports = std::iter::once(self).chain(&self.others);

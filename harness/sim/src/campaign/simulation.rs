@@ -7,6 +7,7 @@ use crate::campaign::{search, statics};
 use crate::kernel::fs::disk::{DEFAULT_SETTINGS, Durability};
 use crate::kernel::world::Options;
 use crate::util::{Progress, lock};
+use proofmark_child::internal::reservation;
 use proofmark_hooks::internal::Fence;
 use proofmark_scenario::run::{Coverage, Rule};
 use proofmark_scenario::saved::{self, Requested};
@@ -37,7 +38,13 @@ pub struct Simulation {
     pub(crate) keeps_going: bool,
     shrinks: bool,
     kinds: Vec<FaultKind>,
-    socket_buffer: usize,
+    /// The kinds that `without` has named, and no later call of `faults`.
+    excluded: Vec<FaultKind>,
+    /// The kinds that the last call of `faults` has named.
+    listed: Vec<FaultKind>,
+    /// The kinds that one call of `faults` has named, and that another has replaced by new ones.
+    replaced: Vec<FaultKind>,
+    socket_buffer: Option<usize>,
     disk: proofmark_disk::Settings,
     real_files: Vec<PathBuf>,
     pinned: Vec<Plan>,
@@ -63,7 +70,10 @@ impl Simulation {
             keeps_going: false,
             shrinks: true,
             kinds: FaultKind::ALL.to_vec(),
-            socket_buffer: usize::MAX,
+            excluded: Vec::new(),
+            listed: Vec::new(),
+            replaced: Vec::new(),
+            socket_buffer: None,
             disk: DEFAULT_SETTINGS,
             real_files: Vec::new(),
             pinned: Vec::new(),
@@ -164,28 +174,38 @@ impl Simulation {
     }
 
     /// Adds pauses, graceful stops, jumps of the wall clock and discarding syncs to the kinds of fault, and limits the
-    /// [buffers of connections](Self::socket_buffer) to 256 KiB. Later versions may add more. Call
-    /// [`without`](Self::without) afterwards.
-    pub fn all_faults(self) -> Self {
-        let bytes = if self.socket_buffer == usize::MAX { 256 << 10 } else { self.socket_buffer };
-        self.faults(all_kinds()).socket_buffer(bytes)
+    /// [buffers of connections](Self::socket_buffer) to 256 KiB. Later versions may add more. The kinds that
+    /// [`without`](Self::without) has named stay excluded.
+    pub fn all_faults(mut self) -> Self {
+        self.socket_buffer.get_or_insert(256 << 10);
+        self.kinds = all_kinds().into_iter().filter(|kind| !self.excluded.contains(kind)).collect();
+        self
     }
 
-    /// Allows only these kinds of fault. The default is [`FaultKind::ALL`].
+    /// Allows only these kinds of fault, in place of any earlier choice. The default is [`FaultKind::ALL`].
     ///
     /// # Panics
     /// If a kind is neither among those, nor one that [`all_faults`](Self::all_faults) adds.
-    pub fn faults(self, kinds: impl IntoIterator<Item = FaultKind>) -> Self {
+    #[track_caller]
+    pub fn faults(mut self, kinds: impl IntoIterator<Item = FaultKind>) -> Self {
         let wanted: Vec<_> = kinds.into_iter().collect();
         for kind in &wanted {
             assert!(all_kinds().contains(kind), "the simulator cannot inject a {kind}");
         }
-        Self { kinds: all_kinds().into_iter().filter(|kind| wanted.contains(kind)).collect(), ..self }
+
+        // A list with new kinds does not merely narrow the earlier one, and may be meant to extend it.
+        if wanted.iter().any(|kind| !self.listed.contains(kind)) {
+            self.replaced.append(&mut self.listed);
+        }
+        self.excluded.retain(|kind| !wanted.contains(kind));
+        self.kinds = all_kinds().into_iter().filter(|kind| wanted.contains(kind)).collect();
+        Self { listed: wanted, ..self }
     }
 
     /// Excludes kinds of fault that the program need not survive.
     pub fn without(mut self, kinds: impl IntoIterator<Item = FaultKind>) -> Self {
-        kinds.into_iter().for_each(|excluded| self.kinds.retain(|&kind| kind != excluded));
+        self.excluded.extend(kinds);
+        self.kinds.retain(|kind| !self.excluded.contains(kind));
         self
     }
 
@@ -196,7 +216,7 @@ impl Simulation {
     #[track_caller]
     pub fn socket_buffer(self, bytes: usize) -> Self {
         assert!(bytes > 0, "the buffer of a connection must have at least one byte");
-        Self { socket_buffer: bytes, ..self }
+        Self { socket_buffer: Some(bytes), ..self }
     }
 
     /// Sets the rules for the changes that a crash may lose. The default is [`Durability::Strict`].
@@ -226,8 +246,10 @@ impl Simulation {
     pub fn real_files(mut self, paths: impl IntoIterator<Item = impl AsRef<Path>>) -> Self {
         for path in paths {
             let absolute = std::path::absolute(path).expect("the path of a real file cannot be made absolute");
-            // The system reports the path of an open file without symbolic links.
-            self.real_files.extend(absolute.canonicalize().into_iter().chain([absolute]));
+            // The system reports the path of an open file without symbolic links and `..`. This one may not exist yet.
+            let resolve = |start: &Path| Some(start.canonicalize().ok()?.join(absolute.strip_prefix(start).ok()?));
+            self.real_files.extend(absolute.ancestors().find_map(resolve));
+            self.real_files.push(absolute);
         }
         self
     }
@@ -254,7 +276,8 @@ impl Simulation {
         Self { pin_seeds, ..self }
     }
 
-    /// Runs the simulation, and fails the test unless its verdict is [`Verdict::Ok`].
+    /// Runs the simulation, and fails the test unless its verdict is [`Verdict::Ok`]. It warns if most runs were
+    /// vacuous, or all those of a pinned plan.
     ///
     /// The run that failed is saved in `.proofmark/sim`. These environment variables change what is run:
     ///
@@ -270,6 +293,11 @@ impl Simulation {
         let message = report.text_with(save_run);
         assert!(report.verdict() == Verdict::Ok, "{message}");
         println!("{message}");
+
+        let clauses: Vec<_> = report.reservations().into_iter().chain(self.replaced_faults()).collect();
+        if !clauses.is_empty() {
+            reservation::print(&clauses.join(", and "));
+        }
     }
 
     /// Runs the pinned plans, and then the seeds on all processors. The report has the first seed or variation that
@@ -302,7 +330,7 @@ impl Simulation {
         Options {
             syncs_may_fail: self.kinds.contains(&FaultKind::FailingDisk),
             disk: self.disk,
-            socket_buffer: self.socket_buffer,
+            socket_buffer: self.socket_buffer.unwrap_or(usize::MAX),
             sync_ms: 1..4,
             grace_ms: 4 * self.timeout_ms,
             needs_every_tick: false,
@@ -316,6 +344,18 @@ impl Simulation {
 
     pub(crate) fn quiet_ms(&self) -> u64 {
         self.quiet_ms.unwrap_or(2 * self.timeout_ms)
+    }
+
+    /// Returns a clause about the kinds of fault that the test has asked for, and has lost without excluding them.
+    fn replaced_faults(&self) -> Option<String> {
+        let is_lost = |kind: &FaultKind| {
+            self.replaced.contains(kind) && !self.kinds.contains(kind) && !self.excluded.contains(kind)
+        };
+        let lost: Vec<_> = all_kinds().into_iter().filter(is_lost).map(|kind| kind.to_string()).collect();
+        if lost.is_empty() {
+            return None;
+        }
+        Some(format!("a later call of `faults` has dropped {} (list all kinds in one call)", lost.join(", ")))
     }
 
     fn run_as_requested(&self) -> Result<Report, String> {
