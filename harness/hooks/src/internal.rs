@@ -1,6 +1,7 @@
 //! The part of the interface that may change in any release. The traits at the root of the crate are frozen.
 
 use crate::{At, Outcome};
+use std::ffi::CStr;
 use std::ops::Range;
 use std::time::Duration;
 use std::{fmt, io};
@@ -24,7 +25,7 @@ pub fn allocates_with_malloc() -> bool {
 }
 
 /// The details of Linux that a [`System`](crate::System) cannot express.
-pub trait Linux: FileDetails + SocketDetails + Mappings + Scheduling {}
+pub trait Linux: Exits + FileDetails + SocketDetails + Mappings + Scheduling {}
 
 /// The identity of a process, and its share of the processor.
 pub trait Scheduling {
@@ -33,6 +34,25 @@ pub trait Scheduling {
     /// Handles an interruption, and returns the processor time until the next. It runs in a signal handler, and may
     /// allocate only if [`allocates_with_malloc`].
     fn interrupt(&self) -> Duration;
+}
+
+/// The sudden end of a process.
+pub trait Exits {
+    /// Ends the caller's process. It returns only if that is not simulated.
+    fn end_process(&self, exit: Exit<'_>);
+    /// Notes that the caller asks for more memory, or frees some, and returns whether it may. It must not allocate.
+    fn grow_memory(&self, bytes: isize) -> bool;
+}
+
+/// A call that ends a process.
+#[derive(Clone, Copy, Debug)]
+pub enum Exit<'a> {
+    /// `abort`
+    Abort,
+    /// A failure of C's `assert` with this condition.
+    Assertion(&'a CStr),
+    /// `exit`, with its code if that is known.
+    Code(Option<i32>),
 }
 
 /// Further calls for files.

@@ -40,6 +40,7 @@ mod descriptors;
 mod directories;
 mod directory_streams;
 mod events;
+mod exits;
 pub(crate) mod fairness;
 pub(crate) mod fence;
 mod files;

@@ -39,8 +39,10 @@ pub trait Processes {
     fn spawn(&self, create: &mut dyn FnMut(Prologue) -> io::Result<u64>) -> Outcome<()>;
     /// Waits for the end of a thread. The real call follows, unless this fails.
     fn join(&self, id: u64) -> io::Result<()>;
-    /// Returns the message with which the test fails, if the thread may not end the program.
-    fn exit(&self, code: i32) -> Option<String>;
+    /// Has no caller, since [`Exits`](crate::internal::Exits) replaces it.
+    fn exit(&self, _code: i32) -> Option<String> {
+        None
+    }
     /// Waits for a wake of a futex, if that has the expected value.
     fn wait(&self, futex: &AtomicU32, expected: u32, timeout: Option<Duration>) -> Outcome<()>;
     /// Wakes some of the threads that wait for a futex. All threads call it, and the real call follows.

@@ -55,6 +55,7 @@ impl<M, C: 'static> Reopen<M, C> for Driver<M, C> {
             states_per_point: 64,
             known_failures: Vec::new(),
             real_files: Vec::new(),
+            max_run_memory: 2 << 30,
         };
         CrashTest { driver: self, recovery: Recovery::new(reopen), options }
     }
@@ -80,6 +81,7 @@ struct Options {
     states_per_point: usize,
     known_failures: Vec<String>,
     real_files: Vec<PathBuf>,
+    max_run_memory: u64,
 }
 
 /// # What the code promises
@@ -171,6 +173,13 @@ impl<M, C> CrashTest<M, C> {
     /// the sample that is tried besides each single loss. The default is 64.
     pub fn states_per_point(mut self, states: usize) -> Self {
         self.options.states_per_point = states;
+        self
+    }
+
+    /// Sets the bytes by which the test program may grow during one run of the code, before that counts as allocating
+    /// without limit. The default is 2 GiB.
+    pub fn max_run_memory(mut self, bytes: u64) -> Self {
+        self.options.max_run_memory = bytes;
         self
     }
 

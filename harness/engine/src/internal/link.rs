@@ -61,6 +61,7 @@ pub use divergence::{Divergence, KIND};
 pub use incarnation::{Ended, Incarnation, RecoveringLink, Start};
 pub use machine::{Machine, Path, Stage};
 pub use pin::Replay;
+pub use record::Fatal;
 pub use recovery::Recovery;
 pub use symptom::Symptom;
 pub use transcript::{Allowed, Failure, Rule, Transcript, TranscriptStep};

@@ -1,6 +1,6 @@
 //! Mapped files. A real file in memory is mapped in place of a simulated one.
 
-use super::{linux, owner, owner_of_change, status, unsupported};
+use super::{linux, owner, owner_of_change, set_errno, status, unsupported};
 use crate::internal::MapOptions;
 use crate::outside;
 use libc::{MAP_FAILED, c_int, c_void, off_t};
@@ -21,6 +21,9 @@ hooks! {
             }
             start
         };
+        if flags & libc::MAP_ANONYMOUS != 0 && !grow_memory(0, length) {
+            return Some(MAP_FAILED);
+        }
         let is_shared = flags & libc::MAP_SHARED != 0;
         let is_writable = access & libc::PROT_WRITE != 0;
         let system = if flags & libc::MAP_ANONYMOUS != 0 {
@@ -49,6 +52,7 @@ hooks! {
         // SAFETY: `munmap` requires that the range is no longer used.
         let result = outside(|| unsafe { libc::munmap(address, length) });
         if result == 0 {
+            grow_memory(length, 0);
             linux.unmap(pages(address, length));
         }
         Some(result)
@@ -56,6 +60,9 @@ hooks! {
 
     fn mremap(old: *mut c_void, old_length: usize, length: usize, flags: c_int, wanted: *mut c_void) -> *mut c_void {
         let linux = linux()?;
+        if !grow_memory(old_length, length) {
+            return Some(MAP_FAILED);
+        }
         // SAFETY: These are the caller's own arguments.
         let new = outside(|| unsafe { libc::mremap(old, old_length, length, flags, wanted) });
         if new != MAP_FAILED {
@@ -81,6 +88,15 @@ hooks! {
         }
         Some(status(linux.sync_pages(pages(address, length))))
     }
+}
+
+/// Returns whether this thread may replace some bytes of memory by others, and sets `errno` if not.
+pub(super) fn grow_memory(old: usize, new: usize) -> bool {
+    let is_allowed = linux().is_none_or(|linux| linux.grow_memory(new.wrapping_sub(old) as isize));
+    if !is_allowed {
+        set_errno(libc::ENOMEM);
+    }
+    is_allowed
 }
 
 pub(crate) fn create_memory_file() -> io::Result<(File, c_int)> {

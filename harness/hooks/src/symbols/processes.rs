@@ -11,9 +11,6 @@ use std::{io, ptr};
 
 type Routine = unsafe extern "C" fn(*mut c_void) -> *mut c_void;
 
-/// The exit code of Rust's test programs.
-const FAILED_TEST: c_int = 101;
-
 /// The work of a new thread.
 struct Start {
     thread: lineage::Thread,
@@ -119,14 +116,6 @@ hooks! {
 
     fn pthread_join(id: pthread_t, _result: *mut *mut c_void) -> c_int {
         system()?.join(id).err().map(|_| libc::EDEADLK)
-    }
-
-    fn exit(code: c_int) -> () {
-        let message = system()?.exit(code)?;
-        // SAFETY: The message has this many bytes.
-        outside(|| unsafe { libc::write(libc::STDERR_FILENO, message.as_ptr().cast(), message.len()) });
-        // SAFETY: The function has no precondition.
-        outside(|| unsafe { libc::_exit(FAILED_TEST) })
     }
 
     // With the handler of a simulated process, nobody could stop the test. `SIGSYS` belongs to the trap.

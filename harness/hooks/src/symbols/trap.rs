@@ -8,6 +8,7 @@
 //! - Calls of a shared library come from a function without a hook, which may hold the locks of `malloc`. They stay
 //!   real unless they have a simulated descriptor or path.
 
+use super::mappings::grow_memory;
 use super::raw::{self, Arguments};
 use super::{errno, fail, interrupts, keeping_errno, refuse, vdso};
 use crate::{Escape, HELD_LOCKS, IS_SIMULATED, outside};
@@ -121,6 +122,20 @@ unsafe fn dispatch(number: c_long, arguments: Arguments, is_of_program: bool, co
             result
         }),
         _ if is_of_program => call(),
+        // These are the calls of `malloc`.
+        libc::SYS_mmap if fourth as c_int & libc::MAP_ANONYMOUS != 0 && !grow_memory(0, second) => -1,
+        libc::SYS_mremap if !grow_memory(second, third) => -1,
+        libc::SYS_munmap if !grow_memory(second, 0) => -1,
+        libc::SYS_brk => {
+            // SAFETY: The address 0 changes nothing.
+            let end = unsafe { raw::call_kernel(number, [0; 6]) };
+            // This call fails by returning the old end of the heap.
+            if first == 0 || !grow_memory(end as usize, first) {
+                return end;
+            }
+            // SAFETY: The arguments are valid for the call.
+            unsafe { raw::call_kernel(number, arguments) }
+        }
         _ => {
             // SAFETY: The arguments are valid for the call.
             if !unsafe { raw::concerns_simulation(number, &arguments) } {

@@ -127,15 +127,18 @@ impl Run {
         let hosts = shared.names.get().cloned().unwrap_or_default();
         let run = Self { events: take(&mut shared.events()), ..Self::empty(shared.plan(), hosts) };
         let host = shared.host();
-        let cause = match host.and_then(|host| run.hosts.get(host)) {
-            Some(name) => format!("A task or a thread of {name} blocks for good, waits for a lock of C code,"),
-            None => "The setup or a check blocks for good,".to_owned(),
+        let name = host.and_then(|host| run.hosts.get(host));
+        let mut failure = match shared.death.get().zip(name) {
+            Some((death, name)) if death.is_excused => {
+                return Self { escape: Some(format!("{name} {} {EXCUSED_DEATH}", death.verb())), ..empty };
+            }
+            Some((death, name)) => {
+                let mut failure = Failure::new(Rule::Exit, format!("{name} {} at {now_ms} ms.", death.verb()));
+                failure.explanation.extend(death.details());
+                failure
+            }
+            None => hang(name, now_ms),
         };
-        let text = format!(
-            "Simulated time stands still at {now_ms} ms. {cause} or loops without waiting. If it only computes for \
-             long, raise `Simulation::watchdog`."
-        );
-        let mut failure = Failure::new(Rule::Hang, text);
         let events: Vec<_> = run.events.iter().filter(|event| host.is_none() || event.host == host).collect();
         if !events.is_empty() {
             failure.explanation.push(if host.is_some() { "Its last events:" } else { "The last events:" }.to_owned());
@@ -306,6 +309,18 @@ impl Run {
     }
 }
 
+fn hang(host: Option<&String>, now_ms: u64) -> Failure {
+    let cause = match host {
+        Some(name) => format!("A task or a thread of {name} blocks for good, waits for a lock of C code,"),
+        None => "The setup or a check blocks for good,".to_owned(),
+    };
+    let text = format!(
+        "Simulated time stands still at {now_ms} ms. {cause} or loops without waiting. If it only computes for long, \
+         raise `Simulation::watchdog`."
+    );
+    Failure::new(Rule::Hang, text)
+}
+
 /// Seeds this thread's fastrand, unless the setup has done so. This follows the setup, whose temporary files need names
 /// that no other run has. `unseeded` is the state before it.
 pub(super) fn seed_fastrand(unseeded: u64, seed: u64) {
@@ -321,5 +336,7 @@ pub(super) fn seed_fastrand(unseeded: u64, seed: u64) {
 const EVENTS_OF_HANG: usize = 10;
 const MOST_DRAWS_OF_SETUP: usize = 10_000;
 const LONGEST_CHECK: Duration = Duration::from_secs(60);
+const EXCUSED_DEATH: &str = "after an error of its disk or while it stops. That may be right, but no run can go on \
+                             after it. Return from the server's function instead.";
 const DISTURBED: &str = "A host waits for a thread that it has not started, such as one of a global pool. Let \
                          each server start its own threads.";

@@ -334,6 +334,7 @@ impl Simulation {
             sync_ms: 1..4,
             grace_ms: 4 * self.timeout_ms,
             needs_every_tick: false,
+            max_memory: None,
             real_files: self.real_files.clone(),
         }
     }

@@ -30,6 +30,9 @@ pub(super) fn advise(search: &Search<'_>, shrunk: &Shrunk, numbers: &Numbers) ->
     if failure.overtaking().is_some() {
         lines.push(OVERTAKEN.to_owned());
     }
+    if failure.symptom().rule != Rule::Agreement && failure.crashes.iter().any(|crash| crash.recording.log.has_died) {
+        lines.push(AFTER_DEATH.to_owned());
+    }
     lines.extend(settings(search, failure).into_iter().map(str::to_owned));
     lines
 }
@@ -156,5 +159,7 @@ const CLEAN_RESTART: &str = "No fault is needed. `reopen` must use the same path
 const CLOCK_JUMP: &str =
     "If the code may rely on a wall clock that never goes back, add `without([FaultKind::WallClockJump])`.";
 const OVERTAKEN: &str = "A thread that relies on the overtaken call must wait until that has returned.";
+const AFTER_DEATH: &str = "An abort or an exit runs no destructors. If the code then holds a lock or an entry in a \
+                           `static`, let it panic in this test instead.";
 const LIBRARIES: [&str; 6] = ["proofmark_sim::", "proofmark_hooks::", "std::", "core::", "alloc::", "tokio::"];
 const MAX_FRAMES: usize = 5;

@@ -116,6 +116,11 @@ impl Crash {
         &self.recording.log.points[self.point]
     }
 
+    /// Returns whether the code has aborted or exited at this point.
+    pub(super) fn follows_death(&self) -> bool {
+        self.recording.log.has_died && self.point + 1 == self.recording.log.points.len()
+    }
+
     pub(super) fn losses(&self) -> Vec<Loss> {
         self.state.as_ref().map_or_else(Vec::new, |state| self.point().disk.losses(&self.space, state))
     }

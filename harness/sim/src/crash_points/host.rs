@@ -3,24 +3,26 @@
 //! The host has no runtime but the user's, and time passes only while all its threads wait.
 
 use super::Options;
-use super::recorder::{Log, Place, Recorder, RecorderOptions};
+use super::recorder::{Log, Recorder, RecorderOptions};
 use crate::campaign::simulation::Simulation;
 use crate::faults::aiming::Aiming;
 use crate::kernel::fs::call::DiskObserver;
 use crate::kernel::fs::disk::Disk;
 use crate::kernel::guard::{self, Disturbed};
-use crate::kernel::shared::Shared;
+use crate::kernel::shared::{Death, DeathCause, Shared};
 use crate::kernel::threads::overtaking;
 use crate::kernel::threads::polling::Polling;
 use crate::kernel::world::{self, World};
 use crate::kernel::{fs, process, system, threads};
 use crate::util::lock;
-use proofmark_engine::internal::link::{Ended, Incarnation, Machine, RecoveringLink, Stage, Symptom};
+use proofmark_check::AnyState;
+use proofmark_engine::internal::link::{Ended, Fatal, Incarnation, Machine, RecoveringLink, Stage, Symptom};
 use proofmark_hooks::internal::Fence;
 use proofmark_scenario::Plan;
 use std::any::Any;
+use std::panic::{self, AssertUnwindSafe};
 use std::sync::atomic::Ordering;
-use std::sync::{Arc, Mutex, OnceLock};
+use std::sync::{Arc, Mutex, OnceLock, mpsc};
 use std::{mem, thread};
 
 /// The source of hosts for one test.
@@ -78,7 +80,7 @@ impl Hosts {
             .atomic_sectors(options.atomic_sectors)
             .real_files(&options.real_files);
         Self {
-            options: world::Options { sync_ms: 0..1, ..simulation.options() },
+            options: world::Options { sync_ms: 0..1, max_memory: Some(options.max_run_memory), ..simulation.options() },
             seed,
             escape: OnceLock::new(),
             polling: Arc::default(),
@@ -132,6 +134,8 @@ impl Hosts {
 
         let (mut ended, is_disturbed) = if let Ok((ended, is_disturbed)) = result {
             (ended.unwrap_or_else(|text| panic!("outside the code under test: {text}")), is_disturbed)
+        } else if let Some(death) = shared.death.get() {
+            (end_by_death(&mut log, death), false)
         } else {
             self.note_hang();
             let mut hung = Ended::default();
@@ -187,15 +191,34 @@ impl Hosts {
 
 impl Machine for Hosts {
     /// Ignores the panics of the code's threads. The search reports them when it repeats the run.
-    fn run(&self, run: &mut (dyn FnMut() + Send)) {
+    fn run(&self, run: &mut (dyn FnMut() + Send), on_death: &dyn Fn(Fatal)) {
         let shared = shared(self.seed);
-        let work = || {
+        let (sender, ended) = mpsc::channel();
+        let wake = sender.clone();
+        _ = shared.on_death.set(Box::new(move || _ = wake.send(())));
+        let work = AssertUnwindSafe(|| {
             let recorder = Recorder::new(Arc::new(Mutex::default()), RecorderOptions::default());
             self.install(Arc::clone(&shared), recorder, None, Boot::default());
             run_as_host(run);
+        });
+        let work = move || {
+            let result = panic::catch_unwind(work);
+            _ = sender.send(());
+            result.unwrap_or_else(|panic| panic::resume_unwind(panic));
         };
-        thread::scope(|scope| _ = guard::new_thread().spawn_scoped(scope, work).expect("cannot start a thread"));
-        self.note_escape(&shared);
+
+        thread::scope(|scope| {
+            guard::new_thread().spawn_scoped(scope, work).expect("cannot start a thread");
+            _ = ended.recv();
+            self.note_escape(&shared);
+            if let Some(death) = shared.death.get() {
+                on_death(fatal(death));
+            }
+        });
+    }
+
+    fn allow(&self, stage: usize, states: Option<Arc<[AnyState]>>) {
+        with_recorder(|recorder| recorder.allow(stage, states));
     }
 
     fn begin(&self, stage: Stage) {
@@ -239,7 +262,8 @@ fn run_as_host<R>(function: impl FnOnce() -> R) -> (R, bool) {
     let is_disturbed = world::with(|world| {
         let mut observer = world.disk_observer.take().expect("the host has a recorder");
         let clock_ms = world.clock_ms(HOST);
-        as_recorder(&mut *observer).add_point(Place::Idle, &mut world.hosts[HOST].disk, clock_ms);
+        observer.end_process(&mut world.hosts[HOST].disk, clock_ms);
+        world.hosts[HOST].exit = Some("the code was dropped".to_owned());
         world.threading.disturbance.load(Ordering::Relaxed)
     });
 
@@ -248,6 +272,22 @@ fn run_as_host<R>(function: impl FnOnce() -> R) -> (R, bool) {
     // The thread-local values of the code are dropped last.
     world::with(|world| world.is_dropping = true);
     (result, is_disturbed)
+}
+
+/// Returns the result of an incarnation that has aborted or exited. After a failed call, that is merely a crash.
+fn end_by_death(log: &mut Log, death: &Death) -> Ended {
+    log.has_died = true;
+    let mut ended = Ended::default();
+    ended.allowed = mem::take(&mut log.allowed);
+    ended.allowed.truncate(log.stages.len());
+    if death.cause == DeathCause::OutOfMemory || log.calls.iter().all(|call| call.fault.is_none()) {
+        ended.symptom = Some((log.stages.len().saturating_sub(1), Symptom::fatal(fatal(death))));
+    }
+    ended
+}
+
+fn fatal(death: &Death) -> Fatal {
+    Fatal { verb: death.verb().to_owned(), message: death.details().join("\n") }
 }
 
 /// Passes the panic of a thread that the code has started to the recorder. The driver sees only those of its own.

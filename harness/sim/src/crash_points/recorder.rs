@@ -4,6 +4,7 @@ use super::faults::{Fault, applies, effect};
 use crate::kernel::fs::call::{Access, Call, CallFault, CallKind, DiskObserver};
 use crate::kernel::fs::disk::Disk;
 use crate::util::lock;
+use proofmark_check::AnyState;
 use proofmark_engine::internal::link::Stage;
 use proofmark_scenario::FaultKind;
 use std::backtrace::Backtrace;
@@ -44,6 +45,10 @@ pub(super) struct Log {
     pub(super) points: Vec<Point>,
     pub(super) chances: Vec<Chance>,
     pub(super) has_read_process_id: bool,
+    /// The states that a crash may lead to in each stage, as far as they are known before its end.
+    pub(super) allowed: Vec<Option<Arc<[AnyState]>>>,
+    /// Whether the code has aborted or exited, at the last point.
+    pub(super) has_died: bool,
     /// The panics of the code's threads before any fault, each with its stage.
     pub(super) panics_of_threads: Vec<(usize, String)>,
 }
@@ -85,7 +90,7 @@ pub(super) enum Place {
     BeforeSync,
     /// After the last call of an action. The next point has the same disk and allows less, so only a report needs this.
     BeforeReturn,
-    /// Between two actions, or after the drop.
+    /// Between two actions, or at the end of the process.
     Idle,
 }
 
@@ -128,6 +133,12 @@ impl Recorder {
         }
     }
 
+    pub(super) fn allow(&self, stage: usize, states: Option<Arc<[AnyState]>>) {
+        let allowed = &mut lock(&self.log).allowed;
+        allowed.truncate(stage);
+        allowed.push(states);
+    }
+
     /// Notes the panic of a thread, unless it follows an injected error.
     pub(super) fn note_panic(&self, message: String) {
         if !self.has_failed {
@@ -168,6 +179,10 @@ impl Recorder {
 }
 
 impl DiskObserver for Recorder {
+    fn end_process(&mut self, disk: &mut Disk, clock_ms: u64) {
+        self.add_point(Place::Idle, disk, clock_ms);
+    }
+
     fn begin_call(&mut self, call: &Call, disk: &mut Disk, clock_ms: u64) -> Option<CallFault> {
         // The user's runtime may use files before the code is opened.
         if lock(&self.log).stages.is_empty() {

@@ -174,6 +174,7 @@ fn add_crash(lines: &mut Vec<String>, crash: &Crash, number: impl Fn(usize) -> u
     let time = match point.place {
         Place::BeforeChange | Place::BeforeSync => format!("before `{}`", crash.recording.log.calls[point.calls].call),
         Place::BeforeReturn => "before it returns".to_owned(),
+        Place::Idle if crash.follows_death() => "after the code has ended its process".to_owned(),
         Place::Idle => "after it has returned".to_owned(),
     };
 

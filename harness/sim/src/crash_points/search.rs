@@ -347,7 +347,7 @@ impl Search<'_> {
     fn known_failure(&self, stop: &Stop) -> Option<&String> {
         let Stop::Failed(failure) = stop else { return None };
         let symptom = failure.symptom();
-        if !matches!(symptom.rule, Rule::NoError | Rule::NoPanic) {
+        if !matches!(symptom.rule, Rule::NoError | Rule::NoPanic | Rule::NoAbort) {
             return None;
         }
         self.options.known_failures.iter().find(|text| symptom.details.iter().any(|line| line.contains(*text)))

@@ -8,7 +8,7 @@ use std::backtrace::Backtrace;
 use std::cell::{Cell, RefCell};
 use std::panic::{self, AssertUnwindSafe};
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
-use std::sync::mpsc::{RecvTimeoutError, channel};
+use std::sync::mpsc::channel;
 use std::sync::{Once, RwLock};
 use std::thread;
 use std::time::Duration;
@@ -30,24 +30,27 @@ impl Heartbeat {
 
 /// Runs a function on a new thread, so that no thread-local state of another run is left.
 ///
-/// The error is the time of the heartbeat if that has stood still for `limit`. The thread is then abandoned.
+/// The error is the time of the heartbeat if that has stood still for `limit`, or if a host has aborted or exited.
+/// The thread is then abandoned.
 pub(crate) fn watch<R: Send + 'static>(
     limit: Duration,
     shared: &Shared,
     function: impl FnOnce() -> R + Send + 'static,
 ) -> Result<R, u64> {
     let (sender, receiver) = channel();
-    let work = move || _ = sender.send(function());
-    let thread = new_thread().spawn(work).expect("cannot start a thread for a run");
+    let on_death = sender.clone();
+    _ = shared.on_death.set(Box::new(move || _ = on_death.send(None)));
+    let work = move || _ = sender.send(Some(panic::catch_unwind(AssertUnwindSafe(function))));
+    new_thread().spawn(work).expect("cannot start a thread for a run");
 
     let interval = (limit / 2).min(MAX_INTERVAL);
     let mut before = None;
     let mut stillness = Duration::ZERO;
     loop {
         match receiver.recv_timeout(interval) {
-            Ok(result) => return Ok(result),
-            Err(RecvTimeoutError::Disconnected) => panic::resume_unwind(thread.join().expect_err("it sent no result")),
-            Err(RecvTimeoutError::Timeout) => {}
+            Ok(Some(result)) => return Ok(result.unwrap_or_else(|panic| panic::resume_unwind(panic))),
+            Ok(None) => return Err(shared.heartbeat.0.load(Ordering::Relaxed) & !CHECKING),
+            Err(_) => {}
         }
         let beat = shared.heartbeat.0.load(Ordering::Relaxed);
         stillness = if before.replace(beat) == Some(beat) { stillness + interval } else { Duration::ZERO };

@@ -11,6 +11,9 @@ pub(crate) struct Shared {
     pub(crate) heartbeat: Heartbeat,
     /// The first thing that a host has done and that cannot be simulated, with its remedy.
     pub(crate) escape: OnceLock<String>,
+    pub(crate) death: OnceLock<Death>,
+    /// Wakes the watcher after a death.
+    pub(crate) on_death: OnceLock<Box<dyn Fn() + Send + Sync>>,
     /// The names of the hosts, once the setup has returned.
     pub(crate) names: OnceLock<Vec<String>>,
     /// Whether a host has asked for the ID of its process.
@@ -20,6 +23,46 @@ pub(crate) struct Shared {
     events: Mutex<Vec<Event>>,
     /// The host whose code runs, or [`NO_HOST`].
     host: AtomicUsize,
+}
+
+/// The end of a run by a host's abort or exit.
+pub(crate) struct Death {
+    pub(crate) cause: DeathCause,
+    /// A sentence about an earlier panic.
+    pub(crate) panic: Option<String>,
+    /// Whether the host's disk had reported an error, or its process had already ended.
+    pub(crate) is_excused: bool,
+}
+
+#[derive(PartialEq, Eq)]
+pub(crate) enum DeathCause {
+    Abort,
+    /// A failure of C's `assert` with this condition.
+    Assertion(String),
+    Exit(Option<i32>),
+    OutOfMemory,
+}
+
+impl Death {
+    pub(crate) fn verb(&self) -> &'static str {
+        match self.cause {
+            DeathCause::Abort | DeathCause::Assertion(_) => "aborts",
+            DeathCause::Exit(_) => "exits",
+            DeathCause::OutOfMemory => "allocates without limit",
+        }
+    }
+
+    /// Returns sentences about the cause.
+    pub(crate) fn details(&self) -> Vec<String> {
+        let cause = match &self.cause {
+            DeathCause::Abort => ABORT.to_owned(),
+            DeathCause::Assertion(condition) => format!("The assertion `{condition}` has failed."),
+            DeathCause::Exit(Some(code)) => format!("It calls `exit({code})`."),
+            DeathCause::Exit(None) => "It calls `exit`.".to_owned(),
+            DeathCause::OutOfMemory => "If it only needs much memory, raise `max_run_memory`.".to_owned(),
+        };
+        self.panic.iter().cloned().chain([cause]).collect()
+    }
 }
 
 impl Shared {
@@ -32,7 +75,16 @@ impl Shared {
             has_read_process_id,
             plan: Arc::new(plan.into()),
             events,
+            death: OnceLock::new(),
+            on_death: OnceLock::new(),
             host: NO_HOST.into(),
+        }
+    }
+
+    pub(super) fn announce(&self, death: Death) {
+        _ = self.death.set(death);
+        if let Some(wake) = self.on_death.get() {
+            wake();
         }
     }
 
@@ -61,3 +113,5 @@ impl Shared {
 }
 
 const NO_HOST: usize = usize::MAX;
+const ABORT: &str = "It calls `abort`. Rust does so too if an allocation fails or a panic cannot unwind, and then \
+                     prints the reason.";

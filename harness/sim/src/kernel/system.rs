@@ -3,6 +3,7 @@
 mod descriptors;
 mod escape;
 mod events;
+mod exits;
 mod files;
 mod mappings;
 mod names;
@@ -12,6 +13,7 @@ mod sockets;
 pub(crate) use descriptors::Table;
 pub(crate) use escape::note_large_file;
 pub(crate) use events::has_events;
+pub(crate) use exits::Memory;
 
 use crate::kernel::threads::futex::{self, Outsider};
 use crate::kernel::threads::{self, polling};
@@ -145,17 +147,6 @@ impl Processes for Kernel {
             _ => {}
         }
         Ok(())
-    }
-
-    fn exit(&self, code: i32) -> Option<String> {
-        let host = match Caller::current()? {
-            Caller::Test => return None,
-            Caller::Process(host) | Caller::Ending(host) => world::with(|world| world.roster.names[host].clone()),
-            Caller::Released => "an ended process".to_owned(),
-        };
-        Some(format!(
-            "\nerror: {host} calls `exit({code})`, which ends all tests. Return from the server's function.\n"
-        ))
     }
 
     fn wait(&self, futex: &AtomicU32, expected: u32, timeout: Option<Duration>) -> Outcome<()> {

@@ -208,6 +208,13 @@ pub(crate) fn stop() -> ! {
     seat::wait_for_ever()
 }
 
+/// Stops the running thread for good. It keeps the world, so no other thread of its run gets a turn either.
+pub(crate) fn abandon_all() -> ! {
+    let others: usize = world::with(|world| world.hosts.iter().map(|host| host.threads.len()).sum());
+    LEAKED.fetch_add(1 + others, Ordering::Relaxed);
+    seat::wait_for_ever()
+}
+
 /// Runs the threads of a host until they all block, and returns whether there were any.
 pub(crate) fn run_all(host: usize) -> bool {
     std::iter::from_fn(|| run_next(host, true).then_some(())).count() > 0
@@ -324,7 +331,7 @@ impl Wait {
     }
 }
 
-/// The number of released threads that have not returned.
+/// The number of released or abandoned threads that have not returned.
 static LEAKED: AtomicUsize = AtomicUsize::new(0);
 
 thread_local! {

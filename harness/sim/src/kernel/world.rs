@@ -15,7 +15,7 @@ use super::roster::Roster;
 use super::shared::Shared;
 use super::signals::Signals;
 use super::socket::{Sockets, Stack};
-use super::system::Table;
+use super::system::{Memory, Table};
 use super::threads::{Thread, Threading};
 use crate::faults::aiming::Aiming;
 use crate::faults::schedule::{Change, Schedule};
@@ -56,6 +56,7 @@ pub(crate) struct World {
     /// The tasks to wake as soon as the world is not in use.
     pub(crate) wakers: Vec<Waker>,
     pub(crate) threading: Threading,
+    pub(super) memory: Memory,
 }
 
 /// The state of the test's own code: its setup and its checks.
@@ -84,6 +85,8 @@ pub(crate) struct Options {
     pub(crate) grace_ms: u64,
     /// Whether idle hosts run too, whatever the plan says.
     pub(crate) needs_every_tick: bool,
+    /// The bytes by which the hosts of a run may let the program grow.
+    pub(crate) max_memory: Option<u64>,
     /// Absolute paths.
     pub(crate) real_files: Vec<PathBuf>,
 }
@@ -218,6 +221,7 @@ impl World {
             is_dropping: false,
             wakers: Vec::new(),
             threading: Threading::default(),
+            memory: Memory::default(),
         };
         replace(Some(Box::new(world)));
     }

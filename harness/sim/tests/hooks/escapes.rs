@@ -134,12 +134,19 @@ fn a_thread_of_the_setup_may_get_no_work() {
 }
 
 #[test]
-fn a_host_cannot_end_the_test_program_as_a_success() {
-    if std::env::var_os("EXITS").is_some() {
-        _ = simulation(|| std::process::exit(0)).seeds(1).run();
-    }
-    let mut command = std::process::Command::new(std::env::current_exe().unwrap());
-    let output = command.args(["--exact", thread::current().name().unwrap()]).env("EXITS", "1").output().unwrap();
-    let errors = String::from_utf8_lossy(&output.stderr);
-    assert!(output.status.code() == Some(101) && errors.contains("error: a calls `exit(0)`"), "{errors}");
+fn an_exit_or_an_abort_ends_only_the_run() {
+    let exits = simulation(|| std::process::exit(0)).seeds(1).run();
+    assert!(exits.rule() == Some("exit") && exits.to_string().contains("a exits at 0 ms."), "{exits}");
+
+    let aborts = simulation(|| {
+        thread::spawn(|| {
+            while fs::write("/file", "data").is_ok() {
+                thread::sleep(Duration::from_millis(5));
+            }
+            std::process::abort()
+        });
+        Ok(())
+    });
+    assert_eq!(aborts.run().verdict(), Verdict::Ok, "the thread of a killed process has no effect");
+    assert_escapes(&aborts.faults([FaultKind::FailingDisk]).seeds(10).run(), "a aborts after an error of its disk");
 }

@@ -2,6 +2,7 @@
 
 #![cfg(all(target_os = "linux", target_env = "gnu"))]
 
+mod exits;
 mod log;
 mod real_files;
 mod report;

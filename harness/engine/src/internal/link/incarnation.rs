@@ -262,9 +262,12 @@ impl Runner<'_> {
 
         let settled = self.window.clone();
         self.window = settled.union(&self.window_of_candidates());
+        // If the call never returns, nobody learns whether it has read one of several states.
+        let is_in_doubt = self.run.findings.skips_comparisons && earlier.len() > 1;
+        self.announce_stage(if is_in_doubt { None } else { self.allowed() });
         let result = self.run.perform(code, request).await;
         let has_read_state = std::mem::take(self.run.findings.has_read_state.get_mut());
-        if has_read_state && self.run.findings.skips_comparisons && earlier.len() > 1 {
+        if has_read_state && is_in_doubt {
             // The arguments of the call came from one of several states, so the others cannot follow it.
             self.window = Window(None);
             self.add_stage();
@@ -333,8 +336,20 @@ impl Runner<'_> {
 
     /// Adds a stage with the current window.
     fn add_stage(&mut self) {
+        let allowed = self.allowed();
+        self.announce_stage(allowed.clone());
+        self.ended.allowed.push(allowed);
+    }
+
+    fn announce_stage(&self, allowed: Option<Arc<[AnyState]>>) {
+        if let Some(machine) = &self.run.context.link.code.machine {
+            machine.allow(self.ended.allowed.len(), allowed);
+        }
+    }
+
+    fn allowed(&self) -> Option<Arc<[AnyState]>> {
         let state = |&id: &StateId| self.run.graph.state(id).clone();
-        self.ended.allowed.push(self.window.0.as_ref().map(|states| states.iter().map(state).collect()));
+        self.window.0.as_ref().map(|states| states.iter().map(state).collect())
     }
 
     fn has_disk_failed(&self) -> bool {

@@ -1,13 +1,18 @@
 //! The simulated machine on which the code runs in a test of crash points.
 
 use super::Link;
+use super::record::Fatal;
 use proofmark_check::{AnyAction, AnyState};
 use std::sync::Arc;
 
 /// A source of simulated machines. Each method but the first concerns the machine of the calling thread.
 pub trait Machine: Send + Sync {
-    /// Performs a run of the tour on a new machine.
-    fn run(&self, run: &mut (dyn FnMut() + Send));
+    /// Performs a run of the tour on a new machine. If the code ends its process, this calls `on_death` and never
+    /// returns.
+    fn run(&self, run: &mut (dyn FnMut() + Send), on_death: &dyn Fn(Fatal));
+
+    /// Notes the states that a crash may lead to in the current or the next stage, in case that it never ends.
+    fn allow(&self, stage: usize, states: Option<Arc<[AnyState]>>);
 
     /// Notes that a stage of the run begins.
     fn begin(&self, stage: Stage);

@@ -119,10 +119,17 @@ pub(super) enum Cause {
 
 /// A failure that the process cannot survive.
 #[derive(Clone, Serialize, Deserialize)]
-pub(super) struct Fatal {
+pub struct Fatal {
     /// The words after "the code", such as "aborts".
-    pub(super) verb: String,
-    pub(super) message: String,
+    pub verb: String,
+    /// The details.
+    pub message: String,
+}
+
+impl Fatal {
+    pub(super) fn is_out_of_memory(&self) -> bool {
+        self.verb == "allocates without limit"
+    }
 }
 
 /// A comparison that no candidate has passed.

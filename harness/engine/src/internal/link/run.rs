@@ -12,7 +12,7 @@ use super::kinds::Kind;
 use super::machine::Stage;
 use super::moves::Moves;
 use super::plan::{Plan, Planner};
-use super::record::{Call, Cause, Manner, Observation, Pace, Record, Visit};
+use super::record::{Call, Cause, Fatal, Manner, Observation, Pace, Record, Visit};
 use super::thread_tags::{self, Claim};
 use super::{Link, panics};
 use crate::internal::isolation::Journal;
@@ -65,6 +65,8 @@ pub(super) struct Monitor {
     pub(super) record: Mutex<Record>,
     /// The panics of the current run.
     inbox: Mutex<Option<Arc<Inbox>>>,
+    /// The way in which the code has ended a simulated process, and with that the work of this thread.
+    pub(super) death: OnceLock<Fatal>,
     /// Number of calls of the code, and of steps, in all runs of this thread.
     pub(super) calls: AtomicU64,
     pub(super) steps: AtomicU64,
@@ -186,7 +188,7 @@ pub(super) fn run(
 
     let Some(machine) = &code.machine else { return run_here() };
     let mut finished = Err("the simulated machine has not started".to_owned());
-    machine.run(&mut || finished = run_here());
+    machine.run(&mut || finished = run_here(), &|fatal| _ = monitor.death.set(fatal));
     finished
 }
 

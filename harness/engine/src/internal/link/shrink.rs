@@ -39,6 +39,8 @@ pub(super) fn explain(context: &Arc<Context>, record: Record, watch: &dyn Watch)
     };
     let repetition = match shrinker.best.cause {
         Some(Cause::TooManyStates) => None,
+        // Each repetition would leave its memory behind.
+        Some(Cause::Fatal(ref fatal)) if fatal.is_out_of_memory() && context.link.code.machine.is_some() => None,
         Some(Cause::Hang(_)) => shrinker.explain_hang(),
         _ => shrinker.explain_failure(),
     };

@@ -1,6 +1,6 @@
 //! The failure of an incarnation, in words. It has no transcript, since recovered code has no single initial state.
 
-use super::record::{Cause, Mismatch};
+use super::record::{Cause, Fatal, Mismatch};
 use super::transcript::{RUNTIME_ADVICE, Rule, differences, name_of, on_one_line};
 use proofmark_check::AnyState;
 use proofmark_check::internal::debug_line;
@@ -36,6 +36,13 @@ impl Symptom {
     pub(super) fn missing_runtime(panic: &str) -> Self {
         let details = panic.lines().take(1).chain(RUNTIME_ADVICE.lines()).map(str::to_owned).collect();
         Self { rule: Rule::Undecided, summary: "the code needs a tokio runtime".to_owned(), details }
+    }
+
+    /// Returns the symptom of a call that has ended its process.
+    pub fn fatal(fatal: Fatal) -> Self {
+        // An endless allocation is a call that does not return, and is as costly to repeat.
+        let rule = if fatal.is_out_of_memory() { Rule::NoHang } else { Rule::NoAbort };
+        Self { rule, ..Self::new(&Cause::Fatal(fatal), &[]) }
     }
 
     /// Describes a cause. `states` are those that the model has allowed.

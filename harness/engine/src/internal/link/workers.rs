@@ -203,25 +203,28 @@ impl Round {
         }
     }
 
-    /// Ends the run of a worker if its call of the code has taken too long, and returns whether it has.
+    /// Ends the run of a worker if its call of the code has taken too long or has died, and returns whether it has.
     fn report_hang(&self, watched: &Watched, timeout: Duration) -> bool {
         let Worker { monitor, job } = &self.workers[watched.worker];
+        let death = monitor.death.get();
         // A simulated machine must not find its locks taken in an ordinary step.
-        if watched.waited <= short_timeout(timeout) {
+        if death.is_none() && watched.waited <= short_timeout(timeout) {
             return false;
         }
         let Some(inbox) = monitor.inbox().clone() else { return false };
         let Ok(current) = monitor.record.try_lock() else { return false };
         // A failed run only waits for its drop or for a dead task, and shrinking repeats that many times.
         let limit = if current.ends_search() || inbox.has_failed() { short_timeout(timeout) } else { timeout };
-        if watched.waited <= limit || monitor.calls.load(Relaxed) != watched.call {
+        if death.is_none() && (watched.waited <= limit || monitor.calls.load(Relaxed) != watched.call) {
             return false;
         }
 
         let mut record = current.clone();
-        record.has_hung = true;
+        // Shrinking need not ration the runs that end at once and leave little behind.
+        record.has_hung = death.is_none_or(Fatal::is_out_of_memory);
         if !record.ends_search() {
-            record.cause = Some(inbox.take_caught().unwrap_or(Cause::Hang(timeout)));
+            let known = death.cloned().map(Cause::Fatal).or_else(|| inbox.take_caught());
+            record.cause = Some(known.unwrap_or(Cause::Hang(timeout)));
         }
         thread_tags::release(&inbox);
         if let Some(journal) = self.context.journal() {

@@ -93,6 +93,9 @@ pub(crate) trait DiskObserver: Any + Send {
     /// Notes a call that has not taken effect yet, and returns its fault.
     fn begin_call(&mut self, call: &Call, disk: &mut Disk, clock_ms: u64) -> Option<CallFault>;
 
+    /// Notes that the process makes no further call.
+    fn end_process(&mut self, disk: &mut Disk, clock_ms: u64);
+
     /// Notes that another thread could run during a call, and returns whether it is to do so.
     fn overtakes(&mut self, access: Access, path: &Path) -> bool;
 }

@@ -17,7 +17,10 @@ pub(super) fn refuse(escape: Escape<'_>) -> Option<io::Error> {
         }
         Escape::Directory => "calls `chdir`, which would affect all tests. Give the program absolute paths.".to_owned(),
         Escape::Socket => "calls `socket` for neither TCP nor UDP. Use one of those in the test.".to_owned(),
-        Escape::Real(_, 1 | 2) => return None,
+        Escape::Real(_, 1 | 2) => {
+            world::peek(|world| world.memory.note_output());
+            return None;
+        }
         Escape::Real("read", descriptor) => {
             if world::peek(|world| !world.real_logs.is_empty())? {
                 check_access(&target(descriptor)?);
