@@ -93,9 +93,9 @@ impl State {
 
     fn note_refused(&self, attempt: &str) {
         let text = format!(
-            "A thread outside of the simulation tried to {attempt}, which was refused. The code may have passed work to \
-             a runtime or a pool that it has not started. Let each instance start its own threads, or name files that \
-             need no faults in the test's `real_files`."
+            "A thread outside of the simulation tried to {attempt}, which was refused. The code may have passed work \
+             to a runtime or a pool that it has not started. Let each instance start its own threads, or name files \
+             that need no faults in the test's `real_files`."
         );
         // The test may have ended, and the error may reach another one.
         if self.refusal.set(text.clone()).is_ok() {

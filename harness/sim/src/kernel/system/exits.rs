@@ -131,5 +131,5 @@ fn resident_bytes() -> Option<u64> {
 /// A run is blamed only if it has mapped one part in so many of the limit. Parallel runs may cause the rest.
 const SHARE_OF_RUN: u64 = 8;
 const BYTES_FOR_BACKTRACE: u64 = 1 << 30;
-const MANY_EXITS: &str = "has aborted or exited so often that 12,000 threads are left behind. Choose smaller constants, \
-                          or run fewer such tests in one test program.";
+const MANY_EXITS: &str = "has aborted or exited so often that 12,000 threads are left behind. Choose smaller \
+                          constants, or run fewer such tests in one test program.";
