@@ -120,7 +120,7 @@ impl<M: Checkable, C: 'static> Driver<M, C> {
     /// Accepts the panics whose message or place contains this text, if they do not unwind out of the driver's closures.
     /// An empty text accepts all of those.
     ///
-    /// By default, a panic fails its run even if a runtime, the end of a thread or `catch_unwind` stops it.
+    /// By default, the panic of a task or a thread fails its run, and one that a call catches gets a warning.
     pub fn accept_panic(mut self, text: &str) -> Self {
         self.link.code.panics.accepted.push(text.to_owned());
         self

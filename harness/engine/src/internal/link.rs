@@ -246,9 +246,6 @@ impl Link {
         if self.code.replaced.contains("perform") {
             weaknesses.push("a second `perform` replaced the first, with its checks of results".to_owned());
         }
-        if context.conditions().needs_new_threads {
-            coverage.reservations.push(THREAD_LOCALS.to_owned());
-        }
         if let Some(cut) = model_cut {
             let reason = format!("the check of the model's own properties was cut short: {cut}");
             if matches!(verdict, Verdict::Conforms) && self.options.sample.is_none() {
@@ -327,5 +324,4 @@ impl Link {
     }
 }
 
-const THREAD_LOCALS: &str = "each run got a new thread, since the thread-local state of one run made the next one fail";
 const MODEL_ADVICE: &str = "Choose smaller constants, raise the limit as in `drive!(model, Config::new().max_states(N))`, or ask for a `sample`.";

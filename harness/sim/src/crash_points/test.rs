@@ -152,6 +152,7 @@ impl Test<'_> {
             let all = count((skipped + coverage.states) as u64);
             weaknesses.push(format!("{} of its {all} recoveries ended with a known failure", count(skipped as u64)));
         }
+        weaknesses.extend(self.search.link.link().survived_panic());
         coverage.reservations.extend_from_slice(&weaknesses);
 
         if !self.notices_loss {

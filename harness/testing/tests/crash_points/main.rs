@@ -62,6 +62,16 @@ fn the_second_initialisation_of_a_static_is_incomplete() {
 }
 
 #[test]
+fn a_panic_that_the_recovery_catches_is_a_reservation() {
+    let catching = driver(None).reopen(|| {
+        drop(std::panic::catch_unwind(|| panic!("bad hint")));
+        Ok(Log::open(None)?)
+    });
+    let coverage = catching.states_per_point(2).run();
+    assert!(coverage.to_string().contains("survived a panic that no `accept_panic` names: bad hint"), "{coverage}");
+}
+
+#[test]
 fn a_sample_of_states_is_reported() {
     let coverage = driver(None).reopen(|| Ok(Log::open(None)?)).states_per_point(2).run();
     assert!(coverage.sampled_points > 0);

@@ -1,7 +1,7 @@
 //! The code's tasks, threads and thread-locals.
 
 use super::log::Action::{self, Sync};
-use super::log::{Code, Log, Records, correct, fails_with, performing, steps, with_effect};
+use super::log::{Code, Log, Records, correct, fails_with, performing, steps, weaknesses, with_effect};
 use proofmark_testing::drive;
 use proofmark_testing::driver::Driver;
 use std::cell::Cell;
@@ -78,6 +78,7 @@ fn a_reply_before_the_work_is_found_and_can_be_pinned() {
 
     let file = message.lines().find_map(|line| line.strip_prefix("saved as: ")).unwrap();
     assert!(fails_with(early().pin(file), start).contains("pinned in: "));
+    assert_eq!(weaknesses(early().walk_steps(0)), ["no walk let the background tasks fall behind"]);
 }
 
 #[test]
@@ -103,14 +104,14 @@ fn a_task_panics_in_the_runtime_of_a_blocking_client() {
             tokio::task::yield_now().await;
         });
     });
-    let message = fails_with(driver, "Log diverges: the code panics in Sync\n  caught within the call: bad flush");
+    let message = fails_with(driver, "Log diverges: the code panics in Sync\n  in another task: bad flush");
     assert!(message.contains(".accept_panic("), "{message}");
 }
 
 #[test]
 fn only_a_panic_that_is_caught_can_be_accepted() {
     let catching = with_effect(|_, _| drop(catch_unwind(|| panic!("bad job"))));
-    assert_eq!(catching.accept_panic("bad job").run().taken, 28);
+    assert!(weaknesses(catching.accept_panic("bad job")).is_empty());
     fails_with(with_effect(|_, _| panic!("bad job")).accept_panic("bad job"), "Log diverges: the code panics");
 }
 
@@ -121,7 +122,36 @@ fn a_caught_panic_can_be_a_refusal() {
         code.apply(action);
         Ok(())
     });
-    assert!(driver.try_forbidden(|_| [Sync]).run().refused > 0);
+    assert!(weaknesses(driver.try_forbidden(|_| [Sync])).is_empty());
+}
+
+#[test]
+fn the_death_of_a_task_is_no_refusal() {
+    let driver = performing(|code, action| {
+        let is_allowed = action != Sync || code.records.buffered > 0;
+        runtime().block_on(async { tokio::spawn(async move { assert!(is_allowed, "bad request") }).await })?;
+        code.apply(action);
+        Ok(())
+    });
+    let message = fails_with(driver.try_forbidden(|_| [Sync]), "Log diverges: the code panics in Sync");
+    assert!(message.contains("in another task: bad request"), "{message}");
+}
+
+#[test]
+fn a_panic_that_the_code_catches_gets_a_warning() {
+    let warning = weaknesses(with_effect(|_, _| drop(catch_unwind(|| panic!("bad job"))))).concat();
+    assert!(warning.starts_with("the code survived a panic that no `accept_panic` names: bad job"), "{warning}");
+}
+
+#[test]
+#[cfg(target_os = "linux")]
+fn a_worker_that_ends_at_its_closed_channel_gets_a_warning() {
+    let restarting = with_effect(|_, _| {
+        let (_, jobs) = mpsc::channel::<()>();
+        thread::spawn(move || jobs.recv().unwrap()).join().unwrap_err();
+    });
+    let warning = weaknesses(restarting.walk_steps(0)).concat();
+    assert!(warning.contains("RecvError"), "{warning}");
 }
 
 #[test]
@@ -172,8 +202,8 @@ fn code_with_a_thread_local_gets_new_threads() {
             assert_eq!(CLOCK.get(), 0);
             Ok(Code::default())
         });
-        let coverage = ticking.threads(threads).run();
-        assert!(coverage.is_complete && coverage.to_string().contains("thread-local state"), "{coverage}");
+        let warning = weaknesses(ticking.threads(threads)).concat();
+        assert!(warning.contains("thread-local state"), "{warning}");
     }
 }
 

@@ -1,10 +1,9 @@
 //! Code that agrees with its model by doing little is vacuous, or gets a warning.
 
-use super::log::{correct, fails_with};
+use super::log::{correct, fails_with, weaknesses};
 use super::machine::Machine;
 use crate::models::Counter;
 use Op::{Accept, Deliver, Reject};
-use proofmark_engine::internal::link::{Link, Verdict};
 use proofmark_testing::driver::Driver;
 use proofmark_testing::{check, drive};
 use std::fmt::Debug;
@@ -65,13 +64,6 @@ fn requests(actions: fn(&Counts) -> Vec<Request>) -> Machine<Counts, Request> {
 
 fn outbox() -> Machine<Counts, Op> {
     Machine::new(|counts| vec![Accept, Deliver(counts.delivered)], next)
-}
-
-#[track_caller]
-fn weaknesses<M, C>(driver: Driver<M, C>) -> Vec<String> {
-    let outcome = Link::of(driver).run(&()).unwrap();
-    assert!(matches!(outcome.verdict, Verdict::Conforms));
-    outcome.weaknesses
 }
 
 #[test]
@@ -136,6 +128,29 @@ fn an_internal_action_that_a_goal_needs_must_be_taken() {
         accept(counts);
     });
     assert_eq!(weaknesses(keeps_the_last), ["no run showed the internal Deliver(2), which `goal` needs"]);
+}
+
+#[test]
+fn code_that_gives_up_before_its_goal_gets_a_warning() {
+    let model = Machine::new(
+        |_| vec![true, false],
+        |counts: &Counts, accepts| next(counts, if accepts { Accept } else { Deliver(counts.delivered) }),
+    );
+    let delivers_once = driver(model.eventually(|counts| counts.delivered == 3), |counts| {
+        accept(counts);
+        counts.delivered = 1;
+    });
+    assert_eq!(weaknesses(delivers_once.internal(|accepts| !accepts)), ["no run reached the goal of `goal`"]);
+}
+
+#[test]
+fn code_may_prefer_one_nested_kind_to_another() {
+    let actions = |counts: &Counts| match counts.accepted {
+        3 => Vec::new(),
+        _ => vec![Request { op: Accept }, Request { op: Deliver(0) }],
+    };
+    let accepting = driver(requests(actions), accept).may_choose(|_, _| true);
+    assert_eq!(weaknesses(accepting), ["the code never took `Request Deliver`"]);
 }
 
 #[test]

@@ -1,6 +1,7 @@
 //! A model of a log with a buffer, correct code for it, and their driver.
 
 use crate::models::failure;
+use proofmark_engine::internal::link::{Link, test};
 use proofmark_testing::drive;
 use proofmark_testing::driver::{Driver, Result};
 use proofmark_testing::stateright::{Model, Property};
@@ -124,6 +125,15 @@ pub(super) fn fails_with<M, C>(driver: Driver<M, C>, start: &str) -> String {
     let message = failure(|| driver.run());
     assert!(message.starts_with(start), "{message}");
     message
+}
+
+/// Requires that a driver passes, and returns the clauses of its warning.
+#[track_caller]
+pub(super) fn weaknesses<M, C>(driver: Driver<M, C>) -> Vec<String> {
+    let link = Link::of(driver);
+    let outcome = test::run(&link);
+    test::require_conformance(&link.name, &outcome);
+    outcome.weaknesses
 }
 
 /// Returns the numbered steps in the message of a failure, without the initial state.

@@ -120,8 +120,11 @@ fn endless_allocation_is_stopped() {
         let driver = drive!(Log, Config::new().max_memory(100 << 20)).create(|_| Ok(Vec::new())).threads(1);
         let driver = driver.step_timeout(Duration::from_secs(600)).perform(|blocks, &action, _| {
             if action == Sync {
-                // The bound protects the machine if the test fails.
-                blocks.resize(1_000, vec![1_u8; 1 << 20]);
+                // The bound protects the machine if the test fails. The pauses let the supervisor see the growth.
+                for _ in 0..1_000 {
+                    blocks.push(vec![1_u8; 1 << 20]);
+                    thread::sleep(Duration::from_millis(if blocks.len() < 300 { 0 } else { 10 }));
+                }
                 thread::sleep(Duration::MAX);
             }
             Ok(())

@@ -1,11 +1,14 @@
 //! The panics of a run, which its own thread, the code's threads and the supervisor share.
+//!
+//! A panic that ends a task or a thread fails the run. One that the code has evidently *survived* gets only a warning.
 
 use super::record::{Cause, Fatal};
 use crate::internal::steps::plain_lines;
 use proofmark_check::internal::panic_text;
+use proofmark_check::text::abridge;
 use std::any::Any;
 use std::backtrace::{Backtrace, BacktraceStatus};
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::io::{self, Write as _};
 use std::panic::PanicHookInfo;
 use std::sync::atomic::{AtomicBool, Ordering::Relaxed};
@@ -20,6 +23,10 @@ pub(crate) struct Policy {
     pub(crate) aborts: bool,
     /// The places whose first panic was printed. Shrinking causes hundreds more.
     printed: Arc<Mutex<BTreeSet<String>>>,
+    /// Whether the panics at each place are those of a task. It takes milliseconds to read a backtrace.
+    is_of_task: Arc<Mutex<BTreeMap<String, bool>>>,
+    /// The text of the first panic that the code has survived, and that is not accepted.
+    survived: Arc<Mutex<Option<String>>>,
 }
 
 /// The panics of a run that have not been judged yet.
@@ -48,15 +55,55 @@ pub(super) enum Origin {
 struct Panic {
     origin: Origin,
     message: String,
+    place: String,
     /// The message with its place.
     text: String,
     /// Empty, or [`BACKTRACE`] and the frames.
     backtrace: String,
+    /// The frames of a panic within a call. A simulated machine has none, since it cannot read the program's symbols.
+    frames: Option<Backtrace>,
 }
 
 impl Policy {
     pub(super) fn accepts(&self, text: &str) -> bool {
         self.accepted.iter().any(|part| text.contains(part))
+    }
+
+    /// Returns a clause about a panic that the code has survived.
+    pub(super) fn weakness(&self) -> Option<String> {
+        let text = self.survived.lock().unwrap_or_else(PoisonError::into_inner).clone()?;
+        Some(format!("the code survived a panic that no `accept_panic` names: {}", abridge(&text, MAX_CHARACTERS)))
+    }
+
+    /// Returns whether a panic that has not unwound out of the user's closures fails its run.
+    fn rejects(&self, panic: &Panic) -> bool {
+        if self.accepts(&panic.text) {
+            return false;
+        }
+        match panic.origin {
+            Origin::Call => self.is_of_task(panic),
+            Origin::Task => true,
+            Origin::Thread => !is_at_closed_channel(&panic.message),
+        }
+    }
+
+    /// Tells the task of a runtime that a call blocks on from a `catch_unwind` of the code's own.
+    fn is_of_task(&self, panic: &Panic) -> bool {
+        let Some(frames) = &panic.frames else { return false };
+        let mut known = self.is_of_task.lock().unwrap_or_else(PoisonError::into_inner);
+        *known.entry(panic.place.clone()).or_insert_with(|| {
+            let frames = frames.to_string();
+            TASK_FRAMES.iter().any(|name| frames.contains(name))
+        })
+    }
+
+    fn note_survived(&self, panic: &Panic) {
+        // A simulated machine must not wait for another one.
+        if !self.accepts(&panic.text)
+            && let Ok(mut survived) = self.survived.try_lock()
+        {
+            survived.get_or_insert_with(|| panic.text.clone());
+        }
     }
 }
 
@@ -75,7 +122,9 @@ impl Inbox {
         let mut panics = self.panics();
         self.is_used.store(true, Relaxed);
         let backtrace = if self.wants_backtrace { backtrace_of_code() } else { String::new() };
-        panics.push(Panic { origin, message, text: text.clone(), backtrace });
+        let needs_frames = origin == Origin::Call && self.report.is_some() && !self.policy.accepts(&text);
+        let frames = if needs_frames { Some(Backtrace::force_capture()) } else { None };
+        panics.push(Panic { origin, message, place: place_of(panic), text: text.clone(), backtrace, frames });
         drop(panics);
 
         if self.policy.aborts || !can_unwind(panic) {
@@ -108,16 +157,20 @@ impl Inbox {
         panic.text + &panic.backtrace
     }
 
-    /// Removes all panics, and returns the first that is not accepted.
+    /// Removes all panics, and returns the first that fails the run.
     pub(super) fn take_caught(&self) -> Option<Cause> {
         if !self.is_used.load(Relaxed) {
             return None;
         }
         let panics = std::mem::take(&mut *self.panics());
-        let Panic { origin, text, backtrace, .. } = panics.iter().find(|panic| !self.policy.accepts(&panic.text))?;
+        let Some(Panic { origin, text, backtrace, .. }) = panics.iter().find(|panic| self.policy.rejects(panic)) else {
+            for panic in &panics {
+                self.policy.note_survived(panic);
+            }
+            return None;
+        };
         let prefix = match origin {
-            Origin::Call => "caught within the call: ",
-            Origin::Task => "in another task: ",
+            Origin::Call | Origin::Task => "in another task: ",
             Origin::Thread => IN_THREAD,
         };
         Some(Cause::Panic(format!("{prefix}{text}\n{ADVICE}{backtrace}")))
@@ -125,12 +178,12 @@ impl Inbox {
 
     /// Returns whether a task or a thread has failed the run, whatever the current call returns.
     pub(super) fn has_failed(&self) -> bool {
-        self.panics().iter().any(|panic| panic.origin != Origin::Call && !self.policy.accepts(&panic.text))
+        self.panics().iter().any(|panic| panic.origin != Origin::Call && self.policy.rejects(panic))
     }
 
     /// Removes the panics that the user's closures have caught.
     pub(super) fn forgive_calls(&self) {
-        self.panics().retain(|panic| panic.origin != Origin::Call);
+        self.panics().retain(|panic| panic.origin != Origin::Call || self.policy.rejects(panic));
     }
 
     /// Returns whether no panic can be caught.
@@ -157,7 +210,12 @@ pub(super) fn place_of(panic: &PanicHookInfo<'_>) -> String {
     panic.location().map(ToString::to_string).unwrap_or_default()
 }
 
-fn message_of(payload: &(dyn Any + Send)) -> &str {
+/// Returns whether a message is that of `recv().unwrap()`, with which many workers end once their owner is dropped.
+pub(super) fn is_at_closed_channel(message: &str) -> bool {
+    message.ends_with(": RecvError")
+}
+
+pub(super) fn message_of(payload: &(dyn Any + Send)) -> &str {
     panic_text(payload).unwrap_or("a panic without a text")
 }
 
@@ -190,4 +248,14 @@ pub(super) const BACKTRACE: &str = "\nstack backtrace of the code:\n";
 /// The start of the cause for a panic on another thread.
 pub(super) const IN_THREAD: &str = "in another thread: ";
 
+/// Parts of the frames that poll a task of tokio, or of smol and async-std. They are called through a table, so they
+/// survive inlining. With `debug = "line-tables-only"`, only the files identify them.
+const TASK_FRAMES: [&str; 5] = [
+    "runtime::task::raw::",
+    "runtime::task::harness::",
+    "runtime/task/harness.rs",
+    "async_task::raw::",
+    "/async-task-",
+];
+const MAX_CHARACTERS: usize = 300;
 const ADVICE: &str = "If the code is meant to handle this panic, add `.accept_panic(TEXT)` with a part of its message.";

@@ -1,4 +1,4 @@
-//! Finds internal actions that a liveness property needs, and that the code has never taken.
+//! Finds the goals of liveness properties that the code has missed, and the internal actions that they need.
 //!
 //! Each internal step is optional, so code that takes none agrees with the model in every run.
 
@@ -26,14 +26,45 @@ pub(super) fn unmet_need(
         return None;
     }
     let incoming = LazyCell::new(|| incoming(graph, is_taken));
-    let visited = || reach(graph, (0..graph.initial).collect(), is_taken);
-    let holds = |predicate: &StatePredicate<AnyModel>, state| {
+    goals(context, is_taken).find_map(|Goal { property, is_goal, pending }| {
+        let needed = needed_actions(&incoming, is_goal, is_unseen);
+        let action = pending.into_iter().find_map(|state| needed[state as usize])?;
+        Some(Need { property, action })
+    })
+}
+
+/// Returns the first property whose goal no run has reached, although it needs no excluded action.
+pub(super) fn missed_goal(context: &Context, is_taken: &dyn Fn(&Edge) -> bool) -> Option<&'static str> {
+    let graph = &context.graph;
+    let is_usable = |edge: &Edge| !graph.usage(edge.action).is_excluded();
+    for Goal { property, is_goal, pending } in goals(context, is_taken) {
+        let has_goal = |states: &[StateId]| states.iter().any(|&state| is_goal[state as usize]);
+        if !has_goal(&pending) && has_goal(&reach(graph, pending, &is_usable)) {
+            return Some(property);
+        }
+    }
+    None
+}
+
+/// The goal of a liveness property.
+struct Goal {
+    property: &'static str,
+    /// Whether each state meets it.
+    is_goal: Vec<bool>,
+    /// The states in which a run has waited for it, and those that have ended such a wait.
+    pending: Vec<StateId>,
+}
+
+fn goals(context: &Context, is_taken: &dyn Fn(&Edge) -> bool) -> impl Iterator<Item = Goal> {
+    let graph = &context.graph;
+    let visited = move || reach(graph, (0..graph.initial).collect(), is_taken);
+    let holds = move |predicate: &StatePredicate<AnyModel>, state| {
         graph.is_inside(state) && predicate(&graph.model, graph.state(state))
     };
 
-    for claim in graph.model.claims() {
+    graph.model.claims().into_iter().filter_map(move |claim| {
         if context.link.config.expected_failures.iter().any(|name| name == claim.name) {
-            continue;
+            return None;
         }
         let (starts, goal) = match &claim.formula {
             Formula::Inevitable(goal) | Formula::Eventually(goal, _) => ((0..graph.initial).collect(), goal),
@@ -41,17 +72,12 @@ pub(super) fn unmet_need(
             Formula::LeadsTo(condition, goal, _) => {
                 (visited().into_iter().filter(|&state| holds(condition, state)).collect(), goal)
             }
-            _ => continue,
+            _ => return None,
         };
         let is_goal: Vec<_> = (0..graph.states().len() as StateId).map(|state| holds(goal, state)).collect();
         let pending = reach(graph, starts, &|edge| is_taken(edge) && !is_goal[edge.from as usize]);
-
-        let needed = needed_actions(&incoming, is_goal, is_unseen);
-        if let Some(action) = pending.into_iter().find_map(|state| needed[state as usize]) {
-            return Some(Need { property: claim.name, action });
-        }
-    }
-    None
+        Some(Goal { property: claim.name, is_goal, pending })
+    })
 }
 
 /// Returns the transitions into each state that the code can take.

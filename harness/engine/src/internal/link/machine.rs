@@ -62,6 +62,11 @@ impl Link {
     pub fn accepts_panic(&self, text: &str) -> bool {
         self.code.panics.accepts(text)
     }
+
+    /// Returns a clause about a panic that the code has survived in any run so far.
+    pub fn survived_panic(&self) -> Option<String> {
+        self.code.panics.weakness()
+    }
 }
 
 const TOUR_SLACK: usize = 12;

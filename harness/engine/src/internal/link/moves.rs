@@ -15,6 +15,8 @@ pub(super) struct Moves {
     pub(super) ignored: u64,
     /// The requests that would have changed the state, and for which the code chose another action.
     pub(super) declined: u64,
+    /// The declined ones whose replacement has changed the state too.
+    pub(super) replaced: u64,
 }
 
 impl Moves {
@@ -39,6 +41,7 @@ impl Moves {
             if let Some(declined) = graph.edges_of(edge.from).iter().find(is_declined) {
                 for kind in graph.kinds_of(declined.action) {
                     of_kinds[kind].declined += 1;
+                    of_kinds[kind].replaced += u64::from(edge.is_change());
                 }
             }
         }
@@ -53,5 +56,6 @@ impl AddAssign for Moves {
         self.refused += other.refused;
         self.ignored += other.ignored;
         self.declined += other.declined;
+        self.replaced += other.replaced;
     }
 }

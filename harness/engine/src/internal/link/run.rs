@@ -75,7 +75,7 @@ pub(super) struct Monitor {
 /// A run that has ended.
 #[derive(Default)]
 pub(super) struct Finished {
-    /// The record. After a run of the search has passed, it keeps only the visits, unless it was simulated.
+    /// The record. After a run of the search has passed, it keeps no steps but the visits, unless it was simulated.
     pub(super) record: Record,
     pub(super) steps: u64,
     /// The keys of the transitions of the simplest behaviour that explains the run.
@@ -536,7 +536,7 @@ impl<'a> Run<'a> {
         // The tour is not hurried, so it could not return to the positions of this run.
         let is_off_tour = record.pace == Pace::Hurried && !self.graph.roles.is_deterministic();
         if record.cause.is_none() && self.mode != Mode::Detailed && self.context.link.code.machine.is_none() {
-            record = Record { initial: record.initial, visits: record.visits, ..Record::default() };
+            record = Record { initial: record.initial, pace: record.pace, visits: record.visits, ..Record::default() };
         }
         let own_kinds = match self.graph {
             RunGraph::Shared(_) => None,

@@ -5,6 +5,7 @@ pub(super) mod gaps;
 use super::graph::{Edge, Graph};
 use super::kinds::{Kind, MAX_KINDS};
 use super::moves::Moves;
+use super::record::Pace;
 use super::run::{Context, Finished};
 use crate::driver::Coverage;
 use foldhash::fast::FixedState;
@@ -20,6 +21,8 @@ pub(super) struct Tally<'a> {
     pub(super) steps: u64,
     /// Whether a result was checked or a state rejected.
     pub(super) is_selective: bool,
+    /// Whether a run has let the background tasks fall behind.
+    has_hurried: bool,
     /// The use of each edge of the shared graph.
     edges: Vec<EdgeUse>,
     /// The keys of the edges that were taken in other graphs.
@@ -45,13 +48,24 @@ impl<'a> Tally<'a> {
             kind.is_required &= !switched_off.contains(&&*kind.name);
         }
         let edges = vec![EdgeUse::default(); graph.edges.len()];
-        Self { context, graph, runs: 0, steps: 0, is_selective: false, edges, taken_keys: HashSet::default(), kinds }
+        Self {
+            context,
+            graph,
+            runs: 0,
+            steps: 0,
+            is_selective: false,
+            has_hurried: false,
+            edges,
+            taken_keys: HashSet::default(),
+            kinds,
+        }
     }
 
     pub(super) fn add(&mut self, run: &Finished) {
         self.runs += 1;
         self.steps += run.steps;
         self.is_selective |= run.is_selective;
+        self.has_hurried |= run.record.pace == Pace::Hurried;
 
         if run.own_kinds.is_none() {
             for &edge in &run.taken {

@@ -7,7 +7,7 @@
 //! A panic is a *stray* if its thread is that of an earlier run, or of a pool. Only an experiment can show whether a
 //! run has caused it.
 
-use super::inbox::{Inbox, place_of, text_of};
+use super::inbox::{Inbox, is_at_closed_channel, message_of, place_of, text_of};
 use std::collections::BTreeMap;
 use std::ops::Range;
 use std::panic::PanicHookInfo;
@@ -65,6 +65,9 @@ pub(super) fn owner_of(panic: &PanicHookInfo<'_>) -> Option<Arc<Inbox>> {
     let is_owner = |owner: &&Owner| Some(owner.tag) == tag || owner.adopted.as_ref() == Some(&place);
     if let Some(owner) = registry.owners.iter().find(is_owner) {
         return Some(Arc::clone(&owner.inbox));
+    }
+    if is_at_closed_channel(message_of(panic.payload())) {
+        return None;
     }
     registry.strays.insert(place.clone(), Stray { place, text: text_of(panic), number: STRAYS.fetch_add(1, Relaxed) });
     None

@@ -49,9 +49,27 @@ pub(in crate::internal::link) fn weaknesses(tally: &Tally<'_>, coverage: &mut Co
         clauses.push(format!("{names} never changed the state"));
     }
     if coverage.is_complete {
-        clauses.extend(missing_internal_action(tally));
+        clauses.extend(missing_internal_action(tally).or_else(|| missed_goal(tally)));
     }
+    clauses.extend(weaknesses_of_runs(tally));
     coverage.reservations.extend_from_slice(&clauses[shown..]);
+    clauses
+}
+
+fn weaknesses_of_runs(tally: &Tally<'_>) -> Vec<String> {
+    let code = &tally.context.link.code;
+    let mut clauses = Vec::new();
+    if tally.context.conditions().needs_new_threads {
+        clauses
+            .push("each run got a new thread, since the thread-local state of one run made the next one fail".into());
+    }
+    if code.can_hurry() && !tally.has_hurried {
+        clauses.push("no walk let the background tasks fall behind".into());
+    }
+    // A test of crash points asks after its recoveries.
+    if code.machine.is_none() {
+        clauses.extend(code.panics.weakness());
+    }
     clauses
 }
 
@@ -91,9 +109,12 @@ fn untested_actions(tally: &Tally<'_>) -> Option<String> {
     None
 }
 
-/// Finds kinds for which the code chose another action whenever a request would have changed the state.
+/// Finds kinds for which the code changed nothing whenever a request would have changed the state. Code that always
+/// prefers `Route(Primary)` to `Route(Backup)` has done its work, and gets only a warning.
 fn declined_actions(tally: &Tally<'_>, is_complete: bool) -> Option<String> {
-    let is_declined = |moves: &Moves| is_always_declined(moves) && (is_complete || moves.declined >= MIN_DECLINED);
+    let is_declined = |moves: &Moves| {
+        is_always_declined(moves) && moves.replaced == 0 && (is_complete || moves.declined >= MIN_DECLINED)
+    };
     let reason = match tally.names(|_, moves| is_declined(moves) && moves.taken == 0) {
         Some(names) => format!("the code never took {names}"),
         None => format!("{} never changed the state", tally.outer_names(|_, moves| is_declined(moves))?),
@@ -121,6 +142,15 @@ fn missing_internal_action(tally: &Tally<'_>) -> Option<String> {
         is_taken[edge.action as usize] |= used.is_taken;
     }
     unmet_need(tally, &|action| !is_taken[action as usize])
+}
+
+/// Finds code that takes each action that a goal needs, but gives up before it gets there.
+fn missed_goal(tally: &Tally<'_>) -> Option<String> {
+    if tally.graph.roles.is_deterministic() {
+        return None;
+    }
+    let property = liveness::missed_goal(tally.context, &|edge| tally.edges[edge.id as usize].is_taken)?;
+    Some(format!("no run reached the goal of `{property}`"))
 }
 
 fn unmet_need(tally: &Tally<'_>, is_unseen: &dyn Fn(ActionId) -> bool) -> Option<String> {
