@@ -129,12 +129,13 @@ impl<T: 'static, H: 'static> Threads<T, H> {
         mut self,
         perform: impl Fn(&mut H, &Call) -> Option<R> + Send + Sync + 'static,
     ) -> Self {
-        match &mut self.test.last_operation().body {
-            Body::Blocking { attempt: Some(_), .. } => misuse("an operation can have only one `nonblocking_form`"),
-            Body::Blocking { attempt, .. } => {
-                *attempt = Some(Box::new(move |handle, call| Some(text(&perform(typed(handle), call)?))));
-            }
-            _ => misuse("`nonblocking_form` must follow `blocking`"),
+        let Operation { name, body: Body::Blocking { attempt, .. }, .. } = self.test.last_operation() else {
+            misuse("`nonblocking_form` must follow `blocking`");
+        };
+        let earlier = attempt.replace(Box::new(move |handle, call| Some(text(&perform(typed(handle), call)?))));
+        if earlier.is_some() {
+            let remark = format!("only the last `nonblocking_form` of `{name}` is used");
+            self.test.ignored.push(remark);
         }
         self
     }
@@ -166,10 +167,10 @@ impl<T: 'static, H: 'static> Threads<T, H> {
     #[track_caller]
     pub fn may_fail(mut self, result: impl Debug) -> Self {
         let operation = self.test.last_operation();
-        if operation.is_drop() {
-            misuse("`may_fail` must follow the operation that it describes");
-        }
         operation.failures.push(text(&result));
+        if operation.is_drop() {
+            self.test.ignored.push("`may_fail` directly after `role` applies only to `drop`".to_owned());
+        }
         self
     }
 
@@ -255,11 +256,7 @@ impl<T, H> Threads<T, H> {
 
     /// Sets the number of random scenarios that follow the small ones, and their calls. The default is none under loom,
     /// and otherwise 100 of 8 calls.
-    #[track_caller]
     pub fn random_scenarios(mut self, scenarios: usize, calls: usize) -> Self {
-        if scenarios > 0 && calls < 2 {
-            misuse("`random_scenarios` needs at least 2 calls");
-        }
         self.test.options.random_scenarios = scenarios;
         self.test.options.random_calls = calls;
         self
@@ -330,7 +327,15 @@ impl<T, H> Threads<T, H> {
 impl Test {
     fn new(explorer: &'static dyn Explorer, create: Box<dyn Fn() -> Box<dyn Any> + Send + Sync>) -> Self {
         let options = Options::new(explorer);
-        Self { explorer, create, roles: Vec::new(), operations: Vec::new(), specifications: Vec::new(), options }
+        Self {
+            explorer,
+            create,
+            roles: Vec::new(),
+            operations: Vec::new(),
+            specifications: Vec::new(),
+            options,
+            ignored: Vec::new(),
+        }
     }
 
     #[track_caller]

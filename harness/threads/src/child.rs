@@ -7,7 +7,7 @@ use crate::judge::judge;
 use crate::protocol::{self, Failure, Job, Kind, Report, Skip};
 use crate::specification::Specification;
 use crate::test::Test;
-use crate::{diagnosis, self_test, table};
+use crate::{diagnosis, self_test, table, value};
 use std::process;
 use std::sync::Arc;
 
@@ -20,6 +20,7 @@ pub(crate) fn run(test: &'static Test, identity: &str, job: &Job) -> ! {
     }
     protocol::exit_with_parent();
     isolate::catch_panics(test.explorer);
+    value::never_pause_at(&job.unpaused);
 
     if job.scenarios.is_empty() {
         self_test::run(test.explorer).send();
@@ -86,6 +87,7 @@ fn count(program: &Program, exploration: &Exploration, report: &mut Report) {
     report.interleavings += exploration.executions;
     report.histories += exploration.histories.len() as u64;
     report.interrupted.extend(exploration.interrupted.iter().map(|&call| program.steps[call].operation));
+    report.value_users.extend(exploration.value_users.iter().map(|&call| program.steps[call].operation));
     report.has_lower_bound |= exploration.has_lower_bound;
     report.has_yielded |= exploration.has_yielded;
     for record in exploration.histories.keys().flatten() {

@@ -101,6 +101,11 @@ pub(crate) fn is_interrupted(reports: &[Report], operation: usize) -> bool {
     reports.iter().any(|report| report.interrupted.contains(&operation))
 }
 
+/// Returns whether an operation uses a lasting `Value`, as through a guard. That is checked even without an interruption.
+pub(crate) fn uses_value(reports: &[Report], operation: usize) -> bool {
+    reports.iter().any(|report| report.value_users.contains(&operation))
+}
+
 pub(crate) fn has_returned(reports: &[Report], operation: usize) -> bool {
     reports.iter().any(|report| report.results.contains_key(&operation))
 }
@@ -124,7 +129,7 @@ fn reservations(test: &Test, reports: &[Report]) -> Vec<String> {
         if results.iter().all(|result| REFUSALS.contains(&variant(result)) || failures.contains(result)) {
             reservations.push(format!("{name} returned only {}", list(&results)));
         }
-        if !is_interrupted(reports, operation) {
+        if !is_interrupted(reports, operation) && !uses_value(reports, operation) {
             uninterrupted.push(name);
         }
     }

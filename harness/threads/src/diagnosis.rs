@@ -2,10 +2,8 @@
 
 use crate::explorer::{Explorer, STACK_BYTES, Trace};
 use crate::protocol::{Failure, Kind};
-use crate::test::Test;
 use crate::value;
 use proofmark_check::internal::panic_text;
-use proofmark_check::text::duration;
 use proofmark_child::internal::panics::{self, PanicKind};
 use proofmark_child::internal::process::message_of;
 use std::any::Any;
@@ -49,16 +47,11 @@ pub(crate) fn of_unwinding(payload: &(dyn Any + Send)) -> Failure {
     Failure::new(Kind::Incomplete, text)
 }
 
-pub(crate) fn of_hang(test: &Test) -> Failure {
-    let time = duration(test.options.run_timeout.as_secs_f64());
-    let text = format!("an interleaving hangs: it has not ended after {time} (`run_timeout`)");
-    match value::unfinished_write() {
-        Some(place) if test.explorer.shares_thread() => {
-            let advice = "Another may be waiting for a lock of std around it. Protect the value with shuttle's types.";
-            Failure::new(Kind::Hang, format!("{text}\nOne thread is writing a value ({place}). {advice}"))
-        }
-        _ => Failure::new(Kind::Hang, text),
-    }
+/// Blames our own pause in a write, if there is one. Its thread may hold a lock or a thread-local of std, which the
+/// others cannot get while they run on the same real thread.
+pub(crate) fn of_pause(explorer: &dyn Explorer) -> Option<Failure> {
+    let place = value::unfinished_write().filter(|_| explorer.shares_thread())?;
+    Some(Failure { blocking_write: Some(place), ..Failure::new(Kind::Hang, "a pause in a write blocks all threads") })
 }
 
 /// Adds advice to a failure in which threads may have used each other's thread-locals.
@@ -118,7 +111,8 @@ fn of_assertion(message: &str, place: &str, explorer: &dyn Explorer) -> Failure 
                       timers and tasks, or call `block_on` of your own runtime in an `operation` of `Threads::real`.";
         Failure::new(Kind::Unusable, format!("{text}\n{advice}"))
     } else if says(&["already borrowed", "already mutably borrowed"]) && explorer.shares_thread() {
-        Failure::new(Kind::Panic, format!("{text}\nThis `RefCell` may be a thread-local. {SHARED_THREAD_LOCALS}"))
+        let text = format!("{text}\nThis `RefCell` may be a thread-local. {SHARED_THREAD_LOCALS}");
+        of_pause(explorer).unwrap_or_else(|| Failure::new(Kind::Panic, text))
     } else {
         Failure::new(Kind::Panic, text)
     }

@@ -59,6 +59,8 @@ pub(crate) struct Log {
     records: Vec<Mutex<Option<Record>>>,
     /// The calls in the middle of whose code another thread has run.
     pub interrupted: Mutex<Vec<usize>>,
+    /// The calls that have used a `Value` that lives both before and after them.
+    pub value_users: Mutex<Vec<usize>>,
     /// Whether threads pause in the middle of each write to a `Value`.
     pub pauses_writes: bool,
 }
@@ -72,7 +74,13 @@ impl Record {
 impl Log {
     pub(crate) fn new(calls: usize, pauses_writes: bool) -> Self {
         let records = (0..calls).map(|_| Mutex::new(None)).collect();
-        Self { clock: AtomicUsize::new(0), records, interrupted: Mutex::default(), pauses_writes }
+        Self {
+            clock: AtomicUsize::new(0),
+            records,
+            interrupted: Mutex::default(),
+            value_users: Mutex::default(),
+            pauses_writes,
+        }
     }
 
     pub(crate) fn now(&self) -> usize {
@@ -258,7 +266,12 @@ impl Execution {
     /// Runs the object's code, and notes whether another thread ran meanwhile. A switch in our own waker does not count.
     fn watch<R>(&self, call: usize, code: impl FnOnce() -> R) -> R {
         let start = self.log.now();
-        let result = code();
+        // Real threads would mix their accesses, and contend for the lock of the values.
+        let is_watched = self.program.test.explorer.shares_thread() && self.program.thread_of(call).is_some();
+        let (result, uses_value) = if is_watched { value::watch(code) } else { (code(), false) };
+        if uses_value {
+            lock(&self.log.value_users).push(call);
+        }
         if self.log.now() != start && !self.executor.has_woken() {
             lock(&self.log.interrupted).push(call);
         }

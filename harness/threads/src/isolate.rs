@@ -9,7 +9,7 @@ use crate::test::{Options, Test};
 use crate::{diagnosis, lock, value};
 use proofmark_check::internal::panic_text;
 use proofmark_check::memory;
-use proofmark_check::text::bytes;
+use proofmark_check::text::{bytes, duration};
 use proofmark_child::internal::process::park_forever;
 use std::collections::{BTreeSet, HashMap};
 use std::panic::{self, AssertUnwindSafe};
@@ -26,6 +26,8 @@ pub(crate) struct Exploration {
     pub histories: HashMap<Vec<Record>, u64>,
     /// The calls in the middle of which another thread has run.
     pub interrupted: BTreeSet<usize>,
+    /// The calls that have used a `Value` that lives both before and after them.
+    pub value_users: BTreeSet<usize>,
     pub has_lower_bound: bool,
     pub has_yielded: bool,
     /// The reason why the last execution did not finish, and its history.
@@ -134,8 +136,15 @@ fn supervise(
 
         let previous = mem::replace(&mut executions, lock(shared).executions);
         idle_time = if previous == executions { idle_time + interval } else { Duration::ZERO };
+        if idle_time >= timeout.min(MAX_PAUSE)
+            && let Some(failure) = diagnosis::of_pause(test.explorer)
+        {
+            return Err(failure);
+        }
         if idle_time >= timeout {
-            return Err(diagnosis::of_hang(test));
+            let time = duration(timeout.as_secs_f64());
+            let text = format!("an interleaving hangs: it has not ended after {time} (`run_timeout`)");
+            return Err(Failure::new(Kind::Hang, text));
         }
     }
 }
@@ -156,7 +165,9 @@ fn begin_execution(program: &Program, shared: &Mutex<Exploration>, traced: Optio
     value::reset(program.test.explorer);
 
     let mut exploration = lock(shared);
-    let log = Arc::new(Log::new(program.calls.len(), pauses_writes(program.test.explorer, &exploration)));
+    // The other half of the executions keep the object's own timing.
+    let pauses_writes = !program.test.explorer.is_exhaustive() && exploration.executions % 2 == 1;
+    let log = Arc::new(Log::new(program.calls.len(), pauses_writes));
     exploration.current = Some(Arc::clone(&log));
     exploration.executions += 1;
     if traced == Some(exploration.executions) {
@@ -164,14 +175,6 @@ fn begin_execution(program: &Program, shared: &Mutex<Exploration>, traced: Optio
         program.test.explorer.start_trace(Box::new(move || log.now()));
     }
     log
-}
-
-/// Returns whether the next execution pauses in the writes to values.
-fn pauses_writes(explorer: &dyn Explorer, exploration: &Exploration) -> bool {
-    // An object that has never let threads switch may use locks of std, in which a switch would hang.
-    let may_hang = explorer.shares_thread() && exploration.interrupted.is_empty();
-    // The other half of the executions keep the object's own timing.
-    !explorer.is_exhaustive() && !may_hang && exploration.executions % 2 == 1
 }
 
 fn finish_execution(explorer: &dyn Explorer, shared: &Mutex<Exploration>) {
@@ -184,6 +187,7 @@ fn finish_execution(explorer: &dyn Explorer, shared: &Mutex<Exploration>) {
     // A switch in our own pause does not show that the explorer sees the object.
     if !(log.pauses_writes && explorer.shares_thread()) {
         exploration.interrupted.extend(&*lock(&log.interrupted));
+        exploration.value_users.extend(&*lock(&log.value_users));
     }
 }
 
@@ -194,4 +198,6 @@ static END: Mutex<Option<Sender<Result<bool, Failure>>>> = Mutex::new(None);
 const MIN_CHECKS_PER_TIMEOUT: u32 = 10;
 /// A thread can fill some hundred megabytes in this time.
 const MAX_CHECK_INTERVAL: Duration = Duration::from_millis(50);
+/// Time after which a pause in a write is taken to block all threads. A mistake here adds a reservation, not a failure.
+const MAX_PAUSE: Duration = Duration::from_secs(1);
 const MAX_MEMORY: u64 = 4 << 30;

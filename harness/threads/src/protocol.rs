@@ -25,6 +25,8 @@ pub(crate) struct Job {
     pub prunes: bool,
     /// Number of a failing execution whose switches the explorer is to trace.
     pub traced: Option<u64>,
+    /// The places at which a write to a `Value` must not pause.
+    pub unpaused: Vec<String>,
 }
 
 /// The result of a check that has passed.
@@ -46,6 +48,8 @@ pub(crate) struct Report {
     pub histories: u64,
     /// The operations in the middle of which another thread has run.
     pub interrupted: BTreeSet<usize>,
+    /// The operations that have used a `Value` that lives both before and after the call.
+    pub value_users: BTreeSet<usize>,
     /// Whether the bound on preemptions was lowered to 1.
     pub has_lower_bound: bool,
     /// Whether a yield has kept the explorer from trying some interleavings.
@@ -72,6 +76,8 @@ pub(crate) struct Failure {
     pub text: String,
     /// Number of the failing execution in its pass.
     pub execution: Option<u64>,
+    /// The place of a write whose pause has caused the failure. The search then starts again without that pause.
+    pub blocking_write: Option<String>,
 }
 
 #[derive(Clone, Copy, PartialEq, Serialize, Deserialize)]
@@ -138,7 +144,7 @@ impl Report {
 
 impl Failure {
     pub(crate) fn new(kind: Kind, text: impl Into<String>) -> Self {
-        Self { kind, text: text.into(), execution: None }
+        Self { kind, text: text.into(), execution: None, blocking_write: None }
     }
 }
 

@@ -1,6 +1,6 @@
 //! The test's own process: hands scenarios to child processes, shrinks a failure, and gives the verdict.
 
-use crate::coverage::{has_interleaved, has_returned, is_interrupted};
+use crate::coverage::{has_interleaved, has_returned, is_interrupted, uses_value};
 use crate::execution::Program;
 use crate::protocol::{CANNOT_REPORT, CHILD_VARIABLE, Failure, Job, Kind, Report, Summary};
 use crate::scenario::{PinError, Scenario};
@@ -39,8 +39,15 @@ pub(crate) fn run(test: Test) -> Coverage {
         // Searches take turns, since each uses all processors.
         static TURN: Mutex<()> = Mutex::new(());
         let _turn = lock(&TURN);
-        let search =
-            Search { test, name, identity, earlier, started: Instant::now(), next_note: Mutex::new(FIRST_NOTE) };
+        let mut search = Search {
+            test,
+            name,
+            identity,
+            earlier,
+            unpaused: Vec::new(),
+            started: Instant::now(),
+            next_note: Mutex::new(FIRST_NOTE),
+        };
         let result = search.run();
         if let Ok(summary) = &result
             && !summary.reservations.is_empty()
@@ -65,12 +72,14 @@ struct Search<'a> {
     name: &'a str,
     identity: String,
     earlier: Vec<Result<Summary, String>>,
+    /// The places of the writes whose pauses have blocked all threads.
+    unpaused: Vec<String>,
     started: Instant,
     next_note: Mutex<Duration>,
 }
 
 impl Search<'_> {
-    fn run(&self) -> Result<Summary, Failure> {
+    fn run(&mut self) -> Result<Summary, Failure> {
         let self_test = self.test_explorer();
         // At the `timeout`, the search itself reports how far it has come.
         if let Some(failure) = self_test.failure
@@ -80,11 +89,37 @@ impl Search<'_> {
         }
 
         let mut result = self.check_all();
+        while let Err(Failure { blocking_write: Some(place), .. }) = result {
+            self.unpaused.push(place);
+            result = self.check_all();
+        }
+
+        for remark in self.remarks() {
+            let (Ok(Summary { text, .. }) | Err(Failure { text, .. })) = &mut result;
+            *text = format!("{text}\nnote: {remark}");
+            if let Ok(summary) = &mut result {
+                summary.reservations.push(remark);
+            }
+        }
         if self_test.lacks_log {
             let (Ok(Summary { text, .. }) | Err(Failure { text, .. })) = &mut result;
             *text = format!("{text}\n{}", self_test::NO_LOG);
         }
         result
+    }
+
+    /// Returns the statements that had no effect, and the writes that were not checked.
+    fn remarks(&self) -> Vec<String> {
+        let mut remarks = self.test.ignored.clone();
+        if self.test.options.random_scenarios > 0 && self.test.options.random_calls < 2 {
+            remarks.push("`random_scenarios` has no effect with fewer than 2 calls".to_owned());
+        }
+        for place in &self.unpaused {
+            remarks.push(format!(
+                "a write to a value ({place}) is not checked for races, since it seems to hold a lock or `RefCell` of std"
+            ));
+        }
+        remarks
     }
 
     /// Runs the explorer's self-test, unless it has passed in this process before.
@@ -190,7 +225,9 @@ impl Search<'_> {
             match report.failure {
                 None => reports.push(report),
                 Some(failure) if failure.kind.is_bug() => return Err(self.explain(scenario, failure)),
-                Some(failure) if failure.kind == Kind::Unusable => return Err(failure),
+                Some(failure) if failure.kind == Kind::Unusable || failure.blocking_write.is_some() => {
+                    return Err(failure);
+                }
                 Some(failure) => {
                     let mut lines = vec![failure.text];
                     if failure.kind == Kind::Hang && !has_interleaved(reports) {
@@ -237,7 +274,14 @@ impl Search<'_> {
     }
 
     fn job(&self, scenarios: Vec<Scenario>) -> Job {
-        Job { earlier: self.earlier.clone(), check: self.identity.clone(), scenarios, prunes: false, traced: None }
+        Job {
+            earlier: self.earlier.clone(),
+            check: self.identity.clone(),
+            scenarios,
+            prunes: false,
+            traced: None,
+            unpaused: self.unpaused.clone(),
+        }
     }
 
     /// Returns a report for each scenario, up to the first failure.
@@ -320,12 +364,17 @@ fn untested_operations(test: &Test, reports: &[Report]) -> Option<String> {
         return Some(format!("`{}` never returned in a thread. {advice}", test.name_of(operation)));
     }
 
-    // A test without operations of its own is about the drops.
+    // A test whose own operations only use a shared value is about the drops, as that of a reference count is.
     let own: Vec<_> = operations.filter(|&operation| !test.operations[operation].is_drop()).collect();
-    if own.is_empty() || own.iter().any(|&operation| is_interrupted(reports, operation)) {
+    let tests_drops = own.iter().all(|&operation| uses_value(reports, operation));
+    if tests_drops || own.iter().any(|&operation| is_interrupted(reports, operation)) {
         return None;
     }
-    Some(format!("no thread ever ran in the middle of another's call, except `drop`. {}", test.explorer.remedy()))
+    let remedy = test.explorer.remedy();
+    Some(format!(
+        "no thread ever ran in the middle of another's call, except `drop`. {remedy}\nTo test only the drops, let each \
+         operation read a `Value` that the object holds."
+    ))
 }
 
 /// Number of child processes among which the scenarios are divided, as far as the sizes of a batch allow.

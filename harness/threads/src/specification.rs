@@ -110,7 +110,8 @@ impl Specification {
         let text = format!(
             "the specification contradicts itself: it accepts `{label} → {response}` in a state in which it says that \
              the call cannot return.\nWithout a response, `after` must return the next state unless the call has to \
-             wait. Use `response.is_none_or(…)`, not `response?`."
+             wait. Use `response.is_none_or(…)`, not `response?`.\nIf this result means that the call has given up \
+             waiting, add `.may_fail({response})` after its operation."
         );
         let _ = self.failure.set((Failure::new(Kind::Unusable, text), Vec::new()));
     }

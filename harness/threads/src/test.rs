@@ -15,6 +15,8 @@ pub(crate) struct Test {
     pub operations: Vec<Operation>,
     pub specifications: Vec<Box<dyn Explicit>>,
     pub options: Options,
+    /// Remarks on statements that have no effect. Released versions accept these, so they cannot be refused.
+    pub ignored: Vec<String>,
 }
 
 impl Test {

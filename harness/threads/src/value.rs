@@ -5,7 +5,7 @@ use crate::lock;
 use std::fmt;
 use std::panic::Location;
 use std::sync::atomic::{AtomicBool, Ordering};
-use std::sync::{Arc, Mutex};
+use std::sync::{Arc, Mutex, MutexGuard};
 
 /// One call of an operation in a scenario.
 #[derive(Debug)]
@@ -53,7 +53,7 @@ impl Call {
 /// loom, creating, replacing and dropping it are writes to an `UnsafeCell`, and other uses are reads. So handing it to
 /// another thread without `Release` and `Acquire` is a data race, even if the object keeps it where loom does not look.
 /// Under shuttle and on real threads, other threads can run in the middle of [`replace`](Self::replace), and any use of
-/// the value by them is a data race.
+/// the value by them is a data race. Under shuttle, they can also run in the middle of its drop.
 pub struct Value {
     /// A value owns no memory, so that a wrong copy of it can be reported.
     id: u64,
@@ -72,7 +72,7 @@ impl Value {
             cell.write();
         }
         let id = values.first_id + values.slots.len() as u64;
-        values.slots.push(Slot { number, cell, is_dropped: false, unfinished_write: None });
+        values.slots.push(Slot { number, cell, is_dropped: false, is_used: false, unfinished_write: None });
         Self { id }
     }
 
@@ -96,17 +96,7 @@ impl Value {
             cell.write();
         }
         let old = std::mem::replace(&mut slot.number, number);
-
-        // Only a write pauses. That reveals every conflict, and readers may share the value through a lock of std.
-        if values.pauses_writes
-            && let Some(explorer) = values.explorer
-        {
-            let id = self.id;
-            values.slot(id).unfinished_write = Some(Location::caller());
-            drop(values);
-            explorer.pause();
-            lock(&VALUES).slot(id).unfinished_write = None;
-        }
+        pause_in_write(values, self.id, Location::caller());
         old
     }
 }
@@ -132,6 +122,23 @@ impl Drop for Value {
         if let Some(cell) = &slot.cell {
             cell.write();
         }
+        // An assignment drops the old value before it writes the new one. Real threads can overlap there without help.
+        if values.explorer.is_some_and(Explorer::shares_thread) {
+            pause_in_write(values, self.id, &"its drop");
+        }
+    }
+}
+
+/// Lets other threads run, if this execution pauses in writes. Each conflict has a write, so reads need no pause.
+fn pause_in_write(mut values: MutexGuard<'_, Values>, id: u64, place: Place) {
+    if values.pauses_writes
+        && let Some(explorer) = values.explorer
+        && !values.unpaused.iter().any(|unpaused| *unpaused == place.to_string())
+    {
+        values.slot(id).unfinished_write = Some(place);
+        drop(values);
+        explorer.pause();
+        lock(&VALUES).slot(id).unfinished_write = None;
     }
 }
 
@@ -149,9 +156,27 @@ pub(crate) fn pause_writes(pauses: bool) {
     lock(&VALUES).pauses_writes = pauses;
 }
 
+/// Sets the places at which writes do not pause in this process.
+pub(crate) fn never_pause_at(places: &[String]) {
+    lock(&VALUES).unpaused = places.to_vec();
+}
+
 /// Returns the place of a write in which a thread has paused.
-pub(crate) fn unfinished_write() -> Option<&'static Location<'static>> {
-    VALUES.try_lock().ok()?.slots.iter().find_map(|slot| slot.unfinished_write)
+pub(crate) fn unfinished_write() -> Option<String> {
+    VALUES.try_lock().ok()?.slots.iter().find_map(|slot| slot.unfinished_write).map(ToString::to_string)
+}
+
+/// Runs code. Also returns whether it has used a value that lives both before and after it.
+pub(crate) fn watch<R>(code: impl FnOnce() -> R) -> (R, bool) {
+    let mut values = lock(&VALUES);
+    let older = values.slots.len();
+    for slot in &mut values.slots {
+        slot.is_used = false;
+    }
+    drop(values);
+
+    let result = code();
+    (result, lock(&VALUES).slots[..older].iter().any(|slot| slot.is_used && !slot.is_dropped))
 }
 
 /// Panics if a value of the finished execution was not dropped.
@@ -167,14 +192,20 @@ struct Values {
     first_id: u64,
     slots: Vec<Slot>,
     pauses_writes: bool,
+    unpaused: Vec<String>,
 }
 
 struct Slot {
     number: usize,
     cell: Option<Box<dyn Cell>>,
     is_dropped: bool,
-    unfinished_write: Option<&'static Location<'static>>,
+    /// Whether the value was accessed since the latest [`watch`] began.
+    is_used: bool,
+    unfinished_write: Option<Place>,
 }
+
+/// The place of a write in the user's code, or words for it.
+type Place = &'static (dyn fmt::Display + Sync);
 
 #[derive(Clone, Copy)]
 enum Access {
@@ -202,13 +233,19 @@ impl Values {
         if let Some(place) = slot.unfinished_write {
             panic!("{OVERLAP}({place}), another {verb} it");
         }
+        slot.is_used = true;
         slot
     }
 }
 
 /// The first ID is one that uninitialised memory is unlikely to hold.
-static VALUES: Mutex<Values> =
-    Mutex::new(Values { explorer: None, first_id: 0x243f_6a88_85a3_08d3, slots: Vec::new(), pauses_writes: false });
+static VALUES: Mutex<Values> = Mutex::new(Values {
+    explorer: None,
+    first_id: 0x243f_6a88_85a3_08d3,
+    slots: Vec::new(),
+    pauses_writes: false,
+    unpaused: Vec::new(),
+});
 
 /// Start of the message about a leaked value.
 pub(crate) const LEAKED: &str = "the object never drops the value ";
@@ -243,6 +280,28 @@ mod tests {
         };
         assert_race(test().pin("; write | write;"), "another writes it");
         assert_race(test().pin("; write | read;"), "another reads it");
+    }
+
+    #[test]
+    fn a_lock_of_std_around_one_write_hides_no_race_of_another() {
+        let test = Threads::shuttle(|| (Mutex::new(Value::new(0)), Value::new(0)))
+            .operation("locked", |values, call| values.0.lock().unwrap().replace(call.number()))
+            .operation("unlocked", |values, call| write(&values.1, call));
+        assert_race(test.runs(20).pin("; locked | locked;").pin("; unlocked | unlocked;"), "another writes it");
+    }
+
+    #[test]
+    #[should_panic(expected = "dropped twice")]
+    fn shuttle_finds_overlapping_assignments() {
+        let id = |value| ManuallyDrop::<Value>::new(value).id;
+        let test = Threads::shuttle(move || Mutex::new(id(Value::new(0))))
+            .operation("assign", move |cell, call| {
+                let old = Value { id: *lock(cell) };
+                drop(old);
+                *lock(cell) = id(call.value());
+            })
+            .operation("free", |cell, _| drop(Value { id: *lock(cell) }));
+        test.pin("; assign | assign; free").max_calls(0).random_scenarios(0, 0).run();
     }
 
     #[test]

@@ -1,8 +1,10 @@
 //! What a test program prints and leaves behind.
 
 use crate::histories::counter;
-use proofmark_threads::Threads;
+use proofmark_threads::{Threads, Value};
+use std::cell::RefCell;
 use std::process::Command;
+use std::sync::Mutex;
 use std::{env, thread};
 
 /// Returns the command that runs the current test again, with [`INNER`] set.
@@ -12,19 +14,61 @@ fn inner_test() -> Command {
     command
 }
 
-#[test]
-fn only_a_weak_pass_prints_a_line_past_the_capture() {
+/// Asserts that checks pass in a process of their own, and print exactly one warning with each of these endings.
+fn assert_warnings(checks: fn(), endings: &[&str]) {
     if env::var_os(INNER).is_some() {
-        counter().run();
-        counter().operation("send", |_, _| None::<()>).run();
-        return;
+        return checks();
     }
 
     let output = inner_test().output().unwrap();
     assert!(output.status.success(), "{output:?}");
     let printed = String::from_utf8(output.stderr).unwrap();
-    let warnings: Vec<_> = printed.lines().filter_map(|line| Some(line.split_once(" passes, but ")?.1)).collect();
-    assert_eq!(warnings, ["`send` returned only None, and no thread ran in the middle of `send` under loom"]);
+    let warnings: Vec<_> = printed.lines().filter(|line| line.contains(" passes, but ")).collect();
+    assert_eq!(warnings.len(), endings.len(), "{printed}");
+    assert!(warnings.iter().zip(endings).all(|(warning, ending)| warning.ends_with(ending)), "{printed}");
+}
+
+#[test]
+fn only_a_weak_pass_prints_a_line_past_the_capture() {
+    let checks = || {
+        counter().run();
+        let coverage = counter().operation("send", |_, _| None::<()>).run();
+        assert!(coverage.to_string().contains("no thread ran in the middle of `send`"), "{coverage}");
+    };
+    assert_warnings(checks, &["but `send` returned only None, and no thread ran in the middle of `send` under loom"]);
+}
+
+#[test]
+fn a_statement_without_effect_is_named() {
+    let checks = || {
+        let test = counter().blocking("wait", |_, _| 2).max_calls(0).pin("; wait;");
+        test.nonblocking_form(|_, _| Some(1)).nonblocking_form(|_, _| Some(2)).run();
+        Threads::loom(|| 0).role("user", 1, |_| ()).may_fail(false).pin("; user#0.drop;").run();
+        counter().random_scenarios(10, 1).run();
+    };
+    assert_warnings(checks, &["last `nonblocking_form` of `wait` is used", "only to `drop`", "fewer than 2 calls"]);
+}
+
+#[test]
+fn a_write_under_a_lock_or_thread_local_of_std_passes_under_shuttle() {
+    thread_local!(static SCRATCH: RefCell<()> = const { RefCell::new(()) });
+
+    let checks = || {
+        for pin in ["; locked | locked;", "; borrowed | borrowed;"] {
+            Threads::shuttle(|| shuttle::sync::RwLock::new(Mutex::new(Value::new(0))))
+                .operation("locked", |value, call| value.read().unwrap().lock().unwrap().replace(call.number()))
+                .operation("borrowed", |value, call| {
+                    let _guard = value.read().unwrap();
+                    SCRATCH.with_borrow_mut(|()| drop(call.value()));
+                })
+                .pin(pin)
+                .max_calls(0)
+                .random_scenarios(0, 0)
+                .runs(40)
+                .run();
+        }
+    };
+    assert_warnings(checks, &["it seems to hold a lock or `RefCell` of std"; 2]);
 }
 
 #[cfg(unix)]

@@ -50,6 +50,16 @@ fn a_contradiction_is_refused_if_it_can_hide_a_lost_wakeup() {
 }
 
 #[test]
+fn a_result_that_gives_up_waiting_must_be_declared() {
+    let test = || {
+        let rule = Rule(|(), _, response| response.is_some_and(|response| response == "false").then_some(()));
+        counter().future("wait", async |_, _| false).specification(rule).max_calls(0).pin("; wait;")
+    };
+    fails(test(), &["add `.may_fail(false)`"]);
+    test().may_fail(false).run();
+}
+
+#[test]
 fn a_field_that_equality_omits_raises_no_false_alarm() {
     #[derive(Clone, Default, Eq)]
     struct Ignored(usize);

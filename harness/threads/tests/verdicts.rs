@@ -3,7 +3,7 @@
 use crate::fails;
 use crate::histories::counter;
 use loom::sync::Mutex;
-use proofmark_threads::Threads;
+use proofmark_threads::{Threads, Value};
 use std::sync::atomic::AtomicUsize;
 use std::sync::atomic::Ordering::SeqCst;
 use std::time::Duration;
@@ -16,15 +16,6 @@ fn an_object_without_the_types_of_loom_is_vacuous() {
 }
 
 #[test]
-fn an_operation_without_the_types_of_loom_is_named() {
-    let test = Threads::loom(|| (loom::sync::atomic::AtomicUsize::new(0), AtomicUsize::new(0)))
-        .operation("seen", |counters, _| counters.0.fetch_add(1, SeqCst))
-        .operation("unseen", |counters, _| counters.1.fetch_add(1, SeqCst));
-    let result = test.max_calls(2).run().to_string();
-    assert!(result.contains("no thread ran in the middle of `unseen` under loom"), "{result}");
-}
-
-#[test]
 fn an_interrupted_drop_counts_only_in_a_test_of_drops() {
     let test = || {
         Threads::loom(|| loom::sync::Arc::new(AtomicUsize::new(0))).role("user", 2, |count| count.clone()).max_calls(2)
@@ -34,15 +25,15 @@ fn an_interrupted_drop_counts_only_in_a_test_of_drops() {
 }
 
 #[test]
-fn a_statement_that_would_be_lost_is_refused() {
-    let refusal = |build: fn()| *std::panic::catch_unwind(build).unwrap_err().downcast::<String>().unwrap();
-    let two_forms = || {
-        let test = counter().blocking("wait", |_, _| ());
-        drop(test.nonblocking_form(|_, _| Some(())).nonblocking_form(|_, _| Some(())));
+fn reading_a_shared_value_tests_the_drops_but_taking_it_does_not() {
+    let test = || {
+        Threads::loom(|| loom::sync::Arc::new(std::sync::Mutex::new(Some(Value::new(0)))))
+            .role("owner", 2, |value| value.clone())
+            .max_calls(2)
     };
-    assert!(refusal(two_forms).contains("only one `nonblocking_form`"));
-    assert!(refusal(|| drop(Threads::loom(|| 0).role("user", 1, |_| ()).may_fail(false))).contains("must follow"));
-    assert!(refusal(|| drop(counter().random_scenarios(10, 1))).contains("at least 2 calls"));
+    let coverage = test().operation("get", |value, _| value.lock().unwrap().as_ref().map(Value::get)).run();
+    assert!(!coverage.to_string().contains("no thread ran"), "{coverage}");
+    fails(test().operation("take", |value, _| value.lock().unwrap().take()), &["is vacuous", "except `drop`"]);
 }
 
 #[test]

@@ -103,7 +103,7 @@ fn queue(bug: Planted<Bug>) {
 
 /// Checks an upgrade beside a reader that holds the key and a writer that wants it.
 fn upgrades(bug: Planted<Bug>) {
-    Threads::loom(move || Store::new(bug))
+    Threads::loom(move || Store::new(bug).filled())
         .role("upgrader", 1, |store| Client::holding(store, U))
         .future("upgrade", async |Client { store, owner, guard }, call| {
             let guard = guard.as_mut().unwrap();

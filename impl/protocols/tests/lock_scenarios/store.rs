@@ -28,6 +28,12 @@ impl Store {
         Self { table: Arc::new(table), value: Arc::default() }
     }
 
+    /// Gives the key a first value, so that a read before all writes is checked too.
+    pub(super) fn filled(self) -> Self {
+        *self.value.lock().unwrap() = Some(Value::new(0));
+        self
+    }
+
     pub(super) fn read(&self, _guard: &Guard<impl Table>) -> String {
         format!("{:?}", self.value.lock().unwrap())
     }
