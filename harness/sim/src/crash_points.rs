@@ -142,6 +142,7 @@ impl<M, C> CrashTest<M, C> {
     /// - A failed sync discards its data, as on Linux.
     /// - `stat` or the listing of a directory fails.
     /// - A second call fails while the code handles an error.
+    /// - A change or a sync is slow, so that the sleeps and timeouts of other threads end first.
     /// - The wall clock is set back during a crash.
     pub fn all_faults(mut self) -> Self {
         self.options.faults.has_rare = true;
@@ -156,6 +157,7 @@ impl<M, C> CrashTest<M, C> {
     /// | `FailingDisk` | No call fails with `EIO`, except for a sync that discards its data. |
     /// | `FullDisk` | No write is short, or fails with `ENOSPC`. |
     /// | `DiscardingSync` | A failed sync leaves its data for the next one. |
+    /// | `SlowDisk` | No time passes during a change or a sync. |
     /// | `WallClockJump` | The wall clock is never set back. |
     ///
     /// # Panics

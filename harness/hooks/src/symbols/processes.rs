@@ -2,7 +2,7 @@
 
 use super::fence::{lineage, waits};
 use super::pointers::{In, Out, Text};
-use super::{fairness, keeping_errno, linux, number_of, raw, refusal, refuse, status, system, value};
+use super::{fail, fairness, keeping_errno, linux, number_of, raw, refusal, refuse, status, system, value};
 use crate::{Escape, Prologue, SYSTEM, outside};
 use libc::{c_int, c_long, c_uint, c_void, clockid_t, pthread_attr_t, pthread_t, time_t, timespec, timeval};
 use std::sync::atomic::AtomicU32;
@@ -148,8 +148,15 @@ hooks! {
     }
 
     fn kill(id: c_int, signal: c_int) -> c_int {
-        // The signal 0 only asks whether the process exists.
-        if signal == 0 && linux()?.process_id()? == id { Some(0) } else { None }
+        if !system()?.is_process() || u32::try_from(id) == Ok(outside(std::process::id)) {
+            return None;
+        }
+        // A process with a simulated ID is alone on its machine. The signal 0 only asks whether a process exists.
+        match linux()?.process_id() {
+            Some(own) if id > 0 && id != own => Some(fail(libc::ESRCH)),
+            own if signal == 0 => own.map(|_| 0),
+            _ => refuse(Escape::Program),
+        }
     }
 
     fn fork() -> c_int {

@@ -78,6 +78,13 @@ fn settings(search: &Search<'_>, failure: &Failure) -> Vec<&'static str> {
         lines.push("If the code may assume that its creation is complete and synced, add `skip_creation()`.");
     }
 
+    if first.is_some_and(loses_first_directory) {
+        lines.push("If the test makes that directory for the code, let it sync the parent, or add `skip_creation()`.");
+    }
+    if failure.has_slow_call() {
+        lines.push("If the code or the test may rely on a fast disk, add `without([FaultKind::SlowDisk])`.");
+    }
+
     let tears_sector = |crash: &Crash| crash.state.as_ref().is_some_and(|state| crash.space.tears_sector(state));
     if !search.options.atomic_sectors && failure.crashes.iter().any(tears_sector) {
         lines.push("If the code may rely on a disk that never tears a sector, add `atomic_sectors(true)`.");
@@ -104,6 +111,16 @@ fn settings(search: &Search<'_>, failure: &Failure) -> Vec<&'static str> {
         }
     }
     lines
+}
+
+/// Returns whether a crash after `create` loses a directory that was made there.
+fn loses_first_directory(crash: &Crash) -> bool {
+    let makes_directory = |call: usize| {
+        let logged = &crash.recording.log.calls[call];
+        logged.stage == 0 && logged.call.kind == CallKind::CreateDirectory
+    };
+    crash.point().stage >= FIRST_ACTION
+        && crash.losses().iter().filter_map(|loss| crash.call_of(loss)).any(makes_directory)
 }
 
 fn has_just_returned(crash: &Crash) -> bool {

@@ -89,6 +89,10 @@ impl Failure {
         self.last.trial.boot.set_back_ms > 0
     }
 
+    pub(super) fn has_slow_call(&self) -> bool {
+        self.recordings().any(|recording| recording.log.has_slow_call)
+    }
+
     pub(super) fn has_failed_call(&self) -> bool {
         self.recordings().any(|recording| recording.failed_call().is_some())
     }

@@ -280,7 +280,8 @@ fn end_by_death(log: &mut Log, death: &Death) -> Ended {
     let mut ended = Ended::default();
     ended.allowed = mem::take(&mut log.allowed);
     ended.allowed.truncate(log.stages.len());
-    if death.cause == DeathCause::OutOfMemory || log.calls.iter().all(|call| call.fault.is_none()) {
+    let has_fault = log.has_slow_call || log.calls.iter().any(|call| call.fault.is_some());
+    if death.cause == DeathCause::OutOfMemory || !has_fault {
         ended.symptom = Some((log.stages.len().saturating_sub(1), Symptom::fatal(fatal(death))));
     }
     ended

@@ -8,7 +8,9 @@ use super::host::Recording;
 use super::recorder::Place;
 use super::search::{Search, Stop};
 use super::states::Effort;
+use crate::kernel::fs::call::Delay;
 use crate::util::hash;
+use proofmark_scenario::FaultKind;
 
 impl Search<'_> {
     /// Repeats a run of the tour until shortly after one of its chances, takes that, and crashes at each later point.
@@ -20,6 +22,9 @@ impl Search<'_> {
         prefixes: &[u64],
     ) -> Result<(), Stop> {
         let chance = &run.log.chances[index];
+        if chance.delay == Delay::Slow && !self.options.faults.includes(FaultKind::SlowDisk) {
+            return Ok(());
+        }
         let last_stage = (chance.stage + LATER_STAGES).min(prefixes.len() - 1);
         let key = hash(("overtaking", prefixes[last_stage], index));
         if last_stage < first_stage || self.has_passed(key) {

@@ -20,6 +20,9 @@ pub(super) fn needs(failure: &Failure) -> Vec<String> {
             lines.push(NEEDS_RARE.to_owned());
         }
     }
+    if failure.has_slow_call() {
+        lines.push(needs_kind(FaultKind::SlowDisk));
+    }
     if failure.has_clock_jump() {
         lines.push(needs_kind(FaultKind::WallClockJump));
     }

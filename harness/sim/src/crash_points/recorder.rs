@@ -1,7 +1,7 @@
 //! Records the calls and the crash points of an incarnation, and injects its faults.
 
 use super::faults::{Fault, applies, effect};
-use crate::kernel::fs::call::{Access, Call, CallFault, CallKind, DiskObserver};
+use crate::kernel::fs::call::{Access, Call, CallFault, CallKind, Delay, DiskObserver};
 use crate::kernel::fs::disk::Disk;
 use crate::util::lock;
 use proofmark_check::AnyState;
@@ -44,6 +44,7 @@ pub(super) struct Log {
     pub(super) calls: Vec<LoggedCall>,
     pub(super) points: Vec<Point>,
     pub(super) chances: Vec<Chance>,
+    pub(super) has_slow_call: bool,
     pub(super) has_read_process_id: bool,
     /// The states that a crash may lead to in each stage, as far as they are known before its end.
     pub(super) allowed: Vec<Option<Arc<[AnyState]>>>,
@@ -71,6 +72,7 @@ pub(super) struct Chance {
     pub(super) calls: usize,
     pub(super) points: usize,
     pub(super) access: Access,
+    pub(super) delay: Delay,
     pub(super) path: PathBuf,
 }
 
@@ -220,14 +222,20 @@ impl DiskObserver for Recorder {
         fault
     }
 
-    fn overtakes(&mut self, access: Access, path: &Path) -> bool {
+    fn overtakes(&mut self, access: Access, path: &Path, delay: Delay) -> bool {
         if self.is_skipping() {
             return false;
         }
-        let Log { stages, calls, points, chances, .. } = &mut *lock(&self.log);
+        let Log { stages, calls, points, chances, has_slow_call, .. } = &mut *lock(&self.log);
         let Some(stage) = stages.len().checked_sub(1) else { return false };
-        chances.push(Chance { stage, calls: calls.len(), points: points.len(), access, path: path.to_owned() });
-        self.options.overtaking == Some(chances.len() - 1)
+        chances.push(Chance { stage, calls: calls.len(), points: points.len(), access, delay, path: path.to_owned() });
+        let is_taken = self.options.overtaking == Some(chances.len() - 1);
+        if is_taken && delay == Delay::Slow {
+            // The code may answer a timeout as it answers an error.
+            self.has_failed = true;
+            *has_slow_call = true;
+        }
+        is_taken
     }
 }
 

@@ -40,7 +40,9 @@ impl Numbers {
 /// Returns a clause such as ``after a crash, the code panics in `reopen` ``.
 pub(super) fn headline(failure: &Failure) -> String {
     let mut causes = Vec::new();
-    if failure.overtaking().is_some() {
+    if failure.has_slow_call() {
+        causes.push("a slow call".to_owned());
+    } else if failure.overtaking().is_some() {
         causes.push("a switch of threads".to_owned());
     }
     if failure.has_failed_call() {

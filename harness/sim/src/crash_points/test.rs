@@ -129,7 +129,7 @@ impl Test<'_> {
                 gaps.push((reason, "Choose smaller constants or fewer `states_per_point`"));
             }
         }
-        if lock(&self.search.tally).undecided_passes.iter().any(|&pass| pass != Pass::FailedCalls) {
+        if lock(&self.search.tally).undecided_passes.iter().any(|pass| !PASSES_WITH_ERRORS.contains(pass)) {
             gaps.push((UNDECIDED.to_owned(), UNDECIDED_ADVICE));
         }
         if self.changed_runs > 0 {
@@ -233,7 +233,7 @@ impl Test<'_> {
                 count(options.states_per_point as u64)
             ));
         }
-        if tally.undecided_passes.contains(&Pass::FailedCalls) {
+        if PASSES_WITH_ERRORS.iter().any(|pass| tally.undecided_passes.contains(pass)) {
             reservations.push(
                 "after some failed calls, the model's state was in doubt and later steps were not judged".to_owned(),
             );
@@ -308,6 +308,8 @@ fn label(pass: Pass) -> &'static str {
     }
 }
 
+/// The passes in which an action may fail, and leave the model's state in doubt.
+const PASSES_WITH_ERRORS: [Pass; 2] = [Pass::Overtaking, Pass::FailedCalls];
 const SAME_PROCESS_ID: &str = "The process ID stayed the same, since with a new one the code fails on intact files. \
     If it has a lock file with that ID, keep the ID out of the test's paths.";
 const UNDECIDED: &str = "it skipped crash points at which the model cannot restart, or has left its boundary";

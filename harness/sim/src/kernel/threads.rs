@@ -8,6 +8,7 @@ pub(crate) mod overtaking;
 pub(crate) mod polling;
 mod seat;
 
+use crate::kernel::fs::call::Delay;
 use crate::kernel::process;
 use crate::kernel::world::{self, World};
 use proofmark_hooks::{Prologue, outside};
@@ -22,7 +23,6 @@ pub(crate) use seat::{is_released, is_secondary};
 
 /// The facts about the threads of all hosts of a run.
 #[derive(Default)]
-#[expect(clippy::struct_excessive_bools, reason = "the facts are independent")]
 pub(crate) struct Threading {
     pub(crate) disturbance: futex::Disturbance,
     /// Whether any host has started a thread.
@@ -35,8 +35,8 @@ pub(crate) struct Threading {
     pub(crate) polling: Option<Arc<polling::Polling>>,
     /// Number of calls since the last sign of progress.
     pub(crate) polls: u64,
-    /// Whether a thread is being overtaken.
-    is_overtaking: bool,
+    /// The delay of the thread that is being overtaken.
+    overtaking: Option<Delay>,
     /// The wait of the main thread, while that lets others run because it blocks.
     main_wait: Option<Wait>,
 }
@@ -144,7 +144,7 @@ pub(crate) fn block(
             Some(Some(outcome)) => return outcome,
             Some(None) if is_secondary() => seat::pass(wait.clone()),
             Some(None) if cause == Cause::Network => return Waited::Stuck,
-            Some(None) if run_during(host, &wait) || overtaking::end() || run_ahead(host, deadline_ms) => {}
+            Some(None) if run_during(host, &wait) || overtaking::end_instant() || run_ahead(host, deadline_ms) => {}
             Some(None) if real_wait_ms < MAX_REAL_WAIT_MS && may_await_outside_lock(host) => {
                 outside(|| std::thread::sleep(Duration::from_millis(1)));
                 real_wait_ms += 1;

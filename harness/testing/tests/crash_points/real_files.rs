@@ -129,6 +129,14 @@ fn an_earlier_child_process_gets_no_input() {
 }
 
 #[test]
+fn an_earlier_child_process_gets_no_signal() {
+    let child = Arc::new(Mutex::new(Command::new("cat").stdin(Stdio::piped()).spawn().unwrap()));
+    let shared = Arc::clone(&child);
+    fails(doing(move || _ = shared.lock().unwrap().kill()), &["is incomplete", "or signals one"]);
+    assert!(child.lock().unwrap().wait().unwrap().success());
+}
+
+#[test]
 fn an_outside_thread_reaches_its_own_files_and_named_ones() {
     let real = Real::new();
     let named = real.file();

@@ -7,6 +7,7 @@ use std::fs::{self, File};
 use std::io::{Error, Result};
 use std::sync::mpsc::{self, Receiver, Sender};
 use std::thread;
+use std::time::Duration;
 
 type Reply = Result<()>;
 
@@ -86,6 +87,24 @@ fn a_thread_overtakes_the_caller() {
         }))
     };
     fails(test_of(Byte(1), open), &["a thread is about to change /length", "fsync /length", "resize /length"]);
+}
+
+#[test]
+fn sleeps_and_timeouts_end_during_a_slow_call() {
+    const PATIENCE: Duration = Duration::from_millis(50);
+    let test = |write: fn(&File, u64, &Sender<Reply>), wait: fn(&Receiver<Reply>) -> Reply| {
+        let others = [FaultKind::FailingDisk, FaultKind::DiscardingSync, FaultKind::WallClockJump];
+        test_of(Byte(1), move || open(write, wait)).without(others).skip_creation().stop_after_errors()
+    };
+    let parts = ["after a slow call and a crash", "SlowDisk"];
+    fails(test(reply_before_sync, |replies| poll(replies, || thread::sleep(PATIENCE))).all_faults(), &parts);
+
+    let ignores_timeout = || test(reply_last, |replies| replies.recv_timeout(PATIENCE).unwrap_or(Ok(())));
+    assert_eq!(ignores_timeout().run().overtaken_calls, 0);
+    fails(ignores_timeout().all_faults(), &parts);
+
+    let reports_timeout = test(reply_last, |replies| replies.recv_timeout(PATIENCE).map_err(Error::other)?);
+    assert!(reports_timeout.all_faults().run().overtaken_calls > 0);
 }
 
 /// Requires that a caller which waits in this way lets the writer run, and overtakes it. Returns the coverage.

@@ -97,7 +97,16 @@ pub(crate) trait DiskObserver: Any + Send {
     fn end_process(&mut self, disk: &mut Disk, clock_ms: u64);
 
     /// Notes that another thread could run during a call, and returns whether it is to do so.
-    fn overtakes(&mut self, access: Access, path: &Path) -> bool;
+    fn overtakes(&mut self, access: Access, path: &Path, delay: Delay) -> bool;
+}
+
+/// The time for which an overtaken thread is held.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(crate) enum Delay {
+    /// No time passes, so only the threads that are ready overtake it.
+    Instant,
+    /// The disk is slow, so short sleeps and timeouts end too.
+    Slow,
 }
 
 /// A kind of call at which a thread can be overtaken.

@@ -13,7 +13,7 @@ pub(super) fn refuse(escape: Escape<'_>) -> Option<io::Error> {
     Caller::current().filter(|&caller| caller != Caller::Test)?;
     note(match escape {
         Escape::Program => {
-            "starts another program. Call that program's code instead, or test with `proofmark faults`.".to_owned()
+            "starts another program, or signals one. Call its code instead, or test with `proofmark faults`.".to_owned()
         }
         Escape::Directory => "calls `chdir`, which would affect all tests. Give the program absolute paths.".to_owned(),
         Escape::Socket => "calls `socket` for neither TCP nor UDP. Use one of those in the test.".to_owned(),
@@ -103,7 +103,7 @@ const REAL_OTHER: &str = "Use TCP, UDP or a channel, and create sockets and runt
 const UNSUPPORTED: &str = "That call is not simulated. Configure the program to do without it, or name a file that \
                            needs no faults in the test's `real_files`.";
 pub(super) const OLD_THREAD: &str = "wakes a thread that an ended process has started, such as one of a global pool. \
-                                     Let each server create its own pool.";
+    Let each server create its own pool. If parallel runs share a slow `LazyLock`, initialise it before the test.";
 pub(super) const OLD_DESCRIPTOR: &str = "uses a file or a socket that another process has opened, and that a `static` \
                                          or the test has kept. Open it in each process, or name a log in \
                                          the test's `real_files`.";

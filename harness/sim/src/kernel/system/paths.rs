@@ -151,8 +151,22 @@ pub(super) fn is_real(path: &Path, changes: bool) -> bool {
 
 /// Returns whether a path is below `/proc/ID`, for the simulated ID of the caller.
 fn is_of_simulated_process(path: &Path) -> bool {
-    let id = world::peek(|world| world.hosts[world.current?].process_id).flatten();
-    id.is_some_and(|id| path.starts_with(format!("/proc/{id}")))
+    process_of(path).is_some_and(|id| simulated_id() == Some(id))
+}
+
+/// Returns whether a path is below `/proc/ID` of a process that a caller with a simulated ID must not see. A torn lock
+/// file may name any process, and the verdict must not depend on those of the real machine.
+fn is_of_hidden_process(path: &Path) -> bool {
+    let Some(id) = process_of(path) else { return false };
+    simulated_id().is_some_and(|own| own != id) && u32::try_from(id) != Ok(outside(std::process::id))
+}
+
+fn process_of(path: &Path) -> Option<i32> {
+    path.strip_prefix("/proc").ok()?.iter().next()?.to_str()?.parse().ok()
+}
+
+fn simulated_id() -> Option<i32> {
+    world::peek(|world| world.hosts[world.current?].process_id)?
 }
 
 /// Copies what a call needs of the real files, and returns the host and the absolute path, unless the call is real.
@@ -165,6 +179,9 @@ fn take_over(at: At<'_>, changes: bool) -> Outcome<(usize, PathBuf)> {
     if names_simulated_descriptor(path) {
         escape::note("uses /proc/self/fd or /dev/fd for a simulated descriptor. Use that descriptor or its path.");
         return Some(Err(ErrorKind::Unsupported.into()));
+    }
+    if is_of_hidden_process(path) {
+        return Some(Err(ErrorKind::NotFound.into()));
     }
     // The real call would not know that directory.
     let must_copy = at.directory.is_some_and(|directory| directory >= FIRST_DESCRIPTOR);

@@ -94,9 +94,9 @@ pub(crate) fn interrupt() -> Duration {
 pub(super) fn sleep(host: usize, time: Duration) {
     let was_overtaking = world::with(|world| {
         world.threading.polls = 0;
-        world.threading.is_overtaking
+        world.threading.overtaking.is_some()
     });
-    block(host, Cause::Polling, Some(time), move |world| world.threading.is_overtaking && !was_overtaking);
+    block(host, Cause::Polling, Some(time), move |world| world.threading.overtaking.is_some() && !was_overtaking);
 }
 
 fn pause(host: usize, time: Duration) {
