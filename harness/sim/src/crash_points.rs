@@ -140,6 +140,7 @@ impl<M, C> CrashTest<M, C> {
     /// Adds rarer faults, except those that [`without`](Self::without) excludes. Later versions may add more.
     ///
     /// - A failed sync discards its data, as on Linux.
+    /// - A crash loses a new directory that was synced, if its parent was not.
     /// - `stat` or the listing of a directory fails.
     /// - A second call fails while the code handles an error.
     /// - A change or a sync is slow, so that the sleeps and timeouts of other threads end first.

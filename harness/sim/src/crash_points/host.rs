@@ -29,6 +29,8 @@ use std::{mem, thread};
 pub(super) struct Hosts {
     options: world::Options,
     seed: u64,
+    /// Whether the sync of a directory also covers its own name.
+    syncs_origins: bool,
     /// The first thing that the code has done and that cannot be simulated.
     pub(super) escape: OnceLock<String>,
     pub(super) polling: Arc<Polling>,
@@ -82,6 +84,7 @@ impl Hosts {
         Self {
             options: world::Options { sync_ms: 0..1, max_memory: Some(options.max_run_memory), ..simulation.options() },
             seed,
+            syncs_origins: !options.faults.has_rare,
             escape: OnceLock::new(),
             polling: Arc::default(),
         }
@@ -164,7 +167,7 @@ impl Hosts {
             if let Some(disk) = disk {
                 host.disk = disk.fork();
             }
-            host.disk.syncs_origins = false;
+            host.disk.syncs_origins = self.syncs_origins;
             host.clock.set_back_ms = boot.set_back_ms;
             host.process_id = boot.process_id;
             if let Some(id) = boot.process_id {

@@ -2,8 +2,9 @@
 //!
 //! The explanation in a saved failure has a line for each optional fault that it has needed.
 
-use super::failure::Failure;
+use super::failure::{Crash, Failure};
 use super::faults::{Faults, KINDS, is_lookup};
+use crate::kernel::fs::call::CallKind;
 use proofmark_engine::internal::link::Link;
 use proofmark_scenario::FaultKind;
 
@@ -19,6 +20,9 @@ pub(super) fn needs(failure: &Failure) -> Vec<String> {
         if fault.second_call.is_some() || is_lookup(&recording.log.calls[call].call) {
             lines.push(NEEDS_RARE.to_owned());
         }
+    }
+    if failure.crashes.iter().any(loses_synced_directory) {
+        lines.push(NEEDS_RARE.to_owned());
     }
     if failure.has_slow_call() {
         lines.push(needs_kind(FaultKind::SlowDisk));
@@ -40,6 +44,18 @@ pub(super) fn find_stale(link: &Link, faults: &Faults) -> Option<String> {
     link.pin_explanations().find_map(|(file, explanation)| {
         let need = unmet.iter().find(|need| explanation.contains(*need))?;
         Some(format!("the pin {} tests nothing. {need}\n{ADVICE}", file.display()))
+    })
+}
+
+/// Returns whether a crash loses a new directory although that, or a directory in it, has been synced.
+fn loses_synced_directory(crash: &Crash) -> bool {
+    let calls = &crash.recording.log.calls[..crash.point().calls];
+    crash.losses().iter().filter_map(|loss| crash.call_of(loss)).any(|index| {
+        let later = || calls.iter().skip(index).filter(|logged| logged.fault.is_none()).map(|logged| &logged.call);
+        let lost = &crash.recording.log.calls[index].call;
+        later()
+            .filter(|made| made.kind == CallKind::CreateDirectory && made.path.starts_with(&lost.path))
+            .any(|made| later().any(|call| matches!(call.kind, CallKind::Sync(_)) && call.path == made.path))
     })
 }
 
