@@ -8,6 +8,9 @@
 //! - A thread that polls or is busy needs no wake. So a thread is *suspect* if it is older than the simulation, and
 //!   belongs to the same test or to one that has ended. It may be innocent, so it can also create files of its own.
 //!
+//! The release of a lock can look like any other wake. So a tainted thread of another test is treated as a suspect
+//! while that test runs, until a host waits for it.
+//!
 //! The threads on which tests run are never restricted.
 
 pub(super) mod changes;

@@ -1,6 +1,6 @@
 //! Opens, describes, syncs and resizes files.
 
-use super::fence::changes::check_path;
+use super::fence::changes::check_open;
 use super::pointers::{Out, Text};
 use super::{
     fail, linux, number_of, owner, owner_of_change, owner_or_escape, refuse, set_attribute, status, system, value,
@@ -202,7 +202,7 @@ pub(super) fn open_at(directory: c_int, path: Text<'_>, flags: c_int) -> Outcome
     };
     let simulated = system().and_then(|system| system.open_with(at, flags, has(libc::O_SYNC), has(libc::O_DIRECT)));
     if simulated.is_none() && (flags.write || flags.create || flags.truncate) {
-        return check_path(at, flags.create).map(Err);
+        return check_open(at, flags.create, !flags.read && !flags.exclusive);
     }
     simulated
 }

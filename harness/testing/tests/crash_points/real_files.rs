@@ -4,13 +4,14 @@ use crate::log::{Log, Register};
 use crate::report::fails;
 use proofmark_testing::crash_points::{CrashTest, Reopen};
 use proofmark_testing::sim::{FaultKind, Reply, Simulation, Verdict, workload};
+use std::env;
 use std::fs::{self, File};
 use std::io::{self, Write};
 use std::path::{Path, PathBuf};
 use std::process::{Command, Stdio};
 use std::sync::mpsc::{self, Sender, TryRecvError};
-use std::sync::{Arc, Mutex};
-use std::thread::{self, JoinHandle};
+use std::sync::{Arc, Barrier, Mutex, OnceLock};
+use std::thread::{self, JoinHandle, Thread};
 use std::time::Duration;
 use tempfile::TempDir;
 use tokio::runtime::{Builder, Runtime};
@@ -150,6 +151,84 @@ fn an_outside_thread_reaches_its_own_files_and_named_ones() {
     doing(move || jobs.send(Box::new(job)).unwrap()).real_files([real.file()]).run();
     poller.join().unwrap();
     assert_eq!(fs::read_to_string(real.file()).unwrap(), "own");
+}
+
+#[test]
+fn a_polling_thread_rewrites_only_the_files_that_it_wrote_before_and_fails_no_test() {
+    let progress = Real::new();
+    let real = Real::new();
+    let files = [progress.file(), real.file()];
+    let (jobs, poller) = poller();
+    let (reply, replied) = mpsc::channel();
+    let first = progress.file();
+    jobs.send(Box::new(move || reply.send(fs::write(first, "begun")).unwrap())).unwrap();
+    replied.recv().unwrap().unwrap();
+
+    let job = move || files.iter().try_for_each(|file| fs::write(file, "under way")).unwrap();
+    doing(move || jobs.send(Box::new(job)).unwrap()).run();
+    poller.join().unwrap();
+    assert_eq!(fs::read_to_string(progress.file()).unwrap(), "under way");
+    real.assert_unchanged();
+}
+
+/// The two tests of this module must overlap, so they run in a process of their own.
+mod neighbours {
+    use super::{Barrier, Command, OnceLock, PathBuf, Real, Thread, await_parked, doing, env, fs, mpsc, thread};
+
+    #[test]
+    fn a_host_that_wakes_the_worker_of_another_test_passes() {
+        in_own_process(|| {
+            let real = Real::new();
+            PROTECTED.set(real.file()).unwrap();
+            let worker = WORKER.wait();
+            // For the hooks, this is the same as the release of a lock of `parking_lot`.
+            let test = doing(|| worker.unpark());
+            let result = std::panic::catch_unwind(std::panic::AssertUnwindSafe(|| test.run()));
+            worker.unpark();
+            MEETING.wait();
+            MEETING.wait();
+            assert!(result.is_ok());
+            real.assert_unchanged();
+        });
+    }
+
+    #[test]
+    fn a_worker_that_another_test_has_woken_reaches_only_its_own_files() {
+        in_own_process(|| {
+            let (sender, receiver) = mpsc::channel();
+            let worker = thread::spawn(move || {
+                sender.send(fs::canonicalize("/proc/thread-self").unwrap()).unwrap();
+                thread::park();
+                let during = tempfile::tempdir();
+                MEETING.wait();
+                during.unwrap().close().unwrap();
+                Real::new().assert_unchanged();
+                assert!(Command::new("true").status().unwrap().success());
+                assert!(fs::write(PROTECTED.wait(), "test").is_err());
+            });
+            await_parked(&receiver.recv().unwrap());
+            WORKER.set(worker.thread().clone()).unwrap();
+            let result = worker.join();
+            MEETING.wait();
+            result.unwrap();
+        });
+    }
+
+    fn in_own_process(test: fn()) {
+        if env::var_os(IS_CHILD).is_some() {
+            return test();
+        }
+        let mut command = Command::new(env::current_exe().unwrap());
+        let output = command.args(["::neighbours::", "--test-threads=2"]).env(IS_CHILD, "1").output().unwrap();
+        assert!(String::from_utf8_lossy(&output.stdout).contains(" 2 passed"), "{output:?}");
+    }
+
+    static WORKER: OnceLock<Thread> = OnceLock::new();
+    static PROTECTED: OnceLock<PathBuf> = OnceLock::new();
+    /// The tests meet after the simulation, and after the worker's end.
+    static MEETING: Barrier = Barrier::new(2);
+
+    const IS_CHILD: &str = "RUNS_NEIGHBOURS";
 }
 
 #[test]

@@ -3,19 +3,41 @@
 use super::creations::{self, Creation};
 use super::lineage::{self, Thread};
 use super::{FENCES, State, is_in_use, lock, unobserved, waits};
+use crate::symbols::mappings::create_memory_file;
 use crate::{At, Change, Escape, outside};
 use libc::c_int;
 use std::cell::Cell;
 use std::io::{self, ErrorKind};
+use std::os::fd::IntoRawFd;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use std::sync::atomic::Ordering::SeqCst;
 use std::time::{Duration, UNIX_EPOCH};
 use std::{fs, thread};
 
+/// Checks a call that opens a file for a change. It may return a descriptor whose data is discarded.
+pub(crate) fn check_open(at: At<'_>, creates: bool, only_writes: bool) -> Option<io::Result<c_int>> {
+    let (fence, path) = protected_path(at, creates)?;
+    unobserved(|| {
+        if !only_writes || lineage::current().taint.is_some() || !path.is_file() {
+            return Some(Err(refuse(&fence, &path)));
+        }
+        // Nothing links this thread to a host. It may only report progress, which is no reason to fail the test.
+        fence.note_discarded(&path);
+        Some(create_memory_file().map(|(file, _)| file.into_raw_fd()))
+    })
+}
+
 /// Checks a call that changes what is at a path, or may create something there.
-pub(crate) fn check_path(at: At<'_>, creates: bool) -> Option<io::Error> {
-    if !creates && !may_be_restricted() {
+fn check_path(at: At<'_>, creates: bool) -> Option<io::Error> {
+    let (fence, path) = protected_path(at, creates)?;
+    unobserved(|| Some(refuse(&fence, &path)))
+}
+
+/// Returns the fence that forbids such a call, with the absolute path. Otherwise notes whose file it is.
+fn protected_path(at: At<'_>, creates: bool) -> Option<(Arc<State>, PathBuf)> {
+    let thread = lineage::current();
+    if !creates && thread.is_trusted() {
         return None;
     }
     unobserved(|| {
@@ -25,10 +47,12 @@ pub(crate) fn check_path(at: At<'_>, creates: bool) -> Option<io::Error> {
             return None;
         }
         if let Some(fence) = protector(&path, is_new) {
-            return Some(refuse(&fence, &path));
+            return Some((fence, path));
         }
         if is_new {
             creations::add(path);
+        } else if !thread.is_trusted() && (!is_in_use() || fences_of(thread).is_empty()) {
+            creations::adopt(path);
         }
         None
     })
@@ -54,6 +78,9 @@ pub(crate) fn check_escape(escape: Escape<'_>) -> Option<io::Error> {
         Escape::Real(call, descriptor) => check_descriptor(call, descriptor),
         Escape::Program => unobserved(|| {
             let fence = Arc::clone(&lock(&FENCES)[lineage::current().taint?]);
+            if !has_work_from(&fence) {
+                return None;
+            }
             fence.note_refused("start another program");
             Some(ErrorKind::PermissionDenied.into())
         }),
@@ -106,8 +133,7 @@ fn protector(path: &Path, is_new: bool) -> Option<Arc<State>> {
     }
 
     let thread = lineage::current();
-    let mut fences = lock(&FENCES).clone();
-    fences.retain(|fence| thread.taint == Some(fence.index) || thread.is_suspect(fence));
+    let fences = fences_of(thread);
     if fences.iter().flat_map(|fence| &fence.named).any(|named| path.starts_with(named)) {
         return None;
     }
@@ -117,15 +143,30 @@ fn protector(path: &Path, is_new: bool) -> Option<Arc<State>> {
         if creation.is_some_and(|creation| is_unrelated(creation, fence)) {
             return false;
         }
-        if thread.taint == Some(fence.index) {
-            return true;
-        }
-        if is_awaited(fence) {
-            lineage::update(|thread| thread.taint = Some(fence.index));
-            return true;
-        }
-        !is_new && !is_of_suspect(path, creation, thread, fence)
+        has_work_from(fence) || !(is_new || is_of_suspect(path, creation, thread, fence))
     })
+}
+
+/// Returns the fences for which a thread is tainted or suspect.
+fn fences_of(thread: Thread) -> Vec<Arc<State>> {
+    let mut fences = lock(&FENCES).clone();
+    fences.retain(|fence| thread.taint == Some(fence.index) || thread.is_suspect(fence));
+    fences
+}
+
+/// Returns whether this thread works for the hosts of a fence. It may delay the thread to find that out.
+fn has_work_from(fence: &State) -> bool {
+    if lineage::current().works_for(fence) {
+        return true;
+    }
+    if !is_awaited(fence) {
+        return false;
+    }
+    lineage::update(|thread| {
+        thread.taint = Some(fence.index);
+        thread.awaited_by = thread.taint;
+    });
+    true
 }
 
 /// Returns whether something was created for another purpose than the test of a fence.
@@ -140,14 +181,20 @@ fn is_of_suspect(path: &Path, creation: Option<Creation>, thread: Thread, fence:
     if creation.is_some_and(|creation| !creation.creator.is_trusted() || creation.tick > fence.start) {
         return true;
     }
+    if creations::is_adopted(path) {
+        return true;
+    }
     // No hook sees a file that a direct system call creates.
     let birth = path.metadata().and_then(|metadata| metadata.created());
     creations::find(path).is_none() && birth.is_ok_and(|birth| birth >= UNIX_EPOCH + thread.start_time)
 }
 
-/// Delays the first change of a suspect thread in a test, and returns whether a host waits for all that time.
+/// Delays the first change of a suspect thread in a test, and returns whether a host waits for all that time. A
+/// tainted thread is delayed again whenever a host waits.
 fn is_awaited(fence: &State) -> bool {
-    if fence.end.load(SeqCst) != u64::MAX || DELAYED_BY.get() >= Some(fence.index) {
+    let is_due = DELAYED_BY.get() < Some(fence.index)
+        || (lineage::current().taint == Some(fence.index) && fence.waiting_hosts.load(SeqCst) > 0);
+    if fence.end.load(SeqCst) != u64::MAX || !is_due {
         return false;
     }
     DELAYED_BY.set(Some(fence.index));

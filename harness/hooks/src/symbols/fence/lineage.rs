@@ -19,6 +19,8 @@ pub(crate) struct Thread {
     pub(super) fence: Option<usize>,
     /// The fence of the last host from which it has got work.
     pub(super) taint: Option<usize>,
+    /// The fence of the last host that has waited for one of its changes.
+    pub(super) awaited_by: Option<usize>,
     /// The tick of its start. It has that of its parent, unless the parent is trusted.
     start: u64,
     /// The tick at which another thread has last ended its wait for work.
@@ -84,6 +86,13 @@ impl Thread {
         }
     }
 
+    /// Returns whether its changes count as work from the hosts of a fence.
+    pub(super) fn works_for(self, fence: &State) -> bool {
+        // The thread of another test may only have waited for a lock that a host held.
+        self.taint == Some(fence.index)
+            && (self.awaited_by == self.taint || !other_test(self.test, fence).is_some_and(is_running))
+    }
+
     /// Returns whether it could have got work from the hosts of a fence without a wake.
     pub(super) fn is_suspect(self, fence: &State) -> bool {
         if self.start > fence.start {
@@ -92,7 +101,7 @@ impl Thread {
         match other_test(self.test, fence) {
             None => self.last_wake < fence.end.load(SeqCst),
             // Only a global pool outlives its test. If it has been woken since, it does not poll.
-            Some(test) => self.last_wake < fence.start && !Path::new(&format!("/proc/self/task/{test}")).exists(),
+            Some(test) => self.last_wake < fence.start && !is_running(test),
         }
     }
 }
@@ -131,6 +140,10 @@ pub(super) fn other_test(test: Option<pid_t>, fence: &State) -> Option<pid_t> {
     if test == fence.test || fence.test.is_none() { None } else { test }
 }
 
+fn is_running(test: pid_t) -> bool {
+    Path::new(&format!("/proc/self/task/{test}")).exists()
+}
+
 fn file_time() -> Duration {
     let mut time = libc::timespec { tv_sec: 0, tv_nsec: 0 };
     // SAFETY: The time is a local variable.
@@ -148,6 +161,7 @@ thread_local! {
             test: None,
             fence: None,
             taint: None,
+            awaited_by: None,
             start: 0,
             last_wake: 0,
             start_time: Duration::ZERO,

@@ -98,7 +98,8 @@ fn mark(fence: usize, is_woken: impl Fn(usize) -> bool) {
 /// Tells a notification from the release of a lock, such as that of the standard output, which brings no work.
 ///
 /// The standard library raises the value for `unpark` and for a `Condvar`, but not for a `Mutex` or a `Once`.
-/// `parking_lot` changes it from 1 to 0 for all of them.
+/// `parking_lot` changes it from 1 to 0 for all of them, so its locks count as notifications, as the write lock of an
+/// `RwLock` does.
 fn is_notification(expected: u32, found: u32) -> bool {
     (1..=MAX_NOTIFICATIONS).contains(&found.wrapping_sub(expected)) || (expected == 1 && found == 0)
 }
