@@ -34,12 +34,13 @@ impl Checker<'_> {
         let mut results = Vec::new();
         for &Indexed { index, operation: read } in reads {
             self.poller.poll()?;
-            let value = read.output().as_int().ok_or_else(|| self.refuse(index, "a read returns an integer"))?;
+            let value = self.counter_value(index)?;
             let completed = acknowledged_at(read).unwrap_or(usize::MAX);
             let [low, high] = certain(read.invoked()).bounds(possible(completed));
             if !(low..=high).contains(&value.into()) {
+                let output = read.output();
                 self.report("counter-out-of-range", [index], |[read]| {
-                    format!("The read at {read} returns {value}, but the adds allow only {low} to {high}.")
+                    format!("The read at {read} returns {output}, but the adds allow only {low} to {high}.")
                 });
             }
             results.push(Answered { index, invoked: read.invoked(), completed, number: value });
@@ -52,6 +53,15 @@ impl Checker<'_> {
             }
         }
         Ok(())
+    }
+
+    /// Returns the result of a read. Many stores have no key for a counter before its first add, so `nil` is 0.
+    pub(super) fn counter_value(&self, read: usize) -> Result<i64, Halt> {
+        let output = self.history.operations()[read].output();
+        if output.is_nil() {
+            return Ok(0);
+        }
+        output.as_int().ok_or_else(|| self.refuse(read, "a read returns an integer, or `nil` for 0"))
     }
 
     /// Explains reads that fit no order of the adds.

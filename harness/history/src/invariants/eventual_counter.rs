@@ -32,8 +32,7 @@ impl Checker<'_> {
         let mut known = Adds::default();
         let mut sums = known.sums(&self.poller)?;
         for &read in finals.clone() {
-            let value = read.operation.output().as_int();
-            let value = value.ok_or_else(|| self.refuse(read.index, "a read returns an integer"))?;
+            let value = self.counter_value(read.index)?;
             let seen = self.adds_before(read, adds)?;
             if seen != known {
                 sums = seen.sums(&self.poller)?;
@@ -44,8 +43,9 @@ impl Checker<'_> {
                 continue;
             };
             if !sums.iter().any(|&[low, high]| (low..=high).contains(&value.into())) {
+                let output = read.operation.output();
                 self.report("counter-out-of-range", [read.index], |[at]| {
-                    format!("The final read at {at} returns {value}, but the adds allow only {}.", describe(sums))
+                    format!("The final read at {at} returns {output}, but the adds allow only {}.", describe(sums))
                 });
             }
         }

@@ -145,6 +145,19 @@ fn sets_accept_broadcast_as_add_and_nil_as_empty() {
 }
 
 #[test]
+fn counters_read_nil_as_zero() {
+    for invariant in [Invariant::Counter, Invariant::GCounter, Invariant::PnCounter] {
+        for (operations, expected) in [
+            ("0 ok read nil :final true; 0 ok add 2; 0 ok read nil :final true -> 2", "valid"),
+            ("0 ok add 2; 0 ok read nil :final true", "counter-out-of-range"),
+            ("0 info add 2; 1 ok read nil :final true", "vacuous"),
+        ] {
+            assert_eq!(summary(&checked(invariant, &sequential(operations))), expected, "{operations}");
+        }
+    }
+}
+
+#[test]
 fn each_final_read_of_a_broadcast_needs_every_message() {
     for (read, expected) in [
         ("ok read nil -> []", "valid"),
