@@ -2,6 +2,7 @@
 
 use crate::client::{Connection, Received, brief, parse_answer};
 use crate::config::Client;
+use crate::process::Tree;
 use crate::record::InjectedFault;
 use crate::site::Site;
 use crate::{Error, Test, lock};
@@ -32,6 +33,10 @@ pub(crate) struct Clients {
     pub(crate) updates: u64,
     /// For each client, the time of the invocation of its latest success.
     pub(crate) succeeded_at: Vec<Option<Duration>>,
+    /// The processes of each client that has any.
+    pub(crate) trees: Vec<Option<Tree>>,
+    /// The time that the run has lost so far by waits for a processor.
+    pub(crate) delay: Duration,
     /// Whether the threads must end. The session's last phase does not end them, since the faults may resume.
     pub(crate) is_over: bool,
     /// The time at which a restarted node was last found to be up.
@@ -81,6 +86,8 @@ impl Clients {
             burst_end: None,
             updates: 0,
             succeeded_at: vec![None; test.nemesis.clients.len()],
+            trees: vec![None; test.nemesis.clients.len()],
+            delay: Duration::ZERO,
             is_over: false,
             woken_at: None,
             answered_bytes: 0,
@@ -141,6 +148,8 @@ impl<'a> Worker<'a> {
                 self.connection = Some(Connection::open(&self.site.of_client(self.index))?);
             }
             let mut shared = self.shared();
+            shared.trees[self.index] = self.connection.as_ref().map(|connection| connection.process.tree());
+            let earlier_delay = shared.delay;
             let phase = shared.session.phase();
             let is_final = phase == Phase::Final;
             if phase == Phase::Faults {
@@ -166,8 +175,9 @@ impl<'a> Worker<'a> {
             if outcome == Outcome::Ok {
                 self.note_success(&request, now);
             }
-            if (is_final || is_slow_read) && !has_answered {
-                // To read everything can take much longer than any request before.
+            let was_delayed = self.shared().delay > earlier_delay + self.timeout / 4;
+            if (is_final || is_slow_read || was_delayed) && !has_answered {
+                // To read everything can take much longer than any request before, and so can a busy machine.
                 self.timeout = self.timeout.saturating_mul(2).min(self.site.test.recovery.max(self.timeout));
             }
             // Each unknown outcome makes the check harder, and each new process costs time.
@@ -210,8 +220,9 @@ impl<'a> Worker<'a> {
         if is_replaced && outcome != Outcome::Info {
             shared.session.replace(self.index);
         }
-        drop(shared);
         if is_replaced {
+            shared.trees[self.index] = None;
+            drop(shared);
             (self.connection, self.failing_since) = (None, None);
         }
     }

@@ -4,14 +4,17 @@
 //! however this program ends. On Linux, the supervisor adopts orphans, so the tree includes daemons. On other systems,
 //! it is a process group.
 
+mod delay;
 mod log;
 mod supervisor;
 mod tree;
 #[cfg(target_os = "linux")]
 pub(crate) mod user;
 
+pub(crate) use delay::Threads;
 pub use log::{Line, Log};
 pub(crate) use supervisor::supervise;
+pub(crate) use tree::Tree;
 
 use crate::client::NodeStreams;
 use crate::machine::{self, Machine};
@@ -30,7 +33,6 @@ use std::sync::{Arc, Condvar, Mutex, PoisonError};
 use std::thread::JoinHandle;
 use std::time::Duration;
 use supervisor::{Message, Order};
-use tree::Tree;
 
 /// A command, with the surroundings in which it runs. It can be started many times.
 #[derive(Clone, Debug)]
@@ -223,6 +225,10 @@ impl Process {
     /// Sends a signal to all processes.
     pub(crate) fn signal(&self, signal: Signal) {
         self.tree.signal(signal);
+    }
+
+    pub(crate) fn tree(&self) -> Tree {
+        self.tree
     }
 
     /// Returns whether all processes have ended.

@@ -1,7 +1,7 @@
 //! Checks that a majority of the nodes keeps completing updates while the others have faults.
 
 use crate::record::{InjectedFault, Record};
-use crate::verdict::{seconds, span};
+use crate::verdict::{BUSY, seconds, span};
 use proofmark_history::{Operation, Outcome};
 use proofmark_scenario::run::{Failure, Rule, describe, is_update};
 use proofmark_scenario::{Fault, FaultKind};
@@ -15,6 +15,8 @@ pub(crate) struct Progress {
     pub(crate) judged: usize,
     /// Each time without an update, and its end. They may have different causes.
     pub(crate) stalls: Vec<(Failure, Duration)>,
+    /// An explanation, if a time without an update was too long only because of waits for a processor.
+    pub(crate) starved: Option<String>,
 }
 
 /// An update of a client.
@@ -49,6 +51,14 @@ impl Progress {
             let gap = longest_gap(&attempts, &stretch);
             let is_stall = gap.start + limit <= gap.end;
             if is_stall && !was_asked(&attempts, &healthy, &gap, limit) {
+                continue;
+            }
+            if is_stall && gap.end < gap.start + limit + record.delays.within(&gap) {
+                // An update that ends the gap has come in time. Without one, nothing is known.
+                if gap.end == stretch.end {
+                    let (start, end, delay) = (seconds(gap.start), seconds(gap.end), record.delays.describe(&gap));
+                    progress.starved = Some(format!("No update succeeded from {start} to {end}, but {delay}. {BUSY}"));
+                }
                 continue;
             }
             progress.judged += usize::from(!active.is_empty() && (is_stall || gap != stretch));

@@ -3,6 +3,8 @@
 use proofmark_history::{CheckResult, HistoryError, RecordedHistory};
 use proofmark_scenario::run::{Coverage, Ending, Errors, Failure, client_of};
 use proofmark_scenario::{Fault, FaultKind};
+use std::collections::BTreeMap;
+use std::ops::Range;
 use std::time::Duration;
 
 /// Everything that the verdict, the report and the page need.
@@ -49,6 +51,9 @@ pub(crate) struct Record {
     pub(crate) unrecovered: Option<Failure>,
     /// Whether the cluster has missed a limit a second time, after all other clusters had ended.
     pub(crate) has_stalled_alone: bool,
+    pub(crate) delays: Delays,
+    /// Whether those have ended the run.
+    pub(crate) is_starved: bool,
     pub(crate) deaths: Vec<Death>,
     pub(crate) logs: Vec<HostLog>,
     pub(crate) is_interrupted: bool,
@@ -129,6 +134,56 @@ pub(crate) struct LeftOut {
 impl LeftOut {
     pub(crate) fn explain(&self) -> String {
         format!("These faults are left out, since {}: {}.", self.reason, self.kinds.join(", "))
+    }
+}
+
+/// The times for which the nodes and the clients have waited for a processor.
+#[derive(Clone, Default)]
+pub(crate) struct Delays {
+    all: Vec<Delay>,
+    total: Duration,
+}
+
+/// The longest wait of any host between two measurements.
+#[derive(Clone)]
+struct Delay {
+    end: Duration,
+    length: Duration,
+    host: String,
+}
+
+#[cfg_attr(not(unix), allow(dead_code, reason = "only Unix runs tests"))]
+impl Delays {
+    pub(crate) fn add(&mut self, end: Duration, host: &str, length: Duration) {
+        if !length.is_zero() {
+            self.all.push(Delay { end, length, host: host.to_owned() });
+            self.total += length;
+        }
+    }
+
+    pub(crate) fn total(&self) -> Duration {
+        self.total
+    }
+
+    pub(crate) fn within(&self, period: &Range<Duration>) -> Duration {
+        self.all.iter().map(|delay| delay.within(period)).sum()
+    }
+
+    /// Returns a clause with the delay in a period, and the host that has most of it.
+    pub(crate) fn describe(&self, period: &Range<Duration>) -> String {
+        let mut by_host = BTreeMap::<&str, Duration>::new();
+        for delay in &self.all {
+            *by_host.entry(&delay.host).or_default() += delay.within(period);
+        }
+        let (host, _) = by_host.into_iter().max_by_key(|(_, time)| *time).unwrap_or_default();
+        format!("the hosts, above all {host}, waited {:.1} s for a processor", self.within(period).as_secs_f64())
+    }
+}
+
+impl Delay {
+    fn within(&self, period: &Range<Duration>) -> Duration {
+        let start = self.end.saturating_sub(self.length);
+        self.end.min(period.end).saturating_sub(start.max(period.start))
     }
 }
 

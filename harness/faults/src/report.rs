@@ -26,7 +26,7 @@ pub struct Report {
     /// The worst comes first.
     pub(crate) findings: Vec<Finding>,
     pub(crate) availability: Availability,
-    progress: Progress,
+    pub(crate) progress: Progress,
     repeat: Option<String>,
     trace: Option<Validity>,
 }

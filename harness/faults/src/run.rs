@@ -3,6 +3,7 @@
 mod aim;
 mod commands;
 mod injection;
+mod load;
 mod machines;
 mod monitor;
 mod pacing;
@@ -20,6 +21,7 @@ use crate::{Cluster, Error, Report, Run, Watch, lock};
 use aim::Aim;
 use commands::{Job, problem_of};
 use injection::Active;
+use load::{Load, Stopwatch};
 use monitor::Monitor;
 use proofmark_history::{CheckResult, Limits, RecordedHistory};
 use proofmark_scenario::run::{Coverage, Failure, Phase, Settings};
@@ -50,6 +52,7 @@ struct Runner<'a> {
     aim: Aim,
     readiness: Readiness,
     monitor: Monitor,
+    load: Load,
     faults: Vec<InjectedFault>,
     /// The faults that have not ended, by their indices in the plan.
     active: BTreeMap<usize, Active>,
@@ -83,6 +86,8 @@ enum Stop {
     Unrecovered(Failure),
     /// The sentence says which bound was reached.
     Truncated(String),
+    /// The machine is too busy for a verdict on the recovery, as the text explains.
+    Starved(String),
     Failed(Error),
 }
 
@@ -106,6 +111,7 @@ pub(crate) fn run(test: &Test, plan: &Plan, watch: &dyn Watch) -> Result<Run, Er
         is_ending: false,
         readiness: Readiness::new(&site),
         monitor: Monitor::default(),
+        load: Load::default(),
         updates_at_change: 0,
         faults: Vec::new(),
         active: BTreeMap::new(),
@@ -224,7 +230,7 @@ impl Runner<'_> {
         let patience = (recovery / 2).min(Duration::from_millis(self.test.nemesis.timeout_ms) * PATIENT_TIMEOUTS);
         let mut intervention = Some(Instant::now() + patience);
         let mut has_told = false;
-        let mut last = Instant::now();
+        let mut stopwatch = Stopwatch::start(recovery, &self.load.delays);
         loop {
             self.supervise()?;
             let is_recovering = lock(self.clients).session.phase() == Phase::Recovery;
@@ -242,10 +248,7 @@ impl Runner<'_> {
                 // No holder releases its lock any more, so those who wait for it would only time out.
                 Ok(Some(Phase::Draining)) if has_locks && !has_final_requests => return Ok(()),
                 Ok(Some(_)) => {}
-                Ok(None) => {
-                    let time = tick(&mut last);
-                    lock(self.clients).session.pass(time);
-                }
+                Ok(None) => self.pass_time(&mut stopwatch)?,
             }
             if is_lagging && !std::mem::replace(&mut has_told, true) {
                 let text = format!(
@@ -298,7 +301,8 @@ impl Runner<'_> {
         limit: Duration,
         mut condition: impl FnMut(&mut Self) -> Result<bool, Error>,
     ) -> Result<bool, Stop> {
-        let (mut waited, mut last) = (Duration::ZERO, Instant::now());
+        let mut stopwatch = Stopwatch::start(limit, &self.load.delays);
+        let mut waited = Duration::ZERO;
         loop {
             self.supervise()?;
             if condition(self)? {
@@ -307,7 +311,7 @@ impl Runner<'_> {
             if waited >= limit {
                 return Ok(false);
             }
-            waited += tick(&mut last);
+            waited += stopwatch.tick(&self.load.delays);
         }
     }
 
@@ -328,6 +332,7 @@ impl Runner<'_> {
             None => {}
         }
         self.site.machines.iter().for_each(Machine::tick);
+        self.measure_load();
         self.restart_repaired()?;
         self.advance_stops()?;
         self.advance_jobs()?;
@@ -356,6 +361,7 @@ impl Runner<'_> {
         self.note_deaths();
         let (mut unrecovered, mut truncated, mut is_interrupted) = (None, None, false);
         let has_early_anomaly = matches!(stop, Some(Stop::Anomaly));
+        let is_starved = matches!(stop, Some(Stop::Starved(_)));
         match stop {
             Some(Stop::Failed(error)) => return Err(Error::new([vec![error.to_string()], notes].concat().join("\n"))),
             Some(Stop::Unrecovered(failure)) => {
@@ -364,7 +370,7 @@ impl Runner<'_> {
                 }
                 unrecovered = Some(failure);
             }
-            Some(Stop::Truncated(sentence)) => truncated = Some(sentence),
+            Some(Stop::Truncated(sentence) | Stop::Starved(sentence)) => truncated = Some(sentence),
             Some(Stop::Interrupted) => {
                 is_interrupted = true;
                 if lock(self.clients).session.is_lagging() {
@@ -404,6 +410,7 @@ impl Runner<'_> {
         let left_out = site.left_out(plan);
         notes.extend(left_out.iter().map(LeftOut::explain));
         notes.extend(self.aim.notes(!self.test.steps.is_empty()));
+        notes.extend(self.remark_on_load(now).filter(|_| !is_starved));
         notes.append(&mut self.notes);
         let nemesis = &self.test.nemesis;
         let faults = std::mem::take(&mut self.faults);
@@ -419,6 +426,7 @@ impl Runner<'_> {
             bypasses_disks: Parts::of(&plan.faults).disk
                 && site.machines.iter().map(|it| it.remarks().has_written).max() == Some(false),
             unrecovered,
+            is_starved,
             deaths: self.deaths,
             logs: site.host_logs(),
             is_interrupted: is_interrupted || self.watch.is_interrupted(),
@@ -455,6 +463,8 @@ impl Runner<'_> {
             bypasses_disks: false,
             unrecovered: None,
             has_stalled_alone: self.has_stalled_alone,
+            delays: self.load.delays.clone(),
+            is_starved: false,
             deaths: Vec::new(),
             logs: Vec::new(),
             is_interrupted: false,
@@ -501,14 +511,6 @@ impl Drop for ClientsGuard<'_> {
     }
 }
 
-/// Sleeps for a tick, and returns the time since `last` that counts towards a limit.
-fn tick(last: &mut Instant) -> Duration {
-    sleep(TICK);
-    // While this program is suspended, as by Ctrl-Z, the clients stand still, and the system cannot recover.
-    let before = std::mem::replace(last, Instant::now());
-    last.duration_since(before).min(LONGEST_TICK)
-}
-
 /// Number of notes about single events that a report keeps: the first and the last ones.
 const MAX_NOTES: usize = 8;
 const FLUSH: &str = " (does it write each answer on a line of its own, and flush it?)";
@@ -516,6 +518,4 @@ const FLUSH: &str = " (does it write each answer on a line of its own, and flush
 const PATIENCE: Duration = Duration::from_secs(5);
 /// The timeouts after which a system that has not recovered gets help with its failed disks and its damaged nodes.
 const PATIENT_TIMEOUTS: u32 = 10;
-/// The most that one turn of a wait counts towards its limit.
-const LONGEST_TICK: Duration = Duration::from_secs(1);
 const LONGEST_CHECK: Duration = Duration::from_mins(5);

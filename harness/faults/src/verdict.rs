@@ -165,6 +165,7 @@ pub(crate) fn findings(record: &Record, progress: &Progress) -> Vec<Finding> {
     for (failure, at) in &progress.stalls {
         findings.push(Finding::broken(Verdict::NotRecovered, failure.clone(), Some(*at)));
     }
+    findings.extend(progress.starved.iter().map(|sentence| Finding::new(Verdict::Incomplete, sentence)));
     if !record.left_out.is_empty() && !record.accepts_left_out {
         let remedies = record.left_out.iter().map(|group| group.remedy).collect::<Vec<_>>().join(" ");
         let text = format!("The run lacks faults that the test asks for. {remedies} {ALLOW_MISSING}");
@@ -287,6 +288,7 @@ pub(crate) const OUTCOMES: [Outcome; 3] = [Outcome::Ok, Outcome::Fail, Outcome::
 const ALLOW_MISSING: &str = "To accept the run as it is, use --allow-missing-faults.";
 const STOPPED_BY_COMMAND: &str = "If your own fault is meant to stop the node, make its command `stop` in [nodes] \
     instead, and ask for the kind `graceful-stop`.";
+pub(crate) const BUSY: &str = "Repeat the run on a machine that is less busy.";
 const FEWEST_SUCCESSES: usize = 5;
 /// Number of attempts after which a function without any success cannot be bad luck.
 const FAIR_TRIES: usize = 30;

@@ -144,6 +144,30 @@ fn a_function_that_never_succeeds_again_is_a_violation() {
     assert!(report.to_string().contains("failed for 1 s without faults"), "{report}");
 }
 
+#[cfg(target_os = "linux")]
+#[test]
+fn a_node_that_waits_for_a_processor_gets_more_time() {
+    /// Starts a program that keeps the first processor busy for longer than the limit, and then removes a file.
+    struct Rival<'a>(&'a Path, RefCell<Option<proofmark_faults::process::Process>>);
+
+    impl Watch for Rival<'_> {
+        fn progress(&self, text: &str) {
+            if text == "waiting for the recovery" {
+                let script = Path::new(FILE).with_file_name("rival.py");
+                let launch = proofmark_faults::process::Launch::new([Path::new("python3"), &script, self.0]);
+                self.1.replace(Some(launch.spawn().unwrap()));
+            }
+        }
+    }
+
+    needs_python!();
+    let load = tempfile::NamedTempFile::new().unwrap();
+    let test = test(&[("flaw", &format!("yields:{}", load.path().display())), ("recovery", "2s")]);
+    let report = test.run(&plan(&[FaultKind::Kill]), &Rival(load.path(), RefCell::default())).unwrap().report;
+    assert_eq!(report.rule(), None, "{report}");
+    assert!(report.to_string().contains(" s for a processor"), "{report}");
+}
+
 #[test]
 fn a_node_that_cannot_start_is_an_error_with_its_log() {
     needs_python!();

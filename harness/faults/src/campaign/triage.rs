@@ -58,6 +58,7 @@ pub(super) fn depends_on_load(report: &Report) -> bool {
     match report.verdict() {
         Verdict::NotRecovered if record.has_stalled_alone => false,
         Verdict::NotRecovered => report.findings.iter().all(|finding| finding.verdict != Verdict::Diverged),
+        Verdict::Incomplete => record.is_starved || report.progress.starved.is_some(),
         Verdict::Vacuous => !record.bypasses_links && !record.bypasses_disks,
         // The kernel kills processes when memory runs out.
         _ => report.rule() == Some("exit") && record.deaths.iter().all(|death| death.status.contains("SIGKILL")),

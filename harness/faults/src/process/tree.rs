@@ -4,7 +4,7 @@ use rustix::process::{Pid, Signal};
 
 /// The descendants of a supervisor. Its ID stays reserved until its parent has waited for it.
 #[derive(Clone, Copy, Debug)]
-pub(super) struct Tree {
+pub(crate) struct Tree {
     #[cfg_attr(not(target_os = "linux"), expect(dead_code, reason = "only Linux lists descendants"))]
     pub(super) supervisor: Pid,
     /// The process of the command, which leads a process group.
@@ -32,7 +32,7 @@ impl Tree {
 #[cfg(target_os = "linux")]
 mod linux {
     use super::{Pid, Signal, Tree};
-    use procfs::process::{Process, Stat, all_processes};
+    use procfs::process::{Process, Stat, Task, all_processes};
     use rustix::process::kill_process;
     use std::time::{Duration, Instant};
 
@@ -60,6 +60,11 @@ mod linux {
                 std::thread::sleep(Duration::from_micros(200));
             }
             !signalled.is_empty()
+        }
+
+        /// Returns the threads of all processes.
+        pub(in crate::process) fn threads(self) -> impl Iterator<Item = Task> {
+            self.members(&Listing::quick()).into_iter().flat_map(threads_of)
         }
 
         /// Returns the processes, with the first one first and parents before their children. In this order, no process
@@ -106,12 +111,14 @@ mod linux {
         }
     }
 
+    fn threads_of(id: Pid) -> impl Iterator<Item = Task> {
+        let threads = Process::new(id.as_raw_nonzero().get()).and_then(|process| process.tasks());
+        threads.into_iter().flatten().flatten()
+    }
+
     fn has_running_thread(id: Pid) -> bool {
-        let Ok(threads) = Process::new(id.as_raw_nonzero().get()).and_then(|process| process.tasks()) else {
-            return false;
-        };
         // A thread that waits for a disk (state D) stops before it returns to its program.
-        threads.flatten().any(|thread| thread.stat().is_ok_and(|stat| matches!(stat.state, 'R' | 'S')))
+        threads_of(id).any(|thread| thread.stat().is_ok_and(|stat| matches!(stat.state, 'R' | 'S')))
     }
 
     /// The longest wait for a stop, which another program could undo.

@@ -2,7 +2,7 @@
 
 use super::Report;
 use crate::Verdict;
-use crate::record::{Death, HostLog, InjectedFault, LeftOut, Record};
+use crate::record::{Death, Delays, HostLog, InjectedFault, LeftOut, Record};
 use proofmark_history::{Anomaly, CheckResult, HistoryBuilder, Limits, Outcome, Place, Validity, Value};
 use proofmark_scenario::run::{Coverage, Failure, Rule};
 use proofmark_scenario::{Fault, FaultKind, Workload, workload};
@@ -47,6 +47,8 @@ fn record(operations: impl IntoIterator<Item = (i64, &'static str, i64, Outcome)
         bypasses_disks: false,
         unrecovered: None,
         has_stalled_alone: false,
+        delays: Delays::default(),
+        is_starved: false,
         deaths: Vec::new(),
         logs: Vec::new(),
         is_interrupted: false,
@@ -128,6 +130,24 @@ fn a_run_is_vacuous_only_if_it_tested_nothing() {
     let never_worked = Record { unrecovered: Some(stall(false)), ..record([(0, "read", 0, Outcome::Info)]) };
     assert_eq!(Report::new(never_worked).verdict(), Verdict::Vacuous);
     assert!(Report::new(record([])).page().contains("vacuous"));
+}
+
+#[test]
+fn waits_for_a_processor_do_not_count_towards_progress() {
+    // There is a fault from 1 to 3 s. Writes fail from its start, and n2 waits for a processor until 2.5 s.
+    let judge = |served_ms: i64, delay_ms| {
+        let outcome = |ms| if (1_000..served_ms).contains(&ms) { Outcome::Fail } else { Outcome::Ok };
+        let mut record = record((0..50).map(|turn| (1, "write", 77 * turn, outcome(77 * turn))));
+        record.faults = vec![fault(FaultKind::Kill, 1_000, 3_000, true)];
+        record.delays.add(Duration::from_millis(900), "n3", Duration::from_millis(900));
+        record.delays.add(Duration::from_millis(2_500), "n2", Duration::from_millis(delay_ms));
+        Report::new(Record { progress: Some(Duration::from_secs(1)), faults_end: Duration::from_secs(3), ..record })
+    };
+    assert_eq!(judge(2_600, 1_500).verdict(), Verdict::Ok);
+    assert_eq!(judge(3_000, 500).verdict(), Verdict::NotRecovered);
+    let starved = judge(3_000, 1_500);
+    assert_eq!(starved.verdict(), Verdict::Incomplete);
+    assert!(starved.to_string().contains("n2, waited 1.5 s for a processor"), "{starved}");
 }
 
 #[test]

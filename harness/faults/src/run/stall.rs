@@ -3,12 +3,12 @@
 //! Repeating the plan would seldom repeat a rare failure. So the same cluster stays up until the others have ended, and
 //! then gets its whole time again.
 
-use super::{Runner, Stop, tick};
+use super::{Runner, Stop, Stopwatch};
 use crate::campaign::SecondChance;
 use crate::lock;
 use crate::verdict::seconds;
 use proofmark_scenario::run::{Failure, Phase, Rule};
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
 impl Runner<'_> {
     /// Ends a run that has missed the limit of its recovery. A late recovery does not undo that failure.
@@ -18,7 +18,7 @@ impl Runner<'_> {
             return Stop::Unrecovered(failure);
         }
         match self.take_second_chance() {
-            Err(stop @ (Stop::Unrecovered(_) | Stop::Failed(_))) => return stop,
+            Err(stop @ (Stop::Unrecovered(_) | Stop::Starved(_) | Stop::Failed(_))) => return stop,
             Err(Stop::Truncated(sentence)) => self.notes.push(sentence),
             // The record has any death or interruption.
             Ok(()) | Err(_) => {}
@@ -28,20 +28,21 @@ impl Runner<'_> {
 
     fn take_second_chance(&mut self) -> Result<(), Stop> {
         let mut is_alone = false;
-        let mut last = Instant::now();
+        // The other clusters may keep the machine busy for any time.
+        let mut stopwatch = Stopwatch::start(Duration::MAX, &self.load.delays);
         loop {
             match self.watch.ask_for_second_chance("recovery") {
                 SecondChance::Denied => return Ok(()),
                 SecondChance::Granted if !is_alone => {
                     is_alone = true;
+                    stopwatch = Stopwatch::start(self.test.recovery, &self.load.delays);
                     lock(self.clients).session.start_over();
                 }
                 SecondChance::Granted | SecondChance::Pending => {}
             }
             self.supervise()?;
 
-            let time = tick(&mut last);
-            lock(self.clients).session.pass(time);
+            self.pass_time(&mut stopwatch)?;
             let begun = lock(self.clients).session.next_phase();
             match begun {
                 Ok(None) => {}

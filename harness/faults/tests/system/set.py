@@ -6,6 +6,7 @@ import signal
 import socket
 import socketserver
 import sys
+import threading
 import time
 
 role, address, directory = sys.argv[1:]
@@ -61,6 +62,14 @@ def stop(*_: object) -> None:
     os._exit(0)
 
 
+def starve() -> None:
+    """Computes at the lowest priority on the first processor, as long as the file of the load exists."""
+    os.sched_setaffinity(0, {min(os.sched_getaffinity(0))})
+    os.nice(19)
+    while os.path.exists(load):
+        pass
+
+
 if role == "server":
     is_restart = os.path.exists(path)
     forgets = flaw == "forgets" or flaw == "needs-stop" and not os.path.exists(path + ".clean")
@@ -72,7 +81,13 @@ if role == "server":
     signal.signal(signal.SIGTERM, stop)
     print(f"process {os.getpid()} has opened its data", flush=True)
     socketserver.ThreadingTCPServer.allow_reuse_address = True
-    socketserver.ThreadingTCPServer((host, int(port)), Handler).serve_forever()
+    listener = socketserver.ThreadingTCPServer((host, int(port)), Handler)
+    if flaw == "yields" and is_restart:
+        # A thread cannot get its priority back.
+        starving = threading.Thread(target=starve)
+        starving.start()
+        starving.join()
+    listener.serve_forever()
 
 server = socket.create_connection((host, int(port))).makefile("rw")
 seen = None
