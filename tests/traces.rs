@@ -165,3 +165,48 @@ fn a_variable_need_not_be_in_the_initial_state() {
         assert_eq!(found.0, code, "{found:?}");
     }
 }
+
+/// Checks commits against the replicated log. Each has a server and a value.
+fn commits(events: &[[u8; 2]], set: &str) -> (i32, String) {
+    let line = |commit: &[u8; 2]| serde_json::json!({"node": commit[0], "action": {"Commit": commit}}).to_string();
+    let text = events.iter().map(line).collect::<Vec<_>>().join("\n");
+    let (code, out, err) = run(&samples(), &["trace", "replicated-log", "-", "--set", set], text.as_bytes());
+    (code, out + &err)
+}
+
+#[test]
+fn a_trace_that_leaves_the_bound_is_incomplete_and_names_the_constant() {
+    let rounds = |count| [[0, 1], [1, 1], [2, 1]].repeat(count);
+    for (events, set, expected) in [
+        (rounds(3), "length=2", "`length=2`, but all events are explained with `length=3`"),
+        (rounds(9), "length=2", "`length=2`, but this event is explained with `length=8`"),
+        (rounds(9), "length=8", "`length=8`, and the model allows no larger `length`"),
+        (vec![[4, 7]], "length=2", "the bound `servers=3` and `values=2`, but"),
+    ] {
+        let (code, out) = commits(&events, set);
+        assert!(code == 20 && out.contains(expected), "{out}");
+    }
+
+    let (code, out, _) = trace(&["-", "--bound", "crash-free"], br#"{"node":0,"action":"RMCrash"}"#);
+    assert!(code == 20 && out.contains("`crashes=true`"), "{out}");
+}
+
+#[test]
+fn a_wrong_step_at_the_bound_still_diverges() {
+    for (length, set) in [(2, "length=2"), (8, "length=8"), (2, "servers=5"), (2, "values=9")] {
+        let mut events = [[0, 1], [1, 1]].repeat(length - 1);
+        events.extend([[0, 1], [1, 0]]);
+        let (code, out) = commits(&events, set);
+        assert!(code == 30 && out.contains("same-value"), "{out}");
+    }
+}
+
+#[test]
+fn a_hidden_fault_that_the_bound_rules_out_excuses_nothing() {
+    let events = br#"{"node":0,"action":{"Acquire":0}}
+{"node":1,"action":{"Acquire":1},"state":{"clients[0]":"holding"}}"#;
+    for (failovers, code) in [("failovers=0", 30), ("failovers=1", 0)] {
+        let found = run(&samples(), &["trace", "naive-lock", "-", "--bound", "failover", "--set", failovers], events);
+        assert_eq!(found.0, code, "{found:?}");
+    }
+}

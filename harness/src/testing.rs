@@ -310,7 +310,11 @@ fn accept_link((found, kept): &LinkResult, next: &str) {
         }
         panic!("{text}Change the bounds, the requests or the mapping so that the code is exercised.");
     };
-    let mut text = format!("{system} violates `{}` in {link}, at {}:\n", divergence.property, divergence.at);
+    let mut text = if *verdict == ConformVerdict::Incomplete {
+        format!("{system} is incomplete in {link}, at {}:\n", divergence.at)
+    } else {
+        format!("{system} violates `{}` in {link}, at {}:\n", divergence.property, divergence.at)
+    };
     if let Some(explanation) = &divergence.explanation {
         let _ = writeln!(text, "{}", format::explanation(explanation));
     }

@@ -3,8 +3,10 @@
 //! A counterexample that was found with a bug planted must be reproduced with that bug, or the link that found it has
 //! become blind; and the same events must do no harm without it. One that was found without a bug must do no harm.
 
+use crate::internal::Status;
 use crate::internal::driver::{self, ReplaySummary};
-use crate::replay::{Replay, departed, load};
+use crate::internal::pin::{self, Pin};
+use crate::replay::load;
 use crate::{InputError, Registry};
 use proofmark_conform::outcome::ConformVerdict;
 use proofmark_input::excerpt::FileError;
@@ -44,7 +46,8 @@ pub fn files(directory: &Path) -> Vec<PathBuf> {
 /// Judges a pinned counterexample.
 ///
 /// # Errors
-/// If the file is damaged, names what the registry does not have, or has a property that no behaviour can violate.
+/// If the file is damaged, names what the registry does not have, or has a property that no behaviour can violate; if
+/// one of its actions no longer exists; or if judging it would take too long.
 pub fn judge(registry: &Registry, path: &Path) -> Result<PinnedResult, FileError> {
     let (saved, case) = load(registry, path)?;
     let refused = |error: InputError| FileError::new(format!("{}: {error}", path.display()));
@@ -59,37 +62,12 @@ pub fn judge(registry: &Registry, path: &Path) -> Result<PinnedResult, FileError
             }
         };
     }
-    if !case.subject.claims().iter().any(|claim| claim.name == saved.property && claim.kind != "can") {
-        return Err(refused(InputError::new(format!(
-            "with this file's constants, {} no longer requires `{}` of each behaviour, so the file tests nothing; \
-             remove it, or pin a new counterexample",
-            saved.model, saved.property
-        ))));
+    match pin::judge(registry, &saved, &case).map_err(refused)? {
+        Pin::Judged(Status::Passes { .. }) => Ok(PinnedResult::Holds),
+        Pin::Judged(Status::Fails(why)) => Ok(PinnedResult::Fails { property: saved.property, kind: saved.kind, why }),
+        Pin::Judged(Status::Stale(why) | Status::Undecided(why)) => Err(refused(InputError::new(why))),
+        Pin::Blind(why) => Ok(PinnedResult::Blind(why)),
     }
-
-    if saved.mutant.is_some() {
-        match case.subject.replay(&saved) {
-            Replay::Reproduced(_) => {}
-            Replay::Harmless(why) | Replay::Undecided(why) => return Ok(PinnedResult::Blind(why)),
-            Replay::Changed { step, departure } => {
-                let first = departed(&saved, step, &departure).into_iter().next().unwrap_or_default();
-                return Ok(PinnedResult::Blind(format!("at step {step}, {}", first.trim_end_matches(':'))));
-            }
-        }
-    }
-    let set: Vec<_> = saved.constants.iter().map(|(name, value)| (name.clone(), value.to_string())).collect();
-    let clean =
-        registry.find(&saved.model).and_then(|entry| entry.case(Some(&saved.bound), &set, None)).map_err(refused)?;
-
-    // Only a replay keeps the loop and the initial state. A rerun also works if the states have changed.
-    let judged = match clean.subject.replay(&saved) {
-        reproduced @ Replay::Reproduced(_) => reproduced,
-        _ => clean.subject.rerun(&saved),
-    };
-    Ok(match judged {
-        Replay::Reproduced(why) => PinnedResult::Fails { property: saved.property, kind: saved.kind, why },
-        _ => PinnedResult::Holds,
-    })
 }
 
 // Former names, which released programs use.

@@ -1,10 +1,27 @@
 //! Parts for the other crates of proofmark. They are not public API.
 
 pub mod driver;
+pub mod pin;
 
-pub use proofmark_row::internal::Story;
+pub use proofmark_row::internal::{Recheck, Status, Story};
+
+use crate::{Case, Registry};
+use proofmark_conform::external_trace::{FileError, Input, TraceOptions, TraceResult};
+
+/// Follows a trace without trying larger constants after a divergence, which would slow down its shrinking.
+///
+/// # Errors
+/// The same as [`follow_with`](crate::trace::follow_with).
+pub fn follow_within_bound(
+    registry: &Registry,
+    case: &Case,
+    inputs: &[Input<'_>],
+    options: &TraceOptions,
+) -> Result<TraceResult, FileError> {
+    crate::trace::follow_and_excuse(registry, case, inputs, options, false)
+}
 
 /// Returns the scripted stories of a model.
-pub fn stories<'a>(registry: &'a crate::Registry, model: &str) -> Vec<&'a Story> {
+pub fn stories<'a>(registry: &'a Registry, model: &str) -> Vec<&'a Story> {
     registry.stories.iter().filter(|story| story.model().is_ok_and(|name| name == model)).collect()
 }

@@ -1,7 +1,10 @@
 //! Recorded traces: of a system, or of any program and a model.
 
+mod bound;
+
 use crate::{Case, InputError, Registry, Row, SystemEntry};
 use proofmark_conform::external_trace::{self, FileError, Input, Source, TraceOptions, TraceResult, VERSION};
+use proofmark_conform::outcome::ConformVerdict;
 use proofmark_conform::trace::{Header, header, in_header};
 use proofmark_input as input;
 use proofmark_input::excerpt::Wrong;
@@ -89,7 +92,8 @@ pub fn system_of<'a>(registry: &'a Registry, text: &str) -> Result<&'a SystemEnt
     registry.find_system(&header.system).map_err(|error| in_header(text, "system", &error.to_string()))
 }
 
-/// Decides whether the trace of any program is a behaviour of a model, within so many states.
+/// Decides whether the trace of any program is a behaviour of a model, within so many states. It is *incomplete* if
+/// it needs larger constants.
 ///
 /// # Errors
 /// If a file is no such trace, or names what the model does not have.
@@ -126,6 +130,17 @@ pub fn follow_with(
     inputs: &[Input<'_>],
     options: &TraceOptions,
 ) -> Result<TraceResult, FileError> {
+    follow_and_excuse(registry, case, inputs, options, true)
+}
+
+/// Decides like [`follow_with`]. Unless `excuses_bound`, a trace that needs larger constants diverges.
+pub(crate) fn follow_and_excuse(
+    registry: &Registry,
+    case: &Case,
+    inputs: &[Input<'_>],
+    options: &TraceOptions,
+    excuses_bound: bool,
+) -> Result<TraceResult, FileError> {
     for traces in registry.trace_formats(case.model) {
         if !traces.recognises_inputs(inputs)? {
             continue;
@@ -139,7 +154,15 @@ pub fn follow_with(
         }
         return traces.judge_inputs(inputs);
     }
-    external_trace::follow_with(case.model, &case.subject.model(), inputs, options)
+
+    let mut result = external_trace::follow_with(case.model, &case.subject.model(), inputs, options)?;
+    if excuses_bound
+        && result.found.verdict == ConformVerdict::Diverged
+        && let Ok(entry) = registry.find(case.model)
+    {
+        bound::excuse(entry, case, inputs, options, &mut result);
+    }
+    Ok(result)
 }
 
 /// Returns the model that the trace of any program is of: the one that its first line names, with its constants, or the

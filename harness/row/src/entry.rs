@@ -7,7 +7,7 @@ use crate::subject::ActorSubject;
 use crate::{Case, Subject};
 use proofmark_check::actors::{Actors, CheckableActor, CheckableHistory};
 use proofmark_input::names::{InputError, choose};
-use proofmark_vocabulary::{Bound, Catalogued, Constant, ConstantError, Constants, Link};
+use proofmark_vocabulary::{Bound, Catalogued, Constant, ConstantError, Constants, Domain, Link, Value};
 use std::any::Any;
 use std::panic::{AssertUnwindSafe, Location};
 use std::sync::Arc;
@@ -183,4 +183,21 @@ impl MutantEntry {
     pub fn evidence(&self, link: Link) -> Vec<&'static str> {
         self.expected.iter().filter(|(of, _)| *of == link).map(|(_, evidence)| *evidence).collect()
     }
+}
+
+/// Builds the model of a case with other values of some constants. Integers may lie outside their domains, so the
+/// model may panic at any time, and no *ok* may rest on it.
+///
+/// # Errors
+/// If the model refuses the constants.
+pub fn build_beyond_domains(entry: &ModelEntry, case: &Case, changed: &[(&'static str, Value)]) -> BuildResult {
+    let mut declared = entry.constants.clone();
+    for constant in &mut declared {
+        if let Domain::Integer(_, max) = &mut constant.domain {
+            *max = i64::MAX;
+        }
+    }
+    let mut values: Vec<_> = case.constants.iter().map(|(name, value)| (name, value.clone())).collect();
+    values.extend_from_slice(changed);
+    (entry.build)(&Constants::choose(&declared, &values, [])?, case.mutant.as_deref())
 }

@@ -4,16 +4,19 @@
 //! the model no longer allows.
 
 mod play;
+pub(crate) mod recheck;
+mod rerun;
 mod script;
 pub(crate) mod story;
 
 pub(crate) use play::play;
 pub use play::{ScriptMismatch, ScriptOutcome, ScriptVerdict, Violation};
 pub use proofmark_check::behaviour::{Departure, Replay};
+pub(crate) use rerun::rerun;
 pub use script::{ReplayedScript, Script, is_script, run_script};
 
 use proofmark_check::Step;
-use proofmark_check::behaviour::{Path, judge, judge_among};
+use proofmark_check::behaviour::{Path, judge};
 use proofmark_check::counterexample_file::Saved;
 use proofmark_check::distinct::same;
 use proofmark_check::state_text::{alike, differences};
@@ -59,36 +62,6 @@ pub(crate) fn replay<D: Describe>(model: &D, saved: &Saved) -> Replay {
         }
     }
     best
-}
-
-/// Repeats the enabled actions of `saved`, whatever states they lead to, and judges the resulting behaviour. This
-/// serves as a regression test for changed code.
-pub(crate) fn rerun<D: Describe>(model: &D, saved: &Saved) -> Replay {
-    let Some(start) = model.init_states().into_iter().next() else {
-        return Replay::Harmless("the model has no initial state".into());
-    };
-    let (claims, claim) = (model.claims(), (saved.property.as_str(), saved.kind.as_str()));
-    let mut path = Path::<D> { states: vec![start], actions: Vec::new(), back_to: None };
-    let mut actions = Vec::new();
-    for words in saved.steps.iter().filter_map(|step| step.action.as_ref()) {
-        let at = &path.states[path.states.len() - 1];
-        model.actions(at, &mut actions);
-        let enabled = actions.drain(..).filter(|action| model.action_in_words(action) == *words);
-        let taken = { enabled }.find_map(|action| Some((model.next_state(at, action.clone())?, action)));
-        let Some((next, action)) = taken else { continue };
-        path.states.push(next);
-        path.actions.push(action);
-        // The claim may fail before the end.
-        let found = match path.actions.len() {
-            _ if SAFETY_KINDS.contains(&claim.1) => judge_among(&claims, model, claim, &path.end(), MAX_SEARCHED),
-            0..=MAX_REJUDGED_STEPS => judge_among(&claims, model, claim, &path, MAX_SEARCHED),
-            _ => continue,
-        };
-        if matches!(found, Replay::Reproduced(_)) {
-            return found;
-        }
-    }
-    judge_among(&claims, model, claim, &path, MAX_SEARCHED)
 }
 
 /// Returns the states that match each stored step.

@@ -7,7 +7,7 @@ use anstyle::Style;
 use proofmark_check::verdict::violation_code;
 use proofmark_conform::links::Link;
 use proofmark_input::{self as input, Kind};
-use proofmark_registry::internal::driver;
+use proofmark_registry::internal::{Recheck, Status, driver};
 use proofmark_registry::labels::label;
 use proofmark_registry::replay::{
     self, Departure, Replay, ReplayedScript, ScriptOutcome, ScriptVerdict, Violation, departed, parse_named,
@@ -43,18 +43,22 @@ fn kept(session: &mut Session<'_>, path: &Path, text: &str) -> CommandResult {
         return drivers::replay::run(session, path, &saved);
     }
     let system = session.registry.systems().iter().find(|system| system.cluster.name == saved.model);
-    let replay = || match case.subject.replay(&saved) {
-        Replay::Reproduced(None) => Replay::Reproduced(system.and_then(|system| system.links.missing_step(&saved))),
-        replayed => replayed,
+    let replay = || {
+        let mut recheck = Recheck::of(&*case.subject, &saved);
+        if recheck.exact == Replay::Reproduced(None) {
+            recheck.status = Status::Fails(system.and_then(|system| system.links.missing_step(&saved)));
+        }
+        recheck
     };
     let replayed =
         panics::catch(replay).map_err(|reason| Failure::Internal(format!("while replaying {shown}: {reason}")))?;
-    let code = match &replayed {
+    let code = match &replayed.status {
         // Of code, a step that is none of the model's is a divergence.
-        Replay::Reproduced(_) if saved.kind == "refinement" && is_code(session, &saved.model) => exit::DIVERGED,
-        Replay::Reproduced(_) => violation_code(&saved.kind),
-        Replay::Undecided(_) => exit::INCOMPLETE,
-        Replay::Harmless(_) | Replay::Changed { .. } => exit::OK,
+        Status::Fails(_) if saved.kind == "refinement" && is_code(session, &saved.model) => exit::DIVERGED,
+        Status::Fails(_) => violation_code(&saved.kind),
+        Status::Undecided(_) => exit::INCOMPLETE,
+        Status::Stale(_) => exit::VACUOUS,
+        Status::Passes { .. } => exit::OK,
     };
     if session.json() {
         session.json_line(&object(&saved, &replayed))?;
@@ -204,7 +208,7 @@ pub(super) fn find(session: &Session<'_>, named: &OsStr) -> Result<PathBuf, Fail
     }
 }
 
-fn show(session: &mut Session<'_>, saved: &Saved, replayed: &Replay, case: &Case) {
+fn show(session: &mut Session<'_>, saved: &Saved, replayed: &Recheck, case: &Case) {
     let Saved { model, bound, kind, .. } = saved;
     let property = plain(label(&saved.property));
     let out = &mut session.out;
@@ -215,7 +219,7 @@ fn show(session: &mut Session<'_>, saved: &Saved, replayed: &Replay, case: &Case
         if !changed.is_empty() {
             out.line(format_args!("the file's constants differ from the bound's: {}", changed.join(", ")));
         }
-        let (fits, back_to) = match replayed {
+        let (fits, back_to) = match &replayed.exact {
             Replay::Changed { step, departure: Departure::NotClosed } => (step + 1, None),
             Replay::Changed { step, .. } => (*step, None),
             _ => (saved.steps.len(), saved.back_to),
@@ -225,8 +229,8 @@ fn show(session: &mut Session<'_>, saved: &Saved, replayed: &Replay, case: &Case
         }
         out.line("");
     }
-    match replayed {
-        Replay::Reproduced(explanation) => {
+    match (&replayed.status, &replayed.exact) {
+        (Status::Fails(explanation), _) => {
             let why = explanation.as_deref().map(format::explanation);
             let why = why.map_or_else(String::new, |why| format!(": {}", plain_lines(&why)));
             out.line(format_args!("{BAD}reproduced{BAD:#}: {property} is violated{why}"));
@@ -234,16 +238,26 @@ fn show(session: &mut Session<'_>, saved: &Saved, replayed: &Replay, case: &Case
                 out.line(format_args!("{FAINT}stated in:{FAINT:#} {place}"));
             }
         }
-        Replay::Harmless(why) => {
+        (Status::Undecided(why), _) => out.line(format_args!("{DOUBT}incomplete{DOUBT:#}: {why}; run `check`")),
+        (Status::Stale(why), _) => out.line(format_args!("{DOUBT}vacuous{DOUBT:#}: {}", plain_lines(why))),
+        (Status::Passes { .. }, Replay::Harmless(why)) => {
             out.line(format_args!("{GOOD}no longer fails{GOOD:#}: the model still allows these steps, but {why}"));
         }
-        Replay::Undecided(why) => out.line(format_args!("{DOUBT}incomplete{DOUBT:#}: {why}; run `check`")),
-        Replay::Changed { step, departure } => {
+        (Status::Passes { .. }, _) => {}
+    }
+
+    if let Replay::Changed { step, departure } = &replayed.exact {
+        if matches!(replayed.status, Status::Passes { .. }) {
             out.line(format_args!("{GOOD}no longer fails{GOOD:#}: model changed at step {step}"));
-            for line in departed(saved, *step, departure) {
-                out.line(format_args!("  {}", plain_lines(&line)));
-            }
+        } else {
+            out.line(format_args!("only the file's actions were repeated, since the model changed at step {step}"));
         }
+        for line in departed(saved, *step, departure) {
+            out.line(format_args!("  {}", plain_lines(&line)));
+        }
+    }
+    if let Status::Passes { reservation: Some(clause) } = &replayed.status {
+        out.line(format_args!("{DOUBT}{}{DOUBT:#}", plain_lines(clause)));
     }
 }
 
@@ -260,15 +274,21 @@ fn changed_constants(case: &Case) -> Vec<String> {
     changed
 }
 
-fn object(saved: &Saved, replayed: &Replay) -> serde_json::Value {
+fn object(saved: &Saved, replayed: &Recheck) -> serde_json::Value {
     let Saved { model, bound, mutant, property, kind, .. } = saved;
-    let (verdict, step, why) = match replayed {
+    let (verdict, step, why) = match &replayed.exact {
         Replay::Reproduced(why) => ("reproduced", None, why.clone()),
         Replay::Harmless(why) => ("harmless", None, Some(why.clone())),
         Replay::Undecided(why) => ("undecided", None, Some(why.clone())),
         Replay::Changed { step, departure } => {
             ("changed", Some(step), Some(departed(saved, *step, departure).join("\n")))
         }
+    };
+    let (verdict, why) = match &replayed.status {
+        Status::Fails(why) => ("reproduced", why.clone()),
+        Status::Undecided(why) => ("undecided", Some(why.clone())),
+        Status::Stale(why) | Status::Passes { reservation: Some(why) } => (verdict, Some(why.clone())),
+        Status::Passes { reservation: None } => (verdict, why),
     };
     json!({
         "model": model, "bound": bound, "mutant": mutant, "property": property, "kind": kind,

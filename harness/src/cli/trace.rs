@@ -10,6 +10,7 @@ use proofmark_check::text::plural;
 use proofmark_conform::external_trace::{Input, Skipped, Source, TraceOptions, TraceResult, shrink};
 use proofmark_conform::outcome::{ConformVerdict, Conformance};
 use proofmark_export::trace_page;
+use proofmark_registry::internal::follow_within_bound;
 use proofmark_registry::trace::{case_for, follow, follow_with, header_of, open};
 use proofmark_registry::{Case, Registry};
 use proofmark_report::write_atomically;
@@ -129,7 +130,7 @@ fn write_shorter(
     file: &Path,
 ) -> Result<String, Failure> {
     let header = header_of(registry, case)?;
-    let judge = |sources: &[Source<'_>]| follow_with(registry, case, &Source::inputs(sources), options);
+    let judge = |sources: &[Source<'_>]| follow_within_bound(registry, case, &Source::inputs(sources), options);
     // The inputs were just read, so only their size can be a reason not to hold them in memory.
     let Ok(shorter) = Source::with_texts(inputs, |sources| shrink(&header, sources, LONGEST, judge)) else {
         return Ok(format!("not shortened: `--shrink` takes files of up to {} MiB", proofmark_input::LARGEST >> 20));

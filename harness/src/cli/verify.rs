@@ -8,13 +8,14 @@ use super::args::{Verify, defaults};
 use super::conform::Planned;
 use super::depth::Depth;
 use super::mutants::{Effort, Shown};
-use super::output::{BAD, DOUBT, GOOD};
+use super::output::{BAD, DOUBT, GOOD, plain_lines};
 use super::session::Session;
 use super::{CommandResult, Failure, conform, drivers, exit, human, interrupt, mutants, panics};
 use proofmark_check::verdict::{Verdict, violation_code};
 use proofmark_conform::links::{Link, Plan};
-use proofmark_registry::corpus::{self, CORPUS, PinnedResult};
-use proofmark_registry::internal::driver;
+use proofmark_registry::corpus::{self, CORPUS};
+use proofmark_registry::internal::pin::{self, Pin};
+use proofmark_registry::internal::{Status, driver};
 use proofmark_registry::labels::label;
 use proofmark_registry::replay::load;
 use proofmark_registry::{Case, InputError, ModelEntry, Registry};
@@ -220,30 +221,40 @@ fn replay_corpus(session: &mut Session<'_>, files: &[PathBuf]) -> CommandResult 
             .map_err(|panicked| Failure::Internal(format!("while replaying {}: {panicked}", file.display())));
         let Some(Some((found, text))) = session.attempt(judged.flatten()) else { continue };
         code = exit::worse(code, found);
-        session.leave_undone(format!("the pinned counterexample {} did not pass: {text}", file.display()));
-        if session.json() {
-            session.json_line(&json!({ "pinned": file.display().to_string(), "failure": text }))?;
+        let file = file.display();
+        let (field, style) = if found == exit::OK {
+            session.reservations.add(format!("{file}: {text}"));
+            ("reservation", DOUBT)
         } else {
-            session.out.line(format_args!("{BAD}pinned{BAD:#}      {}: {text}", file.display()));
+            session.leave_undone(format!("the pinned counterexample {file} did not pass: {text}"));
+            ("failure", BAD)
+        };
+        if session.json() {
+            session.json_line(&json!({ "pinned": file.to_string(), field: text }))?;
+        } else {
+            session.out.line(format_args!("{style}pinned{style:#}      {file}: {}", plain_lines(&text)));
         }
     }
     Ok(code)
 }
 
-/// Replays a pinned counterexample. Returns the exit code and the reason, unless it passes.
+/// Replays a pinned counterexample. Returns the exit code and the reason, unless it passes without a reservation.
 fn judge_pin(session: &Session<'_>, file: &Path) -> Result<Option<(u8, String)>, Failure> {
-    let (saved, _) = load(session.registry, file)?;
-    // The replay of a driver can be interrupted, and has more verdicts than `PinnedResult`.
+    let (saved, case) = load(session.registry, file)?;
     if saved.kind == driver::KIND {
         return drivers::replay::judge_pin(session, file, &saved);
     }
-    Ok(match corpus::judge(session.registry, file)? {
-        PinnedResult::Holds => None,
-        PinnedResult::Fails { property, kind, why } => {
+    let file = file.display();
+    let judged = pin::judge(session.registry, &saved, &case);
+    Ok(match judged.map_err(|error| Failure::Usage(format!("{file}: {error}")))? {
+        Pin::Judged(Status::Passes { reservation }) => reservation.map(|clause| (exit::OK, clause)),
+        Pin::Judged(Status::Fails(why)) => {
             let why = why.map_or_else(String::new, |why| format!(": {why}"));
-            Some((violation_code(&kind), format!("{} fails again{why}", label(&property))))
+            Some((violation_code(&saved.kind), format!("{} fails again{why}", label(&saved.property))))
         }
-        PinnedResult::Blind(why) => Some((exit::SURVIVED, format!("its planted bug is no longer caught: {why}"))),
+        Pin::Judged(Status::Stale(why)) => Some((exit::VACUOUS, why)),
+        Pin::Judged(Status::Undecided(why)) => Some((exit::INCOMPLETE, why)),
+        Pin::Blind(why) => Some((exit::SURVIVED, format!("its planted bug is no longer caught: {why}"))),
     })
 }
 

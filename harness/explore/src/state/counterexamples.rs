@@ -5,7 +5,7 @@ use crate::RequestError;
 use crate::view::{CounterexampleView, KeptRow, KeptView, StartView};
 use proofmark_input::{self as input, Kind};
 use proofmark_registry::Case;
-use proofmark_registry::internal::driver;
+use proofmark_registry::internal::{Recheck, Status, driver};
 use proofmark_registry::labels::label;
 use proofmark_registry::replay::{self, Replay, ReplayedScript, ScriptVerdict};
 use proofmark_registry::store::{self, Saved};
@@ -86,7 +86,7 @@ impl ExplorerState {
         if saved.kind == driver::KIND {
             return self.driver_path(saved);
         }
-        let replayed = case.subject.replay(&saved);
+        let Recheck { exact: replayed, status } = Recheck::of(&*case.subject, &saved);
         let (verdict, words) = match &replayed {
             Replay::Reproduced(_) => ("reproduced", format!("`{}` is violated", label(&saved.property))),
             Replay::Harmless(why) => ("harmless", format!("no longer fails: {why}")),
@@ -95,6 +95,13 @@ impl ExplorerState {
                 "changed",
                 format!("model changed at step {step}: {}", replay::departed(&saved, *step, departure).join(" ")),
             ),
+        };
+        let still_fails = format!("the file's actions still violate `{}`", label(&saved.property));
+        let (verdict, words) = match (status, &replayed) {
+            (Status::Fails(_), Replay::Changed { .. }) => (verdict, format!("{still_fails}; {words}")),
+            (Status::Fails(_), Replay::Harmless(_) | Replay::Undecided(_)) => ("changed", still_fails),
+            (Status::Stale(why) | Status::Passes { reservation: Some(why) }, _) => (verdict, format!("{why}; {words}")),
+            _ => (verdict, words),
         };
         let explanation = match replayed {
             Replay::Reproduced(Some(why)) => Some(why),

@@ -2,10 +2,11 @@
 
 use super::script::{ActionPattern, Line, Script, Statement};
 use super::{
-    Branch, DeadEnd, Departure, MAX_SEARCHED, Path, Replay, SAFETY_KINDS, enabled_in, enabled_there, end_of,
-    judge_among, path, successors, too_many,
+    Branch, DeadEnd, Departure, MAX_SEARCHED, Path, Replay, SAFETY_KINDS, enabled_in, enabled_there, end_of, path,
+    successors, too_many,
 };
 use proofmark_check::Step;
+use proofmark_check::behaviour::judge_among;
 use proofmark_vocabulary::{Change, Describe, Temporal};
 use std::collections::BTreeSet;
 
