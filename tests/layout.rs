@@ -1,4 +1,4 @@
-//! Every test and every debug assertion in the workspace runs.
+//! Every test in the workspace runs, and so does every debug assertion in a folder `src`.
 //!
 //! To save time, manifests turn off the test executables and doc tests that would be empty, and a package's files in
 //! `tests/` are modules of one executable. Cargo does not warn of a test that is added where it no longer looks.
