@@ -114,8 +114,8 @@ impl Round<'_> {
         self.context.conditions().adopted = None;
 
         // libtest would drop the text of `eprintln!` if the test passes.
-        let line = format!("warning: a thread has panicked, but no step of {} repeats that", link.name);
-        let _ = writeln!(io::stderr(), "{line}: {}", plain(&stray.text));
+        let warning = format!("warning: a thread has panicked, but no step of {} repeats that", link.name);
+        let _ = writeln!(io::stderr(), "{warning}: {}", plain(&stray.text));
         None
     }
 

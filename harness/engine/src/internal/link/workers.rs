@@ -189,7 +189,7 @@ impl Round {
         let limit = self.context.memory_limit();
         let growth = resident.saturating_sub(watched.memory_before);
         // The search stops at the limit, so only a call that does not return gets this far.
-        let margin = limit / 8;
+        let margin = (limit / 8).max(MIN_MARGIN);
         let is_beyond_limit = growth > margin && resident.saturating_sub(limit) > margin;
         if is_beyond_limit || (watched.waited > timeout && growth > MAX_GROWTH_OF_HANG) {
             let message = format!(
@@ -257,6 +257,8 @@ const TICK: Duration = Duration::from_millis(25);
 const GRACE: Duration = Duration::from_secs(1);
 /// The stack of a main thread on Linux.
 const STACK_BYTES: usize = 8 << 20;
+/// Growth of the process during one call that other tests of the program may well cause.
+const MIN_MARGIN: u64 = 256 << 20;
 /// Growth of the process during a hang, beyond which its thread cannot be left behind.
 const MAX_GROWTH_OF_HANG: u64 = 1 << 30;
 const NO_THREAD: &str = "cannot start a thread for the runs; set fewer `threads`";
