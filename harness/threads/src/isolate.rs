@@ -126,12 +126,12 @@ fn supervise(
 
         let limit = memory_limit(&test.options);
         if memory::resident() > limit {
-            let text = format!(
+            let message = format!(
                 "a process needs more than {} (`max_memory`). A call may allocate without limit, or leak memory in \
                  each interleaving.",
                 bytes(limit)
             );
-            return Err(Failure::new(Kind::Incomplete, text));
+            return Err(Failure::new(Kind::Incomplete, message));
         }
 
         let previous = mem::replace(&mut executions, lock(shared).executions);

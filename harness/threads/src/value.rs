@@ -265,10 +265,10 @@ mod tests {
         ManuallyDrop::new(Value { id: value.id }).replace(call.number())
     }
 
-    fn assert_race<T>(test: Threads<T>, text: &str) {
+    fn assert_race<T>(test: Threads<T>, expected: &str) {
         let panic = catch_unwind(AssertUnwindSafe(|| test.run())).expect_err("the test passes");
         let message = panic.downcast::<String>().unwrap();
-        assert!(message.contains("has a data race") && message.contains(text), "{message}");
+        assert!(message.contains("has a data race") && message.contains(expected), "{message}");
     }
 
     #[test]

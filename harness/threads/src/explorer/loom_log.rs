@@ -214,12 +214,12 @@ fn user_frames(backtrace: &str) -> Option<(String, Vec<Frame<'_>>)> {
 
 /// Describes the frame of a backtrace that calls loom, unless it belongs to this crate.
 fn caller_of_loom(backtrace: &str) -> Option<String> {
-    let (callee, callers) = user_frames(backtrace)?;
+    let (method, callers) = user_frames(backtrace)?;
     let caller = callers.first()?;
-    let text = format!("`{callee}` in {}{}", caller.function, caller.place);
+    let text = format!("`{method}` in {}{}", caller.function, caller.place);
     // Only its caller tells the uses of a wrapper apart.
     Some(match callers.get(1) {
-        Some(outer) if caller.name().contains(&callee) => {
+        Some(outer) if caller.name().contains(&method) => {
             format!("{text}, called by {}{}", outer.function, outer.place)
         }
         _ => text,
