@@ -143,8 +143,8 @@ fn supervise(
         }
         if idle_time >= timeout {
             let time = duration(timeout.as_secs_f64());
-            let text = format!("an interleaving hangs: it has not ended after {time} (`run_timeout`)");
-            return Err(Failure::new(Kind::Hang, text));
+            let message = format!("an interleaving hangs: it has not ended after {time} (`run_timeout`)");
+            return Err(Failure::new(Kind::Hang, message));
         }
     }
 }

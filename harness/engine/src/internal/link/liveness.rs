@@ -26,8 +26,8 @@ pub(super) fn unmet_need(
         return None;
     }
     let incoming = LazyCell::new(|| incoming(graph, is_taken));
-    goals(context, is_taken).find_map(|Goal { property, is_goal, pending }| {
-        let needed = needed_actions(&incoming, is_goal, is_unseen);
+    goals(context, is_taken).find_map(|Goal { property, is_met, pending }| {
+        let needed = needed_actions(&incoming, is_met, is_unseen);
         let action = pending.into_iter().find_map(|state| needed[state as usize])?;
         Some(Need { property, action })
     })
@@ -37,8 +37,8 @@ pub(super) fn unmet_need(
 pub(super) fn missed_goal(context: &Context, is_taken: &dyn Fn(&Edge) -> bool) -> Option<&'static str> {
     let graph = &context.graph;
     let is_usable = |edge: &Edge| !graph.usage(edge.action).is_excluded();
-    for Goal { property, is_goal, pending } in goals(context, is_taken) {
-        let has_goal = |states: &[StateId]| states.iter().any(|&state| is_goal[state as usize]);
+    for Goal { property, is_met, pending } in goals(context, is_taken) {
+        let has_goal = |states: &[StateId]| states.iter().any(|&state| is_met[state as usize]);
         if !has_goal(&pending) && has_goal(&reach(graph, pending, &is_usable)) {
             return Some(property);
         }
@@ -50,7 +50,7 @@ pub(super) fn missed_goal(context: &Context, is_taken: &dyn Fn(&Edge) -> bool) -
 struct Goal {
     property: &'static str,
     /// Whether each state meets it.
-    is_goal: Vec<bool>,
+    is_met: Vec<bool>,
     /// The states in which a run has waited for it, and those that have ended such a wait.
     pending: Vec<StateId>,
 }
@@ -74,9 +74,9 @@ fn goals(context: &Context, is_taken: &dyn Fn(&Edge) -> bool) -> impl Iterator<I
             }
             _ => return None,
         };
-        let is_goal: Vec<_> = (0..graph.states().len() as StateId).map(|state| holds(goal, state)).collect();
-        let pending = reach(graph, starts, &|edge| is_taken(edge) && !is_goal[edge.from as usize]);
-        Some(Goal { property: claim.name, is_goal, pending })
+        let is_met: Vec<_> = (0..graph.states().len() as StateId).map(|state| holds(goal, state)).collect();
+        let pending = reach(graph, starts, &|edge| is_taken(edge) && !is_met[edge.from as usize]);
+        Some(Goal { property: claim.name, is_met, pending })
     })
 }
 
