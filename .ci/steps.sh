@@ -116,6 +116,12 @@ build_once() {
     export CARGO_INCREMENTAL=0
     # rustc allocates with jemalloc, and is about 5% faster with huge pages. Many kernels provide them only on request.
     [ ! -d /sys/kernel/mm/transparent_hugepage ] || export MALLOC_CONF=thp:always,metadata_thp:always
+    # Fault tests start hundreds of Python processes, and a shim of pyenv takes several times as long as Python's start.
+    if [[ $(command -v python3) == */shims/python3 ]]; then
+        mkdir "$notes/bin"
+        ln -s "$(python3 -c 'import sys; print(sys.executable)')" "$notes/bin/python3"
+        PATH="$notes/bin:$PATH"
+    fi
     # These would make the tests check less, or accept whatever they get.
     unset PROOFMARK_ONLY PROOFMARK_PLAN PROOFMARK_SEED PROOFMARK_SEEDS PROOFMARK_DEEP TRYCMD SNAPSHOTS RECORD_RELEASE
 }
