@@ -124,9 +124,7 @@ impl Probe<'_> {
     /// Raises each constant that already has its largest value.
     fn beyond_domains(&self) -> Option<String> {
         // A panic is weak evidence, and must not overrule a guard that refuses the event.
-        let explanation = self.diverged.found.divergence.as_ref()?.explanation.as_ref()?;
-        let guards = self.case.subject.model().guards();
-        if guards.iter().any(|guard| explanation.contains(&format!("({guard})"))) {
+        if self.is_refused_by_guard() {
             return None;
         }
 
@@ -152,6 +150,11 @@ impl Probe<'_> {
 
     fn follow(&self, changed: &[Change]) -> Reach {
         let Ok(Some(model)) = panics::isolate(|| self.build(changed)) else { return Reach::NoFurther };
+        // A further process could take the step that the guard forbids to the real ones.
+        if self.is_refused_by_guard() && initial_value(&model) != initial_value(&self.case.subject.model()) {
+            return Reach::NoFurther;
+        }
+
         let result = match panics::isolate(|| follow_with(self.case.model, &model, self.inputs, &self.options)) {
             Ok(Ok(result)) => result,
             Ok(Err(_)) => return Reach::NoFurther,
@@ -170,6 +173,12 @@ impl Probe<'_> {
             (Some(now), Some(before)) if now.events > before.events => Reach::Events(now.events),
             _ => Reach::NoFurther,
         }
+    }
+
+    fn is_refused_by_guard(&self) -> bool {
+        let explanation = self.diverged.found.divergence.as_ref().and_then(|event| event.explanation.as_ref());
+        let guards = self.case.subject.model().guards();
+        explanation.is_some_and(|text| guards.iter().any(|guard| text.contains(&format!("({guard})"))))
     }
 
     /// Returns whether the event that diverged names a kind of action that the constants had turned off.
@@ -207,7 +216,11 @@ impl Reach {
     }
 }
 
+fn initial_value(model: &AnyModel) -> Option<Value> {
+    model.init_states().first().map(|state| model.value(state))
+}
+
 /// The limit of each further search, as in [`TraceOptions::max_states`]. It keeps the report of a real divergence fast.
-const MAX_STATES: usize = 10_000;
+const MAX_STATES: usize = 1_000;
 /// A constant is raised by this amount or doubled, as far as its domain allows.
 const LARGE_RAISE: i64 = 16;
