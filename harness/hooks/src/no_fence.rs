@@ -19,6 +19,11 @@ impl Fence {
         None
     }
 
+    /// Returns `false`.
+    pub fn appends(_descriptor: i32) -> bool {
+        false
+    }
+
     /// Does nothing.
     pub fn note_discarded(_path: &Path) {}
 }

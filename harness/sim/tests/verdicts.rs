@@ -316,7 +316,7 @@ fn a_history_that_cannot_be_checked_is_not_ok() {
 
     let mistyped = simulation(|cluster| {
         cluster.server("a", forever);
-        cluster.clients(1, workload::counter(), async |_| Ok(()), async |(), _| Ok(Reply::ok(Value::NIL)));
+        cluster.clients(1, workload::counter(), async |_| Ok(()), async |(), _| Ok(Reply::ok(Value::list([1]))));
     });
     assert_eq!(mistyped.run().rule(), Some("workload"));
 }

@@ -74,6 +74,11 @@ impl Fence {
         State::current()?.refusal.get().cloned()
     }
 
+    /// Returns whether a `write` to a real file only appends, as to a log. The fence allows that.
+    pub fn appends(descriptor: i32) -> bool {
+        changes::appends(descriptor)
+    }
+
     /// Tells the user, once in a test, that the writes to a real file are discarded.
     pub fn note_discarded(path: &Path) {
         if let Some(state) = State::current() {

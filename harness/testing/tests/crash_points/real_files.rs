@@ -104,18 +104,18 @@ fn a_polling_thread_for_which_the_code_waits_creates_nothing() {
 }
 
 #[test]
-fn a_descriptor_from_outside_changes_its_file_only_if_that_is_named() {
+fn a_descriptor_from_outside_overwrites_its_file_only_if_that_is_named() {
     let real = Real::new();
     let using = |change: fn(File) -> io::Result<()>| {
-        let file = File::options().append(true).open(real.file()).unwrap();
+        let file = File::options().write(true).open(real.file()).unwrap();
         doing(move || change(file).unwrap())
     };
-    using(|mut file| file.write_all(b" log")).run();
+    using(|mut file| file.write_all(b"gra")).run();
     fails(using(|file| file.set_len(0)), &["is incomplete: the code calls `ftruncate` for the real"]);
     real.assert_unchanged();
 
-    using(|mut file| file.write_all(b" log")).real_files([real.file()]).run();
-    assert_eq!(fs::read_to_string(real.file()).unwrap(), "precious log");
+    using(|mut file| file.write_all(b"gra")).real_files([real.file()]).run();
+    assert_eq!(fs::read_to_string(real.file()).unwrap(), "gracious");
 }
 
 #[test]

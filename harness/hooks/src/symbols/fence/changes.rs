@@ -101,8 +101,24 @@ fn check_descriptor(call: &str, descriptor: c_int) -> Option<io::Error> {
             return Some(refuse(&fence, &path));
         }
         // The thread may only write a log, which is no reason to fail the test.
+        if appends(descriptor) {
+            return None;
+        }
         fence.note_discarded(&path);
         Some(ErrorKind::PermissionDenied.into())
+    })
+}
+
+/// Returns whether a `write` to a real file would keep all its data.
+pub(super) fn appends(descriptor: c_int) -> bool {
+    outside(|| {
+        // The size comes first, since another thread may append meanwhile.
+        let Ok(metadata) = fs::metadata(format!("/proc/self/fd/{descriptor}")) else { return false };
+        // SAFETY: The call takes only numbers.
+        let position = unsafe { libc::lseek(descriptor, 0, libc::SEEK_CUR) };
+        // SAFETY: The command has no argument.
+        let flags = unsafe { libc::fcntl(descriptor, libc::F_GETFL) };
+        flags & libc::O_APPEND != 0 || u64::try_from(position).is_ok_and(|position| position >= metadata.len())
     })
 }
 

@@ -30,8 +30,11 @@ pub(super) fn refuse(escape: Escape<'_>) -> Option<io::Error> {
         Escape::Real(call, descriptor) => {
             let target = target(descriptor).filter(|target| !is_harmless(target))?;
             if matches!(call, "write" | "writev") && may_be_log(descriptor, &target) {
+                world::try_with(|world| world.real_logs.insert(target.clone()));
+                if Fence::appends(descriptor) {
+                    return None;
+                }
                 Fence::note_discarded(&target);
-                world::try_with(|world| world.real_logs.insert(target));
                 return Some(ErrorKind::PermissionDenied.into());
             }
             let remedy = if target.is_absolute() { REAL_FILE } else { REAL_OTHER };
@@ -64,7 +67,7 @@ pub(crate) fn note_large_file(error: &io::Error) {
 }
 
 /// Ends the run if a host reads or looks up a real file that hosts have written to. Such a file is no mere log, and
-/// it lacks their data.
+/// its data would survive every crash.
 pub(super) fn check_access(path: &Path) {
     if world::with(|world| world.real_logs.contains(path)) {
         note(format_args!("uses the real {}, to which a host has written. {REAL_FILE}", path.display()));
