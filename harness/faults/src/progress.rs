@@ -56,7 +56,9 @@ impl Progress {
             if is_stall && gap.end < gap.start + limit + record.delays.within(&gap) {
                 // An update that ends the gap has come in time. Without one, nothing is known.
                 if gap.end == stretch.end {
-                    let (start, end, delay) = (seconds(gap.start), seconds(gap.end), record.delays.describe(&gap));
+                    let start = seconds(gap.start);
+                    let end = seconds(gap.end);
+                    let delay = record.delays.describe(&gap);
                     progress.starved = Some(format!("No update succeeded from {start} to {end}, but {delay}. {BUSY}"));
                 }
                 continue;

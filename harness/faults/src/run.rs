@@ -410,7 +410,9 @@ impl Runner<'_> {
         let left_out = site.left_out(plan);
         notes.extend(left_out.iter().map(LeftOut::explain));
         notes.extend(self.aim.notes(!self.test.steps.is_empty()));
-        notes.extend(self.remark_on_load(now).filter(|_| !is_starved));
+        if !is_starved {
+            notes.extend(self.remark_on_load(now));
+        }
         notes.append(&mut self.notes);
         let nemesis = &self.test.nemesis;
         let faults = std::mem::take(&mut self.faults);

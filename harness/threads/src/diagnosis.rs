@@ -50,7 +50,10 @@ pub(crate) fn of_unwinding(payload: &(dyn Any + Send)) -> Failure {
 /// Blames our own pause in a write, if there is one. Its thread may hold a lock or a thread-local of std, which the
 /// others cannot get while they run on the same real thread.
 pub(crate) fn of_pause(explorer: &dyn Explorer) -> Option<Failure> {
-    let place = value::unfinished_write().filter(|_| explorer.shares_thread())?;
+    if !explorer.shares_thread() {
+        return None;
+    }
+    let place = value::unfinished_write()?;
     Some(Failure { blocking_write: Some(place), ..Failure::new(Kind::Hang, "a pause in a write blocks all threads") })
 }
 

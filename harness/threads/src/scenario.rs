@@ -35,7 +35,7 @@ pub(crate) enum Mode {
 /// The reason why a pin cannot run.
 pub(crate) enum PinError {
     Invalid(&'static str),
-    /// It names a call that the test does not have.
+    /// The scenario names a call that the test does not have.
     Stale(String),
 }
 

@@ -1,4 +1,4 @@
-//! What a test program prints and leaves behind.
+//! Tests of a test program's output and temporary files.
 
 use crate::histories::counter;
 use proofmark_threads::{Threads, Value};

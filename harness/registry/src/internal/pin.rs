@@ -9,7 +9,7 @@ use crate::{Case, InputError, Registry};
 pub enum Pin {
     /// The verdict on its actions.
     Judged(Status),
-    /// It no longer fails with its planted bug, for this reason.
+    /// The reason why the pin no longer fails with its planted bug.
     Blind(String),
 }
 

@@ -318,7 +318,8 @@ fn shared(seed: u64) -> Arc<Shared> {
 const HOST: usize = 0;
 /// Time between a crash and the next start.
 const DOWNTIME_MS: u64 = 1_000;
-/// It is short, since correct code may wait until the clock has caught up.
+/// Time before `create` to which the wall clock is set back. Correct code may wait until the clock has caught up, so
+/// this time is short.
 const BEFORE_CREATION_MS: u64 = 10_000;
 const STARVING: &str = "a thread of the code polls while another is ready to run. It cannot be interrupted, since it \
                         holds a pthread lock or the test has an allocator of its own. Let the loop sleep or yield.";

@@ -62,9 +62,9 @@ pub(crate) enum Cause {
     Network,
     /// It could go on, but lets the other threads run first.
     Preemption,
-    /// It is held at a change or a sync.
+    /// The thread is held at a change or a sync.
     Overtaken,
-    /// It has polled for long.
+    /// The thread has polled for a long time.
     Polling,
 }
 

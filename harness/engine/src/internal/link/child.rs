@@ -81,6 +81,7 @@ fn next_task(previous: Option<Task>, death: &Death, is_late: bool) -> Result<Tas
         (Phase::Shrink, Some(shortest)) if shortest.script.len() < previous.shortest.script.len() => {
             Ok(Task { phase, shortest, ..previous })
         }
+        // A run that avoided the fatal call may die in its drop instead. Shrinking is repeated once without that drop.
         (Phase::Shrink, Some(found)) if found.call == Call::Drop && !previous.shortest.skips_drop => {
             Ok(Task { phase, shortest: FatalCall { skips_drop: true, ..previous.shortest }, ..previous })
         }
