@@ -288,8 +288,8 @@ impl Test<'_> {
         // The file has only the actions. All their faults are tried again, so it survives a change of the code's calls.
         let path = failure.path();
         if let Ok(run) = search.record_path(&path) {
-            let explanation = [vec![headline], pins::needs(failure)].concat().join("\n");
-            let divergence = search.link.divergence(&path, &run.ended, symptom, explanation);
+            let mut divergence = search.link.divergence(&path, &run.ended, symptom, headline);
+            divergence.needs = pins::needs(failure);
             lines.push(test::save(&search.link.link().name, &divergence));
         }
         lines.join("\n")

@@ -209,6 +209,9 @@ fn a_pin_finds_its_bug_again_and_passes_after_the_fix() {
 fn a_pin_is_vacuous_without_its_fault_or_its_action() {
     let report = fails(with_bug(Bug::SyncRetried).all_faults(), &["saved as: "]);
     let file = report.lines().find_map(|line| line.strip_prefix("saved as: ")).unwrap();
+    // This failure has the same actions, but needs no optional fault.
+    assert!(!fails(with_bug(Bug::NoSync), &["saved as: "]).contains(file));
+
     let pinned = |file| driver(Some(Bug::SyncRetried)).pin(file).reopen(|| Ok(Log::open(Some(Bug::SyncRetried))?));
     fails(pinned(file), &["is vacuous: the pin", "It needs the fault `DiscardingSync`"]);
 

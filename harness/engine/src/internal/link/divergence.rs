@@ -29,6 +29,8 @@ pub struct Divergence {
     pub failure: Failure,
     /// Sentences about its shrinking and its repetitions.
     pub remarks: Vec<String>,
+    /// Sentences about the faults that it needs besides its steps.
+    pub needs: Vec<String>,
     /// The file, if the run is one of the driver's pins.
     pub pinned_in: Option<PathBuf>,
 }
@@ -43,7 +45,7 @@ impl Divergence {
         {
             remarks.push(OMITTED_VARIABLE.to_owned());
         }
-        Self { transcript, failure, remarks, pinned_in: None }
+        Self { transcript, failure, remarks, needs: Vec::new(), pinned_in: None }
     }
 
     pub(super) fn verdict(self) -> Verdict {
@@ -115,12 +117,23 @@ impl Divergence {
             steps.push(Step { action: step.request.clone(), kind: step.kind.clone(), state: step.state.clone() });
         }
 
+        // A pin reads these lines, so failures that differ only in them must not replace each other's files.
+        let mut identity = self.failure.rule.name().to_owned();
         let mut explanation = self.explanation();
+        for need in &self.needs {
+            identity += need;
+            let _ = write!(explanation, "\n{need}");
+        }
         for remark in self.remarks.iter().filter(|remark| remark.starts_with(FLAKY)) {
+            identity += FLAKY;
             let _ = write!(explanation, "\n{remark}");
         }
+
+        let request = request(name, &Options::default());
         let found = Counterexample { steps, back_to: None, explanation: Some(explanation) };
-        counterexample_file::keep(&request(name, &Options::default()), self.failure.rule.name(), KIND, found)
+        let id = counterexample_file::id(&request, &identity, &found);
+        let (_, saved) = counterexample_file::keep(&request, self.failure.rule.name(), KIND, found);
+        (id, saved)
     }
 }
 
