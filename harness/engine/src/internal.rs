@@ -5,6 +5,7 @@ pub mod failure;
 pub mod isolation;
 pub mod kind;
 pub mod link;
+pub mod pool;
 pub mod search;
 pub mod steps;
 pub mod store;

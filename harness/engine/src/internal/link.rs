@@ -13,6 +13,7 @@
 //! | `exact`, `filter` | the states that comparisons get, and the comparisons, which remove candidates |
 //! | `machine`, `code` | where the user's closures run, and the closures |
 //! | `inbox`, `thread_tags`, `panics` | the panics of a run, those of other threads, and the hook |
+//! | `catcher` | that hook for tools without a link |
 //! | `map`, `plan` | where the code has been, and what a run requests next |
 //! | `conditions`, `journal`, `run` | what runs adapt to the code, their notes in a child process, and one run |
 //! | `workers`, `experiments` | many runs on several threads, hangs, and whether a run is to blame |
@@ -23,6 +24,7 @@
 //! | `last_words`, `child` | code that ends the test's own process, or a child process |
 
 mod candidates;
+mod catcher;
 pub(crate) mod child;
 mod code;
 mod conditions;
@@ -57,6 +59,7 @@ mod thread_tags;
 mod transcript;
 mod workers;
 
+pub use catcher::Catcher;
 pub use divergence::{Divergence, KIND};
 pub use incarnation::{Ended, Incarnation, RecoveringLink, Start};
 pub use machine::{Machine, Path, Stage};

@@ -44,7 +44,7 @@ impl ModelCheck<'_> {
 }
 
 /// Returns the request under which a test saves its counterexamples.
-pub(super) fn request(name: &str, options: &Options) -> CheckRequest {
+pub fn request(name: &str, options: &Options) -> CheckRequest {
     CheckRequest {
         model: name_in_files(name).to_owned(),
         // A registry gives this bound to a model that has none, and can so replay the counterexample.

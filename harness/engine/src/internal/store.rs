@@ -2,6 +2,8 @@
 
 use proofmark_check::counterexample_file::Saved;
 use proofmark_check::internal::{WriteError, write_atomically};
+use std::fs::File;
+use std::io::Read as _;
 use std::path::{Path, PathBuf};
 
 /// Returns the directory of the counterexamples of a project.
@@ -21,6 +23,34 @@ pub fn path(directory: &Path, id: &str) -> PathBuf {
 pub fn write(directory: &Path, id: &str, saved: &Saved) -> Result<(), WriteError> {
     let text = serde_json::to_string_pretty(saved).unwrap_or_default() + "\n";
     ensure_content(&path(directory, id), &text)
+}
+
+/// Reads a pinned failure.
+///
+/// # Errors
+/// With a clause that says why it cannot be read.
+pub fn read_pin(file: &Path) -> Result<Saved, String> {
+    let mut bytes = Vec::new();
+    File::open(file)
+        .and_then(|file| file.take(MAX_PIN_BYTES + 1).read_to_end(&mut bytes))
+        .map_err(|error| error.to_string())?;
+    if bytes.len() as u64 > MAX_PIN_BYTES {
+        return Err(format!("it is larger than {} MiB", MAX_PIN_BYTES >> 20));
+    }
+
+    // UTF-16 without a byte order mark can be valid UTF-8, with zeros between the letters.
+    let text = str::from_utf8(&bytes).ok().filter(|text| !text.contains('\0')).ok_or("it is not encoded in UTF-8")?;
+    serde_json::from_str(text.trim_start_matches('\u{feff}'))
+        .map_err(|error| format!("it is no saved failure: {error}"))
+}
+
+/// Saves a failure that can be pinned, and returns the lines about its file. An error is only reported, so that it does
+/// not hide the failure.
+pub fn save_pin(id: &str, saved: &Saved) -> String {
+    match save_for_test(id, saved) {
+        Ok(file) => format!("saved as: {}\nTo repeat it first, copy that file and add `.pin(FILE)`.", file.display()),
+        Err(error) => format!("not saved: {error}"),
+    }
 }
 
 /// Saves the counterexample of a test, and returns its path.
@@ -53,3 +83,5 @@ pub fn is_valid_name(name: &str) -> bool {
     let is_allowed = |c: char| c.is_ascii_alphanumeric() || "-_.".contains(c);
     !name.is_empty() && !name.starts_with(['-', '.']) && name.chars().all(is_allowed)
 }
+
+const MAX_PIN_BYTES: u64 = 64 << 20;

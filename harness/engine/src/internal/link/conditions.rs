@@ -1,7 +1,7 @@
 //! The conditions of a link's runs, which adapt to what the code does.
 
 use super::thread_tags;
-use proofmark_check::memory;
+use crate::internal::pool;
 use std::collections::BTreeSet;
 use std::time::Duration;
 
@@ -27,15 +27,10 @@ impl Conditions {
 
     /// Returns the resident memory at which the runs must end. `stated` is the user's `max_memory`.
     pub(super) fn memory_limit(&mut self, stated: Option<u64>) -> u64 {
-        *self.memory_limit.get_or_insert_with(|| {
-            stated.or_else(memory::safe_share).unwrap_or(u64::MAX).max(memory::resident() + MIN_ALLOWANCE)
-        })
+        *self.memory_limit.get_or_insert_with(|| pool::memory_limit(stated))
     }
 }
 
 /// The times in which another thread reacts, usually and on a busy machine.
 pub(super) const SHORT_WAIT: Duration = Duration::from_millis(5);
 pub(super) const LONG_WAIT: Duration = Duration::from_millis(100);
-
-/// Memory that the runs get even if the model's states or other tests have used up the limit.
-const MIN_ALLOWANCE: u64 = 256 << 20;

@@ -9,13 +9,12 @@ use super::run::{Context, Mode};
 use super::shrink::run_at_each_pace;
 use super::transcript::{Rule, Transcript};
 use super::{Link, Verdict};
+use crate::internal::store::read_pin;
 use proofmark_check::counterexample_file::{SCHEMA, Saved};
 use proofmark_check::internal::debug_line;
 use proofmark_check::{AnyAction, Watch, state_text};
 use proofmark_vocabulary::{Describe, Model};
 use std::collections::HashMap;
-use std::fs::File;
-use std::io::Read as _;
 use std::path::Path;
 
 /// The result of repeating a saved failure.
@@ -49,7 +48,7 @@ pub(super) fn judge(
     reservations: &mut Vec<String>,
     watch: &dyn Watch,
 ) -> Result<Option<Verdict>, String> {
-    let replayed = read(file).and_then(|saved| replay(link, &saved, watch));
+    let replayed = read_pin(file).and_then(|saved| replay(link, &saved, watch));
     Ok(match replayed.map_err(|error| format!("cannot use the pin {}: {error}", file.display()))? {
         Replay::Passes { path, disabled, .. } => {
             reservations.extend(disabled.map(|clause| format!("the pin {} ends early: {clause}", file.display())));
@@ -176,25 +175,9 @@ fn is_disabled_after(context: &Context, record: &Record, action: &AnyAction) -> 
 impl Link {
     /// Returns the pins that can be read, each with the explanation of its failure.
     pub fn pin_explanations(&self) -> impl Iterator<Item = (&Path, String)> {
-        self.options.pins.iter().filter_map(|file| Some((file.as_path(), read(file).ok()?.explanation?)))
+        self.options.pins.iter().filter_map(|file| Some((file.as_path(), read_pin(file).ok()?.explanation?)))
     }
-}
-
-fn read(file: &Path) -> Result<Saved, String> {
-    let mut bytes = Vec::new();
-    File::open(file)
-        .and_then(|file| file.take(MAX_BYTES + 1).read_to_end(&mut bytes))
-        .map_err(|error| error.to_string())?;
-    if bytes.len() as u64 > MAX_BYTES {
-        return Err(format!("it is larger than {} MiB", MAX_BYTES >> 20));
-    }
-
-    // UTF-16 without a byte order mark can be valid UTF-8, with zeros between the letters.
-    let text = str::from_utf8(&bytes).ok().filter(|text| !text.contains('\0')).ok_or("it is not encoded in UTF-8")?;
-    serde_json::from_str(text.trim_start_matches('\u{feff}'))
-        .map_err(|error| format!("it is no saved failure: {error}"))
 }
 
 /// Number of runs in which random code may follow a pin, or fail again.
 const TRIES: usize = 100;
-const MAX_BYTES: u64 = 64 << 20;

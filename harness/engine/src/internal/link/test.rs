@@ -52,18 +52,14 @@ pub fn warn(weaknesses: &[String]) {
     }
 }
 
-/// Saves a failure, and returns the lines about its file. An error is only reported, so that it does not hide the
-/// failure.
+/// Saves a failure unless it is pinned, and returns the lines about its file.
 pub fn save(name: &str, divergence: &Divergence) -> String {
     if let Some(file) = &divergence.pinned_in {
         return format!("pinned in: {}", file.display());
     }
 
     let (id, saved) = divergence.saved(name);
-    match store::save_for_test(&id, &saved) {
-        Ok(file) => format!("saved as: {}\nTo repeat it first, copy that file and add `.pin(FILE)`.", file.display()),
-        Err(error) => format!("not saved: {error}"),
-    }
+    store::save_pin(&id, &saved)
 }
 
 /// An observer that prints the progress of a slow test, at growing intervals.
