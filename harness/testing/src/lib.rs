@@ -45,6 +45,7 @@
 //! | --- | --- | --- |
 //! | `crash-points` | the module `crash_points`, which tests the recovery of a driver's code on a simulated disk | `docs/how-to/crash-points.md` |
 //! | `loom`, `shuttle`, `threads` | the module `threads`, which checks a concurrent object under loom, under shuttle or on real threads | `docs/how-to/threads.md` |
+//! | `nodes` | the module `nodes`, which tests the nodes of a protocol against a specification, without a model | `docs/how-to/nodes.md` |
 //! | `sim` | the module `sim`, which runs a tokio service under faults; `crash-points` includes it | `docs/how-to/tokio.md` |
 //!
 //! `mimalloc` makes that allocator the global one, and needs a C compiler. It speeds up models whose states have maps
@@ -55,6 +56,8 @@
 pub use proofmark_check::actors::Actors;
 #[doc(inline)]
 pub use proofmark_engine::{Config, Summary, check, drive, driver};
+#[cfg(feature = "nodes")]
+pub use proofmark_nodes as nodes;
 #[cfg(feature = "sim")]
 pub use proofmark_sim as sim;
 #[cfg(feature = "crash-points")]

@@ -1,0 +1,30 @@
+//! Election Safety: Ongaro, *Consensus: Bridging Theory and Practice* (2014), Figure 3.2.
+
+use crate::Violation;
+use std::collections::BTreeMap;
+
+/// Requires at most one leader for each term.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
+pub struct Leaders {
+    by_term: BTreeMap<u64, usize>,
+}
+
+impl Leaders {
+    /// Returns a monitor that has seen nothing.
+    pub fn new() -> Self {
+        Self::default()
+    }
+
+    /// Observes that a node leads in a term.
+    ///
+    /// # Errors
+    /// `one leader per term` if another node has ever led in it.
+    pub fn lead(&mut self, node: usize, term: u64) -> Result<(), Violation> {
+        let first = *self.by_term.entry(term).or_insert(node);
+        if first == node {
+            return Ok(());
+        }
+        let detail = format!("nodes {first} and {node} have both led term {term}");
+        Err(Violation { rule: "one leader per term", detail })
+    }
+}

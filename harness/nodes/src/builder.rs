@@ -1,0 +1,295 @@
+//! The builder of a test: the code, its contract and the limits of the search.
+
+mod specifications;
+
+use crate::checker::log::LogOptions;
+use crate::checker::{ERASED, Purpose, typed};
+use crate::clock::{TICK, nanos};
+use crate::links::MAX_NODES;
+use crate::test::{Code, Test};
+use crate::{Coverage, Fault, Network, Start, search};
+use std::any::Any;
+use std::fmt::Debug;
+use std::marker::PhantomData;
+use std::num::NonZero;
+use std::path::PathBuf;
+use std::time::Duration;
+
+/// A test of nodes of type `N`, each with a storage of type `S` that survives its crashes.
+///
+/// The closures must be deterministic, and must not share state between nodes. A panic in one fails the test.
+///
+/// Methods that take a name, `may_crash`, `model`, `pin`, `known_failure` and `without` add to their earlier calls. The
+/// other methods that take a closure panic if they are called twice.
+#[must_use = "call `run`"]
+pub struct Nodes<N, S> {
+    test: Test,
+    types: PhantomData<fn(N, S)>,
+}
+
+/// # The code
+impl<N: 'static, S: Default + 'static> Nodes<N, S> {
+    /// Returns a test without timers and specifications.
+    ///
+    /// - `start` makes a node from its storage, which is `S::default()` at first.
+    /// - `outgoing` takes its messages, each with the number of the receiver. It follows the start and each batch of
+    ///   inputs. If the library leaves it to its caller to store records or apply decisions, do that here.
+    /// - `receive` hands it a message, with the number of the sender.
+    pub fn new<M: Clone + Debug + 'static>(
+        network: Network,
+        start: impl Fn(Start, &mut S) -> N + Send + Sync + 'static,
+        outgoing: impl Fn(&mut N) -> Vec<(usize, M)> + Send + Sync + 'static,
+        receive: impl Fn(&mut N, usize, M) + Send + Sync + 'static,
+    ) -> Self {
+        let code = Code {
+            new_storage: || Box::new(S::default()),
+            has_storage: size_of::<S>() > 0,
+            start: Box::new(move |arguments, storage| Box::new(start(arguments, typed(storage)))),
+            receive: Box::new(move |node, from, message| {
+                let message: Box<dyn Any> = message;
+                receive(typed(node), from, *message.downcast().expect(ERASED));
+            }),
+            outgoing: Box::new(move |node, messages| {
+                for (to, message) in outgoing(typed(node)) {
+                    messages.push((to, Box::new(message)));
+                }
+            }),
+            crash: None,
+            timer: None,
+            deadline: None,
+            disconnected: None,
+            reconnected: None,
+            describe: None,
+        };
+        let test = Test {
+            code,
+            specifications: Vec::new(),
+            log: LogOptions::default(),
+            network,
+            excluded: network.excluded_faults(),
+            sizes: vec![3, 3, 3, 4, 5, 5],
+            clients: 0,
+            longest_timeout: TICK,
+            max_drift: None,
+            may_crash: Vec::new(),
+            tolerated_failures: None,
+            seed: 0,
+            steps: 2_000_000,
+            threads: std::thread::available_parallelism().map_or(1, NonZero::get),
+            timeout: None,
+            step_timeout: Duration::from_secs(20),
+            max_memory: None,
+            pins: Vec::new(),
+            known_failures: Vec::new(),
+        };
+        Self { test, types: PhantomData }
+    }
+
+    /// Advances a node's time by ticks. `longest_timeout` is the most ticks that the protocol waits for anything. The
+    /// node's [clock](Start::clock) advances by a millisecond between two ticks.
+    ///
+    /// # Panics
+    /// Unless `longest_timeout` is from 1 to 10,000.
+    #[track_caller]
+    pub fn tick(mut self, longest_timeout: u64, tick: impl Fn(&mut N) + Send + Sync + 'static) -> Self {
+        assert!((1..=10_000).contains(&longest_timeout), "the longest timeout must be from 1 to 10,000 ticks");
+        self.test.longest_timeout = longest_timeout * TICK;
+        set_once(&mut self.test.code.timer, "`tick` or `deadline`", Box::new(move |node| tick(typed(node))));
+        self
+    }
+
+    /// Advances a node's time by deadlines. `next` returns the time on its [clock](Start::clock) at which its earliest
+    /// timer is due. `fire` is called at that time or later, and handles all timers that are due.
+    ///
+    /// # Panics
+    /// Unless `longest_timeout` is from a microsecond to a day.
+    #[track_caller]
+    pub fn deadline(
+        mut self,
+        longest_timeout: Duration,
+        next: impl Fn(&mut N) -> Option<Duration> + Send + Sync + 'static,
+        fire: impl Fn(&mut N) + Send + Sync + 'static,
+    ) -> Self {
+        let allowed = Duration::from_micros(1)..=Duration::from_secs(86_400);
+        assert!(allowed.contains(&longest_timeout), "the longest timeout must be from a microsecond to a day");
+        self.test.longest_timeout = nanos(longest_timeout);
+        set_once(&mut self.test.code.timer, "`tick` or `deadline`", Box::new(move |node| fire(typed(node))));
+        self.test.code.deadline = Some(Box::new(move |node| next(typed(node))));
+        self
+    }
+
+    /// Gets a node that crashes, its storage and a random number below 1,024. It can move the node's durable state into
+    /// the storage, or discard what the storage had not synced. By default, the node is dropped.
+    #[track_caller]
+    pub fn crash(mut self, crash: impl Fn(N, &mut S, u64) + Send + Sync + 'static) -> Self {
+        let erased = move |node: Box<dyn Any>, storage: &mut dyn Any, random| {
+            crash(*node.downcast().expect(ERASED), typed(storage), random);
+        };
+        set_once(&mut self.test.code.crash, "`crash`", Box::new(erased));
+        self
+    }
+
+    /// Tells a node that its connection to a peer has broken. It needs [`Network::Connections`].
+    #[track_caller]
+    pub fn disconnected(mut self, notify: impl Fn(&mut N, usize) + Send + Sync + 'static) -> Self {
+        set_once(
+            &mut self.test.code.disconnected,
+            "`disconnected`",
+            Box::new(move |node, peer| notify(typed(node), peer)),
+        );
+        self
+    }
+
+    /// Tells a node that it has a new connection to a peer, also after a restart of either. It needs
+    /// [`Network::Connections`]. The first connections exist from the start, without a call.
+    #[track_caller]
+    pub fn reconnected(mut self, notify: impl Fn(&mut N, usize) + Send + Sync + 'static) -> Self {
+        set_once(
+            &mut self.test.code.reconnected,
+            "`reconnected`",
+            Box::new(move |node, peer| notify(typed(node), peer)),
+        );
+        self
+    }
+
+    /// Adds a line about each node to the report of a failure.
+    #[track_caller]
+    pub fn describe(mut self, describe: impl Fn(&mut N) -> String + Send + Sync + 'static) -> Self {
+        set_once(&mut self.test.code.describe, "`describe`", Box::new(move |node| describe(typed(node))));
+        self
+    }
+}
+
+/// # The cluster and its faults
+impl<N: 'static, S> Nodes<N, S> {
+    /// Sets the numbers of nodes from which each run draws one. The default is 3, 4 and 5, with 3 in half of the runs.
+    /// A cluster has at most 11 nodes, including its clients.
+    pub fn sizes(mut self, sizes: impl IntoIterator<Item = usize>) -> Self {
+        self.test.sizes = sizes.into_iter().collect();
+        self
+    }
+
+    /// Adds this many nodes after the others. Only they get the requests of the specification, and they need not learn
+    /// a log.
+    pub fn clients(mut self, clients: usize) -> Self {
+        self.test.clients = clients;
+        self
+    }
+
+    /// Excludes faults that the protocol does not claim to tolerate.
+    pub fn without(mut self, faults: impl IntoIterator<Item = Fault>) -> Self {
+        self.test.excluded.extend(faults);
+        self
+    }
+
+    /// Lets a node crash only if this returns true for all nodes and its number. A node that is down is `None`.
+    pub fn may_crash(mut self, allows: impl Fn(&[Option<&N>], usize) -> bool + Send + Sync + 'static) -> Self {
+        self.test.may_crash.push(Box::new(move |cluster, node| allows(&cluster.all(), node)));
+        self
+    }
+
+    /// Lets some nodes fail for good, and requires progress of the others. The closure gets [`Start::nodes`], and
+    /// returns how many of them may fail. Any client but one may then fail too. By default, all nodes return.
+    #[track_caller]
+    pub fn tolerated_failures(mut self, tolerated: impl Fn(usize) -> usize + Send + Sync + 'static) -> Self {
+        set_once(&mut self.test.tolerated_failures, "`tolerated_failures`", Box::new(tolerated));
+        self
+    }
+
+    /// Lets no clock run faster than another by more than this fraction, as leases require. By default, any clock may
+    /// stand still while the others run.
+    ///
+    /// # Panics
+    /// Unless it is from 0 to 1.
+    #[track_caller]
+    #[expect(clippy::cast_sign_loss, reason = "the fraction is not negative")]
+    pub fn max_drift(mut self, fraction: f64) -> Self {
+        assert!((0.0..=1.0).contains(&fraction), "the drift must be from 0 to 1, such as 0.01 for one percent");
+        self.test.max_drift = Some((fraction * 1e6) as u64);
+        self
+    }
+}
+
+/// # The search
+impl<N, S> Nodes<N, S> {
+    /// Sets the number of inputs in all runs together. The default is 2,000,000.
+    pub fn steps(mut self, steps: u64) -> Self {
+        self.test.steps = steps;
+        self
+    }
+
+    /// Selects other runs. The default is 0.
+    pub fn seed(mut self, seed: u64) -> Self {
+        self.test.seed = seed;
+        self
+    }
+
+    /// Sets the number of threads. The result does not depend on it.
+    pub fn threads(mut self, threads: usize) -> Self {
+        self.test.threads = threads;
+        self
+    }
+
+    /// Limits the time of the search. A search that reaches it is *incomplete*.
+    pub fn timeout(mut self, timeout: Duration) -> Self {
+        self.test.timeout = Some(timeout);
+        self
+    }
+
+    /// Sets the real time after which a closure counts as hanging. The default is 20 seconds.
+    pub fn step_timeout(mut self, timeout: Duration) -> Self {
+        self.test.step_timeout = timeout;
+        self
+    }
+
+    /// Limits the memory to which a closure that does not return may grow the process. The default is 80 % of the memory
+    /// that is available.
+    pub fn max_memory(mut self, bytes: u64) -> Self {
+        self.test.max_memory = Some(bytes);
+        self
+    }
+
+    /// Repeats a saved failure before the search.
+    pub fn pin(mut self, file: impl Into<PathBuf>) -> Self {
+        self.test.pins.push(file.into());
+        self
+    }
+
+    /// Continues the search after each failure whose first line contains this text. A pass reports their number.
+    pub fn known_failure(mut self, text: &str) -> Self {
+        self.test.known_failures.push(text.to_owned());
+        self
+    }
+
+    /// Searches for a failure, and prints and returns what it has tested.
+    ///
+    /// # Panics
+    /// If a rule is broken. The message starts with ``The nodes violate `RULE` ``, and shows the shrunk run. Also if the
+    /// test is *vacuous* or *incomplete*, or if its options contradict each other.
+    #[track_caller]
+    pub fn run(self) -> Coverage {
+        let mut test = self.test;
+        let is_valid = |size: &usize| *size > 0 && size.saturating_add(test.clients) <= MAX_NODES;
+        assert!(
+            !test.sizes.is_empty() && test.sizes.iter().all(is_valid),
+            "`sizes` needs numbers from 1 on, and a cluster has at most {MAX_NODES} nodes with its clients"
+        );
+        assert!(test.threads > 0, "a search needs at least one thread");
+        assert!(
+            test.network == Network::Connections
+                || (test.code.disconnected.is_none() && test.code.reconnected.is_none()),
+            "`disconnected` and `reconnected` need `Network::Connections`"
+        );
+        specifications::validate(&test);
+
+        // The other checkers rely on the decisions of the same step.
+        test.specifications.sort_by_key(|specification| specification.purpose != Purpose::Decisions);
+        search::run(test)
+    }
+}
+
+#[track_caller]
+fn set_once<T>(slot: &mut Option<T>, method: &str, value: T) {
+    assert!(slot.is_none(), "a test can have only one {method}");
+    *slot = Some(value);
+}

@@ -1,0 +1,229 @@
+//! The interface between a run and its specifications.
+//!
+//! A specification makes requests, judges each node's outputs, and has a *goal* that the nodes must reach after the faults.
+
+pub(crate) mod commitment;
+pub(crate) mod leaders;
+pub(crate) mod lock;
+pub(crate) mod log;
+pub(crate) mod model;
+pub(crate) mod own;
+pub(crate) mod reads;
+
+use crate::story::Story;
+use log::LogOptions;
+use proofmark_monitors::Violation;
+use std::any::Any;
+use std::collections::BTreeMap;
+use std::ops::Range;
+use std::sync::Arc;
+
+/// One of the user's statements about the nodes.
+pub(crate) struct Specification {
+    pub(crate) name: String,
+    pub(crate) purpose: Purpose,
+    pub(crate) new_checker: Box<NewChecker>,
+}
+
+type NewChecker = dyn Fn(&Cluster, &LogOptions) -> Box<dyn Checker> + Send + Sync;
+
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(crate) enum Purpose {
+    /// A log, transactions or a lock.
+    Decisions,
+    Reads,
+    Leaders,
+    /// A rule of the user's own.
+    Rule,
+    /// A condition that some run must reach.
+    Witness,
+    Call,
+}
+
+/// A specification in one run. Only `crash` and `describe` get a node that is down.
+#[expect(unused_variables, reason = "the defaults do nothing")]
+pub(crate) trait Checker {
+    /// Makes a request at a node.
+    fn request(&mut self, cluster: &mut Cluster, node: usize, random: u64) -> Checked {
+        Ok(())
+    }
+
+    /// Judges a node whose outputs have just been taken.
+    fn observe(&mut self, cluster: &mut Cluster, node: usize) -> Checked {
+        Ok(())
+    }
+
+    fn crash(&mut self, node: usize) {}
+
+    /// Sets a goal for which earlier decisions do not count.
+    fn set_goal(&mut self) {}
+
+    /// Returns whether the goal needs a request at this node. `is_retry_due` says that earlier ones have had their time.
+    fn needs_request(&self, cluster: &Cluster, node: usize, is_retry_due: bool) -> bool {
+        false
+    }
+
+    /// Returns the failure that it would be to stay in this state for ever.
+    fn check_goal(&mut self, cluster: &mut Cluster) -> Checked {
+        Ok(())
+    }
+
+    /// Returns a predicate about a node, for the end of a report.
+    fn describe(&self, node: usize) -> Option<String> {
+        None
+    }
+
+    /// Adds what some run must have shown.
+    fn witness(&self, witnesses: &mut Witnesses) {}
+}
+
+/// The nodes of a run, and what the checkers have seen of them.
+pub(crate) struct Cluster {
+    /// The servers and then the clients; `None` for one that is down.
+    pub(crate) nodes: Vec<Option<AnyNode>>,
+    pub(crate) servers: usize,
+    /// Number of nodes that have had inputs since their outputs were taken.
+    pub(crate) open_batches: usize,
+    /// Number of log entries, decided transactions or acquisitions so far.
+    pub(crate) decisions: usize,
+    /// The running nodes that believe they lead, in the order of their elections.
+    pub(crate) leaders: Vec<usize>,
+    /// The signals of the current event, each with its node.
+    pub(crate) signals: Vec<(Signal, usize)>,
+    pub(crate) story: Story,
+}
+
+/// A moment at which a fault is likely to matter.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(crate) enum Signal {
+    /// A node enters a term, or votes in a transaction.
+    Promise,
+    Election,
+    /// A node is the first to decide something.
+    Decision,
+    /// A node answers a message with messages to several nodes, as it does when it has heard from a quorum.
+    Broadcast,
+}
+
+/// The reason why a run has ended early.
+#[derive(Clone)]
+pub(crate) struct Failure {
+    pub(crate) kind: FailureKind,
+    pub(crate) rule: String,
+    pub(crate) detail: String,
+}
+
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(crate) enum FailureKind {
+    /// The events alone break the rule.
+    Safety,
+    /// The rule applies only after the faults have ended.
+    Liveness,
+    Panic,
+    Hang,
+    /// The run cannot be judged.
+    Incomplete,
+}
+
+/// For each reason to call a test vacuous, whether a run has refuted it.
+#[derive(Default)]
+pub(crate) struct Witnesses(BTreeMap<String, bool>);
+
+pub(crate) type Checked = Result<(), Box<Failure>>;
+pub(crate) type AnyNode = Box<dyn Any>;
+pub(crate) type Read<N, T> = Arc<dyn Fn(&mut N) -> T + Send + Sync>;
+pub(crate) type Request<N, A = u64, T = ()> = Arc<dyn Fn(&mut N, A) -> T + Send + Sync>;
+
+impl Specification {
+    fn new<C: Checker + 'static>(
+        name: &str,
+        purpose: Purpose,
+        new_checker: impl Fn(&Cluster, &LogOptions) -> C + Send + Sync + 'static,
+    ) -> Self {
+        Self {
+            name: name.to_owned(),
+            purpose,
+            new_checker: Box::new(move |cluster, log| Box::new(new_checker(cluster, log))),
+        }
+    }
+}
+
+impl Cluster {
+    pub(crate) fn size(&self) -> usize {
+        self.nodes.len()
+    }
+
+    pub(crate) fn is_running(&self, node: usize) -> bool {
+        self.nodes[node].is_some()
+    }
+
+    /// Returns the nodes that get the requests of the specification.
+    pub(crate) fn requesters(&self) -> Range<usize> {
+        if self.size() > self.servers { self.servers..self.size() } else { 0..self.servers }
+    }
+
+    pub(crate) fn erased(&mut self, node: usize) -> &mut dyn Any {
+        &mut **self.nodes[node].as_mut().expect("the node is running")
+    }
+
+    pub(crate) fn all<N: 'static>(&self) -> Vec<Option<&N>> {
+        self.nodes.iter().map(|node| node.as_ref().map(|node| node.downcast_ref().expect(ERASED))).collect()
+    }
+
+    fn node<N: 'static>(&mut self, node: usize) -> &mut N {
+        typed(self.erased(node))
+    }
+
+    fn add_decisions(&mut self, node: usize, count: usize) {
+        self.decisions += count;
+        self.signals.push((Signal::Decision, node));
+    }
+}
+
+impl Failure {
+    pub(crate) fn new(kind: FailureKind, rule: &str, detail: String) -> Box<Self> {
+        Box::new(Self { kind, rule: rule.to_owned(), detail })
+    }
+
+    pub(crate) fn headline(&self) -> String {
+        if self.kind == FailureKind::Incomplete {
+            return format!("The test of nodes is incomplete: {}", self.detail);
+        }
+        format!("The nodes violate `{}`: {}", self.rule, self.detail)
+    }
+
+    /// Returns whether both break the same rule, or panic at the same place.
+    pub(crate) fn is_like(&self, other: &Self) -> bool {
+        let has_same_place = self.detail.rsplit(" (").next() == other.detail.rsplit(" (").next();
+        self.kind == other.kind && self.rule == other.rule && (self.kind != FailureKind::Panic || has_same_place)
+    }
+}
+
+impl From<Violation> for Box<Failure> {
+    fn from(violation: Violation) -> Self {
+        Failure::new(FailureKind::Safety, violation.rule(), violation.detail().to_owned())
+    }
+}
+
+impl Witnesses {
+    pub(crate) fn require(&mut self, is_shown: bool, otherwise: impl Into<String>) {
+        *self.0.entry(otherwise.into()).or_default() |= is_shown;
+    }
+
+    pub(crate) fn merge(&mut self, other: Self) {
+        for (reason, is_shown) in other.0 {
+            self.require(is_shown, reason);
+        }
+    }
+
+    pub(crate) fn missing(&self) -> Vec<&str> {
+        self.0.iter().filter(|(_, is_shown)| !**is_shown).map(|(reason, _)| reason.as_str()).collect()
+    }
+}
+
+/// Restores the type of a node or a storage.
+pub(crate) fn typed<T: 'static>(erased: &mut dyn Any) -> &mut T {
+    erased.downcast_mut().expect(ERASED)
+}
+
+pub(crate) const ERASED: &str = "the builder has erased this type";

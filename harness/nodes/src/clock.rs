@@ -1,0 +1,50 @@
+//! The clock that a node reads instead of the real one.
+
+use std::sync::atomic::{AtomicU64, Ordering::Relaxed};
+use std::sync::{Arc, LazyLock};
+use std::time::{Duration, Instant};
+
+/// The clock of one node. It starts at zero, and never goes back, not even in a restart. Its clones show the same time.
+#[derive(Clone, Debug)]
+pub struct Clock {
+    nanos: Arc<AtomicU64>,
+}
+
+impl Clock {
+    /// Returns the time since the start of the run.
+    pub fn now(&self) -> Duration {
+        Duration::from_nanos(self.nanos())
+    }
+
+    /// Returns the same time for code that needs an `Instant`.
+    pub fn instant(&self) -> Instant {
+        *ORIGIN + self.now()
+    }
+
+    /// Converts an `Instant`, such as a deadline of that code, to the time since the start of the run.
+    pub fn time_of(&self, instant: Instant) -> Duration {
+        instant.saturating_duration_since(*ORIGIN)
+    }
+
+    pub(crate) fn new() -> Self {
+        Self { nanos: Arc::default() }
+    }
+
+    pub(crate) fn nanos(&self) -> u64 {
+        self.nanos.load(Relaxed)
+    }
+
+    pub(crate) fn advance(&self, nanos: u64) {
+        self.nanos.store(self.nanos().saturating_add(nanos), Relaxed);
+    }
+}
+
+/// Converts a duration, of which more than 584 years count as that many.
+pub(crate) fn nanos(duration: Duration) -> u64 {
+    u64::try_from(duration.as_nanos()).unwrap_or(u64::MAX)
+}
+
+/// Nanoseconds between two ticks.
+pub(crate) const TICK: u64 = 1_000_000;
+
+static ORIGIN: LazyLock<Instant> = LazyLock::new(Instant::now);

@@ -1,0 +1,106 @@
+//! The end of a run: without faults, the nodes must reach the goals of their specifications.
+//!
+//! All clocks run together, and each message arrives before the next timer fires. No protocol can ask for more, so a
+//! failure here is not one of timing.
+
+use crate::checker::{Checked, Failure, FailureKind};
+use crate::event::Event;
+use crate::links::members;
+use crate::story::Line;
+use crate::world::World;
+use std::ops::Range;
+
+/// Number of longest timeouts within which the goals must be reached.
+const PATIENCE: u64 = 200;
+
+/// Repairs all faults, and requires the goals.
+pub(crate) fn recover(world: &mut World<'_>) -> Checked {
+    world.cluster.story.add(Line::FaultsEnd);
+    world.take(Event::Resume)?;
+    for node in 0..world.cluster.size() {
+        world.take(Event::Restart(node))?;
+    }
+    for link in members(world.broken) {
+        let (a, b) = world.links.ends(link);
+        world.take(Event::Connect(a, b))?;
+    }
+    for link in members(world.links.delayed) {
+        world.links.delay(link, 0);
+    }
+    deliver_all(world)?;
+    reach_goals(world, world.cluster.requesters())
+}
+
+/// Sets new goals, and makes requests at these nodes until all are reached.
+pub(crate) fn reach_goals(world: &mut World<'_>, requesters: Range<usize>) -> Checked {
+    for checker in &mut world.checkers {
+        checker.set_goal();
+    }
+
+    let timeout = world.test.longest_timeout;
+    let start = world.time;
+    let max_inputs = world.counts.inputs + MAX_INPUTS;
+    let mut next_retry = start;
+    loop {
+        let is_retry_due = world.time >= next_retry;
+        if is_retry_due {
+            // The pauses grow, since a request may restart a timer that has to expire.
+            next_retry = world.time + timeout / 2 + (world.time - start) / 8;
+        }
+        make_requests(world, requesters.clone(), is_retry_due)?;
+
+        let Err(mut failure) = check_goals(world) else { return Ok(()) };
+        if failure.kind != FailureKind::Liveness {
+            return Err(failure);
+        }
+        let is_late = world.time - start >= PATIENCE * timeout;
+        if is_late || world.counts.inputs > max_inputs {
+            if world.test.code.timer.is_some() {
+                let time = world.test.time_text((world.time - start).min(PATIENCE * timeout));
+                failure.detail = format!("{} within {time} without faults", failure.detail);
+            }
+            if !is_late {
+                let detail = format!("{}, and the nodes are too busy to wait longer", failure.detail);
+                return Err(Failure::new(FailureKind::Incomplete, "flood", detail));
+            }
+            return Err(failure);
+        }
+
+        world.take(Event::Wait)?;
+        deliver_all(world)?;
+    }
+}
+
+/// Makes the requests that the goals need, one at a time.
+pub(crate) fn make_requests(world: &mut World<'_>, requesters: Range<usize>, is_retry_due: bool) -> Checked {
+    for specification in 0..world.checkers.len() {
+        for node in requesters.clone() {
+            // A first request may call for a second, as an acquisition does for a release.
+            for is_due in [is_retry_due, false] {
+                if !world.checkers[specification].needs_request(&world.cluster, node, is_due) {
+                    break;
+                }
+                world.take(Event::Request { node, specification, random: 0 })?;
+                deliver_all(world)?;
+            }
+        }
+    }
+    Ok(())
+}
+
+/// Delivers messages until there are none. It gives up after a while, since some protocols never fall silent.
+pub(crate) fn deliver_all(world: &mut World<'_>) -> Checked {
+    let size = world.cluster.size();
+    for _ in 0..4 * world.links.in_flight + 20 * size * size {
+        let Some(id) = world.links.oldest(world.links.ready & !world.unreachable) else { break };
+        world.take(Event::Deliver(id))?;
+    }
+    Ok(())
+}
+
+fn check_goals(world: &mut World<'_>) -> Checked {
+    world.checkers.iter_mut().try_for_each(|checker| checker.check_goal(&mut world.cluster))
+}
+
+/// The most inputs for one goal.
+const MAX_INPUTS: u64 = 2_000_000;

@@ -1,0 +1,277 @@
+//! Performs runs on the driver's pool of threads, which detects those that hang.
+
+use crate::checker::{Checked, Failure, FailureKind, Witnesses};
+use crate::event::{Event, Numbered};
+use crate::measure::{self, Measures};
+use crate::schedule::{self, Plan};
+use crate::story::Line;
+use crate::test::Test;
+use crate::world::{Counts, Journal, Setup, Trace, World};
+use crate::{recovery, report};
+use proofmark_check::text::all_of;
+use proofmark_engine::internal::link::{Catcher, Fatal};
+use proofmark_engine::internal::pool::{self, Control, Work};
+use std::sync::Arc;
+use std::sync::atomic::Ordering::Relaxed;
+use std::time::{Duration, Instant};
+
+/// The data that all runs of a test share.
+pub(crate) struct Context {
+    pub(crate) test: Test,
+    catcher: Catcher,
+    memory_limit: u64,
+}
+
+/// A run that is to be done.
+#[derive(Clone)]
+pub(crate) struct Job {
+    pub(crate) setup: Setup,
+    pub(crate) source: Source,
+    /// Whether the recovery follows.
+    pub(crate) recovers: bool,
+    /// Whether its events are described for a report.
+    pub(crate) is_told: bool,
+}
+
+/// The origin of a run's events.
+#[derive(Clone)]
+pub(crate) enum Source {
+    Measurement,
+    Plan(Plan),
+    Trace(Vec<Numbered>),
+    /// A trace in which a message that was never sent stands for the newest on its link.
+    LooseTrace(Vec<Numbered>),
+}
+
+/// A run that has ended.
+#[derive(Default)]
+pub(crate) struct Finished {
+    pub(crate) failed: Option<Failed>,
+    pub(crate) counts: Counts,
+    /// Number of events and of decisions before the recovery.
+    pub(crate) early_events: usize,
+    pub(crate) early_decisions: usize,
+    pub(crate) decisions: usize,
+    pub(crate) witnesses: Witnesses,
+    pub(crate) measures: Measures,
+}
+
+#[derive(Clone)]
+pub(crate) struct Failed {
+    pub(crate) failure: Box<Failure>,
+    /// All events, including those of the recovery.
+    pub(crate) trace: Trace,
+    /// Number of events before the recovery.
+    pub(crate) early_events: usize,
+    pub(crate) counts: Counts,
+    /// `None` unless the job was told.
+    pub(crate) description: Option<Description>,
+}
+
+#[derive(Clone)]
+pub(crate) struct Description {
+    pub(crate) story: Vec<Line>,
+    /// A line about the final state of each node.
+    pub(crate) nodes: Vec<String>,
+}
+
+impl Context {
+    pub(crate) fn new(test: Test) -> Arc<Self> {
+        Arc::new(Self { catcher: Catcher::install(), memory_limit: pool::memory_limit(test.max_memory), test })
+    }
+
+    /// Performs runs, and returns those up to the first failure that is not known. None starts after the deadline.
+    pub(crate) fn perform(self: &Arc<Self>, jobs: Vec<Job>, deadline: Option<Instant>) -> Vec<Finished> {
+        let mut control = |_| {
+            if deadline.is_some_and(|deadline| Instant::now() >= deadline) { Control::Stop } else { Control::Continue }
+        };
+        pool::perform(
+            Round { context: Arc::clone(self), jobs },
+            self.test.threads,
+            self.test.step_timeout,
+            &mut control,
+        )
+    }
+
+    pub(crate) fn perform_one(self: &Arc<Self>, job: Job) -> Finished {
+        self.perform(vec![job], None).remove(0)
+    }
+
+    /// Returns the index of the `known_failure` that matches a failure. A hang never does, since it costs a thread.
+    pub(crate) fn known(&self, failure: &Failure) -> Option<usize> {
+        if failure.kind == FailureKind::Hang {
+            return None;
+        }
+        let headline = failure.headline();
+        self.test.known_failures.iter().position(|text| headline.contains(text))
+    }
+}
+
+impl Job {
+    pub(crate) fn replay(setup: Setup, events: &[Numbered]) -> Self {
+        Self { setup, source: Source::Trace(events.to_vec()), recovers: true, is_told: false }
+    }
+
+    pub(crate) fn told(self) -> Self {
+        Self { is_told: true, ..self }
+    }
+}
+
+impl Failed {
+    /// Returns a run that another thread has found stuck, or that is about to end the process.
+    fn unfinished(journal: &Journal, failure: Box<Failure>) -> Self {
+        let trace = journal.trace().clone();
+        Self { failure, early_events: trace.events.len(), trace, counts: Counts::default(), description: None }
+    }
+
+    /// Returns the events before the recovery, which determine the rest.
+    pub(crate) fn events(&self) -> &[Numbered] {
+        &self.trace.events[..self.early_events]
+    }
+}
+
+struct Round {
+    context: Arc<Context>,
+    jobs: Vec<Job>,
+}
+
+impl Work for Round {
+    type Monitor = Journal;
+    type Finished = Finished;
+
+    fn jobs(&self) -> usize {
+        self.jobs.len()
+    }
+
+    fn run(
+        &self,
+        job: usize,
+        _: usize,
+        journal: &Arc<Journal>,
+        _: &(dyn Fn() -> bool + Sync),
+    ) -> Result<Finished, String> {
+        Ok(run(&self.context, &self.jobs[job], journal))
+    }
+
+    fn ends_search(&self, run: &Finished) -> bool {
+        run.failed.as_ref().is_some_and(|failed| self.context.known(&failed.failure).is_none())
+    }
+
+    fn calls(journal: &Journal) -> u64 {
+        journal.inputs.load(Relaxed)
+    }
+
+    fn steps(journal: &Journal) -> u64 {
+        Self::calls(journal)
+    }
+
+    fn memory_limit(&self) -> u64 {
+        self.context.memory_limit
+    }
+
+    fn report_growth(&self, journal: &Journal, message: String) {
+        report_end(&self.context, journal, &Fatal { verb: "allocates without limit".to_owned(), message });
+    }
+
+    fn abandon(&self, journal: &Journal, call: u64, waited: Duration) -> Option<Finished> {
+        let timeout = self.context.test.step_timeout;
+        if waited <= timeout || Self::calls(journal) != call {
+            return None;
+        }
+        let detail = format!("a closure does not return within the `step_timeout` of {timeout:?}");
+        let failed = Failed::unfinished(journal, Failure::new(FailureKind::Hang, "no hang", detail));
+        Some(Finished { failed: Some(failed), ..Finished::default() })
+    }
+}
+
+fn run(context: &Arc<Context>, job: &Job, journal: &Arc<Journal>) -> Finished {
+    let on_end = {
+        let context = Arc::clone(context);
+        let journal = Arc::clone(journal);
+        Arc::new(move |fatal| report_end(&context, &journal, &fatal))
+    };
+    let catch = |work: &mut dyn FnMut() -> Checked| {
+        let result = context.catcher.run(on_end.clone(), work);
+        result.unwrap_or_else(|text| Err(Failure::new(FailureKind::Panic, "no panic", text)))
+    };
+
+    let mut world = World::new(&context.test, job.setup, journal, job.is_told);
+    let mut finished = Finished::default();
+    let mut result = catch(&mut || take_events(&mut world, &job.source, &mut finished.measures));
+    finished.early_events = journal.trace().events.len();
+    finished.early_decisions = world.cluster.decisions;
+    if result.is_ok() && job.recovers {
+        result = catch(&mut || recovery::recover(&mut world));
+    }
+
+    finished.counts = world.counts;
+    finished.decisions = world.cluster.decisions;
+    for checker in &world.checkers {
+        checker.witness(&mut finished.witnesses);
+    }
+
+    let mut description = None;
+    if job.is_told {
+        let mut nodes = Vec::new();
+        for node in 0..world.cluster.size() {
+            // A node that has panicked may do so again, and then lacks its line.
+            let _ = catch(&mut || {
+                nodes.extend(describe(&mut world, node));
+                Ok(())
+            });
+        }
+        description = Some(Description { story: world.cluster.story.take(), nodes });
+    }
+
+    // The nodes are dropped one by one, since a second panic during the first would abort the process.
+    let mut parts = world.into_parts();
+    while !parts.is_empty() {
+        result = result.and(catch(&mut || {
+            while parts.pop().is_some() {}
+            Ok(())
+        }));
+    }
+
+    if let Err(failure) = result {
+        let trace = journal.trace().clone();
+        finished.failed =
+            Some(Failed { failure, trace, early_events: finished.early_events, counts: finished.counts, description });
+    }
+    finished
+}
+
+fn take_events(world: &mut World<'_>, source: &Source, measures: &mut Measures) -> Checked {
+    world.start()?;
+    match source {
+        Source::Measurement => measure::run(world, measures),
+        Source::Plan(plan) => schedule::run(world, plan),
+        Source::Trace(events) => events.iter().try_for_each(|&event| world.take_numbered(event)),
+        Source::LooseTrace(events) => events.iter().copied().try_for_each(|mut numbered| {
+            if let Event::Deliver(id) | Event::Duplicate(id) | Event::Lose(id) = &mut numbered.event {
+                let link = world.links.link(id.from, id.to);
+                if world.links.position(*id).is_none() && world.links.len(link) > 0 {
+                    *id = world.links.id(link, world.links.len(link) - 1);
+                }
+            }
+            world.take_numbered(numbered)
+        }),
+    }
+}
+
+fn describe(world: &mut World<'_>, node: usize) -> Option<String> {
+    if !world.cluster.is_running(node) {
+        return Some(format!("node {node} is down"));
+    }
+    let predicates: Vec<_> = world.checkers.iter().filter_map(|checker| checker.describe(node)).collect();
+    let line = format!("node {node} {}", all_of(&predicates));
+    match &world.test.code.describe {
+        Some(describe) => Some(format!("{}: {}", line.trim_end(), describe(world.cluster.erased(node)))),
+        None if predicates.is_empty() => None,
+        None => Some(line),
+    }
+}
+
+fn report_end(context: &Context, journal: &Journal, fatal: &Fatal) {
+    let failure = Failure::new(FailureKind::Panic, "no panic", format!("the code {}. {}", fatal.verb, fatal.message));
+    report::print_and_abort(&context.test, &Failed::unfinished(journal, failure));
+}

@@ -1,0 +1,316 @@
+//! Chooses the events of a run while it has faults.
+//!
+//! A run is a series of phases. Each has a partition, and often ends at a signal, such as an election. The next one then
+//! tends to cut off the node of that signal, and to let a bare majority go on without it. Four such phases in a row are
+//! Figure 8 of the Raft paper.
+
+mod phase;
+mod plan;
+
+pub(crate) use plan::Plan;
+
+use crate::Fault;
+use crate::checker::{Checked, Purpose, Signal};
+use crate::event::{Event, RANDOM_LIMIT};
+use crate::links::{LinkSet, members};
+use crate::world::World;
+use fastrand::Rng;
+use phase::Phase;
+use plan::{Rates, happens, pick};
+
+pub(crate) fn run(world: &mut World<'_>, plan: &Plan) -> Checked {
+    let mut requests = Vec::new();
+    let mut calls = Vec::new();
+    for (index, (specification, &weight)) in world.test.specifications.iter().zip(&plan.weights).enumerate() {
+        match specification.purpose {
+            Purpose::Decisions => requests.extend([index].repeat(weight.max(1))),
+            Purpose::Reads => requests.extend([index].repeat(weight)),
+            Purpose::Call => calls.extend([index].repeat(weight)),
+            Purpose::Leaders | Purpose::Rule | Purpose::Witness => {}
+        }
+    }
+    // Under the user's own rules, the calls are the workload.
+    if requests.is_empty() {
+        requests.clone_from(&calls);
+    }
+
+    let mut scheduler = Scheduler {
+        world,
+        rates: plan.rates,
+        is_oldest_first: plan.is_oldest_first,
+        requests,
+        calls,
+        rng: Rng::with_seed(0),
+        open: LinkSet::MAX,
+        focus: 0,
+        latest: 0,
+    };
+    plan.phases.iter().try_for_each(|&seed| scheduler.run_phase(seed))
+}
+
+struct Scheduler<'a, 'w> {
+    world: &'a mut World<'w>,
+    rates: Rates,
+    is_oldest_first: bool,
+    /// Indices of specifications, each as often as its weight.
+    requests: Vec<usize>,
+    calls: Vec<usize>,
+    rng: Rng,
+    /// The links on which messages arrive now.
+    open: LinkSet,
+    /// The node of the latest election or decision, or of the signal that has ended a phase.
+    focus: usize,
+    /// The receiver of the latest message.
+    latest: usize,
+}
+
+impl Scheduler<'_, '_> {
+    fn run_phase(&mut self, seed: u64) -> Checked {
+        self.rng = Rng::with_seed(seed);
+        let mut phase = Phase::draw(&mut self.rng, &self.rates, self.world, self.focus);
+        self.change_partition(phase.open)?;
+        self.strike_focus()?;
+
+        let mut steps_left = phase.max_steps;
+        let mut is_ending = false;
+        while steps_left > 0 && self.world.links.in_flight < MAX_BACKLOG {
+            steps_left -= 1;
+            self.world.cluster.signals.clear();
+            self.step(&phase)?;
+            if self.world.cluster.signals.is_empty() {
+                continue;
+            }
+
+            let signals = std::mem::take(&mut self.world.cluster.signals);
+            for &(signal, node) in &signals {
+                if Some(signal) == phase.last_signal {
+                    phase.last_signal = None;
+                    steps_left = phase.steps_after_signal;
+                    is_ending = true;
+                    self.focus = node;
+                } else if !is_ending && matches!(signal, Signal::Election | Signal::Decision) {
+                    self.focus = node;
+                }
+            }
+            let (signal, node) = signals[0];
+            self.react(signal, node, is_ending)?;
+        }
+        Ok(())
+    }
+
+    /// Deals with the messages that the old partition has held back, and brings nodes and connections back.
+    fn change_partition(&mut self, open: LinkSet) -> Checked {
+        let loses = self.happens(self.rates.lose_backlog);
+        let delays = self.rng.bool();
+        for link in members(self.world.links.ready & (!self.open | self.world.unreachable)) {
+            let (from, to) = self.world.links.ends(link);
+            if loses && self.world.allows(Fault::Loss) {
+                let has_connections = self.world.has_connections();
+                self.world.take(if has_connections {
+                    Event::Disconnect(from, to)
+                } else {
+                    Event::LoseAll { from, to }
+                })?;
+            } else if (loses || delays) && !self.world.is_ordered(from, to) {
+                self.world.links.delay(link, self.world.links.len(link));
+            }
+        }
+
+        self.open = open;
+        // The nodes may notice a partition at once, or only when it ends.
+        if self.world.has_connections() && self.happens(self.rates.lose_backlog / 2) {
+            for link in members(self.world.links.select(|from, to| from < to) & !open) {
+                let (a, b) = self.world.links.ends(link);
+                self.world.take(Event::Disconnect(a, b))?;
+            }
+        }
+        for node in 0..self.world.cluster.size() {
+            self.world.take(Event::Restart(node))?;
+        }
+        self.reconnect()
+    }
+
+    fn strike_focus(&mut self) -> Checked {
+        let focus = self.focus;
+        if self.happens(self.rates.stop) {
+            let node = if self.rng.bool() { focus } else { self.any_node() };
+            self.world.take(Event::Stop(node))
+        } else if self.happens(self.rates.crash_focus) {
+            // Lost writes show only if a whole quorum restarts.
+            if self.happens(200) {
+                return (0..self.world.cluster.size()).try_for_each(|node| self.restart(node));
+            }
+            let node = if self.happens(750) { focus } else { self.latest };
+            self.restart(node)
+        } else if self.happens(self.rates.pause_focus) {
+            self.world.take(Event::Pause(focus))
+        } else {
+            Ok(())
+        }
+    }
+
+    fn react(&mut self, signal: Signal, node: usize, is_ending: bool) -> Checked {
+        if self.happens(self.rates.restart_at_signal) {
+            return self.restart(node);
+        }
+        if signal == Signal::Election || is_ending {
+            for _ in 0..2 {
+                if self.happens(self.rates.request_at_signal) {
+                    let is_call = self.happens(300);
+                    self.request(is_call, Some(node))?;
+                }
+            }
+        }
+        Ok(())
+    }
+
+    fn step(&mut self, phase: &Phase) -> Checked {
+        let rates = self.rates;
+        let usable = self.open & !self.world.unreachable;
+        // One number decides among all events, each of which has a range as long as its rate.
+        let mut number = Some(self.rng.u32(..1000));
+        let mut is_chosen = |rate: u32| {
+            let rest = number.take();
+            number = rest.and_then(|rest| rest.checked_sub(rate));
+            rest.is_some() && number.is_none()
+        };
+
+        if is_chosen(rates.request) {
+            self.request(false, None)
+        } else if is_chosen(rates.call) && !self.calls.is_empty() {
+            self.request(true, None)
+        } else if is_chosen(rates.early_timer) {
+            self.pass_time(phase)
+        } else if is_chosen(rates.crash) {
+            self.crash()
+        } else if is_chosen(rates.batch) {
+            let node = if self.rng.bool() { self.focus } else { self.any_node() };
+            self.world.take(Event::Batch { node, inputs: pick(&mut self.rng, &[1, 1, 2, 3, 6]) })
+        } else if is_chosen(rates.late_message) && self.world.links.delayed & usable != 0 {
+            let link = self.any_link(self.world.links.delayed & usable);
+            let id = self.world.links.id(link, self.rng.usize(..self.world.links.first_ready(link)));
+            self.world.take(Event::Deliver(id))
+        } else if self.world.links.ready & usable != 0 {
+            self.move_message(self.world.links.ready & usable)
+        } else {
+            self.idle_step(phase)
+        }
+    }
+
+    fn idle_step(&mut self, phase: &Phase) -> Checked {
+        if self.world.unreachable != 0 && self.rng.bool() {
+            let node = self.any_node();
+            self.world.take(Event::Restart(node))?;
+        }
+        self.reconnect()?;
+
+        if self.happens(self.rates.idle_request) || self.world.test.code.timer.is_none() {
+            let is_call = self.happens(200);
+            self.request(is_call, None)
+        } else {
+            self.pass_time(phase)
+        }
+    }
+
+    fn move_message(&mut self, links: LinkSet) -> Checked {
+        let oldest = if self.is_oldest_first { self.world.links.oldest(links) } else { None };
+        let link = match oldest {
+            Some(id) => self.world.links.link(id.from, id.to),
+            None => self.any_link(links),
+        };
+        let position = self.world.links.first_ready(link);
+        let id = self.world.links.id(link, position);
+        let is_ordered = self.world.is_ordered(id.from, id.to);
+        self.latest = id.to;
+
+        if self.happens(self.rates.loss) {
+            if !self.world.has_connections() {
+                return self.world.take(Event::Lose(id));
+            }
+            self.world.take(Event::Disconnect(id.from, id.to))?;
+            if self.rng.bool() { self.reconnect() } else { Ok(()) }
+        } else if !is_ordered && self.happens(self.rates.delay) {
+            self.world.links.delay(link, position + 1);
+            Ok(())
+        } else if self.world.allows(Fault::Duplication) && self.happens(self.rates.duplication) {
+            if !is_ordered && self.happens(750) {
+                self.world.links.delay(link, position + 1);
+            }
+            self.world.take(Event::Duplicate(id))
+        } else {
+            self.world.take(Event::Deliver(id))
+        }
+    }
+
+    fn pass_time(&mut self, phase: &Phase) -> Checked {
+        if self.happens(self.rates.common_time) {
+            return self.world.take(Event::Wait);
+        }
+        let node = if self.happens(400) { phase.active[0] } else { pick(&mut self.rng, &phase.active) };
+        let event = if self.happens(200) { Event::Tick(node) } else { Event::Timeout(node) };
+        self.world.take(event)
+    }
+
+    /// Makes a request or a call. It prefers the given node, and otherwise leaders, including deposed ones.
+    fn request(&mut self, is_call: bool, preferred: Option<usize>) -> Checked {
+        let kinds = if is_call && !self.calls.is_empty() { &self.calls } else { &self.requests };
+        if kinds.is_empty() {
+            return Ok(());
+        }
+        let specification = pick(&mut self.rng, kinds);
+
+        let cluster = &self.world.cluster;
+        let is_call = self.world.test.specifications[specification].purpose == Purpose::Call;
+        let eligible = if is_call { 0..cluster.size() } else { cluster.requesters() };
+        let leader = if cluster.leaders.is_empty() { self.focus } else { pick(&mut self.rng, &cluster.leaders) };
+        let node = match preferred {
+            Some(node) if eligible.contains(&node) => node,
+            _ if eligible.contains(&leader) && self.rng.bool() => leader,
+            _ => self.rng.usize(eligible),
+        };
+        self.world.take(Event::Request { node, specification, random: self.rng.u64(..RANDOM_LIMIT) })
+    }
+
+    fn crash(&mut self) -> Checked {
+        let node = if self.rng.bool() { self.latest } else { self.any_node() };
+        let random = self.rng.u64(..RANDOM_LIMIT);
+        match self.rng.u32(..6) {
+            0 => self.world.take(Event::Crash { node, random }),
+            1 => self.world.take(Event::CrashInStep { node, sent: None, random }),
+            2 => self.world.take(Event::CrashInStep { node, sent: Some(self.rng.usize(..3)), random }),
+            _ => self.restart(node),
+        }
+    }
+
+    fn restart(&mut self, node: usize) -> Checked {
+        self.world.take(Event::Crash { node, random: self.rng.u64(..RANDOM_LIMIT) })?;
+        self.world.take(Event::Restart(node))?;
+        self.reconnect()
+    }
+
+    fn reconnect(&mut self) -> Checked {
+        for link in members(self.world.broken & self.open) {
+            let (a, b) = self.world.links.ends(link);
+            self.world.take(Event::Connect(a, b))?;
+        }
+        Ok(())
+    }
+
+    fn any_node(&mut self) -> usize {
+        self.rng.usize(..self.world.cluster.size())
+    }
+
+    fn any_link(&mut self, mut links: LinkSet) -> usize {
+        for _ in 0..self.rng.u32(..links.count_ones()) {
+            links &= links - 1;
+        }
+        links.trailing_zeros() as usize
+    }
+
+    fn happens(&mut self, thousandths: u32) -> bool {
+        happens(&mut self.rng, thousandths)
+    }
+}
+
+/// Number of messages in flight from which a phase takes no further step.
+const MAX_BACKLOG: usize = 2_000;

@@ -1,0 +1,160 @@
+//! The search: the pins, a run without faults, the measurements, and then random runs until the steps are used up.
+
+use crate::checker::{FailureKind, Purpose};
+use crate::coverage::Tally;
+use crate::run::{Context, Failed, Job, Source};
+use crate::schedule::Plan;
+use crate::shrink::{self, Shrunk};
+use crate::test::Test;
+use crate::world::Setup;
+use crate::{Coverage, pin, report};
+use fastrand::Rng;
+use proofmark_check::text::count;
+use proofmark_engine::internal::link::test::warn;
+use proofmark_engine::internal::search::in_turn;
+use proofmark_engine::internal::steps::plain_lines;
+use std::sync::Arc;
+use std::time::Instant;
+
+/// Runs a test, and panics unless it passes.
+#[track_caller]
+pub(crate) fn run(test: Test) -> Coverage {
+    let coverage = in_turn("the nodes", || {
+        let mut search = Search {
+            rng: Rng::with_seed(test.seed),
+            deadline: test.timeout.and_then(|timeout| Instant::now().checked_add(timeout)),
+            tally: Tally::new(&test),
+            context: Context::new(test),
+        };
+        search.run().map_err(|report| plain_lines(&report))
+    });
+    println!("The nodes pass {}", plain_lines(&coverage.to_string()));
+    warn(&coverage.reservations);
+    coverage
+}
+
+struct Search {
+    context: Arc<Context>,
+    rng: Rng,
+    deadline: Option<Instant>,
+    tally: Tally,
+}
+
+impl Search {
+    /// Returns the coverage of a pass, or the report of any other verdict.
+    fn run(&mut self) -> Result<Coverage, String> {
+        let context = Arc::clone(&self.context);
+        let test = &context.test;
+        if test
+            .specifications
+            .iter()
+            .all(|specification| matches!(specification.purpose, Purpose::Call | Purpose::Witness))
+        {
+            return Err(report::vacuous("it has no specification, such as `replicated_log` or `invariant`"));
+        }
+        for file in &test.pins {
+            pin::replay(&context, file)?;
+        }
+
+        self.run_without_faults()?;
+        let jobs = (0..MEASUREMENTS).map(|_| self.job(test.measured_size(), Source::Measurement)).collect();
+        self.round(jobs)?;
+
+        while self.tally.steps() < test.steps {
+            // The first runs have the fewest nodes, whose failures are the easiest to read.
+            let is_early = self.tally.steps() < test.steps / 10;
+            let sizes = if is_early { &[test.measured_size()][..] } else { &test.sizes };
+            let jobs = self.random_jobs(sizes, self.tally.runs_for(test.steps / 10).clamp(MIN_ROUND, MAX_ROUND));
+            self.round(jobs)?;
+        }
+
+        let coverage = self.tally.coverage(test);
+        match self.tally.vacuity(test) {
+            Some(reason) => Err(report::vacuous(&format!("{reason}\nIt had {coverage}"))),
+            None => Ok(coverage),
+        }
+    }
+
+    /// Tells nodes that never decide anything, which is most likely a mistake in the closures, from a bug.
+    fn run_without_faults(&mut self) -> Result<(), String> {
+        let size = self.context.test.measured_size();
+        let job = self.job(size, Source::Trace(Vec::new())).told();
+        let run = self.context.perform_one(job.clone());
+        let test = &self.context.test;
+        match run.failed {
+            Some(failed)
+                if failed.failure.kind == FailureKind::Liveness
+                    && test.has(Purpose::Decisions)
+                    && run.decisions == 0 =>
+            {
+                let reason = "nothing is decided even without faults; check the closures and the longest timeout";
+                Err(report::vacuous(&format!("{reason}\n{}", report::events(test, &failed))))
+            }
+            Some(failed) if self.context.known(&failed.failure).is_none() => Err(self.explain(&job, failed)),
+            _ => Ok(()),
+        }
+    }
+
+    fn round(&mut self, jobs: Vec<Job>) -> Result<(), String> {
+        let runs = self.context.perform(jobs.clone(), self.deadline);
+        for (job, mut run) in jobs.into_iter().zip(runs) {
+            let Some(failed) = run.failed.take() else {
+                self.tally.add_passed(&job.source, run);
+                continue;
+            };
+            match self.context.known(&failed.failure) {
+                Some(index) => self.tally.add_known(index, &failed),
+                None => return Err(self.explain(&job, failed)),
+            }
+        }
+
+        let test = &self.context.test;
+        if self.deadline.is_some_and(|deadline| Instant::now() >= deadline) && self.tally.steps() < test.steps {
+            return Err(format!(
+                "The test of nodes is incomplete: it reached its `timeout` after {}",
+                self.tally.coverage(test)
+            ));
+        }
+        Ok(())
+    }
+
+    fn explain(&mut self, job: &Job, failed: Failed) -> String {
+        let mut shrunk = shrink::shrink(&self.context, job, failed);
+        if shrunk.is_flaky && shrunk.failed.description.is_none() {
+            shrunk = self.find_described(&shrunk.failed).unwrap_or(shrunk);
+        }
+        let found =
+            format!("It was found in run {}, after {} steps.", count(self.tally.runs() + 1), count(self.tally.steps()));
+        let test = &self.context.test;
+        format!("{}\n{found}\n{}", report::text(test, &shrunk), pin::save(test, &shrunk.failed, shrunk.is_flaky))
+    }
+
+    /// Searches again for a failure that cannot be repeated, now with the description of each run.
+    fn find_described(&mut self, original: &Failed) -> Option<Shrunk> {
+        let runs = (2 * self.tally.runs() as usize).clamp(MAX_ROUND, 10 * MAX_ROUND);
+        let jobs: Vec<_> = self.random_jobs(&[original.trace.setup.servers], runs).into_iter().map(Job::told).collect();
+        let failed = self.context.perform(jobs, self.deadline).pop()?.failed?;
+        if !failed.failure.is_like(&original.failure) || self.context.known(&failed.failure).is_some() {
+            return None;
+        }
+        Some(Shrunk { failed, is_flaky: true, is_cut_short: true })
+    }
+
+    fn random_jobs(&mut self, sizes: &[usize], count: usize) -> Vec<Job> {
+        let draw = |_| {
+            let plan = Plan::draw(&mut self.rng, self.context.test.specifications.len());
+            let size = sizes[self.rng.usize(..sizes.len())];
+            self.job(size, Source::Plan(plan))
+        };
+        (0..count).map(draw).collect()
+    }
+
+    fn job(&mut self, servers: usize, source: Source) -> Job {
+        Job { setup: Setup { servers, seed: self.rng.u64(..) }, source, recovers: true, is_told: false }
+    }
+}
+
+const MEASUREMENTS: usize = 9;
+/// The fewest and the most runs of a round.
+const MIN_ROUND: usize = 8;
+const MAX_ROUND: usize = 512;

@@ -1,0 +1,120 @@
+//! The starts and crashes of nodes.
+
+use super::World;
+use crate::checker::Checked;
+use crate::clock::TICK;
+use crate::{Fault, Start};
+
+/// The fields of an [`Event::CrashInStep`](crate::event::Event::CrashInStep) that waits for an input.
+#[derive(Clone, Copy)]
+pub(super) struct PendingCrash {
+    pub(super) sent: Option<usize>,
+    pub(super) random: u64,
+}
+
+impl World<'_> {
+    /// Starts a node, but does not take its outputs.
+    pub(super) fn start_node(&mut self, node: usize) {
+        self.begin_input(node);
+        let code = &self.test.code;
+        let host = &mut self.hosts[node];
+        let start = Start {
+            id: node,
+            nodes: self.cluster.servers,
+            restarts: host.starts,
+            seed: host.rng.u64(..),
+            run_seed: self.seed,
+            clock: host.clock.clone(),
+        };
+        host.starts += 1;
+        if code.timer.is_some() && code.deadline.is_none() {
+            // The ticks of different nodes are not aligned.
+            host.next_timer = Some(host.clock.nanos() + TICK + host.rng.u64(..TICK));
+        }
+        self.cluster.nodes[node] = Some((code.start)(start, &mut *host.storage));
+    }
+
+    /// Starts a node again. Its connections return in events of their own.
+    pub(super) fn restart(&mut self, node: usize) -> Checked {
+        self.cluster.story.event(|| format!("node {node} restarts"));
+        self.count(Fault::Restart);
+        self.unreachable &= !self.links.select(|_, to| to == node);
+        self.start_node(node);
+        self.end_batch(node)
+    }
+
+    pub(super) fn may_crash(&self, node: usize) -> bool {
+        self.cluster.is_running(node) && self.test.may_crash.iter().all(|allows| allows(&self.cluster, node))
+    }
+
+    pub(super) fn may_stop(&self, node: usize) -> bool {
+        let servers = self.cluster.servers;
+        let (peers, limit) = if node < servers {
+            (&self.hosts[..servers], self.test.max_stopped(servers))
+        } else {
+            (&self.hosts[servers..], self.test.clients - 1)
+        };
+        let stopped = peers.iter().filter(|host| host.is_stopped).count();
+        self.test.tolerated_failures.is_some() && stopped < limit && self.may_crash(node)
+    }
+
+    pub(super) fn stop(&mut self, node: usize) -> Checked {
+        self.hosts[node].is_stopped = true;
+        self.counts.stops += 1;
+        self.crash(node, 0, "crashes for good")
+    }
+
+    pub(super) fn crash_in_step(&mut self, node: usize, PendingCrash { sent, random }: PendingCrash) -> Checked {
+        if !self.may_crash(node) {
+            return self.end_batch(node);
+        }
+        let Some(sent) = sent else { return self.crash(node, random, "crashes before its outputs are taken") };
+
+        self.close_batch(node);
+        self.take_outputs(node)?;
+        if !self.may_crash(node) {
+            return self.send_outbox(node);
+        }
+        let predicate = if sent < self.outbox.len() {
+            format!("crashes when it has sent {sent} of {} messages", self.outbox.len())
+        } else {
+            "crashes".to_owned()
+        };
+        self.outbox.truncate(sent);
+        self.send_outbox(node)?;
+        self.crash(node, random, &predicate)
+    }
+
+    pub(super) fn crash(&mut self, node: usize, random: u64, predicate: &str) -> Checked {
+        let on_crash = &self.test.code.crash;
+        self.cluster.story.event(|| match on_crash {
+            Some(_) if random > 0 => format!("node {node} {predicate}, with the random number {random}"),
+            _ => format!("node {node} {predicate}"),
+        });
+
+        self.close_batch(node);
+        let host = &mut self.hosts[node];
+        host.pending_crash = None;
+        host.batch_left = 0;
+        host.next_timer = None;
+        if let Some(code) = self.cluster.nodes[node].take()
+            && let Some(on_crash) = on_crash
+        {
+            on_crash(code, &mut *host.storage, random);
+        }
+
+        self.cluster.leaders.retain(|&leader| leader != node);
+        for checker in &mut self.checkers {
+            checker.crash(node);
+        }
+
+        self.links.clear(self.links.link(node, node));
+        self.unreachable |= self.links.select(|_, to| to == node);
+        for peer in 0..self.cluster.size() {
+            if self.has_connections() && peer != node && !self.is_broken(node, peer) {
+                self.disconnect(node, peer)?;
+            }
+        }
+        Ok(())
+    }
+}
