@@ -25,10 +25,8 @@ pub(super) fn run(mut link: Link, recovery: Recovery, options: &Options) -> Cove
     let hosts = Arc::new(Hosts::new(options, link.options.seed));
     let _fence = hosts.fence();
     link.run_on(hosts.clone());
-    let recovering = match RecoveringLink::new(&link, recovery) {
-        Ok(recovering) => Arc::new(recovering),
-        Err(error) => panic!("{error}"),
-    };
+    // This installs the panic hook, which must not happen during the runs of another driver.
+    let recovering = Arc::new(in_turn(&link.name, || RecoveringLink::new(&link, recovery)));
 
     let timeout = link.options.timeout;
     if link.options.sample.is_some() {

@@ -3,6 +3,7 @@
 use crate::kernel::failure::{Failure, Moment};
 use crate::kernel::shared::Shared;
 use crate::kernel::world;
+use proofmark_child::internal::panic_hook::{self, Reliance};
 use proofmark_scenario::run::Rule;
 use std::backtrace::Backtrace;
 use std::cell::{Cell, RefCell};
@@ -37,6 +38,7 @@ pub(crate) fn watch<R: Send + 'static>(
     shared: &Shared,
     function: impl FnOnce() -> R + Send + 'static,
 ) -> Result<R, u64> {
+    let _reliance = Reliance::begin();
     let (sender, receiver) = channel();
     let on_death = sender.clone();
     _ = shared.on_death.set(Box::new(move || _ = on_death.send(None)));
@@ -184,7 +186,7 @@ fn may_be_of_turmoil(panic: &Failure) -> bool {
 /// Makes sure that the panics of hosts are recorded.
 pub(crate) fn install_hook() {
     static HOOK: Once = Once::new();
-    HOOK.call_once(replace_hook);
+    HOOK.call_once(|| proofmark_hooks::outside(|| panic_hook::change(|_| replace_hook())));
 }
 
 fn replace_hook() {

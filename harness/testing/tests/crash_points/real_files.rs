@@ -299,7 +299,10 @@ pub(super) fn server(start: impl Fn() + Clone + Send + Sync + 'static) -> Simula
 }
 
 fn runtime() -> Arc<Runtime> {
-    Arc::new(Builder::new_multi_thread().worker_threads(1).max_blocking_threads(1).enable_all().build().unwrap())
+    let mut builder = Builder::new_multi_thread();
+    // The blocking thread must outlast the wait for the searches of other tests.
+    builder.thread_keep_alive(Duration::from_secs(100_000));
+    Arc::new(builder.worker_threads(1).max_blocking_threads(1).enable_all().build().unwrap())
 }
 
 /// Starts a thread that never waits to be woken, and that returns the number of its jobs.

@@ -4,17 +4,24 @@ use super::code::Pending;
 use super::inbox::{Inbox, Origin};
 use super::record::Cause;
 use super::thread_tags;
+use proofmark_child::internal::panic_hook;
 use std::cell::{Cell, RefCell};
 use std::panic::{self, AssertUnwindSafe, PanicHookInfo};
+use std::sync::Arc;
 use std::sync::atomic::{AtomicUsize, Ordering::Relaxed};
-use std::sync::{Arc, Mutex, PoisonError};
 use std::task::Poll;
 
 /// Puts our hook in front of the current one, unless it is there already. A test may replace it at any time.
 pub(super) fn install_hook() {
-    static TURN: Mutex<()> = Mutex::new(());
-    let _turn = TURN.lock().unwrap_or_else(PoisonError::into_inner);
+    panic_hook::change(|is_relied_on| {
+        // Even a look at the hook removes it for a moment. Drivers take turns, but simulations run at any time.
+        if !is_relied_on || NEWEST_HOOK.load(Relaxed) == 0 {
+            put_hook_first();
+        }
+    });
+}
 
+fn put_hook_first() {
     let previous = panic::take_hook();
     if address(&*previous) == NEWEST_HOOK.load(Relaxed) {
         return panic::set_hook(previous);
