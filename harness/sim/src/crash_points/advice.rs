@@ -27,6 +27,9 @@ pub(super) fn advise(search: &Search<'_>, shrunk: &Shrunk, numbers: &Numbers) ->
         lines.push("Nothing is lost, so no sync would help, and a kill of the process would do the same.".to_owned());
     }
 
+    if search.is_hurried {
+        lines.push("In this run, background tasks ran only while a call waited, and so fell behind.".to_owned());
+    }
     if failure.overtaking().is_some() {
         lines.push(OVERTAKEN.to_owned());
     }

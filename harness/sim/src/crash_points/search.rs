@@ -27,6 +27,8 @@ pub(super) struct Search<'a> {
     pub(super) pass: Pass,
     /// Whether every crash point gets a sample, so that a failure shows at the earliest point.
     pub(super) samples_each_point: bool,
+    /// Whether the code's tasks run only while a call waits.
+    pub(super) is_hurried: bool,
     /// The start of the process that creates the code.
     pub(super) boot: Boot,
     pub(super) tally: Mutex<Tally>,
@@ -47,7 +49,8 @@ pub(super) enum Pass {
 /// The tests that have passed.
 #[derive(Default)]
 pub(super) struct Tally {
-    keys: HashSet<u64>,
+    /// The keys, each with whether its test was hurried.
+    keys: HashSet<(u64, bool)>,
     /// The distinct stages so far. Keys have their indices, since actions need not implement `Hash`.
     stages: Vec<Stage>,
     pub(super) coverage: Coverage,
@@ -77,6 +80,7 @@ impl Search<'_> {
             actions: path.actions.clone(),
             keeps_working: false,
             seed: self.link.link().options.seed,
+            is_hurried: self.is_hurried,
         };
         let options = RecorderOptions {
             records_points: true,
@@ -213,6 +217,7 @@ impl Search<'_> {
                 actions: Vec::new(),
                 keeps_working: matches!(crash.next, Next::KeepWorking(_)),
                 seed,
+                is_hurried: self.is_hurried,
             },
             disk: Some(Arc::new(disk)),
             boot,
@@ -304,7 +309,8 @@ impl Search<'_> {
 
         for allowed in idle.into_iter().filter_map(|point| allowed(run, point)) {
             let start = Start::Reopen(Arc::clone(allowed));
-            let incarnation = Incarnation { start, actions: Vec::new(), keeps_working: false, seed: 0 };
+            let incarnation =
+                Incarnation { start, actions: Vec::new(), keeps_working: false, seed: 0, is_hurried: self.is_hurried };
             let disk = Some(Arc::clone(&created));
             let boot = self.boot.after_crash(0);
             match self.record(&Trial { incarnation, disk, boot, options: RecorderOptions::default() }) {
@@ -373,13 +379,13 @@ impl Search<'_> {
     }
 
     pub(super) fn has_passed(&self, key: u64) -> bool {
-        lock(&self.tally).keys.contains(&key)
+        lock(&self.tally).keys.contains(&(key, self.is_hurried))
     }
 
     /// Remembers a test, and counts it unless another thread has done the same meanwhile.
     pub(super) fn note_passed(&self, key: u64, count: impl FnOnce(&mut Tally)) {
         let mut tally = lock(&self.tally);
-        if tally.keys.insert(key) {
+        if tally.keys.insert((key, self.is_hurried)) {
             count(&mut tally);
         }
     }

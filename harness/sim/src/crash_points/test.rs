@@ -60,6 +60,7 @@ pub(super) fn run(mut link: Link, recovery: Recovery, options: &Options) -> Cove
             deadline,
             pass: Pass::Crashes,
             samples_each_point: false,
+            is_hurried: false,
             boot: Boot::default(),
             tally,
         };
@@ -174,7 +175,32 @@ impl Test<'_> {
         let (pins, tour) = paths.split_at(paths.partition_point(|path| path.is_pinned));
         // A test that may run out of time should still have tried each kind of fault.
         let batch = if self.search.deadline.is_some() { 1 } else { usize::MAX };
-        iter::once(pins).chain(tour.chunks(batch)).try_for_each(|paths| self.run_passes(paths))
+        iter::once(pins).chain(tour.chunks(batch)).try_for_each(|paths| self.run_at_each_pace(paths))
+    }
+
+    /// Tries some runs, and then again those in which tasks can fall behind. A failure leaves the search at its pace.
+    fn run_at_each_pace(&mut self, paths: &[Path]) -> Result<(), Stop> {
+        self.search.is_hurried = false;
+        self.run_passes(paths)?;
+
+        if self.search.link.link().yields() {
+            let mut lagging = Vec::new();
+            for path in paths {
+                // The bug of a pin may also need a task that falls behind only after a fault.
+                if path.is_pinned || self.stages_of_calls(path, false)? != self.stages_of_calls(path, true)? {
+                    lagging.push(path.clone());
+                }
+            }
+            self.search.is_hurried = true;
+            self.run_passes(&lagging)?;
+        }
+        self.finished_runs += paths.len();
+        Ok(())
+    }
+
+    fn stages_of_calls(&mut self, path: &Path, is_hurried: bool) -> Result<Vec<usize>, Stop> {
+        self.search.is_hurried = is_hurried;
+        Ok(self.search.record_path(path)?.log.calls.iter().map(|call| call.stage).collect())
     }
 
     fn run_passes(&mut self, paths: &[Path]) -> Result<(), Stop> {
@@ -203,14 +229,13 @@ impl Test<'_> {
                 }
 
                 let run = self.search.record_path(path)?;
-                if pass == Pass::Crashes {
+                if pass == Pass::Crashes && !self.search.is_hurried {
                     self.changed_runs += usize::from(run.actions_until(usize::MAX).len() < path.actions.len());
                     self.notices_loss = self.notices_loss || self.search.notices_loss(&run)?;
                 }
                 self.search.try_run(&run, 0)?;
             }
         }
-        self.finished_runs += paths.len();
         Ok(())
     }
 

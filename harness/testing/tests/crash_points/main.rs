@@ -20,9 +20,12 @@ use std::time::{Duration, Instant};
 use std::{fs, thread};
 
 fn driver(bug: Option<Bug>) -> Driver<Register, Log> {
+    without_perform(bug).perform(|log, action, _| Ok(log.perform(action)?))
+}
+
+fn without_perform(bug: Option<Bug>) -> Driver<Register, Log> {
     drive!(Register)
         .create(move |_| Ok(Log::open(bug)?))
-        .perform(|log, action, _| Ok(log.perform(action)?))
         .agree(|log, model| model.equals("value", log.value, |value| *value))
         .walk_steps(0)
 }
@@ -143,7 +146,7 @@ fn any_state_since_the_last_durable_action_is_allowed() {
 #[test]
 fn code_may_choose_refuse_and_take_internal_steps() {
     let test = |bug| {
-        driver(bug)
+        without_perform(bug)
             .perform(|log, action, _| match *action {
                 Action::Set(value) if value > log.value => {
                     log.perform(&Action::Compact)?;
@@ -288,6 +291,36 @@ fn the_calls_of_a_background_task_are_crash_points() {
         })
         .reopen(|| Ok(Log::open(None)?));
     fails(test, &["Compact", "The power fails"]);
+}
+
+#[test]
+fn a_task_that_falls_behind_is_found_and_can_be_pinned() {
+    // A task trims the log to a length that is stale if another action comes first.
+    let lagging = || {
+        without_perform(None)
+            .runtime(|run| tokio::runtime::Builder::new_current_thread().build().unwrap().block_on(run))
+            .perform_async(async |log, action, _| {
+                if *action == Action::Compact {
+                    let length = fs::metadata("/log")?.len();
+                    tokio::spawn(async move { fs::File::options().write(true).open("/log")?.set_len(length) });
+                } else {
+                    log.perform(action)?;
+                    tokio::task::yield_now().await;
+                }
+                Ok(())
+            })
+    };
+    let test = |driver: Driver<Register, Log>| {
+        driver.reopen(|| Ok(Log::open(None)?)).without([
+            FaultKind::TornWrite,
+            FaultKind::FailingDisk,
+            FaultKind::FullDisk,
+        ])
+    };
+    let parts = ["`value` disagrees", "Compact", "Set(", "fell behind"];
+    let report = fails(test(lagging()), &parts);
+    let file = report.lines().find_map(|line| line.strip_prefix("saved as: ")).unwrap();
+    assert_eq!(fails(test(lagging().seed(7).pin(file)), &parts), report);
 }
 
 #[test]

@@ -2,8 +2,10 @@
 
 use super::log::Action::{self, Sync};
 use super::log::{Code, Log, Records, correct, fails_with, performing, steps, weaknesses, with_effect};
+use super::machine::Machine;
 use proofmark_testing::drive;
 use proofmark_testing::driver::Driver;
+use proofmark_testing::stateright::Model;
 use std::cell::Cell;
 use std::panic::catch_unwind;
 use std::sync::atomic::{AtomicBool, Ordering::Relaxed};
@@ -78,7 +80,49 @@ fn a_reply_before_the_work_is_found_and_can_be_pinned() {
 
     let file = message.lines().find_map(|line| line.strip_prefix("saved as: ")).unwrap();
     assert!(fails_with(early().pin(file), start).contains("pinned in: "));
-    assert_eq!(weaknesses(early().walk_steps(0)), ["no walk let the background tasks fall behind"]);
+    fails_with(early().walk_steps(0), start);
+}
+
+#[test]
+fn an_action_may_schedule_the_tasks_but_excuses_only_its_own_effect() {
+    // Each append starts a task, which must end before the next request. A sync only waits for it.
+    let scheduling = |work: &'static [Action]| {
+        let actions = |records: &Records| match records {
+            Records { buffered: 1, .. } => vec![Sync],
+            Records { durable: 0, .. } => vec![Action::Append],
+            _ => Vec::new(),
+        };
+        drive!(Machine::new(actions, |records, action| Log.next_state(records, action)))
+            .runtime(|run| runtime().block_on(run))
+            .create(|_| Ok(Arc::new(Mutex::new(Records::default()))))
+            .perform_async(async move |records, &action, _| {
+                if action == Sync {
+                    while records.lock().unwrap().buffered > 0 {
+                        tokio::task::yield_now().await;
+                    }
+                    return Ok(());
+                }
+                apply(records, action);
+                let records = Arc::clone(records);
+                tokio::spawn(async move {
+                    for &action in work {
+                        apply(&records, action);
+                        tokio::task::yield_now().await;
+                    }
+                });
+                Ok(())
+            })
+            .agree(|records, model| model.equals("records", *records.lock().unwrap(), |records| *records))
+            .walk_steps(20)
+    };
+
+    let message = fails_with(scheduling(&[Sync, Sync, Action::Truncate]), "Machine diverges");
+    assert!(message.contains("only if background tasks run between the steps"), "{message}");
+
+    let file = message.lines().find_map(|line| line.strip_prefix("saved as: ")).unwrap();
+    for driver in [scheduling(&[Sync]), scheduling(&[Sync]).pin(file)] {
+        assert!(weaknesses(driver).concat().starts_with("background tasks ran only while an action waited"));
+    }
 }
 
 #[test]

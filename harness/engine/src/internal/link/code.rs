@@ -8,7 +8,8 @@ use proofmark_check::{AnyAction, AnyState};
 use std::any::Any;
 use std::collections::BTreeSet;
 use std::pin::{Pin, pin};
-use std::sync::Arc;
+use std::sync::atomic::{AtomicBool, Ordering::Relaxed};
+use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
 /// The closures of a driver. All are async, so that one loop serves both kinds of code.
 #[derive(Clone, Default)]
@@ -22,6 +23,17 @@ pub(crate) struct Code {
     pub(crate) panics: Policy,
     /// `None` for the real machine.
     pub(super) machine: Option<Arc<dyn Machine>>,
+    pub(super) scheduling: Arc<Scheduling>,
+}
+
+/// The knowledge about when the code's tasks may run, which the pins, the search and the crashes share.
+#[derive(Default)]
+pub(super) struct Scheduling {
+    /// Whether the test has actions for that, so that no run yields between its steps.
+    pub(super) is_by_test: AtomicBool,
+    /// Whether the runs only serve to find that out.
+    pub(super) is_experiment: bool,
+    waiting_actions: Mutex<Vec<AnyAction>>,
 }
 
 pub(super) type Pending<'a, T> = Pin<Box<dyn Future<Output = Result<T>> + 'a>>;
@@ -30,6 +42,30 @@ type Create = dyn for<'a> Fn(&'a AnyState) -> Pending<'a, Box<dyn Any>> + Send +
 type Perform = dyn for<'a> Fn(&'a mut dyn Any, &'a AnyAction, Filter<'a>) -> Pending<'a, ()> + Send + Sync;
 type Agree = dyn for<'a> Fn(&'a mut dyn Any, Filter<'a>) -> Pending<'a, ()> + Send + Sync;
 type BlockOn = dyn Fn(Pin<&mut (dyn Future<Output = ()> + '_)>) + Send + Sync;
+
+impl Scheduling {
+    pub(super) fn of_experiment() -> Self {
+        Self { is_experiment: true, ..Self::default() }
+    }
+
+    /// Notes in an experiment whether the call of an action waits, and so lets other tasks run.
+    pub(super) fn observe<'a>(&'a self, action: &'a AnyAction, mut call: Pending<'a, ()>) -> Pending<'a, ()> {
+        if !self.is_experiment {
+            return call;
+        }
+        Box::pin(std::future::poll_fn(move |context| {
+            let poll = call.as_mut().poll(context);
+            if poll.is_pending() && !self.waiting_actions().contains(action) {
+                self.waiting_actions().push(action.clone());
+            }
+            poll
+        }))
+    }
+
+    pub(super) fn waiting_actions(&self) -> MutexGuard<'_, Vec<AnyAction>> {
+        self.waiting_actions.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+}
 
 impl Code {
     /// Refuses a driver that lacks a required closure.
@@ -47,9 +83,14 @@ impl Code {
         self.create.as_ref().expect("the driver was validated")(initial)
     }
 
-    /// Returns whether runs may differ in their pace. A crash needs runs that their actions alone repeat.
+    /// Returns whether a run that is not hurried yields to a runtime between its steps.
+    pub(super) fn yields(&self) -> bool {
+        self.runtime.is_some() && !self.scheduling.is_by_test.load(Relaxed)
+    }
+
+    /// Returns whether the runs of the search may differ in their pace. A test of crash points varies that itself.
     pub(super) fn can_hurry(&self) -> bool {
-        self.runtime.is_some() && self.machine.is_none()
+        self.yields() && self.machine.is_none()
     }
 
     /// Returns whether a panic says that the code needs tokio, for which the driver has no runtime.

@@ -2,6 +2,8 @@
 //!
 //! A run may fail because of an earlier one on its thread, and may pass although it makes another thread panic.
 
+pub(super) mod scheduling;
+
 use super::conditions::{LONG_WAIT, SHORT_WAIT};
 use super::map::Hop;
 use super::plan::Plan;

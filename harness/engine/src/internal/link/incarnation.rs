@@ -9,7 +9,7 @@ use super::graph::{ActionId, Graph, RunGraph, StateId, Status};
 use super::inbox::Inbox;
 use super::machine::Path;
 use super::plan::{Plan, Planner};
-use super::record::{Cause, Manner, Record};
+use super::record::{Cause, Manner, Pace, Record};
 use super::recovery::{Recovery, StateSet, Window, after_internal_steps};
 use super::run::{Context, Mode, Monitor, Run};
 use super::symptom::Symptom;
@@ -37,6 +37,8 @@ pub struct Incarnation {
     pub keeps_working: bool,
     /// The seed of those.
     pub seed: u64,
+    /// Whether the code's tasks run only while a call waits, and so fall behind.
+    pub is_hurried: bool,
 }
 
 /// The start of an incarnation.
@@ -100,6 +102,9 @@ impl RecoveringLink {
             let graph = RunGraph::Own(Box::new(self.context.graph.starting_at(states)));
             let candidates = Candidates::new(0..graph.initial);
             let monitor = Monitor::default();
+            if incarnation.is_hurried {
+                monitor.record().pace = Pace::Hurried;
+            }
             let mut runner = Runner {
                 run: Run::new(&self.context, &monitor, &inbox, graph, candidates, Mode::Search, incarnation.seed),
                 recovery: &self.recovery,

@@ -58,6 +58,11 @@ impl Link {
         self.options.walk_steps.get_or_insert(WALK_STEPS);
     }
 
+    /// Returns whether the code's tasks run between the steps, unless an incarnation is hurried.
+    pub fn yields(&self) -> bool {
+        self.code.yields()
+    }
+
     /// Returns whether a thread of the code may end with a panic that has this text.
     pub fn accepts_panic(&self, text: &str) -> bool {
         self.code.panics.accepts(text)

@@ -343,7 +343,9 @@ impl<'a> Run<'a> {
             findings: &mut self.findings,
             decoys: &[],
         };
-        let result = panics::call(self.inbox, perform(code, graph.action(request), filter)).await;
+        let action = graph.action(request);
+        let call = self.context.link.code.scheduling.observe(action, perform(code, action, filter));
+        let result = panics::call(self.inbox, call).await;
         // Code may refuse by panicking, as `Vec::remove` does, if `perform` turns that into an error.
         if matches!(result, Err(Cause::Error(_)))
             && self.candidates.all.iter().any(|candidate| candidate.manner == Manner::Refused)
@@ -369,7 +371,7 @@ impl<'a> Run<'a> {
     pub(super) async fn agree(&mut self, code: &mut dyn Any) -> Result<(), Cause> {
         self.add_internal_steps()?;
         let closures = &self.context.link.code;
-        if closures.runtime.is_some() && self.monitor.record().pace == Pace::Yielding {
+        if closures.yields() && self.monitor.record().pace == Pace::Yielding {
             self.run_background_tasks().await?;
         } else if closures.machine.is_some() {
             self.begin_stage(Call::Background)?;

@@ -6,8 +6,8 @@
 use super::graph::{ActionId, EdgeId, Graph, StateId};
 use super::map::{Hop, Map};
 use super::plan::Plan;
-use super::record::Record;
-use super::run::{Context, Job, Mode};
+use super::record::{Pace, Record};
+use super::run::{Context, Finished, Job, Mode};
 use super::tally::{Tally, gaps};
 use super::workers::Control;
 use super::{Options, Outcome, Verdict, experiments, machine, shrink};
@@ -44,7 +44,7 @@ pub(super) fn search(context: &Arc<Context>, watch: &dyn Watch) -> Outcome {
     };
     let ended = search.run();
     if let Err(Stop::Failed(record)) = &ended
-        && reveals_omitted_variable(graph, record)
+        && (reveals_omitted_variable(graph, record) || experiments::scheduling::adapt_to(context, record, watch))
     {
         return self::search(context, watch);
     }
@@ -156,7 +156,20 @@ impl Search<'_> {
         if self.tour_cut.is_none() && self.learns {
             self.tour_cut = self.adaptive_tour(self.options.sample.unwrap_or(u64::MAX))?;
         }
-        Ok(())
+        self.hurry_recent_runs()
+    }
+
+    /// Repeats the last runs with tasks that fall behind, unless a walk has done that. They add no coverage.
+    fn hurry_recent_runs(&mut self) -> Result<(), Stop> {
+        if !self.context.link.code.can_hurry() || self.tally.has_hurried {
+            return Ok(());
+        }
+        let jobs = self.recent_jobs.iter().map(|job| Job { pace: Pace::Hurried, ..job.clone() }).collect();
+        let (runs, stop) = self.perform(jobs, Mode::Search);
+        match runs.into_iter().find(|run| run.record.ends_search()) {
+            Some(failed) => Err(Stop::Failed(Box::new(failed.record))),
+            None => stop.map_or(Ok(()), Err),
+        }
     }
 
     /// Takes every transition, along paths that are computed in advance.
@@ -305,17 +318,7 @@ impl Search<'_> {
 
         let jobs =
             plans.into_iter().map(|(initial, plan)| self.context.job(initial, plan, self.rng.u64(..), mode)).collect();
-        let mut stop = None;
-        let mut recent = std::mem::take(&mut self.recent_jobs);
-        let runs = experiments::perform(self.context, jobs, &mut recent, &mut |steps| {
-            stop = self.poll(steps, mode).or(stop.take());
-            match stop {
-                None => Control::Continue,
-                Some(Stop::Interrupted) => Control::Interrupt,
-                Some(_) => Control::Stop,
-            }
-        });
-        self.recent_jobs = recent;
+        let (runs, stop) = self.perform(jobs, mode);
 
         for run in runs {
             self.tally.add(&run);
@@ -333,6 +336,22 @@ impl Search<'_> {
             }
         }
         stop.map_or(Ok(()), Err)
+    }
+
+    /// Returns the runs up to the first failure, and the limit that has cut them short.
+    fn perform(&mut self, jobs: Vec<Job>, mode: Mode) -> (Vec<Finished>, Option<Stop>) {
+        let mut stop = None;
+        let mut recent = std::mem::take(&mut self.recent_jobs);
+        let runs = experiments::perform(self.context, jobs, &mut recent, &mut |steps| {
+            stop = self.poll(steps, mode).or(stop.take());
+            match stop {
+                None => Control::Continue,
+                Some(Stop::Interrupted) => Control::Interrupt,
+                Some(_) => Control::Stop,
+            }
+        });
+        self.recent_jobs = recent;
+        (runs, stop)
     }
 
     fn is_complete(&self) -> bool {

@@ -2,6 +2,7 @@
 
 use super::conditions::SHORT_WAIT;
 use super::divergence::{Divergence, FLAKY};
+use super::experiments::scheduling;
 use super::graph::StateId;
 use super::inbox::IN_THREAD;
 use super::plan::Plan;
@@ -70,6 +71,9 @@ fn is_within_tokio() -> bool {
 pub(super) fn run_at_each_pace(context: &Arc<Context>, job: &Job, watch: &dyn Watch) -> Option<Record> {
     let run = |pace| run_alone(context, Job { pace, ..job.clone() }, context.link.options.step_timeout, watch);
     let yielding = run(Pace::Yielding)?;
+    if scheduling::adapt_to(context, &yielding, watch) {
+        return run(Pace::Hurried);
+    }
     if yielding.cause.is_some() || !context.link.code.can_hurry() {
         return Some(yielding);
     }

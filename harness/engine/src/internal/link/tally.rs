@@ -22,7 +22,7 @@ pub(super) struct Tally<'a> {
     /// Whether a result was checked or a state rejected.
     pub(super) is_selective: bool,
     /// Whether a run has let the background tasks fall behind.
-    has_hurried: bool,
+    pub(super) has_hurried: bool,
     /// The use of each edge of the shared graph.
     edges: Vec<EdgeUse>,
     /// The keys of the edges that were taken in other graphs.

@@ -63,8 +63,10 @@ fn weaknesses_of_runs(tally: &Tally<'_>) -> Vec<String> {
         clauses
             .push("each run got a new thread, since the thread-local state of one run made the next one fail".into());
     }
-    if code.can_hurry() && !tally.has_hurried {
-        clauses.push("no walk let the background tasks fall behind".into());
+    if code.runtime.is_some() && !code.yields() {
+        clauses.push(
+            "background tasks ran only while an action waited, since the model allows their work only then".into(),
+        );
     }
     // A test of crash points asks after its recoveries.
     if code.machine.is_none() {
