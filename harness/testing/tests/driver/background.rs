@@ -208,6 +208,35 @@ fn a_panic_on_a_thread_of_the_code_fails_the_run() {
 }
 
 #[test]
+#[cfg(target_os = "linux")]
+fn a_thread_may_panic_during_the_drop_only_at_a_closed_channel() {
+    struct Worker(fn());
+
+    impl Drop for Worker {
+        fn drop(&mut self) {
+            _ = thread::spawn(self.0).join();
+        }
+    }
+
+    let closing = |last_job: fn()| {
+        drive!(Log).create(move |_| Ok((Code::default(), Worker(last_job)))).walk_steps(0).perform(
+            |(code, _), &action, step| {
+                code.apply(action);
+                step.returns(code.records, |model| *model.after)
+            },
+        )
+    };
+    let message = fails_with(closing(|| panic!("bad flush")), "Log diverges: the code panics when it is dropped");
+    assert!(message.contains("in another thread: bad flush"), "{message}");
+
+    let replying = closing(|| {
+        let (reply, _) = mpsc::channel();
+        reply.send(()).unwrap();
+    });
+    assert!(weaknesses(replying).is_empty());
+}
+
+#[test]
 fn a_task_panics_on_a_runtime_that_existed_before() {
     let shared = Builder::new_multi_thread().worker_threads(1).build().unwrap();
     let driver = with_effect(move |_, action| {

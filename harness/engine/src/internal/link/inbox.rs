@@ -38,6 +38,8 @@ pub(super) struct Inbox {
     panics: Mutex<Vec<Panic>>,
     /// Whether any has arrived, which spares other runs the lock.
     is_used: AtomicBool,
+    /// Whether the drop of the code has begun.
+    is_closing: AtomicBool,
 }
 
 pub(super) type Report = dyn Fn(Fatal) + Send + Sync;
@@ -110,13 +112,25 @@ impl Policy {
 impl Inbox {
     pub(super) fn new(policy: &Policy, wants_backtrace: bool, report: Option<Arc<Report>>) -> Arc<Self> {
         let policy = policy.clone();
-        Arc::new(Self { policy, wants_backtrace, report, panics: Mutex::default(), is_used: AtomicBool::new(false) })
+        Arc::new(Self {
+            policy,
+            wants_backtrace,
+            report,
+            panics: Mutex::default(),
+            is_used: AtomicBool::new(false),
+            is_closing: AtomicBool::new(false),
+        })
     }
 
     /// Adds a panic of the calling thread.
     pub(super) fn add(&self, panic: &PanicHookInfo<'_>, origin: Origin) {
         let message = message_of(panic.payload()).to_owned();
         let text = text_of(panic);
+        let aborts = self.policy.aborts || !can_unwind(panic);
+        let is_shutdown = origin == Origin::Thread && self.is_closing.load(Relaxed);
+        if is_shutdown && !aborts && CHANNEL_ERRORS.iter().any(|name| message.contains(name)) {
+            return;
+        }
 
         // A backtrace is slow. The lock keeps the run from ending meanwhile without this panic.
         let mut panics = self.panics();
@@ -127,11 +141,16 @@ impl Inbox {
         panics.push(Panic { origin, message, place: place_of(panic), text: text.clone(), backtrace, frames });
         drop(panics);
 
-        if self.policy.aborts || !can_unwind(panic) {
+        if aborts {
             self.report_end("aborts");
         } else if self.is_first_at(place_of(panic)) {
             eprintln!("note: a panic of the code: {}", plain_lines(&text));
         }
+    }
+
+    /// Ignores the threads that panic at a closed channel from now on. Many end that way when their owner is dropped.
+    pub(super) fn expect_closed_channels(&self) {
+        self.is_closing.store(true, Relaxed);
     }
 
     /// Reports that the process is about to end, with the panics that may have led to that.
@@ -257,5 +276,7 @@ const TASK_FRAMES: [&str; 5] = [
     "async_task::raw::",
     "/async-task-",
 ];
+/// The errors of closed channels, as `unwrap` prints them.
+const CHANNEL_ERRORS: [&str; 4] = ["RecvError", "SendError", "Disconnected", "Closed"];
 const MAX_CHARACTERS: usize = 300;
 const ADVICE: &str = "If the code is meant to handle this panic, add `.accept_panic(TEXT)` with a part of its message.";

@@ -196,8 +196,7 @@ pub(super) struct Run<'a> {
     pub(super) context: &'a Context,
     monitor: &'a Monitor,
     pub(super) inbox: &'a Arc<Inbox>,
-    /// The claim to the panics of other threads. It ends before the drop, since many threads end by panicking at a
-    /// closed channel.
+    /// The claim to the panics of other threads. It ends with the drop of the code, before that of the runtime.
     claim: Option<Claim>,
     wait_for_threads: Duration,
     mode: Mode,
@@ -257,12 +256,15 @@ impl<'a> Run<'a> {
         if let Err(cause) = self.take_steps(&mut *code, job, is_cancelled).await {
             self.fail(cause);
         }
-        if let Err(cause) = self.release_threads() {
+        if let Err(cause) = self.await_threads() {
             self.fail(cause);
         }
+
+        self.inbox.expect_closed_channels();
         if let Err(cause) = self.drop_code(code).await {
             self.fail(cause);
         }
+        self.claim = None;
     }
 
     /// Awaits `create` or `reopen`.
@@ -271,7 +273,7 @@ impl<'a> Run<'a> {
         panics::call(self.inbox, opening).await.map_err(|cause| self.inbox.take_caught().unwrap_or(cause))
     }
 
-    fn release_threads(&mut self) -> Result<(), Cause> {
+    fn await_threads(&self) -> Result<(), Cause> {
         for _ in 0..self.wait_for_threads.as_millis() / SHORT_WAIT.as_millis() {
             self.begin(Call::Background)?;
             std::thread::sleep(SHORT_WAIT);
@@ -279,7 +281,6 @@ impl<'a> Run<'a> {
                 break;
             }
         }
-        self.claim = None;
         self.judge_panics()
     }
 
