@@ -19,6 +19,8 @@ pub(crate) struct Clock {
     reading_ns: u64,
     /// The time of the monotonic clock to which a busy wait has last advanced it.
     busy_wait_ms: Option<u64>,
+    /// Whether the host is known to poll, so that even the first millisecond of a busy wait needs few readings.
+    pub(super) is_polled: bool,
     monotonic_readings: Counter,
     wall_readings: Counter,
 }
@@ -87,8 +89,8 @@ impl Clock {
     /// Lets a millisecond pass after many readings in it, so that a loop which waits for a clock ends.
     fn end_busy_wait(&mut self, now_ms: u64, faults: &Schedule, readings: u64) {
         let elapsed_ms = self.elapsed_ms(now_ms);
-        let is_waiting = self.busy_wait_ms == Some(elapsed_ms) && faults.plan.skips_idle_time;
-        if readings == if is_waiting { READINGS_IN_A_BUSY_WAIT } else { READINGS_IN_A_MILLISECOND } {
+        let is_waiting = self.is_polled || (self.busy_wait_ms == Some(elapsed_ms) && faults.plan.skips_idle_time);
+        if readings >= if is_waiting { READINGS_IN_A_BUSY_WAIT } else { READINGS_IN_A_MILLISECOND } {
             self.run_ahead(elapsed_ms + 1);
             self.busy_wait_ms = Some(elapsed_ms + 1);
         }

@@ -57,6 +57,9 @@ fn count_call(may_be_allocator: bool) {
     let poller = world::peek(|world| {
         let can_allocate = world.threading.polling.as_ref()?.can_allocate;
         world.threading.polls += 1;
+        if let Some(host) = world.current {
+            world.hosts[host].clock.is_polled = world.threading.polls >= MAX_POLLS;
+        }
         if world.threading.polls < MAX_POLLS || holds_real_lock() {
             return None;
         }
