@@ -2,6 +2,9 @@
 //!
 //! Rust's `exit` first stores the address of the thread's `errno` in a private static. Any other thread that exits or
 //! returns from `main` then calls `pause` for ever. So that static must be cleared, or the tests could never end.
+//!
+//! That cannot be tested in advance, since a failed test would itself lock the exit. Instead, the hook of `pause` notices
+//! if the main thread is locked out all the same, and fails the program with the reason.
 
 use super::pointers::Text;
 use super::{linux, system};
@@ -27,7 +30,7 @@ hooks! {
     fn exit(code: c_int) -> () {
         if system()?.is_process() {
             HAS_EXITED.store(true, SeqCst);
-            MAY_BE_LOCKED.fetch_or(!outside(unlock_exit), SeqCst);
+            outside(unlock_exit);
         }
         end_process(Exit::Code(Some(code)))
     }
@@ -48,7 +51,7 @@ hooks! {
             }
             end_process(Exit::Code(None));
         }
-        if MAY_BE_LOCKED.load(SeqCst) && thread::current().name() == Some("main") {
+        if HAS_EXITED.load(SeqCst) && thread::current().name() == Some("main") {
             _ = io::stderr().write_all(CANNOT_EXIT.as_bytes());
             // SAFETY: The function has no precondition.
             unsafe { _exit(FAILED_TEST) };
@@ -63,8 +66,8 @@ fn end_process(exit: Exit<'_>) -> Option<()> {
     None
 }
 
-/// Clears the static with which Rust has reserved the exit for this thread. Returns whether it has found exactly one.
-fn unlock_exit() -> bool {
+/// Clears the static with which Rust has reserved the exit for this thread, if exactly one has its value.
+fn unlock_exit() {
     // The linker defines both. The program's statics that start as zeros lie between them.
     unsafe extern "C" {
         static __bss_start: u8;
@@ -80,21 +83,19 @@ fn unlock_exit() -> bool {
     let mut copy = vec![0; end - start];
     let memory = std::fs::File::open("/proc/self/mem");
     if memory.and_then(|memory| memory.read_exact_at(&mut copy, start as u64)).is_err() {
-        return false;
+        return;
     }
     let mut found = copy.chunks_exact(WORD).enumerate().filter(|(_, word)| *word == errno.to_ne_bytes());
-    let (Some((index, _)), None) = (found.next(), found.next()) else { return false };
+    let (Some((index, _)), None) = (found.next(), found.next()) else { return };
 
     // SAFETY: The word is an aligned static, which holds an address of a thread that never runs again. Rust accesses
     // it only atomically.
     let owner = unsafe { AtomicUsize::from_ptr(ptr::with_exposed_provenance_mut(start + index * WORD)) };
-    owner.compare_exchange(errno, 0, SeqCst, SeqCst).is_ok()
+    _ = owner.compare_exchange(errno, 0, SeqCst, SeqCst);
 }
 
 /// Whether any host has called `exit`.
 static HAS_EXITED: AtomicBool = AtomicBool::new(false);
-/// Whether the static was not found after such a call. That is harmless if C code has made it.
-static MAY_BE_LOCKED: AtomicBool = AtomicBool::new(false);
 
 /// The exit code of Rust's test programs.
 const FAILED_TEST: c_int = 101;
