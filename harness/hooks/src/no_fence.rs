@@ -14,6 +14,9 @@ impl Fence {
     /// Does nothing.
     pub fn admit_thread() {}
 
+    /// Does nothing.
+    pub fn taint_tasks(&self, _is_in_task: fn() -> bool) {}
+
     /// Returns `None`.
     pub fn refusal() -> Option<String> {
         None

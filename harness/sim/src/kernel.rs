@@ -3,6 +3,7 @@
 mod clock;
 pub(crate) mod event;
 pub(crate) mod failure;
+pub(crate) mod fence;
 pub(crate) mod fs;
 pub(crate) mod guard;
 pub(crate) mod network;

@@ -11,7 +11,7 @@
 //! The release of a lock can look like any other wake. So a tainted thread of another test is treated as a suspect
 //! while that test runs, until a host waits for it.
 //!
-//! The threads on which tests run are never restricted.
+//! The threads on which tests run are restricted only while they poll tasks that a host may have given to them.
 
 pub(super) mod changes;
 mod creations;
@@ -67,6 +67,11 @@ impl Fence {
     /// Notes that this thread belongs to a run, so that the simulator alone decides about its calls.
     pub fn admit_thread() {
         lineage::update(|thread| thread.role = Role::Run);
+    }
+
+    /// Taints this thread from now on whenever it polls or drops a task. The function must neither lock nor allocate.
+    pub fn taint_tasks(&self, is_in_task: fn() -> bool) {
+        lineage::taint_tasks(self.0.index, is_in_task);
     }
 
     /// Returns the first change that the fence of this thread's test has refused, with the remedy.

@@ -4,11 +4,11 @@ use crate::campaign::cluster::Cluster;
 use crate::campaign::report::{Report, ShownRun, Tally, Verdict};
 use crate::campaign::run::Run;
 use crate::campaign::{search, statics};
+use crate::kernel::fence::TestFence;
 use crate::kernel::fs::disk::{DEFAULT_SETTINGS, Durability};
 use crate::kernel::world::Options;
 use crate::util::{Progress, lock};
 use proofmark_child::internal::reservation;
-use proofmark_hooks::internal::Fence;
 use proofmark_scenario::run::{Coverage, Rule};
 use proofmark_scenario::saved::{self, Requested};
 use proofmark_scenario::search::{find_first, processors};
@@ -306,7 +306,7 @@ impl Simulation {
     /// # Panics
     /// If the cluster has no server or no client, or `setup` or the workload's checker panics.
     pub fn run(&self) -> Report {
-        let _fence = Fence::new(&self.real_files);
+        let _fence = TestFence::new(&self.real_files);
         let tally = Mutex::new(Tally::new(&self.kinds));
         let shown = match self.pinned.iter().find_map(|pin| self.run_pin(pin, &tally)) {
             Some(shown) => vec![shown],
@@ -321,7 +321,7 @@ impl Simulation {
     /// If the plan does not fit the cluster.
     pub fn replay(&self, plan: &Plan) -> Result<Report, PlanError> {
         self.validate(plan)?;
-        let _fence = Fence::new(&self.real_files);
+        let _fence = TestFence::new(&self.real_files);
         let run = Run::of(self, plan);
         Ok(self.report(Tally::of(&run, true), Some(self.run_again(run))))
     }
@@ -368,7 +368,7 @@ impl Simulation {
                 })
             }
             Requested::Seed(seed) => {
-                let _fence = Fence::new(&self.real_files);
+                let _fence = TestFence::new(&self.real_files);
                 let (run, _) = self.run_seed(seed);
                 Ok(self.report(Tally::of(&run, false), Some(self.shrink(self.run_again(run)))))
             }

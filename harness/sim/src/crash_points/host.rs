@@ -6,6 +6,7 @@ use super::Options;
 use super::recorder::{Log, Recorder, RecorderOptions};
 use crate::campaign::simulation::Simulation;
 use crate::faults::aiming::Aiming;
+use crate::kernel::fence::TestFence;
 use crate::kernel::fs::call::DiskObserver;
 use crate::kernel::fs::disk::Disk;
 use crate::kernel::guard::{self, Disturbed};
@@ -91,8 +92,8 @@ impl Hosts {
     }
 
     /// Protects the real files from the threads to which the code may pass work.
-    pub(super) fn fence(&self) -> Fence {
-        Fence::new(&self.options.real_files)
+    pub(super) fn fence(&self) -> TestFence {
+        TestFence::new(&self.options.real_files)
     }
 
     pub(super) fn are_available() -> bool {

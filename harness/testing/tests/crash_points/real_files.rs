@@ -41,6 +41,22 @@ fn a_shared_runtime_removes_nothing_and_still_serves_later_work() {
 }
 
 #[test]
+fn the_runtime_of_the_test_removes_nothing_afterwards() {
+    let real = Real::new();
+    Builder::new_current_thread().build().unwrap().block_on(async {
+        let handle = tokio::runtime::Handle::current();
+        let file = real.file();
+        let task = async move { [fs::remove_file(&file).is_err(), tokio::fs::remove_file(&file).await.is_err()] };
+        let (sender, spawned) = mpsc::channel();
+        doing(move || sender.send(handle.spawn(task)).unwrap()).run();
+        assert_eq!(spawned.recv().unwrap().await.unwrap(), [true; 2]);
+
+        real.assert_unchanged();
+        real.0.close().expect("the test itself still reaches its files");
+    });
+}
+
+#[test]
 fn a_woken_thread_changes_nothing_even_after_the_test() {
     let real = Real::new();
     let file = real.file();

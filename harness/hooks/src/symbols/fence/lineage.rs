@@ -42,6 +42,13 @@ pub(super) enum Role {
     Other,
 }
 
+/// The taint of the tasks that a test's own thread polls.
+#[derive(Clone, Copy)]
+struct TaintOfTasks {
+    fence: usize,
+    is_in_task: fn() -> bool,
+}
+
 hooks! {
     fn pthread_setname_np(id: pthread_t, name: Text<'_>) -> c_int {
         let fits_path = |byte: &u8| !byte.is_ascii() || byte.is_ascii_alphanumeric() || b"_:#".contains(byte);
@@ -107,18 +114,21 @@ impl Thread {
 }
 
 pub(crate) fn current() -> Thread {
-    THREAD.get()
+    match TAINT_OF_TASKS.get() {
+        Some(taint) if (taint.is_in_task)() => Thread { role: Role::Other, taint: Some(taint.fence), ..THREAD.get() },
+        _ => THREAD.get(),
+    }
 }
 
 pub(super) fn update(change: impl FnOnce(&mut Thread)) {
-    let mut thread = current();
+    let mut thread = THREAD.get();
     change(&mut thread);
     THREAD.set(thread);
 }
 
 /// Notes that this thread has created a fence, and returns its test.
 pub(super) fn begin_test(fence: usize) -> Option<pid_t> {
-    let thread = current();
+    let thread = THREAD.get();
     IS_ONE_TEST.fetch_or(thread.test.is_none(), SeqCst);
     THREAD.set(Thread { role: Role::Caller, fence: Some(fence), ..thread });
     thread.test
@@ -133,6 +143,10 @@ pub(super) fn taint(fence: usize) {
     {
         crate::enter(system);
     }
+}
+
+pub(super) fn taint_tasks(fence: usize, is_in_task: fn() -> bool) {
+    TAINT_OF_TASKS.set(Some(TaintOfTasks { fence, is_in_task }));
 }
 
 /// Returns a test if it is known to differ from that of a fence.
@@ -155,6 +169,7 @@ fn file_time() -> Duration {
 static IS_ONE_TEST: AtomicBool = AtomicBool::new(false);
 
 thread_local! {
+    static TAINT_OF_TASKS: Cell<Option<TaintOfTasks>> = const { Cell::new(None) };
     static THREAD: Cell<Thread> = const {
         Cell::new(Thread {
             role: Role::Main,
