@@ -10,3 +10,5 @@ mod pins;
 mod process;
 mod unusual_models;
 mod verdicts;
+#[path = "crash_points/warnings.rs"]
+mod warnings;

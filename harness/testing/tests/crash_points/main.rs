@@ -8,6 +8,7 @@ mod real_files;
 mod report;
 mod stores;
 mod threads;
+mod warnings;
 
 use log::{Action, Bug, Log, Register};
 use proofmark_testing::crash_points::{CrashTest, Reopen};
@@ -18,6 +19,7 @@ use report::fails;
 use std::sync::{OnceLock, mpsc};
 use std::time::{Duration, Instant};
 use std::{fs, thread};
+use warnings::warns;
 
 fn driver(bug: Option<Bug>) -> Driver<Register, Log> {
     without_perform(bug).perform(|log, action, _| Ok(log.perform(action)?))
@@ -66,12 +68,28 @@ fn the_second_initialisation_of_a_static_is_incomplete() {
 
 #[test]
 fn a_panic_that_the_recovery_catches_is_a_reservation() {
-    let catching = driver(None).reopen(|| {
-        drop(std::panic::catch_unwind(|| panic!("bad hint")));
-        Ok(Log::open(None)?)
+    warns("passes, but the code survived a panic", || {
+        let catching = driver(None).reopen(|| {
+            drop(std::panic::catch_unwind(|| panic!("bad hint")));
+            Ok(Log::open(None)?)
+        });
+        let coverage = catching.states_per_point(2).run();
+        assert!(coverage.to_string().contains("survived a panic that no `accept_panic` names: bad hint"), "{coverage}");
     });
-    let coverage = catching.states_per_point(2).run();
-    assert!(coverage.to_string().contains("survived a panic that no `accept_panic` names: bad hint"), "{coverage}");
+}
+
+#[test]
+fn a_sample_that_runs_out_of_time_gets_a_warning() {
+    warns("passes, but it reached its `timeout`", || {
+        // On a busy machine, a short sample may get so few steps that it is vacuous, or finishes them all.
+        let sample = |milliseconds| {
+            let endless = driver(None).sample(u64::MAX).timeout(Duration::from_millis(milliseconds));
+            endless.reopen(|| Ok(Log::open(None)?)).run().to_string()
+        };
+        let is_cut_short =
+            |time| std::panic::catch_unwind(|| sample(time)).is_ok_and(|text| text.contains("`timeout`"));
+        assert!([500, 4_000, 32_000].into_iter().any(is_cut_short));
+    });
 }
 
 #[test]

@@ -2,6 +2,7 @@
 
 use crate::log::{Log, Register};
 use crate::report::fails;
+use crate::warnings::warns;
 use proofmark_testing::crash_points::{CrashTest, Reopen};
 use proofmark_testing::sim::{FaultKind, Reply, Simulation, Verdict, workload};
 use std::env;
@@ -18,120 +19,137 @@ use tokio::runtime::{Builder, Runtime};
 
 #[test]
 fn the_blocking_pool_of_an_earlier_runtime_overwrites_nothing() {
-    let real = Real::new();
-    let runtime = runtime();
-    runtime.block_on(tokio::fs::metadata(".")).unwrap();
-    let file = real.file();
-    fails(doing(move || _ = runtime.block_on(tokio::fs::write(&file, "test"))), &[REFUSED, "/value", "`real_files`"]);
-    real.assert_unchanged();
+    warns("which was refused", || {
+        let real = Real::new();
+        let runtime = runtime();
+        runtime.block_on(tokio::fs::metadata(".")).unwrap();
+        let file = real.file();
+        fails(
+            doing(move || _ = runtime.block_on(tokio::fs::write(&file, "test"))),
+            &[REFUSED, "/value", "`real_files`"],
+        );
+        real.assert_unchanged();
+    });
 }
 
 #[test]
 fn a_shared_runtime_removes_nothing_and_still_serves_later_work() {
-    let real = Real::new();
-    let runtime = runtime();
-    let shared = Arc::clone(&runtime);
-    let directory = real.0.path().to_owned();
-    fails(doing(move || _ = shared.block_on(shared.spawn(tokio::fs::remove_dir_all(directory)))), &[REFUSED]);
-    real.assert_unchanged();
+    warns("which was refused", || {
+        let real = Real::new();
+        let runtime = runtime();
+        let shared = Arc::clone(&runtime);
+        let directory = real.0.path().to_owned();
+        fails(doing(move || _ = shared.block_on(shared.spawn(tokio::fs::remove_dir_all(directory)))), &[REFUSED]);
+        real.assert_unchanged();
 
-    let later = Real::new();
-    runtime.block_on(runtime.spawn(tokio::fs::write(later.file(), "later"))).unwrap().unwrap();
-    assert_eq!(fs::read_to_string(later.file()).unwrap(), "later");
+        let later = Real::new();
+        runtime.block_on(runtime.spawn(tokio::fs::write(later.file(), "later"))).unwrap().unwrap();
+        assert_eq!(fs::read_to_string(later.file()).unwrap(), "later");
+    });
 }
 
 #[test]
 fn the_runtime_of_the_test_removes_nothing_afterwards() {
-    let real = Real::new();
-    Builder::new_current_thread().build().unwrap().block_on(async {
-        let handle = tokio::runtime::Handle::current();
-        let file = real.file();
-        let task = async move { [fs::remove_file(&file).is_err(), tokio::fs::remove_file(&file).await.is_err()] };
-        let (sender, spawned) = mpsc::channel();
-        doing(move || sender.send(handle.spawn(task)).unwrap()).run();
-        assert_eq!(spawned.recv().unwrap().await.unwrap(), [true; 2]);
+    warns("which was refused", || {
+        let real = Real::new();
+        Builder::new_current_thread().build().unwrap().block_on(async {
+            let handle = tokio::runtime::Handle::current();
+            let file = real.file();
+            let task = async move { [fs::remove_file(&file).is_err(), tokio::fs::remove_file(&file).await.is_err()] };
+            let (sender, spawned) = mpsc::channel();
+            doing(move || sender.send(handle.spawn(task)).unwrap()).run();
+            assert_eq!(spawned.recv().unwrap().await.unwrap(), [true; 2]);
 
-        real.assert_unchanged();
-        real.0.close().expect("the test itself still reaches its files");
+            real.assert_unchanged();
+            real.0.close().expect("the test itself still reaches its files");
+        });
     });
 }
 
 #[test]
 fn a_woken_thread_changes_nothing_even_after_the_test() {
-    let real = Real::new();
-    let file = real.file();
-    let mut replacement = tempfile::NamedTempFile::new().unwrap();
-    replacement.write_all(b"test").unwrap();
-    let (end, ended) = mpsc::channel::<()>();
-    let job = move || {
-        _ = ended.recv();
-        assert!(fs::write(file.with_file_name("new"), "test").is_err());
-        assert!(Command::new("rm").arg(&file).status().is_err());
-        // This is a direct system call.
-        if cfg!(target_arch = "x86_64") {
-            assert!(replacement.persist(&file).is_err());
-        }
-        assert!(thread::spawn(|| fs::remove_file(file)).join().unwrap().is_err());
-    };
+    warns("which was refused", || {
+        let real = Real::new();
+        let file = real.file();
+        let mut replacement = tempfile::NamedTempFile::new().unwrap();
+        replacement.write_all(b"test").unwrap();
+        let (end, ended) = mpsc::channel::<()>();
+        let job = move || {
+            _ = ended.recv();
+            assert!(fs::write(file.with_file_name("new"), "test").is_err());
+            assert!(Command::new("rm").arg(&file).status().is_err());
+            // This is a direct system call.
+            if cfg!(target_arch = "x86_64") {
+                assert!(replacement.persist(&file).is_err());
+            }
+            assert!(thread::spawn(|| fs::remove_file(file)).join().unwrap().is_err());
+        };
 
-    let (sender, receiver) = mpsc::channel();
-    let worker = thread::spawn(move || {
-        sender.send(fs::canonicalize("/proc/thread-self").unwrap()).unwrap();
-        thread::park();
-        job();
+        let (sender, receiver) = mpsc::channel();
+        let worker = thread::spawn(move || {
+            sender.send(fs::canonicalize("/proc/thread-self").unwrap()).unwrap();
+            thread::park();
+            job();
+        });
+        await_parked(&receiver.recv().unwrap());
+        let parked = worker.thread().clone();
+        doing(move || parked.unpark()).run();
+        drop(end);
+        worker.join().unwrap();
+        real.assert_unchanged();
     });
-    await_parked(&receiver.recv().unwrap());
-    let parked = worker.thread().clone();
-    doing(move || parked.unpark()).run();
-    drop(end);
-    worker.join().unwrap();
-    real.assert_unchanged();
 }
 
 #[test]
 fn a_polling_thread_removes_nothing() {
-    let real = Real::new();
-    let file = real.file();
-    let (jobs, poller) = poller();
-    let test = doing(move || jobs.send(Box::new(|| assert!(fs::remove_file(file).is_err()))).unwrap());
-    // The verdict depends on whether the attempt comes before the end of the test.
-    _ = std::panic::catch_unwind(std::panic::AssertUnwindSafe(|| test.run()));
-    assert_eq!(poller.join().unwrap(), 1);
-    real.assert_unchanged();
+    warns("which was refused", || {
+        let real = Real::new();
+        let file = real.file();
+        let (jobs, poller) = poller();
+        let test = doing(move || jobs.send(Box::new(|| assert!(fs::remove_file(file).is_err()))).unwrap());
+        // The verdict depends on whether the attempt comes before the end of the test.
+        _ = std::panic::catch_unwind(std::panic::AssertUnwindSafe(|| test.run()));
+        assert_eq!(poller.join().unwrap(), 1);
+        real.assert_unchanged();
+    });
 }
 
 #[test]
 fn a_polling_thread_for_which_the_code_waits_creates_nothing() {
-    let real = Real::new();
-    let file = real.0.path().join("new");
-    let (jobs, _) = poller();
-    let test = doing(move || {
-        let host = fs::canonicalize("/proc/thread-self").unwrap();
-        let (reply, replied) = mpsc::channel();
-        let job = move || {
-            await_parked(&host);
-            _ = reply.send(fs::write(file, "test"));
-        };
-        jobs.send(Box::new(job)).unwrap();
-        _ = replied.recv();
+    warns("which was refused", || {
+        let real = Real::new();
+        let file = real.0.path().join("new");
+        let (jobs, _) = poller();
+        let test = doing(move || {
+            let host = fs::canonicalize("/proc/thread-self").unwrap();
+            let (reply, replied) = mpsc::channel();
+            let job = move || {
+                await_parked(&host);
+                _ = reply.send(fs::write(file, "test"));
+            };
+            jobs.send(Box::new(job)).unwrap();
+            _ = replied.recv();
+        });
+        fails(test, &[REFUSED, "/new"]);
+        real.assert_unchanged();
     });
-    fails(test, &[REFUSED, "/new"]);
-    real.assert_unchanged();
 }
 
 #[test]
 fn a_descriptor_from_outside_overwrites_its_file_only_if_that_is_named() {
-    let real = Real::new();
-    let using = |change: fn(File) -> io::Result<()>| {
-        let file = File::options().write(true).open(real.file()).unwrap();
-        doing(move || change(file).unwrap())
-    };
-    using(|mut file| file.write_all(b"gra")).run();
-    fails(using(|file| file.set_len(0)), &["is incomplete: the code calls `ftruncate` for the real"]);
-    real.assert_unchanged();
+    warns("are discarded", || {
+        let real = Real::new();
+        let using = |change: fn(File) -> io::Result<()>| {
+            let file = File::options().write(true).open(real.file()).unwrap();
+            doing(move || change(file).unwrap())
+        };
+        using(|mut file| file.write_all(b"gra")).run();
+        fails(using(|file| file.set_len(0)), &["is incomplete: the code calls `ftruncate` for the real"]);
+        real.assert_unchanged();
 
-    using(|mut file| file.write_all(b"gra")).real_files([real.file()]).run();
-    assert_eq!(fs::read_to_string(real.file()).unwrap(), "gracious");
+        using(|mut file| file.write_all(b"gra")).real_files([real.file()]).run();
+        assert_eq!(fs::read_to_string(real.file()).unwrap(), "gracious");
+    });
 }
 
 #[test]
@@ -171,20 +189,22 @@ fn an_outside_thread_reaches_its_own_files_and_named_ones() {
 
 #[test]
 fn a_polling_thread_rewrites_only_the_files_that_it_wrote_before_and_fails_no_test() {
-    let progress = Real::new();
-    let real = Real::new();
-    let files = [progress.file(), real.file()];
-    let (jobs, poller) = poller();
-    let (reply, replied) = mpsc::channel();
-    let first = progress.file();
-    jobs.send(Box::new(move || reply.send(fs::write(first, "begun")).unwrap())).unwrap();
-    replied.recv().unwrap().unwrap();
+    warns("are discarded", || {
+        let progress = Real::new();
+        let real = Real::new();
+        let files = [progress.file(), real.file()];
+        let (jobs, poller) = poller();
+        let (reply, replied) = mpsc::channel();
+        let first = progress.file();
+        jobs.send(Box::new(move || reply.send(fs::write(first, "begun")).unwrap())).unwrap();
+        replied.recv().unwrap().unwrap();
 
-    let job = move || files.iter().try_for_each(|file| fs::write(file, "under way")).unwrap();
-    doing(move || jobs.send(Box::new(job)).unwrap()).run();
-    poller.join().unwrap();
-    assert_eq!(fs::read_to_string(progress.file()).unwrap(), "under way");
-    real.assert_unchanged();
+        let job = move || files.iter().try_for_each(|file| fs::write(file, "under way")).unwrap();
+        doing(move || jobs.send(Box::new(job)).unwrap()).run();
+        poller.join().unwrap();
+        assert_eq!(fs::read_to_string(progress.file()).unwrap(), "under way");
+        real.assert_unchanged();
+    });
 }
 
 /// The two tests of this module must overlap, so they run in a process of their own.
@@ -249,20 +269,22 @@ mod neighbours {
 
 #[test]
 fn a_simulated_server_changes_nothing_through_a_shared_runtime() {
-    let real = Real::new();
-    let file = real.file();
-    let runtime = runtime();
-    let handle = runtime.handle().clone();
-    let report = server(move || {
-        let file = file.clone();
-        let (reply, replied) = mpsc::channel();
-        handle.spawn(async move { reply.send(fs::write(file, "test")) });
-        _ = replied.recv();
-    })
-    .run();
-    assert_eq!(report.verdict(), Verdict::Incomplete, "{report}");
-    drop(runtime);
-    real.assert_unchanged();
+    warns("which was refused", || {
+        let real = Real::new();
+        let file = real.file();
+        let runtime = runtime();
+        let handle = runtime.handle().clone();
+        let report = server(move || {
+            let file = file.clone();
+            let (reply, replied) = mpsc::channel();
+            handle.spawn(async move { reply.send(fs::write(file, "test")) });
+            _ = replied.recv();
+        })
+        .run();
+        assert_eq!(report.verdict(), Verdict::Incomplete, "{report}");
+        drop(runtime);
+        real.assert_unchanged();
+    });
 }
 
 /// A real directory with one file.
@@ -316,7 +338,7 @@ pub(super) fn server(start: impl Fn() + Clone + Send + Sync + 'static) -> Simula
 
 fn runtime() -> Arc<Runtime> {
     let mut builder = Builder::new_multi_thread();
-    // The blocking thread must outlast the wait for the searches of other tests.
+    // The blocking thread must live until the code runs, also on a busy machine.
     builder.thread_keep_alive(Duration::from_secs(100_000));
     Arc::new(builder.worker_threads(1).max_blocking_threads(1).enable_all().build().unwrap())
 }

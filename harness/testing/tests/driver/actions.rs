@@ -4,6 +4,7 @@ use super::log::Action::{Append, Crash, Sync, Truncate};
 use super::log::{
     Code, Log, by_equality, correct, fails_with, performing, steps, uncompared, uncompared_lossy, with_effect,
 };
+use super::warnings::warns;
 use proofmark_testing::driver::Driver;
 
 #[test]
@@ -72,8 +73,10 @@ fn an_internal_step_must_be_named() {
 
 #[test]
 fn an_internal_step_that_never_happens_is_reported() {
-    let coverage = with_effect(|_, action| assert_ne!(action, Sync)).internal(|&action| action == Sync).run();
-    assert!(coverage.to_string().contains("never seen: the internal `Sync`"), "{coverage}");
+    warns("passes, but no run showed the internal `Sync`", || {
+        let coverage = with_effect(|_, action| assert_ne!(action, Sync)).internal(|&action| action == Sync).run();
+        assert!(coverage.to_string().contains("never seen: the internal `Sync`"), "{coverage}");
+    });
 }
 
 #[test]
@@ -130,7 +133,8 @@ fn a_step_on_demand_enables_a_request() {
 fn a_result_tells_which_action_the_code_has_chosen() {
     // A sync of a full buffer fails, and loses the buffer.
     let reporting = |is_honest: bool| {
-        correct().may_choose(|&requested, &other| requested == Sync && other == Crash).perform(
+        let driver = by_equality(proofmark_testing::drive!(Log).create(|_| Ok(Code::default())).walk_steps(500));
+        driver.may_choose(|&requested, &other| requested == Sync && other == Crash).perform(
             move |code, &action, step| {
                 let taken = if action == Sync && code.records.buffered == 2 { Crash } else { action };
                 code.apply(taken);

@@ -3,6 +3,7 @@
 use super::log::Action::{self, Sync};
 use super::log::{Code, Log, Records, correct, fails_with, performing, steps, weaknesses, with_effect};
 use super::machine::Machine;
+use super::warnings::warns;
 use proofmark_testing::drive;
 use proofmark_testing::driver::Driver;
 use proofmark_testing::stateright::Model;
@@ -248,23 +249,25 @@ fn a_task_panics_on_a_runtime_that_existed_before() {
 
 #[test]
 fn the_panic_of_another_test_blames_no_run() {
-    for name in ["another::test", "pool-of-another-test"] {
-        let (start, started) = mpsc::channel();
-        let other = thread::Builder::new().name(name.to_owned()).spawn(move || {
-            started.recv().unwrap();
-            panic!("this is expected");
-        });
+    warns("no step of Log repeats that: this is expected", || {
+        for name in ["another::test", "pool-of-another-test"] {
+            let (start, started) = mpsc::channel();
+            let other = thread::Builder::new().name(name.to_owned()).spawn(move || {
+                started.recv().unwrap();
+                panic!("this is expected");
+            });
 
-        // The other thread panics in the middle of the first step.
-        let other = Mutex::new(other.ok());
-        let driver = with_effect(move |_, _| {
-            if let Some(other) = other.lock().unwrap().take() {
-                start.send(()).unwrap();
-                other.join().unwrap_err();
-            }
-        });
-        assert_eq!(driver.run().taken, 28);
-    }
+            // The other thread panics in the middle of the first step.
+            let other = Mutex::new(other.ok());
+            let driver = with_effect(move |_, _| {
+                if let Some(other) = other.lock().unwrap().take() {
+                    start.send(()).unwrap();
+                    other.join().unwrap_err();
+                }
+            });
+            assert_eq!(driver.run().taken, 28);
+        }
+    });
 }
 
 #[test]

@@ -1,0 +1,20 @@
+//! The lines that a test prints past the capture of its output. The tests of drivers include this file too.
+
+use std::process::Command;
+use std::{env, thread};
+
+/// Runs the current test in a process of its own, and requires that it passes and prints this text.
+#[track_caller]
+pub(crate) fn warns(text: &str, test: fn()) {
+    const IS_CHILD: &str = "PROOFMARK_TEST_WARNS";
+    if env::var_os(IS_CHILD).is_some() {
+        return test();
+    }
+
+    let mut command = Command::new(env::current_exe().unwrap());
+    command.args(["--exact", thread::current().name().unwrap()]).env(IS_CHILD, "1").env_remove("RUST_TEST_NOCAPTURE");
+    // Each process would read the program's symbols again for the expected panics.
+    let output = command.env("RUST_BACKTRACE", "0").output().unwrap();
+    let printed = String::from_utf8_lossy(&output.stderr);
+    assert!(output.status.success() && printed.contains(text), "{}{printed}", String::from_utf8_lossy(&output.stdout));
+}
