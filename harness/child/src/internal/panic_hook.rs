@@ -1,7 +1,7 @@
 //! Orders the changes that our tools make to the panic hook, which all tests of a program share.
 //!
-//! Between `take_hook` and `set_hook`, the program has the default hook. A panic in that time reaches no tool, and of two
-//! changes that overlap, one is lost. That time is long while another thread prints a backtrace.
+//! Between `take_hook` and `set_hook`, the program has the default hook. A panic in that time reaches no tool, and of
+//! two changes that overlap, one is lost. That time is long while another thread prints a backtrace.
 
 use std::sync::{Mutex, MutexGuard, PoisonError};
 

@@ -3,8 +3,8 @@
 //! Rust's `exit` first stores the address of the thread's `errno` in a private static. Any other thread that exits or
 //! returns from `main` then calls `pause` for ever. So that static must be cleared, or the tests could never end.
 //!
-//! That cannot be tested in advance, since a failed test would itself lock the exit. Instead, the hook of `pause` notices
-//! if the main thread is locked out all the same, and fails the program with the reason.
+//! That cannot be tested in advance, since a failed test would itself lock the exit. Instead, the hook of `pause`
+//! notices if the main thread is locked out all the same, and fails the program with the reason.
 
 use super::pointers::Text;
 use super::{linux, system};

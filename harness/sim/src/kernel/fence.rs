@@ -1,7 +1,7 @@
 //! Extends the protection of real files to the runtime of a `#[tokio::test]`.
 //!
-//! The test's own thread polls that runtime's tasks, so no hook sees a wake. Instead, the work of hosts waits in its queue
-//! until the simulation has ended.
+//! The test's own thread polls that runtime's tasks, so no hook sees a wake. Instead, the work of hosts waits in
+//! its queue until the simulation has ended.
 
 use proofmark_hooks::internal::Fence;
 use std::path::PathBuf;

@@ -30,8 +30,8 @@ pub(in crate::internal::link) fn adapt_to(context: &Arc<Context>, failed: &Recor
     is_by_test
 }
 
-/// Returns whether the code conforms if its tasks run only while an action waits, and also if they run between the steps
-/// and those actions are internal.
+/// Returns whether the code conforms if its tasks run only while an action waits, and also if they run between the
+/// steps and those actions are internal.
 fn is_early_work(link: &Link, failed: &Record, watch: &dyn Watch) -> bool {
     let hurried = experiment(link);
     hurried.code.scheduling.is_by_test.store(true, Relaxed);
