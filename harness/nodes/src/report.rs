@@ -97,7 +97,7 @@ fn without_middle(mut lines: Vec<String>, limit: usize) -> Vec<String> {
 
 const MAX_CHARACTERS: usize = 400;
 const MAX_LINES: usize = 300;
-const LINES_OF_RECOVERY: usize = 40;
+const LINES_OF_RECOVERY: usize = 24;
 
 const NO_STORAGE: &str = "The nodes have no storage, so a restart loses all their state. If the protocol does not \
     tolerate that, add `.without([Fault::Restart])`.";

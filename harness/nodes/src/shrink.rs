@@ -5,6 +5,7 @@ use crate::event::{Event, Numbered};
 use crate::run::{Context, Failed, Job, Source};
 use crate::schedule::Plan;
 use crate::world::Setup;
+use fastrand::Rng;
 use proofmark_check::shrink::{self, Attempt, Schedule};
 use std::sync::Arc;
 use std::time::{Duration, Instant};
@@ -36,17 +37,12 @@ pub(crate) fn shrink(context: &Arc<Context>, job: &Job, failed: Failed) -> Shrun
     }
     let described = shrinker.best.clone();
 
-    if let Source::Plan(plan) = &job.source {
-        shrinker.shrink_plan(plan.clone());
-    }
-    shrinker.shrink_events();
-    if matches!(shrinker.best.failure.kind, FailureKind::Safety | FailureKind::Panic) {
-        shrinker.best.early_events = shrinker.best.trace.events.len();
-        shrinker.recovers = false;
-        shrinker.shrink_events();
+    shrinker.shrink_run(&job.source);
+    let is_cut_short = shrinker.is_exhausted();
+    if !shrinker.is_flaky {
+        shrinker.try_other_runs();
     }
 
-    let is_cut_short = shrinker.is_exhausted();
     shrinker.describe();
     if shrinker.best.description.is_none() {
         return Shrunk { failed: described, is_flaky: true, is_cut_short: true };
@@ -81,6 +77,45 @@ impl Shrinker<'_> {
             self.best = failed;
             return;
         }
+    }
+
+    fn shrink_run(&mut self, source: &Source) {
+        self.recovers = true;
+        if let Source::Plan(plan) = source {
+            self.shrink_plan(plan.clone());
+        }
+        self.shrink_events();
+        if matches!(self.best.failure.kind, FailureKind::Safety | FailureKind::Panic) {
+            self.best.early_events = self.best.trace.events.len();
+            self.recovers = false;
+            self.shrink_events();
+        }
+    }
+
+    /// Briefly searches the smallest cluster for failures of the same rule, since one may shrink further.
+    fn try_other_runs(&mut self) {
+        let test = &self.context.test;
+        let recovers = self.recovers;
+        // The inputs of a recovery that never ends are not shown, so they do not count.
+        let length = |failed: &Failed| if recovers { failed.early_events as u64 } else { failed.counts.inputs };
+        self.steps_left = self.steps_left.min(test.steps / 10);
+
+        let mut rng = Rng::with_seed(self.best.trace.setup.seed);
+        while !self.is_exhausted() && length(&self.best) > SHORT_ENOUGH {
+            let setup = Setup { servers: test.measured_size(), seed: rng.u64(..) };
+            let source = Source::Plan(Plan::draw(&mut rng, test.specifications.len()));
+            self.recovers = true;
+            let Some(other) = self.fails(Job { setup, source: source.clone(), recovers: true, is_told: false }) else {
+                continue;
+            };
+
+            let earlier = std::mem::replace(&mut self.best, other);
+            self.shrink_run(&source);
+            if self.is_exhausted() || length(&earlier) <= length(&self.best) {
+                self.best = earlier;
+            }
+        }
+        self.recovers = recovers;
     }
 
     /// Deletes phases. They react to the nodes, so the others often keep their effect where single events would not.
@@ -210,5 +245,7 @@ const MAX_STEPS: u64 = 1_500_000;
 const MAX_TIME: Duration = Duration::from_secs(60);
 /// Number of runs in which flaky code may fail again.
 pub(crate) const MAX_REPETITIONS: usize = 100;
+/// The length of a failure for which no other run is tried.
+const SHORT_ENOUGH: u64 = 15;
 const MAX_EVENTS_FOR_WINDOWS: usize = 100;
 const MAX_WINDOW: usize = 12;
