@@ -84,6 +84,7 @@ skip_deep_checks() {
     skip "that links miss the mutants that do not name them; \`.ci/deep verify\` checks it"
     skip "most mutants of the services; \`.ci/deep store\`, \`locks\` and \`shards\` run them"
     skip "most examples of fault tests are only parsed; \`.ci/deep systems\` and \`known_bugs\` run more of them"
+    skip "tests of nodes on other people's crates; \`.ci/deep nodes\` lints and runs them"
     skip "the server for async-raft; \`.ci/deep known_bugs\` lints and runs it"
     skip "the disk model against a real ext4; \`.ci/deep disk\` compares them"
     skip "the newest dependencies, and Rust 1.88; \`.ci/deep newest\` and \`oldest\` test them"

@@ -17,7 +17,7 @@ fn the_tests_reuse_the_build_of_the_first_command() {
 fn the_first_command_builds_neither_the_store_nor_a_server() {
     let built = crates("-p quickstart --edges normal,build");
     assert_lacks(&built, STORE_AND_SERVERS);
-    assert_lacks(&built, &["proofmark-testing", "tokio"]);
+    assert_lacks(&built, &["proofmark-testing", "proofmark-nodes", "tokio"]);
 }
 
 #[test]

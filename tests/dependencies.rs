@@ -53,7 +53,19 @@ const RULE: &[Row] = &[
     // The tests of users depend on it alone.
     Row {
         name: "proofmark-testing",
-        ours: &["proofmark-vocabulary", "proofmark-check", "proofmark-threads", "proofmark-engine", "proofmark-sim"],
+        ours: &[
+            "proofmark-vocabulary",
+            "proofmark-check",
+            "proofmark-threads",
+            "proofmark-engine",
+            "proofmark-nodes",
+            "proofmark-sim",
+        ],
+        stateright: true,
+    },
+    Row {
+        name: "proofmark-nodes",
+        ours: &["proofmark-vocabulary", "proofmark-check", "proofmark-engine", "proofmark-monitors"],
         stateright: true,
     },
     Row {

@@ -31,6 +31,7 @@ fn quoted_code_is_in_its_source() {
             "examples/ordinary-code/tests/conformance.rs examples/ordinary-code/tests/crashes.rs \
              examples/ordinary-code/tests/model/mod.rs",
         ),
+        ("docs/tutorials/omnipaxos.md", "examples/omnipaxos/tests/paxos/tutorial.rs"),
         ("docs/tutorials/threads.md", "examples/threads/src/lib.rs examples/threads/src/tests.rs"),
         ("examples/key-value/README.md", "examples/key-value/src/lib.rs"),
     ] {

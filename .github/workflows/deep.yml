@@ -23,6 +23,7 @@ jobs:
           - guided
           - tests
           - projects
+          - nodes
           - clients
           - upgrade
           - store
