@@ -119,7 +119,8 @@ impl<N: 'static, S: Default + 'static> Nodes<N, S> {
     }
 
     /// Gets a node that crashes, its storage and a random number below 1,024. It can move the node's durable state into
-    /// the storage, or discard what the storage had not synced. By default, the node is dropped.
+    /// the storage, or discard what the storage had not synced. Without it, the node is dropped only when the run ends,
+    /// since a real crash runs no destructor.
     #[track_caller]
     pub fn crash(mut self, crash: impl Fn(N, &mut S, u64) + Send + Sync + 'static) -> Self {
         let erased = move |node: Box<dyn Any>, storage: &mut dyn Any, random| {
@@ -129,7 +130,8 @@ impl<N: 'static, S: Default + 'static> Nodes<N, S> {
         self
     }
 
-    /// Tells a node that its connection to a peer has broken. It needs [`Network::Connections`].
+    /// Tells a node that its connection to a peer has broken. It needs [`Network::Connections`]. A node that restarts
+    /// is told so for each peer.
     #[track_caller]
     pub fn disconnected(mut self, notify: impl Fn(&mut N, usize) + Send + Sync + 'static) -> Self {
         set_once(

@@ -53,6 +53,9 @@ pub(crate) trait Checker {
         Ok(())
     }
 
+    /// Gets a node that is about to crash before its outputs are taken.
+    fn lose_outputs(&mut self, cluster: &mut Cluster, node: usize) {}
+
     fn crash(&mut self, node: usize) {}
 
     /// Sets a goal for which earlier decisions do not count.
@@ -63,9 +66,24 @@ pub(crate) trait Checker {
         false
     }
 
-    /// Returns the failure that it would be to stay in this state for ever.
+    /// Returns the random number of that request.
+    fn random_for_goal(&self) -> u64 {
+        0
+    }
+
+    /// Returns the failure that it would be to stay in this state for ever. It follows each round of requests.
     fn check_goal(&mut self, cluster: &mut Cluster) -> Checked {
         Ok(())
+    }
+
+    /// Returns the failure of a goal that can no longer be reached.
+    fn missed_goal(&self) -> Option<Box<Failure>> {
+        None
+    }
+
+    /// Returns whether the goal counts only if it stays reached.
+    fn must_goal_last(&self) -> bool {
+        false
     }
 
     /// Returns a predicate about a node, for the end of a report.

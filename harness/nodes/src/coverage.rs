@@ -138,6 +138,8 @@ impl Tally {
         }
         if self.stops > 0 {
             counts.push(format!("crashes for good {}", count(self.stops)));
+        } else if test.sizes.iter().any(|&size| test.max_stopped(size) > 0) {
+            coverage.reservations.push("no node crashed for good, although it has `tolerated_failures`".to_owned());
         }
         if !counts.is_empty() {
             coverage.details.push(format!("faults besides delays: {}", counts.join(", ")));

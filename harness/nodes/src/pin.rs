@@ -3,7 +3,7 @@
 //! The file is a counterexample of the kind `nodes`. The action of its first step is a [`Header`], and that of each other
 //! step is a [`Numbered`] event, both as JSON. The recovery follows from the events, so it is not stored.
 
-use crate::checker::{FailureKind, Purpose};
+use crate::checker::{FailureKind, Purpose, model};
 use crate::event::{Event, Numbered, RANDOM_LIMIT};
 use crate::run::{Context, Failed, Job, Source};
 use crate::shrink::{MAX_REPETITIONS, Shrunk};
@@ -36,12 +36,15 @@ struct Header {
 /// Saves a failure, and returns the lines about its file.
 pub(crate) fn save(test: &Test, failed: &Failed, is_flaky: bool) -> String {
     let setup = failed.trace.setup;
+    // Of the user's own rules, a failure needs only the one that it breaks. Any of them may panic or hang.
+    let is_rule = matches!(failed.failure.kind, FailureKind::Safety | FailureKind::Liveness);
+    let needs_rule = |name: &str| !is_rule || name == failed.failure.rule || name == model::RULE;
     let header = Header {
         version: VERSION,
         nodes: setup.servers,
         seed: setup.seed,
         specifications: test.specifications.iter().map(|specification| specification.name.clone()).collect(),
-        needs: features(test, |fault| has_fault(failed, fault), failed.counts.stops > 0),
+        needs: features(test, |fault| has_fault(failed, fault), needs_rule, failed.counts.stops > 0),
         is_flaky,
     };
     let steps = std::iter::once(step(&header)).chain(failed.events().iter().map(step)).collect();
@@ -88,7 +91,12 @@ fn has_fault(failed: &Failed, fault: Fault) -> bool {
 
 /// Returns the names of the rules, and of the options that decide the effect of events.
 /// Pins store them, so they must not change.
-fn features(test: &Test, has_fault: impl Fn(Fault) -> bool, has_stops: bool) -> Vec<String> {
+fn features(
+    test: &Test,
+    has_fault: impl Fn(Fault) -> bool,
+    needs_rule: impl Fn(&str) -> bool,
+    has_stops: bool,
+) -> Vec<String> {
     let mut features = vec![format!("`Network::{:?}`", test.network), format!("`clients({})`", test.clients)];
     for fault in Fault::ALL {
         if test.allows(fault) && has_fault(fault) {
@@ -99,7 +107,12 @@ fn features(test: &Test, has_fault: impl Fn(Fault) -> bool, has_stops: bool) -> 
         features.push("`tolerated_failures`".to_owned());
     }
     for specification in &test.specifications {
-        if !matches!(specification.purpose, Purpose::Call | Purpose::Witness) {
+        let is_needed = match specification.purpose {
+            Purpose::Decisions | Purpose::Reads | Purpose::Leaders => true,
+            Purpose::Rule => needs_rule(&specification.name),
+            Purpose::Call | Purpose::Witness => false,
+        };
+        if is_needed {
             features.push(format!("`{}`", specification.name));
         }
     }
@@ -147,9 +160,13 @@ fn adapt(test: &Test, header: &Header, events: &mut [Numbered]) -> Result<(), St
     if !test.sizes.contains(&header.nodes) {
         return Err(format!("{} in `sizes`", header.nodes));
     }
-    let features = features(test, |_| true, true);
+    let features = features(test, |_| true, |_| true, true);
     if let Some(missing) = header.needs.iter().find(|need| !features.contains(need)) {
         return Err(missing.clone());
+    }
+    let stops = events.iter().filter(|step| matches!(step.event, Event::Stop(node) if node < header.nodes)).count();
+    if stops > test.max_stopped(header.nodes) {
+        return Err(format!("`tolerated_failures` of {stops} for {} nodes", header.nodes));
     }
 
     for Numbered { event, .. } in events {

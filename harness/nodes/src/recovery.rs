@@ -12,6 +12,8 @@ use std::ops::Range;
 
 /// Number of longest timeouts within which the goals must be reached.
 const PATIENCE: u64 = 200;
+/// Number of longest timeouts for which a goal that must last is watched.
+const STABLE_TIMEOUTS: u64 = 2;
 
 /// Repairs all faults, and requires the goals.
 pub(crate) fn recover(world: &mut World<'_>) -> Checked {
@@ -28,11 +30,17 @@ pub(crate) fn recover(world: &mut World<'_>) -> Checked {
         world.links.delay(link, 0);
     }
     deliver_all(world)?;
-    reach_goals(world, world.cluster.requesters())
+
+    let must_last = world.checkers.iter().any(|checker| checker.must_goal_last());
+    reach_and_keep_goals(world, world.cluster.requesters(), if must_last { STABLE_TIMEOUTS } else { 0 })
 }
 
 /// Sets new goals, and makes requests at these nodes until all are reached.
 pub(crate) fn reach_goals(world: &mut World<'_>, requesters: Range<usize>) -> Checked {
+    reach_and_keep_goals(world, requesters, 0)
+}
+
+fn reach_and_keep_goals(world: &mut World<'_>, requesters: Range<usize>, stable_timeouts: u64) -> Checked {
     for checker in &mut world.checkers {
         checker.set_goal();
     }
@@ -42,14 +50,19 @@ pub(crate) fn reach_goals(world: &mut World<'_>, requesters: Range<usize>) -> Ch
     let max_inputs = world.counts.inputs + MAX_INPUTS;
     let mut next_retry = start;
     loop {
-        let is_retry_due = world.time >= next_retry;
+        // A request at the last moment would be blamed for not having ended.
+        let is_retry_due = world.time >= next_retry && world.time - start < PATIENCE * timeout / 10 * 9;
         if is_retry_due {
             // The pauses grow, since a request may restart a timer that has to expire.
             next_retry = world.time + timeout / 2 + (world.time - start) / 8;
         }
         make_requests(world, requesters.clone(), is_retry_due)?;
 
-        let Err(mut failure) = check_goals(world) else { return Ok(()) };
+        if let Some(failure) = world.checkers.iter().find_map(|checker| checker.missed_goal()) {
+            return Err(failure);
+        }
+        let result = check_goals(world).and_then(|()| keep_goals(world, stable_timeouts * timeout));
+        let Err(mut failure) = result else { return Ok(()) };
         if failure.kind != FailureKind::Liveness {
             return Err(failure);
         }
@@ -80,7 +93,8 @@ pub(crate) fn make_requests(world: &mut World<'_>, requesters: Range<usize>, is_
                 if !world.checkers[specification].needs_request(&world.cluster, node, is_due) {
                     break;
                 }
-                world.take(Event::Request { node, specification, random: 0 })?;
+                let random = world.checkers[specification].random_for_goal();
+                world.take(Event::Request { node, specification, random })?;
                 deliver_all(world)?;
             }
         }
@@ -100,6 +114,24 @@ pub(crate) fn deliver_all(world: &mut World<'_>) -> Checked {
 
 fn check_goals(world: &mut World<'_>) -> Checked {
     world.checkers.iter_mut().try_for_each(|checker| checker.check_goal(&mut world.cluster))
+}
+
+/// Lets time pass without requests, and requires the goals that must last.
+fn keep_goals(world: &mut World<'_>, nanos: u64) -> Checked {
+    let end = world.time + nanos;
+    let max_inputs = world.counts.inputs + MAX_INPUTS;
+    while world.time < end {
+        if world.counts.inputs > max_inputs {
+            let detail = "the nodes are too busy to wait whether an `eventually` stays true".to_owned();
+            return Err(Failure::new(FailureKind::Incomplete, "flood", detail));
+        }
+        world.take(Event::Wait)?;
+        deliver_all(world)?;
+        for checker in world.checkers.iter_mut().filter(|checker| checker.must_goal_last()) {
+            checker.check_goal(&mut world.cluster)?;
+        }
+    }
+    Ok(())
 }
 
 /// The most inputs for one goal.

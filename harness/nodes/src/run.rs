@@ -224,12 +224,20 @@ fn run(context: &Arc<Context>, job: &Job, journal: &Arc<Journal>) -> Finished {
     }
 
     // The nodes are dropped one by one, since a second panic during the first would abort the process.
+    let mut crashed = std::mem::take(&mut world.crashed);
     let mut parts = world.into_parts();
     while !parts.is_empty() {
         result = result.and(catch(&mut || {
             while parts.pop().is_some() {}
             Ok(())
         }));
+    }
+    // A real crash runs no destructor, so a panic in these is no failure.
+    while !crashed.is_empty() {
+        let _ = catch(&mut || {
+            while crashed.pop().is_some() {}
+            Ok(())
+        });
     }
 
     if let Err(failure) = result {

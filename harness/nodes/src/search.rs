@@ -60,11 +60,18 @@ impl Search {
         let jobs = (0..MEASUREMENTS).map(|_| self.job(test.measured_size(), Source::Measurement)).collect();
         self.round(jobs)?;
 
+        let mut untested = test.sizes.clone();
         while self.tally.steps() < test.steps {
             // The first runs have the fewest nodes, whose failures are the easiest to read.
             let is_early = self.tally.steps() < test.steps / 10;
             let sizes = if is_early { &[test.measured_size()][..] } else { &test.sizes };
             let jobs = self.random_jobs(sizes, self.tally.runs_for(test.steps / 10).clamp(MIN_ROUND, MAX_ROUND));
+            untested.retain(|&size| jobs.iter().all(|job| job.setup.servers != size));
+            self.round(jobs)?;
+        }
+        // A pass covers each size, however few the steps are.
+        if test.steps > 0 && !untested.is_empty() {
+            let jobs = untested.iter().flat_map(|&size| self.random_jobs(&[size], 1)).collect();
             self.round(jobs)?;
         }
 
@@ -97,6 +104,7 @@ impl Search {
 
     fn round(&mut self, jobs: Vec<Job>) -> Result<(), String> {
         let runs = self.context.perform(jobs.clone(), self.deadline);
+        let is_cut_short = runs.len() < jobs.len();
         for (job, mut run) in jobs.into_iter().zip(runs) {
             let Some(failed) = run.failed.take() else {
                 self.tally.add_passed(&job.source, run);
@@ -109,7 +117,8 @@ impl Search {
         }
 
         let test = &self.context.test;
-        if self.deadline.is_some_and(|deadline| Instant::now() >= deadline) && self.tally.steps() < test.steps {
+        let is_late = self.deadline.is_some_and(|deadline| Instant::now() >= deadline);
+        if is_late && (is_cut_short || self.tally.steps() < test.steps) {
             return Err(format!(
                 "The test of nodes is incomplete: it reached its `timeout` after {}",
                 self.tally.coverage(test)

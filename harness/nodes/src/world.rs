@@ -7,7 +7,7 @@ mod crashes;
 mod network;
 mod time;
 
-use crate::checker::{Checked, Checker, Cluster, Purpose};
+use crate::checker::{AnyNode, Checked, Checker, Cluster, Purpose};
 use crate::event::{Event, Numbered};
 use crate::links::{AnyMessage, LinkSet, Links};
 use crate::story::Story;
@@ -32,6 +32,8 @@ pub(crate) struct World<'a> {
     /// Nanoseconds that have passed for all nodes together.
     pub(crate) time: u64,
     pub(crate) journal: &'a Journal,
+    /// The nodes that have crashed. They stay until the run ends, since a destructor may write to the storage.
+    pub(crate) crashed: Vec<AnyNode>,
     hosts: Vec<Host>,
     seed: u64,
     /// Whether the contract includes each of [`Fault::ALL`].
@@ -126,6 +128,7 @@ impl<'a> World<'a> {
             counts: Counts::default(),
             time: 0,
             journal,
+            crashed: Vec::new(),
             hosts: Vec::new(),
             seed: setup.seed,
             allowed: Fault::ALL.map(|fault| test.allows(fault)),

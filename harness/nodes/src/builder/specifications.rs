@@ -18,7 +18,8 @@ impl<N: 'static, S> Nodes<N, S> {
     ///
     /// - `propose` gets a new value: 1, 2 and so on. A node may ignore it, for example if it does not lead.
     /// - `decided` returns all values that the node has decided, in order, including those in a snapshot. Omit the
-    ///   protocol's own entries. After a restart, the list may begin shorter.
+    ///   protocol's own entries. After a restart, the list may begin shorter. A client that learns nothing returns an
+    ///   empty one.
     pub fn replicated_log(
         self,
         propose: impl Fn(&mut N, u64) + Send + Sync + 'static,
@@ -76,7 +77,8 @@ impl<N: 'static, S> Nodes<N, S> {
     ///
     /// - `begin` asks a node to coordinate a transaction, and returns its participants. It returns none if it declines.
     /// - `phases` returns the node's phase in transactions, by their IDs. It may omit those that have not changed since
-    ///   its last call, but after a restart it must list those that the storage shows as prepared or committed.
+    ///   its last call, but after a restart it must list those that the storage shows as prepared or committed. A
+    ///   participant that never lists a commit again has lost it.
     pub fn atomic_commitment(
         self,
         begin: impl Fn(&mut N, Transaction) -> Vec<usize> + Send + Sync + 'static,
@@ -111,7 +113,7 @@ impl<N: 'static, S> Nodes<N, S> {
         self.with(own::condition(name, Kind::Invariant, Arc::new(holds)))
     }
 
-    /// Requires that a condition comes to hold after the faults end.
+    /// Requires that a condition becomes true after the faults end, and stays so for two longest timeouts.
     pub fn eventually(self, name: &str, holds: impl Fn(&[Option<&N>]) -> bool + Send + Sync + 'static) -> Self {
         self.with(own::condition(name, Kind::Eventually, Arc::new(holds)))
     }
@@ -125,8 +127,11 @@ impl<N: 'static, S> Nodes<N, S> {
     /// the actions that a node has performed since the last call.
     ///
     /// Each action must be enabled, or the rule `model` is broken. The model's properties are judged like
-    /// [`Self::invariant`], [`Self::eventually`] and [`Self::sometimes`]. A run that leaves its boundary makes the test
-    /// *incomplete*. The model is never searched, so it needs no bounds.
+    /// [`Self::invariant`] and [`Self::sometimes`], and its `eventually` properties must hold once in each run. A run
+    /// that leaves its boundary makes the test *incomplete*. The model is never searched, so it needs no bounds.
+    ///
+    /// `actions` is also called if a node crashes before its `outgoing`. Those actions may or may not have had their
+    /// effect. If such crashes leave more than 32 possible states, the model may not judge the rest of that run.
     pub fn model<M>(
         self,
         model: impl Fn(usize) -> M + Send + Sync + 'static,

@@ -56,9 +56,18 @@ struct Record {
 struct Probes {
     /// The ID of the latest probe.
     current: Option<u64>,
-    /// Whether it follows a committed probe, and no other transaction has been active since.
+    /// Whether it follows a committed probe of its coordinator, and no other transaction has been active since.
     must_commit: bool,
     commits: usize,
+    /// The abort of a probe that had to commit.
+    failure: Option<Box<Failure>>,
+    /// The random number of the probes. It changes if all nodes decline it.
+    random: u64,
+    /// Whether a node has begun a probe in this round of requests, and whether one has declined.
+    has_begun: bool,
+    has_declined: bool,
+    /// Whether a whole round was declined since the latest probe.
+    was_declined: bool,
 }
 
 impl<N: 'static> Checker for CommitChecker<N> {
@@ -70,6 +79,9 @@ impl<N: 'static> Checker for CommitChecker<N> {
         cluster.story.event(|| format!("node {node} is asked to begin transaction {id}"));
         let participants = (self.begin)(cluster.node(node), Transaction { id, refuser, random });
         if participants.is_empty() {
+            if let Some(probes) = &mut self.probes {
+                probes.has_declined = true;
+            }
             return Ok(());
         }
         if participants.iter().any(|&participant| participant >= cluster.size()) {
@@ -83,10 +95,12 @@ impl<N: 'static> Checker for CommitChecker<N> {
             Some(refuser) => format!("its participants are {participants:?}, and node {refuser} must vote no"),
             None => format!("its participants are {participants:?}"),
         });
-        let follows_commit = self.committed_probe().is_some();
+        let follows_commit = self.committed_probe().is_some_and(|probe| probe.coordinator == node);
         if let Some(probes) = &mut self.probes {
             probes.current = Some(id);
             probes.must_commit = follows_commit;
+            probes.has_begun = true;
+            probes.was_declined = false;
         }
 
         let monitor = AtomicCommitment::new(participants.iter().copied());
@@ -128,7 +142,7 @@ impl<N: 'static> Checker for CommitChecker<N> {
             } else if phase == Phase::Aborted && probes.must_commit {
                 let detail =
                     format!("node {node} aborts transaction {id}, which runs alone, without faults or a refusal");
-                return Err(Failure::new(FailureKind::Liveness, AC4, detail));
+                probes.failure.get_or_insert(Failure::new(FailureKind::Liveness, AC4, detail));
             }
         }
         Ok(())
@@ -146,11 +160,27 @@ impl<N: 'static> Checker for CommitChecker<N> {
     }
 
     fn needs_request(&self, cluster: &Cluster, node: usize, is_retry_due: bool) -> bool {
-        let is_due = self.committed_probe().map_or(is_retry_due, |probe| probe.coordinator == node);
-        is_due && self.needs_probes(cluster) && self.check_termination(cluster).is_ok()
+        let Some(probes) = &self.probes else { return false };
+        let is_due = match self.committed_probe() {
+            Some(probe) => probe.coordinator == node || (is_retry_due && probes.was_declined),
+            // A probe may begin without a visible effect, and must not meet a second one.
+            None => is_retry_due && !(probes.has_begun && self.has_undecided_probe()),
+        };
+        is_due && probes.failure.is_none() && self.needs_probes(cluster) && self.check_termination(cluster).is_ok()
+    }
+
+    fn random_for_goal(&self) -> u64 {
+        self.probes.as_ref().map_or(0, |probes| probes.random)
+    }
+
+    fn missed_goal(&self) -> Option<Box<Failure>> {
+        self.probes.as_ref()?.failure.clone()
     }
 
     fn check_goal(&mut self, cluster: &mut Cluster) -> Checked {
+        if let Some(probes) = &mut self.probes {
+            probes.end_round();
+        }
         self.check_termination(cluster)?;
         if self.needs_probes(cluster) {
             return Err(Failure::new(FailureKind::Liveness, AC4, "new transactions do not commit".to_owned()));
@@ -179,12 +209,17 @@ impl<N> CommitChecker<N> {
         Some(record).filter(|record| record.monitor.decision() == Some(Phase::Committed))
     }
 
+    fn has_undecided_probe(&self) -> bool {
+        let current = self.probes.as_ref().and_then(|probes| probes.current);
+        current.is_some_and(|id| self.transactions[&id].monitor.decision().is_none())
+    }
+
     /// Returns whether AC4 is still to be shown. It demands nothing while a node is down.
     fn needs_probes(&self, cluster: &Cluster) -> bool {
         cluster.nodes.iter().all(Option::is_some) && self.probes.as_ref().is_some_and(|probes| probes.commits < PROBES)
     }
 
-    /// Requires that no running participant is in doubt, or has missed a commit. It need not hear of an abort.
+    /// Requires that no running participant is in doubt, or has missed or lost a commit. It need not hear of an abort.
     fn check_termination(&self, cluster: &Cluster) -> Checked {
         for (id, record) in &self.transactions {
             let is_committed = record.monitor.decision() == Some(Phase::Committed);
@@ -193,6 +228,8 @@ impl<N> CommitChecker<N> {
                     format!("node {node} stays in doubt about transaction {id}")
                 } else if is_committed && record.monitor.decision_of(node).is_none() {
                     format!("transaction {id} is committed, but node {node} does not commit it")
+                } else if is_committed && record.phases[node].is_none() {
+                    format!("node {node} committed transaction {id} before its restart, but does not list it again")
                 } else {
                     continue;
                 };
@@ -200,6 +237,17 @@ impl<N> CommitChecker<N> {
             }
         }
         Ok(())
+    }
+}
+
+impl Probes {
+    fn end_round(&mut self) {
+        if self.has_declined && !self.has_begun {
+            self.was_declined = true;
+            self.random = (self.random + RANDOM_STRIDE) % FIRST_REFUSED;
+        }
+        self.has_begun = false;
+        self.has_declined = false;
     }
 }
 
@@ -222,3 +270,5 @@ const AC4: &str = "AC4 non-triviality";
 const PROBES: usize = 3;
 /// The random numbers from here on, a quarter of all, give a transaction a refuser.
 const FIRST_REFUSED: u64 = 768;
+/// The distance between the probes' random numbers. It changes many bits, and has no factor in common with their range.
+const RANDOM_STRIDE: u64 = 295;

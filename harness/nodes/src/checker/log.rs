@@ -23,7 +23,7 @@ pub(crate) fn specification<N: 'static>(
         options: options.clone(),
         is_single,
         monitor: ReplicatedLog::new(),
-        logs: vec![Vec::new(); cluster.servers],
+        logs: vec![Vec::new(); cluster.size()],
         last_value: 0,
         last_old_value: 0,
     })
@@ -35,7 +35,7 @@ struct LogChecker<N> {
     options: LogOptions,
     is_single: bool,
     monitor: ReplicatedLog<u64>,
-    /// The latest log of each server, even if the monitor has refused it.
+    /// The latest log of each node, even if the monitor has refused it.
     logs: Vec<Vec<u64>>,
     last_value: u64,
     /// The goal is that all members decide a value greater than this.
@@ -52,9 +52,6 @@ impl<N: 'static> Checker for LogChecker<N> {
     }
 
     fn observe(&mut self, cluster: &mut Cluster, node: usize) -> Checked {
-        if node >= cluster.servers {
-            return Ok(());
-        }
         let log = (self.decided)(cluster.node(node));
         if log == self.logs[node] {
             return Ok(());
@@ -80,9 +77,7 @@ impl<N: 'static> Checker for LogChecker<N> {
 
     fn crash(&mut self, node: usize) {
         self.monitor.crash(node);
-        if let Some(log) = self.logs.get_mut(node) {
-            log.clear();
-        }
+        self.logs[node].clear();
     }
 
     fn set_goal(&mut self) {
@@ -119,7 +114,7 @@ impl<N: 'static> Checker for LogChecker<N> {
     }
 
     fn describe(&self, node: usize) -> Option<String> {
-        Some(format!("has decided {}", list(self.logs.get(node)?)))
+        Some(format!("has decided {}", list(&self.logs[node])))
     }
 }
 

@@ -18,6 +18,8 @@ where
             actions: actions.clone(),
             states: model.init_states(),
             has_held: vec![false; properties.len()],
+            has_been_false: vec![false; properties.len()],
+            has_lost_track: false,
             has_stepped: false,
             properties,
             model,
@@ -29,10 +31,14 @@ struct ModelChecker<N, M: Model> {
     actions: Read<N, Vec<M::Action>>,
     model: M,
     properties: Vec<Property<M>>,
-    /// The states that explain the actions so far. There are several only if there are several initial states.
+    /// The states that explain the actions so far. There are several if there are several initial states, or if a
+    /// crash may have undone actions.
     states: Vec<M::State>,
-    /// Whether each property has held in any state.
+    /// Whether each property has ever held, and whether it has ever been false in all of those states.
     has_held: Vec<bool>,
+    has_been_false: Vec<bool>,
+    /// Whether crashes have left too many states to judge the rest of this run.
+    has_lost_track: bool,
     has_stepped: bool,
 }
 
@@ -43,6 +49,9 @@ impl<N: 'static, M: Model<State: Debug, Action: Debug + PartialEq>> Checker for 
         }
         for action in (self.actions)(cluster.node(node)) {
             cluster.story.result(|| format!("node {node} performs {action:?}"));
+            if self.has_lost_track {
+                continue;
+            }
             let next: Vec<_> = self.states.iter().filter_map(|state| self.successor(state, &action)).collect();
             if next.is_empty() {
                 let detail = format!("node {node} performs {action:?}, which is not enabled in {:?}", self.states[0]);
@@ -56,7 +65,26 @@ impl<N: 'static, M: Model<State: Debug, Action: Debug + PartialEq>> Checker for 
         Ok(())
     }
 
+    /// The node may have stored the effect of none of its last actions, of the first few, or of all.
+    fn lose_outputs(&mut self, cluster: &mut Cluster, node: usize) {
+        let mut first = 0;
+        for action in (self.actions)(cluster.node(node)) {
+            cluster.story.result(|| format!("node {node} may have performed {action:?}"));
+            self.has_lost_track |= self.states.len() > MAX_STATES;
+            if self.has_lost_track {
+                return;
+            }
+            let next: Vec<_> = self.states[first..].iter().filter_map(|state| self.successor(state, &action)).collect();
+            first = self.states.len();
+            self.states.extend(next);
+            self.note_properties();
+        }
+    }
+
     fn check_goal(&mut self, _: &mut Cluster) -> Checked {
+        if self.has_lost_track {
+            return Ok(());
+        }
         for (property, has_held) in self.properties.iter().zip(&self.has_held) {
             if property.expectation == Expectation::Eventually && !has_held {
                 return Err(Failure::new(FailureKind::Liveness, property.name, "it does not come to hold".to_owned()));
@@ -67,9 +95,11 @@ impl<N: 'static, M: Model<State: Debug, Action: Debug + PartialEq>> Checker for 
 
     fn witness(&self, witnesses: &mut Witnesses) {
         witnesses.require(self.has_stepped, format!("no node performed an action of `{}`", std::any::type_name::<M>()));
-        for (property, &has_held) in self.properties.iter().zip(&self.has_held) {
-            if property.expectation == Expectation::Sometimes {
-                witnesses.require(has_held, format!("`{}` was never true", property.name));
+        for (index, Property { name, expectation, .. }) in self.properties.iter().enumerate() {
+            if *expectation == Expectation::Sometimes {
+                witnesses.require(self.has_held[index], format!("`{name}` was never true"));
+            } else if *expectation == Expectation::Eventually {
+                witnesses.require(self.has_been_false[index], format!("`{name}` was never false"));
             }
         }
     }
@@ -91,19 +121,28 @@ impl<N, M: Model<State: Debug, Action: PartialEq>> ModelChecker<N, M> {
             return Err(Failure::new(FailureKind::Incomplete, RULE, detail));
         }
 
-        for (property, has_held) in self.properties.iter().zip(&mut self.has_held) {
-            let holds = self.states.iter().any(|state| (property.condition)(&self.model, state));
-            if !holds && property.expectation == Expectation::Always {
+        self.note_properties();
+        for (property, &has_been_false) in self.properties.iter().zip(&self.has_been_false) {
+            if has_been_false && property.expectation == Expectation::Always {
                 return Err(Failure::new(
                     FailureKind::Safety,
                     property.name,
                     format!("it is false in {:?}", self.states[0]),
                 ));
             }
-            *has_held |= holds;
         }
         Ok(())
     }
+
+    fn note_properties(&mut self) {
+        for (index, property) in self.properties.iter().enumerate() {
+            let holds = self.states.iter().any(|state| (property.condition)(&self.model, state));
+            self.has_held[index] |= holds;
+            self.has_been_false[index] |= !holds;
+        }
+    }
 }
 
-const RULE: &str = "model";
+pub(crate) const RULE: &str = "model";
+/// The most states for which a crash may add further ones.
+const MAX_STATES: usize = 32;

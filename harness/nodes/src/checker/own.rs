@@ -71,9 +71,14 @@ impl<N: 'static> Checker for Condition<N> {
     fn check_goal(&mut self, cluster: &mut Cluster) -> Checked {
         if self.kind == Kind::Eventually && !(self.holds)(&cluster.all()) {
             self.is_witnessed = true;
-            return Err(Failure::new(FailureKind::Liveness, &self.name, "it does not come to hold".to_owned()));
+            let detail = "it does not become and stay true".to_owned();
+            return Err(Failure::new(FailureKind::Liveness, &self.name, detail));
         }
         Ok(())
+    }
+
+    fn must_goal_last(&self) -> bool {
+        self.kind == Kind::Eventually
     }
 
     fn witness(&self, witnesses: &mut Witnesses) {

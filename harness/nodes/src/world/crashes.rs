@@ -40,7 +40,13 @@ impl World<'_> {
         self.count(Fault::Restart);
         self.unreachable &= !self.links.select(|_, to| to == node);
         self.start_node(node);
-        self.end_batch(node)
+        self.end_batch(node)?;
+
+        // A new node takes its connections for granted, as it may at the start of the run.
+        for peer in (0..self.cluster.size()).filter(|&peer| peer != node) {
+            self.notify(node, peer, self.test.code.disconnected.as_deref())?;
+        }
+        Ok(())
     }
 
     pub(super) fn may_crash(&self, node: usize) -> bool {
@@ -92,15 +98,19 @@ impl World<'_> {
             _ => format!("node {node} {predicate}"),
         });
 
-        self.close_batch(node);
+        if self.close_batch(node) {
+            for checker in &mut self.checkers {
+                checker.lose_outputs(&mut self.cluster, node);
+            }
+        }
         let host = &mut self.hosts[node];
         host.pending_crash = None;
         host.batch_left = 0;
         host.next_timer = None;
-        if let Some(code) = self.cluster.nodes[node].take()
-            && let Some(on_crash) = on_crash
-        {
-            on_crash(code, &mut *host.storage, random);
+        let code = self.cluster.nodes[node].take().expect("the node is running");
+        match on_crash {
+            Some(on_crash) => on_crash(code, &mut *host.storage, random),
+            None => self.crashed.push(code),
         }
 
         self.cluster.leaders.retain(|&leader| leader != node);

@@ -129,18 +129,21 @@ impl World<'_> {
     }
 
     fn notify_both(&mut self, a: usize, b: usize, notify: Option<&Notify>) -> Checked {
+        self.notify(a, b, notify)?;
+        self.notify(b, a, notify)
+    }
+
+    pub(super) fn notify(&mut self, node: usize, peer: usize, notify: Option<&Notify>) -> Checked {
         let Some(notify) = notify else { return Ok(()) };
-        for (node, peer) in [(a, b), (b, a)] {
-            if !self.cluster.is_running(node) {
-                continue;
-            }
-            // A crash would break the connection before the other end has heard of this change, so it is put off.
-            let pending_crash = self.hosts[node].pending_crash.take();
-            self.begin_input(node);
-            notify(self.cluster.erased(node), peer);
-            self.end_input(node)?;
-            self.hosts[node].pending_crash = pending_crash;
+        if !self.cluster.is_running(node) {
+            return Ok(());
         }
+        // A crash would break the connection before the other end has heard of this change, so it is put off.
+        let pending_crash = self.hosts[node].pending_crash.take();
+        self.begin_input(node);
+        notify(self.cluster.erased(node), peer);
+        self.end_input(node)?;
+        self.hosts[node].pending_crash = pending_crash;
         Ok(())
     }
 
