@@ -91,6 +91,11 @@ pub(crate) trait Checker {
         None
     }
 
+    /// Returns whether it has stopped judging this run.
+    fn has_lost_track(&self) -> bool {
+        false
+    }
+
     /// Adds what some run must have shown.
     fn witness(&self, witnesses: &mut Witnesses) {}
 }

@@ -50,6 +50,7 @@ pub(crate) struct Tally {
     // These count only the runs with faults that have passed.
     passed: u64,
     deciding_runs: u64,
+    partly_judged_runs: u64,
     messages: u64,
     faults: [u64; Fault::ALL.len()],
     stops: u64,
@@ -84,6 +85,7 @@ impl Tally {
 
         self.passed += 1;
         self.deciding_runs += u64::from(run.early_decisions > 0);
+        self.partly_judged_runs += u64::from(run.is_partly_judged);
         self.messages += run.counts.messages;
         self.stops += run.counts.stops;
         for (total, number) in self.faults.iter_mut().zip(run.counts.faults) {
@@ -120,6 +122,12 @@ impl Tally {
         if test.has(Purpose::Decisions) && self.deciding_runs * 10 < self.passed {
             let runs = plural(self.deciding_runs as usize, "run", "runs");
             coverage.reservations.push(format!("only {runs} decided anything before the faults ended"));
+        }
+        if self.partly_judged_runs > 0 {
+            let runs = plural(self.partly_judged_runs as usize, "run", "runs");
+            let line = format!("the model judged only a part of {runs}, since crashes left too many possible states");
+            let is_common = self.partly_judged_runs * 2 > self.passed;
+            if is_common { coverage.reservations.push(line) } else { coverage.details.push(line) }
         }
         for (text, &runs) in test.known_failures.iter().zip(&self.known) {
             let line = format!("{} ended with the known failure {text:?}", plural(runs as usize, "run", "runs"));

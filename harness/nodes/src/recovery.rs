@@ -32,7 +32,15 @@ pub(crate) fn recover(world: &mut World<'_>) -> Checked {
     deliver_all(world)?;
 
     let must_last = world.checkers.iter().any(|checker| checker.must_goal_last());
-    reach_and_keep_goals(world, world.cluster.requesters(), if must_last { STABLE_TIMEOUTS } else { 0 })
+    reach_and_keep_goals(world, world.cluster.requesters(), if must_last { STABLE_TIMEOUTS } else { 0 })?;
+
+    // Messages that multiply must not pass just because the goals were reached first. They end as a flood.
+    let mut limit = LARGE_BACKLOG;
+    while world.links.in_flight > limit {
+        limit = world.links.in_flight * 5 / 4;
+        deliver_all(world)?;
+    }
+    Ok(())
 }
 
 /// Sets new goals, and makes requests at these nodes until all are reached.
@@ -134,5 +142,7 @@ fn keep_goals(world: &mut World<'_>, nanos: u64) -> Checked {
     Ok(())
 }
 
+/// Number of messages in flight from which a run does not end while they multiply.
+const LARGE_BACKLOG: usize = 1_000;
 /// The most inputs for one goal.
 const MAX_INPUTS: u64 = 2_000_000;

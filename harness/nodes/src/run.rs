@@ -53,6 +53,7 @@ pub(crate) struct Finished {
     pub(crate) early_decisions: usize,
     pub(crate) decisions: usize,
     pub(crate) witnesses: Witnesses,
+    pub(crate) is_partly_judged: bool,
     pub(crate) measures: Measures,
 }
 
@@ -208,6 +209,7 @@ fn run(context: &Arc<Context>, job: &Job, journal: &Arc<Journal>) -> Finished {
     finished.decisions = world.cluster.decisions;
     for checker in &world.checkers {
         checker.witness(&mut finished.witnesses);
+        finished.is_partly_judged |= checker.has_lost_track();
     }
 
     let mut description = None;

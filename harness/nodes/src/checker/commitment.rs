@@ -53,6 +53,7 @@ struct Record {
 }
 
 #[derive(Default)]
+#[expect(clippy::struct_excessive_bools, reason = "they are independent")]
 struct Probes {
     /// The ID of the latest probe.
     current: Option<u64>,

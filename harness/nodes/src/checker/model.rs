@@ -93,6 +93,10 @@ impl<N: 'static, M: Model<State: Debug, Action: Debug + PartialEq>> Checker for 
         Ok(())
     }
 
+    fn has_lost_track(&self) -> bool {
+        self.has_lost_track
+    }
+
     fn witness(&self, witnesses: &mut Witnesses) {
         witnesses.require(self.has_stepped, format!("no node performed an action of `{}`", std::any::type_name::<M>()));
         for (index, Property { name, expectation, .. }) in self.properties.iter().enumerate() {
