@@ -72,3 +72,8 @@ pub use stateright;
 #[cfg(doctest)]
 #[doc = include_str!("../../../docs/how-to/drive.md")]
 struct Guide;
+
+/// The example of the guide to nodes passes too.
+#[cfg(all(doctest, feature = "nodes"))]
+#[doc = include_str!("../../../docs/how-to/nodes.md")]
+struct NodesGuide;

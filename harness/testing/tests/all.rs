@@ -4,5 +4,6 @@ mod driver;
 mod failures;
 mod kinds;
 mod models;
+mod nodes;
 mod options;
 mod oracle;

@@ -1,0 +1,60 @@
+//! `Nodes` on small protocols, with and without bugs. No test relies on the exact runs of a seed.
+
+mod backup;
+mod commitment;
+mod contract;
+mod lease;
+mod membership;
+mod mutex;
+mod paxos;
+mod pins;
+mod verdicts;
+
+use proofmark_testing::nodes::{Coverage, Nodes};
+use std::panic::{AssertUnwindSafe, catch_unwind};
+
+/// Requires a pass without a warning.
+#[track_caller]
+fn passes<N, S>(test: Nodes<N, S>) -> Coverage {
+    let coverage = test.steps(STEPS).run();
+    assert!(coverage.reservations.is_empty(), "{coverage}");
+    coverage
+}
+
+/// Requires a repeatable failure within the default steps, and returns its report.
+#[track_caller]
+fn violates<N, S>(test: Nodes<N, S>, rule: &str) -> String {
+    let report = fails_with(test, &format!("The nodes violate `{rule}`"));
+    assert!(!report.contains("The code is flaky"), "{report}");
+    report
+}
+
+#[track_caller]
+fn is_vacuous<N, S>(test: Nodes<N, S>, reason: &str) {
+    let report = fails_with(test.steps(2_000), "The test of nodes is vacuous: ");
+    assert!(report.lines().next().unwrap().contains(reason), "{report}");
+}
+
+#[track_caller]
+fn is_incomplete<N, S>(test: Nodes<N, S>, reason: &str) {
+    let report = fails_with(test, "The test of nodes is incomplete: ");
+    assert!(report.lines().next().unwrap().contains(reason), "{report}");
+}
+
+#[track_caller]
+fn fails_with<N, S>(test: Nodes<N, S>, start: &str) -> String {
+    let report = failure(test);
+    assert!(report.starts_with(start), "{report}");
+    report
+}
+
+#[track_caller]
+fn failure<N, S>(test: Nodes<N, S>) -> String {
+    let panic = catch_unwind(AssertUnwindSafe(|| test.run())).expect_err("the test has passed");
+    match panic.downcast_ref::<&str>() {
+        Some(&text) => text.to_owned(),
+        None => *panic.downcast().expect("the panic has a message"),
+    }
+}
+
+const STEPS: u64 = 25_000;

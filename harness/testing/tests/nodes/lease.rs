@@ -1,0 +1,102 @@
+//! A server that grants leases to its clients.
+
+use super::{is_vacuous, passes, violates};
+use proofmark_testing::nodes::{Clock, Fault, LockState, Network, Nodes, Start};
+use std::mem::take;
+use std::time::Duration;
+
+#[test]
+fn a_lease_tolerates_only_the_drift_that_its_margin_covers() {
+    passes(lease(None).tolerated_failures(|_| 0));
+    violates(lease(None).max_drift(1.0), "mutual exclusion");
+}
+
+#[test]
+fn a_paused_holder_misses_the_end_of_its_lease() {
+    violates(lease(Some(Bug::TrustsItsTimer)), "mutual exclusion");
+    passes(lease(Some(Bug::TrustsItsTimer)).without([Fault::Pause]));
+}
+
+#[test]
+fn a_lease_counts_from_its_request() {
+    violates(lease(Some(Bug::CountsFromGrant)), "mutual exclusion");
+}
+
+#[test]
+fn a_lock_with_one_client_is_vacuous() {
+    is_vacuous(lease(None).clients(1), "only one node asks for the lock");
+}
+
+#[derive(Clone, Copy, PartialEq)]
+enum Bug {
+    TrustsItsTimer,
+    CountsFromGrant,
+}
+
+/// The storage has the server's latest token.
+fn lease(bug: Option<Bug>) -> Nodes<Node, u64> {
+    let start = move |start: Start, token: &mut u64| {
+        // The server may have granted a lease just before its crash.
+        let end = if start.id == 0 && start.restarts > 0 { Some(start.clock.now() + LEASE + MARGIN) } else { None };
+        Node { clock: start.clock, bug, token: *token, end, outbox: Vec::new() }
+    };
+    Nodes::new(Network::Datagrams, start, |node| take(&mut node.outbox), Node::receive)
+        .sizes([1])
+        .clients(2)
+        .max_drift(0.1)
+        .crash(|node, token, _| *token = node.token)
+        .deadline(LEASE + MARGIN, |node| node.end, |node| node.end = None)
+        .lock(
+            |node, _| node.outbox.push((0, Message::Ask(node.clock.now()))),
+            |node| node.end = None,
+            |node| node.state(),
+        )
+}
+
+#[derive(Clone, Copy, Debug)]
+enum Message {
+    Ask(Duration),
+    Grant { since: Duration, token: u64 },
+}
+
+struct Node {
+    clock: Clock,
+    bug: Option<Bug>,
+    token: u64,
+    /// The end of the lease that it has granted, or holds.
+    end: Option<Duration>,
+    outbox: Vec<(usize, Message)>,
+}
+
+impl Node {
+    fn receive(&mut self, from: usize, message: Message) {
+        let now = self.clock.now();
+        match message {
+            Message::Ask(since) if self.end.is_none() => {
+                self.token += 1;
+                self.end = Some(now + LEASE + MARGIN);
+                self.outbox.push((from, Message::Grant { since, token: self.token }));
+            }
+            Message::Grant { since, token } if now < since + LEASE => {
+                self.token = token;
+                self.end = Some(since + LEASE);
+                if self.bug == Some(Bug::CountsFromGrant) {
+                    self.end = Some(now + LEASE);
+                }
+            }
+            _ => {}
+        }
+    }
+
+    fn state(&self) -> LockState {
+        match self.end {
+            Some(end) if self.clock.now() < end || self.bug == Some(Bug::TrustsItsTimer) => {
+                LockState::Exclusive(Some(self.token))
+            }
+            _ => LockState::Idle,
+        }
+    }
+}
+
+const LEASE: Duration = Duration::from_secs(10);
+const MARGIN: Duration = Duration::from_millis(1_001);
