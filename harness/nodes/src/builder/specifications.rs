@@ -131,7 +131,7 @@ impl<N: 'static, S> Nodes<N, S> {
     /// that leaves its boundary makes the test *incomplete*. The model is never searched, so it needs no bounds.
     ///
     /// `actions` is also called if a node crashes before its `outgoing`. Those actions may or may not have had their
-    /// effect. If such crashes leave more than 32 possible states, the model stops judging that run, and a pass says so.
+    /// effect. If such crashes leave more than 32 possible states, the model stops judging that run. A pass says so.
     pub fn model<M>(
         self,
         model: impl Fn(usize) -> M + Send + Sync + 'static,
