@@ -27,7 +27,7 @@ const RULE: &[Row] = &[
     },
     Row {
         name: "proofmark-impl-tests",
-        ours: &["proofmark-core", "proofmark-ring-core", "proofmark-impl"],
+        ours: &["proofmark-core", "proofmark-ring-core", "proofmark-impl", "proofmark-testing"],
         stateright: false,
     },
     Row { name: "proofmark-kv", ours: &["proofmark-core", "proofmark-impl", "proofmark-input"], stateright: false },

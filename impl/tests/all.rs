@@ -4,6 +4,7 @@ mod checkpoints;
 mod clusters;
 mod driver;
 mod lock_service;
+mod nodes;
 mod planted;
 mod snapshots;
 mod wal;
