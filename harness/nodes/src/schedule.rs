@@ -3,6 +3,8 @@
 //! A run is a series of phases. Each has a partition, and often ends at a signal, such as an election. The next one then
 //! tends to cut off the node of that signal, and to let a bare majority go on without it. Four such phases in a row are
 //! Figure 8 of the Raft paper.
+//!
+//! Judge a change by the mutants in `impl/tests/nodes`, and by more than one seed.
 
 mod phase;
 mod plan;
@@ -45,7 +47,7 @@ pub(crate) fn run(world: &mut World<'_>, plan: &Plan) -> Checked {
         focus: 0,
         latest: 0,
     };
-    plan.phases.iter().try_for_each(|&seed| scheduler.run_phase(seed))
+    plan.phases.iter().try_for_each(|&seed| scheduler.run_phase(plan, seed))
 }
 
 struct Scheduler<'a, 'w> {
@@ -65,21 +67,26 @@ struct Scheduler<'a, 'w> {
 }
 
 impl Scheduler<'_, '_> {
-    fn run_phase(&mut self, seed: u64) -> Checked {
+    fn run_phase(&mut self, plan: &Plan, seed: u64) -> Checked {
         self.rng = Rng::with_seed(seed);
-        let mut phase = Phase::draw(&mut self.rng, &self.rates, self.world, self.focus);
+        let mut phase = Phase::draw(&mut self.rng, plan, self.world, self.focus);
+        if self.happens(self.rates.last_request) {
+            self.make_last_request()?;
+        }
         self.change_partition(phase.open)?;
         self.strike_focus()?;
+        if self.happens(self.rates.rivals) {
+            self.time_out_rivals(phase.active[0])?;
+        }
 
         let mut steps_left = phase.max_steps;
         let mut is_ending = false;
         while steps_left > 0 && self.world.links.in_flight < MAX_BACKLOG {
             steps_left -= 1;
             self.world.cluster.signals.clear();
+            let sent = self.world.counts.messages;
             self.step(&phase)?;
-            if self.world.cluster.signals.is_empty() {
-                continue;
-            }
+            let has_answered = self.world.counts.messages == sent + 1;
 
             let signals = std::mem::take(&mut self.world.cluster.signals);
             for &(signal, node) in &signals {
@@ -92,8 +99,30 @@ impl Scheduler<'_, '_> {
                     self.focus = node;
                 }
             }
-            let (signal, node) = signals[0];
-            self.react(signal, node, is_ending)?;
+            if let Some(&(signal, node)) = signals.first() {
+                self.react(signal, node, is_ending)?;
+            }
+            if has_answered && self.happens(self.rates.restart_after_answer) {
+                // A call such as a snapshot may rewrite what the node has just stored.
+                if !self.calls.is_empty() && self.happens(300) {
+                    self.request(true, Some(self.latest))?;
+                }
+                self.restart(self.latest)?;
+            }
+        }
+        Ok(())
+    }
+
+    /// Lets the focus begin something just before the next fault. Only some nodes hear of it, and their answers wait.
+    fn make_last_request(&mut self) -> Checked {
+        let focus = self.focus;
+        let is_call = self.rng.bool();
+        self.request(is_call, Some(focus))?;
+
+        for link in members(self.open & self.world.links.select(|from, to| from == focus && to != focus)) {
+            if self.happens(600) && self.world.links.len(link) > 0 {
+                self.world.take(Event::Deliver(self.world.links.id(link, self.world.links.len(link) - 1)))?;
+            }
         }
         Ok(())
     }
@@ -137,8 +166,11 @@ impl Scheduler<'_, '_> {
             self.world.take(Event::Stop(node))
         } else if self.happens(self.rates.crash_focus) {
             // Lost writes show only if a whole quorum restarts.
-            if self.happens(200) {
-                return (0..self.world.cluster.size()).try_for_each(|node| self.restart(node));
+            if self.happens(350) {
+                // A focus that runs on still relies on what the others have promised.
+                let spared = if self.rng.bool() { Some(focus) } else { None };
+                let mut nodes = (0..self.world.cluster.size()).filter(|&node| Some(node) != spared);
+                return nodes.try_for_each(|node| self.restart(node));
             }
             let node = if self.happens(750) { focus } else { self.latest };
             self.restart(node)
@@ -149,7 +181,23 @@ impl Scheduler<'_, '_> {
         }
     }
 
+    /// Lets a node time out, and another one too. That is behind the partition if possible, so its messages come late.
+    fn time_out_rivals(&mut self, favourite: usize) -> Checked {
+        let closed = !self.open & self.world.links.select(|_, to| to == favourite);
+        let rival = if closed == 0 {
+            self.any_node()
+        } else {
+            let link = self.any_link(closed);
+            self.world.links.ends(link).0
+        };
+        self.world.take(Event::Timeout(favourite))?;
+        self.world.take(Event::Timeout(rival))
+    }
+
     fn react(&mut self, signal: Signal, node: usize, is_ending: bool) -> Checked {
+        if signal == Signal::Decision && self.happens(self.rates.read_at_decision) {
+            self.read_at_deposed_leaders(node)?;
+        }
         if self.happens(self.rates.restart_at_signal) {
             return self.restart(node);
         }
@@ -164,9 +212,38 @@ impl Scheduler<'_, '_> {
         Ok(())
     }
 
+    /// Reads where a new decision is most likely unknown. Old answers may make such a node believe that it still leads.
+    fn read_at_deposed_leaders(&mut self, decider: usize) -> Checked {
+        let specifications = &self.world.test.specifications;
+        let Some(specification) = specifications.iter().position(|other| other.purpose == Purpose::Reads) else {
+            return Ok(());
+        };
+        for node in self.world.cluster.leaders.clone().into_iter().filter(|&leader| leader != decider) {
+            let read = Event::Request { node, specification, random: 0 };
+            self.world.take(read)?;
+            if self.rng.bool() {
+                for link in members(self.world.links.select(|_, to| to == node)) {
+                    self.deliver_oldest(link)?;
+                }
+                self.world.take(read)?;
+            }
+        }
+        Ok(())
+    }
+
+    /// Delivers the oldest message of a link, also across the partition: it may have been under way before that began.
+    fn deliver_oldest(&mut self, link: usize) -> Checked {
+        if self.world.links.len(link) == 0 {
+            return Ok(());
+        }
+        self.world.take(Event::Deliver(self.world.links.id(link, 0)))
+    }
+
     fn step(&mut self, phase: &Phase) -> Checked {
         let rates = self.rates;
         let usable = self.open & !self.world.unreachable;
+        let ready = self.world.links.ready & usable;
+        let held_back = (self.world.links.ready | self.world.links.delayed) & !self.open;
         // One number decides among all events, each of which has a range as long as its rate.
         let mut number = Some(self.rng.u32(..1000));
         let mut is_chosen = |rate: u32| {
@@ -190,8 +267,13 @@ impl Scheduler<'_, '_> {
             let link = self.any_link(self.world.links.delayed & usable);
             let id = self.world.links.id(link, self.rng.usize(..self.world.links.first_ready(link)));
             self.world.take(Event::Deliver(id))
-        } else if self.world.links.ready & usable != 0 {
-            self.move_message(self.world.links.ready & usable)
+        } else if is_chosen(rates.straggler) && held_back != 0 {
+            let link = self.any_link(held_back);
+            self.deliver_oldest(link)
+        } else if ready & !phase.slow != 0 {
+            self.move_message(ready & !phase.slow)
+        } else if ready != 0 {
+            self.move_message(ready)
         } else {
             self.idle_step(phase)
         }
@@ -243,7 +325,8 @@ impl Scheduler<'_, '_> {
     }
 
     fn pass_time(&mut self, phase: &Phase) -> Checked {
-        if self.happens(self.rates.common_time) {
+        // With bounded drift, waiting for one node lets the timeouts of all expire, so that little is ever decided.
+        if self.happens(self.rates.common_time) || (self.world.test.max_drift.is_some() && self.happens(900)) {
             return self.world.take(Event::Wait);
         }
         let node = if self.happens(400) { phase.active[0] } else { pick(&mut self.rng, &phase.active) };

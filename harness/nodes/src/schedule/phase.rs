@@ -1,6 +1,6 @@
 //! A phase of a run: a partition, the nodes whose time passes, and the moment at which it ends.
 
-use super::plan::{Rates, happens, pick};
+use super::plan::{Plan, Rates, happens, pick};
 use crate::checker::{Purpose, Signal};
 use crate::links::LinkSet;
 use crate::world::World;
@@ -9,6 +9,8 @@ use fastrand::Rng;
 pub(super) struct Phase {
     /// The links on which messages arrive.
     pub(super) open: LinkSet,
+    /// The links on which they arrive only when no other message can.
+    pub(super) slow: LinkSet,
     /// The nodes whose time passes. The first one's passes fastest, so it is likely to win an election.
     pub(super) active: Vec<usize>,
     pub(super) max_steps: usize,
@@ -19,7 +21,8 @@ pub(super) struct Phase {
 
 impl Phase {
     /// `focus` is the node that has most recently done something important, and is likely to be cut off.
-    pub(super) fn draw(rng: &mut Rng, rates: &Rates, world: &World<'_>, focus: usize) -> Self {
+    pub(super) fn draw(rng: &mut Rng, plan: &Plan, world: &World<'_>, focus: usize) -> Self {
+        let rates = &plan.rates;
         let size = world.cluster.size();
         let mut active: Vec<_> = (0..size).collect();
         rng.shuffle(&mut active);
@@ -27,7 +30,7 @@ impl Phase {
         let open = if !happens(rng, rates.partition) {
             LinkSet::MAX
         } else if happens(rng, rates.bare_quorum) {
-            let side = draw_quorum(rng, world, focus);
+            let side = draw_quorum(rng, rates, world, focus);
             let open = world.links.select(|from, to| side.contains(&from) == side.contains(&to));
             if happens(rng, 750) {
                 active = side;
@@ -36,6 +39,10 @@ impl Phase {
         } else {
             draw_uneven_partition(rng, world, focus)
         };
+
+        let slow_node = if happens(rng, rates.slow_node) { Some(focus) } else { None };
+        let has_slow_disk = |node| plan.has_slow_disks && (node == active[0] || node == focus);
+        let slow = world.links.select(|from, to| Some(to) == slow_node || (from == to && has_slow_disk(to)));
 
         let election = if world.test.has(Purpose::Leaders) { Signal::Election } else { Signal::Broadcast };
         let signals = [
@@ -49,9 +56,10 @@ impl Phase {
             Signal::Broadcast,
         ];
         let last_signal = if happens(rng, rates.end_at_signal) { Some(pick(rng, &signals)) } else { None };
-        let steps_per_node = if last_signal.is_some() { 20 } else { pick(rng, &[3, 10, 30]) };
+        let steps_per_node = if last_signal.is_some() { 10 * plan.stretch } else { pick(rng, &[3, 10, 30]) };
         Self {
             open,
+            slow,
             active,
             max_steps: rng.usize(steps_per_node * size / 2..=steps_per_node * size * 3 / 2),
             last_signal,
@@ -61,9 +69,9 @@ impl Phase {
 }
 
 /// Returns a majority of the servers in random order, with some of the clients.
-fn draw_quorum(rng: &mut Rng, world: &World<'_>, focus: usize) -> Vec<usize> {
+fn draw_quorum(rng: &mut Rng, rates: &Rates, world: &World<'_>, focus: usize) -> Vec<usize> {
     let servers = world.cluster.servers;
-    let excluded = if servers > 1 && happens(rng, 800) { Some(focus) } else { None };
+    let excluded = if servers > 1 && happens(rng, rates.exclude_focus) { Some(focus) } else { None };
 
     let mut side: Vec<_> = (0..servers).filter(|&node| Some(node) != excluded).collect();
     rng.shuffle(&mut side);
