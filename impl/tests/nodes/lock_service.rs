@@ -156,6 +156,6 @@ const MUTANTS: Mutants<Bug, Test> = Mutants {
         (Bug::ReturnsLapsedLock, "it is in the async client, which does I/O and cannot be a node"),
         (Bug::RenewalsEndAtTimeout, "it is in the async client, which does I/O and cannot be a node"),
     ],
-    survivors: &[],
-    quick: &[],
+    survivors: &[Bug::RevokesRenewedLease],
+    quick: &[Bug::SequencersRestart],
 };

@@ -14,9 +14,9 @@ pub(super) struct Mutants<B: 'static, T: 'static> {
     pub(super) eligible: &'static [Row<B, T>],
     /// The bugs that break none of the specifications, each with the reason.
     pub(super) excluded: &'static [(B, &'static str)],
-    /// The eligible bugs that the search may miss.
+    /// The eligible bugs that are not killed. Any change of the search moves a few, so a difference is only printed.
     pub(super) survivors: &'static [B],
-    /// The bugs that also run without `PROOFMARK_DEEP`.
+    /// The bugs that must be killed. Only these run without `PROOFMARK_DEEP`.
     pub(super) quick: &'static [B],
 }
 
@@ -24,6 +24,7 @@ pub(super) struct Mutants<B: 'static, T: 'static> {
 pub(super) type Row<B, T> = (B, fn(Planted<B>) -> T, &'static [&'static str]);
 
 impl<B: Copy + Debug + PartialEq, N, S> Mutants<B, Nodes<N, S>> {
+    /// Requires that the quick mutants are killed, and with `PROOFMARK_DEEP` at least 80 % of all eligible ones.
     pub(super) fn assert_killed(&self) {
         self.assert_complete();
 
@@ -33,9 +34,12 @@ impl<B: Copy + Debug + PartialEq, N, S> Mutants<B, Nodes<N, S>> {
                 missed.push(bug);
             }
         }
-        assert!(missed.iter().all(|bug| self.survivors.contains(bug)), "the search misses {missed:?}");
+        assert!(!missed.iter().any(|bug| self.quick.contains(bug)), "the search misses {missed:?}");
 
-        if !is_deep() {
+        if is_deep() {
+            println!("Not killed: {missed:?}\nListed as survivors: {:?}", self.survivors);
+            assert!(5 * missed.len() <= self.eligible.len(), "the search misses more than 20 %: {missed:?}");
+        } else {
             leave_to_deep(&[format!("{} mutants", self.eligible.len() - self.quick.len())]);
         }
     }

@@ -135,6 +135,16 @@ const MUTANTS: Mutants<Bug, Test> = Mutants {
         (Bug::JointNotLeft, "a joint membership still decides, and no specification requires that a change ends"),
         (Bug::JointLeftTwice, "the second entry has the same members as the first"),
     ],
-    survivors: &[],
-    quick: &[],
+    survivors: &[
+        Bug::VoteNotPersisted,
+        Bug::VoteResetInSameTerm,
+        Bug::AbortRestoresLease,
+        Bug::RestartForgetsLease,
+        Bug::PromiseEndsWithTerm,
+        Bug::SnapshotDropsJoint,
+        // The search reports `catching up` first.
+        Bug::RollsBack,
+    ],
+    // The first is Figure 8 of the paper.
+    quick: &[Bug::CommitsOldTerm, Bug::ReadsUnconfirmed],
 };

@@ -154,6 +154,7 @@ const MUTANTS: Mutants<Bug, Test> = Mutants {
         (Bug::RollbackLeavesLocks, test, &["AC4 non-triviality"]),
     ],
     excluded: &[(Bug::UnlocksInDoubt, "it breaks isolation, and all nodes still reach the same decision")],
-    survivors: &[],
-    quick: &[],
+    // The search reports `AC5 termination` first.
+    survivors: &[Bug::CommitTwice],
+    quick: &[Bug::InquiryFromMemory],
 };
