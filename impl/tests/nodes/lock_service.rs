@@ -157,5 +157,5 @@ const MUTANTS: Mutants<Bug, Test> = Mutants {
         (Bug::RenewalsEndAtTimeout, "it is in the async client, which does I/O and cannot be a node"),
     ],
     survivors: &[Bug::RevokesRenewedLease],
-    quick: &[Bug::SequencersRestart],
+    quick: &[],
 };

@@ -16,7 +16,7 @@ pub(super) struct Mutants<B: 'static, T: 'static> {
     pub(super) excluded: &'static [(B, &'static str)],
     /// The eligible bugs that are not killed. Any change of the search moves a few, so a difference is only printed.
     pub(super) survivors: &'static [B],
-    /// The bugs that must be killed. Only these run without `PROOFMARK_DEEP`.
+    /// The bugs that must be killed. Only these run without `PROOFMARK_DEEP`, since shrinking takes seconds.
     pub(super) quick: &'static [B],
 }
 

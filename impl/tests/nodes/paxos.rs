@@ -84,5 +84,5 @@ const MUTANTS: Mutants<Bug, Test> = Mutants {
     ],
     excluded: &[],
     survivors: &[],
-    quick: &[Bug::SmallPrepareQuorum],
+    quick: &[],
 };

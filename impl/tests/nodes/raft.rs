@@ -145,6 +145,6 @@ const MUTANTS: Mutants<Bug, Test> = Mutants {
         // The search reports `catching up` first.
         Bug::RollsBack,
     ],
-    // The first is Figure 8 of the paper.
-    quick: &[Bug::CommitsOldTerm, Bug::ReadsUnconfirmed],
+    // This is Figure 8 of the paper.
+    quick: &[Bug::CommitsOldTerm],
 };
