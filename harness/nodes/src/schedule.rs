@@ -1,6 +1,6 @@
 //! Chooses the events of a run while it has faults.
 //!
-//! A run is a series of phases. Each has a partition, and often ends at a signal, such as an election. The next one then
+//! A run is a series of phases. Each has a partition, and often ends at a signal, such as an election. The next one
 //! tends to cut off the node of that signal, and to let a bare majority go on without it. Four such phases in a row are
 //! Figure 8 of the Raft paper.
 //!

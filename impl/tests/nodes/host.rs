@@ -106,7 +106,7 @@ impl<C: Core> Host<C> {
         }
     }
 
-    /// Keeps the durable records. A write is one frame of the log, so one that is under way survives whole or not at all.
+    /// Keeps the durable records. A write is one frame of the log, so an unfinished one survives whole or not at all.
     pub(super) fn crash(self, records: &mut Vec<C::Record>, random: u64) {
         *records = self.disk.records;
         if let Some(writing) = self.writing
