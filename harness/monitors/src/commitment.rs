@@ -3,6 +3,7 @@
 
 use crate::Violation;
 use std::collections::{BTreeMap, BTreeSet};
+use std::fmt::Display;
 
 /// The phase that a node has reached in a transaction.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
@@ -18,17 +19,17 @@ pub enum Phase {
 
 /// Requires that one transaction commits everywhere or nowhere.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
-pub struct AtomicCommitment {
+pub struct AtomicCommitment<N = usize> {
     /// The participants that have not voted yes.
-    missing_votes: BTreeSet<usize>,
+    missing_votes: BTreeSet<N>,
     /// The decision of each node that has one. They are all the same.
-    decisions: BTreeMap<usize, Phase>,
+    decisions: BTreeMap<N, Phase>,
 }
 
-impl AtomicCommitment {
+impl<N: Copy + Display + Ord> AtomicCommitment<N> {
     /// Returns the monitor of a transaction that needs the votes of these nodes. Others, such as a coordinator, may
     /// decide too.
-    pub fn new(participants: impl IntoIterator<Item = usize>) -> Self {
+    pub fn new(participants: impl IntoIterator<Item = N>) -> Self {
         Self { missing_votes: participants.into_iter().collect(), decisions: BTreeMap::new() }
     }
 
@@ -40,7 +41,7 @@ impl AtomicCommitment {
     /// # Errors
     /// `AC2 stability` if it reverses its decision, `AC1 agreement` if another node has decided otherwise, and
     /// `AC3 commit validity` if it commits before all participants have voted yes.
-    pub fn observe(&mut self, node: usize, phase: Phase) -> Result<(), Violation> {
+    pub fn observe(&mut self, node: N, phase: Phase) -> Result<(), Violation> {
         let (verb, opposite) = match phase {
             Phase::Committed => ("commits", "aborted"),
             Phase::Aborted => ("aborts", "committed"),
@@ -81,7 +82,7 @@ impl AtomicCommitment {
     }
 
     /// Returns the decision of one node.
-    pub fn decision_of(&self, node: usize) -> Option<Phase> {
+    pub fn decision_of(&self, node: N) -> Option<Phase> {
         self.decisions.get(&node).copied()
     }
 }

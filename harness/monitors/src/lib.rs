@@ -1,7 +1,7 @@
 //! The safety rules of replicated logs, atomic commitment and locks, as monitors without bounds.
 //!
-//! A monitor is told each observation of a run, and refuses the first that breaks a rule. Nodes are numbered from 0.
-//! The models in `models/problems` state the same rules within bounds, and tests compare the two.
+//! A monitor is told each observation of a run, and refuses the first that breaks a rule. Nodes have numbers or names.
+//! The models in `models/problems` state the same rules within bounds, and `tests/conformance/monitors` compares the two.
 //!
 //! ```
 //! let mut log = proofmark_monitors::ReplicatedLog::new();
@@ -51,3 +51,10 @@ impl fmt::Display for Violation {
 }
 
 impl std::error::Error for Violation {}
+
+/// Lets an invariant of the simulator use `?`.
+impl From<Violation> for String {
+    fn from(violation: Violation) -> Self {
+        violation.to_string()
+    }
+}

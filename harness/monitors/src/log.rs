@@ -1,25 +1,25 @@
 //! The replicated log: Ongaro, *Consensus: Bridging Theory and Practice* (2014), State Machine Safety in Figure 3.2.
 
 use crate::Violation;
-use std::collections::BTreeSet;
-use std::fmt::Debug;
+use std::collections::{BTreeMap, BTreeSet};
+use std::fmt::{Debug, Display};
 
 /// Requires that all nodes decide the same proposed values in the same order.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
-pub struct ReplicatedLog<V> {
+pub struct ReplicatedLog<V, N = usize> {
     proposed: BTreeSet<V>,
     /// The longest log that any node has ever had.
     decided: Vec<V>,
-    /// For each of its entries, the first node to decide it.
-    deciders: Vec<usize>,
+    /// For each of its entries, the first node to decide it. Only messages use this.
+    deciders: Vec<N>,
     /// The length of each node's log since its latest start.
-    lengths: Vec<usize>,
+    lengths: BTreeMap<N, usize>,
 }
 
-impl<V: Clone + Debug + Ord> ReplicatedLog<V> {
+impl<V: Clone + Debug + Ord, N: Copy + Display + Ord> ReplicatedLog<V, N> {
     /// Returns a monitor that has seen nothing.
     pub fn new() -> Self {
-        Self { proposed: BTreeSet::new(), decided: Vec::new(), deciders: Vec::new(), lengths: Vec::new() }
+        Self { proposed: BTreeSet::new(), decided: Vec::new(), deciders: Vec::new(), lengths: BTreeMap::new() }
     }
 
     /// Allows a value to be decided.
@@ -31,7 +31,7 @@ impl<V: Clone + Debug + Ord> ReplicatedLog<V> {
     ///
     /// # Errors
     /// `agreement` if another value was decided at that position, and `validity` if this one was not proposed.
-    pub fn decide(&mut self, node: usize, value: &V) -> Result<(), Violation> {
+    pub fn decide(&mut self, node: N, value: &V) -> Result<(), Violation> {
         let position = self.length(node);
         if position < self.decided.len() {
             self.require_agreement(node, position, value)?;
@@ -43,10 +43,7 @@ impl<V: Clone + Debug + Ord> ReplicatedLog<V> {
             return Err(Violation { rule: "validity", detail });
         }
 
-        if self.lengths.len() <= node {
-            self.lengths.resize(node + 1, 0);
-        }
-        self.lengths[node] += 1;
+        self.lengths.insert(node, position + 1);
         Ok(())
     }
 
@@ -54,7 +51,7 @@ impl<V: Clone + Debug + Ord> ReplicatedLog<V> {
     ///
     /// # Errors
     /// Those of [`Self::decide`], and `no lost decision` if the log has become shorter without a crash.
-    pub fn observe(&mut self, node: usize, log: &[V]) -> Result<(), Violation> {
+    pub fn observe(&mut self, node: N, log: &[V]) -> Result<(), Violation> {
         let known = self.length(node);
         if log.len() < known {
             let detail = format!("the decided log of node {node} has shrunk from length {known} to {}", log.len());
@@ -74,10 +71,22 @@ impl<V: Clone + Debug + Ord> ReplicatedLog<V> {
     }
 
     /// Lets a node forget its log. It must decide the same values again.
-    pub fn crash(&mut self, node: usize) {
-        if let Some(length) = self.lengths.get_mut(node) {
-            *length = 0;
+    pub fn crash(&mut self, node: N) {
+        self.lengths.remove(&node);
+    }
+
+    /// Observes that a node continues after the first `length` entries, as when it loads a snapshot.
+    ///
+    /// # Errors
+    /// `validity` if fewer have been decided.
+    pub fn restore(&mut self, node: N, length: usize) -> Result<(), Violation> {
+        let longest = self.decided.len();
+        if length > longest {
+            let detail = format!("node {node} restores a log of length {length}, but the longest so far has {longest}");
+            return Err(Violation { rule: "validity", detail });
         }
+        self.lengths.insert(node, length);
+        Ok(())
     }
 
     /// Returns the longest log that any node has ever had.
@@ -86,11 +95,11 @@ impl<V: Clone + Debug + Ord> ReplicatedLog<V> {
     }
 
     /// Returns the length of a node's log.
-    pub fn length(&self, node: usize) -> usize {
-        self.lengths.get(node).copied().unwrap_or(0)
+    pub fn length(&self, node: N) -> usize {
+        self.lengths.get(&node).copied().unwrap_or(0)
     }
 
-    fn require_agreement(&self, node: usize, position: usize, value: &V) -> Result<(), Violation> {
+    fn require_agreement(&self, node: N, position: usize, value: &V) -> Result<(), Violation> {
         let earlier = &self.decided[position];
         if value == earlier {
             return Ok(());
@@ -102,7 +111,7 @@ impl<V: Clone + Debug + Ord> ReplicatedLog<V> {
     }
 }
 
-impl<V: Clone + Debug + Ord> Default for ReplicatedLog<V> {
+impl<V: Clone + Debug + Ord, N: Copy + Display + Ord> Default for ReplicatedLog<V, N> {
     fn default() -> Self {
         Self::new()
     }
