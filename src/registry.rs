@@ -1,6 +1,7 @@
 //! The registry: one row for each model and each system.
 
 use proofmark_harness::registry::{Registry, labels};
+use proofmark_mapping_monitors::MonitoredTraces;
 use proofmark_mapping_raft_traces::RaftTraces;
 use proofmark_models::locks;
 use proofmark_models::problems::{
@@ -55,4 +56,7 @@ pub fn registry() -> Registry {
         .service_entry(proofmark_mapping_kv::shards_row())
         .traces("raft", RaftTraces)
         .traces("raft-rules", RaftTraces)
+        .traces("replicated-log", MonitoredTraces::LOG)
+        .traces("transaction-commit", MonitoredTraces::COMMITMENT)
+        .traces("mutual-exclusion", MonitoredTraces::LOCK)
 }

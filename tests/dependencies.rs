@@ -73,6 +73,7 @@ const RULE: &[Row] = &[
         ours: &["proofmark-check", "proofmark-child", "proofmark-linearizability"],
         stateright: false,
     },
+    Row { name: "proofmark-monitors", ours: &[], stateright: false },
     Row { name: "proofmark-disk", ours: &[], stateright: false },
     Row { name: "proofmark-child", ours: &[], stateright: false },
     Row { name: "proofmark-linearizability", ours: &["proofmark-shrink"], stateright: false },
@@ -191,6 +192,7 @@ const RULE: &[Row] = &[
             "proofmark-scenario",
             "proofmark-faults",
             "proofmark-model-*",
+            "proofmark-monitors",
             "proofmark-mapping-lock-service",
             "proofmark-mapping-paxos",
             "proofmark-mapping-raft-traces",
@@ -235,7 +237,7 @@ const RULE: &[Row] = &[
         ours: &["proofmark-shrink", "proofmark-sim", "proofmark-testing"],
         stateright: false,
     },
-    // All but the first five are optional, or only for its tests.
+    // All but the first six are optional, or only for its tests.
     Row {
         name: "proofmark-sim",
         ours: &[
@@ -243,6 +245,7 @@ const RULE: &[Row] = &[
             "proofmark-disk",
             "proofmark-history",
             "proofmark-hooks",
+            "proofmark-monitors",
             "proofmark-scenario",
             "proofmark-check",
             "proofmark-conform",

@@ -192,6 +192,28 @@ fn a_trace_that_leaves_the_bound_is_incomplete_and_names_the_constant() {
 }
 
 #[test]
+fn monitors_judge_decisions_votes_and_grants() {
+    for (model, action, first, second, rule) in [
+        ("replicated-log", "Decide", r#"{"value":1000}"#, r#"{"value":1001}"#, "agreement"),
+        ("transaction-commit", "Decide", r#"{"commit":true}"#, r#"{"commit":false}"#, "AC1 agreement"),
+        ("mutual-exclusion", "Grant", r#"{"token":1000}"#, r#"{"token":1001}"#, "mutual exclusion"),
+    ] {
+        let directory = tempfile::tempdir().unwrap();
+        let line = |node: &str, state: &str| format!(r#"{{"node":"{node}","action":"{action}","state":{state}}}"#);
+        let correct = run(directory.path(), &["trace", model, "-"], line("a", first).as_bytes());
+        assert_eq!(correct.0, 0, "{correct:?}");
+
+        let wrong = [line("a", first), line("b", second)].join("\n");
+        let arguments = ["trace", model, "-", "--shrink", "short.jsonl", "--page", "run.html"];
+        let checked = run(directory.path(), &arguments, wrong.as_bytes());
+        let replayed = run(directory.path(), &["replay", "short.jsonl"], b"");
+        for (code, out, err) in [checked, replayed] {
+            assert!(code == 30 && out.contains(&format!("violated: {rule}")), "{out}{err}");
+        }
+    }
+}
+
+#[test]
 fn a_wrong_step_at_the_bound_still_diverges() {
     for (length, set) in [(2, "length=2"), (8, "length=8"), (2, "servers=5"), (2, "values=9")] {
         let mut events = [[0, 1], [1, 1]].repeat(length - 1);
