@@ -70,6 +70,7 @@ pub use campaign::report::{Report, Verdict};
 pub use campaign::simulation::Simulation;
 pub use kernel::fs::disk::Durability;
 pub use proofmark_history::{self as history, Value};
+pub use proofmark_monitors as monitors;
 pub use proofmark_scenario::{Fault, FaultKind, Plan, PlanError, Request, Rng, Traffic, Workload, workload};
 #[cfg(feature = "trace")]
 pub use {proofmark_recorder::Recorder, proofmark_vocabulary as vocabulary};

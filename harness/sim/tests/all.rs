@@ -14,6 +14,7 @@ mod files;
 mod hooks;
 #[path = "../../../check/tests/imports.rs"]
 mod imports;
+mod no_clients;
 mod pins;
 mod reservations;
 mod search;

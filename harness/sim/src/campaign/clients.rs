@@ -5,7 +5,7 @@ use crate::campaign::cluster::{Cluster, Error, Reply};
 use crate::campaign::simulation::Simulation;
 use crate::kernel::event::EventKind;
 use crate::kernel::world;
-use proofmark_history::{Outcome, Value};
+use proofmark_history::{CheckResult, HistoryError, Limits, Outcome, RecordedHistory, Value};
 use proofmark_scenario::run::{Answer, Phase, Session};
 use proofmark_scenario::{Request, Rng, Traffic, Workload};
 use std::cell::RefCell;
@@ -23,6 +23,25 @@ pub(crate) struct Clients {
     first_observer: usize,
     timeout_ms: u64,
     pub(crate) session: RefCell<Session<dyn Workload>>,
+}
+
+/// The workload of a cluster without clients.
+pub(crate) struct NoRequests {
+    /// Whether the cluster has an invariant, a final check or a trace.
+    pub(crate) has_checks: bool,
+}
+
+impl Workload for NoRequests {
+    fn generate(&mut self, _: usize, _: &mut Rng) -> Request {
+        unreachable!("the cluster has no client")
+    }
+
+    fn check(&self, _: &RecordedHistory, _: &Limits) -> Result<CheckResult, HistoryError> {
+        if self.has_checks {
+            return Ok(CheckResult::valid());
+        }
+        Ok(CheckResult::vacuous("The cluster checks nothing. Call `Cluster::clients` or `Cluster::invariant`."))
+    }
 }
 
 /// Runs a client for ever.

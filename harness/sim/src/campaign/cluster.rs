@@ -1,6 +1,6 @@
 //! The description of the system under test.
 
-use crate::campaign::clients::{self, Clients};
+use crate::campaign::clients::{self, Clients, NoRequests};
 use crate::campaign::run::CheckedTrace;
 use crate::kernel::event::Event;
 use crate::kernel::failure::Failure;
@@ -66,7 +66,12 @@ impl Cluster {
         };
         setup(&mut cluster);
         assert!(!cluster.servers.is_empty(), "the cluster has no server; call `Cluster::server`");
-        assert!(!cluster.client_names.is_empty(), "the cluster has no client; call `Cluster::clients`");
+        if cluster.clients.is_some() || cluster.observer.is_some() {
+            assert!(
+                !cluster.client_names.is_empty(),
+                "a workload and observers need a client; add one with `Cluster::clients`"
+            );
+        }
         let count = cluster.client_names.len() + cluster.observer_counts().count();
         cluster.client_names = (0..count).map(client_name).collect();
         let names = cluster.host_names();
@@ -82,6 +87,15 @@ impl Cluster {
 
     pub(crate) fn observer_counts(&self) -> Observers {
         Observers { servers: self.server_names.len(), each: if self.observer.is_some() { OBSERVERS } else { 0 } }
+    }
+
+    /// Takes the workload, and the function that starts its clients if there are any.
+    pub(crate) fn take_clients(&mut self) -> (Box<dyn Workload>, Option<Client>) {
+        if let Some((workload, client)) = self.clients.take() {
+            return (workload, Some(client));
+        }
+        let has_checks = !self.invariants.is_empty() || !self.final_checks.is_empty() || self.trace.is_some();
+        (Box::new(NoRequests { has_checks }), None)
     }
 
     /// Returns the main task of a client or an observer.
@@ -164,6 +178,8 @@ impl Cluster {
     }
 
     /// Adds a rule that must hold after each simulated millisecond. The error explains a violation.
+    ///
+    /// The [monitors](crate::monitors) have the rules of replicated logs, atomic commitment and locks.
     pub fn invariant(&mut self, name: impl Into<String>, holds: impl FnMut() -> Result<(), String> + 'static) {
         self.invariants.push(Check { name: name.into(), holds: Box::new(holds) });
     }

@@ -30,10 +30,11 @@ impl<'a> Driver<'a> {
         Self { network, servers, processes, clients, invariants }
     }
 
-    pub(crate) fn start(&mut self, cluster: &mut Cluster, client: &Client) {
+    pub(crate) fn start(&mut self, cluster: &mut Cluster, client: Option<&Client>) {
         self.invariants = take(&mut cluster.invariants);
         self.servers
             .extend(take(&mut cluster.servers).into_iter().enumerate().map(|(host, it)| Server::start(host, it)));
+        let Some(client) = client else { return };
         for index in 0..cluster.client_names.len() {
             let main = cluster.start_client(client, index, Rc::clone(self.clients));
             self.processes.push(Process::start(self.servers.len() + index, main));
@@ -43,10 +44,15 @@ impl<'a> Driver<'a> {
     pub(crate) fn drive(&mut self, duration_ms: u64, simulation: &Simulation) -> Result<(), Failure> {
         (0..duration_ms).try_for_each(|_| self.step())?;
         let session = &self.clients.session;
+        let aftermath_ms = world::with(|world| world.faults.delayed_until_ms.saturating_sub(world.now_ms));
+        if self.processes.is_empty() {
+            // No client shows when the servers have recovered, so they get the whole time.
+            world::with(|world| world.record(None, EventKind::Status(FAULTS_END)));
+            return (0..aftermath_ms + simulation.recovery_ms() + simulation.quiet_ms()).try_for_each(|_| self.step());
+        }
+
         session.borrow_mut().end_faults(Settings {
-            aftermath: Duration::from_millis(world::with(|world| {
-                world.faults.delayed_until_ms.saturating_sub(world.now_ms)
-            })),
+            aftermath: Duration::from_millis(aftermath_ms),
             recovery: Duration::from_millis(simulation.recovery_ms()),
             quiet: Duration::from_millis(simulation.quiet_ms()),
             allows_starvation: false,
@@ -54,7 +60,7 @@ impl<'a> Driver<'a> {
         let mut begun = Some(Phase::Recovery);
         loop {
             let status = match begun {
-                Some(Phase::Recovery) => Some("the phase without faults begins"),
+                Some(Phase::Recovery) => Some(FAULTS_END),
                 Some(Phase::Draining) => Some("the workload ends"),
                 Some(Phase::Quiet) => Some("the clients are idle"),
                 Some(Phase::Final) => Some("the final requests begin"),
@@ -111,3 +117,5 @@ pub(crate) fn check_all(checks: &mut [Check]) -> Result<(), Failure> {
     }
     world::with(|world| world.test.violation.take()).map_or(Ok(()), Err)
 }
+
+const FAULTS_END: &str = "the phase without faults begins";

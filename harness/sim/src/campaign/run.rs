@@ -31,6 +31,9 @@ use std::time::Duration;
 pub(crate) struct Run {
     pub(crate) plan: Plan,
     pub(crate) hosts: Vec<String>,
+    has_clients: bool,
+    /// Whether a cluster without clients has got none of the requested faults, as with partitions of its only host.
+    lacks_faults: bool,
     pub(crate) events: Vec<Event>,
     pub(crate) history: RecordedHistory,
     pub(crate) errors: Errors,
@@ -79,7 +82,9 @@ impl Run {
     pub(crate) fn of_seed(simulation: &Simulation, nemesis: &Nemesis, seed: u64) -> Self {
         let mut plan = plans::draw(nemesis, seed, simulation.preempts);
         plan.distinct_instants = simulation.distinct_instants;
-        Self::undisturbed(simulation, &plan, Some(nemesis))
+        let mut run = Self::undisturbed(simulation, &plan, Some(nemesis));
+        run.lacks_faults = !run.has_clients && run.plan.faults.is_empty() && !nemesis.kinds.is_empty();
+        run
     }
 
     /// Makes a run, which escapes if the self-test has failed or other threads keep disturbing it.
@@ -152,6 +157,8 @@ impl Run {
         Self {
             plan,
             hosts,
+            has_clients: false,
+            lacks_faults: false,
             events: Vec::new(),
             history: RecordedHistory::default(),
             errors: Errors::new(),
@@ -179,11 +186,12 @@ impl Run {
         seed_fastrand(unseeded, plan.seed);
         let mut run = Self::empty(plan, cluster.host_names());
         world::with(|world| world.add_hosts(&run.hosts, cluster.server_names.len()));
-        let (workload, client) = cluster.clients.take().expect("a cluster has clients");
+        let (workload, client) = cluster.take_clients();
+        run.has_clients = client.is_some();
         let clients = Rc::new(Clients::new(workload, &cluster, simulation, &run.plan.traffic));
         let mut driver = Driver::new(&clients);
         let ended = guard::catch(&run.hosts, || {
-            driver.start(&mut cluster, &client);
+            driver.start(&mut cluster, client.as_ref());
             driver.drive(run.plan.duration_ms, simulation)
         });
         // A panic or an exit may have followed a reported violation in the same millisecond.
@@ -267,14 +275,16 @@ impl Run {
         Some(failure)
     }
 
-    /// Returns whether the history could not have shown a violation, no fault changed the run, or no operation
-    /// succeeded before the faults ended. A saved plan may have been shrunk to less than one operation, so its
+    /// Returns whether the history could not have shown a violation, no fault changed the run, or it has clients and
+    /// none succeeded before the faults ended. A saved plan may have been shrunk to less than one operation, so its
     /// operations count until the end of the run.
     pub(crate) fn is_vacuous(&self, is_saved: bool) -> bool {
         let end = if is_saved { i64::MAX } else { (self.plan.duration_ms * 1_000_000).cast_signed() };
         let mut operations = self.history.operations().iter();
-        let is_tested = operations.any(|it| it.outcome() == Outcome::Ok && it.completion().time() < Some(end));
-        self.checked.is_vacuous() || !(self.plan.faults.is_empty() || is_tested && self.fired.contains(&true))
+        let is_tested =
+            !self.has_clients || operations.any(|it| it.outcome() == Outcome::Ok && it.completion().time() < Some(end));
+        let needs_no_fault = self.plan.faults.is_empty() && !self.lacks_faults;
+        self.checked.is_vacuous() || !(needs_no_fault || is_tested && self.fired.contains(&true))
     }
 
     /// Returns whether its thread was abandoned, so that only its plan is known.

@@ -88,8 +88,7 @@ fn test_timing(skips_idle_time: bool) -> Result<(), String> {
 }
 
 fn run_host() -> Result<(), String> {
-    // The kernel lets a single host block in its runtime, as crash points need. So there is a client, which never runs.
-    let names = ["server", "client"].map(str::to_owned);
+    let names = ["server".to_owned()];
     world::with(|world| world.add_hosts(&names, 1));
     let (wake, wakeups) = mpsc::unbounded_channel();
     let (finish, mut finished) = oneshot::channel();

@@ -304,7 +304,8 @@ impl Simulation {
     /// fails, with its plan shrunk.
     ///
     /// # Panics
-    /// If the cluster has no server or no client, or `setup` or the workload's checker panics.
+    /// If the cluster has no server, has a workload or observers but no client, or
+    /// if `setup` or the workload's checker panics.
     pub fn run(&self) -> Report {
         let _fence = TestFence::new(&self.real_files);
         let tally = Mutex::new(Tally::new(&self.kinds));

@@ -160,6 +160,7 @@ impl Hosts {
         World::install(shared, self.options.clone(), Aiming::default());
         world::with(|world| {
             world.add_hosts(&[NAME.to_owned()], 1);
+            world.roster.is_standalone = true;
             world.now_ms = boot.clock_ms;
             world.threading.polling = Some(Arc::clone(&self.polling));
             world.disk_observer = Some(Box::new(recorder));

@@ -10,6 +10,9 @@ pub(crate) struct Roster {
     pub(crate) addresses: Vec<IpAddr>,
     /// The number of servers.
     pub(crate) servers: usize,
+    /// Whether the only host runs outside of a cluster. Its main thread may then wait for sockets, since that delays no
+    /// other host, fault or invariant.
+    pub(crate) is_standalone: bool,
 }
 
 impl Roster {
@@ -20,12 +23,7 @@ impl Roster {
             (1..).map(|number| IpAddr::from((Ipv4Addr::new(192, 168, 0, 0).to_bits() + number).to_be_bytes()));
         let mut free = private.filter(|address| !given.contains(&Some(*address)));
         let addresses = given.iter().filter_map(|address| address.or_else(|| free.next())).collect();
-        Self { names: names.to_vec(), addresses, servers }
-    }
-
-    /// Returns whether there is only one host. Its main thread may then wait for sockets, since that stops no other.
-    pub(super) fn is_single(&self) -> bool {
-        self.names.len() == 1
+        Self { names: names.to_vec(), addresses, servers, is_standalone: false }
     }
 
     /// Returns the address of a host's name, or the one that a text spells.

@@ -155,7 +155,7 @@ fn find_epoll(descriptor: i32) -> io::Result<(usize, i32)> {
 fn wait_for_events(epoll: i32, count: usize, timeout: Option<Duration>) -> io::Result<Vec<(u64, Readiness)>> {
     let (host, number) = find_epoll(epoll)?;
     // Our runtime on the main thread parks only to end its millisecond.
-    if threads::is_secondary() || world::with(|world| world.roster.is_single()) {
+    if threads::is_secondary() || world::with(|world| world.roster.is_standalone) {
         let is_gone = move |world: &World| !world.hosts[host].descriptors.epolls.contains_key(&number);
         await_network(host, timeout, move |world| is_gone(world) || events(world, host, number).next().is_some())?;
     }

@@ -116,7 +116,7 @@ pub(super) fn await_network(
     timeout: Option<Duration>,
     is_ready: impl Fn(&World) -> bool + Send + Sync + 'static,
 ) -> io::Result<bool> {
-    let is_alone = world::with(|world| world.roster.is_single());
+    let is_alone = world::with(|world| world.roster.is_standalone);
     let waited = threads::block(host, if is_alone { Cause::Thread } else { Cause::Network }, timeout, is_ready);
     // The process may have ended meanwhile.
     super::host().transpose()?;
