@@ -1,7 +1,7 @@
 //! The monitor of a log and the model `replicated-log`.
 //!
-//! If all values are proposed, `decide` is exactly the model's `Commit`. `observe` is any number of them, so an unchanged
-//! log is a stuttering step.
+//! If all values are proposed, `decide` is exactly the model's `Commit`. `observe` is any number of them, so an
+//! unchanged log is a stuttering step.
 
 use crate::{actions, bounds, broken_rule, search};
 use proofmark_model_problems::replicated_log::{self as model, Action, Prefix, State};
