@@ -43,7 +43,19 @@ pub(crate) fn allocates_with_malloc() -> bool {
         unsafe { libc::free(block) };
         block.addr() == freed
     };
-    !is_in_program((libc::malloc as *const ()).addr()) && (reuses_block() || reuses_block())
+    if is_in_program((libc::malloc as *const ()).addr()) {
+        return false;
+    }
+
+    // A free block that is slightly too large is handed out whole, and returns to another cache. This uses those up.
+    let mut held = Vec::new();
+    while held.len() < MAX_PROBES {
+        if reuses_block() {
+            return true;
+        }
+        held.push(black_box(Box::new([0_u8; PROBE_BYTES])));
+    }
+    false
 }
 
 impl Timer {
@@ -108,3 +120,4 @@ unsafe extern "C" fn handle(_: c_int, _: *const libc::siginfo_t, context: *const
 pub(super) const SIGNAL: c_int = 53;
 const RETRY: Duration = Duration::from_millis(1);
 const PROBE_BYTES: usize = 200;
+const MAX_PROBES: usize = 1_000;
