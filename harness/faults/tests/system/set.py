@@ -76,6 +76,10 @@ if role == "server":
     log = os.open(path, os.O_CREAT | os.O_WRONLY | os.O_APPEND | (os.O_TRUNC if forgets else 0))
     if flaw == "checks" and is_restart:
         sys.exit("the data is damaged")
+    if flaw == "checks":
+        # A corruption needs data, and on a busy machine the log may have little or none.
+        with open(path + ".header", "w") as header:
+            header.write("header" * 1000)
     if os.path.exists(path + ".clean"):
         os.remove(path + ".clean")
     signal.signal(signal.SIGTERM, stop)
