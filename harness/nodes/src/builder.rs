@@ -47,7 +47,7 @@ impl<N: 'static, S: Default + 'static> Nodes<N, S> {
             start: Box::new(move |arguments, storage| Box::new(start(arguments, typed(storage)))),
             receive: Box::new(move |node, from, message| {
                 let message: Box<dyn Any> = message;
-                receive(typed(node), from, *message.downcast().expect(ERASED));
+                receive(typed(node), from, into_typed(message));
             }),
             outgoing: Box::new(move |node, messages| {
                 for (to, message) in outgoing(typed(node)) {
@@ -124,7 +124,7 @@ impl<N: 'static, S: Default + 'static> Nodes<N, S> {
     #[track_caller]
     pub fn crash(mut self, crash: impl Fn(N, &mut S, u64) + Send + Sync + 'static) -> Self {
         let erased = move |node: Box<dyn Any>, storage: &mut dyn Any, random| {
-            crash(*node.downcast().expect(ERASED), typed(storage), random);
+            crash(into_typed(node), typed(storage), random);
         };
         set_once(&mut self.test.code.crash, "`crash`", Box::new(erased));
         self
@@ -288,6 +288,10 @@ impl<N, S> Nodes<N, S> {
         test.specifications.sort_by_key(|specification| specification.purpose != Purpose::Decisions);
         search::run(test)
     }
+}
+
+fn into_typed<T: 'static>(erased: Box<dyn Any>) -> T {
+    *erased.downcast().expect(ERASED)
 }
 
 #[track_caller]

@@ -204,6 +204,7 @@ impl Cluster {
 }
 
 impl Failure {
+    #[expect(clippy::unnecessary_box_returns, reason = "the box keeps the result of each step small")]
     pub(crate) fn new(kind: FailureKind, rule: &str, detail: String) -> Box<Self> {
         Box::new(Self { kind, rule: rule.to_owned(), detail })
     }

@@ -52,6 +52,10 @@ fn measure(world: &mut World<'_>, measures: &mut Measures) -> Checked {
 
 fn measure_failover(world: &mut World<'_>, measures: &mut Measures) -> Checked {
     let Some(&leader) = world.cluster.leaders.last() else { return Ok(()) };
+    // One of two nodes is no majority.
+    if world.cluster.servers < 3 {
+        return Ok(());
+    }
     // The contract may allow either of these, or none.
     world.take(Event::Crash { node: leader, random: 0 })?;
     world.take(Event::Stop(leader))?;

@@ -66,9 +66,9 @@ pub(crate) fn print_and_abort(test: &Test, failed: &Failed) -> ! {
     static FIRST: Mutex<()> = Mutex::new(());
     let _first = FIRST.lock();
 
-    let text = [failed.failure.headline(), events(test, failed), pin::save(test, failed, false)].join("\n");
+    let report = [failed.failure.headline(), events(test, failed), pin::save(test, failed, false)].join("\n");
     // libtest would lose the text of `eprintln!`.
-    let _ = writeln!(io::stderr(), "\n{}", plain_lines(&text));
+    let _ = writeln!(io::stderr(), "\n{}", plain_lines(&report));
     std::process::abort()
 }
 

@@ -132,8 +132,11 @@ impl Search {
         if shrunk.is_flaky && shrunk.failed.description.is_none() {
             shrunk = self.find_described(&shrunk.failed).unwrap_or(shrunk);
         }
-        let found =
-            format!("It was found in run {}, after {} steps.", count(self.tally.runs() + 1), count(self.tally.steps()));
+        let found = format!(
+            "It was found in run {}; the earlier runs had {} steps.",
+            count(self.tally.runs() + 1),
+            count(self.tally.steps())
+        );
         let test = &self.context.test;
         format!("{}\n{found}\n{}", report::text(test, &shrunk), pin::save(test, &shrunk.failed, shrunk.is_flaky))
     }

@@ -30,10 +30,10 @@ impl Phase {
         let open = if !happens(rng, rates.partition) {
             LinkSet::MAX
         } else if happens(rng, rates.bare_quorum) {
-            let side = draw_quorum(rng, rates, world, focus);
-            let open = world.links.select(|from, to| side.contains(&from) == side.contains(&to));
+            let quorum = draw_quorum(rng, rates, world, focus);
+            let open = world.links.select(|from, to| quorum.contains(&from) == quorum.contains(&to));
             if happens(rng, 750) {
-                active = side;
+                active = quorum;
             }
             open
         } else {
