@@ -60,7 +60,10 @@ pub(crate) fn workspace() -> PathBuf {
 
 /// Returns the projects that the guides describe, except the members of our workspaces.
 pub(crate) fn of_guides() -> Vec<PathBuf> {
-    in_directory(&root().join("examples"))
+    let mut projects = in_directory(&root().join("examples"));
+    // No guide describes this one, and its searches take minutes. `.ci/deep nodes` runs them.
+    projects.retain(|project| !project.ends_with("protocols"));
+    projects
 }
 
 /// Returns the subdirectories that hold a project outside our workspaces.

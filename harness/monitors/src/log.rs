@@ -105,8 +105,8 @@ impl<V: Clone + Debug + Ord, N: Copy + Display + Ord> ReplicatedLog<V, N> {
             return Ok(());
         }
         let first = self.deciders[position];
-        let detail =
-            format!("node {node} has {value:?} at position {position}, where node {first} decided {earlier:?}");
+        let decider = if first == node { "it had".to_owned() } else { format!("node {first}") };
+        let detail = format!("node {node} has {value:?} at position {position}, where {decider} decided {earlier:?}");
         Err(Violation { rule: "agreement", detail })
     }
 }

@@ -118,13 +118,13 @@ impl<N: 'static, S: Default + 'static> Nodes<N, S> {
         self
     }
 
-    /// Gets a node that crashes, its storage and a random number below 1,024. It can move the node's durable state into
-    /// the storage, or discard what the storage had not synced. Without it, the node is dropped only when the run ends,
-    /// since a real crash runs no destructor.
+    /// Gets a node that crashes, its storage and a random number below 1,024. It can copy the node's durable state into
+    /// the storage, or discard what the storage had not synced. The node is dropped only when the run ends, since a real
+    /// crash runs no destructor.
     #[track_caller]
-    pub fn crash(mut self, crash: impl Fn(N, &mut S, u64) + Send + Sync + 'static) -> Self {
-        let erased = move |node: Box<dyn Any>, storage: &mut dyn Any, random| {
-            crash(into_typed(node), typed(storage), random);
+    pub fn crash(mut self, crash: impl Fn(&mut N, &mut S, u64) + Send + Sync + 'static) -> Self {
+        let erased = move |node: &mut dyn Any, storage: &mut dyn Any, random| {
+            crash(typed(node), typed(storage), random);
         };
         set_once(&mut self.test.code.crash, "`crash`", Box::new(erased));
         self

@@ -73,7 +73,7 @@ pub(crate) struct Code {
 type StartNode = dyn Fn(Start, &mut dyn Any) -> AnyNode + Send + Sync;
 type Receive = dyn Fn(&mut dyn Any, usize, AnyMessage) + Send + Sync;
 type Outgoing = dyn Fn(&mut dyn Any, &mut Vec<(usize, AnyMessage)>) + Send + Sync;
-type Crash = dyn Fn(AnyNode, &mut dyn Any, u64) + Send + Sync;
+type Crash = dyn Fn(&mut dyn Any, &mut dyn Any, u64) + Send + Sync;
 type MayCrash = dyn Fn(&Cluster, usize) -> bool + Send + Sync;
 type OfNode<T> = dyn Fn(&mut dyn Any) -> T + Send + Sync;
 pub(crate) type Notify = dyn Fn(&mut dyn Any, usize) + Send + Sync;

@@ -52,7 +52,7 @@ fn fails_with<N, S>(test: Nodes<N, S>, start: &str) -> String {
 fn failure<N, S>(test: Nodes<N, S>) -> String {
     let panic = catch_unwind(AssertUnwindSafe(|| test.run())).expect_err("the test has passed");
     match panic.downcast_ref::<&str>() {
-        Some(&text) => text.to_owned(),
+        Some(&message) => message.to_owned(),
         None => *panic.downcast().expect("the panic has a message"),
     }
 }

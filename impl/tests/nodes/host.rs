@@ -107,9 +107,9 @@ impl<C: Core> Host<C> {
     }
 
     /// Keeps the durable records. A write is one frame of the log, so an unfinished one survives whole or not at all.
-    pub(super) fn crash(self, records: &mut Vec<C::Record>, random: u64) {
-        *records = self.disk.records;
-        if let Some(writing) = self.writing
+    pub(super) fn crash(&mut self, records: &mut Vec<C::Record>, random: u64) {
+        *records = std::mem::take(&mut self.disk.records);
+        if let Some(writing) = &self.writing
             && random % 4 == 3
         {
             records.extend_from_slice(writing.records());

@@ -3,7 +3,7 @@ use omnipaxos::{messages::Message, util::LogEntry};
 use proofmark_testing::nodes::{Network, Nodes};
 
 #[test]
-#[should_panic(expected = "The nodes violate `no lost decision`")]
+#[should_panic(expected = "The nodes violate `agreement`")]
 fn decided_entries_are_kept() {
     Nodes::new(
         Network::Connections,

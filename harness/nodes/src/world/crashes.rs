@@ -107,11 +107,11 @@ impl World<'_> {
         host.pending_crash = None;
         host.batch_left = 0;
         host.next_timer = None;
-        let code = self.cluster.nodes[node].take().expect("the node is running");
-        match on_crash {
-            Some(on_crash) => on_crash(code, &mut *host.storage, random),
-            None => self.crashed.push(code),
+        let mut code = self.cluster.nodes[node].take().expect("the node is running");
+        if let Some(on_crash) = on_crash {
+            on_crash(&mut *code, &mut *host.storage, random);
         }
+        self.crashed.push(code);
 
         self.cluster.leaders.retain(|&leader| leader != node);
         for checker in &mut self.checkers {

@@ -3,9 +3,9 @@
 use std::process::Command;
 use std::{env, thread};
 
-/// Runs the current test in a process of its own, and requires that it passes and prints this text.
+/// Runs the current test in a process of its own, and requires that it passes and prints this warning.
 #[track_caller]
-pub(crate) fn warns(text: &str, test: fn()) {
+pub(crate) fn warns(warning: &str, test: fn()) {
     const IS_CHILD: &str = "PROOFMARK_TEST_WARNS";
     if env::var_os(IS_CHILD).is_some() {
         return test();
@@ -16,5 +16,9 @@ pub(crate) fn warns(text: &str, test: fn()) {
     // Each process would read the program's symbols again for the expected panics.
     let output = command.env("RUST_BACKTRACE", "0").output().unwrap();
     let printed = String::from_utf8_lossy(&output.stderr);
-    assert!(output.status.success() && printed.contains(text), "{}{printed}", String::from_utf8_lossy(&output.stdout));
+    assert!(
+        output.status.success() && printed.contains(warning),
+        "{}{printed}",
+        String::from_utf8_lossy(&output.stdout)
+    );
 }

@@ -33,6 +33,7 @@ fn an_answer_must_fit_a_read_and_the_log() {
 #[test]
 fn a_crash_runs_no_destructor() {
     violates(log(Some(Bug::StoresOnlyInDrop)), "agreement");
+    violates(log(Some(Bug::StoresOnlyInDrop)).crash(|_, _, _| {}), "agreement");
 }
 
 #[test]
@@ -129,7 +130,7 @@ impl Node {
     }
 
     fn read(&mut self, id: u64) {
-        let server = if self.bug == Some(Bug::ReadsAtBackup) { 1 } else { 0 };
+        let server = usize::from(self.bug == Some(Bug::ReadsAtBackup));
         self.outbox.push((server, Message::Read(id)));
     }
 

@@ -87,7 +87,7 @@ fn commit(bug: Option<Bug>, begin: fn(&mut Node, Transaction) -> Vec<usize>) -> 
         Node::receive,
     )
     .crash(move |node, disk, _| {
-        *disk = node.disk;
+        *disk = take(&mut node.disk);
         if bug == Some(Bug::LosesCommits) {
             // Only those that it has reported, so that each participant is seen to commit.
             disk.phases.retain(|&id, phase| *phase != Committed || node.changes.contains(&(id, Committed)));

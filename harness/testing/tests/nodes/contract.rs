@@ -129,7 +129,7 @@ fn probes(network: Network, seen: &Seen) -> Nodes<Probe, Disk> {
     let start = move |start, disk: &mut Disk| Probe::new(start, take(disk), seen.clone());
     let test = Nodes::new(network, start, Probe::outgoing, Probe::receive)
         .sizes([NODES])
-        .crash(|probe, disk, _| *disk = probe.disk)
+        .crash(|probe, disk, _| *disk = take(&mut probe.disk))
         .deadline(PERIOD, |probe| Some(probe.deadline), Probe::fire)
         .call("send", |probe, _| {
             probe.disk.calls += 1;
