@@ -31,7 +31,7 @@ const ALLOWED: &[Allowed] = &[
     Allowed { suite: "large", ours: "input vocabulary", others: "stateright" },
     Allowed {
         suite: "driver",
-        ours: "check engine shrink testing vocabulary",
+        ours: "check child engine shrink testing vocabulary",
         others: "proptest-state-machine stateright",
     },
     Allowed {
