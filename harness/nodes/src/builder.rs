@@ -258,7 +258,12 @@ impl<N, S> Nodes<N, S> {
     }
 
     /// Continues the search after each failure whose first line contains this text. A pass reports their number.
+    ///
+    /// # Panics
+    /// If the text is blank, since that would hide every failure.
+    #[track_caller]
     pub fn known_failure(mut self, text: &str) -> Self {
+        assert!(!text.trim().is_empty(), "`known_failure` needs a part of the failure's first line");
         self.test.known_failures.push(text.to_owned());
         self
     }

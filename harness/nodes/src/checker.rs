@@ -59,7 +59,17 @@ pub(crate) trait Checker {
     fn crash(&mut self, node: usize) {}
 
     /// Sets a goal for which earlier decisions do not count.
-    fn set_goal(&mut self) {}
+    fn set_goal(&mut self, choices: GoalChoices) {}
+
+    /// Replaces a goal that was reached by one that needs no requests, and returns whether it has such a goal.
+    fn set_idle_goal(&mut self) -> bool {
+        false
+    }
+
+    /// Returns a number that changes when the nodes come closer to the goal. It changes only finitely often.
+    fn progress(&self) -> usize {
+        0
+    }
 
     /// Returns whether the goal needs a request at this node. `is_retry_due` says that earlier ones have had their time.
     fn needs_request(&self, cluster: &Cluster, node: usize, is_retry_due: bool) -> bool {
@@ -98,6 +108,15 @@ pub(crate) trait Checker {
 
     /// Adds what some run must have shown.
     fn witness(&self, witnesses: &mut Witnesses) {}
+}
+
+/// The choices for the requests of a goal. They differ between runs, since a bug may block only some requests.
+#[derive(Clone, Copy, Default)]
+pub(crate) struct GoalChoices {
+    /// The random number of the requests.
+    pub(crate) random: u64,
+    /// The node that coordinates the transactions, unless it declines.
+    pub(crate) coordinator: Option<usize>,
 }
 
 /// The nodes of a run, and what the checkers have seen of them.

@@ -51,6 +51,7 @@ pub(crate) struct Tally {
     passed: u64,
     deciding_runs: u64,
     partly_judged_runs: u64,
+    has_lagged: bool,
     messages: u64,
     faults: [u64; Fault::ALL.len()],
     stops: u64,
@@ -86,6 +87,7 @@ impl Tally {
         self.passed += 1;
         self.deciding_runs += u64::from(run.early_decisions > 0);
         self.partly_judged_runs += u64::from(run.is_partly_judged);
+        self.has_lagged |= run.counts.lags;
         self.messages += run.counts.messages;
         self.stops += run.counts.stops;
         for (total, number) in self.faults.iter_mut().zip(run.counts.faults) {
@@ -122,6 +124,11 @@ impl Tally {
         if test.has(Purpose::Decisions) && self.deciding_runs * 10 < self.passed {
             let runs = plural(self.deciding_runs as usize, "run", "runs");
             coverage.reservations.push(format!("only {runs} decided anything before the faults ended"));
+        }
+        if self.has_lagged {
+            let line =
+                "a member may lack decided values until a further proposal; `catches_up_without_requests` shows how";
+            coverage.reservations.push(line.to_owned());
         }
         if self.partly_judged_runs > 0 {
             let runs = plural(self.partly_judged_runs as usize, "run", "runs");

@@ -1,6 +1,6 @@
 //! A run that measures the cost of a decision, and the time to replace a leader.
 
-use crate::checker::{Checked, FailureKind};
+use crate::checker::{Checked, FailureKind, GoalChoices};
 use crate::event::Event;
 use crate::recovery::{deliver_all, make_requests, reach_goals};
 use crate::world::World;
@@ -64,7 +64,7 @@ fn measure_failover(world: &mut World<'_>, measures: &mut Measures) -> Checked {
     }
 
     for checker in &mut world.checkers {
-        checker.set_goal();
+        checker.set_goal(GoalChoices::default());
     }
     let start = world.time;
     let decisions = world.cluster.decisions;

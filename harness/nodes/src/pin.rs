@@ -58,23 +58,32 @@ pub(crate) fn replay(context: &Arc<Context>, file: &Path) -> Result<(), String> 
     let test = &context.test;
     let shown = file.display();
     let (header, mut events) = read(file).map_err(|error| format!("cannot use the pin {shown}: {error}"))?;
-    adapt(test, &header, &mut events).map_err(|missing| {
+    let lacks = |missing: &str| {
         report::vacuous(&format!("the pin {shown} tests nothing: it needs {missing}\nRemove it, or pin a new failure."))
-    })?;
+    };
+    adapt(test, &header, &mut events).map_err(|missing| lacks(&missing))?;
+    let mut may_lack_crash = !test.may_crash.is_empty() && events.iter().any(is_crash);
 
     let exact = Job::replay(Setup { servers: header.nodes, seed: header.seed }, &events).told();
     // After a change of the code, the messages that matter may be sent by other events.
     let loose = Job { source: Source::LooseTrace(events), ..exact.clone() };
     let runs = if header.is_flaky { MAX_REPETITIONS } else { 2 };
     for job in [exact, loose].into_iter().cycle().take(runs) {
-        if let Some(failed) = context.perform_one(job).failed
+        let run = context.perform_one(job);
+        may_lack_crash &= run.counts.faults[Fault::Restart as usize] == 0;
+        if let Some(failed) = run.failed
             && context.known(&failed.failure).is_none()
         {
             let shrunk = Shrunk { failed, is_flaky: header.is_flaky, is_cut_short: false };
             return Err(format!("{}\npinned in: {shown}", report::text(test, &shrunk)));
         }
     }
-    Ok(())
+
+    if may_lack_crash { Err(lacks("a crash that `may_crash` allows")) } else { Ok(()) }
+}
+
+fn is_crash(numbered: &Numbered) -> bool {
+    matches!(numbered.event, Event::Crash { .. } | Event::CrashInStep { .. })
 }
 
 fn step(content: &impl Serialize) -> Step {
@@ -82,7 +91,6 @@ fn step(content: &impl Serialize) -> Step {
 }
 
 fn has_fault(failed: &Failed, fault: Fault) -> bool {
-    let is_crash = |numbered: &Numbered| matches!(numbered.event, Event::Crash { .. } | Event::CrashInStep { .. });
     // A run that has not ended has no counts.
     failed.failure.kind == FailureKind::Hang
         || failed.counts.faults[fault as usize] > 0
@@ -118,6 +126,9 @@ fn features(
     }
     if test.log.is_at_most_once {
         features.push("`at_most_once`".to_owned());
+    }
+    if test.log.catches_up_without_requests {
+        features.push("`catches_up_without_requests`".to_owned());
     }
     features.push(if test.max_drift.is_some() { "`max_drift`" } else { "clocks without `max_drift`" }.to_owned());
     features

@@ -3,15 +3,20 @@
 //! All clocks run together, and each message arrives before the next timer fires. No protocol can ask for more, so a
 //! failure here is not one of timing.
 
-use crate::checker::{Checked, Failure, FailureKind};
-use crate::event::Event;
+use crate::checker::{Checked, Failure, FailureKind, GoalChoices};
+use crate::event::{Event, RANDOM_LIMIT};
 use crate::links::members;
 use crate::story::Line;
 use crate::world::World;
+use fastrand::Rng;
 use std::ops::Range;
 
-/// Number of longest timeouts within which the goals must be reached.
+/// Number of longest timeouts within which the nodes must reach the goals, or come closer to them.
 const PATIENCE: u64 = 200;
+/// The same for catching up without requests, if the test does not require that.
+const IDLE_PATIENCE: u64 = 20;
+/// One in this many runs tries that. A protocol that cannot do it would otherwise spend most of its steps waiting.
+const IDLE_SAMPLE: u32 = 16;
 /// Number of longest timeouts for which a goal that must last is watched.
 const STABLE_TIMEOUTS: u64 = 2;
 
@@ -32,7 +37,16 @@ pub(crate) fn recover(world: &mut World<'_>) -> Checked {
     deliver_all(world)?;
 
     let must_last = world.checkers.iter().any(|checker| checker.must_goal_last());
-    reach_and_keep_goals(world, world.cluster.requesters(), if must_last { STABLE_TIMEOUTS } else { 0 })?;
+    let stable_timeouts = if must_last { STABLE_TIMEOUTS } else { 0 };
+    // The seed survives shrinking, and is in a pin.
+    let mut rng = Rng::with_seed(!world.seed);
+    let requesters = world.cluster.requesters();
+    let choices = GoalChoices { random: rng.u64(..RANDOM_LIMIT), coordinator: Some(rng.usize(requesters.clone())) };
+    reach_and_keep_goals(world, requesters, choices, stable_timeouts)?;
+
+    if world.test.log.catches_up_without_requests || rng.u32(..IDLE_SAMPLE) == 0 {
+        catch_up_without_requests(world)?;
+    }
 
     // Messages that multiply must not pass just because the goals were reached first. They end as a flood.
     let mut limit = LARGE_BACKLOG;
@@ -45,24 +59,32 @@ pub(crate) fn recover(world: &mut World<'_>) -> Checked {
 
 /// Sets new goals, and makes requests at these nodes until all are reached.
 pub(crate) fn reach_goals(world: &mut World<'_>, requesters: Range<usize>) -> Checked {
-    reach_and_keep_goals(world, requesters, 0)
+    reach_and_keep_goals(world, requesters, GoalChoices::default(), 0)
 }
 
-fn reach_and_keep_goals(world: &mut World<'_>, requesters: Range<usize>, stable_timeouts: u64) -> Checked {
+fn reach_and_keep_goals(
+    world: &mut World<'_>,
+    requesters: Range<usize>,
+    choices: GoalChoices,
+    stable_timeouts: u64,
+) -> Checked {
     for checker in &mut world.checkers {
-        checker.set_goal();
+        checker.set_goal(choices);
     }
 
     let timeout = world.test.longest_timeout;
     let start = world.time;
     let max_inputs = world.counts.inputs + MAX_INPUTS;
+    let patience = PATIENCE * timeout;
     let mut next_retry = start;
+    let mut stall = Stall::new(world);
     loop {
+        let stalled = stall.duration(world);
         // A request at the last moment would be blamed for not having ended.
-        let is_retry_due = world.time >= next_retry && world.time - start < PATIENCE * timeout / 10 * 9;
+        let is_retry_due = world.time >= next_retry && stalled < patience / 10 * 9;
         if is_retry_due {
             // The pauses grow, since a request may restart a timer that has to expire.
-            next_retry = world.time + timeout / 2 + (world.time - start) / 8;
+            next_retry = world.time + timeout / 2 + (world.time - start).min(patience) / 8;
         }
         make_requests(world, requesters.clone(), is_retry_due)?;
 
@@ -74,21 +96,77 @@ fn reach_and_keep_goals(world: &mut World<'_>, requesters: Range<usize>, stable_
         if failure.kind != FailureKind::Liveness {
             return Err(failure);
         }
-        let is_late = world.time - start >= PATIENCE * timeout;
+        let is_late = stall.duration(world) >= patience;
         if is_late || world.counts.inputs > max_inputs {
             if world.test.code.timer.is_some() {
-                let time = world.test.time_text((world.time - start).min(PATIENCE * timeout));
+                let time = world.test.time_text((world.time - start).min(patience));
                 failure.detail = format!("{} within {time} without faults", failure.detail);
             }
             if !is_late {
-                let detail = format!("{}, and the nodes are too busy to wait longer", failure.detail);
-                return Err(Failure::new(FailureKind::Incomplete, "flood", detail));
+                return Err(too_busy(&failure));
             }
             return Err(failure);
         }
 
         world.take(Event::Wait)?;
         deliver_all(world)?;
+    }
+}
+
+/// Lets time pass until all members have the whole log. Unless the test requires that, a miss is only counted.
+fn catch_up_without_requests(world: &mut World<'_>) -> Checked {
+    let Some(index) = world.checkers.iter_mut().position(|checker| checker.set_idle_goal()) else { return Ok(()) };
+    let is_required = world.test.log.catches_up_without_requests;
+    let patience = world.test.longest_timeout * if is_required { PATIENCE } else { IDLE_PATIENCE };
+    let max_inputs = world.counts.inputs + MAX_INPUTS;
+
+    let mut stall = Stall::new(world);
+    while let Err(mut failure) = world.checkers[index].check_goal(&mut world.cluster) {
+        if failure.kind != FailureKind::Liveness {
+            return Err(failure);
+        }
+        let is_late = stall.duration(world) >= patience;
+        if is_late || world.counts.inputs > max_inputs {
+            if !is_required {
+                world.counts.lags = is_late;
+                return Ok(());
+            }
+            if !is_late {
+                return Err(too_busy(&failure));
+            }
+            failure.detail = format!("{} after the last request", failure.detail);
+            return Err(failure);
+        }
+
+        world.take(Event::Wait)?;
+        deliver_all(world)?;
+    }
+    Ok(())
+}
+
+#[expect(clippy::unnecessary_box_returns, reason = "the box keeps the result of each step small")]
+fn too_busy(missed: &Failure) -> Box<Failure> {
+    let detail = format!("{}, and the nodes are too busy to wait longer", missed.detail);
+    Failure::new(FailureKind::Incomplete, "flood", detail)
+}
+
+/// Measures the time for which the nodes have come no closer to their goals.
+struct Stall {
+    progress: usize,
+    since: u64,
+}
+
+impl Stall {
+    fn new(world: &World<'_>) -> Self {
+        Self { progress: world.checkers.iter().map(|checker| checker.progress()).sum(), since: world.time }
+    }
+
+    fn duration(&mut self, world: &World<'_>) -> u64 {
+        let now = Self::new(world);
+        if now.progress != self.progress {
+            *self = now;
+        }
+        world.time - self.since
     }
 }
 

@@ -87,19 +87,18 @@ impl Search {
         let size = self.context.test.measured_size();
         let job = self.job(size, Source::Trace(Vec::new())).told();
         let run = self.context.perform_one(job.clone());
-        let test = &self.context.test;
-        match run.failed {
-            Some(failed)
-                if failed.failure.kind == FailureKind::Liveness
-                    && test.has(Purpose::Decisions)
-                    && run.decisions == 0 =>
-            {
+        let Some(failed) = run.failed else { return Ok(()) };
+
+        let is_stuck = failed.failure.kind == FailureKind::Liveness && run.decisions == 0;
+        if is_stuck && self.context.test.has(Purpose::Decisions) {
+            // That run has tried only one kind of request, and a measurement tries another.
+            let measurement = self.job(size, Source::Measurement);
+            if self.context.perform_one(measurement).decisions == 0 {
                 let reason = "nothing is decided even without faults; check the closures and the longest timeout";
-                Err(report::vacuous(&format!("{reason}\n{}", report::events(test, &failed))))
+                return Err(report::vacuous(&format!("{reason}\n{}", report::events(&self.context.test, &failed))));
             }
-            Some(failed) if self.context.known(&failed.failure).is_none() => Err(self.explain(&job, failed)),
-            _ => Ok(()),
         }
+        if self.context.known(&failed.failure).is_none() { Err(self.explain(&job, failed)) } else { Ok(()) }
     }
 
     fn round(&mut self, jobs: Vec<Job>) -> Result<(), String> {

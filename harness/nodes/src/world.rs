@@ -34,8 +34,8 @@ pub(crate) struct World<'a> {
     pub(crate) journal: &'a Journal,
     /// The nodes that have crashed. They stay until the run ends, since a destructor may write to the storage.
     pub(crate) crashed: Vec<AnyNode>,
+    pub(crate) seed: u64,
     hosts: Vec<Host>,
-    seed: u64,
     /// Whether the contract includes each of [`Fault::ALL`].
     allowed: [bool; Fault::ALL.len()],
     /// The number of the current event.
@@ -75,6 +75,8 @@ pub(crate) struct Counts {
     /// For each of [`Fault::ALL`], the number that have hit a message or a node.
     pub(crate) faults: [u64; Fault::ALL.len()],
     pub(crate) stops: u64,
+    /// Whether a member has not caught up after the last request.
+    pub(crate) lags: bool,
 }
 
 /// The state of a node's machine.
@@ -306,10 +308,15 @@ impl<'a> World<'a> {
     fn take_outputs(&mut self, node: usize) -> Checked {
         (self.test.code.outgoing)(self.cluster.erased(node), &mut self.outbox);
         self.read_deadline(node);
-        for checker in &mut self.checkers {
-            checker.observe(&mut self.cluster, node)?;
+
+        let mut result = Ok(());
+        for (checker, specification) in self.checkers.iter_mut().zip(&self.test.specifications) {
+            // A report shows the node's role after the failing step.
+            if result.is_ok() || specification.purpose == Purpose::Leaders {
+                result = result.and(checker.observe(&mut self.cluster, node));
+            }
         }
-        Ok(())
+        result
     }
 
     fn count(&mut self, fault: Fault) {

@@ -11,4 +11,4 @@ mod process;
 mod unusual_models;
 mod verdicts;
 #[path = "crash_points/warnings.rs"]
-mod warnings;
+pub(crate) mod warnings;

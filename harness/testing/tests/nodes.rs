@@ -1,6 +1,7 @@
 //! `Nodes` on small protocols, with and without bugs. No test relies on the exact runs of a seed.
 
 mod backup;
+mod catching_up;
 mod commitment;
 mod contract;
 mod lease;

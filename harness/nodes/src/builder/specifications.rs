@@ -44,6 +44,13 @@ impl<N: 'static, S> Nodes<N, S> {
         self
     }
 
+    /// Requires `catching up` also after the last request: every member learns the whole log. Some protocols notice a
+    /// gap only at a later entry, so by default that gets a warning.
+    pub fn catches_up_without_requests(mut self) -> Self {
+        self.test.log.catches_up_without_requests = true;
+        self
+    }
+
     /// Returns the nodes that must catch up with the log, if not all do. The node with the longest log is asked.
     #[track_caller]
     pub fn members(mut self, members: impl Fn(&mut N) -> Vec<usize> + Send + Sync + 'static) -> Self {
@@ -161,8 +168,11 @@ pub(super) fn validate(test: &Test) {
     assert!(count(Purpose::Leaders) <= 1, "a test can have only one `leaders`");
     assert!(count(Purpose::Reads) <= 1, "a test can have only one `reads`");
 
-    let needs_log = count(Purpose::Reads) > 0 || test.log.is_at_most_once || test.log.members.is_some();
-    assert!(test.has_log() || !needs_log, "`reads`, `members` and `at_most_once` need `replicated_log` or `consensus`");
+    let has_log_option = test.log.is_at_most_once || test.log.catches_up_without_requests || test.log.members.is_some();
+    assert!(
+        test.has_log() || !(has_log_option || count(Purpose::Reads) > 0),
+        "`catches_up_without_requests`, `reads`, `members` and `at_most_once` need `replicated_log` or `consensus`"
+    );
 
     // A pin refers to a call by its name.
     for call in all.iter().filter(|specification| specification.purpose == Purpose::Call) {

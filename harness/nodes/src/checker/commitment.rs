@@ -4,7 +4,8 @@
 //! *probes* run one at a time until one commits. The next ones at that coordinator must then commit too.
 
 use super::{
-    Checked, Checker, Cluster, Failure, FailureKind, Purpose, Read, Request, Signal, Specification, Witnesses,
+    Checked, Checker, Cluster, Failure, FailureKind, GoalChoices, Purpose, Read, Request, Signal, Specification,
+    Witnesses,
 };
 use proofmark_monitors::{AtomicCommitment, Phase};
 use std::collections::BTreeMap;
@@ -62,6 +63,8 @@ struct Probes {
     commits: usize,
     /// The abort of a probe that had to commit.
     failure: Option<Box<Failure>>,
+    /// The only node that gets probes, until it declines one.
+    coordinator: Option<usize>,
     /// The random number of the probes. It changes if all nodes decline it.
     random: u64,
     /// Whether a node has begun a probe in this round of requests, and whether one has declined.
@@ -82,6 +85,7 @@ impl<N: 'static> Checker for CommitChecker<N> {
         if participants.is_empty() {
             if let Some(probes) = &mut self.probes {
                 probes.has_declined = true;
+                probes.coordinator = None;
             }
             return Ok(());
         }
@@ -156,12 +160,17 @@ impl<N: 'static> Checker for CommitChecker<N> {
         }
     }
 
-    fn set_goal(&mut self) {
-        self.probes = Some(Probes::default());
+    fn set_goal(&mut self, choices: GoalChoices) {
+        let random = choices.random % FIRST_REFUSED;
+        self.probes = Some(Probes { coordinator: choices.coordinator, random, ..Probes::default() });
     }
 
     fn needs_request(&self, cluster: &Cluster, node: usize, is_retry_due: bool) -> bool {
         let Some(probes) = &self.probes else { return false };
+        if probes.coordinator.is_some_and(|coordinator| coordinator != node) {
+            return false;
+        }
+
         let is_due = match self.committed_probe() {
             Some(probe) => probe.coordinator == node || (is_retry_due && probes.was_declined),
             // A probe may begin without a visible effect, and must not meet a second one.
@@ -190,9 +199,16 @@ impl<N: 'static> Checker for CommitChecker<N> {
     }
 
     fn describe(&self, node: usize) -> Option<String> {
-        let phases: BTreeMap<_, _> =
+        let mut phases: BTreeMap<_, _> =
             self.transactions.iter().filter_map(|(id, record)| Some((id, record.phases[node]?))).collect();
-        Some(format!("has the transactions {phases:?}"))
+        let total = phases.len();
+        if total <= MAX_DESCRIBED {
+            return Some(format!("has the transactions {phases:?}"));
+        }
+
+        let first_recent = self.last_id.saturating_sub(MAX_DESCRIBED as u64) + 1;
+        phases.retain(|&&id, &mut phase| id >= first_recent || phase == Phase::Prepared);
+        Some(format!("has {total} transactions, including {phases:?}"))
     }
 
     fn witness(&self, witnesses: &mut Witnesses) {
@@ -267,6 +283,8 @@ impl Record {
 }
 
 const AC4: &str = "AC4 non-triviality";
+/// Number of a node's transactions beyond which a report omits the old, decided ones.
+const MAX_DESCRIBED: usize = 10;
 /// Number of probes that must commit.
 const PROBES: usize = 3;
 /// The random numbers from here on, a quarter of all, give a transaction a refuser.

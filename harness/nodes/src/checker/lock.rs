@@ -1,6 +1,8 @@
 //! The specification of a lock.
 
-use super::{Checked, Checker, Cluster, Failure, FailureKind, Purpose, Read, Request, Specification, Witnesses};
+use super::{
+    Checked, Checker, Cluster, Failure, FailureKind, GoalChoices, Purpose, Read, Request, Specification, Witnesses,
+};
 use proofmark_monitors::{Lock, Mode};
 use std::ops::Range;
 
@@ -37,6 +39,7 @@ pub(crate) fn specification<N: 'static>(
         requesters: cluster.requesters(),
         states: vec![LockState::Idle; cluster.size()],
         is_served: vec![false; cluster.size()],
+        random_for_goal: 0,
         has_been_exclusive: false,
     })
 }
@@ -50,6 +53,7 @@ struct LockChecker<N> {
     states: Vec<LockState>,
     /// Whether each node has acquired the lock since the goal was set.
     is_served: Vec<bool>,
+    random_for_goal: u64,
     has_been_exclusive: bool,
 }
 
@@ -105,8 +109,13 @@ impl<N: 'static> Checker for LockChecker<N> {
         self.states[node] = LockState::Idle;
     }
 
-    fn set_goal(&mut self) {
+    fn set_goal(&mut self, choices: GoalChoices) {
         self.is_served.fill(false);
+        self.random_for_goal = choices.random;
+    }
+
+    fn random_for_goal(&self) -> u64 {
+        self.random_for_goal
     }
 
     fn needs_request(&self, _: &Cluster, node: usize, is_retry_due: bool) -> bool {

@@ -1,6 +1,6 @@
 //! The specification of a replicated log, and of consensus on a single value.
 
-use super::{Checked, Checker, Cluster, Failure, FailureKind, Purpose, Read, Request, Specification};
+use super::{Checked, Checker, Cluster, Failure, FailureKind, GoalChoices, Purpose, Read, Request, Specification};
 use proofmark_monitors::ReplicatedLog;
 use std::any::Any;
 
@@ -10,6 +10,7 @@ pub(crate) const NAME: &str = "replicated_log";
 pub(crate) struct LogOptions {
     pub(crate) members: Option<Read<dyn Any, Vec<usize>>>,
     pub(crate) is_at_most_once: bool,
+    pub(crate) catches_up_without_requests: bool,
 }
 
 pub(crate) fn specification<N: 'static>(
@@ -26,6 +27,7 @@ pub(crate) fn specification<N: 'static>(
         logs: vec![Vec::new(); cluster.size()],
         last_value: 0,
         last_old_value: 0,
+        idle_length: None,
     })
 }
 
@@ -40,6 +42,8 @@ struct LogChecker<N> {
     last_value: u64,
     /// The goal is that all members decide a value greater than this.
     last_old_value: u64,
+    /// The length that all members must reach once the requests have ended.
+    idle_length: Option<usize>,
 }
 
 impl<N: 'static> Checker for LogChecker<N> {
@@ -80,10 +84,21 @@ impl<N: 'static> Checker for LogChecker<N> {
         self.logs[node].clear();
     }
 
-    fn set_goal(&mut self) {
+    fn set_goal(&mut self, _: GoalChoices) {
         if !self.is_single {
             self.last_old_value = self.last_value;
         }
+    }
+
+    fn set_idle_goal(&mut self) -> bool {
+        self.idle_length = Some(self.monitor.decided().len());
+        true
+    }
+
+    /// Until a new value is decided, the old ones count: a slow protocol may have many of them to replicate.
+    fn progress(&self) -> usize {
+        let limit = self.required_length().unwrap_or(self.last_old_value as usize);
+        self.logs.iter().map(|log| log.len().min(limit)).sum()
     }
 
     /// Proposals continue after the first decision, since in some protocols only later entries reveal a gap.
@@ -92,7 +107,7 @@ impl<N: 'static> Checker for LogChecker<N> {
     }
 
     fn check_goal(&mut self, cluster: &mut Cluster) -> Checked {
-        let Some(position) = self.monitor.decided().iter().position(|&value| value > self.last_old_value) else {
+        let Some(length) = self.required_length() else {
             return Err(Failure::new(FailureKind::Liveness, "progress", "no new value is decided".to_owned()));
         };
 
@@ -108,13 +123,24 @@ impl<N: 'static> Checker for LogChecker<N> {
             members.retain(|node| stated.contains(node));
         }
 
-        let Some(node) = members.into_iter().find(|&node| self.logs[node].len() <= position) else { return Ok(()) };
+        let Some(node) = members.into_iter().find(|&node| self.logs[node].len() < length) else { return Ok(()) };
         let detail = format!("node {node} does not learn the value at position {}", self.logs[node].len());
         Err(Failure::new(FailureKind::Liveness, "catching up", detail))
     }
 
     fn describe(&self, node: usize) -> Option<String> {
         Some(format!("has decided {}", list(&self.logs[node])))
+    }
+}
+
+impl<N> LogChecker<N> {
+    /// Returns the length that all members must reach, or `None` while no new value is decided.
+    fn required_length(&self) -> Option<usize> {
+        if self.idle_length.is_some() {
+            return self.idle_length;
+        }
+        let position = self.monitor.decided().iter().position(|&value| value > self.last_old_value)?;
+        Some(position + 1)
     }
 }
 

@@ -52,6 +52,25 @@ fn an_abort_needs_a_reason() {
 }
 
 #[test]
+fn each_coordinator_and_each_kind_of_transaction_must_commit() {
+    let last_coordinator_aborts = |node: &mut Node, mut transaction: Transaction| {
+        if node.id == 2 {
+            transaction.refuser = Some(1);
+        }
+        node.begin(transaction)
+    };
+    violates(commit(None, last_coordinator_aborts).sizes([3]), "AC4 non-triviality");
+
+    let odd_kind_aborts = |node: &mut Node, mut transaction: Transaction| {
+        if transaction.random % 2 == 1 {
+            transaction.refuser = Some(1);
+        }
+        node.begin(transaction)
+    };
+    violates(commit(None, odd_kind_aborts).sizes([2]), "AC4 non-triviality");
+}
+
+#[test]
 fn two_phase_commit_blocks_without_its_coordinator() {
     violates(commit(None, Node::begin).sizes([2]).tolerated_failures(|_| 1), "AC5 termination");
 }

@@ -23,6 +23,12 @@ fn tokens_must_not_wrap_around() {
 }
 
 #[test]
+fn each_kind_of_request_must_get_the_lock() {
+    let ignores_odd = |station: &mut Station, random: u64| station.wants_lock = random.is_multiple_of(2);
+    violates(ring_with(ignores_odd, |_| LockState::Exclusive(None)), "progress");
+}
+
+#[test]
 fn a_lock_that_is_always_shared_is_vacuous() {
     is_vacuous(ring(|_| LockState::Shared(None)), "never held in exclusive mode");
 }
@@ -94,6 +100,10 @@ struct Station {
 }
 
 fn ring(held: fn(u64) -> LockState) -> Nodes<Station, ()> {
+    ring_with(|station, _| station.wants_lock = true, held)
+}
+
+fn ring_with(acquire: fn(&mut Station, u64), held: fn(u64) -> LockState) -> Nodes<Station, ()> {
     Nodes::new(
         Network::Reliable,
         |start, ()| Station {
@@ -110,7 +120,7 @@ fn ring(held: fn(u64) -> LockState) -> Nodes<Station, ()> {
     .sizes([2])
     .without([Fault::Restart, Fault::Reordering])
     .lock(
-        |station, _| station.wants_lock = true,
+        acquire,
         |station| station.wants_lock = false,
         move |station| {
             if station.wants_lock { station.token.map_or(LockState::Waiting, held) } else { LockState::Idle }

@@ -43,6 +43,13 @@ fn a_pin_is_vacuous_without_its_faults_calls_or_rules() {
 }
 
 #[test]
+fn a_pin_is_vacuous_if_its_crash_is_refused() {
+    let forgetful = || log(Some(Bug::StoresOnlyInDrop));
+    let file = file_in(&violates(forgetful(), "agreement"));
+    is_vacuous(forgetful().may_crash(|_, _| false).pin(file), "`may_crash`");
+}
+
+#[test]
 fn a_pin_is_vacuous_if_fewer_nodes_may_fail() {
     let test = |failures| {
         let test = replicas(None).without([Fault::Restart]).tolerated_failures(move |_| failures);

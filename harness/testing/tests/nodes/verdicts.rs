@@ -43,8 +43,17 @@ fn options_that_contradict_each_other_are_refused() {
     fails_with(log(None).threads(0), "a search needs at least one thread");
     fails_with(log(None).reconnected(|_, _| {}), "`disconnected` and `reconnected` need");
     fails_with(log(None).consensus(Node::propose, |_| None), "a test can have only one of");
-    fails_with(replicas(None).at_most_once(), "`reads`, `members` and `at_most_once` need");
+    fails_with(
+        replicas(None).at_most_once(),
+        "`catches_up_without_requests`, `reads`, `members` and `at_most_once` need",
+    );
     fails_with(log(None).call("a", |_, _| {}).call("a", |_, _| {}), "the name \"a\" is used twice");
+}
+
+#[test]
+#[should_panic(expected = "`known_failure` needs")]
+fn a_blank_known_failure_is_refused() {
+    let _ = log(None).known_failure(" ");
 }
 
 #[test]
