@@ -64,6 +64,9 @@ impl Generator<'_> {
             for _ in 0..variants {
                 self.found.push(Scenario { after: twice(&round, self.found.len()), ..scenario.clone() });
             }
+            if scenario.steps().count() < test.options.max_calls.max(3) {
+                self.add_endings_that_can_wait(&scenario);
+            }
             if self.found.len() > MAX_SCENARIOS {
                 return Err(
                     "there are over a million scenarios; lower `max_calls`, and add `random_scenarios`".to_owned()
@@ -71,6 +74,17 @@ impl Generator<'_> {
             }
         }
         Ok(())
+    }
+
+    /// Adds copies of a scenario that end with one or two calls that cannot be tried. A copy is skipped if those may
+    /// have to wait.
+    fn add_endings_that_can_wait(&mut self, scenario: &Scenario) {
+        let test = self.test;
+        for step in observers(test, scenario, |step| test.operations[step.operation].lacks_attempt()) {
+            for calls in 1..=2 {
+                self.found.push(Scenario { after: vec![step; calls], ..scenario.clone() });
+            }
+        }
     }
 }
 
@@ -139,18 +153,22 @@ fn sequential_steps(test: &Test, scenario: &Scenario) -> Vec<Step> {
 
 /// Returns the calls that observe the final state: every operation that can be tried without waiting.
 fn final_round(test: &Test, scenario: &Scenario) -> Vec<Step> {
+    observers(test, scenario, |step| match &test.operations[step.operation].body {
+        Body::Plain(_) => true,
+        Body::Blocking { attempt, .. } => attempt.is_some(),
+        Body::Future { .. } => step.mode == Mode::Cancel,
+        Body::Drop => false,
+    })
+}
+
+/// Returns the wanted steps that can follow the threads. Only an operation with a condition is there for each handle.
+fn observers(test: &Test, scenario: &Scenario, is_wanted: impl Fn(Step) -> bool) -> Vec<Step> {
     let mut round: Vec<Step> = Vec::new();
     for step in sequential_steps(test, scenario) {
         let operation = &test.operations[step.operation];
-        let can_try = match &operation.body {
-            Body::Plain(_) => true,
-            Body::Blocking { attempt, .. } => attempt.is_some(),
-            Body::Future { .. } => step.mode == Mode::Cancel,
-            Body::Drop => false,
-        };
         let is_dropped = scenario.steps().any(|&earlier| drops_handle_of(test, earlier, step));
         let is_repeated = operation.condition.is_none() && round.iter().any(|other| other.operation == step.operation);
-        if can_try && !is_dropped && !is_repeated {
+        if is_wanted(step) && !is_dropped && !is_repeated {
             round.push(step);
         }
     }

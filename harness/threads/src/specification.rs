@@ -4,7 +4,7 @@ use crate::execution::{Outcome, Pass, Program, Record};
 use crate::isolate::explore;
 use crate::protocol::{Failure, Kind, Skip};
 use crate::scenario::Mode;
-use crate::test::{Body, Operation, Transitions};
+use crate::test::{Operation, Transitions};
 use std::cell::{OnceCell, RefCell};
 use std::collections::{BTreeMap, HashSet};
 use std::ops::Range;
@@ -121,9 +121,9 @@ impl Specification {
         let asked = state.followed_by(call).calls;
         let mut replays = self.replays.borrow_mut();
         if self.explicit.is_empty() && !replays.contains_key(&asked) {
-            // The other final calls will be asked for next.
+            // The other final calls will be asked for next, unless this one waits and must not be cancelled.
             let mut calls = asked.clone();
-            if self.program.after.contains(&call) {
+            if self.program.after.contains(&call) && !self.program.operation(call).lacks_attempt() {
                 calls.extend(call + 1..self.program.after.end);
             }
 
@@ -199,19 +199,28 @@ impl Specification {
         }
 
         let parallel = program.before.end..program.after.start;
-        let can_block = parallel.clone().any(|call| matches!(program.operation(call).body, Body::Blocking { .. }));
+        let can_block = parallel.clone().any(|call| program.operation(call).is_blocking());
+        // Only a pin may end with a future that stays pending.
+        let mut endings = program.after.clone().map(|call| program.operation(call));
+        let checks_ending = endings.any(|operation| operation.lacks_attempt() && (prunes || operation.is_blocking()));
+        // A generated scenario with such an ending is a copy, and only the original counts as left out.
+        let blocks = if checks_ending && prunes { Skip::Redundant } else { Skip::Blocks };
+
         let mut unmade: HashSet<_> = if prunes { parallel.collect() } else { HashSet::new() };
         let mut visited = HashSet::new();
         let mut stack = vec![(state, program.threads.clone())];
         while let Some((state, threads)) = stack.pop()
-            && (can_block || !unmade.is_empty())
+            && (can_block || checks_ending || !unmade.is_empty())
         {
             if !visited.insert((state.clone(), threads.clone())) {
                 continue;
             }
             let next: Vec<_> = threads.iter().filter_map(|calls| calls.clone().next()).collect();
             if can_block && self.may_wait(&state, &next) {
-                return Some(Skip::Blocks);
+                return Some(blocks);
+            }
+            if checks_ending && next.is_empty() && self.ending_waits(state.clone()) {
+                return Some(blocks);
             }
 
             for call in next {
@@ -234,6 +243,18 @@ impl Specification {
             }
         }
         if unmade.is_empty() { None } else { Some(Skip::Redundant) }
+    }
+
+    /// Returns whether a final call that cannot be tried has to wait, if the threads end in this state.
+    fn ending_waits(&self, mut state: State) -> bool {
+        for call in self.program.after.clone() {
+            match self.effect(&state, call) {
+                Effect::Moves(next) => state = next,
+                Effect::Waits if self.program.operation(call).lacks_attempt() => return true,
+                Effect::Waits | Effect::Skipped => {}
+            }
+        }
+        false
     }
 }
 

@@ -90,6 +90,15 @@ impl Operation {
         matches!(self.body, Body::Blocking { .. } | Body::Future { .. })
     }
 
+    /// Returns whether a call can wait, and has no form that gives up instead.
+    pub(crate) fn lacks_attempt(&self) -> bool {
+        matches!(self.body, Body::Blocking { attempt: None, .. } | Body::Future { is_cancellable: false, .. })
+    }
+
+    pub(crate) fn is_blocking(&self) -> bool {
+        matches!(self.body, Body::Blocking { .. })
+    }
+
     /// Returns whether a call can be made and return in every state.
     pub(crate) fn is_total(&self) -> bool {
         !self.can_wait() && self.condition.is_none()

@@ -192,3 +192,35 @@ fn a_future_may_spin_by_waking_itself() {
     );
     assert_eq!(test.max_calls(0).pin("; pass | open;").run().scenarios, 1);
 }
+
+#[test]
+fn a_call_that_cannot_be_tried_observes_the_final_state() {
+    let test = || {
+        Threads::loom(Arc::<(Shared, Condvar)>::default)
+            .role("sender", 2, |channel| channel.clone())
+            .without_drop()
+            .operation("release", |channel, _| {
+                let seen = channel.0.lock().unwrap().messages;
+                let mut state = channel.0.lock().unwrap();
+                state.messages = seen + 1;
+                state.wakers.drain(..).for_each(Waker::wake);
+                channel.1.notify_all();
+            })
+            .role("receiver", 1, |channel| channel.clone())
+            .without_drop()
+            .max_calls(2)
+    };
+    let pin = "; sender#0.release | sender#1.release; receiver#0.acquire, receiver#0.acquire";
+
+    let future = test().future("acquire", async |channel, _| receive(&channel.0, 1).await);
+    fails(future.without_cancelling(), &["is not linearizable", pin]);
+
+    let blocking = test().blocking("acquire", |channel, _| {
+        let mut state = channel.0.lock().unwrap();
+        while state.messages == 0 {
+            state = channel.1.wait(state).unwrap();
+        }
+        state.messages -= 1;
+    });
+    fails(blocking.specification(Permits(0)), &["loses a wakeup", pin]);
+}
