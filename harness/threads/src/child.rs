@@ -88,6 +88,7 @@ fn count(program: &Program, exploration: &Exploration, report: &mut Report) {
     report.histories += exploration.histories.len() as u64;
     report.interrupted.extend(exploration.interrupted.iter().map(|&call| program.steps[call].operation));
     report.value_users.extend(exploration.value_users.iter().map(|&call| program.steps[call].operation));
+    report.value_sharers.extend(exploration.value_sharers.iter().map(|&call| program.steps[call].operation));
     report.has_lower_bound |= exploration.has_lower_bound;
     report.has_yielded |= exploration.has_yielded;
     for record in exploration.histories.keys().flatten() {

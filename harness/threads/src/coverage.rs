@@ -118,7 +118,7 @@ fn results(reports: &[Report], operation: usize) -> BTreeSet<&String> {
     reports.iter().filter_map(|report| report.results.get(&operation)).flatten().collect()
 }
 
-/// Names the operations that were never interrupted, and those that never succeeded.
+/// Names the operations that were never interrupted, never succeeded, or never shared their `Value`.
 fn reservations(test: &Test, reports: &[Report]) -> Vec<String> {
     let mut reservations = Vec::new();
     let mut uninterrupted = Vec::new();
@@ -129,8 +129,16 @@ fn reservations(test: &Test, reports: &[Report]) -> Vec<String> {
         if results.iter().all(|result| REFUSALS.contains(&variant(result)) || failures.contains(result)) {
             reservations.push(format!("{name} returned only {}", list(&results)));
         }
-        if !is_interrupted(reports, operation) && !uses_value(reports, operation) {
+        if is_interrupted(reports, operation) {
+            continue;
+        }
+
+        // A condition needs earlier calls, such as one that locks, so a scenario may be too small for two such threads.
+        let is_shared = reports.iter().any(|report| report.value_sharers.contains(&operation));
+        if !uses_value(reports, operation) {
             uninterrupted.push(name);
+        } else if test.operations[operation].condition.is_some() && !is_shared {
+            reservations.push(format!("`max_calls` is too low for a second thread to use the `Value` of {name}"));
         }
     }
 

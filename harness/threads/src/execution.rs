@@ -269,10 +269,12 @@ impl Execution {
         // Real threads would mix their accesses, and contend for the lock of the values.
         let is_watched = self.program.test.explorer.shares_thread() && self.program.thread_of(call).is_some();
         let (result, uses_value) = if is_watched { value::watch(code) } else { (code(), false) };
-        if uses_value {
+        // After a switch, another thread may be the one that has used the value.
+        let has_switched = self.log.now() != start;
+        if uses_value && !has_switched {
             lock(&self.log.value_users).push(call);
         }
-        if self.log.now() != start && !self.executor.has_woken() {
+        if has_switched && !self.executor.has_woken() {
             lock(&self.log.interrupted).push(call);
         }
         result

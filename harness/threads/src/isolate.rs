@@ -28,6 +28,8 @@ pub(crate) struct Exploration {
     pub interrupted: BTreeSet<usize>,
     /// The calls that have used a `Value` that lives both before and after them.
     pub value_users: BTreeSet<usize>,
+    /// Those of them in whose execution another thread has also used such a value.
+    pub value_sharers: BTreeSet<usize>,
     pub has_lower_bound: bool,
     pub has_yielded: bool,
     /// The reason why the last execution did not finish, and its history.
@@ -91,9 +93,10 @@ pub(crate) fn explore(program: &Arc<Program>, pass: &Pass, traced: Option<u64>) 
         })
     };
     let state = Arc::clone(&shared);
+    let program = Arc::clone(program);
     let ended = spawn(move || {
         let has_lower_bound = test.explorer.explore(&test.options, threads, body);
-        finish_execution(test.explorer, &state);
+        finish_execution(&program, &state);
         has_lower_bound
     });
     let end = supervise(test, &shared, &ended);
@@ -161,7 +164,7 @@ fn memory_limit(options: &Options) -> u64 {
 
 fn begin_execution(program: &Program, shared: &Mutex<Exploration>, traced: Option<u64>) -> Arc<Log> {
     // Only now has the explorer dropped the statics and thread-locals of the previous execution.
-    finish_execution(program.test.explorer, shared);
+    finish_execution(program, shared);
     value::reset(program.test.explorer);
 
     let mut exploration = lock(shared);
@@ -177,7 +180,7 @@ fn begin_execution(program: &Program, shared: &Mutex<Exploration>, traced: Optio
     log
 }
 
-fn finish_execution(explorer: &dyn Explorer, shared: &Mutex<Exploration>) {
+fn finish_execution(program: &Program, shared: &Mutex<Exploration>) {
     let Some(log) = lock(shared).current.clone() else { return };
     value::check_for_leaks();
 
@@ -185,9 +188,13 @@ fn finish_execution(explorer: &dyn Explorer, shared: &Mutex<Exploration>) {
     let number = exploration.executions;
     exploration.histories.entry(log.history()).or_insert(number);
     // A switch in our own pause does not show that the explorer sees the object.
-    if !(log.pauses_writes && explorer.shares_thread()) {
+    if !(log.pauses_writes && program.test.explorer.shares_thread()) {
         exploration.interrupted.extend(&*lock(&log.interrupted));
-        exploration.value_users.extend(&*lock(&log.value_users));
+        let users = lock(&log.value_users);
+        exploration.value_users.extend(&*users);
+        if users.windows(2).any(|pair| program.thread_of(pair[0]) != program.thread_of(pair[1])) {
+            exploration.value_sharers.extend(&*users);
+        }
     }
 }
 
