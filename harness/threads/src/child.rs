@@ -21,6 +21,9 @@ pub(crate) fn run(test: &'static Test, identity: &str, job: &Job) -> ! {
     protocol::exit_with_parent();
     isolate::catch_panics(test.explorer);
     value::never_pause_at(&job.unpaused);
+    if job.ignores_races {
+        value::ignore_races();
+    }
 
     if job.scenarios.is_empty() {
         self_test::run(test.explorer).send();

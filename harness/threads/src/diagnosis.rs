@@ -19,7 +19,11 @@ pub(crate) fn of_panic(panic: &PanicHookInfo<'_>, explorer: &dyn Explorer) -> Fa
             // loom's first two threads only start those of the scenario.
             let rename =
                 |text: String, id: usize| text.replace(&format!("thread #{id}"), &format!("thread {}", id - 1));
-            Failure::new(Kind::Race, (2..5).fold(message.replace("thread #1", "main thread"), rename))
+            let mut text = (2..5).fold(message.replace("thread #1", "main thread"), rename);
+            if value::is_in_drop() {
+                text = format!("{}\n{LAST_DROP}", text.trim_end());
+            }
+            Failure::new(Kind::Race, text)
         }
         // loom's receiver drains its channel when it is dropped.
         PanicKind::Wrong(panics::LEAKS) if message.starts_with("Messages leaked") => Failure::new(
@@ -121,6 +125,8 @@ fn of_assertion(message: &str, place: &str, explorer: &dyn Explorer) -> Failure 
     }
 }
 
+const LAST_DROP: &str = "The later access drops a `Value`. If that is the last drop of std's `Arc`, this is a false \
+                         alarm: use loom's `Arc`.";
 const SHARED_THREAD_LOCALS: &str =
     "Under loom and shuttle, all threads share those of std: use the explorer's `thread_local!`.";
 const TIMED_WAITS: &str = "Add an operation that can time out with `blocking`, and let its `nonblocking_form` return \

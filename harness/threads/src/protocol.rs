@@ -27,6 +27,8 @@ pub(crate) struct Job {
     pub traced: Option<u64>,
     /// The places at which a write to a `Value` must not pause.
     pub unpaused: Vec<String>,
+    /// Whether to hide each `Value` from the explorer, so that a race does not end the scenario.
+    pub ignores_races: bool,
 }
 
 /// The result of a check that has passed.

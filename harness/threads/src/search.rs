@@ -265,12 +265,22 @@ impl Search<'_> {
         if self.test.explorer.is_exhaustive() && failure.execution.is_some() {
             failure = failure_of(&smallest, failure.execution).unwrap_or(failure);
         }
+        if kind == Kind::Race && self.test.explorer.is_exhaustive() && self.is_never_interrupted(&smallest) {
+            failure.text += "\nloom sees no synchronisation between these calls at all, so this may be a false alarm. ";
+            failure.text += self.test.explorer.remedy();
+        }
         // The constructor or the drop fails, which any scenario shows.
         if smallest.steps().next().is_none() {
             return failure;
         }
         let pin = smallest.text(self.test);
         Failure::new(failure.kind, format!("{}\nTo run this scenario first, add `.pin({pin:?})`.", failure.text))
+    }
+
+    /// Returns whether a scenario passes apart from races on values, and threads never switch inside its calls.
+    fn is_never_interrupted(&self, scenario: &Scenario) -> bool {
+        let reports = self.run_job(&Job { ignores_races: true, ..self.job(vec![scenario.clone()]) }, &|| false);
+        reports.iter().all(|report| report.failure.is_none() && report.skipped.is_none()) && !has_interleaved(&reports)
     }
 
     fn job(&self, scenarios: Vec<Scenario>) -> Job {
@@ -281,6 +291,7 @@ impl Search<'_> {
             prunes: false,
             traced: None,
             unpaused: self.unpaused.clone(),
+            ignores_races: false,
         }
     }
 

@@ -67,7 +67,8 @@ impl Value {
     #[track_caller]
     pub fn new(number: usize) -> Self {
         let mut values = lock(&VALUES);
-        let cell = values.explorer.expect("a `Value` can be made only in the closures of `Threads`").cell();
+        let explorer = values.explorer.expect("a `Value` can be made only in the closures of `Threads`");
+        let cell = if values.ignores_races { None } else { explorer.cell() };
         if let Some(cell) = &cell {
             cell.write();
         }
@@ -120,7 +121,9 @@ impl Drop for Value {
         let slot = values.live_slot(self.id, Access::Drop);
         slot.is_dropped = true;
         if let Some(cell) = &slot.cell {
+            IS_IN_DROP.store(true, Ordering::Relaxed);
             cell.write();
+            IS_IN_DROP.store(false, Ordering::Relaxed);
         }
         // An assignment drops the old value before it writes the new one. Real threads can overlap there without help.
         if values.explorer.is_some_and(Explorer::shares_thread) {
@@ -161,6 +164,16 @@ pub(crate) fn never_pause_at(places: &[String]) {
     lock(&VALUES).unpaused = places.to_vec();
 }
 
+/// Hides all later values of this process from the explorer's detection of races.
+pub(crate) fn ignore_races() {
+    lock(&VALUES).ignores_races = true;
+}
+
+/// Returns whether the explorer is checking the drop of a value.
+pub(crate) fn is_in_drop() -> bool {
+    IS_IN_DROP.load(Ordering::Relaxed)
+}
+
 /// Returns the place of a write in which a thread has paused.
 pub(crate) fn unfinished_write() -> Option<String> {
     VALUES.try_lock().ok()?.slots.iter().find_map(|slot| slot.unfinished_write).map(ToString::to_string)
@@ -193,6 +206,7 @@ struct Values {
     slots: Vec<Slot>,
     pauses_writes: bool,
     unpaused: Vec<String>,
+    ignores_races: bool,
 }
 
 struct Slot {
@@ -245,7 +259,10 @@ static VALUES: Mutex<Values> = Mutex::new(Values {
     slots: Vec::new(),
     pauses_writes: false,
     unpaused: Vec::new(),
+    ignores_races: false,
 });
+/// The panic hook reads this while `VALUES` is locked.
+static IS_IN_DROP: AtomicBool = AtomicBool::new(false);
 
 /// Start of the message about a leaked value.
 pub(crate) const LEAKED: &str = "the object never drops the value ";

@@ -4,7 +4,7 @@ use crate::fails;
 use crate::histories::counter;
 use loom::sync::atomic::AtomicUsize;
 use loom::sync::{Condvar, Mutex, RwLock};
-use proofmark_threads::Threads;
+use proofmark_threads::{Threads, Value};
 use std::cell::{Cell, RefCell};
 use std::sync::atomic::Ordering::SeqCst;
 use std::time::Duration;
@@ -162,4 +162,23 @@ fn loom_cannot_give_a_thread_two_read_locks() {
     let test =
         Threads::loom(|| RwLock::new(0)).operation("sum", |lock, _| *lock.read().unwrap() + *lock.read().unwrap());
     fails(test, &["is incomplete", "two read locks"]);
+}
+
+#[test]
+fn a_race_in_an_object_without_the_types_of_loom_names_the_flag() {
+    let test = Threads::loom(|| std::sync::Mutex::new(Value::new(0)))
+        .operation("write", |value, call| value.lock().unwrap().replace(call.number()));
+    fails(test.max_calls(2), &["loom sees no synchronisation", "--cfg loom"]);
+}
+
+#[test]
+fn a_race_at_the_drop_of_a_value_names_the_arc_of_std() {
+    let test = Threads::loom(|| Mutex::new(Some(std::sync::Arc::new(Value::new(0)))))
+        .operation("read", |cell, _| {
+            let snapshot = cell.lock().unwrap().clone();
+            snapshot.map(|value| value.get())
+        })
+        .operation("clear", |cell, _| *cell.lock().unwrap() = None);
+    let message = fails(test.pin("; read | clear;"), &["has a data race", "use loom's `Arc`"]);
+    assert!(!message.contains("--cfg loom"), "{message}");
 }
