@@ -31,9 +31,11 @@ pub(crate) fn of_panic(panic: &PanicHookInfo<'_>, explorer: &dyn Explorer) -> Fa
             "loom's channel cannot model a `send` after the drop of its receiver. Keep the receiver in a role \
              `without_drop`, or use shuttle.\nIf there is no such `send`, the object leaks the receiver.",
         ),
-        PanicKind::Wrong(evidence) if evidence == panics::LEAKS || message.starts_with(value::LEAKED) => {
-            Failure::new(Kind::Leak, message)
-        }
+        PanicKind::Wrong(panics::LEAKS) => Failure::new(Kind::Leak, message),
+        PanicKind::Wrong(_) if message.starts_with(value::LEAKED) => Failure::new(
+            Kind::Leak,
+            format!("{message}\nIf it defers drops, as with epochs, pass `call.number()` instead of `call.value()`."),
+        ),
         PanicKind::Wrong(_) => of_assertion(&message, &place, explorer),
     }
 }

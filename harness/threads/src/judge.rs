@@ -241,6 +241,8 @@ impl Judge<'_> {
         let (state, order) = self.follow(history, &stuck.prefix);
         let mut text = format!("no order of the calls explains their results\nThe longest valid order is: {order}");
         let mut has_fields = false;
+        let mut has_drop = false;
+        let mut has_released_waiter = false;
         for (id, _) in &stuck.next {
             let Some(&Event::Call(index)) = history.operation(*id) else { continue };
             let record = self.finished[index];
@@ -249,8 +251,14 @@ impl Judge<'_> {
                     has_fields |= response.contains(" { ");
                     format!("on one thread it returns {response}")
                 }
-                Some(_) => "on one thread it waits".to_owned(),
-                None => "the specification does not allow it".to_owned(),
+                Some(_) => {
+                    has_released_waiter |= self.records.iter().any(|other| other.overlaps(record));
+                    "on one thread it waits".to_owned()
+                }
+                None => {
+                    has_drop |= self.specification.program.operation(record.call).is_drop();
+                    "the specification does not allow it".to_owned()
+                }
             };
             let _ =
                 write!(text, "\n  `{}` cannot come next: {reason}", table::call(&self.specification.program, record));
@@ -258,6 +266,14 @@ impl Judge<'_> {
         if has_fields {
             text +=
                 "\nResults are compared by their `Debug` text, not by `==`. Return only the fields that are promised.";
+        }
+        if has_drop {
+            text += "\nEach role has the operation `drop`, which returns `()`. Accept it in the specification, or add \
+                     `without_drop()`.";
+        }
+        if has_released_waiter {
+            text += "\nIf a call is meant to release only those that already wait, as at a barrier, split the wait \
+                     into an operation that registers and one that waits.";
         }
         if let Some(advice) = self.finished.iter().find_map(|record| self.advice_on_waiter(history, record)) {
             text += &advice;

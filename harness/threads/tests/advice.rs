@@ -182,3 +182,13 @@ fn a_race_at_the_drop_of_a_value_names_the_arc_of_std() {
     let message = fails(test.pin("; read | clear;"), &["has a data race", "use loom's `Arc`"]);
     assert!(!message.contains("--cfg loom"), "{message}");
 }
+
+#[test]
+fn a_wait_for_the_next_notification_must_be_split() {
+    let test = counter().future("next", async |count, _| {
+        if count.load(SeqCst) == count.load(SeqCst) {
+            std::future::pending::<()>().await;
+        }
+    });
+    fails(test.pin("; next | add;"), &["on one thread it waits", "an operation that registers"]);
+}

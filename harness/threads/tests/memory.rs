@@ -194,7 +194,10 @@ fn a_failure_that_depends_on_an_unordered_store_has_a_warning() {
 #[test]
 fn leaks_are_found() {
     let test = || Threads::loom(|| AtomicUsize::new(0));
-    fails(test().operation("forget", |_, call| mem::forget(call.value())), &["leaks", "never drops the value 1"]);
+    fails(
+        test().operation("forget", |_, call| mem::forget(call.value())),
+        &["leaks", "never drops the value 1", "`call.number()`"],
+    );
     fails(test().operation("forget", |_, _| mem::forget(loom::sync::Arc::new(0))), &["leaks: Arc leaked"]);
 }
 

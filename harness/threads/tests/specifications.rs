@@ -2,7 +2,7 @@
 
 use crate::fails;
 use crate::histories::counter;
-use proofmark_threads::{Call, Sequential};
+use proofmark_threads::{Call, Sequential, Threads};
 use std::hash::{Hash, Hasher};
 
 /// A specification that starts in the default state.
@@ -76,4 +76,11 @@ fn a_field_that_equality_omits_raises_no_false_alarm() {
 
     let rule = Rule(|state: &Ignored, name, response| count(state.0, name, response).map(Ignored));
     assert_eq!(counter().specification(rule).run().scenarios, 6);
+}
+
+#[test]
+fn a_specification_that_rejects_the_implicit_drop_gets_advice() {
+    let rule = Rule(|&state, name, response| count(state, name, response));
+    let test = Threads::loom(|| ()).role("user", 1, |()| ()).specification(rule);
+    fails(test.pin("; user#0.drop;"), &["Each role has the operation `drop`", "`without_drop()`"]);
 }
