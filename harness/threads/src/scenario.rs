@@ -67,6 +67,12 @@ impl Scenario {
         format!("{}; {}; {}", list(&self.before), threads.join(" | "), list(&self.after)).trim().to_owned()
     }
 
+    /// Returns whether a pin has no call on one side of a `|`.
+    pub(crate) fn has_empty_thread(pin: &str) -> bool {
+        let threads = pin.split(';').nth(1).unwrap_or_default();
+        threads.contains('|') && threads.split('|').any(|calls| calls.trim().is_empty())
+    }
+
     pub(crate) fn parse(pin: &str, test: &Test) -> Result<Self, PinError> {
         let list = |pin: &str| -> Result<Vec<Step>, PinError> {
             pin.split(',').map(str::trim).filter(|step| !step.is_empty()).map(|step| Step::parse(step, test)).collect()

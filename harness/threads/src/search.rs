@@ -114,6 +114,9 @@ impl Search<'_> {
         if self.test.options.random_scenarios > 0 && self.test.options.random_calls < 2 {
             remarks.push("`random_scenarios` has no effect with fewer than 2 calls".to_owned());
         }
+        for pin in self.test.options.pins.iter().filter(|pin| Scenario::has_empty_thread(pin)) {
+            remarks.push(format!("a thread of the pin {pin:?} has no calls"));
+        }
         for place in &self.unpaused {
             remarks.push(format!(
                 "a write to a value ({place}) is not checked for races, since it seems to hold a lock or `RefCell` of std"

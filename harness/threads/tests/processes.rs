@@ -50,6 +50,14 @@ fn a_statement_without_effect_is_named() {
 }
 
 #[test]
+fn a_pin_with_an_empty_thread_is_named() {
+    let checks = || {
+        counter().max_calls(0).pin("add;;").pin("; add | ;").run();
+    };
+    assert_warnings(checks, &[r#"a thread of the pin "; add | ;" has no calls"#]);
+}
+
+#[test]
 fn a_write_under_a_lock_or_thread_local_of_std_passes_under_shuttle() {
     thread_local!(static SCRATCH: RefCell<()> = const { RefCell::new(()) });
 
