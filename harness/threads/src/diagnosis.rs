@@ -79,7 +79,11 @@ fn of_limit(message: &str) -> Failure {
         "loom can run only three threads, including those that the object starts. If it starts one, set \
          `max_threads(2)`; otherwise use shuttle."
     } else if message.contains("determinis") {
-        &format!("{message}\nStatics and thread-locals of std outlive an interleaving. Reset them in the constructor.")
+        &format!(
+            "{message}\nStatics and thread-locals of std outlive an interleaving. Reset them in the constructor.\nThe \
+             order of a `HashMap` or `HashSet` differs each time. Under loom, give it a fixed hasher or use a \
+             `BTreeMap`."
+        )
     } else {
         message
     };
@@ -141,3 +145,14 @@ const LOOM_ASSERTIONS: [&str; 4] = [
     "left: VersionVec",
     "not supported yet in Loom",
 ];
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn advice_on_nondeterminism_names_hash_maps() {
+        let failure = of_limit("Reached unexpected exploration state. Is the model fully deterministic?");
+        assert!(failure.text.contains("`HashMap`"), "{}", failure.text);
+    }
+}
