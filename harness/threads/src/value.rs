@@ -53,7 +53,8 @@ impl Call {
 /// loom, creating, replacing and dropping it are writes to an `UnsafeCell`, and other uses are reads. So handing it to
 /// another thread without `Release` and `Acquire` is a data race, even if the object keeps it where loom does not look.
 /// Under shuttle and on real threads, other threads can run in the middle of [`replace`](Self::replace), and any use of
-/// the value by them is a data race. Under shuttle, they can also run in the middle of its drop.
+/// the value by them is a data race. Under shuttle, they can also run in the middle of its drop, and on real threads
+/// just before a read.
 pub struct Value {
     /// A value owns no memory, so that a wrong copy of it can be reported.
     id: u64,
@@ -80,6 +81,7 @@ impl Value {
     /// Reads the number.
     #[track_caller]
     pub fn get(&self) -> usize {
+        pause_before_read();
         let mut values = lock(&VALUES);
         let slot = values.live_slot(self.id, Access::Read);
         if let Some(cell) = &slot.cell {
@@ -132,7 +134,19 @@ impl Drop for Value {
     }
 }
 
-/// Lets other threads run, if this execution pauses in writes. Each conflict has a write, so reads need no pause.
+/// Gives a writer time to enter after this reader. The other explorers can already switch threads there.
+fn pause_before_read() {
+    let values = lock(&VALUES);
+    if values.pauses_writes
+        && let Some(explorer) = values.explorer
+        && !explorer.shares_thread()
+    {
+        drop(values);
+        explorer.pause();
+    }
+}
+
+/// Lets other threads run, if this execution pauses in writes.
 fn pause_in_write(mut values: MutexGuard<'_, Values>, id: u64, place: Place) {
     if values.pauses_writes
         && let Some(explorer) = values.explorer

@@ -84,3 +84,25 @@ define_counter!();
 const PAUSE: Duration = Duration::from_micros(20);
 const SPINS_PER_YIELD: usize = 2_000;
 const MAX_DELAY_SPINS: u64 = 32;
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::{Value, value};
+    use std::time::Instant;
+
+    /// A sleep never ends early, so the machine's speed cannot fail this test.
+    #[test]
+    fn a_reader_waits_for_a_writer_that_enters_after_it() {
+        const READS: u32 = 100;
+
+        value::reset(&Real);
+        let value = Value::new(0);
+        value::pause_writes(true);
+        let start = Instant::now();
+        for _ in 0..READS {
+            value.get();
+        }
+        assert!(start.elapsed() >= READS * PAUSE);
+    }
+}
