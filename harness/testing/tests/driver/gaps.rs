@@ -159,6 +159,42 @@ fn an_internal_action_that_no_goal_needs_gets_a_warning() {
     assert_eq!(weaknesses(test), ["no run showed the internal `Deliver`"]);
 }
 
+#[test]
+fn a_cache_that_keeps_nothing_gets_a_warning() {
+    #[derive(Clone, Copy, Debug, PartialEq)]
+    enum Action {
+        Put,
+        Get,
+        Evict,
+    }
+
+    let cache = |keeps: bool| {
+        let next = |&is_cached: &bool, action| match action {
+            Action::Put => Some(true),
+            Action::Get => Some(is_cached),
+            Action::Evict => is_cached.then_some(false),
+        };
+        drive!(Machine::new(|_| vec![Action::Put, Action::Get, Action::Evict], next))
+            .create(|_| Ok(false))
+            .perform(move |is_cached, &action, step| {
+                if action == Action::Put {
+                    *is_cached = keeps;
+                    return Ok(());
+                }
+                // A hit evicts the entry.
+                step.returns(std::mem::take(is_cached), |model| *model.before)
+            })
+            .internal(|&action| action == Action::Evict)
+            .walk_steps(100)
+    };
+    let compared = |keeps| cache(keeps).agree(|is_cached, model| model.equals("cached", *is_cached, |state| *state));
+
+    for test in [&cache as &dyn Fn(bool) -> _, &compared] {
+        assert_eq!(weaknesses(test(false)), ["no comparison showed the code outside its initial state"]);
+        assert!(weaknesses(test(true)).is_empty());
+    }
+}
+
 /// Runs itself in a child process, whose output libtest captures.
 #[test]
 fn only_weak_passes_print_past_the_capture() {

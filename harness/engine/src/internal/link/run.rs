@@ -89,6 +89,8 @@ pub(super) struct Finished {
     pub(super) doubts: Doubts,
     /// Whether a result was checked or a state rejected.
     pub(super) is_selective: bool,
+    /// Whether the comparisons have ruled out the initial state, before or after some request.
+    pub(super) has_left_initial: bool,
     /// The indices of its job and its worker.
     pub(super) job: usize,
     pub(super) worker: usize,
@@ -203,6 +205,7 @@ pub(super) struct Run<'a> {
     pub(super) graph: RunGraph<'a>,
     pub(super) candidates: Candidates,
     pub(super) findings: Findings,
+    has_left_initial: bool,
     exact: ExactStates,
     decoy_rng: Rng,
 }
@@ -229,6 +232,7 @@ impl<'a> Run<'a> {
             graph,
             candidates,
             findings,
+            has_left_initial: false,
             exact: ExactStates::default(),
             decoy_rng: Rng::with_seed(seed),
         }
@@ -304,9 +308,11 @@ impl<'a> Run<'a> {
     ) -> Result<(), Cause> {
         let mut planner = Planner::new(&job.plan, job.seed);
         let mut requests = Vec::new();
+        let initial = self.candidates.all[0].state;
         self.judge_panics()?;
         loop {
             self.agree(code).await?;
+            self.has_left_initial |= self.candidates.all.iter().all(|candidate| candidate.state != initial);
             self.check_invariants()?;
 
             self.candidates.requests(&self.graph, &mut requests);
@@ -318,6 +324,7 @@ impl<'a> Run<'a> {
             let Some(index) = chosen else { return Ok(()) };
             self.request(requests[index as usize])?;
             self.perform(code, requests[index as usize]).await?;
+            self.has_left_initial |= self.candidates.all.iter().all(|candidate| candidate.before != initial);
         }
     }
 
@@ -554,6 +561,7 @@ impl<'a> Run<'a> {
             is_off_tour,
             doubts: if is_off_tour { Doubts::default() } else { self.candidates.doubts },
             is_selective: self.findings.is_selective,
+            has_left_initial: self.has_left_initial,
             strays: thread_tags::stray_count(),
             ..Finished::default()
         }

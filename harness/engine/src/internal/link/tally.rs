@@ -23,6 +23,8 @@ pub(super) struct Tally<'a> {
     pub(super) is_selective: bool,
     /// Whether a run has let the background tasks fall behind.
     pub(super) has_hurried: bool,
+    /// Whether the comparisons of a run have ruled out its initial state.
+    has_left_initial: bool,
     /// The use of each edge of the shared graph.
     edges: Vec<EdgeUse>,
     /// The keys of the edges that were taken in other graphs.
@@ -55,6 +57,7 @@ impl<'a> Tally<'a> {
             steps: 0,
             is_selective: false,
             has_hurried: false,
+            has_left_initial: false,
             edges,
             taken_keys: HashSet::default(),
             kinds,
@@ -66,6 +69,7 @@ impl<'a> Tally<'a> {
         self.steps += run.steps;
         self.is_selective |= run.is_selective;
         self.has_hurried |= run.record.pace == Pace::Hurried;
+        self.has_left_initial |= run.has_left_initial;
 
         if run.own_kinds.is_none() {
             for &edge in &run.taken {

@@ -48,6 +48,10 @@ pub(in crate::internal::link) fn weaknesses(tally: &Tally<'_>, coverage: &mut Co
     if let Some(names) = tally.names(|_, moves| moves.taken > 0 && is_always_declined(moves)) {
         clauses.push(format!("{names} never changed the state"));
     }
+    // This is right for a queue that delivers at once, so it is not vacuous.
+    if !tally.has_left_initial && tally.total().internal > 0 {
+        clauses.push("no comparison showed the code outside its initial state".to_owned());
+    }
     if coverage.is_complete {
         clauses.extend(missing_internal_action(tally).or_else(|| missed_goal(tally)));
     }
