@@ -195,6 +195,25 @@ fn a_cache_that_keeps_nothing_gets_a_warning() {
     }
 }
 
+#[test]
+fn code_that_is_stuck_in_a_model_too_large_to_count_gets_a_warning() {
+    let counter = |limit: u32| {
+        let next = |&count: &u32, op| Some(count + u32::from(op == Accept));
+        drive!(Machine::new(|_| vec![Accept, Reject], next))
+            .create(|_| Ok(0))
+            .perform(move |count, &op, _| {
+                *count = limit.min(*count + u32::from(op == Accept));
+                Ok(())
+            })
+            .agree(|count, model| model.equals("count", *count, |state| *state))
+            .may_choose(|_, &other| other == Reject)
+            .max_transitions(99)
+            .sample(200)
+    };
+    assert_eq!(weaknesses(counter(1)), ["the code took only 3 of at least 100 transitions"]);
+    assert!(weaknesses(counter(u32::MAX)).is_empty());
+}
+
 /// Runs itself in a child process, whose output libtest captures.
 #[test]
 fn only_weak_passes_print_past_the_capture() {

@@ -26,11 +26,8 @@ pub(in crate::internal::link) fn weaknesses(tally: &Tally<'_>, coverage: &mut Co
     let mut clauses = Vec::new();
     // Each step of a test of crash points is repeated for hundreds of crashes, so a small sample is usual there.
     let is_sample_of_crashes = tally.context.link.code.machine.is_some() && !coverage.is_complete;
-    if let Some(all) = coverage.transitions
-        && coverage.taken * 100 < all * MIN_PERCENT
-        && !is_sample_of_crashes
-    {
-        clauses.push(format!("the code took only {} of {} transitions", count(coverage.taken), count(all)));
+    if !is_sample_of_crashes {
+        clauses.extend(small_share(tally, coverage));
     }
     if let Some(names) = tally.names(is_unseen_internal) {
         clauses.push(format!("no run showed the internal {names}"));
@@ -58,6 +55,23 @@ pub(in crate::internal::link) fn weaknesses(tally: &Tally<'_>, coverage: &mut Co
     clauses.extend(weaknesses_of_runs(tally));
     coverage.reservations.extend_from_slice(&clauses[shown..]);
     clauses
+}
+
+fn small_share(tally: &Tally<'_>, coverage: &Coverage) -> Option<String> {
+    let is_small_share_of = |all: u64| coverage.taken * 100 < all * MIN_PERCENT;
+    let all = match coverage.transitions {
+        Some(all) if is_small_share_of(all) => count(all),
+        // Any sample of an endless model is a small share, so it is weak only if its steps mostly repeat each other.
+        None if is_small_share_of(coverage.steps) => {
+            let known = tally.graph.edges.iter().filter(|edge| tally.graph.is_transition(edge)).count() as u64;
+            if !is_small_share_of(known) {
+                return None;
+            }
+            format!("at least {}", count(known))
+        }
+        _ => return None,
+    };
+    Some(format!("the code took only {} of {all} transitions", count(coverage.taken)))
 }
 
 fn weaknesses_of_runs(tally: &Tally<'_>) -> Vec<String> {
