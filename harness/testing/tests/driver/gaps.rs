@@ -214,6 +214,29 @@ fn code_that_is_stuck_in_a_model_too_large_to_count_gets_a_warning() {
     assert!(weaknesses(counter(u32::MAX)).is_empty());
 }
 
+#[test]
+fn an_outcome_that_a_bool_names_must_be_chosen_too() {
+    #[derive(Clone, Copy, Debug, PartialEq)]
+    struct Submit {
+        is_accepted: bool,
+    }
+
+    // A refusal changes the state too, which has the number of requests and the last outcome.
+    let limiter = |limit: u8| {
+        let actions = |_: &(u8, bool)| vec![Submit { is_accepted: true }, Submit { is_accepted: false }];
+        drive!(Machine::new(actions, |&(count, _), submit| (count < 2).then_some((count + 1, submit.is_accepted))))
+            .create(|_| Ok(0))
+            .perform(move |count, _, step| {
+                *count += 1;
+                step.returns(*count <= limit, |model| model.action.is_accepted)
+            })
+            .may_choose(|_, _| true)
+            .walk_steps(20)
+    };
+    assert_eq!(weaknesses(limiter(0)), ["the code never took Submit { is_accepted: true }"]);
+    assert!(weaknesses(limiter(1)).is_empty());
+}
+
 /// Runs itself in a child process, whose output libtest captures.
 #[test]
 fn only_weak_passes_print_past_the_capture() {

@@ -12,6 +12,7 @@ use crate::internal::link::moves::Moves;
 use crate::internal::link::roles::Role;
 use proofmark_check::internal::debug_line;
 use proofmark_check::text::count;
+use std::collections::BTreeSet;
 
 /// Returns the reason why the actions make the result vacuous, with advice, if they do.
 pub(in crate::internal::link) fn vacuity(tally: &Tally<'_>, is_complete: bool) -> Option<String> {
@@ -51,6 +52,7 @@ pub(in crate::internal::link) fn weaknesses(tally: &Tally<'_>, coverage: &mut Co
     }
     if coverage.is_complete {
         clauses.extend(missing_internal_action(tally).or_else(|| missed_goal(tally)));
+        clauses.extend(unchosen_flag(tally));
     }
     clauses.extend(weaknesses_of_runs(tally));
     coverage.reservations.extend_from_slice(&clauses[shown..]);
@@ -162,6 +164,36 @@ fn missing_internal_action(tally: &Tally<'_>) -> Option<String> {
         is_taken[edge.action as usize] |= used.is_taken;
     }
     unmet_need(tally, &|action| !is_taken[action as usize])
+}
+
+/// Finds an outcome that the code never chose, if a `bool` names it and so gives it no kind of its own.
+fn unchosen_flag(tally: &Tally<'_>) -> Option<String> {
+    let graph = tally.graph;
+    let mut taken = BTreeSet::new();
+    let mut offered = BTreeSet::new();
+    for (edge, used) in graph.edges.iter().zip(&tally.edges) {
+        // Only kinds that have run, and for which the code has made a choice.
+        let (_, moves) = &tally.kinds[graph.kind(edge.action)];
+        if moves.taken == 0 || moves.declined == 0 {
+            continue;
+        }
+        if used.is_taken {
+            taken.insert(edge.action);
+        } else if used.was_requested && edge.is_change() && !graph.usage(edge.action).is_internal {
+            offered.insert(edge.action);
+        }
+    }
+
+    // Each flag is a kind, a position among the action's `bool`s, and a value.
+    let flags = |&action: &ActionId| -> Vec<(usize, usize, bool)> {
+        let text = debug_line(graph.action(action));
+        let values = text.split(|c: char| !c.is_alphanumeric() && c != '_').filter_map(|word| word.parse().ok());
+        values.enumerate().map(|(position, value)| (graph.kind(action), position, value)).collect()
+    };
+    let mut chosen = BTreeSet::new();
+    chosen.extend(taken.iter().flat_map(flags));
+    let action = offered.into_iter().find(|action| flags(action).iter().any(|flag| !chosen.contains(flag)))?;
+    Some(format!("the code never took {}", debug_line(graph.action(action))))
 }
 
 /// Finds code that takes each action that a goal needs, but gives up before it gets there.
