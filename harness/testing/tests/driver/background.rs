@@ -235,6 +235,11 @@ fn a_thread_may_panic_during_the_drop_only_at_a_closed_channel() {
         reply.send(()).unwrap();
     });
     assert!(weaknesses(replying).is_empty());
+
+    let late_flush = || closing(|| panic!("cannot flush: AlreadyClosed"));
+    let warning = weaknesses(late_flush()).concat();
+    assert!(warning.contains("cannot flush: AlreadyClosed"), "{warning}");
+    assert!(weaknesses(late_flush().accept_panic("AlreadyClosed")).is_empty());
 }
 
 #[test]

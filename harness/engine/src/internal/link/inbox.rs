@@ -99,12 +99,12 @@ impl Policy {
         })
     }
 
-    fn note_survived(&self, panic: &Panic) {
+    fn note_survived(&self, text: &str) {
         // A simulated machine must not wait for another one.
-        if !self.accepts(&panic.text)
+        if !self.accepts(text)
             && let Ok(mut survived) = self.survived.try_lock()
         {
-            survived.get_or_insert_with(|| panic.text.clone());
+            survived.get_or_insert_with(|| text.to_owned());
         }
     }
 }
@@ -128,8 +128,13 @@ impl Inbox {
         let text = text_of(panic);
         let aborts = self.policy.aborts || !can_unwind(panic);
         let is_shutdown = origin == Origin::Thread && self.is_closing.load(Relaxed);
-        if is_shutdown && !aborts && CHANNEL_ERRORS.iter().any(|name| message.contains(name)) {
-            return;
+        if is_shutdown && !aborts {
+            if CHANNEL_ERRORS.iter().any(|name| message.contains(name)) {
+                return;
+            }
+            if POSSIBLE_CHANNEL_ERRORS.iter().any(|name| message.contains(name)) {
+                return self.policy.note_survived(&text);
+            }
         }
 
         // A backtrace is slow. The lock keeps the run from ending meanwhile without this panic.
@@ -184,7 +189,7 @@ impl Inbox {
         let panics = std::mem::take(&mut *self.panics());
         let Some(Panic { origin, text, backtrace, .. }) = panics.iter().find(|panic| self.policy.rejects(panic)) else {
             for panic in &panics {
-                self.policy.note_survived(panic);
+                self.policy.note_survived(&panic.text);
             }
             return None;
         };
@@ -277,6 +282,8 @@ const TASK_FRAMES: [&str; 5] = [
     "/async-task-",
 ];
 /// The errors of closed channels, as `unwrap` prints them.
-const CHANNEL_ERRORS: [&str; 4] = ["RecvError", "SendError", "Disconnected", "Closed"];
+const CHANNEL_ERRORS: [&str; 3] = ["RecvError", "SendError", ": Disconnected"];
+/// Parts of such errors that the code's own may have too, such as `AlreadyClosed` for a file.
+const POSSIBLE_CHANNEL_ERRORS: [&str; 2] = ["Closed", "Disconnected"];
 const MAX_CHARACTERS: usize = 300;
 const ADVICE: &str = "If the code is meant to handle this panic, add `.accept_panic(TEXT)` with a part of its message.";
