@@ -95,6 +95,23 @@ fn a_hidden_step_is_resolved_by_a_later_comparison() {
 }
 
 #[test]
+fn a_comparison_may_panic_for_a_state_that_the_code_is_not_in() {
+    // After an internal sync, the model's buffer would have no last record.
+    let comparing_last = |error: u8| {
+        let driver = uncompared_eager().internal(|&action| action == Sync).agree(move |code, model| {
+            let Some(last) = code.records.buffered.checked_sub(1) else { return Ok(()) };
+            model.equals("last", last + error, |state| state.buffered.checked_sub(1).unwrap())
+        });
+        by_equality(driver)
+    };
+    assert!(comparing_last(0).run().is_complete);
+    fails_with(comparing_last(1), "Log diverges: `last` disagrees with the model after Append");
+
+    let always = eager().internal(|&action| action == Sync).perform(|_, _, step| step.allows(0, |_, _| panic!("oops")));
+    assert!(fails_with(always, "Log diverges: the code panics").contains("oops"));
+}
+
+#[test]
 fn a_request_that_is_always_in_doubt_makes_the_tour_incomplete() {
     // After two appends, the buffer may be full or synced.
     let unobserved = || {

@@ -107,7 +107,7 @@ impl<'a> Filter<'a> {
                 observed.push((name.map(str::to_owned), debug_line(code)));
             }
             let before = self.candidates.all.len();
-            if self.candidates.narrow(passes) {
+            if self.keep_passing(passes) {
                 self.findings.is_selective |= self.candidates.all.len() < before;
                 return Ok(());
             }
@@ -118,5 +118,20 @@ impl<'a> Filter<'a> {
             });
         }
         Err("the code differs from the model".into())
+    }
+
+    /// Like [`Candidates::narrow`]. A closure such as `|queue| queue[0]` may panic for a state that the code is not in,
+    /// which only rules that state out. The panic counts if it leaves no candidate to compare with.
+    fn keep_passing(&mut self, passes: &dyn Fn(&Candidate) -> bool) -> bool {
+        if self.candidates.all.len() > 1 {
+            let answer = |candidate: &Candidate| panics::tolerate(|| passes(candidate));
+            if self.candidates.narrow(&|candidate| answer(candidate) == Some(true)) {
+                return true;
+            }
+            if self.candidates.narrow(&|candidate| answer(candidate).is_some()) {
+                return false;
+            }
+        }
+        self.candidates.narrow(passes)
     }
 }
