@@ -17,6 +17,7 @@
 //! | `map`, `plan` | where the code has been, and what a run requests next |
 //! | `conditions`, `journal`, `run` | what runs adapt to the code, their notes in a child process, and one run |
 //! | `workers`, `experiments` | many runs on several threads, hangs, and whether a run is to blame |
+//! | `starts` | the first steps that have passed, which show if a run fails because of an earlier one |
 //! | `liveness`, `tally`, `search` | the tour and the walks, and what they have covered or missed |
 //! | `transcript`, `divergence`, `shrink`, `pin` | a failure, for people and for files |
 //! | `recovery`, `symptom`, `incarnation` | the runs before and after a crash, which `proofmark-sim` arranges |
@@ -52,6 +53,7 @@ pub(crate) mod roles;
 mod run;
 mod search;
 mod shrink;
+mod starts;
 mod symptom;
 mod tally;
 pub mod test;

@@ -1,11 +1,12 @@
 //! The reports of code that differs, fails, panics, hangs or is flaky.
 
 use super::log::Action::{Append, Crash, Sync};
-use super::log::{Log, correct, fails_with, lossy, performing, steps, with_effect};
+use super::log::{Code, Log, correct, fails_with, lossy, performing, steps, with_effect};
 use crate::models::failure;
 use proofmark_testing::drive;
 use proofmark_testing::driver::Driver;
 use std::cell::Cell;
+use std::sync::Arc;
 use std::sync::atomic::{AtomicUsize, Ordering::Relaxed};
 use std::task::{Context, Poll, Waker};
 use std::time::{Duration, Instant};
@@ -194,4 +195,22 @@ fn flaky_code_fails_and_is_called_flaky() {
     let message = fails_with(often.threads(1), "Log diverges: the code panics in Crash");
     assert!(message.contains("The code is flaky: these steps failed in 5 of 10 repetitions."), "{message}");
     assert_eq!(steps(&message), ["Crash"]);
+}
+
+#[test]
+fn state_that_is_left_from_an_earlier_run_is_named() {
+    const REMARK: &str = "An earlier run passed these steps, but now they fail. If runs share a file";
+    for shared in [None, Some(Append)] {
+        // The code counts its creations or its appends for the whole process, and fails once there were many.
+        let count = Arc::new(AtomicUsize::new(0));
+        let creations = Arc::clone(&count);
+        let driver = with_effect(move |_, action| assert!(Some(action) != shared || count.fetch_add(1, Relaxed) < 3))
+            .create(move |_| {
+                assert!(shared.is_some() || creations.fetch_add(1, Relaxed) < 3);
+                Ok(Code::default())
+            });
+        let message = fails_with(driver.threads(1), "Log diverges: the code panics");
+        assert!(message.contains(REMARK), "{message}");
+    }
+    assert!(!fails_with(lossy(), "Log diverges").contains(REMARK));
 }

@@ -11,6 +11,7 @@ use super::journal::FatalCall;
 use super::plan::Plan;
 use super::record::{Call, Fatal};
 use super::run::{Context, Job, Mode};
+use super::starts::Starts;
 use super::{Link, shrink, test};
 use crate::driver::Coverage;
 use crate::internal::isolation::{Death, in_children};
@@ -116,7 +117,7 @@ fn explain(link: &Link, task: &Task) -> String {
     };
 
     let mut divergence = match task.phase {
-        Phase::Shrink => shrink::explain(&context, record, &()),
+        Phase::Shrink => shrink::explain(&context, record, &Starts::default(), &()),
         Phase::Repeat | Phase::Describe => Divergence::new(&context, &record),
     };
     if script.len() < task.found_steps {

@@ -8,6 +8,7 @@ use super::map::{Hop, Map};
 use super::plan::Plan;
 use super::record::{Pace, Record};
 use super::run::{Context, Finished, Job, Mode};
+use super::starts::Starts;
 use super::tally::{Tally, gaps};
 use super::workers::Control;
 use super::{Options, Outcome, Verdict, experiments, machine, shrink};
@@ -34,6 +35,7 @@ pub(super) fn search(context: &Arc<Context>, watch: &dyn Watch) -> Outcome {
         start: Instant::now(),
         rng: Rng::with_seed(options.seed),
         tally: Tally::new(context),
+        starts: Starts::default(),
         map: Arc::default(),
         learns: false,
         recent_jobs: Vec::new(),
@@ -88,6 +90,7 @@ struct Search<'a> {
     start: Instant,
     rng: Rng,
     tally: Tally<'a>,
+    starts: Starts,
     map: Arc<Map>,
     /// Whether runs are added to the map. A tour that is planned in advance needs none.
     learns: bool,
@@ -322,6 +325,7 @@ impl Search<'_> {
 
         for run in runs {
             self.tally.add(&run);
+            self.starts.add(&run.record);
             if self.learns && !run.is_off_tour && !self.is_map_full() {
                 Arc::make_mut(&mut self.map).learn(run.record.initial, &run.record.visits);
             }
@@ -394,7 +398,9 @@ impl Search<'_> {
     fn verdict(&mut self, ended: Result<(), Stop>) -> Verdict {
         let is_sample = self.options.sample.is_some();
         match ended {
-            Err(Stop::Failed(record)) => return shrink::explain(self.context, *record, self.watch).verdict(),
+            Err(Stop::Failed(record)) => {
+                return shrink::explain(self.context, *record, &self.starts, self.watch).verdict();
+            }
             Err(Stop::Interrupted) => return Verdict::Incomplete("it was interrupted".to_owned()),
             Err(Stop::Memory) => {
                 let limit = bytes(self.context.memory_limit());
@@ -414,7 +420,7 @@ impl Search<'_> {
         }
 
         if let Some(record) = self.undecided.take() {
-            return shrink::explain(self.context, record, self.watch).verdict();
+            return shrink::explain(self.context, record, &self.starts, self.watch).verdict();
         }
         if !is_sample && let Some(cut) = self.tour_cut {
             return Verdict::Incomplete(self.describe(cut));

@@ -8,6 +8,7 @@ use super::inbox::IN_THREAD;
 use super::plan::Plan;
 use super::record::{Cause, Pace, Record};
 use super::run::{Context, Job, Mode};
+use super::starts::Starts;
 use super::transcript::RUNTIME_ADVICE;
 use super::workers::{self, Control};
 use fastrand::Rng;
@@ -21,7 +22,7 @@ use std::sync::Arc;
 use std::time::{Duration, Instant};
 
 /// Returns the shortest run that it finds with the same kind of cause.
-pub(super) fn explain(context: &Arc<Context>, record: Record, watch: &dyn Watch) -> Divergence {
+pub(super) fn explain(context: &Arc<Context>, record: Record, starts: &Starts, watch: &dyn Watch) -> Divergence {
     if matches!(&record.cause, Some(Cause::Panic(text)) if text.starts_with(IN_THREAD)) {
         context.conditions().wait_for_threads = SHORT_WAIT;
     }
@@ -54,7 +55,13 @@ pub(super) fn explain(context: &Arc<Context>, record: Record, watch: &dyn Watch)
         divergence.remarks.push(CUT_SHORT.to_owned());
     }
     if !watch.interrupted() {
-        divergence.remarks.extend(repetition.or_else(|| shrinker.explain_pace()));
+        match repetition.or_else(|| shrinker.explain_pace()) {
+            Some(remark) => divergence.remarks.push(remark),
+            None if starts.has_passed(&shrinker.best) => {
+                divergence.remarks.push(format!("An earlier run passed these steps, but now they fail. {SHARING}"));
+            }
+            None => {}
+        }
     }
     if matches!(shrinker.best.cause, Some(Cause::Hang(_))) && is_within_tokio() {
         divergence.remarks.push(format!("`run` blocks the test's own tasks and timers. {RUNTIME_ADVICE}"));
