@@ -323,3 +323,20 @@ async fn waiting_for_the_runtime_of_a_tokio_test_is_explained() {
     let message = fails_with(driver.step_timeout(Duration::from_millis(100)), "Log diverges: the code hangs");
     assert!(message.contains("`run` blocks the test's own tasks and timers"), "{message}");
 }
+
+#[test]
+fn a_blocking_call_in_a_plain_closure_is_explained() {
+    let blocking = with_effect(|_, _| runtime().block_on(async {}));
+    let message = fails_with(on_tokio(blocking), "Log diverges: the code panics");
+    assert!(message.contains("All closures run inside the `runtime`"), "{message}");
+}
+
+#[test]
+fn a_timeout_names_the_paused_clock() {
+    let waiting = correct().agree_async(async |_, _| {
+        tokio::time::timeout(Duration::from_secs(1), std::future::pending::<()>()).await?;
+        Ok(())
+    });
+    let message = fails_with(on_tokio(waiting), "Log diverges: the code returns an error");
+    assert!(message.contains("remove `start_paused`"), "{message}");
+}

@@ -214,3 +214,10 @@ fn state_that_is_left_from_an_earlier_run_is_named() {
     }
     assert!(!fails_with(lossy(), "Log diverges").contains(REMARK));
 }
+
+#[test]
+fn unequal_values_with_the_same_text_are_explained() {
+    let driver = correct().agree(|_, model| model.equals("mean", f64::NAN, |_| f64::NAN));
+    let message = fails_with(driver, "Log diverges: `mean` disagrees");
+    assert!(message.contains("They may contain a NaN"), "{message}");
+}

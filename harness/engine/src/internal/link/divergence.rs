@@ -1,7 +1,7 @@
 //! A failed run, as text and as a file.
 
 use super::Verdict;
-use super::record::Record;
+use super::record::{Cause, Record};
 use super::run::Context;
 use super::transcript::{self, Failure, Rule, Transcript};
 use crate::internal::failure::behaviour;
@@ -45,6 +45,7 @@ impl Divergence {
         {
             remarks.push(OMITTED_VARIABLE.to_owned());
         }
+        remarks.extend(possible_cause_in_test(context, cause).map(str::to_owned));
         Self { transcript, failure, remarks, needs: Vec::new(), pinned_in: None }
     }
 
@@ -137,6 +138,26 @@ impl Divergence {
     }
 }
 
+/// Returns a remark about a failure that correct code can have too, because of the way in which it is tested.
+fn possible_cause_in_test(context: &Context, cause: &Cause) -> Option<&'static str> {
+    let has_runtime = context.link.code.runtime.is_some();
+    match cause {
+        Cause::Differs(mismatch) => {
+            let looks_equal = mismatch.candidates.iter().any(|(_, model)| model.as_ref() == Some(&mismatch.code));
+            looks_equal.then_some(SAME_TEXT)
+        }
+        Cause::Panic(text) if has_runtime && text.contains("from within a runtime") => Some(BLOCKING_CALL),
+        Cause::Error(text) if has_runtime && text.contains("Elapsed(") => Some(PAUSED_CLOCK),
+        _ => None,
+    }
+}
+
+const SAME_TEXT: &str = "The two values have the same `Debug` text, but are not `==`. They may contain a NaN, or a \
+    field that `Debug` omits. If that is intended, compare them with `allows`.";
+const BLOCKING_CALL: &str = "All closures run inside the `runtime`, also those that are not async. If one of them \
+    calls a blocking method, use its async form, or remove `runtime`.";
+const PAUSED_CLOCK: &str = "A paused clock jumps to the next timeout whenever all tasks wait, even for a thread or a \
+    socket. If the code waits for one of those, remove `start_paused` from the `runtime`.";
 const OMITTED_VARIABLE: &str = "The model's `==` omits a variable, so choices and internal steps that differ only there \
     count as one. If this comparison reads that variable, add it to `PartialEq` and `Hash`.";
 
