@@ -18,6 +18,7 @@ mod pins;
 mod process_ids;
 mod recorder;
 mod report;
+mod retries;
 mod search;
 mod shrink;
 mod states;

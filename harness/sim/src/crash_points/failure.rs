@@ -34,6 +34,8 @@ pub(super) enum Next {
     Compare,
     /// A few steps, and crashes in and after them.
     KeepWorking(Depth),
+    /// The interrupted action again, and a crash after it.
+    Retry,
     /// A crash at each point of the recovery.
     CrashAgain(Depth),
     /// A failure of each call of the recovery.
@@ -54,7 +56,7 @@ impl Next {
         match self {
             Self::KeepWorking(_) => Self::KeepWorking(Depth::Brief),
             Self::CrashAgain(_) => Self::CrashAgain(Depth::Brief),
-            Self::Compare | Self::FailCalls => self,
+            Self::Compare | Self::Retry | Self::FailCalls => self,
         }
     }
 }

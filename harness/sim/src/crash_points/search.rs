@@ -7,10 +7,12 @@
 use super::failure::{Crash, Depth, Failure, Next};
 use super::host::{Boot, Hosts, Recording, Trial};
 use super::recorder::{FIRST_ACTION, Place, Point, RecorderOptions};
+use super::retries::action_to_retry;
 use super::states::Effort;
 use super::{Coverage, Options};
 use crate::util::{hash, lock};
 use proofmark_check::AnyState;
+use proofmark_check::internal::debug_line;
 use proofmark_engine::internal::link::{Incarnation, Path, RecoveringLink, Rule, Stage, Start};
 use proofmark_scenario::search::find_first;
 use proofmark_scenario::{FaultKind, Rng};
@@ -134,7 +136,13 @@ impl Search<'_> {
         let effort = Effort { limit, has_single_losses: true, sample };
         let is_complete = match self.pass {
             Pass::Crashes => self.try_point(run, point, effort, Next::Compare)?,
-            Pass::LaterSteps => self.try_point(run, point, effort, Next::KeepWorking(Depth::Thorough))?,
+            Pass::LaterSteps => {
+                let is_complete = self.try_point(run, point, effort, Next::KeepWorking(Depth::Thorough))?;
+                if action_to_retry(run, point).is_some() {
+                    self.try_point(run, point, Effort::NONE, Next::Retry)?;
+                }
+                is_complete
+            }
             Pass::SecondCrashes => self.try_point(run, point, effort, Next::CrashAgain(Depth::Thorough))?,
             Pass::FailedCalls if place == Place::Idle => self.try_point(run, point, Effort::NONE, Next::FailCalls)?,
             Pass::ClockJumps if place == Place::Idle => {
@@ -183,7 +191,7 @@ impl Search<'_> {
         }
 
         // A kill differs from a crash that loses nothing only if a further crash follows.
-        if matches!(next, Next::KeepWorking(_) | Next::CrashAgain(_)) {
+        if matches!(next, Next::KeepWorking(_) | Next::Retry | Next::CrashAgain(_)) {
             try_state(None, next)?;
         }
         Ok(is_complete)
@@ -202,7 +210,8 @@ impl Search<'_> {
 
         let of_model = allowed.iter().map(hash).fold(0, u64::wrapping_add);
         let seed = hash((self.link.link().options.seed, disk.fingerprint(), durable, of_model, point.clock_ms));
-        let key = hash((seed, self.pass, crash.next));
+        let retried = if crash.next == Next::Retry { action_to_retry(&crash.recording, crash.point) } else { None };
+        let key = hash((seed, self.pass, crash.next, retried.map(|action| debug_line(action))));
         if self.has_passed(key) {
             return Ok(());
         }
@@ -223,7 +232,11 @@ impl Search<'_> {
             boot,
             options: RecorderOptions { records_points: crash.next != Next::Compare, ..RecorderOptions::default() },
         };
-        if let Err(mut stop) = self.try_recovery(&trial, crash.next) {
+        let result = match retried {
+            Some(action) => self.retry(&trial, action),
+            None => self.try_recovery(&trial, crash.next),
+        };
+        if let Err(mut stop) = result {
             if self.skips_as_known(key, &stop) {
                 return Ok(());
             }
@@ -250,16 +263,14 @@ impl Search<'_> {
         let mut points = (0..log.points.len()).filter(|&point| is_running(log.points[point].stage));
 
         match next {
-            Next::Compare => {}
+            Next::Compare | Next::Retry => {}
             Next::KeepWorking(Depth::Thorough) => {
                 for point in points.filter(|&point| log.points[point].stage >= FIRST_ACTION) {
                     self.try_second_point(&recovery, point, Depth::Brief)?;
                 }
             }
             Next::KeepWorking(Depth::Brief) => {
-                if let Some(last) = points.next_back() {
-                    self.try_point(&recovery, last, Effort::NONE, Next::Compare)?;
-                }
+                self.try_last_point(&recovery)?;
                 // A torn write may mix with what the recovery has left of an earlier one.
                 let is_sync_of_action = |&point: &usize| {
                     let Point { place, stage, .. } = log.points[point];
@@ -283,6 +294,15 @@ impl Search<'_> {
                     self.fail_call(&recovery, call, trial.incarnation.seed)?;
                 }
             }
+        }
+        Ok(())
+    }
+
+    /// Tries the last crash point before the code is dropped, with all or none of the unsynced changes.
+    pub(super) fn try_last_point(&self, recording: &Arc<Recording>) -> Result<(), Stop> {
+        let log = &recording.log;
+        if let Some(last) = log.points.iter().rposition(|point| log.stages[point.stage] != Stage::Drop) {
+            self.try_point(recording, last, Effort::NONE, Next::Compare)?;
         }
         Ok(())
     }

@@ -34,6 +34,26 @@ impl Model for Register {
     }
 }
 
+/// A value that can always change, so that no walk needs a compaction to go on.
+pub(super) struct Endless;
+
+impl Model for Endless {
+    type State = u8;
+    type Action = Action;
+
+    fn init_states(&self) -> Vec<u8> {
+        vec![0]
+    }
+
+    fn actions(&self, _: &u8, actions: &mut Vec<Action>) {
+        actions.extend([Action::Set(1), Action::Set(2), Action::Compact]);
+    }
+
+    fn next_state(&self, value: &u8, action: Action) -> Option<u8> {
+        Register.next_state(value, action)
+    }
+}
+
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Bug {
     NoSync,
@@ -43,6 +63,7 @@ pub(super) enum Bug {
     NoChecksum,
     TornTailKept,
     RepairInPlace,
+    TemporaryFileKept,
     SyncErrorIgnored,
     SyncRetried,
     ShortWriteIgnored,
@@ -111,7 +132,10 @@ impl Log {
 
     /// Replaces the log by one with a single record.
     fn compact(&mut self) -> Result<()> {
-        let mut file = File::create("/new")?;
+        let mut file = match self.bug {
+            Some(Bug::TemporaryFileKept) => File::create_new("/new")?,
+            _ => File::create("/new")?,
+        };
         file.write_all(&[self.value, !self.value])?;
         if self.bug == Some(Bug::RenameBeforeSync) {
             fs::rename("/new", "/log")?;

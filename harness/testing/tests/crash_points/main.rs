@@ -10,7 +10,7 @@ mod stores;
 mod threads;
 mod warnings;
 
-use log::{Action, Bug, Log, Register};
+use log::{Action, Bug, Endless, Log, Register};
 use proofmark_testing::crash_points::{CrashTest, Reopen};
 use proofmark_testing::drive;
 use proofmark_testing::driver::Driver;
@@ -126,6 +126,18 @@ fn no_sync_is_advised_for_a_torn_write() {
 #[test]
 fn recovered_code_must_keep_later_writes() {
     fails(with_bug(Bug::TornTailKept), &["after 2 crashes", "`reopen`", "Set(", "The disk loses nothing"]);
+}
+
+#[test]
+fn an_interrupted_action_that_changes_no_state_is_repeated() {
+    let test = drive!(Endless)
+        .create(|_| Ok(Log::open(Some(Bug::TemporaryFileKept))?))
+        .perform(|log, action, _| Ok(log.perform(action)?))
+        .agree(|log, model| model.equals("value", log.value, |value| *value))
+        .walk_steps(0)
+        .reopen(|| Ok(Log::open(Some(Bug::TemporaryFileKept))?));
+    let parts = ["after a crash, the code returns an error in Compact", "AlreadyExists", "create /new", "`reopen`"];
+    fails(test.without([FaultKind::TornWrite]), &parts);
 }
 
 #[test]
