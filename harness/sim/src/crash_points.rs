@@ -144,6 +144,7 @@ impl<M, C> CrashTest<M, C> {
     /// - A crash loses a new directory that was synced, if its parent was not.
     /// - `stat` or the listing of a directory fails.
     /// - A second call fails while the code handles an error.
+    /// - A call fails in the recovery from an interrupted action.
     /// - A change or a sync is slow, so that the sleeps and timeouts of other threads end first.
     /// - The wall clock is set back during a crash.
     pub fn all_faults(mut self) -> Self {

@@ -48,6 +48,32 @@ impl Search<'_> {
         Ok(())
     }
 
+    /// Repeats a recovery with each fault of each call in `reopen`. Further steps and a crash follow.
+    pub(super) fn fail_repair(&self, recovery: &Recording) -> Result<(), Stop> {
+        let calls = &recovery.log.calls;
+        for (call, logged) in calls.iter().enumerate().take_while(|(_, logged)| logged.stage == 0) {
+            if is_poll(logged, &calls[..call]) {
+                continue;
+            }
+            for fault in self.options.faults.of_call(call, &logged.call) {
+                let mut trial = recovery.trial.clone();
+                trial.incarnation.keeps_working = true;
+                trial.options.fault = Some(fault);
+                match self.record(&trial) {
+                    Err(stop) if self.skips_as_known(hash(("repair", trial.incarnation.seed, fault)), &stop) => {}
+                    result => self.try_last_point(&result?)?,
+                }
+            }
+        }
+        Ok(())
+    }
+
+    /// Returns the effort for a sync that comes before or after a failed call.
+    pub(super) fn few_tears(&self) -> Effort {
+        let share = self.options.states_per_point.div_ceil(16);
+        Effort { limit: share, has_single_losses: false, sample: share }
+    }
+
     /// Runs a trial with a fault, and crashes at each later point. Returns `None` if it ends with a known failure.
     fn try_fault(&self, mut trial: Trial, fault: Fault, key: u64) -> Result<Option<Arc<Recording>>, Stop> {
         trial.options.fault = Some(fault);
@@ -57,8 +83,7 @@ impl Search<'_> {
         };
 
         // After an error, a write may go to the only intact copy. That shows only if the write is torn.
-        let share = self.options.states_per_point.div_ceil(16);
-        let tears = Effort { limit: share, has_single_losses: false, sample: share };
+        let tears = self.few_tears();
         let last_fault = fault.second_call.unwrap_or(fault.call);
         for (index, point) in failed.log.points.iter().enumerate().filter(|(_, point)| point.calls > last_fault) {
             let (effort, next) = match point.place {

@@ -40,6 +40,8 @@ pub(super) enum Next {
     CrashAgain(Depth),
     /// A failure of each call of the recovery.
     FailCalls,
+    /// A failure of each call of `reopen`, which may have to repair what an interrupted action has left.
+    FailRepair,
 }
 
 /// The number of second crashes that follow a first one.
@@ -56,7 +58,7 @@ impl Next {
         match self {
             Self::KeepWorking(_) => Self::KeepWorking(Depth::Brief),
             Self::CrashAgain(_) => Self::CrashAgain(Depth::Brief),
-            Self::Compare | Self::Retry | Self::FailCalls => self,
+            Self::Compare | Self::Retry | Self::FailCalls | Self::FailRepair => self,
         }
     }
 }

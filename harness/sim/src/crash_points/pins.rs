@@ -2,7 +2,7 @@
 //!
 //! The explanation in a saved failure has a line for each optional fault that it has needed.
 
-use super::failure::{Crash, Failure};
+use super::failure::{Crash, Failure, Next};
 use super::faults::{Faults, KINDS, is_lookup};
 use crate::kernel::fs::call::CallKind;
 use proofmark_engine::internal::link::Link;
@@ -21,7 +21,7 @@ pub(super) fn needs(failure: &Failure) -> Vec<String> {
             lines.push(NEEDS_RARE.to_owned());
         }
     }
-    if failure.crashes.iter().any(loses_synced_directory) {
+    if failure.crashes.iter().any(|crash| crash.next == Next::FailRepair || loses_synced_directory(crash)) {
         lines.push(NEEDS_RARE.to_owned());
     }
     if failure.has_slow_call() {

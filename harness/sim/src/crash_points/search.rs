@@ -145,6 +145,9 @@ impl Search<'_> {
             }
             Pass::SecondCrashes => self.try_point(run, point, effort, Next::CrashAgain(Depth::Thorough))?,
             Pass::FailedCalls if place == Place::Idle => self.try_point(run, point, Effort::NONE, Next::FailCalls)?,
+            Pass::FailedCalls if place == Place::BeforeSync && self.options.faults.has_rare => {
+                self.try_point(run, point, self.few_tears(), Next::FailRepair)?
+            }
             Pass::ClockJumps if place == Place::Idle => {
                 self.try_point(run, point, Effort::NONE, Next::KeepWorking(Depth::Thorough))?
             }
@@ -294,6 +297,7 @@ impl Search<'_> {
                     self.fail_call(&recovery, call, trial.incarnation.seed)?;
                 }
             }
+            Next::FailRepair => self.fail_repair(&recovery)?,
         }
         Ok(())
     }

@@ -68,6 +68,7 @@ pub(super) enum Bug {
     SyncRetried,
     ShortWriteIgnored,
     ReadErrorIgnored,
+    RepairErrorIgnored,
     WorksAfterError,
 }
 
@@ -93,6 +94,7 @@ impl Log {
             match bug {
                 Some(Bug::TornTailKept) => {}
                 Some(Bug::RepairInPlace) => fs::write("/log", records.concat())?,
+                Some(Bug::RepairErrorIgnored) => _ = file.set_len(2 * records.len() as u64),
                 _ => file.set_len(2 * records.len() as u64)?,
             }
         }

@@ -155,6 +155,14 @@ fn each_call_fails_once() {
 }
 
 #[test]
+fn a_call_can_fail_in_the_repair_of_a_torn_record() {
+    let test = with_bug(Bug::RepairErrorIgnored).all_faults().without([FaultKind::FullDisk, FaultKind::DiscardingSync]);
+    let report = fails(test, &["after a failed call and 2 crashes", "`reopen`", "resize /log", "fails with EIO"]);
+    let pin = report.lines().find_map(|line| line.strip_prefix("saved as: ")).unwrap();
+    assert!(fs::read_to_string(pin).unwrap().contains("It needs `all_faults()`."));
+}
+
+#[test]
 fn a_failed_sync_discards_data_only_on_request() {
     assert!(with_bug(Bug::SyncRetried).run().failed_calls > 0);
     fails(with_bug(Bug::SyncRetried).all_faults(), &["fails with EIO, and discards the data"]);
