@@ -38,6 +38,8 @@ pub(super) enum Next {
     Retry,
     /// A crash at each point of the recovery.
     CrashAgain(Depth),
+    /// A run for each chance to overtake a thread before the first action.
+    Overtake,
     /// A failure of each call of the recovery.
     FailCalls,
     /// A failure of each call of `reopen`, which may have to repair what an interrupted action has left.
@@ -58,7 +60,7 @@ impl Next {
         match self {
             Self::KeepWorking(_) => Self::KeepWorking(Depth::Brief),
             Self::CrashAgain(_) => Self::CrashAgain(Depth::Brief),
-            Self::Compare | Self::Retry | Self::FailCalls | Self::FailRepair => self,
+            Self::Compare | Self::Retry | Self::Overtake | Self::FailCalls | Self::FailRepair => self,
         }
     }
 }
@@ -83,9 +85,9 @@ impl Failure {
         !self.has_failed_call() && self.overtaking().is_none() && !self.has_clock_jump()
     }
 
-    /// Returns the call of the first incarnation at which a thread was overtaken.
+    /// Returns the call at which a thread was overtaken.
     pub(super) fn overtaking(&self) -> Option<&Chance> {
-        self.recordings().next()?.overtaking()
+        self.recordings().find_map(|recording| recording.overtaking())
     }
 
     /// Returns whether the wall clock was set back in the first crash.

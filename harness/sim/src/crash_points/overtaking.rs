@@ -4,8 +4,8 @@
 //! other threads wait for the one that writes has no such chance, and costs nothing here.
 
 use super::failure::Next;
-use super::host::Recording;
-use super::recorder::Place;
+use super::host::{Recording, Trial};
+use super::recorder::{Chance, FIRST_ACTION, Place};
 use super::search::{Search, Stop};
 use super::states::Effort;
 use crate::kernel::fs::call::Delay;
@@ -22,9 +22,6 @@ impl Search<'_> {
         prefixes: &[u64],
     ) -> Result<(), Stop> {
         let chance = &run.log.chances[index];
-        if chance.delay == Delay::Slow && !self.options.faults.includes(FaultKind::SlowDisk) {
-            return Ok(());
-        }
         let last_stage = (chance.stage + LATER_STAGES).min(prefixes.len() - 1);
         let key = hash(("overtaking", prefixes[last_stage], index));
         if last_stage < first_stage || self.has_passed(key) {
@@ -33,6 +30,27 @@ impl Search<'_> {
 
         let mut trial = run.trial.clone();
         trial.incarnation.actions = run.actions_until(last_stage);
+        self.take_chance(trial, index, chance, key)
+    }
+
+    /// Repeats a recovery for each of its chances before the first action, and lets further steps follow. A thread that
+    /// cleans up after a restart has no work in a run of the tour.
+    pub(super) fn overtake_recovery(&self, recovery: &Recording) -> Result<(), Stop> {
+        let chances = recovery.log.chances.iter().take_while(|chance| chance.stage < FIRST_ACTION);
+        for (index, chance) in chances.enumerate() {
+            let mut trial = recovery.trial.clone();
+            trial.incarnation.keeps_working = true;
+            let key = hash(("overtaking in a recovery", trial.incarnation.seed, index));
+            self.take_chance(trial, index, chance, key)?;
+        }
+        Ok(())
+    }
+
+    /// Runs a trial in which a thread is overtaken at the chance with this index, and crashes at each later point.
+    fn take_chance(&self, mut trial: Trial, index: usize, chance: &Chance, key: u64) -> Result<(), Stop> {
+        if chance.delay == Delay::Slow && !self.options.faults.includes(FaultKind::SlowDisk) {
+            return Ok(());
+        }
         trial.options.overtaking = Some(index);
         let overtaken = match self.record(&trial) {
             Err(stop) if self.skips_as_known(key, &stop) => return Ok(()),

@@ -108,7 +108,7 @@ impl Search<'_> {
         };
 
         if self.pass == Pass::Overtaking {
-            return each(run.log.chances.len(), &|chance| self.overtake(run, chance, first_stage, &prefixes));
+            each(run.log.chances.len(), &|chance| self.overtake(run, chance, first_stage, &prefixes))?;
         }
         if self.pass == Pass::FailedCalls {
             each(run.log.calls.len(), &|call| match run.log.calls[call].stage {
@@ -144,6 +144,7 @@ impl Search<'_> {
                 is_complete
             }
             Pass::SecondCrashes => self.try_point(run, point, effort, Next::CrashAgain(Depth::Thorough))?,
+            Pass::Overtaking if place == Place::Idle => self.try_point(run, point, Effort::NONE, Next::Overtake)?,
             Pass::FailedCalls if place == Place::Idle => self.try_point(run, point, Effort::NONE, Next::FailCalls)?,
             Pass::FailedCalls if place == Place::BeforeSync && self.options.faults.has_rare => {
                 self.try_point(run, point, self.few_tears(), Next::FailRepair)?
@@ -292,6 +293,7 @@ impl Search<'_> {
                     self.try_second_point(&recovery, point, depth)?;
                 }
             }
+            Next::Overtake => self.overtake_recovery(&recovery)?,
             Next::FailCalls => {
                 for call in (0..log.calls.len()).filter(|&call| is_running(log.calls[call].stage)) {
                     self.fail_call(&recovery, call, trial.incarnation.seed)?;

@@ -1,7 +1,7 @@
 //! Stores with threads of their own. The value is the length of a file.
 
 use crate::report::fails;
-use crate::stores::{Byte, Store, sync, test_of};
+use crate::stores::{Byte, Store, load, replace, sync, test_of};
 use proofmark_testing::sim::FaultKind;
 use std::fs::{self, File};
 use std::io::{Error, Result};
@@ -87,6 +87,31 @@ fn a_thread_overtakes_the_caller() {
         }))
     };
     fails(test_of(Byte(1), open), &["a thread is about to change /length", "fsync /length", "resize /length"]);
+}
+
+#[test]
+fn a_thread_that_cleans_up_after_a_restart_is_overtaken() {
+    // Each value needs a file. The cleanup removes that of the other value, without excluding new writes.
+    let open = || {
+        let value = load("/current")?;
+        let unused = format!("/value-{}", 3 - value);
+        if value > 0 {
+            fs::metadata(format!("/value-{value}"))?;
+            thread::spawn(move || {
+                if load("/current")? == value {
+                    fs::remove_file(unused)?;
+                }
+                Reply::Ok(())
+            });
+        }
+        Ok(Store::new(value, |value| {
+            File::create(format!("/value-{value}"))?;
+            sync("/")?;
+            replace("/current", value)
+        }))
+    };
+    let test = test_of(Byte(2), open).without([FaultKind::TornWrite, FaultKind::FailingDisk, FaultKind::FullDisk]);
+    fails(test, &["after a switch of threads and 2 crashes", "`reopen`", "a thread is about to change /value-"]);
 }
 
 #[test]
