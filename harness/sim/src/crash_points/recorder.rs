@@ -141,10 +141,14 @@ impl Recorder {
         allowed.push(states);
     }
 
-    /// Notes the panic of a thread, unless it follows an injected error.
+    /// Notes the panic of a thread, unless it follows an injected error, or the drop has closed its channel.
     pub(super) fn note_panic(&self, message: String) {
         if !self.has_failed {
             let mut log = lock(&self.log);
+            // Many workers end that way when their owner is dropped.
+            if log.stages.last() == Some(&Stage::Drop) && CHANNEL_ERRORS.iter().any(|name| message.contains(name)) {
+                return;
+            }
             let stage = log.stages.len().saturating_sub(1);
             log.panics_of_threads.push((stage, message));
         }
@@ -245,3 +249,5 @@ pub(super) fn only_reads(call: &Call) -> bool {
 
 /// Index of the stage that follows the opening of the code and its comparison.
 pub(super) const FIRST_ACTION: usize = 2;
+/// The errors of closed channels, as `unwrap` prints them. A driver excuses the same during the drop.
+const CHANNEL_ERRORS: [&str; 4] = ["RecvError", "SendError", "Disconnected", "Closed"];

@@ -75,6 +75,33 @@ fn harmless_work_may_be_overtaken() {
 }
 
 #[test]
+fn a_worker_may_panic_at_the_channel_that_the_drop_closes() {
+    struct Worker(Option<(Sender<()>, thread::JoinHandle<()>)>);
+    impl Drop for Worker {
+        fn drop(&mut self) {
+            let (requests, thread) = self.0.take().unwrap();
+            drop(requests);
+            _ = thread.join();
+        }
+    }
+
+    let test = |work: fn(Receiver<()>)| {
+        let open = move || {
+            let (requests, queue) = mpsc::channel();
+            let worker = Worker(Some((requests, thread::spawn(move || work(queue)))));
+            Ok(Store::new(load("/value")?, move |value| {
+                // The closure owns the worker.
+                std::hint::black_box(&worker);
+                replace("/value", value)
+            }))
+        };
+        test_of(Byte(1), open).without([FaultKind::TornWrite, FaultKind::FailingDisk, FaultKind::FullDisk])
+    };
+    assert!(test(|queue| queue.recv().unwrap()).run().states > 0);
+    fails(test(|queue| assert!(queue.recv().is_ok(), "no request")), &["the code panics in `drop`", "no request"]);
+}
+
+#[test]
 fn a_thread_overtakes_the_caller() {
     // The sync does not wait for the change that it is meant for.
     let open = || {
