@@ -1,7 +1,7 @@
 //! Runs the passes over the tour, and turns their verdict into a panic.
 
 use super::failure::Failure;
-use super::host::{Boot, Hosts};
+use super::host::{Boot, Hosts, Trial};
 use super::report::{self, Numbers};
 use super::search::{Pass, Search, Stop};
 use super::{Coverage, Options, advice, pins, process_ids, shrink};
@@ -70,6 +70,7 @@ pub(super) fn run(mut link: Link, recovery: Recovery, options: &Options) -> Cove
             progress: Progress::default(),
             notices_loss: false,
             changed_runs: 0,
+            passed: None,
             runs: outcome.paths.len(),
             finished_runs: 0,
         };
@@ -95,6 +96,8 @@ struct Test<'a> {
     notices_loss: bool,
     /// Number of runs of the tour in which the code made other choices when they were repeated.
     changed_runs: usize,
+    /// The latest run without faults that has passed.
+    passed: Option<Trial>,
 }
 
 impl Test<'_> {
@@ -229,6 +232,7 @@ impl Test<'_> {
                 }
 
                 let run = self.search.record_path(path)?;
+                self.passed = Some(run.trial.clone());
                 if pass == Pass::Crashes && !self.search.is_hurried {
                     self.changed_runs += usize::from(run.actions_until(usize::MAX).len() < path.actions.len());
                     self.notices_loss = self.notices_loss || self.search.notices_loss(&run)?;
@@ -282,11 +286,27 @@ impl Test<'_> {
         Coverage { reservations, ..tally.coverage.clone() }
     }
 
+    /// Returns whether a run that has passed now has the same error or panic each time, which its files cannot explain.
+    fn has_spread(&mut self, failure: &Failure) -> bool {
+        let Some(passed) = &self.passed else { return false };
+        let symptom = failure.symptom();
+        self.search.deadline = None;
+        let fails_too = |_| match self.search.record(passed) {
+            Err(Stop::Failed(other)) => other.symptom().details == symptom.details,
+            _ => false,
+        };
+        matches!(symptom.rule, Rule::NoError | Rule::NoPanic) && (0..REPETITIONS).all(fails_too)
+    }
+
     /// Shrinks and saves a failure, and returns its report.
     fn explain(&mut self, failure: Failure) -> String {
         let Symptom { summary, details, .. } = failure.symptom();
-        if let Some(text) = statics::explain(&format!("{summary}\n{}", details.join("\n"))) {
+        let text = format!("{summary}\n{}", details.join("\n"));
+        if let Some(text) = statics::explain(&text) {
             return format!("is incomplete: {text}");
+        }
+        if self.has_spread(&failure) {
+            return format!("is incomplete: {text}\n{SHARED_STATE}");
         }
 
         let search = &mut self.search;
@@ -335,6 +355,11 @@ fn label(pass: Pass) -> &'static str {
 const PASSES_WITH_ERRORS: [Pass; 2] = [Pass::Overtaking, Pass::FailedCalls];
 const SAME_PROCESS_ID: &str = "The process ID stayed the same, since with a new one the code fails on intact files. \
     If it has a lock file with that ID, keep the ID out of the test's paths.";
+/// Number of times that a run must fail, since nondeterministic code may do so by chance.
+const REPETITIONS: usize = 4;
+const SHARED_STATE: &str = "A run without faults has passed before, and now fails in the same way. So an earlier run \
+    has left something in a `static` or a captured variable, such as a lock that a panic has poisoned.\n\
+    A real restart would clear that. Reset it in `create` and `reopen`, as with `clear_poison`, and set `threads(1)`.";
 const UNDECIDED: &str = "it skipped crash points at which the model cannot restart, or has left its boundary";
 const UNDECIDED_ADVICE: &str = "Enable a restart in every state, also after a restart";
 const BLIND: &str = "it would also pass if a crash lost all changes since `create`\n\

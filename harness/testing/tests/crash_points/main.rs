@@ -16,7 +16,7 @@ use proofmark_testing::drive;
 use proofmark_testing::driver::Driver;
 use proofmark_testing::sim::{Durability, FaultKind};
 use report::fails;
-use std::sync::{OnceLock, mpsc};
+use std::sync::{Mutex, OnceLock, mpsc};
 use std::time::{Duration, Instant};
 use std::{fs, thread};
 use warnings::warns;
@@ -64,6 +64,20 @@ fn the_second_initialisation_of_a_static_is_incomplete() {
         .perform(|log, action, _| Ok(log.perform(action)?))
         .agree(|log, model| model.equals("value", log.value, |value| *value));
     assert!(!fails(creating.reopen(open), &parts).contains("diverges"));
+}
+
+#[test]
+fn a_static_lock_that_an_allowed_panic_has_poisoned_is_incomplete() {
+    static WRITER: Mutex<()> = Mutex::new(());
+    let test = without_perform(None)
+        .perform(|log, action, _| {
+            let _writer = WRITER.lock().unwrap();
+            log.perform(action).unwrap();
+            Ok(())
+        })
+        .threads(1)
+        .reopen(|| Ok(Log::open(None)?));
+    fails(test.without([FaultKind::TornWrite]), &["is incomplete: ", "PoisonError", "`static`", "`clear_poison`"]);
 }
 
 #[test]
