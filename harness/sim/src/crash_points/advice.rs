@@ -1,7 +1,7 @@
 //! Says what would have prevented a failure, and which setting applies if the code does not promise to survive it.
 
 use super::failure::{Crash, Failure};
-use super::host::Recording;
+use super::host::{DOWNTIME_MS, Recording};
 use super::recorder::{FIRST_ACTION, Place, RecorderOptions};
 use super::report::{Numbers, stage_name};
 use super::search::Search;
@@ -19,6 +19,8 @@ pub(super) fn advise(search: &Search<'_>, shrunk: &Shrunk, numbers: &Numbers) ->
         lines.extend(callers(search, recording, call, numbers.of(index, call)));
     } else if failure.has_clock_jump() {
         lines.push(CLOCK_JUMP.to_owned());
+    } else if needs_downtime(search, failure) {
+        lines.push(DOWNTIME.to_owned());
     } else if let Some(index) = failure.crashes.iter().rposition(|crash| !crash.losses().is_empty()) {
         lines.extend(about_loss(search, shrunk, index, numbers));
     } else if failure.is_clean_restart() {
@@ -38,6 +40,22 @@ pub(super) fn advise(search: &Search<'_>, shrunk: &Shrunk, numbers: &Numbers) ->
     }
     lines.extend(settings(search, failure).into_iter().map(str::to_owned));
     lines
+}
+
+/// Returns whether the recovered code disagrees only because time has passed since the crash.
+fn needs_downtime(search: &Search<'_>, failure: &Failure) -> bool {
+    let loses_nothing = failure.crashes.iter().all(|crash| crash.losses().is_empty());
+    if failure.crashes.is_empty() || !loses_nothing || failure.symptom().rule != Rule::Agreement {
+        return false;
+    }
+
+    let passes = |downtime_ms| {
+        let mut trial = failure.last.trial.clone();
+        trial.boot.clock_ms = trial.boot.clock_ms - DOWNTIME_MS + downtime_ms;
+        search.hosts.record(&search.link, &trial).ended.symptom.is_none()
+    };
+    // The time also decides the order of threads and listings, so one pair of runs may differ by chance.
+    (1..=PAIRS_OF_RUNS).all(|extra_ms| passes(extra_ms) && !passes(DOWNTIME_MS + extra_ms))
 }
 
 /// Says where a sync would have kept the first file or directory of which a crash loses something.
@@ -178,6 +196,9 @@ const CLEAN_RESTART: &str = "No fault is needed. `reopen` must use the same path
                              the files, as that of a temporary directory does.";
 const CLOCK_JUMP: &str =
     "If the code may rely on a wall clock that never goes back, add `without([FaultKind::WallClockJump])`.";
+const DOWNTIME: &str = "A restart takes a second, and the code passes if it takes less. If something expires \
+    meanwhile, give it a much longer lifetime in the test, or let it expire in the model's `restart`.";
+const PAIRS_OF_RUNS: u64 = 5;
 const OVERTAKEN: &str = "A thread that relies on the overtaken call must wait until that has returned.";
 const AFTER_DEATH: &str = "An abort or an exit runs no destructors. If the code then holds a lock or an entry in a \
                            `static`, let it panic in this test instead.";

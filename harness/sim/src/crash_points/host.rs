@@ -319,7 +319,7 @@ fn shared(seed: u64) -> Arc<Shared> {
 
 const HOST: usize = 0;
 /// Time between a crash and the next start.
-const DOWNTIME_MS: u64 = 1_000;
+pub(super) const DOWNTIME_MS: u64 = 1_000;
 /// Time before `create` to which the wall clock is set back. Correct code may wait until the clock has caught up, so
 /// this time is short.
 const BEFORE_CREATION_MS: u64 = 10_000;
