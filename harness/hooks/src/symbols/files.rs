@@ -243,6 +243,7 @@ fn as_stat(Status { device, inode, length, time }: Status) -> libc::stat {
     let length = length.unwrap_or(0);
     (stat.st_size, stat.st_blocks, stat.st_blksize) = (length as _, length.div_ceil(512) as _, 4096);
     [stat.st_atime, stat.st_mtime, stat.st_ctime] = [time.as_secs() as _; 3];
+    [stat.st_atime_nsec, stat.st_mtime_nsec, stat.st_ctime_nsec] = [time.subsec_nanos().into(); 3];
     stat
 }
 
@@ -257,6 +258,7 @@ fn as_statx(status: Status) -> libc::statx {
     (statx.stx_size, statx.stx_blocks, statx.stx_blksize) = (stat.st_size as _, stat.st_blocks as _, 4096);
     for time in [&mut statx.stx_atime, &mut statx.stx_btime, &mut statx.stx_ctime, &mut statx.stx_mtime] {
         time.tv_sec = stat.st_mtime;
+        time.tv_nsec = status.time.subsec_nanos();
     }
     statx
 }

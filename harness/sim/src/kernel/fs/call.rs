@@ -135,6 +135,7 @@ impl Device<'_> {
         }
         let clock_ms = self.state.clock.elapsed_ms(self.now_ms);
         if let Some(observer) = &mut self.observer {
+            self.state.disk.wall_time = self.state.clock.wall_time(self.now_ms, self.faults, self.host);
             return observer.begin_call(call, &mut self.state.disk, clock_ms);
         }
         if call.kind == CallKind::Open {

@@ -14,6 +14,7 @@ use super::blocking::Open;
 use super::call::SyncScope;
 use super::contents::Contents;
 use super::real::Underlay;
+use crate::kernel::clock;
 use mirrors::{Mirror, Store};
 use proofmark_disk::{Before, Settings, Stamp};
 use std::collections::{BTreeMap, BTreeSet};
@@ -63,6 +64,8 @@ pub(crate) struct Disk {
     pub(crate) syncs_origins: bool,
     /// The stores through mappings that an observer has not taken yet; `None` if there is no observer.
     pub(crate) stores: Option<Vec<Store>>,
+    /// The time since 1970 that changes get. It advances only if there is an observer, since saved plans depend on it.
+    pub(super) wall_time: Duration,
 }
 
 /// The identity of a file or a directory.
@@ -84,6 +87,8 @@ struct Node {
     unwritten: Unwritten,
     /// The path under which it got its latest name.
     path: Arc<Path>,
+    /// The time of the latest change of its contents or its entries. No crash undoes it.
+    modified: Duration,
 }
 
 /// The number of a directory, and a name in it.
@@ -106,6 +111,7 @@ impl Disk {
             caches_discards: false,
             syncs_origins: true,
             stores: None,
+            wall_time: clock::START,
         }
     }
 
@@ -124,6 +130,11 @@ impl Disk {
         self.nodes.get(&number).map_or(1, |node| node.links)
     }
 
+    /// Returns the time at which a file or a directory was last modified, since 1970.
+    pub(crate) fn modified(&self, number: u64) -> Duration {
+        self.nodes.get(&number).map_or(clock::START, |node| node.modified)
+    }
+
     pub(super) fn contents(&self, number: u64) -> io::Result<&Contents> {
         Ok(self.nodes.get(&number).and_then(|node| node.contents.as_ref()).ok_or(ErrorKind::IsADirectory)?)
     }
@@ -134,6 +145,7 @@ impl Disk {
         let before = Before { length: contents.len(), bytes: &contents.stored(range.clone()) };
         contents.write(offset, bytes);
         self.mark_dirty(file, &range);
+        self.mark_modified(file);
         self.update_mirror(file, range.clone())?;
         if is_direct {
             self.model.write_direct(file, range, before);
@@ -152,6 +164,7 @@ impl Disk {
         if length < before.length {
             self.mark_dirty(file, &(length..u64::MAX));
         }
+        self.mark_modified(file);
         self.model.resize(file, length, before);
         self.update_mirror(file, 0..0)
     }
@@ -163,6 +176,7 @@ impl Disk {
         let end = if extends { range.end } else { 0 };
         contents.resize(length.max(end));
         contents.reserve(range);
+        self.mark_modified(file);
         self.model.allocate(file, end, length);
         self.update_mirror(file, 0..0)
     }
@@ -173,6 +187,7 @@ impl Disk {
         let before = Before { length: contents.len(), bytes: &contents.stored(range.clone()) };
         contents.write(range.start, &vec![0; before.bytes.len()]);
         self.mark_dirty(file, &range);
+        self.mark_modified(file);
         self.model.punch(file, range.clone(), before);
         self.update_mirror(file, range)
     }
@@ -262,6 +277,12 @@ impl Disk {
     fn mark_dirty(&mut self, file: u64, range: &Range<u64>) {
         if let Some(node) = self.nodes.get_mut(&file) {
             node.unwritten.mark_dirty(range);
+        }
+    }
+
+    fn mark_modified(&mut self, number: u64) {
+        if let Some(node) = self.nodes.get_mut(&number) {
+            node.modified = self.wall_time;
         }
     }
 

@@ -9,7 +9,7 @@ use crate::kernel::fs::disk::Inode;
 use crate::kernel::fs::{self};
 use crate::kernel::threads::{overtaking, polling};
 use crate::kernel::world;
-use crate::kernel::{clock, preemption, threads};
+use crate::kernel::{preemption, threads};
 use proofmark_hooks::internal::{FileDetails, FileFlags};
 use proofmark_hooks::{At, Change, Descriptors, Files, OpenFlags, Outcome, Status, Transfer};
 use proofmark_scenario::FaultKind;
@@ -337,8 +337,9 @@ pub(super) fn touch(inode: Inode) {
 fn status(host: usize, inode: Inode) -> Status {
     let device = world::with(|world| world.hosts[host].descriptors.device).unsigned_abs().into();
     let length = world::with(|world| world.hosts[host].disk.length(inode));
+    let time = world::with(|world| world.hosts[host].disk.modified(inode.number));
     // Some programs take the number 0 for a missing file.
-    Status { device, inode: inode.number + 1, length, time: clock::START }
+    Status { device, inode: inode.number + 1, length, time }
 }
 
 /// The unit of the offsets and lengths of `O_DIRECT`.

@@ -47,6 +47,7 @@ impl Disk {
             caches_discards: false,
             syncs_origins: self.syncs_origins,
             stores: None,
+            wall_time: self.wall_time,
         };
         fork.record_closes();
         fork.handles.clear();

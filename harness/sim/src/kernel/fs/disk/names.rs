@@ -4,6 +4,7 @@
 
 use super::unwritten::Unwritten;
 use super::{Disk, Inode, Name, Node, ROOT};
+use crate::kernel::clock;
 use crate::kernel::fs::contents::Contents;
 use proofmark_disk::{NameChange, Object};
 use std::ffi::{OsStr, OsString};
@@ -96,6 +97,10 @@ impl Disk {
                 self.underlay.only_read.remove(&object.id);
             }
             self.set_entry((name.directory, name.name.clone()), after.map(Inode::from));
+            self.mark_modified(name.directory);
+        }
+        if let NameChange::Create { object, .. } = &change {
+            self.mark_modified(object.id);
         }
         if let Some(number) = unlinked_by(&change) {
             self.release_if_unused(number);
@@ -131,7 +136,14 @@ impl Disk {
         let path: Arc<Path> = self.latest_path(name.0).join(&name.1).into();
         let node = self.nodes.entry(inode.number).or_insert_with(|| {
             let contents = if inode.is_directory { None } else { Some(Contents::default()) };
-            Node { contents, links: 0, discards: 0, unwritten: Unwritten::default(), path: Arc::clone(&path) }
+            Node {
+                contents,
+                links: 0,
+                discards: 0,
+                unwritten: Unwritten::default(),
+                path: Arc::clone(&path),
+                modified: clock::START,
+            }
         });
         node.links += 1;
         node.path = path;
