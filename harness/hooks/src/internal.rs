@@ -61,6 +61,12 @@ pub trait FileDetails {
     fn is_simulated(&self, at: At<'_>, changes: bool) -> bool;
     /// Returns the number of names of an inode on the caller's disk.
     fn links(&self, inode: u64) -> u64;
+    /// Returns the permission bits of an inode on the caller's disk, unless they have never been set.
+    fn mode(&self, inode: u64) -> Option<u32>;
+    /// Sets the permission bits at a simulated path.
+    fn set_mode(&self, at: At<'_>, mode: u32);
+    /// Sets the permission bits of an open file. Without `replaces`, it keeps those that have been set.
+    fn set_mode_of(&self, descriptor: i32, mode: u32, replaces: bool);
     /// Returns the flags of a descriptor, or `None` unless it is that of a file.
     fn flags(&self, descriptor: i32) -> Option<FileFlags>;
     /// Sets the flags that `F_SETFL` can change.

@@ -1,18 +1,19 @@
 //! Changes the names in directories.
 
 use super::fence::changes::check_change;
+use super::files::UMASK;
 use super::pointers::Text;
-use super::{fail, refuse, set_attribute, status, system, unsupported};
+use super::{fail, linux, refuse, set_attribute, status, system, unsupported};
 use crate::{Change, Escape, Status};
 use libc::{AT_FDCWD, c_int, c_uint, off_t};
 
 hooks! {
-    fn mkdir(path: Text<'_>, _mode: c_uint) -> c_int {
-        change(AT_FDCWD, path, Change::CreateDirectory)
+    fn mkdir(path: Text<'_>, mode: c_uint) -> c_int {
+        change_with_mode(AT_FDCWD, path, Change::CreateDirectory, mode & !UMASK)
     }
 
-    fn mkdirat(directory: c_int, path: Text<'_>, _mode: c_uint) -> c_int {
-        change(directory, path, Change::CreateDirectory)
+    fn mkdirat(directory: c_int, path: Text<'_>, mode: c_uint) -> c_int {
+        change_with_mode(directory, path, Change::CreateDirectory, mode & !UMASK)
     }
 
     fn rmdir(path: Text<'_>) -> c_int {
@@ -77,7 +78,11 @@ hooks! {
         change(AT_FDCWD, path, Change::Resize(length.try_into().ok()?))
     }
 
-    fn chmod | utime | utimes(path: Text<'_>, _value: usize) -> c_int {
+    fn chmod(path: Text<'_>, mode: c_uint) -> c_int {
+        change_with_mode(AT_FDCWD, path, Change::Attributes, mode)
+    }
+
+    fn utime | utimes(path: Text<'_>, _value: usize) -> c_int {
         change(AT_FDCWD, path, Change::Attributes)
     }
 
@@ -89,8 +94,11 @@ hooks! {
         change_attributes("fchownat", directory, path, flags)
     }
 
-    fn fchmodat(directory: c_int, path: Text<'_>, _value: usize, flags: c_int) -> c_int {
-        change_attributes("fchmodat", directory, path, flags)
+    fn fchmodat(directory: c_int, path: Text<'_>, mode: c_uint, flags: c_int) -> c_int {
+        if path.at(directory).is_none() {
+            return change_attributes("fchmodat", directory, path, flags);
+        }
+        change_with_mode(directory, path, Change::Attributes, mode)
     }
 
     fn utimensat(directory: c_int, path: Text<'_>, _times: usize, flags: c_int) -> c_int {
@@ -103,6 +111,17 @@ fn change_attributes(call: &'static str, directory: c_int, path: Text<'_>, flags
         return set_attribute(call, directory);
     }
     change(directory, path, Change::Attributes)
+}
+
+/// Makes a change, and then sets the mode if that has succeeded on a simulated disk.
+fn change_with_mode(directory: c_int, path: Text<'_>, kind: Change<'_>, mode: c_uint) -> Option<c_int> {
+    let result = change(directory, path, kind)?;
+    if result == 0
+        && let Some((linux, at)) = linux().zip(path.at(directory))
+    {
+        linux.set_mode(at, mode);
+    }
+    Some(result)
 }
 
 fn change(directory: c_int, path: Text<'_>, change: Change<'_>) -> Option<c_int> {

@@ -11,18 +11,18 @@ use std::io::{self, ErrorKind, SeekFrom};
 use std::os::unix::ffi::OsStrExt;
 
 hooks! {
-    fn open | open64 | __open_2 | __open64_2(path: Text<'_>, flags: c_int, _mode: c_uint) -> c_int {
-        open_at(AT_FDCWD, path, flags).map(value)
+    fn open | open64 | __open_2 | __open64_2(path: Text<'_>, flags: c_int, mode: c_uint) -> c_int {
+        open_with_mode(AT_FDCWD, path, flags, mode)
     }
 
     fn openat | openat64 | __openat_2 | __openat64_2(
-        directory: c_int, path: Text<'_>, flags: c_int, _mode: c_uint
+        directory: c_int, path: Text<'_>, flags: c_int, mode: c_uint
     ) -> c_int {
-        open_at(directory, path, flags).map(value)
+        open_with_mode(directory, path, flags, mode)
     }
 
-    fn creat | creat64(path: Text<'_>, _mode: c_uint) -> c_int {
-        open_at(AT_FDCWD, path, libc::O_WRONLY | libc::O_CREAT | libc::O_TRUNC).map(value)
+    fn creat | creat64(path: Text<'_>, mode: c_uint) -> c_int {
+        open_with_mode(AT_FDCWD, path, libc::O_WRONLY | libc::O_CREAT | libc::O_TRUNC, mode)
     }
 
     // The buffer of a stream would outlive its process.
@@ -158,7 +158,8 @@ hooks! {
         Some(status(system.lock(descriptor, is_exclusive, operation & libc::LOCK_NB == 0)))
     }
 
-    fn fchmod(descriptor: c_int, _mode: c_uint) -> c_int {
+    fn fchmod(descriptor: c_int, mode: c_uint) -> c_int {
+        set_mode_of(descriptor, mode, true);
         set_attribute("fchmod", descriptor)
     }
 
@@ -180,6 +181,23 @@ hooks! {
 
 unsafe extern "C" {
     fn canonicalize_file_name(path: Text<'_>) -> *mut c_char;
+}
+
+/// Like [`open_at`], and gives a new file its mode.
+fn open_with_mode(directory: c_int, path: Text<'_>, flags: c_int, mode: c_uint) -> Option<c_int> {
+    let opened = open_at(directory, path, flags)?;
+    if flags & libc::O_CREAT != 0
+        && let Ok(descriptor) = opened
+    {
+        set_mode_of(descriptor, mode & !UMASK, false);
+    }
+    Some(value(opened))
+}
+
+fn set_mode_of(descriptor: c_int, mode: c_uint, replaces: bool) {
+    if let Some(linux) = owner(descriptor).and_then(System::linux) {
+        linux.set_mode_of(descriptor, mode, replaces);
+    }
 }
 
 /// Opens a simulated file or directory, or refuses to open a real one.
@@ -239,7 +257,8 @@ fn as_stat(Status { device, inode, length, time }: Status) -> libc::stat {
     stat.st_dev = device;
     stat.st_ino = inode;
     stat.st_nlink = linux().map_or(1, |linux| linux.links(inode)) as _;
-    stat.st_mode = if length.is_some() { libc::S_IFREG | 0o644 } else { libc::S_IFDIR | 0o755 };
+    let (kind, default_mode) = if length.is_some() { (libc::S_IFREG, 0o644) } else { (libc::S_IFDIR, 0o755) };
+    stat.st_mode = kind | linux().and_then(|linux| linux.mode(inode)).unwrap_or(default_mode);
     let length = length.unwrap_or(0);
     (stat.st_size, stat.st_blocks, stat.st_blksize) = (length as _, length.div_ceil(512) as _, 4096);
     [stat.st_atime, stat.st_mtime, stat.st_ctime] = [time.as_secs() as _; 3];
@@ -274,3 +293,6 @@ fn file_system() -> libc::statfs {
     [statfs.f_blocks, statfs.f_bfree, statfs.f_bavail, statfs.f_files, statfs.f_ffree] = [BLOCKS; 5];
     statfs
 }
+
+/// The `umask` of each simulated process.
+pub(super) const UMASK: c_uint = 0o022;

@@ -89,6 +89,8 @@ struct Node {
     path: Arc<Path>,
     /// The time of the latest change of its contents or its entries. No crash undoes it.
     modified: Duration,
+    /// The permission bits, once a hook has set them. They restrict nothing, and no crash undoes them.
+    mode: Option<u32>,
 }
 
 /// The number of a directory, and a name in it.
@@ -133,6 +135,16 @@ impl Disk {
     /// Returns the time at which a file or a directory was last modified, since 1970.
     pub(crate) fn modified(&self, number: u64) -> Duration {
         self.nodes.get(&number).map_or(clock::START, |node| node.modified)
+    }
+
+    pub(crate) fn mode(&self, number: u64) -> Option<u32> {
+        self.nodes.get(&number)?.mode
+    }
+
+    pub(crate) fn set_mode(&mut self, number: u64, mode: u32) {
+        if let Some(node) = self.nodes.get_mut(&number) {
+            node.mode = Some(mode & PERMISSION_BITS);
+        }
     }
 
     pub(super) fn contents(&self, number: u64) -> io::Result<&Contents> {
@@ -367,3 +379,4 @@ pub(super) const ROOT: Inode = Inode { number: 0, is_directory: true };
 pub(super) const LONGEST_FILE: u64 = 1 << 30;
 /// Without this limit, a program that never syncs its directories would take quadratic time.
 const MAX_SCANNED_NAMES: usize = 1_000;
+const PERMISSION_BITS: u32 = 0o7777;

@@ -176,6 +176,27 @@ impl FileDetails for Kernel {
         world::with(|world| world.hosts[host].disk.links(number))
     }
 
+    fn mode(&self, inode: u64) -> Option<u32> {
+        let (Some(Ok(host)), Some(number)) = (host(), inode.checked_sub(1)) else { return None };
+        world::with(|world| world.hosts[host].disk.mode(number))
+    }
+
+    fn set_mode(&self, at: At<'_>, mode: u32) {
+        if let Ok(inode) = paths::absolute(at).and_then(|path| blocking::find(&path)) {
+            world::with_host(|world, host| world.hosts[host].disk.set_mode(inode.number, mode));
+        }
+    }
+
+    fn set_mode_of(&self, descriptor: i32, mode: u32, replaces: bool) {
+        let Ok((host, file)) = find_file(descriptor) else { return };
+        world::with(|world| {
+            let disk = &mut world.hosts[host].disk;
+            if replaces || disk.mode(file.inode().number).is_none() {
+                disk.set_mode(file.inode().number, mode);
+            }
+        });
+    }
+
     fn flags(&self, descriptor: i32) -> Option<FileFlags> {
         let (_, Object::File(open)) = find(descriptor).ok()? else { return None };
         let flags = OpenFlags { append: open.file.appends(), ..open.flags };

@@ -143,6 +143,7 @@ impl Disk {
                 unwritten: Unwritten::default(),
                 path: Arc::clone(&path),
                 modified: clock::START,
+                mode: None,
             }
         });
         node.links += 1;
