@@ -63,6 +63,7 @@ mod workers;
 
 pub use catcher::Catcher;
 pub use divergence::{Divergence, KIND};
+pub use inbox::is_channel_error;
 pub use incarnation::{Ended, Incarnation, RecoveringLink, Start};
 pub use machine::{Machine, Path, Stage};
 pub use pin::Replay;

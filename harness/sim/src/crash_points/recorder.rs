@@ -5,7 +5,7 @@ use crate::kernel::fs::call::{Access, Call, CallFault, CallKind, Delay, DiskObse
 use crate::kernel::fs::disk::Disk;
 use crate::util::lock;
 use proofmark_check::AnyState;
-use proofmark_engine::internal::link::Stage;
+use proofmark_engine::internal::link::{Stage, is_channel_error};
 use proofmark_scenario::FaultKind;
 use std::backtrace::Backtrace;
 use std::mem::take;
@@ -145,8 +145,7 @@ impl Recorder {
     pub(super) fn note_panic(&self, message: String) {
         if !self.has_failed {
             let mut log = lock(&self.log);
-            // Many workers end that way when their owner is dropped.
-            if log.stages.last() == Some(&Stage::Drop) && CHANNEL_ERRORS.iter().any(|name| message.contains(name)) {
+            if log.stages.last() == Some(&Stage::Drop) && is_channel_error(&message) {
                 return;
             }
             let stage = log.stages.len().saturating_sub(1);
@@ -249,5 +248,3 @@ pub(super) fn only_reads(call: &Call) -> bool {
 
 /// Index of the stage that follows the opening of the code and its comparison.
 pub(super) const FIRST_ACTION: usize = 2;
-/// The errors of closed channels, as `unwrap` prints them. A driver excuses the same during the drop.
-const CHANNEL_ERRORS: [&str; 4] = ["RecvError", "SendError", "Disconnected", "Closed"];

@@ -129,7 +129,7 @@ impl Inbox {
         let aborts = self.policy.aborts || !can_unwind(panic);
         let is_shutdown = origin == Origin::Thread && self.is_closing.load(Relaxed);
         if is_shutdown && !aborts {
-            if CHANNEL_ERRORS.iter().any(|name| message.contains(name)) {
+            if is_channel_error(&message) {
                 return;
             }
             if POSSIBLE_CHANNEL_ERRORS.iter().any(|name| message.contains(name)) {
@@ -241,6 +241,11 @@ pub(super) fn is_at_closed_channel(message: &str) -> bool {
 
 pub(super) fn message_of(payload: &(dyn Any + Send)) -> &str {
     panic_text(payload).unwrap_or("a panic without a text")
+}
+
+/// Returns whether a panic's message has the error of a closed channel. Many workers end so when their owner is dropped.
+pub fn is_channel_error(message: &str) -> bool {
+    CHANNEL_ERRORS.iter().any(|name| message.contains(name))
 }
 
 /// Reads the field from the `Debug` text, since its method is unstable. If that text changes, a panic that aborts is
