@@ -200,24 +200,3 @@ fn leaks_are_found() {
     );
     fails(test().operation("forget", |_, _| mem::forget(loom::sync::Arc::new(0))), &["leaks: Arc leaked"]);
 }
-
-#[test]
-fn a_pass_says_if_no_second_thread_has_reached_a_guarded_value() {
-    let test = |calls| {
-        Threads::loom(|| std::sync::Arc::new((AtomicUsize::new(0), Value::new(0))))
-            .role("user", 2, |object| (object.clone(), false))
-            .without_drop()
-            .operation("enter", |(object, has_entered), _| {
-                object.0.fetch_add(1, SeqCst);
-                *has_entered = true;
-            })
-            .when(|(_, has_entered)| !has_entered)
-            .operation("read", |(object, _), _| object.1.get())
-            .when(|(_, has_entered)| *has_entered)
-            .max_calls(calls)
-            .preemptions(1)
-    };
-    let reservation = "`max_calls` is too low for a second thread to use the `Value` of `user.read`";
-    assert!(test(3).run().to_string().contains(reservation));
-    assert!(!test(4).run().to_string().contains(reservation));
-}

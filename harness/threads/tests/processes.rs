@@ -1,10 +1,12 @@
 //! Tests of a test program's output and temporary files.
 
 use crate::histories::counter;
+use loom::sync::atomic::AtomicUsize;
 use proofmark_threads::{Threads, Value};
 use std::cell::RefCell;
 use std::process::Command;
-use std::sync::Mutex;
+use std::sync::atomic::Ordering::SeqCst;
+use std::sync::{Arc, Mutex};
 use std::{env, thread};
 
 /// Returns the command that runs the current test again, with [`INNER`] set.
@@ -47,6 +49,29 @@ fn a_statement_without_effect_is_named() {
         counter().random_scenarios(10, 1).run();
     };
     assert_warnings(checks, &["last `nonblocking_form` of `wait` is used", "only to `drop`", "fewer than 2 calls"]);
+}
+
+#[test]
+fn a_pass_says_if_no_second_thread_has_reached_a_guarded_value() {
+    let checks = || {
+        let test = |calls| {
+            Threads::loom(|| Arc::new((AtomicUsize::new(0), Value::new(0))))
+                .role("user", 2, |object| (object.clone(), false))
+                .without_drop()
+                .operation("enter", |(object, has_entered), _| {
+                    object.0.fetch_add(1, SeqCst);
+                    *has_entered = true;
+                })
+                .when(|(_, has_entered)| !has_entered)
+                .operation("read", |(object, _), _| object.1.get())
+                .when(|(_, has_entered)| *has_entered)
+                .max_calls(calls)
+                .preemptions(1)
+        };
+        test(3).run();
+        test(4).run();
+    };
+    assert_warnings(checks, &["`max_calls` is too low for a second thread to use the `Value` of `user.read`"]);
 }
 
 #[test]

@@ -1,6 +1,6 @@
 //! The reports of code that differs, fails, panics, hangs or is flaky.
 
-use super::log::Action::{Append, Crash, Sync};
+use super::log::Action::{Append, Crash, Sync, Truncate};
 use super::log::{Code, Log, correct, fails_with, lossy, performing, steps, with_effect};
 use crate::models::failure;
 use proofmark_testing::drive;
@@ -209,6 +209,8 @@ fn state_that_is_left_from_an_earlier_run_is_named() {
                 assert!(shared.is_some() || creations.fetch_add(1, Relaxed) < 3);
                 Ok(Code::default())
             });
+        // So each run starts with an append.
+        let driver = driver.exclude(|action| matches!(action, Crash | Truncate));
         let message = fails_with(driver.threads(1), "Log diverges: the code panics");
         assert!(message.contains(REMARK), "{message}");
     }
