@@ -28,7 +28,7 @@ pub(crate) struct Exploration {
     pub interrupted: BTreeSet<usize>,
     /// The calls that have used a `Value` that lives both before and after them.
     pub value_users: BTreeSet<usize>,
-    /// Those of them in whose execution another thread has also used such a value.
+    /// The calls that have used such a value in the same execution as another thread.
     pub value_sharers: BTreeSet<usize>,
     pub has_lower_bound: bool,
     pub has_yielded: bool,

@@ -52,7 +52,7 @@ pub(crate) struct Report {
     pub interrupted: BTreeSet<usize>,
     /// The operations that have used a `Value` that lives both before and after the call.
     pub value_users: BTreeSet<usize>,
-    /// Those of them in whose interleaving another thread has also used such a value.
+    /// The operations that have used such a value in the same interleaving as another thread.
     pub value_sharers: BTreeSet<usize>,
     /// Whether the bound on preemptions was lowered to 1.
     pub has_lower_bound: bool,
