@@ -78,7 +78,7 @@ skip() {
 
 # Lists the checks that only .ci/deep runs, except those that a test reports itself.
 skip_deep_checks() {
-    skip "openraft 0.10, and 0.9 with other features, are only compiled; \`.ci/deep openraft\` and \`recorders\` test them"
+    skip "the recorders for raft-rs and openraft are only linted; \`.ci/deep recorders\` and \`openraft\` test them"
     skip "the simulator with tokio_unstable; \`.ci/deep simulator\` tests it"
     skip "each user's project built alone, and its doc tests; \`.ci/deep projects\` runs them"
     skip "that links miss the mutants that do not name them; \`.ci/deep verify\` checks it"
@@ -202,11 +202,6 @@ in_workspace() {
     local workspace=$1 command=$2
     shift 2
     CARGO_TARGET_DIR="$PWD/target/others" cargo "$command" --manifest-path "$workspace/Cargo.toml" "$@"
-}
-
-# Tests the whole workspace `recorders` in one build. Its example enables the feature `storage-v2` of openraft 0.9.
-test_recorders() {
-    in_workspace recorders test --workspace "$@"
 }
 
 # The features of openraft change it for the whole build, so clippy runs with none and with all of them.
