@@ -185,6 +185,13 @@ impl<M: Checkable, C: 'static> Driver<M, C> {
         self
     }
 
+    /// Counts an error for a forbidden action as a refusal only if its `Debug` text contains this one, or that of
+    /// another call. By default every error counts, also one that the test's own code returns.
+    pub fn refuses_with(mut self, text: &str) -> Self {
+        self.link.code.refusals.expected.push(text.to_owned());
+        self
+    }
+
     /// Selects actions that are also requested where the model lists them, but has no next state. They must then succeed
     /// and change nothing. An `ActorModel` treats a message that its actor ignores in this way.
     pub fn try_ignored(self, actions: impl Fn(&M::Action) -> bool + Send + Sync + 'static) -> Self {

@@ -23,6 +23,7 @@ mod search;
 mod shrink;
 mod states;
 mod test;
+mod timers;
 
 pub use coverage::Coverage;
 
@@ -147,8 +148,13 @@ impl<M, C> CrashTest<M, C> {
     /// - A call fails in the recovery from an interrupted action.
     /// - A change or a sync is slow, so that the sleeps and timeouts of other threads end first.
     /// - The wall clock is set back during a crash.
+    /// - The caller repeats a change that a kill has interrupted.
+    /// - The caller pauses for up to ten minutes, so that the code's timers fire.
+    ///
+    /// The code's values are then also compared after it has returned an error.
     pub fn all_faults(mut self) -> Self {
         self.options.faults.has_rare = true;
+        self.recovery.compares_after_errors = true;
         self
     }
 
@@ -162,6 +168,7 @@ impl<M, C> CrashTest<M, C> {
     /// | `DiscardingSync` | A failed sync leaves its data for the next one. |
     /// | `SlowDisk` | No time passes during a change or a sync. |
     /// | `WallClockJump` | The wall clock is never set back. |
+    /// | `PauseClient` | No time passes between two actions. |
     ///
     /// # Panics
     /// For any other kind.

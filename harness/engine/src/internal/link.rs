@@ -49,6 +49,7 @@ mod pin;
 mod plan;
 mod record;
 mod recovery;
+mod refusals;
 pub(crate) mod roles;
 mod run;
 mod search;
@@ -148,11 +149,20 @@ pub struct Outcome {
     pub model: Option<(Judgement, Comparison)>,
     /// The pins that have passed, and on a [`Machine`] also the other runs.
     pub paths: Vec<Path>,
+    /// Whether the model's `==` is known to omit a variable.
+    pub omits_variables: bool,
 }
 
 impl Outcome {
     fn without_search(verdict: Verdict) -> Self {
-        Self { verdict, coverage: Coverage::default(), weaknesses: Vec::new(), model: None, paths: Vec::new() }
+        Self {
+            verdict,
+            coverage: Coverage::default(),
+            weaknesses: Vec::new(),
+            model: None,
+            paths: Vec::new(),
+            omits_variables: false,
+        }
     }
 }
 
@@ -241,7 +251,8 @@ impl Link {
         }
 
         let context = Context::new(self, graph, model_cut.is_some());
-        let Outcome { mut verdict, mut coverage, mut weaknesses, paths: runs, .. } = search::search(&context, watch);
+        let Outcome { mut verdict, mut coverage, mut weaknesses, paths: runs, omits_variables, .. } =
+            search::search(&context, watch);
         paths.extend(runs);
         coverage.reservations.extend(pin_reservations);
         match &model {
@@ -260,7 +271,7 @@ impl Link {
                 coverage.reservations.push(reason);
             }
         }
-        Ok(Outcome { verdict, coverage, weaknesses, model, paths })
+        Ok(Outcome { verdict, coverage, weaknesses, model, paths, omits_variables })
     }
 
     /// Repeats a saved failure.

@@ -106,6 +106,12 @@ fn settings(search: &Search<'_>, failure: &Failure) -> Vec<&'static str> {
         lines.push("If the code or the test may rely on a fast disk, add `without([FaultKind::SlowDisk])`.");
     }
 
+    if failure.has_pause() {
+        lines.push(
+            "If the model does not allow for expiry or other timed work, add `without([FaultKind::PauseClient])`.",
+        );
+    }
+
     let tears_sector = |crash: &Crash| crash.state.as_ref().is_some_and(|state| crash.space.tears_sector(state));
     if !search.options.atomic_sectors && failure.crashes.iter().any(tears_sector) {
         lines.push("If the code may rely on a disk that never tears a sector, add `atomic_sectors(true)`.");
@@ -116,7 +122,7 @@ fn settings(search: &Search<'_>, failure: &Failure) -> Vec<&'static str> {
         let mut later = crash.recording.log.stages[..=crash.point().stage].iter().skip(first_error);
         later.any(|stage| matches!(stage, Stage::Perform(_)))
     };
-    if failure.crashes.iter().any(has_continued) {
+    if failure.differs_after_error() || failure.crashes.iter().any(has_continued) {
         lines.push("If callers must open the code again after an error, add `stop_after_errors()`.");
     }
 

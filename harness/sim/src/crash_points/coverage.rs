@@ -25,6 +25,8 @@ pub struct Coverage {
     pub failed_calls: usize,
     /// Number of states from which the code has recovered after those.
     pub failed_call_states: usize,
+    /// Number of pauses of the caller in which the code has changed its files.
+    pub pauses: usize,
     /// Sentences about what was not tested.
     pub reservations: Vec<String>,
 }
@@ -55,6 +57,9 @@ impl Display for Coverage {
         if self.failed_calls > 0 {
             let calls = plural(self.failed_calls, "failed call", "failed calls");
             write!(f, "\n  and from {} after {calls}", states(self.failed_call_states))?;
+        }
+        if self.pauses > 0 {
+            write!(f, "\n  and in {} in which a timer changed files", plural(self.pauses, "pause", "pauses"))?;
         }
 
         for reservation in &self.reservations {

@@ -5,7 +5,7 @@ use super::recorder::{Chance, Point};
 use crate::kernel::fs::disk::Loss;
 use proofmark_check::AnyAction;
 use proofmark_disk::{CrashStates, State};
-use proofmark_engine::internal::link::{Path, Stage, Start, Symptom};
+use proofmark_engine::internal::link::{Path, Rule, Stage, Start, Symptom};
 use std::sync::Arc;
 
 pub(super) struct Failure {
@@ -34,8 +34,10 @@ pub(super) enum Next {
     Compare,
     /// A few steps, and crashes in and after them.
     KeepWorking(Depth),
-    /// The interrupted action again, and a crash after it.
+    /// The interrupted action again, which changes nothing in the model, and a crash after it.
     Retry,
+    /// The same for an action that changes the model's state.
+    RetryChange,
     /// A crash at each point of the recovery.
     CrashAgain(Depth),
     /// A run for each chance to overtake a thread before the first action.
@@ -60,7 +62,9 @@ impl Next {
         match self {
             Self::KeepWorking(_) => Self::KeepWorking(Depth::Brief),
             Self::CrashAgain(_) => Self::CrashAgain(Depth::Brief),
-            Self::Compare | Self::Retry | Self::Overtake | Self::FailCalls | Self::FailRepair => self,
+            Self::Compare | Self::Retry | Self::RetryChange | Self::Overtake | Self::FailCalls | Self::FailRepair => {
+                self
+            }
         }
     }
 }
@@ -82,7 +86,7 @@ impl Failure {
     }
 
     pub(super) fn has_only_crashes(&self) -> bool {
-        !self.has_failed_call() && self.overtaking().is_none() && !self.has_clock_jump()
+        !self.has_failed_call() && self.overtaking().is_none() && !self.has_clock_jump() && !self.has_pause()
     }
 
     /// Returns the call at which a thread was overtaken.
@@ -93,6 +97,15 @@ impl Failure {
     /// Returns whether the wall clock was set back in the first crash.
     pub(super) fn has_clock_jump(&self) -> bool {
         self.last.trial.boot.set_back_ms > 0
+    }
+
+    pub(super) fn has_pause(&self) -> bool {
+        self.recordings().any(|recording| recording.trial.incarnation.pauses)
+    }
+
+    /// Returns whether a value is wrong in the same process that has returned an injected error.
+    pub(super) fn differs_after_error(&self) -> bool {
+        self.symptom().rule == Rule::Agreement && !self.last.ended.errors.is_empty()
     }
 
     pub(super) fn has_slow_call(&self) -> bool {
@@ -117,6 +130,7 @@ impl Failure {
             unreachable!("the first incarnation creates the code")
         };
         let stage = first.failed_call().map_or(stage, |call| first.log.calls[call].stage);
+        let stage = first.log.stages.iter().take(stage).position(|it| *it == Stage::Pause).unwrap_or(stage);
         Path { initial: initial.clone(), actions: first.actions_until(stage), is_pinned: false }
     }
 }

@@ -28,7 +28,10 @@ pub(super) struct Fault {
 impl Faults {
     /// Returns whether one of the [`KINDS`] is injected.
     pub(super) fn includes(&self, kind: FaultKind) -> bool {
-        let is_rare = matches!(kind, FaultKind::DiscardingSync | FaultKind::SlowDisk | FaultKind::WallClockJump);
+        let is_rare = matches!(
+            kind,
+            FaultKind::DiscardingSync | FaultKind::SlowDisk | FaultKind::WallClockJump | FaultKind::PauseClient
+        );
         !self.excluded.contains(&kind) && (self.has_rare || !is_rare)
     }
 
@@ -85,11 +88,12 @@ pub(super) fn effect(kind: FaultKind, call: &Call, disk: &Disk) -> CallFault {
     }
 }
 
-pub(super) const KINDS: [FaultKind; 6] = [
+pub(super) const KINDS: [FaultKind; 7] = [
     FaultKind::TornWrite,
     FaultKind::FailingDisk,
     FaultKind::FullDisk,
     FaultKind::DiscardingSync,
     FaultKind::SlowDisk,
     FaultKind::WallClockJump,
+    FaultKind::PauseClient,
 ];

@@ -4,6 +4,7 @@
 
 use super::Options;
 use super::recorder::{Log, Recorder, RecorderOptions};
+use super::timers::{Activity, Pause};
 use crate::campaign::simulation::Simulation;
 use crate::faults::aiming::Aiming;
 use crate::kernel::fence::TestFence;
@@ -250,6 +251,18 @@ impl Machine for Hosts {
 
     fn set_background(&self, is_in_background: bool) {
         with_recorder(|recorder| recorder.is_in_background = is_in_background);
+    }
+
+    fn sleep(&self) -> bool {
+        let (clock_ms, stamp, turns) =
+            world::with(|world| (world.clock_ms(HOST), world.hosts[HOST].disk.stamp(), world.threading.turns));
+        let next = with_recorder(|recorder| {
+            let now = Activity { clock_ms, stamp, calls: recorder.calls(), turns };
+            recorder.pause.get_or_insert_with(|| Pause::new(now)).next_sleep(now)
+        });
+        let Some(time) = next else { return false };
+        threads::sleep(HOST, time);
+        true
     }
 
     fn has_failed(&self) -> bool {

@@ -21,7 +21,8 @@ pub(super) fn needs(failure: &Failure) -> Vec<String> {
             lines.push(NEEDS_RARE.to_owned());
         }
     }
-    if failure.crashes.iter().any(|crash| crash.next == Next::FailRepair || loses_synced_directory(crash)) {
+    let is_rare = |crash: &Crash| matches!(crash.next, Next::FailRepair | Next::RetryChange);
+    if failure.differs_after_error() || failure.crashes.iter().any(|it| is_rare(it) || loses_synced_directory(it)) {
         lines.push(NEEDS_RARE.to_owned());
     }
     if failure.has_slow_call() {
@@ -29,6 +30,9 @@ pub(super) fn needs(failure: &Failure) -> Vec<String> {
     }
     if failure.has_clock_jump() {
         lines.push(needs_kind(FaultKind::WallClockJump));
+    }
+    if failure.has_pause() {
+        lines.push(needs_kind(FaultKind::PauseClient));
     }
     lines.dedup();
     lines

@@ -1,6 +1,7 @@
 //! Records the calls and the crash points of an incarnation, and injects its faults.
 
 use super::faults::{Fault, applies, effect};
+use super::timers::Pause;
 use crate::kernel::fs::call::{Access, Call, CallFault, CallKind, Delay, DiskObserver};
 use crate::kernel::fs::disk::Disk;
 use crate::util::lock;
@@ -23,6 +24,8 @@ pub(super) struct Recorder {
     pub(super) has_failed: bool,
     /// Whether the code's threads run between two actions.
     pub(super) is_in_background: bool,
+    /// The pause of the caller, once it has begun.
+    pub(super) pause: Option<Pause>,
 }
 
 /// The things that a recorder is to do.
@@ -98,7 +101,12 @@ pub(super) enum Place {
 
 impl Recorder {
     pub(super) fn new(log: Arc<Mutex<Log>>, options: RecorderOptions) -> Self {
-        Self { log, options, is_full: false, has_failed: false, is_in_background: false }
+        Self { log, options, is_full: false, has_failed: false, is_in_background: false, pause: None }
+    }
+
+    /// Returns the number of calls so far.
+    pub(super) fn calls(&self) -> usize {
+        lock(&self.log).calls.len()
     }
 
     /// Ends the current stage and begins the next. Returns the number of stages.

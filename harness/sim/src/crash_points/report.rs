@@ -53,6 +53,9 @@ pub(super) fn headline(failure: &Failure) -> String {
     if failure.has_clock_jump() {
         causes.push("a jump of the clock".to_owned());
     }
+    if failure.has_pause() {
+        causes.push("a pause of the caller".to_owned());
+    }
     match failure.crashes.len() {
         0 => {}
         1 if failure.is_clean_restart() => causes.push("a clean restart".to_owned()),
@@ -131,6 +134,7 @@ pub(super) fn stage_name(recording: &Recording, stage: usize) -> String {
     match (recording.log.stages.get(stage), &recording.trial.incarnation.start) {
         (Some(Stage::Perform(action)), _) => abridge(&debug_line(action), MAX_CHARACTERS),
         (Some(Stage::Agree), _) => "`agree`, or a thread of the code".to_owned(),
+        (Some(Stage::Pause), _) => "the pause".to_owned(),
         (Some(Stage::Drop), _) => "`drop`".to_owned(),
         (Some(Stage::Open) | None, Start::Create(_)) => "`create`".to_owned(),
         (Some(Stage::Open) | None, Start::Reopen(_)) => "`reopen`".to_owned(),
@@ -177,6 +181,7 @@ fn add_crash(lines: &mut Vec<String>, crash: &Crash, number: impl Fn(usize) -> u
         Place::BeforeChange | Place::BeforeSync => format!("before `{}`", crash.recording.log.calls[point.calls].call),
         Place::BeforeReturn => "before it returns".to_owned(),
         Place::Idle if crash.follows_death() => "after the code has ended its process".to_owned(),
+        Place::Idle if crash.recording.log.stages[point.stage] == Stage::Pause => "after the pause".to_owned(),
         Place::Idle => "after it has returned".to_owned(),
     };
 

@@ -1,23 +1,48 @@
 //! Repeats an interrupted action after the recovery.
 //!
 //! The further steps after a crash prefer actions that change the model's state. So they omit one such as a compaction,
-//! which is the only one that meets the files that its interrupted attempt has left.
+//! which is the only one that meets the files that its interrupted attempt has left. They also omit a change that the
+//! recovered code already shows. After a kill, that change may be unsynced, and a retry may report it as done.
 
+use super::failure::{Crash, Next};
 use super::host::{Recording, Trial};
 use super::recorder::Place;
 use super::search::{Search, Stop};
+use super::states::Effort;
 use proofmark_check::AnyAction;
 use proofmark_engine::internal::link::Stage;
+use std::sync::Arc;
 
 impl Search<'_> {
-    /// Performs an action right after a recovery, and also after further steps, which may leave it less to write.
-    pub(super) fn retry(&self, trial: &Trial, action: &AnyAction) -> Result<(), Stop> {
-        let mut working = trial.clone();
-        working.incarnation.keeps_working = true;
-        working.options.records_points = false;
-        let further_steps = self.record(&working)?.actions_until(usize::MAX);
+    /// Crashes at a point of the tour, and repeats the action that this interrupts.
+    pub(super) fn try_retries(&self, run: &Arc<Recording>, point: usize) -> Result<(), Stop> {
+        let Some((stage, _)) = interrupted_action(run, point) else { return Ok(()) };
+        let allowed = &run.ended.allowed;
+        if allowed[stage] == allowed[stage - 1] {
+            return self.try_point(run, point, Effort::NONE, Next::Retry).map(drop);
+        }
 
-        for mut actions in [Vec::new(), further_steps] {
+        let disk = &run.log.points[point].disk;
+        let has_returned = run.log.points[point].stage > stage;
+        if !self.options.faults.has_rare || has_returned || disk.is_synced() {
+            return Ok(());
+        }
+        let space = Arc::new(disk.crash_states());
+        self.try_crash(Crash { recording: Arc::clone(run), point, space, state: None, next: Next::RetryChange })
+    }
+
+    /// Performs an action right after a recovery. One that changes nothing is also performed after further steps, which
+    /// may leave it less to write.
+    pub(super) fn retry(&self, trial: &Trial, action: &AnyAction) -> Result<(), Stop> {
+        let mut prefixes = vec![Vec::new()];
+        if !trial.incarnation.retries_change {
+            let mut working = trial.clone();
+            working.incarnation.keeps_working = true;
+            working.options.records_points = false;
+            prefixes.push(self.record(&working)?.actions_until(usize::MAX));
+        }
+
+        for mut actions in prefixes {
             actions.push(action.clone());
             let mut retry = trial.clone();
             retry.incarnation.actions = actions;
@@ -27,8 +52,16 @@ impl Search<'_> {
     }
 }
 
-/// Returns the action that a crash interrupts at a point, if that action does not change what may be recovered.
-pub(super) fn action_to_retry(recording: &Recording, point: usize) -> Option<&AnyAction> {
+/// Returns the action that is to be repeated after a crash.
+pub(super) fn action_to_retry(crash: &Crash) -> Option<&AnyAction> {
+    if !matches!(crash.next, Next::Retry | Next::RetryChange) {
+        return None;
+    }
+    interrupted_action(&crash.recording, crash.point).map(|(_, action)| action)
+}
+
+/// Returns the action that a crash interrupts at a point, with the index of its stage.
+fn interrupted_action(recording: &Recording, point: usize) -> Option<(usize, &AnyAction)> {
     let point = &recording.log.points[point];
     if point.place == Place::Idle {
         return None;
@@ -36,6 +69,5 @@ pub(super) fn action_to_retry(recording: &Recording, point: usize) -> Option<&An
     // A thread may do the work after the action has returned.
     let stage = if recording.log.stages[point.stage] == Stage::Agree { point.stage - 1 } else { point.stage };
     let Stage::Perform(action) = &recording.log.stages[stage] else { return None };
-    let allowed = &recording.ended.allowed;
-    if allowed[stage] == allowed[stage - 1] { Some(action) } else { None }
+    Some((stage, action))
 }

@@ -46,6 +46,7 @@ pub(super) enum Pass {
     Overtaking,
     FailedCalls,
     ClockJumps,
+    Pauses,
 }
 
 /// The tests that have passed.
@@ -77,13 +78,9 @@ pub(super) enum Stop {
 impl Search<'_> {
     /// Performs a run of the tour without faults.
     pub(super) fn record_path(&self, path: &Path) -> Result<Arc<Recording>, Stop> {
-        let incarnation = Incarnation {
-            start: Start::Create(path.initial.clone()),
-            actions: path.actions.clone(),
-            keeps_working: false,
-            seed: self.link.link().options.seed,
-            is_hurried: self.is_hurried,
-        };
+        let start = Start::Create(path.initial.clone());
+        let mut incarnation = Incarnation::new(start, self.link.link().options.seed, self.is_hurried);
+        incarnation.actions.clone_from(&path.actions);
         let options = RecorderOptions {
             records_points: true,
             skips_open: self.options.skips_creation,
@@ -102,6 +99,9 @@ impl Search<'_> {
         }
 
         let prefixes = self.prefixes(run);
+        if self.pass == Pass::Pauses {
+            return self.try_pauses(run, first_stage, &prefixes);
+        }
         let threads = self.link.link().options.threads;
         let each = |count: usize, test: &(dyn Fn(usize) -> Result<(), Stop> + Sync)| {
             find_first(threads, count as u64, |index| test(index as usize).err()).map_or(Ok(()), Err)
@@ -138,9 +138,7 @@ impl Search<'_> {
             Pass::Crashes => self.try_point(run, point, effort, Next::Compare)?,
             Pass::LaterSteps => {
                 let is_complete = self.try_point(run, point, effort, Next::KeepWorking(Depth::Thorough))?;
-                if action_to_retry(run, point).is_some() {
-                    self.try_point(run, point, Effort::NONE, Next::Retry)?;
-                }
+                self.try_retries(run, point)?;
                 is_complete
             }
             Pass::SecondCrashes => self.try_point(run, point, effort, Next::CrashAgain(Depth::Thorough))?,
@@ -152,7 +150,9 @@ impl Search<'_> {
             Pass::ClockJumps if place == Place::Idle => {
                 self.try_point(run, point, Effort::NONE, Next::KeepWorking(Depth::Thorough))?
             }
-            Pass::CleanRestarts | Pass::Overtaking | Pass::FailedCalls | Pass::ClockJumps => return Ok(()),
+            Pass::CleanRestarts | Pass::Overtaking | Pass::FailedCalls | Pass::ClockJumps | Pass::Pauses => {
+                return Ok(());
+            }
         };
 
         self.note_passed(key, |tally| {
@@ -214,7 +214,7 @@ impl Search<'_> {
 
         let of_model = allowed.iter().map(hash).fold(0, u64::wrapping_add);
         let seed = hash((self.link.link().options.seed, disk.fingerprint(), durable, of_model, point.clock_ms));
-        let retried = if crash.next == Next::Retry { action_to_retry(&crash.recording, crash.point) } else { None };
+        let retried = action_to_retry(&crash);
         let key = hash((seed, self.pass, crash.next, retried.map(|action| debug_line(action))));
         if self.has_passed(key) {
             return Ok(());
@@ -226,11 +226,9 @@ impl Search<'_> {
         }
         let trial = Trial {
             incarnation: Incarnation {
-                start: Start::Reopen(Arc::clone(allowed)),
-                actions: Vec::new(),
+                retries_change: crash.next == Next::RetryChange,
                 keeps_working: matches!(crash.next, Next::KeepWorking(_)),
-                seed,
-                is_hurried: self.is_hurried,
+                ..Incarnation::new(Start::Reopen(Arc::clone(allowed)), seed, self.is_hurried)
             },
             disk: Some(Arc::new(disk)),
             boot,
@@ -267,7 +265,7 @@ impl Search<'_> {
         let mut points = (0..log.points.len()).filter(|&point| is_running(log.points[point].stage));
 
         match next {
-            Next::Compare | Next::Retry => {}
+            Next::Compare | Next::Retry | Next::RetryChange => {}
             Next::KeepWorking(Depth::Thorough) => {
                 for point in points.filter(|&point| log.points[point].stage >= FIRST_ACTION) {
                     self.try_second_point(&recovery, point, Depth::Brief)?;
@@ -334,9 +332,7 @@ impl Search<'_> {
         };
 
         for allowed in idle.into_iter().filter_map(|point| allowed(run, point)) {
-            let start = Start::Reopen(Arc::clone(allowed));
-            let incarnation =
-                Incarnation { start, actions: Vec::new(), keeps_working: false, seed: 0, is_hurried: self.is_hurried };
+            let incarnation = Incarnation::new(Start::Reopen(Arc::clone(allowed)), 0, self.is_hurried);
             let disk = Some(Arc::clone(&created));
             let boot = self.boot.after_crash(0);
             match self.record(&Trial { incarnation, disk, boot, options: RecorderOptions::default() }) {

@@ -26,7 +26,7 @@ pub(super) fn run(mut link: Link, recovery: Recovery, options: &Options) -> Cove
     let _fence = hosts.fence();
     link.run_on(hosts.clone());
     // This installs the panic hook, which must not happen during the runs of another driver.
-    let recovering = Arc::new(in_turn(&link.name, || RecoveringLink::new(&link, recovery)));
+    let mut recovering = in_turn(&link.name, || RecoveringLink::new(&link, recovery));
 
     let timeout = link.options.timeout;
     if link.options.sample.is_some() {
@@ -49,12 +49,13 @@ pub(super) fn run(mut link: Link, recovery: Recovery, options: &Options) -> Cove
         panic!("{name} is incomplete: {text}");
     }
     test::require_conformance(name, &outcome);
+    recovering.learn_from(&outcome);
 
     let verdict = in_turn(name, || {
         let deadline = timeout.and_then(|timeout| Instant::now().checked_add(timeout));
         let tally = Mutex::default();
         let search = Search {
-            link: recovering,
+            link: Arc::new(recovering),
             hosts,
             options,
             deadline,
@@ -216,6 +217,9 @@ impl Test<'_> {
         if faults.includes(FaultKind::WallClockJump) {
             passes.push(Pass::ClockJumps);
         }
+        if faults.includes(FaultKind::PauseClient) {
+            passes.push(Pass::Pauses);
+        }
 
         for pass in passes {
             self.search.pass = pass;
@@ -348,6 +352,7 @@ fn label(pass: Pass) -> &'static str {
         Pass::Overtaking => "overtaken threads",
         Pass::FailedCalls => "failed calls",
         Pass::ClockJumps => "jumps of the clock",
+        Pass::Pauses => "pauses of the caller",
     }
 }
 

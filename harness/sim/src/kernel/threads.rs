@@ -35,6 +35,8 @@ pub(crate) struct Threading {
     pub(crate) polling: Option<Arc<polling::Polling>>,
     /// Number of calls since the last sign of progress.
     pub(crate) polls: u64,
+    /// Number of turns that threads other than the main thread have had.
+    pub(crate) turns: u64,
     /// The delay of the thread that is being overtaken.
     overtaking: Option<Delay>,
     /// The wait of the main thread, while that lets others run because it blocks.
@@ -285,6 +287,7 @@ fn run_turn(host: usize, may_be_late: bool) -> bool {
     let wait = seat.run();
     world::with(|world| {
         world.threading.polls = 0;
+        world.threading.turns += 1;
         let threads = &mut world.hosts[host].threads;
         threads.retain(|thread| thread.wait.is_some() || wait.is_some());
         threads.iter_mut().filter(|thread| thread.wait.is_none()).for_each(|thread| thread.wait.clone_from(&wait));

@@ -8,6 +8,7 @@ mod real_files;
 mod report;
 mod stores;
 mod threads;
+mod timers;
 mod warnings;
 
 use log::{Action, Bug, Endless, Log, Register};

@@ -2,7 +2,8 @@
 
 use super::log::Action::{Append, Crash, Sync, Truncate};
 use super::log::{
-    Code, Log, by_equality, correct, fails_with, performing, steps, uncompared, uncompared_lossy, with_effect,
+    Code, Log, by_equality, correct, fails_with, performing, steps, uncompared, uncompared_lossy, weaknesses,
+    with_effect,
 };
 use super::warnings::warns;
 use proofmark_testing::driver::Driver;
@@ -208,6 +209,27 @@ fn a_forbidden_action_must_be_refused_without_an_effect() {
     let panicking = with_effect(|code, _| assert!(code.records.buffered <= 2));
     fails_with(trying(panicking), "Log diverges: the code panics in Append");
     fails_with(correct().try_forbidden(|_| [Crash]), "Log is vacuous: no forbidden action was tried");
+}
+
+#[test]
+fn an_error_of_the_test_is_told_from_a_refusal() {
+    // The code answers a forbidden request with this reply, which the test decodes.
+    let replying = |reply: Result<&'static str, &'static str>| {
+        let driver = performing(move |code, action| {
+            if action == Append && code.records.buffered == 2 {
+                reply?.parse::<u8>()?;
+            }
+            code.apply(action);
+            Ok(())
+        });
+        driver.try_forbidden(|state| if state.buffered == 2 { vec![Append] } else { vec![] })
+    };
+    let warning = weaknesses(replying(Ok(""))).concat();
+    assert!(warning.contains("counted as a refusal: ParseIntError"), "{warning}");
+    fails_with(replying(Ok("")).refuses_with("full"), "Log diverges: the code returns an error in Append");
+
+    assert!(weaknesses(replying(Ok("")).refuses_with("ParseIntError")).is_empty());
+    assert!(replying(Err("full")).refuses_with("full").refuses_with("closed").run().refused >= 2);
 }
 
 #[test]

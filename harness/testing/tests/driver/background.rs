@@ -243,6 +243,29 @@ fn a_thread_may_panic_during_the_drop_only_at_a_closed_channel() {
 }
 
 #[test]
+fn a_task_that_panics_after_the_drop_gets_a_warning() {
+    let closing = |last_job: fn()| {
+        let create = move |_: &Records| {
+            let (jobs, mut queue) = tokio::sync::mpsc::channel::<()>(1);
+            tokio::spawn(async move {
+                queue.recv().await;
+                last_job();
+            });
+            Ok((Code::default(), jobs))
+        };
+        on_tokio(drive!(Log).create(create).walk_steps(0).perform(|(code, _), &action, step| {
+            code.apply(action);
+            step.returns(code.records, |model| *model.after)
+        }))
+    };
+    let warning = weaknesses(closing(|| panic!("bad flush"))).concat();
+    assert!(warning.contains("after the drop, bad flush"), "{warning}");
+
+    assert!(weaknesses(closing(|| panic!("bad flush")).accept_panic("bad flush")).is_empty());
+    assert!(weaknesses(closing(|| mpsc::channel().0.send(()).unwrap())).is_empty());
+}
+
+#[test]
 fn a_task_panics_on_a_runtime_that_existed_before() {
     let shared = Builder::new_multi_thread().worker_threads(1).build().unwrap();
     let driver = with_effect(move |_, action| {

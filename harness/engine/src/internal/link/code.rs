@@ -3,6 +3,7 @@
 use super::filter::Filter;
 use super::inbox::Policy;
 use super::machine::Machine;
+use super::refusals::Refusals;
 use crate::driver::Result;
 use proofmark_check::{AnyAction, AnyState};
 use std::any::Any;
@@ -21,6 +22,7 @@ pub(crate) struct Code {
     /// The names of the closures that a later one has replaced.
     pub(crate) replaced: BTreeSet<&'static str>,
     pub(crate) panics: Policy,
+    pub(crate) refusals: Refusals,
     /// `None` for the real machine.
     pub(super) machine: Option<Arc<dyn Machine>>,
     pub(super) scheduling: Arc<Scheduling>,

@@ -30,8 +30,11 @@ pub(super) struct Findings {
     pub(super) is_selective: bool,
     /// The names and values of the comparisons, if they are recorded.
     pub(super) observed: Option<Vec<(Option<String>, String)>>,
-    /// Whether comparisons are skipped, since the code has returned an injected error.
-    pub(super) skips_comparisons: bool,
+    /// Whether the code has returned an injected error. Its memory and its files may then disagree about the action
+    /// that failed, so no comparison rules out a candidate any more.
+    pub(super) follows_error: bool,
+    /// Whether each value must still fit one of the candidates after that.
+    pub(super) compares_after_errors: bool,
     /// Whether `perform` has asked for the state before its action.
     pub(super) has_read_state: AtomicBool,
 }
@@ -41,6 +44,12 @@ pub(crate) struct ErasedTransition<'a> {
     pub(crate) before: &'a AnyState,
     pub(crate) action: &'a AnyAction,
     pub(crate) after: &'a AnyState,
+}
+
+impl Findings {
+    pub(super) fn skips_comparisons(&self) -> bool {
+        self.follows_error && !self.compares_after_errors
+    }
 }
 
 impl<'a> Filter<'a> {
@@ -99,7 +108,7 @@ impl<'a> Filter<'a> {
         passes: &dyn Fn(&Candidate) -> bool,
         expected: &dyn Fn(&Candidate) -> Option<String>,
     ) -> Result {
-        if self.findings.skips_comparisons {
+        if self.findings.skips_comparisons() || self.findings.follows_error && self.any_may_pass(passes) {
             return Ok(());
         }
         if self.findings.mismatch.is_none() {
@@ -118,6 +127,12 @@ impl<'a> Filter<'a> {
             });
         }
         Err("the code differs from the model".into())
+    }
+
+    /// Returns whether a candidate passes, or one beyond the model's boundary might.
+    fn any_may_pass(&self, passes: &dyn Fn(&Candidate) -> bool) -> bool {
+        let has_passed = |candidate: &Candidate| panics::tolerate(|| passes(candidate)) == Some(true);
+        self.candidates.is_truncated || self.candidates.all.iter().any(has_passed)
     }
 
     /// Like [`Candidates::narrow`]. A closure such as `|queue| queue[0]` may panic for a state that the code is not in,

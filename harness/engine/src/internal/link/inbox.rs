@@ -40,6 +40,8 @@ pub(super) struct Inbox {
     is_used: AtomicBool,
     /// Whether the drop of the code has begun.
     is_closing: AtomicBool,
+    /// Whether the code's tasks are running after the drop.
+    is_winding_down: AtomicBool,
 }
 
 pub(super) type Report = dyn Fn(Fatal) + Send + Sync;
@@ -119,6 +121,7 @@ impl Inbox {
             panics: Mutex::default(),
             is_used: AtomicBool::new(false),
             is_closing: AtomicBool::new(false),
+            is_winding_down: AtomicBool::new(false),
         })
     }
 
@@ -127,13 +130,15 @@ impl Inbox {
         let message = message_of(panic.payload()).to_owned();
         let text = text_of(panic);
         let aborts = self.policy.aborts || !can_unwind(panic);
-        let is_shutdown = origin == Origin::Thread && self.is_closing.load(Relaxed);
-        if is_shutdown && !aborts {
+        let is_late_task = origin == Origin::Task && self.is_winding_down.load(Relaxed);
+        let is_late_thread = origin == Origin::Thread && self.is_closing.load(Relaxed);
+        if (is_late_task || is_late_thread) && !aborts {
             if is_channel_error(&message) {
                 return;
             }
-            if POSSIBLE_CHANNEL_ERRORS.iter().any(|name| message.contains(name)) {
-                return self.policy.note_survived(&text);
+            // A task's closed channel returns `None`, so any message may be that of `recv().await.expect(…)`.
+            if is_late_task || POSSIBLE_CHANNEL_ERRORS.iter().any(|name| message.contains(name)) {
+                return self.policy.note_survived(&format!("after the drop, {text}"));
             }
         }
 
@@ -156,6 +161,11 @@ impl Inbox {
     /// Ignores the threads that panic at a closed channel from now on. Many end that way when their owner is dropped.
     pub(super) fn expect_closed_channels(&self) {
         self.is_closing.store(true, Relaxed);
+    }
+
+    /// Notes whether the code's tasks are running after the drop. Their panics then get only a warning.
+    pub(super) fn set_winding_down(&self, is_winding_down: bool) {
+        self.is_winding_down.store(is_winding_down, Relaxed);
     }
 
     /// Reports that the process is about to end, with the panics that may have led to that.

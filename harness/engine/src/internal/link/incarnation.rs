@@ -13,7 +13,7 @@ use super::record::{Cause, Manner, Pace, Record};
 use super::recovery::{Recovery, StateSet, Window, after_internal_steps};
 use super::run::{Context, Mode, Monitor, Run};
 use super::symptom::Symptom;
-use super::{Link, panics};
+use super::{Link, Outcome, panics};
 use fastrand::Rng;
 use proofmark_check::{AnyAction, AnyState};
 use std::any::Any;
@@ -28,11 +28,16 @@ pub struct RecoveringLink {
 
 /// An incarnation that is to be run.
 #[derive(Clone)]
+#[expect(clippy::struct_excessive_bools, reason = "the options are independent")]
 pub struct Incarnation {
     /// The way in which the code is opened.
     pub start: Start,
     /// The requests. Those that cannot be made are skipped.
     pub actions: Vec<AnyAction>,
+    /// Whether the first request repeats a change that a kill has interrupted. Its success must then be durable.
+    pub retries_change: bool,
+    /// Whether a [pause](super::Stage::Pause) follows the requests.
+    pub pauses: bool,
     /// Whether a few further requests follow, which change what a crash must keep.
     pub keeps_working: bool,
     /// The seed of those.
@@ -64,6 +69,14 @@ pub struct Ended {
     record: Record,
 }
 
+impl Incarnation {
+    /// Returns one that only opens the code and compares it.
+    pub fn new(start: Start, seed: u64, is_hurried: bool) -> Self {
+        let actions = Vec::new();
+        Self { start, actions, retries_change: false, pauses: false, keeps_working: false, seed, is_hurried }
+    }
+}
+
 impl RecoveringLink {
     /// Joins a link that [runs on a machine](Link::run_on) and its recovery.
     ///
@@ -85,6 +98,14 @@ impl RecoveringLink {
     /// Returns the statements about the recovery.
     pub fn recovery(&self) -> &Recovery {
         &self.recovery
+    }
+
+    /// Takes note of what the runs without faults have shown about the model.
+    pub fn learn_from(&mut self, outcome: &Outcome) {
+        // The candidates after a failed action do not keep the variables that `==` omits.
+        if outcome.omits_variables {
+            self.recovery.compares_after_errors = false;
+        }
     }
 
     /// Runs an incarnation on the machine of this thread.
@@ -112,8 +133,11 @@ impl RecoveringLink {
                 window: Window(None),
                 is_stopped: false,
                 failed_request: None,
+                retries_change: incarnation.retries_change,
                 ended: Ended::default(),
             };
+            runner.run.findings.compares_after_errors =
+                self.recovery.compares_after_errors && self.recovery.continues_after_errors;
 
             link.code.block_on(pin!(runner.drive()))?;
             if let Some(cause) = inbox.take_caught() {
@@ -146,6 +170,8 @@ struct Runner<'a> {
     is_stopped: bool,
     /// The previous request, if it has failed.
     failed_request: Option<ActionId>,
+    /// Whether the next request repeats a change that a kill has interrupted.
+    retries_change: bool,
     ended: Ended,
 }
 
@@ -191,6 +217,10 @@ impl Runner<'_> {
             self.step(code, requests[index as usize]).await?;
         }
 
+        if self.incarnation.pauses {
+            self.add_stage();
+            self.run.pause().await?;
+        }
         if self.incarnation.keeps_working {
             self.keep_working(code).await?;
         }
@@ -249,7 +279,7 @@ impl Runner<'_> {
         }
 
         candidates.requests(graph, &mut requests);
-        if findings.skips_comparisons {
+        if findings.follows_error {
             // A refusal could not be told from a further error.
             let is_forbidden =
                 |state, request| graph.edge_of(state, request).is_some_and(|edge| edge.status == Status::Forbidden);
@@ -260,6 +290,7 @@ impl Runner<'_> {
 
     async fn step(&mut self, code: &mut dyn Any, request: ActionId) -> Result<(), Cause> {
         let is_retry = self.failed_request.take() == Some(request);
+        let retries_change = std::mem::take(&mut self.retries_change);
         let earlier = self.run.candidates.all.clone();
         let before = self.window_of_candidates();
         self.run.request(request)?;
@@ -268,7 +299,7 @@ impl Runner<'_> {
         let settled = self.window.clone();
         self.window = settled.union(&self.window_of_candidates());
         // If the call never returns, nobody learns whether it has read one of several states.
-        let is_in_doubt = self.run.findings.skips_comparisons && earlier.len() > 1;
+        let is_in_doubt = self.run.findings.follows_error && earlier.len() > 1;
         self.announce_stage(if is_in_doubt { None } else { self.allowed() });
         let result = self.run.perform(code, request).await;
         let has_read_state = std::mem::take(self.run.findings.has_read_state.get_mut());
@@ -299,8 +330,8 @@ impl Runner<'_> {
         let after = self.window_of_confirmed(returned);
         // The success of a retry tells the caller that the action is done, whichever attempt has done it.
         let may_be_repeated =
-            !is_retry && self.run.findings.skips_comparisons && possible.iter().any(|next| next.state == next.before);
-        let is_change = after != before && !may_be_repeated;
+            !is_retry && self.run.findings.follows_error && possible.iter().any(|next| next.state == next.before);
+        let is_change = retries_change || after != before && !may_be_repeated;
         let is_durable = !is_refused && self.recovery.is_durable(self.run.graph.action(request), is_change);
         self.window = if is_durable { after } else { settled.union(&after) };
 
@@ -365,11 +396,10 @@ impl Runner<'_> {
         matches!(cause, Cause::Error(_)) && self.has_disk_failed()
     }
 
-    /// Notes that the code has passed an injected error on. Its memory and its files may now disagree about the action
-    /// that failed, so only the next recovery is compared with the model.
+    /// Notes that the code has passed an injected error on.
     fn note_error(&mut self) {
         self.ended.errors.push(self.ended.allowed.len() - 1);
-        self.run.findings.skips_comparisons = true;
+        self.run.findings.follows_error = true;
         self.is_stopped |= !self.recovery.continues_after_errors;
     }
 

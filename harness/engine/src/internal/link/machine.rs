@@ -20,6 +20,9 @@ pub trait Machine: Send + Sync {
     /// Notes whether only the code's own tasks run, at the start of [`Stage::Agree`].
     fn set_background(&self, is_in_background: bool);
 
+    /// Sleeps for the next part of [`Stage::Pause`]. Returns false if that is over.
+    fn sleep(&self) -> bool;
+
     /// Returns whether the code has got an injected error.
     fn has_failed(&self) -> bool;
 }
@@ -33,6 +36,8 @@ pub enum Stage {
     Perform(AnyAction),
     /// The time after one of these has returned, in which the code is compared with the model.
     Agree,
+    /// A long time without a request, in which the code's timers fire.
+    Pause,
     /// The drop of the code.
     Drop,
 }

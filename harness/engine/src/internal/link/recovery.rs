@@ -21,6 +21,8 @@ pub struct Recovery {
     durable: Vec<Predicate>,
     /// Whether the code gets further requests after it has returned an error of the disk.
     pub continues_after_errors: bool,
+    /// Whether its values must then fit the state with or without the failed action.
+    pub compares_after_errors: bool,
 }
 
 type Reopen = dyn Fn() -> Pending<'static, Box<dyn Any>> + Send + Sync;
@@ -40,7 +42,13 @@ impl Recovery {
             let reopen = Arc::clone(&reopen);
             Box::pin(async move { Ok(Box::new(reopen().await?) as Box<dyn Any>) })
         });
-        Self { reopen, restarts: Vec::new(), durable: Vec::new(), continues_after_errors: true }
+        Self {
+            reopen,
+            restarts: Vec::new(),
+            durable: Vec::new(),
+            continues_after_errors: true,
+            compares_after_errors: false,
+        }
     }
 
     /// Selects actions with which the model restarts.

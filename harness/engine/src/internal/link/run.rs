@@ -269,6 +269,17 @@ impl<'a> Run<'a> {
             self.fail(cause);
         }
         self.claim = None;
+
+        // A task may do its last work, such as a flush, once its channel is closed.
+        if self.is_yielding() && !self.inbox.always_aborts() {
+            self.inbox.set_winding_down(true);
+            yield_to_tasks().await;
+            self.inbox.set_winding_down(false);
+        }
+    }
+
+    fn is_yielding(&self) -> bool {
+        self.context.link.code.yields() && self.monitor.record().pace == Pace::Yielding
     }
 
     /// Awaits `create` or `reopen`.
@@ -363,10 +374,14 @@ impl<'a> Run<'a> {
         self.judge_panics()?;
         self.judge_comparisons()?;
 
+        let refusals = &self.context.link.code.refusals;
         match result {
             Ok(()) if self.candidates.narrow(&|candidate| candidate.manner != Manner::Refused) => Ok(()),
             Ok(()) => Err(self.unexplained(Cause::Accepted)),
-            Err(Cause::Error(_)) if self.candidates.narrow(&|candidate| candidate.manner == Manner::Refused) => {
+            Err(Cause::Error(error))
+                if refusals.include(&error) && self.candidates.narrow(&|it| it.manner == Manner::Refused) =>
+            {
+                refusals.note(&error);
                 self.findings.is_selective = true;
                 Ok(())
             }
@@ -379,12 +394,12 @@ impl<'a> Run<'a> {
     pub(super) async fn agree(&mut self, code: &mut dyn Any) -> Result<(), Cause> {
         self.add_internal_steps()?;
         let closures = &self.context.link.code;
-        if closures.yields() && self.monitor.record().pace == Pace::Yielding {
+        if self.is_yielding() {
             self.run_background_tasks().await?;
         } else if closures.machine.is_some() {
             self.begin_stage(Call::Background)?;
         }
-        if closures.agree.is_empty() || self.findings.skips_comparisons {
+        if closures.agree.is_empty() || self.findings.skips_comparisons() {
             return Ok(());
         }
 
@@ -416,17 +431,19 @@ impl<'a> Run<'a> {
         self.begin_stage(Call::Background)?;
 
         set_background(true);
-        let mut remaining = YIELDS;
-        std::future::poll_fn(|context| {
-            if remaining == 0 {
-                return Poll::Ready(());
-            }
-            remaining -= 1;
-            context.waker().wake_by_ref();
-            Poll::Pending
-        })
-        .await;
+        yield_to_tasks().await;
         set_background(false);
+        self.judge_panics()
+    }
+
+    /// Lets time pass on the simulated machine, so that the code's timers fire.
+    pub(super) async fn pause(&self) -> Result<(), Cause> {
+        let machine = self.context.link.code.machine.as_ref().expect("only a simulated run pauses");
+        self.begin(Call::Background)?;
+        machine.begin(Stage::Pause);
+        while machine.sleep() {
+            yield_to_tasks().await;
+        }
         self.judge_panics()
     }
 
@@ -566,6 +583,19 @@ impl<'a> Run<'a> {
             ..Finished::default()
         }
     }
+}
+
+async fn yield_to_tasks() {
+    let mut remaining = YIELDS;
+    std::future::poll_fn(|context| {
+        if remaining == 0 {
+            return Poll::Ready(());
+        }
+        remaining -= 1;
+        context.waker().wake_by_ref();
+        Poll::Pending
+    })
+    .await;
 }
 
 /// Number of unrelated states for each call of `agree`.

@@ -66,7 +66,14 @@ pub(super) fn search(context: &Arc<Context>, watch: &dyn Watch) -> Outcome {
         }
         weaknesses = gaps::weaknesses(&search.tally, &mut coverage);
     }
-    Outcome { verdict, coverage, weaknesses, model: None, paths: search.paths }
+    Outcome {
+        verdict,
+        coverage,
+        weaknesses,
+        model: None,
+        paths: search.paths,
+        omits_variables: graph.omits_variables(),
+    }
 }
 
 /// Returns whether a failed run is the first to show that `==` omits a variable. It may then have got wrong states.

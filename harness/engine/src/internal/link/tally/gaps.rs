@@ -88,6 +88,7 @@ fn weaknesses_of_runs(tally: &Tally<'_>) -> Vec<String> {
             "background tasks ran only while an action waited, since the model allows their work only then".into(),
         );
     }
+    clauses.extend(code.refusals.weakness());
     // A test of crash points asks after its recoveries.
     if code.machine.is_none() {
         clauses.extend(code.panics.weakness());
