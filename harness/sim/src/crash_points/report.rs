@@ -94,6 +94,7 @@ pub(super) fn events(failure: &Failure, numbers: &Numbers) -> Vec<String> {
                 .iter()
                 .map(|&call| calls[call].stage)
                 .chain(recording.overtaking().map(|chance| chance.stage))
+                .chain(recording.log.stages.iter().position(|stage| *stage == Stage::Pause))
                 .fold(last_stage.saturating_sub(1), usize::min),
             _ => 0,
         };
