@@ -1,5 +1,7 @@
 //! Raft's limits of messages and memory, with commands of different sizes. The model knows no sizes.
 
+mod growth;
+
 use proofmark_core::{Core, Effects, Input, Log, NodeId, Output, Time};
 use proofmark_impl::raft::{Bytes, Config, ENTRY_BYTES, Limits, Membership, Message, Raft, Reply, Request, Timer};
 use proofmark_impl::replicated::{self, Proposal, StateMachine};

@@ -8,6 +8,7 @@ pub(crate) mod outbox;
 mod parts;
 pub(crate) mod proposal;
 pub(crate) mod settings;
+mod sizes;
 pub(crate) mod storage;
 pub(crate) mod suffix;
 
@@ -19,6 +20,7 @@ pub(crate) use crate::internal::{MAX_COUNTER, size};
 pub(crate) use garbage::discard;
 pub(crate) use outbox::Outbox;
 pub(crate) use parts::{Assembly, Parts};
+pub(crate) use sizes::Sizes;
 pub(crate) use storage::{Commit, Deferred, SnapshotStorage};
 pub(crate) use suffix::Suffix;
 

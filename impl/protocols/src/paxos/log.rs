@@ -2,7 +2,7 @@
 
 use super::votes::Votes;
 use super::{Ballot, Batch, Bytes, Limits, StopSign, Values};
-use crate::replicated::{ENTRY_BYTES, discard, size};
+use crate::replicated::{ENTRY_BYTES, Sizes, discard, size};
 use proofmark_core::Part;
 use serde::{Deserialize, Serialize};
 
@@ -14,11 +14,11 @@ pub struct Log<C> {
     snapshot: Snapshot,
     /// Invariant: they are for the slots after the snapshot.
     votes: Votes<C>,
-    /// For each slot up to [`Self::accepted`], the size of all slots up to it.
+    /// The size of each slot up to [`Self::accepted`].
     ///
     /// Invariant: each of these slots is chosen, or has a vote of the promised ballot. Only a new promise shortens that
     /// prefix.
-    ends: Vec<u64>,
+    sizes: Sizes,
     /// Invariant: `start() <= chosen <= accepted()`, and it never decreases.
     chosen: u64,
     /// The last chosen stop sign.
@@ -64,7 +64,7 @@ impl<C: Part> Log<C> {
             promised: Ballot::NONE,
             snapshot: Snapshot::default(),
             votes: Votes::new(),
-            ends: Vec::new(),
+            sizes: Sizes::default(),
             chosen: 0,
             stop: None,
         }
@@ -93,7 +93,7 @@ impl<C: Part> Log<C> {
     /// Returns the slot up to which all are known to be chosen, or accepted in the promised ballot. For a leader, this
     /// is the last one that it has proposed.
     pub fn accepted(&self) -> u64 {
-        self.start() + self.ends.len() as u64
+        self.start() + self.sizes.len() as u64
     }
 
     /// Returns the last slot that has a vote or is trimmed.
@@ -139,8 +139,8 @@ impl<C: Part> Log<C> {
     /// Returns the size of the slots after one, up to another that is not after [`Self::accepted`].
     #[inline]
     pub(super) fn bytes(&self, after: u64, last: u64) -> u64 {
-        let end = |slot: u64| slot.checked_sub(self.start() + 1).map_or(0, |position| self.ends[position as usize]);
-        if after < last { end(last) - end(after) } else { 0 }
+        let count = |slot: u64| slot.saturating_sub(self.start()) as usize;
+        if after < last { self.sizes.between(count(after), count(last)) } else { 0 }
     }
 
     /// Returns the votes after a slot that fit into a message.
@@ -169,7 +169,7 @@ impl<C: Part> Log<C> {
     /// Sets the promise. Slots up to `keep` still count as accepted.
     pub(super) fn promise(&mut self, ballot: Ballot, keep: u64) {
         self.promised = ballot;
-        self.ends.truncate((keep - self.start()) as usize);
+        self.sizes.truncate((keep - self.start()) as usize);
         self.advance();
     }
 
@@ -199,10 +199,7 @@ impl<C: Part> Log<C> {
         assert!(snapshot.slot > self.start(), "a snapshot would replace a later one");
         let count = (snapshot.slot - self.start()) as usize;
         self.votes.trim(snapshot.slot);
-        let trimmed = self.ends.drain(..count.min(self.ends.len())).next_back().unwrap_or(0);
-        for end in &mut self.ends {
-            *end -= trimmed;
-        }
+        self.sizes.remove_first(count);
         if snapshot.slot >= self.chosen {
             (self.chosen, self.stop) = (snapshot.slot, snapshot.stop.clone());
         }
@@ -245,11 +242,7 @@ impl<C: Part> Log<C> {
         for (ballot, values) in self.votes.slices(self.accepted(), u64::MAX) {
             let is_current = ballot == self.promised && ballot != Ballot::NONE;
             let most = if is_current { usize::MAX } else { self.chosen.saturating_sub(self.accepted()) as usize };
-            let mut end = self.ends.last().copied().unwrap_or(0);
-            self.ends.extend(values.iter().take(most).map(move |value| {
-                end += value.size();
-                end
-            }));
+            self.sizes.extend(values.iter().take(most).map(Value::size));
             if most < values.len() {
                 break;
             }

@@ -113,8 +113,11 @@ impl<C: Clone> Votes<C> {
     where
         C: Send + Sync + 'static,
     {
-        let count = self.split(slot);
-        self.runs.remove_first(count);
+        self.runs.remove_first(self.position(slot));
+        // A split would move all later runs.
+        if let Some(first) = self.runs.first_mut() {
+            first.after = first.after.max(slot);
+        }
         self.start = slot;
     }
 

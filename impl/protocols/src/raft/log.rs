@@ -1,7 +1,7 @@
 //! A server's log in memory.
 
 use super::Membership;
-use crate::replicated::{ENTRY_BYTES, Suffix, size};
+use crate::replicated::{ENTRY_BYTES, Sizes, Suffix, size};
 use serde::{Deserialize, Serialize};
 
 /// An entry of the replicated log.
@@ -49,10 +49,10 @@ pub struct Log<C> {
     /// The term of that entry.
     start_term: u64,
     entries: Suffix<Entry<C>>,
-    /// For each of the entries, the size of all commands up to it.
+    /// The size of each entry's command.
     ///
     /// Invariant: it has the length of `entries`.
-    ends: Vec<u64>,
+    sizes: Sizes,
     /// The memberships of the log, in order.
     ///
     /// Invariant: the first one holds at `start`, and each other one is that of an entry in `entries`.
@@ -62,7 +62,13 @@ pub struct Log<C> {
 impl<C: Clone + Serialize> Log<C> {
     /// Returns an empty log of a cluster with these members.
     pub(super) fn new(members: Membership) -> Self {
-        Self { start: 0, start_term: 0, entries: Suffix::new(), ends: Vec::new(), memberships: vec![(0, members)] }
+        Self {
+            start: 0,
+            start_term: 0,
+            entries: Suffix::new(),
+            sizes: Sizes::default(),
+            memberships: vec![(0, members)],
+        }
     }
 
     /// Returns the index of the last entry that a snapshot has replaced, 0 if there is none.
@@ -103,9 +109,12 @@ impl<C: Clone + Serialize> Log<C> {
     /// Returns the size in bytes of the entries after `previous` up to `last`. Commands that a snapshot has replaced do
     /// not count.
     pub fn bytes(&self, previous: u64, last: u64) -> u64 {
-        let end = |index: u64| index.checked_sub(self.start + 1).map_or(0, |position| self.ends[position as usize]);
         let last = last.min(self.last());
-        if previous < last { (last - previous) * ENTRY_BYTES + end(last) - end(previous) } else { 0 }
+        if previous >= last {
+            return 0;
+        }
+        let count = |index: u64| index.saturating_sub(self.start) as usize;
+        (last - previous) * ENTRY_BYTES + self.sizes.between(count(previous), count(last))
     }
 
     /// Returns the index of the last entry up to `most` whose term may not be greater than `term`, 0 if there is none.
@@ -132,15 +141,15 @@ impl<C: Clone + Serialize> Log<C> {
     }
 
     pub(super) fn extend(&mut self, entries: &[Entry<C>]) {
-        let mut end = self.ends.last().copied().unwrap_or_default();
-        for (index, entry) in (self.last() + 1..).zip(entries) {
-            match &entry.payload {
-                Payload::Blank => {}
-                Payload::Command(command) => end += size(command),
-                Payload::Membership(members) => self.memberships.push((index, Membership::clone(members))),
+        let first = self.last() + 1;
+        self.sizes.extend(entries.iter().enumerate().map(|(offset, entry)| match &entry.payload {
+            Payload::Blank => 0,
+            Payload::Command(command) => size(command),
+            Payload::Membership(members) => {
+                self.memberships.push((first + offset as u64, Membership::clone(members)));
+                0
             }
-            self.ends.push(end);
-        }
+        }));
         let all = self.entries.grow(entries.len(), |entry| entry.payload = Payload::Blank);
         if let [entry] = entries {
             all.push(entry.clone());
@@ -153,7 +162,7 @@ impl<C: Clone + Serialize> Log<C> {
     pub(super) fn replace(&mut self, previous: u64, entries: &[Entry<C>]) {
         if previous < self.last() {
             self.entries.truncate(previous.saturating_sub(self.start) as usize);
-            self.ends.truncate(self.entries.len());
+            self.sizes.truncate(self.entries.len());
             let last = self.last();
             self.memberships.retain(|(index, _)| *index <= last);
         }
@@ -172,10 +181,7 @@ impl<C: Clone + Serialize> Log<C> {
         let has_entry = index <= self.last() && self.term(index) == term;
         let replaced = if has_entry { (index - self.start) as usize } else { self.entries.len() };
         self.entries.remove_first(replaced);
-        let freed = self.ends.drain(..replaced).next_back().unwrap_or_default();
-        for end in &mut self.ends {
-            *end -= freed;
-        }
+        self.sizes.remove_first(replaced);
         (self.start, self.start_term) = (index, term);
         let last = self.last();
         self.memberships.retain(|(at, _)| (index + 1..=last).contains(at));
@@ -188,7 +194,7 @@ impl<C: Clone + Serialize> Log<C> {
     }
 
     pub(super) fn check_invariants(&self) {
-        assert!(self.ends.len() == self.entries.len(), "the sizes are not those of the entries");
+        assert!(self.sizes.len() == self.entries.len(), "the sizes are not those of the entries");
         let (first, _) = self.memberships[0];
         assert!(first <= self.start, "no membership holds at the start of the log");
         if let [_, .., (index, members)] = &self.memberships[..] {

@@ -2,6 +2,9 @@
 //!
 //! Copying a long log to new memory pauses a node, since the kernel must clear each page first. So a long log stays in
 //! its buffer. Its compacted items are freed a few at a time while new ones arrive, and then the others move down.
+//!
+//! Items move only after a fraction of their number was removed. Otherwise frequent snapshots of a log with many
+//! pending entries would take quadratic time.
 
 use super::discard;
 use std::cell::Cell;
@@ -30,7 +33,7 @@ impl<T> Suffix<T> {
             let end = self.removed.min(self.released + RELEASES_PER_ITEM * count);
             self.items[self.released..end].iter_mut().for_each(release);
             self.released = end;
-            if end == self.removed {
+            if end == self.removed && is_worth_moving(self.removed, self.len()) {
                 self.free_removed();
             }
         }
@@ -61,7 +64,7 @@ impl<T> Suffix<T> {
         T: Send + 'static,
     {
         self.removed += count;
-        if self.len() <= tuned(SHORT) {
+        if self.len() <= tuned(SHORT) && is_worth_moving(self.removed, self.len()) {
             // The log will grow to its old length again.
             let mut rest = Vec::with_capacity(capacity_for(self.items.len()));
             rest.extend(self.items.drain(self.removed..));
@@ -117,6 +120,12 @@ impl<T: fmt::Debug> fmt::Debug for Suffix<T> {
     }
 }
 
+/// Returns whether enough items were removed to pay for moving the remaining ones.
+#[inline]
+pub(super) fn is_worth_moving(removed: usize, remaining: usize) -> bool {
+    remaining <= MOVES_PER_ITEM * removed
+}
+
 /// Returns the capacity for a log that has reached a length.
 fn capacity_for(length: usize) -> usize {
     if length <= tuned(SHORT) { length } else { tuned(RESERVED).max(2 * length) }
@@ -145,6 +154,8 @@ const SHORT: usize = 8_192;
 const RESERVED: usize = 1 << 20;
 /// The number of removed items that are released for each new one.
 const RELEASES_PER_ITEM: usize = 4;
+/// The number of items that may be moved for each removed one.
+const MOVES_PER_ITEM: usize = 8;
 
 #[cfg(test)]
 mod tests {
@@ -178,6 +189,23 @@ mod tests {
             }
             assert!(*suffix == *plain && suffix == suffix.clone());
             assert_eq!(hasher.hash_one(&suffix), hasher.hash_one(&plain));
+        }
+    }
+
+    #[test]
+    fn frequent_compactions_move_each_item_a_few_times() {
+        for length in [SHORT / 2, 2 * SHORT] {
+            let mut suffix = Suffix::from(vec![0; length]);
+            let mut moved = 0;
+            for _ in 0..length {
+                suffix.remove_first(1);
+                suffix.grow(1, |_| {}).push(0);
+                if suffix.removed == 0 {
+                    moved += length;
+                }
+            }
+            assert!(moved <= 8 * length, "{moved} items were moved in a log of {length}");
+            assert!(suffix.items.len() <= length + length / 8 + 1, "removed items stay in the buffer");
         }
     }
 
