@@ -8,6 +8,9 @@
 //! 4. [`Driver::run`] runs the node until it is told to stop or its disk fails. It consumes the driver, so a node can
 //!    only continue after another recovery.
 //!
+//! The handle also changes the members, transfers the leadership and reads the status. The tutorial
+//! `docs/libraries/raft.md` runs three nodes, and replaces one that has lost its disk.
+//!
 //! One task owns the node, and one thread its disk. The steps taken during one sync share the next one.
 //!
 //! ```
@@ -58,6 +61,7 @@
 #![doc = include_str!("drive/README.md")]
 
 mod accept;
+mod admin;
 mod bug;
 mod certificate;
 mod connection;
@@ -80,6 +84,8 @@ mod timers;
 mod tls;
 mod wire;
 
+pub use crate::replicated::change::AdminError;
+pub use admin::{NodeRole, NodeStatus};
 pub use bug::Bug;
 #[doc(hidden)]
 pub use certificate::Certificate;

@@ -32,6 +32,7 @@ mod transact;
 mod validate;
 mod watches;
 
+pub use crate::replicated::members::{Member, Role, check_address};
 pub use access::{Permissions, Right, Roles};
 pub use api::*;
 pub use backup::Backup;
@@ -45,7 +46,6 @@ pub use salvage::salvage;
 pub use salvage::salvage_nodes;
 pub use serve::{RaftNode, ServeError, ServeOptions, Start, serve};
 pub use store::{Command, Limits, Store};
-pub use validate::check_address;
 
 /// The number of items of a collection that a check of invariants examines. The checks run after each step in builds
 /// with debug assertions, so their time must not grow with the data.

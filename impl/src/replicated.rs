@@ -2,14 +2,22 @@
 //!
 //! A [`Server`] is a node of any [`ReplicatedLog`], such as [`raft::Raft`](crate::raft::Raft), with a [`StateMachine`].
 //! Services depend on this module alone, so they run on any log. With [`Sessions`], a command that a client repeats
-//! takes effect once.
+//! takes effect once. With the feature `drive`, a `Node` is a server that also replicates the addresses of its members.
 
+#[cfg(feature = "drive")]
+pub(crate) mod change;
+#[cfg(feature = "drive")]
+pub(crate) mod members;
 pub(crate) mod nested;
+#[cfg(feature = "drive")]
+mod node;
 mod server;
 mod service;
 mod sessions;
 
 pub use bytes::Bytes;
+#[cfg(feature = "drive")]
+pub use node::{Entry, EntryCommand, Node};
 #[doc(inline)]
 pub use proofmark_protocols::replicated::{
     Batch, ConfigError, ENTRY_BYTES, Limits, Operation, Proposal, ReplicatedLog, Reply, Request, StateMachine, Status,
@@ -18,6 +26,8 @@ pub use server::{Config, Prepared, Response, Server};
 pub use service::{Service, Task};
 pub use sessions::{SessionCommand, SessionOutput, Sessions};
 
+#[cfg(feature = "drive")]
+pub(crate) use change::{AdminError, Change, Peers};
 pub(crate) use proofmark_protocols::internal::{Commit, MAX_COUNTER, Outbox, SnapshotStorage, discard, size};
 
 /// Encodes a state machine. Its size is found first, since a buffer that grows takes up to three times the memory.

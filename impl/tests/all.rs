@@ -1,5 +1,6 @@
 //! Tests of the production code.
 
+mod admin;
 mod checkpoints;
 mod clusters;
 mod driver;

@@ -2,7 +2,7 @@
 //! durable. Consensus hides most breaches of it from clients, so each message is compared with the disk.
 
 use proofmark_core::{Core, Effects, Input, Never, NodeId, Output, Time};
-use proofmark_impl::drive::{Driver, Identity, Network, Opened, Options, Storage};
+use proofmark_impl::drive::{AdminError, Driver, Identity, Network, Opened, Options, Storage};
 use proofmark_impl::replicated::{Operation, Response, Service, Status};
 use proofmark_impl::wal::{self, testing::SimulatedDisk};
 use std::fs;
@@ -129,6 +129,18 @@ async fn no_message_leaves_before_the_records_of_earlier_steps_are_durable() {
         };
         timeout(Duration::from_mins(1), driver.run(peer, client)).await.expect("all messages leave").unwrap();
     }
+}
+
+#[tokio::test]
+async fn a_service_without_members_has_a_status_and_refuses_changes() {
+    let driver = Driver::<Journal>::recover(Storage::volatile(NodeId(0)), &1, Options::default()).unwrap();
+    let handle = driver.handle();
+    let operator = async {
+        handle.call(vec![7]).await.unwrap();
+        assert_eq!(handle.status().await.unwrap().applied_index, 1);
+        assert_eq!(handle.remove_member(NodeId(1)).await, Err(AdminError::Unsupported));
+    };
+    driver.run(Lossy, operator).await.unwrap();
 }
 
 /// Returns a directory whose log has three records after an empty checkpoint.

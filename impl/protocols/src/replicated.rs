@@ -60,6 +60,13 @@ pub trait ReplicatedLog<C: Part>: Core<Request = Request<C>, Reply = Reply<C>> {
         Effects::none()
     }
 
+    /// Returns how many of this number of voters must be up to elect a leader and to commit. By default it is a
+    /// majority.
+    #[doc(hidden)]
+    fn voters_needed(&self, voters: usize) -> usize {
+        voters / 2 + 1
+    }
+
     /// Returns access to the snapshots in memory. Only the logs of this crate give it.
     #[doc(hidden)]
     fn snapshot_storage(&mut self) -> Option<&mut dyn SnapshotStorage<Self::Message, Self::Record>> {

@@ -1,5 +1,7 @@
 //! The task that runs a node.
 
+mod admin;
+
 use super::detector::Hosted;
 use super::disk::{Checkpoint, Disk, Job, Report};
 use super::handle::{Call, Caller, Inbox, MESSAGES};
@@ -9,6 +11,7 @@ use super::timers::Timers;
 use super::{Bug, Error, Handle, Network, Observer, Ping, Refusal, Storage};
 use crate::replicated::{Operation, Prepared, Response, Service, Status};
 use crate::{Planted, failure_detector};
+use admin::Admin;
 use metrics::{Counter, counter, gauge};
 use proofmark_core::{Effects, Input, Log, NodeId, Output, Time, Wait};
 use std::collections::{BTreeMap, BTreeSet, HashMap};
@@ -25,10 +28,13 @@ use tokio::time::Instant;
 pub struct Driver<S: Service> {
     id: NodeId,
     node: S,
-    /// The effects of the steps since the last write began.
+    /// The effects of the steps since the last write began, except those in `held`.
     effects: Effects<S>,
+    /// Earlier effects that wait for the current write. They are kept apart, so that no flush searches them again.
+    held: Effects<S>,
     handle: Handle<S>,
     inbox: Inbox<S>,
+    admin: Admin,
     disk: Option<Disk<S>>,
     /// The number of writes that have begun.
     writes: u64,
@@ -143,7 +149,9 @@ impl<S: Service> Driver<S> {
             node,
             effects,
             handle,
+            held: Effects::none(),
             inbox,
+            admin: Admin::new(identity.founders.clone()),
             observer: observer.clone(),
             detector: options.failure_detector.map(|settings| Hosted::start(identity.node, settings, probes.1)),
             disk: wal.map(|wal| Disk::start(wal, identity, sizes, options, observer)).transpose()?,
@@ -226,7 +234,7 @@ impl<S: Service> Driver<S> {
                 tokio::task::yield_now().await;
             }
             // Peers wait while the disk is far behind. Clients can still read.
-            let has_room = self.effects.outputs() < HELD_OUTPUTS;
+            let has_room = self.held.outputs() + self.effects.outputs() < HELD_OUTPUTS;
             let (mut report, mut timer, mut has_probed) = (None, None, false);
             any(&mut [
                 pin!(async { report = Some(next_report(self.disk.as_mut()).await) }),
@@ -239,7 +247,13 @@ impl<S: Service> Driver<S> {
                     }
                 }),
                 pin!(async { _ = self.inbox.calls.recv_many(&mut calls, BATCH).await }),
-                pin!(self.tasks.ended()),
+                pin!(async {
+                    tokio::select! {
+                        biased;
+                        () = self.tasks.ended() => {}
+                        _ = self.inbox.admin.recv_many(&mut self.admin.calls, BATCH) => {}
+                    }
+                }),
                 pin!(async { timer = Some(self.timers.fired().await) }),
                 pin!(async {
                     next_probe(self.detector.as_mut()).await;
@@ -261,6 +275,7 @@ impl<S: Service> Driver<S> {
                 if !calls.is_empty() {
                     driver.submit(&mut calls);
                 }
+                driver.take_admin_calls(network);
                 match timer {
                     Some(Timer::Node(timer)) => driver.fire(timer),
                     Some(Timer::Tick) => driver.tick(network),
@@ -312,6 +327,7 @@ impl<S: Service> Driver<S> {
         match report {
             Report::Released(outputs) => {
                 self.is_writing = false;
+                self.effects = std::mem::take(&mut self.held).then(std::mem::take(&mut self.effects));
                 self.carry_out(outputs, network);
             }
             Report::Full(is_full) => {
@@ -373,6 +389,9 @@ impl<S: Service> Driver<S> {
         loop {
             let checkpoint = if self.is_writing { None } else { self.maintain() };
             let early = self.effects.take_early();
+            if self.is_writing {
+                self.held = std::mem::take(&mut self.held).then(std::mem::take(&mut self.effects));
+            }
             self.carry_out(early, network);
             let needs_disk = self.effects.writes() > 0 || checkpoint.is_some();
             if self.is_writing || !needs_disk && self.effects.outputs() == 0 {
@@ -477,6 +496,7 @@ impl<S: Service> Driver<S> {
         self.needs_maintenance = true;
         let addresses = self.node.addresses();
         network.update(&addresses, Ping { is_full: self.space.is_full, incarnation: self.node.incarnation() });
+        self.continue_action(network);
         self.node.set_version(network.version());
         let versions = addresses.keys().filter_map(|&id| Some((id, network.peer_version(id)?)));
         self.node.set_peer_versions(&versions.collect());

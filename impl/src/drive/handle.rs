@@ -1,6 +1,7 @@
 //! The queues of a node, and their limits.
 
 use super::Certificate;
+use super::admin::AdminCall;
 use crate::failure_detector;
 use crate::replicated::{Service, size};
 use proofmark_core::NodeId;
@@ -8,7 +9,7 @@ use serde::{Deserialize, Serialize};
 use std::sync::Arc;
 use tokio::sync::{OwnedSemaphorePermit, Semaphore, mpsc, oneshot};
 
-/// Passes commands and messages to a running node.
+/// Passes commands, messages and the calls of operators to a running node.
 #[derive(Clone)]
 pub struct Handle<S: Service> {
     calls: mpsc::UnboundedSender<Call<S>>,
@@ -19,6 +20,7 @@ pub struct Handle<S: Service> {
     pub(super) busy: metrics::Counter,
     pub(super) messages: mpsc::Sender<(NodeId, S::Message)>,
     probes: mpsc::Sender<(NodeId, failure_detector::Message)>,
+    pub(super) admin: mpsc::Sender<AdminCall>,
     pub(super) gates: Option<Gates<S::Command, S::Output>>,
 }
 
@@ -74,6 +76,7 @@ pub enum Refusal {
 pub(super) struct Inbox<S: Service> {
     pub(super) calls: mpsc::UnboundedReceiver<Call<S>>,
     pub(super) messages: mpsc::Receiver<(NodeId, S::Message)>,
+    pub(super) admin: mpsc::Receiver<AdminCall>,
 }
 
 /// A command with its caller.
@@ -115,6 +118,7 @@ pub(super) struct Outgoing<O> {
 impl<S: Service> Handle<S> {
     pub(super) fn new(budget: usize, probes: mpsc::Sender<(NodeId, failure_detector::Message)>) -> (Self, Inbox<S>) {
         let (calls, messages) = (mpsc::unbounded_channel(), mpsc::channel(MESSAGES));
+        let admin = mpsc::channel(ADMIN_CALLS);
         let handle = Self {
             calls: calls.0,
             budget: Arc::new(Semaphore::new(budget)),
@@ -122,9 +126,10 @@ impl<S: Service> Handle<S> {
             busy: metrics::counter!("proofmark_busy_total"),
             messages: messages.0,
             probes,
+            admin: admin.0,
             gates: None,
         };
-        (handle, Inbox { calls: calls.1, messages: messages.1 })
+        (handle, Inbox { calls: calls.1, messages: messages.1, admin: admin.1 })
     }
 
     /// Executes a command at this node.
@@ -224,5 +229,7 @@ const NODE_ANSWER_BYTES: u64 = 128 << 20;
 const CONNECTION_ANSWER_BYTES: u64 = 16 << 20;
 /// The size up to which answers are limited only by their number.
 const SMALL_ANSWER_BYTES: u64 = 128;
+/// The number of operators' calls that can wait for a node. Further callers wait for a place.
+const ADMIN_CALLS: usize = 64;
 /// The number of messages that can wait for a node.
 pub(super) const MESSAGES: usize = 1_024;

@@ -6,6 +6,7 @@ mod transaction;
 pub use shards::*;
 pub use transaction::*;
 
+use super::Member;
 use crate::locks::service;
 use crate::replicated::{Bytes, Status};
 use proofmark_core::NodeId;
@@ -435,28 +436,6 @@ pub struct StatusResponse {
     pub members: BTreeMap<NodeId, Member>,
     /// The state of its log, with the members that are in force.
     pub log: Status,
-}
-
-/// A member of the cluster.
-#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
-pub struct Member {
-    /// The address for peers and clients.
-    pub address: String,
-    /// The role that it has or will get.
-    pub role: Role,
-    /// Whether it has acknowledged entries. Then it must never start with an empty disk.
-    pub has_started: bool,
-}
-
-/// The role of a member.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
-pub enum Role {
-    /// It votes.
-    Voter,
-    /// It only gets the log.
-    Learner,
-    /// It was removed.
-    Removed,
 }
 
 /// A part of a snapshot.

@@ -396,23 +396,15 @@ impl<L: ReplicatedLog<Entry>> Node<L> {
         let status = self.status();
         let caught_up = std::mem::replace(&mut self.recent_commit, status.commit_index);
         let members = &self.store().members;
-        // The log's members follow from earlier commands. So once they are committed, the store is not behind them.
         if !status.is_settled || members.0.is_empty() {
             return;
         }
         let has_entries = |id| status.match_index.get(id).is_some_and(|&index| index > 0);
         let started = members.0.iter().filter(|(id, member)| !member.has_started && has_entries(*id));
         let started = started.map(|(id, _)| Command::Started(*id)).collect();
-        let is_removed = members.is_removed(self.id);
-        let (voters, learners) = members.next(&status, caught_up);
+        let request = members.next_request(self.id, &status, caught_up);
         self.propose(now, started, effects);
-        // A leader that removed itself would leave the cluster without one for an election timeout.
-        let is_ready = |id: &NodeId| is_removed && status.match_index.get(id).is_some_and(|&index| index >= caught_up);
-        let successor = voters.intersection(&status.voters).copied().find(is_ready);
-        let inner = match successor {
-            Some(successor) => self.server.transfer(now, successor),
-            None => self.server.set_members(now, voters, learners),
-        };
+        let inner = self.server.request(now, request);
         self.react(now, inner, effects);
     }
 

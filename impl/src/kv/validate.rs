@@ -1,7 +1,6 @@
 //! Checks of requests that do not depend on the state of the store.
 
-use super::{KeyRange, Op, Request, RequestOp, Transaction, TxnRequest};
-use std::net::{Ipv6Addr, SocketAddr};
+use super::{KeyRange, Op, Request, RequestOp, Transaction, TxnRequest, check_address};
 
 pub(super) fn validate(request: &Request) -> Result<(), String> {
     match request {
@@ -20,26 +19,6 @@ pub(super) fn validate(request: &Request) -> Result<(), String> {
         Request::Lock(request) => request.validate(),
         _ => Ok(()),
     }
-}
-
-/// Checks that others can connect to an address: a host name or an IP address, a colon and a port.
-///
-/// # Errors
-/// A text for the user.
-pub fn check_address(address: &str) -> Result<(), String> {
-    let is_name = |host: &str| host.bytes().all(|byte| byte.is_ascii_alphanumeric() || b".-_".contains(&byte));
-    let is_ipv6 = |host: &str| host.strip_prefix('[')?.strip_suffix(']')?.parse::<Ipv6Addr>().ok();
-    let is_valid = address.rsplit_once(':').is_some_and(|(host, port)| {
-        let is_port = port.parse::<u16>().is_ok_and(|port| port > 0);
-        is_port && (1..=253).contains(&host.len()) && (is_name(host) || is_ipv6(host).is_some())
-    });
-    if !is_valid {
-        return Err(format!("`{:.80}` is not an address of the form HOST:PORT", address.escape_debug().to_string()));
-    }
-    if address.parse::<SocketAddr>().is_ok_and(|address| address.ip().is_unspecified()) {
-        return Err(format!("other machines cannot connect to {address}; give the machine's name or IP address"));
-    }
-    Ok(())
 }
 
 fn check_txn(TxnRequest { compare, success, failure }: &TxnRequest) -> Result<(), String> {

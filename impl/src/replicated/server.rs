@@ -1,6 +1,8 @@
 //! A node of a replicated log with its state machine.
 
 mod background;
+#[cfg(feature = "drive")]
+mod change;
 
 pub use background::Prepared;
 
@@ -212,6 +214,17 @@ impl<L: ReplicatedLog<ProposalOf<S>>, S: StateMachine + Default> Service for Ser
         let stepped = self.log.leader_failed(now, wait);
         self.carry_out(stepped, effects);
     }
+
+    #[cfg(feature = "drive")]
+    fn change_members(
+        &mut self,
+        now: Time,
+        change: &mut super::Change,
+        peers: &super::Peers,
+        effects: &mut Effects<Self>,
+    ) -> Result<std::task::Poll<()>, super::AdminError> {
+        self.continue_change(now, change, peers, effects)
+    }
 }
 
 impl<L: ReplicatedLog<ProposalOf<S>>, S: StateMachine + Default> Server<L, S> {
@@ -281,7 +294,7 @@ impl<L: ReplicatedLog<ProposalOf<S>>, S: StateMachine + Default> Server<L, S> {
         (server, all)
     }
 
-    fn request(&mut self, now: Time, request: Request<ProposalOf<S>>) -> Effects<Self> {
+    pub(crate) fn request(&mut self, now: Time, request: Request<ProposalOf<S>>) -> Effects<Self> {
         let mut effects = Effects::none();
         self.step_log(now, Input::Request(request), &mut effects);
         effects

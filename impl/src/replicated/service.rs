@@ -124,6 +124,21 @@ pub trait Service:
         let _ = (now, wait, effects);
     }
 
+    /// Takes the next step of a change of the members. The driver calls it ten times a second until the change is
+    /// complete or fails. Only the services of this crate implement it.
+    #[cfg(feature = "drive")]
+    #[doc(hidden)]
+    fn change_members(
+        &mut self,
+        now: Time,
+        change: &mut super::Change,
+        peers: &super::Peers,
+        effects: &mut Effects<Self>,
+    ) -> Result<std::task::Poll<()>, super::AdminError> {
+        let _ = (now, change, peers, effects);
+        Err(super::AdminError::Unsupported)
+    }
+
     /// Learns whether the node's disk is full, in order to tell operators.
     fn set_disk_full(&mut self, is_full: bool) {
         let _ = is_full;

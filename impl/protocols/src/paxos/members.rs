@@ -62,6 +62,12 @@ impl Members {
         if self.accept_quorum.is_some() { self.voters.len() + 1 - accept } else { accept }
     }
 
+    /// Returns the size of the larger quorum, if there were this number of voters.
+    pub(super) fn voters_needed(&self, voters: usize) -> usize {
+        let resized = Self { voters: (0..voters as u16).map(NodeId).collect(), ..self.clone() };
+        resized.prepare_quorum().max(resized.accept_quorum())
+    }
+
     fn contains(&self, id: NodeId) -> bool {
         self.voters.contains(&id) || self.learners.contains(&id)
     }

@@ -213,6 +213,10 @@ impl<C: Part> ReplicatedLog<C> for Paxos<C> {
         forgotten.arm(Timer::Election, wait)
     }
 
+    fn voters_needed(&self, voters: usize) -> usize {
+        self.members().voters_needed(voters)
+    }
+
     fn snapshot_storage(&mut self) -> Option<&mut dyn SnapshotStorage<Message<C>, Record<C>>> {
         Some(self)
     }
