@@ -58,6 +58,7 @@
 #![doc = include_str!("drive/README.md")]
 
 mod accept;
+mod admission;
 mod bug;
 mod certificate;
 mod connection;
@@ -73,6 +74,7 @@ mod network;
 mod pauses;
 #[doc(hidden)]
 pub mod pool;
+mod progress;
 mod storage;
 mod tasks;
 mod tcp;

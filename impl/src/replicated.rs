@@ -12,7 +12,8 @@ mod sessions;
 pub use bytes::Bytes;
 #[doc(inline)]
 pub use proofmark_protocols::replicated::{
-    Batch, ConfigError, ENTRY_BYTES, Limits, Operation, Proposal, ReplicatedLog, Reply, Request, StateMachine, Status,
+    Batch, ConfigError, ENTRY_BYTES, Fingerprint, Limits, Operation, Proposal, ReplicatedLog, Reply, Request,
+    StateMachine, Status,
 };
 pub use server::{Config, Prepared, Response, Server};
 pub use service::{Service, Task};

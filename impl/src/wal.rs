@@ -31,6 +31,8 @@ mod directory;
 mod error;
 mod file_system;
 mod format;
+#[cfg(feature = "drive")]
+mod peers;
 mod pool;
 mod recovery;
 mod segment;
@@ -53,6 +55,8 @@ pub use file_system::{Disk, File, FileSystem, Lock};
 pub use snapshot::SnapshotWriter;
 
 pub(crate) use format::Position;
+#[cfg(feature = "drive")]
+pub(crate) use peers::PeersFile;
 
 use crate::Planted;
 use directory::Directory;

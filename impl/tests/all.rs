@@ -3,6 +3,7 @@
 mod checkpoints;
 mod clusters;
 mod driver;
+mod handshakes;
 mod lock_service;
 mod nodes;
 mod planted;

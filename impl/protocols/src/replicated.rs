@@ -3,6 +3,7 @@
 //! [`Raft`](crate::raft::Raft) and [`Paxos`](crate::paxos::Paxos) implement [`ReplicatedLog`]. The `Server` of
 //! `proofmark_impl::replicated` runs a [`StateMachine`] on either.
 
+pub(crate) mod fingerprint;
 pub(crate) mod garbage;
 pub(crate) mod outbox;
 mod parts;
@@ -12,6 +13,7 @@ pub(crate) mod storage;
 pub(crate) mod suffix;
 
 pub use bytes::Bytes;
+pub use fingerprint::Fingerprint;
 pub use proposal::{Operation, Proposal};
 pub use settings::{ConfigError, ENTRY_BYTES, Limits};
 
@@ -56,6 +58,24 @@ pub trait ReplicatedLog<C: Part>: Core<Request = Request<C>, Reply = Reply<C>> {
     fn leader_failed(&mut self, now: Time, wait: Wait) -> Effects<Self> {
         let _ = (now, wait);
         Effects::none()
+    }
+
+    /// Returns the settings that must fit those of the other nodes. By default there are none.
+    fn fingerprint(&self) -> Option<Fingerprint> {
+        None
+    }
+
+    /// Returns the timers that expire when other nodes are silent. A driver may postpone them.
+    #[doc(hidden)]
+    fn election_timers(&self) -> Vec<Self::Timer> {
+        Vec::new()
+    }
+
+    /// Removes the entries or the part of a snapshot from a message. Returns whether a heartbeat is left.
+    #[doc(hidden)]
+    fn strip_retransmission(message: &mut Self::Message) -> bool {
+        let _ = message;
+        true
     }
 
     /// Returns access to the snapshots in memory. Only the logs of this crate give it.

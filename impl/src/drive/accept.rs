@@ -5,8 +5,9 @@
 use super::handle::{Adapter, COMMAND_BYTES, Gate, Route};
 use super::host::{Listener, Stream};
 use super::pool::{Pool, Slot, Warnings};
+use super::progress::{Meter, Receipt};
 use super::tcp::{Frame, Heard, Shared};
-use super::wire::{Wire, in_time, invalid};
+use super::wire::{Wire, decode, in_time, invalid};
 use super::{Handle, Hello, Peer, Refusal, TcpOptions, Welcome};
 use crate::replicated::Service;
 use std::io::{self, ErrorKind};
@@ -17,10 +18,17 @@ use tokio::time::{Instant, timeout};
 
 /// The other side of a connection.
 enum Guest<S: Service> {
-    /// A peer, with the version that both sides speak.
-    Peer(Peer, u16),
+    Peer(PeerGuest),
     /// A client, with the version and the check of its commands.
     Client(u16, Option<ClientGate<S>>),
+}
+
+struct PeerGuest {
+    peer: Peer,
+    /// The version that both sides speak.
+    version: u16,
+    /// Whether the peer has sent credentials. Earlier releases close the connection if a frame follows the handshake.
+    reads_receipts: bool,
 }
 
 type ClientGate<S> = Arc<dyn Gate<<S as Service>::Command, <S as Service>::Output>>;
@@ -58,9 +66,7 @@ async fn serve<S: Service>(
     let greeted = handshake.run(in_time("no handshake", Box::pin(greet(stream, &shared, &handle, &pools)))).await;
     drop(handshake);
     let result = match greeted {
-        Ok((wire, Guest::Peer(peer, version), slot)) => {
-            slot.run(serve_peer(wire, &slot, &peer, version, &shared, &handle)).await
-        }
+        Ok((wire, Guest::Peer(peer), slot)) => slot.run(serve_peer(wire, &slot, peer, &shared, &handle)).await,
         Ok((wire, Guest::Client(version, gate), slot)) => {
             slot.run(serve_client(wire, &slot, version, gate, &handle)).await
         }
@@ -96,7 +102,11 @@ async fn greet<S: Service>(
         let (guest, slot) = if let Some(peer) = hello.peer {
             certificate.map_or(Ok(()), |certificate| certificate.check_node(peer.from)).map_err(invalid)?;
             shared.check_incarnation(peer.from, peer.incarnation).map_err(invalid)?;
-            (Guest::Peer(peer, version), enter(&pools.peers).await?)
+            let reads_receipts = hello.credentials.is_some();
+            if let Some(credentials) = hello.credentials {
+                shared.admission.admit(peer.from, *credentials).await?;
+            }
+            (Guest::Peer(PeerGuest { peer, version, reads_receipts }), enter(&pools.peers).await?)
         } else {
             let gate = handle.gates.as_ref().map(|gates| gates(certificate.as_ref()));
             let is_operator = hello.is_operator && gate.as_ref().is_none_or(|gate| gate.is_operator());
@@ -133,29 +143,46 @@ fn refuse(pool: &Pool) -> io::Error {
 }
 
 async fn serve_peer<S: Service>(
-    mut wire: Wire,
+    Wire { mut reader, mut writer, .. }: Wire,
     slot: &Slot,
-    peer: &Peer,
-    version: u16,
+    PeerGuest { peer, version, reads_receipts }: PeerGuest,
     shared: &Shared,
     handle: &Handle<S>,
 ) -> io::Result<()> {
     let silent = |_| io::Error::new(ErrorKind::TimedOut, format!("the peer has sent nothing for {PEER_TIMEOUT:?}"));
-    while let Some(frame) = timeout(PEER_TIMEOUT, wire.reader.read(S::MESSAGE_BYTES)).await.map_err(silent)?? {
-        slot.touch();
-        match frame {
-            Frame::Message(message) => handle.messages.send((peer.from, message)).await.map_err(io::Error::other)?,
-            Frame::Probe(message) => handle.deliver_probe(peer.from, message),
-            Frame::Ping(ping) => {
-                shared.check_incarnation(peer.from, ping.incarnation).map_err(invalid)?;
-                shared
-                    .heard
-                    .lock()
-                    .insert(peer.from, Heard { at: Instant::now(), address: peer.address.clone(), ping, version });
+    let mut send_receipt = async |receipt: Receipt| if reads_receipts { writer.write(&receipt).await } else { Ok(()) };
+    let mut meter = Meter::new();
+    send_receipt(Receipt::Delivered).await?;
+    loop {
+        while let Some(frame) = reader.take_frame(S::MESSAGE_BYTES)? {
+            match decode(&frame)? {
+                Frame::Message(message) => {
+                    drop(frame);
+                    handle.messages.send((peer.from, message)).await.map_err(io::Error::other)?;
+                }
+                Frame::Probe(message) => handle.deliver_probe(peer.from, message),
+                Frame::Ping(ping) => {
+                    shared.check_incarnation(peer.from, ping.incarnation).map_err(invalid)?;
+                    meter.record_ping();
+                    let heard = Heard { at: Instant::now(), address: peer.address.clone(), ping, version };
+                    shared.heard.lock().insert(peer.from, heard);
+                }
+                Frame::Marker => send_receipt(Receipt::Delivered).await?,
             }
         }
+
+        let is_within_frame = reader.has_unread_bytes();
+        if !timeout(PEER_TIMEOUT, reader.fill()).await.map_err(silent)?? {
+            return Ok(());
+        }
+        slot.touch();
+        if let Some(delay) = meter.record_read(is_within_frame) {
+            shared.transfers.lock().record(peer.from, delay);
+            // The next ping is behind this frame.
+            shared.heard.lock().entry(peer.from).and_modify(|heard| heard.at = Instant::now());
+            send_receipt(Receipt::Progress { delay_micros: delay.as_micros() as u32 }).await?;
+        }
     }
-    Ok(())
 }
 
 async fn serve_client<S: Service>(

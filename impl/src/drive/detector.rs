@@ -5,6 +5,7 @@ use super::timers::Timers;
 use crate::failure_detector::{Change, Config, Detector, Join, Message, Settings, Status, Timer};
 use crate::replicated::Service;
 use proofmark_core::{Core, Effects, Input, MemoryLog, NodeId, Output, Time, Wait};
+use std::collections::BTreeSet;
 use tokio::sync::mpsc;
 use tokio::time::Instant;
 
@@ -17,12 +18,22 @@ pub(super) struct Hosted {
     timers: Timers<Timer>,
     messages: mpsc::Receiver<(NodeId, Message)>,
     start: Instant,
+    /// The members that the detector holds dead, but whose probes may only be waiting behind large messages.
+    doubtful: BTreeSet<NodeId>,
 }
 
 impl Hosted {
     pub(super) fn start(id: NodeId, settings: Settings, messages: mpsc::Receiver<(NodeId, Message)>) -> Self {
         let (detector, effects) = Detector::recover(&Config::new(id, []).with_settings(settings), &[]);
-        Self { detector, settings, effects, timers: Timers::new(), messages, start: Instant::now() }
+        Self {
+            detector,
+            settings,
+            effects,
+            timers: Timers::new(),
+            messages,
+            start: Instant::now(),
+            doubtful: BTreeSet::new(),
+        }
     }
 
     /// Takes the next message or timer. It is safe to cancel.
@@ -53,16 +64,23 @@ impl Hosted {
                 Output::Send { to, message } => network.send_probe(to, message),
                 Output::Arm { timer, wait } => self.timers.arm(timer, Instant::now(), wait),
                 Output::Disarm(timer) => self.timers.disarm(&timer),
+                // That would read as if the node had left the service.
+                Output::Reply(Change { status: Status::Removed, .. }) => {}
+                Output::Reply(Change { node, status: Status::Dead }) => drop(self.doubtful.insert(node)),
                 Output::Reply(Change { node, status }) => {
-                    // That would read as if the node had left the service.
-                    if status != Status::Removed {
-                        tracing::info!("failure detector: node {node} is {status}");
-                        changes.push((node, status == Status::Dead));
-                    }
+                    self.doubtful.remove(&node);
+                    changes.push((node, status));
                 }
             }
         }
-        changes
+
+        let shortest_silence = self.settings.suspicion.least;
+        let is_silent = |node: &NodeId| network.since_progress(*node).is_none_or(|time| time >= shortest_silence);
+        changes.extend(self.doubtful.extract_if(.., is_silent).map(|node| (node, Status::Dead)));
+        for (node, status) in &changes {
+            tracing::info!("failure detector: node {node} is {status}");
+        }
+        changes.into_iter().map(|(node, status)| (node, status == Status::Dead)).collect()
     }
 
     /// Returns the wait between the leader's death and an election. The others hear of the death first, and the range

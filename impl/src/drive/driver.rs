@@ -1,5 +1,8 @@
 //! The task that runs a node.
 
+mod slow_links;
+
+use super::admission::Admission;
 use super::detector::Hosted;
 use super::disk::{Checkpoint, Disk, Job, Report};
 use super::handle::{Call, Caller, Inbox, MESSAGES};
@@ -129,9 +132,11 @@ impl<S: Service> Driver<S> {
             records.extend(frames.into_iter().flatten());
             Ok::<_, Error>(())
         })?;
+        let admission = Arc::new(Admission::open(&storage, node.fingerprint())?);
         let Storage { identity, wal, sizes, .. } = storage;
         let probes = mpsc::channel(MESSAGES);
-        let (handle, inbox) = Handle::new(options.queue_bytes, probes.0);
+        let (mut handle, inbox) = Handle::new(options.queue_bytes, probes.0);
+        handle.admission = admission;
         // The log and the network may still have operations of an earlier start.
         let mut last_id = fastrand::u64(..1 << 62);
         mutate!(options, OperationIdsRestart => last_id = 0);
@@ -191,6 +196,7 @@ impl<S: Service> Driver<S> {
         if let Some(disk) = self.disk.take() {
             disk.close().await;
         }
+        self.handle.admission.close().await;
         Ok(result?)
     }
 
@@ -262,7 +268,7 @@ impl<S: Service> Driver<S> {
                     driver.submit(&mut calls);
                 }
                 match timer {
-                    Some(Timer::Node(timer)) => driver.fire(timer),
+                    Some(Timer::Node(timer)) => driver.fire(timer, network),
                     Some(Timer::Tick) => driver.tick(network),
                     None => {}
                 }
@@ -282,11 +288,14 @@ impl<S: Service> Driver<S> {
         result
     }
 
-    fn fire(&mut self, timer: S::Timer) {
+    fn fire(&mut self, timer: S::Timer, network: &mut dyn Network<S>) {
+        if self.postpone_timeouts(Some(&timer), network) {
+            return;
+        }
         if self.election_timer.as_ref() == Some(&timer) && self.awaits_only_its_disk() {
             self.timers.arm(Timer::Node(timer), self.now, Wait::of(TICK));
         } else {
-            self.input(Input::Fired(timer));
+            self.step_timer(timer, network);
         }
     }
 
@@ -474,6 +483,7 @@ impl<S: Service> Driver<S> {
 
     fn tick(&mut self, network: &mut dyn Network<S>) {
         self.timers.arm(Timer::Tick, self.now, Wait::of(TICK));
+        self.postpone_timeouts(None, network);
         self.needs_maintenance = true;
         let addresses = self.node.addresses();
         network.update(&addresses, Ping { is_full: self.space.is_full, incarnation: self.node.incarnation() });
@@ -576,7 +586,8 @@ impl<R> Log<R> for NoDisk {
     }
 }
 
-const TICK: Duration = Duration::from_millis(100);
+/// The time between two looks at the node's status, and between two pings.
+pub(super) const TICK: Duration = Duration::from_millis(100);
 const HAND_OVER: Duration = Duration::from_secs(2);
 /// The time after which the only voter stops waiting for a write. It then steps down, so that operators see the stall.
 const LONGEST_WRITE: Duration = Duration::from_secs(30);

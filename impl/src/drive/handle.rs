@@ -1,6 +1,7 @@
 //! The queues of a node, and their limits.
 
 use super::Certificate;
+use super::admission::Admission;
 use crate::failure_detector;
 use crate::replicated::{Service, size};
 use proofmark_core::NodeId;
@@ -20,6 +21,7 @@ pub struct Handle<S: Service> {
     pub(super) messages: mpsc::Sender<(NodeId, S::Message)>,
     probes: mpsc::Sender<(NodeId, failure_detector::Message)>,
     pub(super) gates: Option<Gates<S::Command, S::Output>>,
+    pub(super) admission: Arc<Admission>,
 }
 
 /// Checks the commands of one remote client.
@@ -123,6 +125,7 @@ impl<S: Service> Handle<S> {
             messages: messages.0,
             probes,
             gates: None,
+            admission: Arc::default(),
         };
         (handle, Inbox { calls: calls.1, messages: messages.1 })
     }

@@ -1,5 +1,6 @@
 //! The first frames of a connection. Later versions may append fields to them, which this one ignores.
 
+use super::admission::Credentials;
 use super::wire::{Reader, Wire, in_time, invalid};
 use super::{ClusterId, Tls, UNNAMED_PROTOCOL};
 use bytes::BytesMut;
@@ -29,6 +30,9 @@ pub struct Hello {
     /// Whether a client asks for the room that is reserved for operators and members. It is sent only if it is true.
     #[serde(skip_deserializing, skip_serializing_if = "std::ops::Not::not")]
     pub(super) is_operator: bool,
+    /// The credentials of a peer. Earlier releases neither send nor read them.
+    #[serde(skip_deserializing, skip_serializing_if = "Option::is_none")]
+    pub(super) credentials: Option<Box<Credentials>>,
 }
 
 /// A node that connects to another.
@@ -61,7 +65,15 @@ pub struct Welcome {
 impl Hello {
     /// Returns the first frame of this version.
     pub fn new(cluster: Option<ClusterId>, peer: Option<Peer>) -> Self {
-        Self { magic: MAGIC, versions: VERSIONS, cluster, peer, protocol: unnamed(), is_operator: false }
+        Self {
+            magic: MAGIC,
+            versions: VERSIONS,
+            cluster,
+            peer,
+            protocol: unnamed(),
+            is_operator: false,
+            credentials: None,
+        }
     }
 
     pub(crate) fn of_client(cluster: Option<ClusterId>, is_operator: bool) -> Self {
@@ -77,11 +89,14 @@ impl Hello {
 
     pub(super) async fn read(reader: &mut Reader) -> io::Result<Self> {
         let frame = read_frame(reader).await?;
-        let (mut hello, rest) = take::<Self>(&frame)?;
+        let (mut hello, mut rest) = take::<Self>(&frame)?;
         if hello.magic == MAGIC_WITH_PROTOCOL {
-            hello.protocol = take_protocol(rest)?;
+            (hello.protocol, rest) = take_protocol(rest)?;
         } else if hello.peer.is_none() {
             hello.is_operator = rest.first() == Some(&1);
+        }
+        if hello.peer.is_some() && !rest.is_empty() {
+            hello.credentials = take(rest)?.0;
         }
         Ok(hello)
     }
@@ -139,7 +154,7 @@ impl Welcome {
     /// Reads a node's answer, which may be the reason for a rejection.
     async fn read(reader: &mut Reader) -> io::Result<Result<Self, String>> {
         Ok(match take(&read_frame(reader).await?)? {
-            (Ok(welcome), rest @ [_, ..]) => Ok(Self { protocol: take_protocol(rest)?, ..welcome }),
+            (Ok(welcome), rest @ [_, ..]) => Ok(Self { protocol: take_protocol(rest)?.0, ..welcome }),
             (answer, _) => answer,
         })
     }
@@ -155,8 +170,8 @@ fn take<T: DeserializeOwned>(bytes: &[u8]) -> io::Result<(T, &[u8])> {
 }
 
 /// The name appears in logs and on terminals.
-fn take_protocol(bytes: &[u8]) -> io::Result<String> {
-    let name = Some(take::<String>(bytes)?.0).filter(|name| !name.contains(char::is_control));
+fn take_protocol(bytes: &[u8]) -> io::Result<(String, &[u8])> {
+    let name = Some(take::<String>(bytes)?).filter(|(name, _)| !name.contains(char::is_control));
     name.ok_or_else(|| invalid("malformed handshake: the name of the protocol has a control character"))
 }
 

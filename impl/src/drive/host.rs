@@ -78,12 +78,16 @@ pub(crate) async fn bind(address: &str) -> io::Result<Box<dyn Listener>> {
 }
 
 /// Runs a job that blocks, without blocking the runtime.
-#[cfg(feature = "kv")]
 pub(crate) async fn blocking<T: Send + 'static>(job: impl FnOnce() -> T + Send + 'static) -> T {
     if simulated().is_some() {
         return job();
     }
-    tokio::task::spawn_blocking(job).await.unwrap_or_else(|error| std::panic::resume_unwind(error.into_panic()))
+    match tokio::task::spawn_blocking(job).await.map_err(tokio::task::JoinError::try_into_panic) {
+        Ok(result) => result,
+        Err(Ok(panic)) => std::panic::resume_unwind(panic),
+        // The runtime is shutting down, and will drop this task.
+        Err(Err(_)) => std::future::pending().await,
+    }
 }
 
 impl<T: Send + 'static> Background<T> {

@@ -5,7 +5,8 @@ use crate::failure_detector;
 use crate::replicated::Service;
 use proofmark_core::NodeId;
 use serde::{Deserialize, Serialize};
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
+use std::time::Duration;
 
 /// Carries a node's messages to the [`Handle`] of another node. No method may block.
 pub trait Network<S: Service>: Send {
@@ -43,6 +44,32 @@ pub trait Network<S: Service>: Send {
     /// Returns the version that this node shares with a peer, or `None` if it has not heard from it lately.
     fn peer_version(&self, node: NodeId) -> Option<u16> {
         self.ping(node).map(|_| self.version())
+    }
+
+    /// Returns the peers with slow links, and the time for which those have delayed messages since the last call.
+    #[doc(hidden)]
+    fn take_delay(&mut self) -> Option<(BTreeSet<NodeId>, Duration)> {
+        None
+    }
+
+    /// Returns the time since a partly delivered message to or from a peer has last advanced.
+    #[doc(hidden)]
+    fn since_progress(&self, node: NodeId) -> Option<Duration> {
+        let _ = node;
+        None
+    }
+
+    /// Learns that the last messages to a peer were large retransmissions.
+    #[doc(hidden)]
+    fn mark_retransmission(&mut self, to: NodeId) {
+        let _ = to;
+    }
+
+    /// Returns whether those messages are still on their way.
+    #[doc(hidden)]
+    fn is_retransmitting(&self, to: NodeId) -> bool {
+        let _ = to;
+        false
     }
 }
 

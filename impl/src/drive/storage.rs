@@ -4,6 +4,7 @@ use super::wire::{decode, encode};
 use super::{Error, UNNAMED_PROTOCOL};
 use crate::wal::{self, SnapshotWriter, Wal};
 use proofmark_core::{NodeId, Part};
+use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
 use std::fmt;
@@ -129,7 +130,7 @@ impl Storage {
         frames.into_iter().collect()
     }
 
-    fn decode<R: Part>(&self, bytes: &[u8]) -> Result<Vec<R>, Error> {
+    pub(super) fn decode<T: DeserializeOwned>(&self, bytes: &[u8]) -> Result<T, Error> {
         decode(bytes).map_err(|error| Error::Format {
             directory: self.directory.clone(),
             problem: format!("the log is of another service: {error}"),
@@ -143,6 +144,8 @@ impl Blank {
     /// # Errors
     /// If the disk fails or is full.
     pub fn initialize<R: Part>(mut self, identity: Identity, records: &[R]) -> Result<Storage, Error> {
+        // If only the log was lost, the directory must not keep the ID under which peers know its votes.
+        self.wal.remove_peers()?;
         let checkpoint = write_checkpoint(self.wal.begin_snapshot()?, &identity, records)?;
         let (sizes, mut encoded) = (Sizes { checkpoint, frames: 0 }, Vec::with_capacity(checkpoint as usize));
         encode(&records, &mut encoded);

@@ -1,15 +1,18 @@
 //! Connections to peers. Each node sends on those that it has made, and receives on those that it has accepted.
 
+use super::admission::Admission;
 use super::host::Listener;
-use super::wire::Wire;
+use super::progress::{Receipt, Transfers};
+use super::wire::{Reader, Wire};
 use super::{Backoff, Bug, ClusterId, Handle, Hello, Identity, Network, Peer, Ping, Tls, VERSIONS, accept};
 use crate::replicated::Service;
 use crate::{Planted, failure_detector};
 use parking_lot::Mutex;
-use proofmark_core::{Never, NodeId, Part};
+use proofmark_core::{NodeId, Part};
 use serde::{Deserialize, Serialize};
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::io;
+use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, OnceLock};
 use std::time::Duration;
 use tokio::net::TcpListener;
@@ -56,11 +59,14 @@ pub(super) struct Shared {
     /// The addresses of the other members.
     pub(super) peers: Mutex<Vec<String>>,
     pub(super) heard: Mutex<BTreeMap<NodeId, Heard>>,
+    pub(super) admission: Arc<Admission>,
+    pub(super) transfers: Mutex<Transfers>,
     incarnation: OnceLock<u64>,
 }
 
 /// The last ping of a peer.
 pub(super) struct Heard {
+    /// The time of the ping, or of later bytes that hold up the next one.
     pub(super) at: Instant,
     pub(super) address: String,
     pub(super) ping: Ping,
@@ -75,12 +81,24 @@ pub(super) enum Frame<M> {
     Ping(Ping),
     /// Since version 3.
     Probe(failure_detector::Message),
+    /// Asks for [`Receipt::Delivered`]. It goes only to a peer that has sent such a receipt on this connection.
+    Marker,
 }
 
 /// The queue of a connection to a peer.
 struct Link<M> {
     address: String,
     queue: mpsc::Sender<Frame<M>>,
+    marker: Arc<Mutex<Marker>>,
+}
+
+/// The state of the frame that follows a retransmission.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Marker {
+    /// There is no connection, or the peer is of an earlier release.
+    Unsupported,
+    InFlight,
+    Delivered,
 }
 
 impl TcpOptions {
@@ -111,8 +129,17 @@ impl<S: Service> Tcp<S> {
         options: TcpOptions,
     ) -> Self {
         let Identity { cluster, node, protocol, .. } = identity.clone();
-        let (peers, heard, incarnation) = Default::default();
-        let shared = Arc::new(Shared { cluster, node, protocol, options, peers, heard, incarnation });
+        let shared = Arc::new(Shared {
+            cluster,
+            node,
+            protocol,
+            options,
+            peers: Mutex::default(),
+            heard: Mutex::default(),
+            admission: handle.admission.clone(),
+            transfers: Mutex::default(),
+            incarnation: OnceLock::new(),
+        });
         let mut tasks = JoinSet::new();
         tasks.spawn(accept::run(listener, shared.clone(), handle).in_current_span());
         Self { shared, links: BTreeMap::new(), tasks, dropped: metrics::counter!("proofmark_dropped_messages_total") }
@@ -155,8 +182,10 @@ impl<S: Service> Network<S> for Tcp<S> {
             let link = self.links.entry(peer).or_insert_with(|| {
                 let (queue, frames) = mpsc::channel(QUEUE);
                 let span = tracing::info_span!("peer", id = peer.0, address);
-                self.tasks.spawn(keep_connected(self.shared.clone(), peer, address.clone(), frames).instrument(span));
-                Link { address, queue }
+                let marker = Arc::new(Mutex::new(Marker::Unsupported));
+                let task = keep_connected(self.shared.clone(), peer, address.clone(), frames, marker.clone());
+                self.tasks.spawn(task.instrument(span));
+                Link { address, queue, marker }
             });
             let _ = link.queue.try_send(Frame::Ping(ping));
         }
@@ -177,6 +206,27 @@ impl<S: Service> Network<S> for Tcp<S> {
     fn peer_version(&self, node: NodeId) -> Option<u16> {
         self.shared.heard.lock().get(&node).map(|heard| heard.version)
     }
+
+    fn take_delay(&mut self) -> Option<(BTreeSet<NodeId>, Duration)> {
+        self.shared.transfers.lock().take_delay()
+    }
+
+    fn since_progress(&self, node: NodeId) -> Option<Duration> {
+        self.shared.transfers.lock().since_progress(node)
+    }
+
+    fn mark_retransmission(&mut self, to: NodeId) {
+        let Some(link) = self.links.get(&to) else { return };
+        // While this is locked, the connection cannot be replaced by one to an earlier release.
+        let mut marker = link.marker.lock();
+        if *marker == Marker::Delivered && link.queue.try_send(Frame::Marker).is_ok() {
+            *marker = Marker::InFlight;
+        }
+    }
+
+    fn is_retransmitting(&self, to: NodeId) -> bool {
+        self.links.get(&to).is_some_and(|link| *link.marker.lock() == Marker::InFlight)
+    }
 }
 
 impl Shared {
@@ -195,19 +245,23 @@ async fn keep_connected<M: Part>(
     to: NodeId,
     address: String,
     mut frames: mpsc::Receiver<Frame<M>>,
+    marker: Arc<Mutex<Marker>>,
 ) {
-    let own = shared.options.addresses.get(&shared.node).cloned().unwrap_or_default();
     let (mut backoff, mut logged) = (Backoff::default(), String::new());
     while !frames.is_closed() {
-        let incarnation = shared.incarnation.get().copied();
-        let peer = Peer { from: shared.node, to, address: own.clone(), incarnation };
-        let hello = Hello::new(Some(shared.cluster), Some(peer)).with_protocol(&shared.protocol);
-        let error = match hello.connect(&address, shared.options.tls.as_ref()).await {
+        let error = match connect(&shared, to, &address).await {
             Err(error) => error,
-            Ok((wire, _)) => {
+            Ok(Wire { reader, mut writer, .. }) => {
                 tracing::info!("connected");
                 (backoff, logged) = Default::default();
-                let Err(error) = send_frames(wire, &mut frames).await else { return };
+                let has_progress = writer.has_progress.clone();
+                let result = tokio::select! {
+                    biased;
+                    result = writer.forward(&mut frames) => result,
+                    result = read_receipts(reader, &shared, to, &marker, &has_progress) => result,
+                };
+                *marker.lock() = Marker::Unsupported;
+                let Err(error) = result else { return };
                 mutate!(shared.options, NoReconnect => return);
                 error
             }
@@ -222,14 +276,35 @@ async fn keep_connected<M: Part>(
     }
 }
 
-async fn send_frames<M: Part>(mut wire: Wire, frames: &mut mpsc::Receiver<Frame<M>>) -> io::Result<()> {
-    tokio::select! {
-        biased;
-        result = wire.writer.forward(frames) => result,
-        result = wire.reader.read::<Never>(0) => result.and(Err(io::Error::other("closed by the peer"))),
-    }
+async fn connect(shared: &Shared, to: NodeId, address: &str) -> io::Result<Wire> {
+    let own = shared.options.addresses.get(&shared.node).cloned().unwrap_or_default();
+    let peer = Peer { from: shared.node, to, address: own, incarnation: shared.incarnation.get().copied() };
+    let mut hello = Hello::new(Some(shared.cluster), Some(peer)).with_protocol(&shared.protocol);
+    hello.credentials = Some(Box::new(shared.admission.credentials(to).await?));
+    Ok(hello.connect(address, shared.options.tls.as_ref()).await?.0)
 }
 
+/// Reads a peer's receipts until the connection fails.
+async fn read_receipts(
+    mut reader: Reader,
+    shared: &Shared,
+    peer: NodeId,
+    marker: &Mutex<Marker>,
+    has_progress: &AtomicBool,
+) -> io::Result<()> {
+    while let Some(receipt) = reader.read(RECEIPT_BYTES).await? {
+        match receipt {
+            Receipt::Delivered => *marker.lock() = Marker::Delivered,
+            Receipt::Progress { delay_micros } => {
+                has_progress.store(true, Ordering::Relaxed);
+                shared.transfers.lock().record(peer, Duration::from_micros(delay_micros.into()));
+            }
+        }
+    }
+    Err(io::Error::other("closed by the peer"))
+}
+
+const RECEIPT_BYTES: usize = 64;
 /// The first version with a failure detector.
 const PROBES_VERSION: u16 = 3;
 /// The number of frames that can wait for a peer.

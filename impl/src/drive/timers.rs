@@ -3,6 +3,7 @@
 use proofmark_core::Wait;
 use std::collections::BTreeMap;
 use std::pin::Pin;
+use std::time::Duration;
 use tokio::time::{Instant, Sleep, sleep_until};
 
 /// The armed timers. A node has only a few.
@@ -22,6 +23,13 @@ impl<T: Clone + Ord> Timers<T> {
         self.armed.insert(timer, at);
         if at < self.alarm.deadline() {
             self.alarm.as_mut().reset(at);
+        }
+    }
+
+    /// Makes a timer fire later, if it is armed.
+    pub(super) fn postpone(&mut self, timer: &T, delay: Duration) {
+        if let Some(at) = self.armed.get_mut(timer) {
+            *at += delay;
         }
     }
 

@@ -7,6 +7,9 @@ use serde::Serialize;
 use serde::de::DeserializeOwned;
 use socket2::{SockRef, TcpKeepalive};
 use std::io::{self, ErrorKind};
+use std::pin::pin;
+use std::sync::Arc;
+use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::{Duration, SystemTime};
 use tokio::io::{AsyncReadExt, AsyncWriteExt, ReadHalf, WriteHalf};
 use tokio::net::TcpStream;
@@ -30,6 +33,8 @@ pub(super) struct Reader {
 pub(super) struct Writer {
     stream: WriteHalf<Box<dyn Stream>>,
     buffer: Vec<u8>,
+    /// Whether the other side has reported progress since a write last took too long. That write then gets more time.
+    pub(super) has_progress: Arc<AtomicBool>,
 }
 
 impl Wire {
@@ -39,7 +44,7 @@ impl Wire {
         let codec = LengthDelimitedCodec::builder().num_skip(0).length_adjustment(4).new_codec();
         Self {
             reader: Reader { stream: read, buffer: BytesMut::new(), codec },
-            writer: Writer { stream: write, buffer: Vec::new() },
+            writer: Writer { stream: write, buffer: Vec::new(), has_progress: Arc::default() },
             expiry: None,
         }
     }
@@ -60,29 +65,48 @@ impl Reader {
     }
 
     pub(super) async fn read_frame(&mut self, limit: usize) -> io::Result<Option<BytesMut>> {
-        self.codec.set_max_frame_length(limit);
         loop {
-            match self.codec.decode(&mut self.buffer) {
-                Ok(Some(mut frame)) => return Ok(Some(frame.split_off(4))),
-                Ok(None) => self.buffer.reserve(READ_BYTES),
-                // TLS records begin with their type (alert or handshake) and their version.
-                Err(_) if matches!(self.buffer[..], [21 | 22, 3, ..]) => {
-                    return Err(invalid("the other side uses TLS, and this side does not"));
-                }
-                Err(_) if self.buffer.starts_with(b"HTTP") => {
-                    return Err(invalid("this is an HTTP port; use the node's address in --peers instead"));
-                }
-                Err(_) if self.has_http_request() => return Err(invalid(HTTP_REQUEST)),
-                Err(_) => return Err(invalid(format!("oversized frame: the limit is {limit} bytes"))),
+            if let Some(frame) = self.take_frame(limit)? {
+                return Ok(Some(frame));
             }
-            match self.stream.read_buf(&mut self.buffer).await {
-                Ok(1..) => {}
-                // TLS reports an end without its closing message like this.
-                Err(error) if error.kind() != ErrorKind::UnexpectedEof => return Err(error),
-                _ if self.buffer.is_empty() => return Ok(None),
-                _ => return Err(invalid("truncated frame")),
+            if !self.fill().await? {
+                return Ok(None);
             }
         }
+    }
+
+    /// Returns the next frame, if all of it has arrived.
+    pub(super) fn take_frame(&mut self, limit: usize) -> io::Result<Option<BytesMut>> {
+        self.codec.set_max_frame_length(limit);
+        match self.codec.decode(&mut self.buffer) {
+            Ok(frame) => Ok(frame.map(|mut frame| frame.split_off(4))),
+            // TLS records begin with their type (alert or handshake) and their version.
+            Err(_) if matches!(self.buffer[..], [21 | 22, 3, ..]) => {
+                Err(invalid("the other side uses TLS, and this side does not"))
+            }
+            Err(_) if self.buffer.starts_with(b"HTTP") => {
+                Err(invalid("this is an HTTP port; use the node's address in --peers instead"))
+            }
+            Err(_) if self.has_http_request() => Err(invalid(HTTP_REQUEST)),
+            Err(_) => Err(invalid(format!("oversized frame: the limit is {limit} bytes"))),
+        }
+    }
+
+    /// Waits for more bytes, once all complete frames are taken. Returns false if the other side has closed the
+    /// connection between two frames.
+    pub(super) async fn fill(&mut self) -> io::Result<bool> {
+        self.buffer.reserve(READ_BYTES);
+        match self.stream.read_buf(&mut self.buffer).await {
+            Ok(1..) => Ok(true),
+            // TLS reports an end without its closing message like this.
+            Err(error) if error.kind() != ErrorKind::UnexpectedEof => Err(error),
+            _ if self.buffer.is_empty() => Ok(false),
+            _ => Err(invalid("truncated frame")),
+        }
+    }
+
+    pub(super) fn has_unread_bytes(&self) -> bool {
+        !self.buffer.is_empty()
     }
 
     /// Returns whether the unread bytes begin with a method of HTTP. As a length, each of them exceeds all limits.
@@ -132,14 +156,25 @@ impl Writer {
     }
 
     async fn flush(&mut self) -> io::Result<()> {
-        let write = async {
-            self.stream.write_all(&self.buffer).await?;
-            self.stream.flush().await
-        };
-        in_time("the other side does not read", write).await?;
+        self.write_buffer().await?;
         self.buffer.clear();
         self.buffer.shrink_to(2 * WRITE_BYTES);
         Ok(())
+    }
+
+    async fn write_buffer(&mut self) -> io::Result<()> {
+        let mut write = pin!(async {
+            self.stream.write_all(&self.buffer).await?;
+            self.stream.flush().await
+        });
+        loop {
+            if let Ok(result) = tokio::time::timeout(TIMEOUT, &mut write).await {
+                return result;
+            }
+            if !self.has_progress.swap(false, Ordering::Relaxed) {
+                return Err(io::Error::new(ErrorKind::TimedOut, "the other side does not read"));
+            }
+        }
     }
 }
 

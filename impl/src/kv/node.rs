@@ -20,13 +20,13 @@ use crate::Planted;
 use crate::drive::VERSIONS;
 use crate::locks::service::{self, Master};
 use crate::replicated::{
-    self, Operation, Prepared, Proposal, ReplicatedLog, Server, Service, SessionCommand, SessionOutput, Sessions,
-    Status, Task, nested,
+    self, Fingerprint, Operation, Prepared, Proposal, ReplicatedLog, Server, Service, SessionCommand, SessionOutput,
+    Sessions, Status, Task, nested,
 };
 use clock::QuorumClock;
 use proofmark_core::{Core, Effects, Input, NodeId, Output, Time, Wait};
 use serde::{Deserialize, Serialize};
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -225,6 +225,18 @@ impl<L: ReplicatedLog<Entry>> Service for Node<L> {
 
     fn incarnation(&self) -> Option<u64> {
         self.store().tail.incarnation
+    }
+
+    fn fingerprint(&self) -> Option<Fingerprint> {
+        self.server.fingerprint()
+    }
+
+    fn postpone_timeouts(&mut self, slow_peers: &BTreeSet<NodeId>, delay: Duration) -> Vec<Self::Timer> {
+        self.server.postpone_timeouts(slow_peers, delay).into_iter().map(Timer::Log).collect()
+    }
+
+    fn strip_retransmission(message: &mut L::Message) -> bool {
+        L::strip_retransmission(message)
     }
 
     fn validate(call: &Call) -> Result<(), String> {

@@ -371,6 +371,9 @@ impl ServeOptions {
 
     /// Asks the peers whether the settings are wrong, or this node has lost its data, and with it its votes. A node
     /// that joins also learns the number of shards.
+    ///
+    /// The driver refuses a new directory at every handshake, but only if it knew the old one. This check also covers
+    /// directories of earlier releases and removed members, and fails before the directory is written.
     async fn check_first_start(&mut self) -> Result<(), String> {
         let (id, mut peers) = (self.id, self.network.addresses.clone());
         peers.remove(&id);

@@ -6,7 +6,8 @@ pub use background::Prepared;
 
 use super::nested::{self, Names};
 use super::{
-    Batch, Bytes, Operation, Proposal, ReplicatedLog, Reply, Request, Service, StateMachine, Status, Task, discard,
+    Batch, Bytes, Fingerprint, Operation, Proposal, ReplicatedLog, Reply, Request, Service, StateMachine, Status, Task,
+    discard,
 };
 use background::Snapshots;
 use proofmark_core::{Core, Effects, Input, MemoryLog, NodeId, Time, Wait};
@@ -15,6 +16,7 @@ use serde::{Deserialize, Serialize};
 use std::collections::{BTreeMap, BTreeSet};
 use std::convert::identity;
 use std::fmt::Debug;
+use std::time::Duration;
 
 /// A node of a replicated log with its state machine.
 ///
@@ -198,6 +200,24 @@ impl<L: ReplicatedLog<ProposalOf<S>>, S: StateMachine + Default> Service for Ser
 
     fn take_installed(&mut self) -> Option<Vec<L::Record>> {
         self.installed_checkpoint()
+    }
+
+    fn fingerprint(&self) -> Option<Fingerprint> {
+        self.log.fingerprint()
+    }
+
+    /// A follower waits for its leader. A leader, and a node without one, wait for the voters.
+    fn postpone_timeouts(&mut self, slow_peers: &BTreeSet<NodeId>, _: Duration) -> Vec<L::Timer> {
+        let Status { leader, voters, .. } = self.status();
+        let waits = match leader {
+            Some(leader) if leader != self.id => slow_peers.contains(&leader),
+            _ => !voters.is_disjoint(slow_peers),
+        };
+        if waits { self.log.election_timers() } else { Vec::new() }
+    }
+
+    fn strip_retransmission(message: &mut L::Message) -> bool {
+        L::strip_retransmission(message)
     }
 
     fn hand_over(&mut self, now: Time, to: &[NodeId], effects: &mut Effects<Self>) -> bool {

@@ -1,8 +1,9 @@
 //! The interface between a replicated service and its driver.
 
-use super::{Operation, Prepared, Response, Status};
+use super::{Fingerprint, Operation, Prepared, Response, Status};
 use proofmark_core::{Core, Effects, NodeId, Part, Time, Wait};
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
+use std::time::Duration;
 
 /// Slow work that does not need the node, so that a driver can do it on another thread.
 pub type Task<T> = Box<dyn FnOnce() -> T + Send + Sync>;
@@ -149,6 +150,26 @@ pub trait Service:
     /// clusters that were started with the same settings.
     fn incarnation(&self) -> Option<u64> {
         None
+    }
+
+    /// Returns the settings that must fit those of the peers. The driver asks once, and refuses peers that do not fit.
+    /// A service that contains a [`Server`](super::Server) should return the server's.
+    fn fingerprint(&self) -> Option<Fingerprint> {
+        None
+    }
+
+    /// Learns that slow links have delayed the messages to or from these peers. Returns the timers that wait for those
+    /// messages, which the driver postpones by `delay`. A service that contains a server should return the server's.
+    fn postpone_timeouts(&mut self, slow_peers: &BTreeSet<NodeId>, delay: Duration) -> Vec<Self::Timer> {
+        let _ = (slow_peers, delay);
+        Vec::new()
+    }
+
+    /// Removes the large contents from a message that a timer has caused, because the link still carries an earlier
+    /// one. Returns whether anything is left to send. By default the message stays as it is.
+    fn strip_retransmission(message: &mut Self::Message) -> bool {
+        let _ = message;
+        true
     }
 
     /// Checks a command before it is queued. By default, all are valid.

@@ -2,10 +2,13 @@
 
 use super::{Call, Config, Key, Message, Phase, Publish, Published, Record, Router, RouterConfig, Shard, View, Views};
 use crate::replicated::nested::{Names, pass_on_as};
-use crate::replicated::{self, Operation, Proposal, ReplicatedLog, Response, Server, Service, StateMachine, Status};
+use crate::replicated::{
+    self, Fingerprint, Operation, Proposal, ReplicatedLog, Response, Server, Service, StateMachine, Status,
+};
 use proofmark_core::{Core, Effects, Input, NodeId, Time, Wait};
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeSet;
+use std::time::Duration;
 
 /// A node of a sharded service whose views are in a replicated log of type `L`. Every node is a voter or a learner of
 /// that log. Any node takes commands for keys, and needs no leader for them.
@@ -182,6 +185,18 @@ impl<L: ReplicatedLog<Proposal<Publish>>, S: StateMachine + Default> Service for
 
     fn leader_failed(&mut self, now: Time, wait: Wait, effects: &mut Effects<Self>) {
         self.with_views(now, effects, |views, inner| views.leader_failed(now, wait, inner));
+    }
+
+    fn fingerprint(&self) -> Option<Fingerprint> {
+        self.views.fingerprint()
+    }
+
+    fn postpone_timeouts(&mut self, slow_peers: &BTreeSet<NodeId>, delay: Duration) -> Vec<Self::Timer> {
+        self.views.postpone_timeouts(slow_peers, delay).into_iter().map(NodePart::Log).collect()
+    }
+
+    fn strip_retransmission(message: &mut Self::Message) -> bool {
+        if let NodePart::Log(message) = message { L::strip_retransmission(message) } else { true }
     }
 
     fn validate(command: &Self::Command) -> Result<(), String> {

@@ -11,8 +11,10 @@ pub(super) enum Name {
     /// An obsolete segment in the pool, with its former number.
     Free(u64),
     Snapshot,
+    Peers,
     TemporarySegment,
     TemporarySnapshot,
+    TemporaryPeers,
 }
 
 impl Name {
@@ -20,7 +22,8 @@ impl Name {
     pub(super) fn parse(text: &str) -> Option<Self> {
         let segment = text.strip_suffix(".wal").and_then(|number| number.parse().ok()).map(Self::Segment);
         let free = text.strip_suffix(".wal.free").and_then(|number| number.parse().ok()).map(Self::Free);
-        let others = [Self::Snapshot, Self::TemporarySegment, Self::TemporarySnapshot];
+        let others =
+            [Self::Snapshot, Self::Peers, Self::TemporarySegment, Self::TemporarySnapshot, Self::TemporaryPeers];
         segment.into_iter().chain(free).chain(others).find(|name| name.to_string() == text)
     }
 
@@ -34,6 +37,7 @@ impl Name {
             Self::Segment(_) | Self::TemporarySegment => Self::TemporarySegment,
             Self::Free(_) => self,
             Self::Snapshot | Self::TemporarySnapshot => Self::TemporarySnapshot,
+            Self::Peers | Self::TemporaryPeers => Self::TemporaryPeers,
         }
     }
 
@@ -41,6 +45,7 @@ impl Name {
         match self {
             Self::Segment(_) | Self::Free(_) | Self::TemporarySegment => *b"PMWALSEG",
             Self::Snapshot | Self::TemporarySnapshot => *b"PMWALSNP",
+            Self::Peers | Self::TemporaryPeers => *b"PMWALPRS",
         }
     }
 }
@@ -53,6 +58,8 @@ impl fmt::Display for Name {
             Self::Snapshot => f.write_str("snapshot.wal"),
             Self::TemporarySegment => f.write_str("segment.wal.tmp"),
             Self::TemporarySnapshot => f.write_str("snapshot.wal.tmp"),
+            Self::Peers => f.write_str("peers.wal"),
+            Self::TemporaryPeers => f.write_str("peers.wal.tmp"),
         }
     }
 }

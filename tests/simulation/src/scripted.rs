@@ -2,8 +2,11 @@
 
 mod in_doubt;
 mod leases;
+mod links;
+mod lost_directories;
 #[path = "../../../impl/kv/tests/store/mock.rs"]
 mod mock;
+mod slow_links;
 mod timeouts;
 
 use crate::host::{self, FAST_DISK};
@@ -29,7 +32,7 @@ struct Hosts<'a> {
 }
 
 /// The nodes of a store, on the hosts `node-1`, `node-2` and so on.
-#[derive(Clone)]
+#[derive(Clone, Default)]
 struct Store {
     addresses: Vec<String>,
     nodes: BTreeMap<NodeId, Rc<Node>>,
@@ -41,6 +44,10 @@ struct Node {
     stop: Arc<Notify>,
     stopped: Notify,
     resume: Notify,
+    /// Whether the first start waits for `resume`.
+    starts_late: Cell<bool>,
+    /// Whether the next start finds an empty disk.
+    loses_disk: Cell<bool>,
 }
 
 /// Runs the hosts that `setup` adds, without faults, until all scripts have finished.
@@ -105,30 +112,41 @@ impl Hosts<'_> {
 
     /// Adds the nodes of a store.
     fn store(&mut self, protocol: Protocol, size: u16, change: impl Fn(&mut ServeOptions)) -> Store {
-        let peers: BTreeMap<_, _> = (1..=size).map(|id| (NodeId(id), format!("node-{id}:{PORT}"))).collect();
-        let mut nodes = BTreeMap::new();
-        for &id in peers.keys() {
-            let mut options = ServeOptions::new(id, peers.clone(), "/data");
-            options.listen = Some(format!("0.0.0.0:{PORT}"));
-            options.protocol = Some(protocol);
-            options.election_timeout = Duration::from_millis(if size == 1 { 100 } else { 400 });
-            options.wal.segment_bytes = 64 << 10;
+        let mut store = Store::default();
+        for mut options in node_options(protocol, size) {
             change(&mut options);
-
-            let node = Rc::new(Node::default());
-            nodes.insert(id, Rc::clone(&node));
+            let node = store.add(&options);
             let disk = Cell::new(Some(SimulatedDisk::new(0)));
-            self.cluster.server(format!("node-{id}"), async move || match disk.take() {
+            self.cluster.server(format!("node-{}", options.id), async move || match disk.take() {
                 Some(disk) => node.run(options.clone(), disk).await,
                 // A node that the plan has killed stays down.
                 None => pending().await,
             });
         }
-        Store { addresses: peers.into_values().collect(), nodes }
+        store
     }
 }
 
+/// Returns the settings of each node of a store.
+fn node_options(protocol: Protocol, size: u16) -> Vec<ServeOptions> {
+    let peers: BTreeMap<_, _> = (1..=size).map(|id| (NodeId(id), format!("node-{id}:{PORT}"))).collect();
+    let of_node = |&id| {
+        let mut options = ServeOptions::new(id, peers.clone(), "/data");
+        options.listen = Some(format!("0.0.0.0:{PORT}"));
+        options.protocol = Some(protocol);
+        options.election_timeout = Duration::from_millis(if size == 1 { 100 } else { 400 });
+        options.wal.segment_bytes = 64 << 10;
+        options
+    };
+    peers.keys().map(of_node).collect()
+}
+
 impl Store {
+    fn add(&mut self, options: &ServeOptions) -> Rc<Node> {
+        self.addresses.push(options.network.addresses[&options.id].clone());
+        Rc::clone(self.nodes.entry(options.id).or_default())
+    }
+
     fn client(&self) -> Client {
         Client::new(&self.addresses, patient())
     }
@@ -153,17 +171,30 @@ impl Store {
     fn resume(&self, id: NodeId) {
         self.nodes[&id].resume.notify_one();
     }
+
+    fn resume_without_directory(&self, id: NodeId) {
+        self.nodes[&id].loses_disk.set(true);
+        self.resume(id);
+    }
+
+    /// Keeps a node from starting until it is resumed.
+    fn delay_start(&self, id: NodeId) {
+        self.nodes[&id].starts_late.set(true);
+    }
 }
 
 impl Node {
     async fn run(&self, mut options: ServeOptions, mut disk: SimulatedDisk) -> Result<(), Error> {
+        if self.starts_late.get() {
+            self.resume.notified().await;
+        }
         loop {
             options.wal.file_system = Arc::new(disk.clone());
             let stop = Arc::clone(&self.stop);
             serve(options.clone(), async move { stop.notified().await }).await?;
             self.stopped.notify_one();
             self.resume.notified().await;
-            disk = disk.after_power_loss();
+            disk = if self.loses_disk.take() { SimulatedDisk::new(1) } else { disk.after_power_loss() };
         }
     }
 }

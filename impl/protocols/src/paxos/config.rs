@@ -2,7 +2,8 @@
 
 use super::{Bug, ConfigError, Limits, Members};
 use crate::Planted;
-use crate::replicated::settings;
+use crate::replicated::fingerprint::{Protocol, Quorums};
+use crate::replicated::{Fingerprint, settings};
 use proofmark_core::{NodeId, Wait};
 use std::time::Duration;
 
@@ -51,5 +52,11 @@ impl Config {
         let fits = self.members.accept_quorum.is_none_or(|size| (1..=self.members.voters().len()).contains(&size));
         let rules = [(fits, "members", "must have an accept quorum between 1 and the number of voters")];
         settings::validate("Paxos", &self.election, &self.heartbeat, &self.limits, &rules)
+    }
+
+    /// Returns the settings that must fit those of the other servers: the first voters, and their quorums.
+    pub fn fingerprint(&self) -> Fingerprint {
+        let quorums = Quorums { accept: self.members.accept_quorum(), prepare: self.members.prepare_quorum() };
+        Fingerprint { voters: self.members.voters().iter().copied().collect(), protocol: Protocol::Paxos(quorums) }
     }
 }

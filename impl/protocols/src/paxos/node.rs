@@ -2,7 +2,7 @@
 
 use super::snapshots::Incoming;
 use super::{Bug, Bytes, Config, Leader, Log, Members, Message, Outbox, Record, Reply, Report, Request, Timer};
-use crate::replicated::{Deferred, ReplicatedLog, SnapshotStorage, Status};
+use crate::replicated::{Deferred, Fingerprint, ReplicatedLog, SnapshotStorage, Status};
 use proofmark_core::{Core, Effects, Input, NodeId, Part, Time, Wait};
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -211,6 +211,21 @@ impl<C: Part> ReplicatedLog<C> for Paxos<C> {
         let forgotten =
             if self.config.pre_vote { self.step(now, Input::Fired(Timer::Election)) } else { Effects::none() };
         forgotten.arm(Timer::Election, wait)
+    }
+
+    fn fingerprint(&self) -> Option<Fingerprint> {
+        Some(self.config.fingerprint())
+    }
+
+    fn election_timers(&self) -> Vec<Timer> {
+        vec![Timer::Election]
+    }
+
+    fn strip_retransmission(message: &mut Message<C>) -> bool {
+        if let Message::Accept { values, .. } = message {
+            *values = Vec::new().into();
+        }
+        !matches!(message, Message::Snapshot { .. })
     }
 
     fn snapshot_storage(&mut self) -> Option<&mut dyn SnapshotStorage<Message<C>, Record<C>>> {

@@ -2,7 +2,8 @@
 
 use super::{Bug, ConfigError, Limits, Membership};
 use crate::Planted;
-use crate::replicated::settings;
+use crate::replicated::fingerprint::{Lease, Protocol};
+use crate::replicated::{Fingerprint, settings};
 use proofmark_core::{NodeId, Wait};
 use std::time::Duration;
 
@@ -68,5 +69,11 @@ impl Config {
             (lease.is_none() || self.check_quorum, "lease", "needs `check_quorum`"),
         ];
         settings::validate("Raft", election, heartbeat, limits, &rules)
+    }
+
+    /// Returns the settings that must fit those of the other servers: the first voters, and the lease.
+    pub fn fingerprint(&self) -> Fingerprint {
+        let lease = self.lease.map(|duration| Lease { duration, election_timeout: self.election.least });
+        Fingerprint { voters: self.members.voters().to_vec(), protocol: Protocol::Raft(lease) }
     }
 }

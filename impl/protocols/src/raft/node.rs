@@ -7,7 +7,7 @@ use super::{
     Bug, Bytes, Config, FollowerReads, IndexedMembership, Log, Membership, Message, Outbox, Progress, Reads, Record,
     Reply, Request, Timer,
 };
-use crate::replicated::{Deferred, ReplicatedLog, SnapshotStorage, Status};
+use crate::replicated::{Deferred, Fingerprint, ReplicatedLog, SnapshotStorage, Status};
 use proofmark_core::{Core, Effects, Input, NodeId, Part, Symmetric, Time, Wait};
 use std::collections::BTreeSet;
 
@@ -357,6 +357,21 @@ impl<C: Part> ReplicatedLog<C> for Raft<C> {
             return Effects::none();
         }
         self.step(now, Input::Fired(Timer::Silence)).disarm(Timer::Silence).arm(Timer::Election, wait)
+    }
+
+    fn fingerprint(&self) -> Option<Fingerprint> {
+        Some(self.config.fingerprint())
+    }
+
+    fn election_timers(&self) -> Vec<Timer> {
+        vec![Timer::Election, Timer::Silence]
+    }
+
+    fn strip_retransmission(message: &mut Message<C>) -> bool {
+        if let Message::AppendEntries { entries, .. } = message {
+            entries.clear();
+        }
+        !matches!(message, Message::InstallSnapshot { .. })
     }
 
     fn snapshot_storage(&mut self) -> Option<&mut dyn SnapshotStorage<Message<C>, Record<C>>> {

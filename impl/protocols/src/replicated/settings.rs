@@ -37,7 +37,7 @@ pub struct Limits {
 
 /// The reason why a configuration cannot work.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct ConfigError(String);
+pub struct ConfigError(pub(super) String);
 
 impl Default for Limits {
     fn default() -> Self {

@@ -5,8 +5,8 @@ use super::placement::{Placement, ReplicaId, Replicas};
 use super::replica::Entry;
 use super::{Answer, AttemptId, Message, Node, Record, ShardId, backup};
 use crate::kv::{self, Call, Outcome, Store};
-use crate::raft;
-use crate::replicated::{Operation, Response, nested, size};
+use crate::raft::{self, Raft};
+use crate::replicated::{Operation, ReplicatedLog, Response, nested, size};
 use proofmark_core::{Core, Effects, NodeId, Output, Time};
 use serde::{Deserialize, Serialize};
 use std::collections::{BTreeMap, VecDeque};
@@ -108,6 +108,19 @@ impl Bundle {
 }
 
 impl Item {
+    /// Removes the large contents that a timer will send again. Returns whether anything is left.
+    pub(super) fn strip_retransmission(&mut self) -> bool {
+        if size(self) < SMALL_ITEM_BYTES {
+            return true;
+        }
+        match self {
+            Self::Control(message) => Raft::strip_retransmission(message),
+            Self::Raft { message, .. } => Raft::strip_retransmission(message),
+            Self::Forward { .. } | Self::Transaction { .. } => false,
+            _ => true,
+        }
+    }
+
     /// Returns whether the item may complete a snapshot. Such an item must be the first of its bundle: a node screens
     /// a whole bundle before it handles any item, so it would not recognize a last part that follows other parts.
     fn ends_snapshot(&self) -> bool {
@@ -207,6 +220,8 @@ fn split(mut items: Vec<Item>) -> impl Iterator<Item = Vec<Item>> {
 
 /// The size up to which messages share a bundle.
 const BUNDLE_BYTES: u64 = 1 << 20;
+/// The size below which an item is always retransmitted.
+const SMALL_ITEM_BYTES: u64 = 1 << 10;
 
 #[cfg(test)]
 mod tests {

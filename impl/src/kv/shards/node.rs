@@ -20,12 +20,13 @@ use super::validate::{is_for_shards, is_possible, unsupported};
 use super::{Answer, Bug, Bundle, Config, Group, MAX_SHARDS, Message, Origin, Record, ShardId, is_local, route};
 use crate::kv::{self, Call, Outcome, RaftNode, Rejection, Request, Response};
 use crate::raft;
-use crate::replicated::{self, Operation, Prepared, ReplicatedLog, Service, Status, Task};
+use crate::replicated::{self, Fingerprint, Operation, Prepared, ReplicatedLog, Service, Status, Task};
 use control::{Continuation, Control};
 use proofmark_core::{Core, Effects, Input, NodeId, Output, Time, Wait};
 use serde::{Deserialize, Serialize};
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
+use std::time::Duration;
 
 /// A node of the store with shards. The identifiers of its clients' operations must be less than 2⁶³.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
@@ -57,6 +58,8 @@ pub struct Node {
     /// The time of the last step.
     now: Time,
     ticks: u64,
+    /// The delay of slow links by which no timers were postponed yet, because it is less than a tick.
+    link_delay: Duration,
     is_disk_full: bool,
     /// Whether a replica is applying a long log in steps. The node then declines to lead, since a leader would have to
     /// apply the rest at once.
@@ -112,6 +115,7 @@ impl Core for Node {
             dead: BTreeMap::new(),
             now: Time::default(),
             ticks: 0,
+            link_delay: Duration::ZERO,
             is_disk_full: false,
             is_replaying: false,
             declines_until: 0,
@@ -262,6 +266,25 @@ impl Service for Node {
 
     fn incarnation(&self) -> Option<u64> {
         self.control().incarnation()
+    }
+
+    fn fingerprint(&self) -> Option<Fingerprint> {
+        self.control().fingerprint()
+    }
+
+    fn postpone_timeouts(&mut self, slow_peers: &BTreeSet<NodeId>, delay: Duration) -> Vec<Timer> {
+        let tick = self.settings.tick();
+        self.link_delay += delay;
+        while self.link_delay >= tick {
+            self.link_delay -= tick;
+            self.replicas.values_mut().for_each(|replica| replica.postpone_timeouts(slow_peers, tick));
+        }
+        self.control.node.postpone_timeouts(slow_peers, delay).into_iter().map(Timer::Control).collect()
+    }
+
+    fn strip_retransmission(bundle: &mut Bundle) -> bool {
+        bundle.items.retain_mut(Item::strip_retransmission);
+        !bundle.items.is_empty()
     }
 
     fn validate(call: &Call) -> Result<(), String> {

@@ -9,7 +9,8 @@ use crate::raft::{self, Raft};
 use crate::replicated::{Proposal, ReplicatedLog, Server, Service};
 use leadership::Leadership;
 use proofmark_core::{Core, Effects, Input, NodeId, Output, Wait};
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
+use std::time::Duration;
 
 /// A server of a shard's Raft group. Its identifiers are those of replicas, not of nodes.
 pub type Group = Server<Raft<Entry>, Shard>;
@@ -94,6 +95,14 @@ impl Replica {
             self.step_server(Input::Fired(timer), step);
         }
         self.server.machine_mut().tick();
+    }
+
+    /// Postpones the timers that wait for replicas on these nodes by one tick.
+    pub(super) fn postpone_timeouts(&mut self, slow_nodes: &BTreeSet<NodeId>, tick: Duration) {
+        let slow = self.nodes.iter().filter(|(_, node)| slow_nodes.contains(node)).map(|(id, _)| *id).collect();
+        for timer in self.server.postpone_timeouts(&slow, tick) {
+            self.timers.entry(timer).and_modify(|due| *due += 1);
+        }
     }
 
     /// Stops waiting for a leader on a node that the failure detector has declared dead.

@@ -1,0 +1,129 @@
+//! Keeps out peers that would make consensus unsafe: those with other settings, and those that have lost their votes.
+//!
+//! Each data directory has a random ID, which is durable before any peer sees it. A node takes a peer's messages only
+//! once the peer's ID is durable in its own directory. So a node that has ever counted a vote or an acknowledgement of
+//! a peer refuses that peer with any other directory. Nodes also pass on the IDs that they know, which protects those
+//! that have never met the peer.
+//!
+//! Peers of earlier releases send no credentials, and are admitted.
+
+use super::wire::{encode, invalid};
+use super::{Error, Storage, host};
+use crate::replicated::Fingerprint;
+use crate::wal::PeersFile;
+use proofmark_core::NodeId;
+use serde::{Deserialize, Serialize};
+use std::collections::BTreeMap;
+use std::io;
+use std::sync::Arc;
+use tokio::sync::{Mutex, OwnedMutexGuard};
+
+/// The checks of a node's peers.
+#[derive(Default)]
+pub(super) struct Admission {
+    node: NodeId,
+    fingerprint: Option<Fingerprint>,
+    /// `None` for a volatile storage.
+    directories: Option<Arc<Mutex<Directories>>>,
+}
+
+/// The part of a peer's handshake that decides whether it is admitted.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub(super) struct Credentials {
+    /// The directories that the sender knows, including its own.
+    directories: DirectoryIds,
+    fingerprint: Option<Fingerprint>,
+}
+
+struct Directories {
+    file: PeersFile,
+    /// Invariant: these are the contents of the file. An entry never changes.
+    known: DirectoryIds,
+    /// The ID that the node's own directory gets, if it has none yet.
+    new_id: u64,
+}
+
+type DirectoryIds = BTreeMap<NodeId, u64>;
+
+impl Admission {
+    /// Reads the known directories. It writes nothing, so that a node can start on a full disk.
+    pub(super) fn open(storage: &Storage, fingerprint: Option<Fingerprint>) -> Result<Self, Error> {
+        let node = storage.identity.node;
+        let Some(wal) = &storage.wal else { return Ok(Self { node, fingerprint, directories: None }) };
+        let (file, data) = wal.open_peers()?;
+        let known = data.map(|data| storage.decode(&data)).transpose()?.unwrap_or_default();
+        let directories = Directories { file, known, new_id: wal.random() };
+        Ok(Self { node, fingerprint, directories: Some(Arc::new(Mutex::new(directories))) })
+    }
+
+    /// Returns the node's credentials for a peer.
+    pub(super) async fn credentials(&self, peer: NodeId) -> io::Result<Credentials> {
+        let fingerprint = self.fingerprint.clone();
+        let Some(directories) = self.lock().await else {
+            return Ok(Credentials { directories: DirectoryIds::new(), fingerprint });
+        };
+        let own = [(self.node, directories.new_id)].into();
+        let known = &learn(directories, own).await?.known;
+        let ends = [self.node, peer].into_iter().filter_map(|node| known.get_key_value(&node));
+        let directories = known.iter().rev().take(SHARED_IDS).chain(ends).map(|(node, id)| (*node, *id)).collect();
+        Ok(Credentials { directories, fingerprint })
+    }
+
+    /// Checks the credentials of a peer, and stores the directories that are new. A refused peer changes nothing.
+    pub(super) async fn admit(&self, peer: NodeId, credentials: Credentials) -> io::Result<()> {
+        let node = self.node;
+        if let Some((own, other)) = self.fingerprint.as_ref().zip(credentials.fingerprint.as_ref()) {
+            own.check(other)
+                .map_err(|error| invalid(format!("nodes {node} and {peer} do not fit together: {error}")))?;
+        }
+
+        let Some(directories) = self.lock().await else { return Ok(()) };
+        check_directory(peer, &credentials.directories, node, &directories.known)?;
+        check_directory(node, &directories.known, peer, &credentials.directories)?;
+        learn(directories, credentials.directories).await.map(drop)
+    }
+
+    /// Waits for a write that is in progress, since that keeps the directory locked.
+    pub(super) async fn close(&self) {
+        self.lock().await;
+    }
+
+    async fn lock(&self) -> Option<OwnedMutexGuard<Directories>> {
+        Some(self.directories.clone()?.lock_owned().await)
+    }
+}
+
+/// Fails if a witness knows a node with another directory than the node has now.
+fn check_directory(node: NodeId, of_node: &DirectoryIds, witness: NodeId, of_witness: &DirectoryIds) -> io::Result<()> {
+    if of_witness.get(&node).is_none_or(|known| of_node.get(&node) == Some(known)) {
+        return Ok(());
+    }
+    Err(invalid(format!(
+        "node {witness} knows node {node} with another data directory, so node {node} has lost its votes; start it with \
+         its own directory, or remove the member and add one with a new ID"
+    )))
+}
+
+/// Stores the IDs of nodes that have none yet. The write continues if the caller is cancelled.
+async fn learn(
+    mut directories: OwnedMutexGuard<Directories>,
+    mut ids: DirectoryIds,
+) -> io::Result<OwnedMutexGuard<Directories>> {
+    ids.extend(&directories.known);
+    if ids.len() == directories.known.len() {
+        return Ok(directories);
+    }
+    host::blocking(move || {
+        let mut data = Vec::new();
+        encode(&ids, &mut data);
+        let written = directories.file.write(&data).ok_or_else(|| io::Error::other("the node has stopped"))?;
+        written.map_err(io::Error::other)?;
+        directories.known = ids;
+        Ok(directories)
+    })
+    .await
+}
+
+/// The number of other nodes' IDs in a handshake, whose size is limited. The latest members usually have the highest
+/// numbers.
+const SHARED_IDS: usize = 1_024;
