@@ -1,4 +1,4 @@
-//! A cluster of the release `23e537b` is upgraded one node at a time, while clients write.
+//! A cluster of a release is upgraded one node at a time, while clients write.
 
 use crate::cluster::{address, assert_has, patient, wait_for, wait_until};
 use crate::process::{Process, Shell};
@@ -32,7 +32,19 @@ struct Load {
 
 with_each_protocol!(a_rolling_upgrade_loses_nothing);
 async fn a_rolling_upgrade_loses_nothing(protocol: Protocol) {
-    let Some(released) = released_program() else { return };
+    upgrade(protocol, "23e537b", false).await;
+}
+
+with_each_protocol!(a_rolling_upgrade_loses_nothing_from_d6af6282);
+async fn a_rolling_upgrade_loses_nothing_from_d6af6282(protocol: Protocol) {
+    upgrade(protocol, "d6af6282", true).await;
+}
+
+async fn upgrade(protocol: Protocol, release: &str, has_version_4: bool) {
+    let Some(released) = released_program(release) else { return };
+    let first_use = |old_node| {
+        if has_version_4 { Ok(()) } else { Err(Rejection::NotUpgraded(NodeId(old_node)).into()) }
+    };
     let mut nodes = Nodes::start(released, protocol).await;
     let load = Load::start(&nodes.addresses);
     load.continues().await;
@@ -40,26 +52,27 @@ async fn a_rolling_upgrade_loses_nothing(protocol: Protocol) {
         nodes.stop(id, if id == 2 { Signal::KILL } else { Signal::TERM }).await;
         load.continues().await;
         if id == 3 {
-            nodes.expect_first_use(Err(Rejection::NotUpgraded(NodeId(3)).into())).await;
+            nodes.expect_first_use(first_use(3)).await;
         }
         nodes.run(id, false);
         nodes.lead(id).await;
         load.continues().await;
         if id < 3 {
-            nodes.expect_first_use(Err(Rejection::NotUpgraded(NodeId(id + 1)).into())).await;
+            nodes.expect_first_use(first_use(id + 1)).await;
             // A node of the release can still lead the upgraded ones.
             nodes.lead(3).await;
             load.continues().await;
         }
-        if id == 1 {
-            // Until version 4 is used, a node can go back. After 1,024 entries, its log has a stored commit index.
+        if id == 2 {
+            // A node can go back until a version is used that its release lacks. After 1,024 entries, its log has a
+            // stored commit index, and node 1 knows its directory.
             for _ in 0..11 {
                 load.continues().await;
             }
             for is_released in [true, false] {
-                nodes.stop(1, Signal::TERM).await;
-                nodes.run(1, is_released);
-                nodes.lead(1).await;
+                nodes.stop(2, Signal::TERM).await;
+                nodes.run(2, is_released);
+                nodes.lead(2).await;
                 load.continues().await;
             }
         }
@@ -88,8 +101,8 @@ async fn a_rolling_upgrade_loses_nothing(protocol: Protocol) {
 }
 
 /// Returns the program of the release, or says why the test does not run.
-fn released_program() -> Option<PathBuf> {
-    let program = Path::new(env!("CARGO_MANIFEST_DIR")).join("../../target/released/proofmark-kv");
+fn released_program(release: &str) -> Option<PathBuf> {
+    let program = Path::new(env!("CARGO_MANIFEST_DIR")).join(format!("../../target/released/{release}/proofmark-kv"));
     if program.exists() {
         return Some(program);
     }
