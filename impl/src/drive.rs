@@ -62,6 +62,7 @@
 
 mod accept;
 mod admin;
+mod admission;
 mod bug;
 mod certificate;
 mod connection;
@@ -77,6 +78,7 @@ mod network;
 mod pauses;
 #[doc(hidden)]
 pub mod pool;
+mod progress;
 mod storage;
 mod tasks;
 mod tcp;

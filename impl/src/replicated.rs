@@ -20,7 +20,8 @@ pub use bytes::Bytes;
 pub use node::{Entry, EntryCommand, Node};
 #[doc(inline)]
 pub use proofmark_protocols::replicated::{
-    Batch, ConfigError, ENTRY_BYTES, Limits, Operation, Proposal, ReplicatedLog, Reply, Request, StateMachine, Status,
+    Batch, ConfigError, ENTRY_BYTES, Fingerprint, Limits, Operation, Proposal, ReplicatedLog, Reply, Request,
+    StateMachine, Status,
 };
 pub use server::{Config, Prepared, Response, Server};
 pub use service::{Service, Task};

@@ -4,6 +4,7 @@ mod admin;
 mod checkpoints;
 mod clusters;
 mod driver;
+mod handshakes;
 mod lock_service;
 mod nodes;
 mod planted;

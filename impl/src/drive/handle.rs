@@ -2,6 +2,7 @@
 
 use super::Certificate;
 use super::admin::AdminCall;
+use super::admission::Admission;
 use crate::failure_detector;
 use crate::replicated::{Service, size};
 use proofmark_core::NodeId;
@@ -22,6 +23,7 @@ pub struct Handle<S: Service> {
     probes: mpsc::Sender<(NodeId, failure_detector::Message)>,
     pub(super) admin: mpsc::Sender<AdminCall>,
     pub(super) gates: Option<Gates<S::Command, S::Output>>,
+    pub(super) admission: Arc<Admission>,
 }
 
 /// Checks the commands of one remote client.
@@ -128,6 +130,7 @@ impl<S: Service> Handle<S> {
             probes,
             admin: admin.0,
             gates: None,
+            admission: Arc::default(),
         };
         (handle, Inbox { calls: calls.1, messages: messages.1, admin: admin.1 })
     }
