@@ -1,7 +1,7 @@
 //! The calls of operators on `Handle`, with TCP and real disks. A busy machine can cause an election at any time, so
 //! the tests ask again as an operator would.
 
-use proofmark_core::NodeId;
+use proofmark_core::{Core, NodeId};
 use proofmark_impl::drive::{
     self, AdminError, ClusterId, Driver, Handle, Identity, NodeRole, NodeStatus, Opened, Options, Storage, Tcp,
     TcpOptions,
@@ -206,6 +206,14 @@ async fn paxos_refuses_a_change_without_a_prepare_quorum() {
         assert_eq!(cluster.raise(3).await, 3);
     })
     .await;
+}
+
+#[test]
+fn a_node_gives_the_driver_the_settings_and_the_timers_of_its_log() {
+    let config = paxos_config(NodeId(1), vec![NodeId(1), NodeId(2)]);
+    let (mut node, _) = PaxosNode::recover(&config, &[]);
+    assert_eq!(node.fingerprint(), Some(config.log.fingerprint()));
+    assert_eq!(node.postpone_timeouts(&[NodeId(2)].into(), POLL), [paxos::Timer::Election]);
 }
 
 /// The greatest number so far. Its commands are safe to repeat.

@@ -3,14 +3,15 @@
 use super::change::role_in;
 use super::members::{Members, Role};
 use super::{
-    AdminError, Change, Config, Operation, Peers, Prepared, Proposal, ReplicatedLog, Response, Server, Service,
-    StateMachine, Status, Task, nested,
+    AdminError, Change, Config, Fingerprint, Operation, Peers, Prepared, Proposal, ReplicatedLog, Response, Server,
+    Service, StateMachine, Status, Task, nested,
 };
 use proofmark_core::{Core, Effects, Input, NodeId, Time, Wait};
 use serde::{Deserialize, Serialize};
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::convert::identity;
 use std::task::Poll;
+use std::time::Duration;
 
 /// A [`Server`] that also replicates the members of its cluster, for [the driver](crate::drive).
 ///
@@ -153,6 +154,18 @@ impl<L: ReplicatedLog<Entry<S::Command>>, S: StateMachine + Default> Service for
 
     fn take_installed(&mut self) -> Option<Vec<L::Record>> {
         self.server.take_installed()
+    }
+
+    fn fingerprint(&self) -> Option<Fingerprint> {
+        self.server.fingerprint()
+    }
+
+    fn postpone_timeouts(&mut self, slow_peers: &BTreeSet<NodeId>, delay: Duration) -> Vec<L::Timer> {
+        self.server.postpone_timeouts(slow_peers, delay)
+    }
+
+    fn strip_retransmission(message: &mut L::Message) -> bool {
+        Inner::<L, S>::strip_retransmission(message)
     }
 
     fn hand_over(&mut self, now: Time, to: &[NodeId], effects: &mut Effects<Self>) -> bool {
