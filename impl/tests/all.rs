@@ -1,8 +1,10 @@
 //! Tests of the production code.
 
+mod admin;
 mod checkpoints;
 mod clusters;
 mod driver;
+mod handshakes;
 mod lock_service;
 mod nodes;
 mod planted;

@@ -1,6 +1,8 @@
 //! The queues of a node, and their limits.
 
 use super::Certificate;
+use super::admin::AdminCall;
+use super::admission::Admission;
 use crate::failure_detector;
 use crate::replicated::{Service, size};
 use proofmark_core::NodeId;
@@ -8,7 +10,7 @@ use serde::{Deserialize, Serialize};
 use std::sync::Arc;
 use tokio::sync::{OwnedSemaphorePermit, Semaphore, mpsc, oneshot};
 
-/// Passes commands and messages to a running node.
+/// Passes commands, messages and the calls of operators to a running node.
 #[derive(Clone)]
 pub struct Handle<S: Service> {
     calls: mpsc::UnboundedSender<Call<S>>,
@@ -19,7 +21,9 @@ pub struct Handle<S: Service> {
     pub(super) busy: metrics::Counter,
     pub(super) messages: mpsc::Sender<(NodeId, S::Message)>,
     probes: mpsc::Sender<(NodeId, failure_detector::Message)>,
+    pub(super) admin: mpsc::Sender<AdminCall>,
     pub(super) gates: Option<Gates<S::Command, S::Output>>,
+    pub(super) admission: Arc<Admission>,
 }
 
 /// Checks the commands of one remote client.
@@ -74,6 +78,7 @@ pub enum Refusal {
 pub(super) struct Inbox<S: Service> {
     pub(super) calls: mpsc::UnboundedReceiver<Call<S>>,
     pub(super) messages: mpsc::Receiver<(NodeId, S::Message)>,
+    pub(super) admin: mpsc::Receiver<AdminCall>,
 }
 
 /// A command with its caller.
@@ -115,6 +120,7 @@ pub(super) struct Outgoing<O> {
 impl<S: Service> Handle<S> {
     pub(super) fn new(budget: usize, probes: mpsc::Sender<(NodeId, failure_detector::Message)>) -> (Self, Inbox<S>) {
         let (calls, messages) = (mpsc::unbounded_channel(), mpsc::channel(MESSAGES));
+        let admin = mpsc::channel(ADMIN_CALLS);
         let handle = Self {
             calls: calls.0,
             budget: Arc::new(Semaphore::new(budget)),
@@ -122,9 +128,11 @@ impl<S: Service> Handle<S> {
             busy: metrics::counter!("proofmark_busy_total"),
             messages: messages.0,
             probes,
+            admin: admin.0,
             gates: None,
+            admission: Arc::default(),
         };
-        (handle, Inbox { calls: calls.1, messages: messages.1 })
+        (handle, Inbox { calls: calls.1, messages: messages.1, admin: admin.1 })
     }
 
     /// Executes a command at this node.
@@ -224,5 +232,7 @@ const NODE_ANSWER_BYTES: u64 = 128 << 20;
 const CONNECTION_ANSWER_BYTES: u64 = 16 << 20;
 /// The size up to which answers are limited only by their number.
 const SMALL_ANSWER_BYTES: u64 = 128;
+/// The number of operators' calls that can wait for a node. Further callers wait for a place.
+const ADMIN_CALLS: usize = 64;
 /// The number of messages that can wait for a node.
 pub(super) const MESSAGES: usize = 1_024;

@@ -20,13 +20,13 @@ use crate::Planted;
 use crate::drive::VERSIONS;
 use crate::locks::service::{self, Master};
 use crate::replicated::{
-    self, Operation, Prepared, Proposal, ReplicatedLog, Server, Service, SessionCommand, SessionOutput, Sessions,
-    Status, Task, nested,
+    self, Fingerprint, Operation, Prepared, Proposal, ReplicatedLog, Server, Service, SessionCommand, SessionOutput,
+    Sessions, Status, Task, nested,
 };
 use clock::QuorumClock;
 use proofmark_core::{Core, Effects, Input, NodeId, Output, Time, Wait};
 use serde::{Deserialize, Serialize};
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -227,6 +227,18 @@ impl<L: ReplicatedLog<Entry>> Service for Node<L> {
         self.store().tail.incarnation
     }
 
+    fn fingerprint(&self) -> Option<Fingerprint> {
+        self.server.fingerprint()
+    }
+
+    fn postpone_timeouts(&mut self, slow_peers: &BTreeSet<NodeId>, delay: Duration) -> Vec<Self::Timer> {
+        self.server.postpone_timeouts(slow_peers, delay).into_iter().map(Timer::Log).collect()
+    }
+
+    fn strip_retransmission(message: &mut L::Message) -> bool {
+        L::strip_retransmission(message)
+    }
+
     fn validate(call: &Call) -> Result<(), String> {
         if *call.request == Request::Shards {
             return Err("this cluster has no shards".to_owned());
@@ -396,23 +408,15 @@ impl<L: ReplicatedLog<Entry>> Node<L> {
         let status = self.status();
         let caught_up = std::mem::replace(&mut self.recent_commit, status.commit_index);
         let members = &self.store().members;
-        // The log's members follow from earlier commands. So once they are committed, the store is not behind them.
         if !status.is_settled || members.0.is_empty() {
             return;
         }
         let has_entries = |id| status.match_index.get(id).is_some_and(|&index| index > 0);
         let started = members.0.iter().filter(|(id, member)| !member.has_started && has_entries(*id));
         let started = started.map(|(id, _)| Command::Started(*id)).collect();
-        let is_removed = members.is_removed(self.id);
-        let (voters, learners) = members.next(&status, caught_up);
+        let request = members.next_request(self.id, &status, caught_up);
         self.propose(now, started, effects);
-        // A leader that removed itself would leave the cluster without one for an election timeout.
-        let is_ready = |id: &NodeId| is_removed && status.match_index.get(id).is_some_and(|&index| index >= caught_up);
-        let successor = voters.intersection(&status.voters).copied().find(is_ready);
-        let inner = match successor {
-            Some(successor) => self.server.transfer(now, successor),
-            None => self.server.set_members(now, voters, learners),
-        };
+        let inner = self.server.request(now, request);
         self.react(now, inner, effects);
     }
 

@@ -1,12 +1,15 @@
 //! A node of a replicated log with its state machine.
 
 mod background;
+#[cfg(feature = "drive")]
+mod change;
 
 pub use background::Prepared;
 
 use super::nested::{self, Names};
 use super::{
-    Batch, Bytes, Operation, Proposal, ReplicatedLog, Reply, Request, Service, StateMachine, Status, Task, discard,
+    Batch, Bytes, Fingerprint, Operation, Proposal, ReplicatedLog, Reply, Request, Service, StateMachine, Status, Task,
+    discard,
 };
 use background::Snapshots;
 use proofmark_core::{Core, Effects, Input, MemoryLog, NodeId, Time, Wait};
@@ -15,6 +18,7 @@ use serde::{Deserialize, Serialize};
 use std::collections::{BTreeMap, BTreeSet};
 use std::convert::identity;
 use std::fmt::Debug;
+use std::time::Duration;
 
 /// A node of a replicated log with its state machine.
 ///
@@ -200,6 +204,24 @@ impl<L: ReplicatedLog<ProposalOf<S>>, S: StateMachine + Default> Service for Ser
         self.installed_checkpoint()
     }
 
+    fn fingerprint(&self) -> Option<Fingerprint> {
+        self.log.fingerprint()
+    }
+
+    /// A follower waits for its leader. A leader, and a node without one, wait for the voters.
+    fn postpone_timeouts(&mut self, slow_peers: &BTreeSet<NodeId>, _: Duration) -> Vec<L::Timer> {
+        let Status { leader, voters, .. } = self.status();
+        let waits = match leader {
+            Some(leader) if leader != self.id => slow_peers.contains(&leader),
+            _ => !voters.is_disjoint(slow_peers),
+        };
+        if waits { self.log.election_timers() } else { Vec::new() }
+    }
+
+    fn strip_retransmission(message: &mut L::Message) -> bool {
+        L::strip_retransmission(message)
+    }
+
     fn hand_over(&mut self, now: Time, to: &[NodeId], effects: &mut Effects<Self>) -> bool {
         let Status { voters, match_index, .. } = self.status();
         let others = match_index.into_iter().filter(|(id, _)| *id != self.id && voters.contains(id) && to.contains(id));
@@ -211,6 +233,17 @@ impl<L: ReplicatedLog<ProposalOf<S>>, S: StateMachine + Default> Service for Ser
     fn leader_failed(&mut self, now: Time, wait: Wait, effects: &mut Effects<Self>) {
         let stepped = self.log.leader_failed(now, wait);
         self.carry_out(stepped, effects);
+    }
+
+    #[cfg(feature = "drive")]
+    fn change_members(
+        &mut self,
+        now: Time,
+        change: &mut super::Change,
+        peers: &super::Peers,
+        effects: &mut Effects<Self>,
+    ) -> Result<std::task::Poll<()>, super::AdminError> {
+        self.continue_change(now, change, peers, effects)
     }
 }
 
@@ -281,7 +314,7 @@ impl<L: ReplicatedLog<ProposalOf<S>>, S: StateMachine + Default> Server<L, S> {
         (server, all)
     }
 
-    fn request(&mut self, now: Time, request: Request<ProposalOf<S>>) -> Effects<Self> {
+    pub(crate) fn request(&mut self, now: Time, request: Request<ProposalOf<S>>) -> Effects<Self> {
         let mut effects = Effects::none();
         self.step_log(now, Input::Request(request), &mut effects);
         effects

@@ -1,8 +1,9 @@
 //! The interface between a replicated service and its driver.
 
-use super::{Operation, Prepared, Response, Status};
+use super::{Fingerprint, Operation, Prepared, Response, Status};
 use proofmark_core::{Core, Effects, NodeId, Part, Time, Wait};
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
+use std::time::Duration;
 
 /// Slow work that does not need the node, so that a driver can do it on another thread.
 pub type Task<T> = Box<dyn FnOnce() -> T + Send + Sync>;
@@ -124,6 +125,21 @@ pub trait Service:
         let _ = (now, wait, effects);
     }
 
+    /// Takes the next step of a change of the members. The driver calls it ten times a second until the change is
+    /// complete or fails. Only the services of this crate implement it.
+    #[cfg(feature = "drive")]
+    #[doc(hidden)]
+    fn change_members(
+        &mut self,
+        now: Time,
+        change: &mut super::Change,
+        peers: &super::Peers,
+        effects: &mut Effects<Self>,
+    ) -> Result<std::task::Poll<()>, super::AdminError> {
+        let _ = (now, change, peers, effects);
+        Err(super::AdminError::Unsupported)
+    }
+
     /// Learns whether the node's disk is full, in order to tell operators.
     fn set_disk_full(&mut self, is_full: bool) {
         let _ = is_full;
@@ -149,6 +165,26 @@ pub trait Service:
     /// clusters that were started with the same settings.
     fn incarnation(&self) -> Option<u64> {
         None
+    }
+
+    /// Returns the settings that must fit those of the peers. The driver asks once, and refuses peers that do not fit.
+    /// A service that contains a [`Server`](super::Server) should return the server's.
+    fn fingerprint(&self) -> Option<Fingerprint> {
+        None
+    }
+
+    /// Learns that slow links have delayed the messages to or from these peers. Returns the timers that wait for those
+    /// messages, which the driver postpones by `delay`. A service that contains a server should return the server's.
+    fn postpone_timeouts(&mut self, slow_peers: &BTreeSet<NodeId>, delay: Duration) -> Vec<Self::Timer> {
+        let _ = (slow_peers, delay);
+        Vec::new()
+    }
+
+    /// Removes the large contents from a message that a timer has caused, because the link still carries an earlier
+    /// one. Returns whether anything is left to send. By default the message stays as it is.
+    fn strip_retransmission(message: &mut Self::Message) -> bool {
+        let _ = message;
+        true
     }
 
     /// Checks a command before it is queued. By default, all are valid.
