@@ -4,7 +4,7 @@
 //! them have closed it, so nothing here may unlock the file.
 
 mod relay;
-mod watchdog;
+pub(crate) mod watchdog;
 
 use crate::signals::{Signals, child_changes, die_by, exit_code, shell};
 use crate::{Exit, Failure, Result, cannot_run, usage};

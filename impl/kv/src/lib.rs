@@ -73,21 +73,7 @@ pub fn commands() -> Vec<clap::Command> {
 
 /// Runs the command line of this process, whose first argument is one of [`commands`].
 pub fn main() -> ExitCode {
-    let result = parse().and_then(|cli| {
-        let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build()?;
-        let result = match cli {
-            Cli::Serve(serve) => runtime.block_on(serve.run()).map(|()| ExitCode::SUCCESS),
-            Cli::Kv(kv) => runtime.block_on(client::run(kv)).map(|()| ExitCode::SUCCESS),
-            #[cfg(unix)]
-            Cli::Lock(lock) => runtime.block_on(lock.run()),
-            #[cfg(unix)]
-            Cli::Fence(fence) => runtime.block_on(fence.run()),
-        };
-        // A name lookup or a read of standard input may still block.
-        runtime.shutdown_background();
-        result
-    });
-    let Failure(exit, message) = match result {
+    let Failure(exit, message) = match run() {
         Ok(code) => return code,
         Err(failure) => failure,
     };
@@ -97,6 +83,32 @@ pub fn main() -> ExitCode {
         _ => note(&format!("error: {message}")),
     }
     ExitCode::from(exit as u8)
+}
+
+fn run() -> Result<ExitCode> {
+    let runtime = || tokio::runtime::Builder::new_current_thread().enable_all().build();
+    // `fence` and `lock` each start a second process of this program.
+    #[cfg(unix)]
+    fence::watchdog::exec_if_watchdog()?;
+    #[cfg(target_os = "linux")]
+    if let Some(keeper) = lock::keeper::Arguments::of_this_process() {
+        runtime()?.block_on(keeper.run())?;
+        return Ok(ExitCode::SUCCESS);
+    }
+
+    let cli = parse()?;
+    let runtime = runtime()?;
+    let result = match cli {
+        Cli::Serve(serve) => runtime.block_on(serve.run()).map(|()| ExitCode::SUCCESS),
+        Cli::Kv(kv) => runtime.block_on(client::run(kv)).map(|()| ExitCode::SUCCESS),
+        #[cfg(unix)]
+        Cli::Lock(lock) => runtime.block_on(lock.run()),
+        #[cfg(unix)]
+        Cli::Fence(fence) => runtime.block_on(fence.run()),
+    };
+    // A name lookup or a read of standard input may still block.
+    runtime.shutdown_background();
+    result
 }
 
 /// Reads the command line, and for `serve` also the environment and the file of settings.

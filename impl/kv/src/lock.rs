@@ -1,6 +1,9 @@
 //! `lock`: runs a command while it holds a lock, or shows the state of one.
 
 mod job;
+#[cfg(target_os = "linux")]
+pub(crate) mod keeper;
+mod processes;
 mod status;
 
 use crate::args::{Connection, bytes};
@@ -8,8 +11,7 @@ use crate::output::escape;
 use crate::signals::{SIGNALLED, Signals, die_by, exit_code, shell};
 use crate::{Exit, Failure, Result, note};
 use job::{End, Job};
-use nix::sys::signal::Signal::{SIGCONT, SIGHUP, SIGINT, SIGKILL, SIGQUIT, SIGSTOP, SIGTERM};
-use nix::sys::signal::Signal::{SIGTSTP, SIGTTIN, SIGTTOU};
+use nix::sys::signal::Signal::{SIGHUP, SIGINT, SIGQUIT, SIGTERM, SIGTSTP, SIGTTIN, SIGTTOU};
 use proofmark_impl::locks::client::{Client, Error, Guard, LockOptions, Mode, Options, Status};
 use proofmark_impl::locks::service::check_data;
 use proofmark_impl::replicated::Bytes;
@@ -21,8 +23,9 @@ use std::time::Duration;
 
 /// Run a command while holding a distributed lock
 ///
-/// The command's process group is paused when the lease may have expired, continued if it is renewed, and killed if
-/// the lock is lost. What is left of the group when the command ends is killed before the lock is released.
+/// The command's processes are paused when the lease may have expired, continued if it is renewed, and killed if the
+/// lock is lost. Those that are left when the command ends are killed before the lock is released. On Linux, they are
+/// all its descendants except daemons that have called `setsid`. Elsewhere, they are its process group.
 #[derive(clap::Args)]
 #[command(override_usage = crate::with_program_name(USAGE), after_long_help = crate::with_program_name(HELP))]
 #[command(group = clap::ArgGroup::new("task").required(true))]
@@ -96,7 +99,16 @@ impl Lock {
         };
         let sequencer = guard.sequencer().to_string();
         let environment = [("PROOFMARK_LOCK", self.name.as_str()), ("PROOFMARK_SEQUENCER", &sequencer)];
-        supervise(Job::start(&self.command, environment)?, &guard, signals).await
+        let mut job = Job::start(&self.command, environment)?;
+        let result = supervise(&mut job, &guard, signals).await;
+        // Dropping the guard releases the lock.
+        job.processes().kill().await;
+        if result.is_ok()
+            && let Err(cause) = job.processes().check_permission()
+        {
+            note(&format!("warning: the command has left processes that run on without the lock: {cause}"));
+        }
+        result
     }
 
     async fn acquire(&self, client: &Client, request: LockOptions) -> Result<Guard> {
@@ -115,18 +127,21 @@ impl Lock {
     }
 }
 
-/// Lets a command run only while its lock is held, and says so where the system does not permit that.
-async fn supervise(mut job: Job, guard: &Guard, signals: &mut Signals) -> Result<End> {
-    let (mut is_paused, lost) = (false, |text: &str| Err(Failure(Exit::Lost, text.to_owned())));
+/// Lets a command run only while its lock is held, and says so where the system does not permit that. The
+/// caller must then kill its processes.
+async fn supervise(job: &mut Job, guard: &Guard, signals: &mut Signals) -> Result<End> {
+    let processes = job.processes();
+    let lost = |text: &str| Err(Failure(Exit::Lost, text.to_owned()));
+    let mut paused = None;
     loop {
+        let is_paused = paused.is_some();
         // The lock comes first: a command that has ended while this process was paused may have run without it.
         tokio::select! {
             biased;
             status = guard.endangered(), if !is_paused => {
-                job.signal(SIGSTOP);
-                is_paused = true;
+                paused = Some(processes.pause());
                 if status == Status::Jeopardy {
-                    note(&match job.check_permission() {
+                    note(&match processes.check_permission() {
                         Ok(()) => "the lease may have expired; the command is paused".to_owned(),
                         Err(cause) => format!("warning: the lease may have expired; the command still runs: {cause}"),
                     });
@@ -135,25 +150,19 @@ async fn supervise(mut job: Job, guard: &Guard, signals: &mut Signals) -> Result
             recovered = guard.recovered(), if is_paused => {
                 if recovered.is_err() {
                     let has_ended = job.has_ended();
-                    job.signal(SIGKILL);
-                    return match job.check_permission() {
+                    return match processes.check_permission() {
                         Ok(()) => lost(if has_ended { LOST_AFTER_EXIT } else { LOST }),
                         Err(cause) => lost(&format!("the lock is lost; the command still runs: {cause}")),
                     };
                 }
                 note("the lease is renewed; the command continues");
-                job.signal(SIGCONT);
-                is_paused = false;
-            }
-            end = job.wait(), if !is_paused => {
-                job.signal(SIGKILL);
-                if let Err(cause) = job.check_permission() {
-                    note(&format!("warning: the command has left processes that run on without the lock: {cause}"));
+                if let Some(paused) = paused.take() {
+                    paused.resume();
                 }
-                return Ok(end?);
             }
+            end = job.wait(), if !is_paused => return Ok(end?),
             signal = signals.next() => {
-                match job.check_permission() {
+                match processes.check_permission() {
                     Ok(()) if is_paused => return lost("interrupted without a lease; the command was killed"),
                     Ok(()) => {}
                     // Giving up would release the lock under a command that runs.

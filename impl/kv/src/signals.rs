@@ -81,5 +81,7 @@ fn ignored() -> u128 {
     0
 }
 
+/// On Linux, the file of this program, even if an upgrade has replaced it.
+pub(crate) const THIS_PROGRAM: &str = "/proc/self/exe";
 /// The exit code after a signal is this plus its number, as in a shell.
 pub(crate) const SIGNALLED: i32 = 128;

@@ -1,21 +1,26 @@
 //! A shell that keeps the fence closed if `fence` is killed and its command has closed the inherited descriptor.
 //!
-//! It has a process group of its own, since a command under `sudo` survives a `SIGKILL` for the group of `fence`. It
-//! needs Linux's `/proc`, and has no effect elsewhere.
+//! It has a session of its own, since a command under `sudo` survives when `lock` kills all that is left in the session
+//! of `fence`. Only unsafe code could call `setsid` between `fork` and `exec`, so it begins as a process of this
+//! program. It needs Linux's `/proc`, and does not exist elsewhere.
 
-use crate::signals::shell;
-use std::io::Write;
+use crate::signals::{THIS_PROGRAM, shell};
+use std::io::{self, Write};
 use std::os::unix::process::CommandExt;
-use std::process::{Child, Stdio};
+use std::process::{Child, Command, Stdio};
 
 pub(super) struct Watchdog(Child);
 
 impl Watchdog {
-    /// Starts a watchdog, which inherits the fence's lock. Returns `None` if the system has no shell.
+    /// Starts a watchdog, which inherits the fence's lock. Returns `None` if the system has no `/proc`.
     pub(super) fn start() -> Option<Self> {
-        let mut shell = shell(SCRIPT);
-        shell.stdin(Stdio::piped()).stdout(Stdio::null()).stderr(Stdio::null());
-        shell.process_group(0).spawn().ok().map(Self)
+        let mut program = Command::new(THIS_PROGRAM);
+        program.arg0(ARGUMENTS[0]).args(&ARGUMENTS[1..]);
+        let mut watchdog =
+            Self(program.stdin(Stdio::piped()).stdout(Stdio::piped()).stderr(Stdio::null()).spawn().ok()?);
+        // Its output closes when it has left the session.
+        io::copy(&mut watchdog.0.stdout.take()?, &mut io::sink()).ok()?;
+        Some(watchdog)
     }
 
     /// Names the process that the watchdog waits for.
@@ -31,6 +36,16 @@ impl Drop for Watchdog {
     }
 }
 
+/// Becomes the shell if this process was started as a watchdog, and otherwise does nothing.
+pub(crate) fn exec_if_watchdog() -> io::Result<()> {
+    if !std::env::args_os().eq(ARGUMENTS) {
+        return Ok(());
+    }
+    nix::unistd::setsid()?;
+    Err(shell(SCRIPT).stdout(Stdio::null()).exec())
+}
+
+const ARGUMENTS: [&str; 3] = ["fence-watchdog", "fence", "--watchdog"];
 /// The second `read` returns when `fence` is gone. The state `Z` marks a process that has ended.
 const SCRIPT: &str = r#"trap '' HUP INT TERM; read -r command || exit; read -r end
 while read -r stat < "/proc/$command/stat"; do case ${stat##*) } in Z*) exit; esac; sleep 0.1; done"#;

@@ -176,6 +176,9 @@ async fn no_process_of_the_command_outlives_the_lock() {
     }
 }
 
+#[cfg(target_os = "linux")]
+mod descendants;
+
 /// util-linux's `script` provides the terminal.
 #[cfg(target_os = "linux")]
 #[tokio::test]

@@ -36,8 +36,13 @@ impl Shell {
 
     /// Starts a command with a hard limit on its open files.
     pub(crate) fn start_with_files(&self, limit: u32, line: &str) -> Process {
+        self.start_after(&format!("ulimit -n {limit}"), line)
+    }
+
+    /// Starts a command in the place of a shell that has run a script.
+    pub(crate) fn start_after(&self, script: &str, line: &str) -> Process {
         let mut command = Command::new("sh");
-        command.args(["-c", &format!(r#"ulimit -n {limit} && exec "$0" "$@""#), PROGRAM]);
+        command.args(["-c", &format!(r#"{script} && exec "$0" "$@""#), PROGRAM]);
         self.start_with(command, line)
     }
 
