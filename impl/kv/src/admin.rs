@@ -3,10 +3,11 @@
 use crate::args::{Member, Snapshot};
 use crate::output::{Format, keys};
 use crate::serve::peer_list;
-use crate::{Exit, Failure, Result, files, program, quote, salvage, status, usage};
+use crate::{Exit, Failure, Result, files, note, program, quote, restore, salvage, status, usage};
 use proofmark_core::NodeId;
 use proofmark_impl::kv::{Client, Protocol, Role};
-use serde_json::json;
+use serde_json::{Value, json};
+use std::path::Path;
 
 pub(crate) async fn member(client: &Client, command: Member, format: Format) -> Result {
     match command {
@@ -47,9 +48,7 @@ pub(crate) async fn snapshot(client: &Client, command: Snapshot, format: Format)
     let (Snapshot::Save { file, .. } | Snapshot::Status { file }) = &command;
     let mut report = None;
     let (revision, count) = match &command {
-        Snapshot::Status { .. } => {
-            files::read_snapshot(file).map(|backup| (backup.revision(), backup.keys() as u64))?
-        }
+        Snapshot::Status { .. } => return snapshot_status(file, format),
         Snapshot::Save { .. } if file.exists() => {
             return Err(usage(format!("{} exists; name a new file", file.display())));
         }
@@ -62,12 +61,34 @@ pub(crate) async fn snapshot(client: &Client, command: Snapshot, format: Format)
             summary
         }
     };
-    let json = json!({ "revision": revision, "keys": count });
-    let text = format!("{} has {} at revision {revision}", file.display(), keys(count));
+    let (text, json) = summarise(file, revision, count);
     match report {
         Some(report) => salvage::print(&report, text, json, format),
         None => format.print(&text, &json),
     }
+}
+
+fn snapshot_status(file: &Path, format: Format) -> Result {
+    let backup = restore::read(file, None, 1)?;
+    let (mut text, mut json) = summarise(file, backup.revision(), backup.keys() as u64);
+    if let Some(shards) = backup.shards() {
+        json["missing_shards"] = backup.missing_shards().into();
+        if let missing @ 1.. = backup.missing_shards().len() {
+            text = format!("{text}, but LACKS {missing} of {shards} shards");
+        }
+    }
+    // A closed pipe must not hide the warning.
+    let printed = format.print(&text, &json);
+    if let Some(warning) = restore::missing_shards_warning(file, &backup) {
+        note(&warning);
+    }
+    printed
+}
+
+/// Returns the summary of a snapshot file, as text and as JSON.
+fn summarise(file: &Path, revision: u64, count: u64) -> (String, Value) {
+    let text = format!("{} has {} at revision {revision}", file.display(), keys(count));
+    (text, json!({ "revision": revision, "keys": count }))
 }
 
 /// Adds the remedy to the failure of a backup that may have waited for a shard.

@@ -1,12 +1,11 @@
 //! Certificates and snapshots in files.
 
-use crate::{Exit, Failure, Result, note, usage};
-use bytesize::ByteSize;
+use crate::{Exit, Failure, Result, usage};
 use proofmark_impl::drive::Tls;
 use proofmark_impl::kv::shards::SalvageReport;
 use proofmark_impl::kv::{Backup, Client, salvage_nodes};
 use std::fs::File;
-use std::io::{self, BufReader, Read, Seek, Write};
+use std::io::{self, BufReader, Seek, Write};
 use std::path::{Path, PathBuf};
 use tempfile::NamedTempFile;
 
@@ -41,10 +40,6 @@ impl Certificates {
 /// Reads a text file in any supported encoding. The error has no `error: `, which the program adds when it prints one.
 pub(crate) fn read_text(path: &Path) -> std::result::Result<String, String> {
     proofmark_input::read(path).map_err(|error| error.to_string().trim_start_matches("error: ").to_owned())
-}
-
-pub(crate) fn read_snapshot(path: &Path) -> Result<Backup> {
-    Backup::read(&read(path, Backup::MAX_BYTES)?).map_err(|problem| usage(format!("{}: {problem}", path.display())))
 }
 
 /// Creates a snapshot file from a cluster. Returns its revision and its number of keys.
@@ -111,12 +106,6 @@ async fn download_snapshot(path: &Path, client: &Client) -> Result<(u64, u64)> {
 fn finish_snapshot(temporary: NamedTempFile, path: &Path) -> Result<(u64, u64)> {
     let mut file = temporary.as_file();
     let summary = file.rewind().and_then(|()| Backup::verify(BufReader::new(file))).map_err(failed(path))?;
-    if file.metadata().is_ok_and(|file| file.len() > Backup::MAX_BYTES) {
-        note(&format!(
-            "warning: the snapshot is larger than {}, so it cannot be restored",
-            ByteSize(Backup::MAX_BYTES)
-        ));
-    }
     persist(temporary, path).map_err(failed(path))?;
     Ok(summary)
 }
@@ -144,17 +133,6 @@ fn persist(file: NamedTempFile, path: &Path) -> io::Result<()> {
 
 fn directory_of(path: &Path) -> &Path {
     path.parent().filter(|parent| !parent.as_os_str().is_empty()).unwrap_or(Path::new("."))
-}
-
-fn read(path: &Path, limit: u64) -> Result<Vec<u8>> {
-    let (file, mut bytes) = (File::open(path).map_err(failed(path))?, Vec::new());
-    // A pipe has no length.
-    if file.metadata()?.len() > limit
-        || file.take(limit + 1).read_to_end(&mut bytes).map_err(failed(path))? as u64 > limit
-    {
-        return Err(usage(format!("{} is larger than the limit of {}", path.display(), ByteSize(limit))));
-    }
-    Ok(bytes)
 }
 
 pub(crate) fn failed(path: &Path) -> impl Fn(io::Error) -> Failure {

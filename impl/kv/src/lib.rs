@@ -12,7 +12,9 @@ mod http;
 mod local;
 #[cfg(unix)]
 mod lock;
+mod memory;
 mod output;
+mod restore;
 mod salvage;
 mod serve;
 #[cfg(unix)]

@@ -3,7 +3,7 @@
 use crate::args::ENDPOINTS;
 use crate::files::failed;
 use crate::serve::reload::Hangups;
-use crate::serve::{Peers, Serve, config, peer_list, signal};
+use crate::serve::{Peers, Serve, allocator, config, peer_list, signal};
 use crate::{Exit, Failure, Result, note, program, quote, usage};
 use proofmark_core::NodeId;
 use proofmark_impl::kv::{Client, ClientError, ClientOptions, KeyRange, RangeRequest, Request, Response};
@@ -31,6 +31,8 @@ struct Cluster<'a> {
 pub(crate) async fn run(settings: &Serve, size: u16, hangups: Hangups) -> Result {
     let peers: Peers = (1..=size).map(|id| (NodeId(id), format!("127.0.0.1:{}", settings.port + id - 1))).collect();
     settings.options(NodeId(1), &peers)?;
+    // The nodes need the memory in which a snapshot was just checked.
+    allocator::return_freed_memory();
     let http = http_addresses(settings, size)?;
     peers.values().try_for_each(|address| check_free(address, "--port"))?;
     http.values().try_for_each(|address| check_free(&address.to_string(), "--http"))?;
@@ -126,6 +128,9 @@ impl Cluster<'_> {
         if let Some(file) = &self.settings.restore {
             command.arg("--restore").arg(std::path::absolute(file)?);
         }
+        if let Some(revisions) = self.settings.bump_revision {
+            command.arg(format!("--bump-revision={revisions}"));
+        }
         let mut child = command.stdin(Stdio::piped()).stdout(Stdio::null()).stderr(log).kill_on_drop(true).spawn()?;
         let http = self.http.get(&id).map(|address| format!(", {}", url(*address))).unwrap_or_default();
         let (address, process) = (&self.peers[&id], child.id().unwrap_or(0));
@@ -139,7 +144,8 @@ impl Cluster<'_> {
         let http = self.http.get(&id).map(|address| format!(" --http {address}")).unwrap_or_default();
         let words = format!("serve --id {id} --peers {}{http} --data-dir", peer_list(&self.peers));
         let own = words.split(' ').map(OsString::from).chain([self.settings.data_dir().into()]);
-        own.chain(self.settings.given.flags_except(&["cluster", "port", "http", "data-dir", "restore"])).collect()
+        let omitted = ["cluster", "port", "http", "data-dir", "restore", "bump-revision", "mark-compacted"];
+        own.chain(self.settings.given.flags_except(&omitted)).collect()
     }
 
     fn log(&self, id: NodeId) -> PathBuf {

@@ -63,7 +63,7 @@ fn warnings(report: &SalvageReport) -> Vec<String> {
     if let missing @ [_, ..] = &numbers_of(report, MISSING)[..] {
         warnings.push(format!(
             "WARNING: THE FILE LACKS ALL KEYS OF {} OF {} SHARDS: {}\n  \
-             None of the directories has a copy of them. A restore does not notice that they are missing.{}",
+             None of the directories has a copy of them.{}",
             missing.len(),
             report.shards.len(),
             list(missing),
@@ -123,7 +123,7 @@ fn describe(ranges: &[KeyRange]) -> String {
 }
 
 /// Returns "1, 2, 3", or "-" without items.
-fn list(items: impl IntoIterator<Item: Display>) -> String {
+pub(crate) fn list(items: impl IntoIterator<Item: Display>) -> String {
     let items: Vec<_> = items.into_iter().map(|item| item.to_string()).collect();
     if items.is_empty() { "-".to_owned() } else { items.join(", ") }
 }

@@ -1,6 +1,6 @@
 //! `serve`: runs a node.
 
-mod allocator;
+pub(crate) mod allocator;
 pub(crate) mod config;
 pub(crate) mod descriptors;
 mod metrics;
@@ -8,14 +8,14 @@ pub(crate) mod reload;
 mod roles;
 
 use crate::args::{address, node};
-use crate::files::{self, Certificates};
-use crate::{Result, http, local, note, usage};
+use crate::files::Certificates;
+use crate::{Result, http, local, note, restore, usage};
 use bytesize::ByteSize;
 use clap::builder::{PossibleValuesParser, TypedValueParser};
 use clap::value_parser;
 use proofmark_core::NodeId;
 use proofmark_impl::drive::ClusterId;
-use proofmark_impl::kv::{self, Limits, Protocol, ServeOptions, Start};
+use proofmark_impl::kv::{self, Backup, Limits, Protocol, ServeOptions, Start};
 use proofmark_input::names::InputError;
 use proofmark_input::units::{parse_duration, parse_positive_duration, parse_size};
 use std::collections::BTreeMap;
@@ -75,6 +75,12 @@ pub(crate) struct Serve {
     /// Form a new cluster from a snapshot
     #[arg(long, value_name = "FILE", conflicts_with = "join")]
     pub(crate) restore: Option<PathBuf>,
+    /// With --restore: skip this many revisions, and end the old cluster's watches as compacted
+    #[arg(long, value_name = "N", requires = "restore", value_parser = value_parser!(u64).range(1..))]
+    pub(crate) bump_revision: Option<u64>,
+    /// Accepted as in etcd; --bump-revision always marks the skipped revisions as compacted
+    #[arg(long, requires = "bump_revision")]
+    mark_compacted: bool,
     /// Shortest time without a leader before an election
     #[arg(long, value_name = "DUR", default_value = "1s", value_parser = parse_duration)]
     election_timeout: Duration,
@@ -138,10 +144,30 @@ impl Serve {
             return Err(usage("a store with shards has no HTTP API; remove --http"));
         }
         options.start = match &self.restore {
-            Some(file) => Start::Restore(files::read_snapshot(file)?),
+            Some(file) => Start::Restore(self.read_snapshot(file, &options)?),
             None => self.join.map_or(Start::New, Start::Join),
         };
         Ok(options)
+    }
+
+    /// Reads the file of `--restore`. At every log level, it warns if the file is ignored or lacks shards.
+    fn read_snapshot(&self, file: &Path, options: &ServeOptions) -> Result<Backup> {
+        // A node with data needs no keys, but the file must still be the one that its cluster has begun with.
+        let is_ignored = self.has_data(&[options.id]);
+        let mut backup = restore::read(file, (!is_ignored).then_some(options), self.cluster.unwrap_or(1))?;
+        if let Some(revisions) = self.bump_revision {
+            backup.bump_revision(revisions).map_err(usage)?;
+        }
+        if is_ignored {
+            note(&format!(
+                "warning: {} is not restored, since {} already has data; to restore it, use a new --data-dir",
+                file.display(),
+                options.directory.display()
+            ));
+        } else if let Some(warning) = restore::missing_shards_warning(file, &backup) {
+            note(&warning);
+        }
+        Ok(backup)
     }
 
     /// Returns `--data-dir` as an absolute path, so that messages show which directory is used.

@@ -24,7 +24,7 @@ use tokio::time::Instant;
 /// A node that has recovered and can run.
 pub struct Driver<S: Service> {
     id: NodeId,
-    node: S,
+    pub(crate) node: S,
     /// The effects of the steps since the last write began.
     effects: Effects<S>,
     handle: Handle<S>,

@@ -1,6 +1,7 @@
 //! Snapshots for operators: their file format, and their transfer in parts.
 
 mod encoder;
+mod load;
 pub(super) mod sharded;
 
 use super::history::History;
@@ -8,6 +9,7 @@ use super::{MAX_STORED_COUNTER, Outcome, Rejection, Response, SnapshotResponse, 
 use crate::locks::service::Locks;
 use crate::replicated::{Bytes, discard};
 use encoder::Encoder;
+pub(super) use load::Selection;
 use proofmark_core::Time;
 use std::collections::BTreeMap;
 use std::fmt::Display;
@@ -18,12 +20,19 @@ use std::time::Duration;
 /// the keys of all shards, and the greatest of their revisions.
 #[derive(Clone, Debug)]
 pub struct Backup {
+    /// Invariant: it has all keys of the file that are in `selection`.
     pub(super) store: Box<Store>,
+    pub(super) selection: Selection,
+    /// The number of keys in the file.
+    keys: usize,
     pub(super) checksum: u32,
     /// Whether the file is that of a sharded store.
     pub(super) is_sharded: bool,
     /// The number of parts for each of which the quota held: the shards, or 1.
     pub(super) parts: usize,
+    missing_shards: Vec<u16>,
+    /// The number of revisions by which the store is ahead of the file.
+    pub(super) skipped_revisions: u64,
 }
 
 /// The snapshots that clients are downloading from a node.
@@ -47,7 +56,8 @@ struct Download {
 }
 
 impl Backup {
-    /// The greatest size of a snapshot file. It has room for the greatest quota and the data of the locks.
+    /// The greatest size of the snapshot file of a store without shards. It has room for the greatest quota and the
+    /// data of the locks. A store with shards can save larger files.
     pub const MAX_BYTES: u64 = 3 << 30;
 
     /// Reads the contents of a snapshot file.
@@ -57,14 +67,12 @@ impl Backup {
     pub fn read(file: &[u8]) -> Result<Self, String> {
         let damaged = || DAMAGED.to_owned();
         let (version, rest) = split_header(file)?;
+        if version == VERSION_WITH_SHARDS {
+            return Self::load_selection(&mut &*file, Selection::All, u64::MAX).map_err(|error| error.to_string());
+        }
         let (body, checksum) = rest.split_last_chunk().ok_or_else(damaged)?;
         if crc32fast::hash(file) != CRC_RESIDUE {
             return Err(damaged());
-        }
-        let (checksum, is_sharded) = (u32::from_le_bytes(*checksum), version == VERSION_WITH_SHARDS);
-        if is_sharded {
-            let (store, parts) = sharded::decode(body).ok_or_else(damaged)?;
-            return Ok(Self { store: Box::new(store), checksum, is_sharded, parts });
         }
         let ((changes, keys, leases), rest) = postcard::take_from_bytes(body).map_err(|_| damaged())?;
         let leases = leases::Decoded::with_keys(leases, &keys);
@@ -77,7 +85,16 @@ impl Backup {
         if version >= VERSION_WITH_LOCKS {
             store.tail.locks = Locks::restore(postcard::from_bytes(rest).map_err(|_| damaged())?);
         }
-        Ok(Self { store, checksum, is_sharded, parts: 1 })
+        Ok(Self {
+            selection: Selection::All,
+            keys: store.keys.len(),
+            store,
+            checksum: u32::from_le_bytes(*checksum),
+            is_sharded: false,
+            parts: 1,
+            missing_shards: Vec::new(),
+            skipped_revisions: 0,
+        })
     }
 
     if_mutants! {
@@ -123,7 +140,35 @@ impl Backup {
 
     /// Returns the number of keys.
     pub fn keys(&self) -> usize {
-        self.store.keys.len()
+        self.keys
+    }
+
+    /// Returns the shards whose keys a salvaged file lacks, since no surviving node had a copy of them.
+    pub fn missing_shards(&self) -> &[u16] {
+        &self.missing_shards
+    }
+
+    /// Returns the number of shards of the store that has saved the file, if it had any.
+    pub fn shards(&self) -> Option<usize> {
+        self.is_sharded.then_some(self.parts)
+    }
+
+    /// Raises the revision, so that a restored cluster does not repeat those that the old one issued after the backup.
+    /// The skipped revisions count as compacted, which ends the watches of the old cluster. Keys keep their revisions.
+    /// All founders must skip the same number.
+    ///
+    /// # Errors
+    /// If the revision would exceed 2⁶¹.
+    pub fn bump_revision(&mut self, revisions: u64) -> Result<(), String> {
+        // The other half is left for the cluster, whose snapshots must be readable too.
+        let room = (MAX_STORED_COUNTER / 2).saturating_sub(self.revision());
+        if revisions > room {
+            return Err(format!("a restore of this snapshot can skip at most {room} revisions"));
+        }
+        self.skipped_revisions += revisions;
+        self.store.changes += revisions;
+        self.store.history = History::after(self.revision());
+        Ok(())
     }
 }
 

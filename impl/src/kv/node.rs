@@ -2,6 +2,7 @@
 
 mod bug;
 mod clock;
+mod floor;
 mod leases;
 mod locks;
 mod metrics;
@@ -24,6 +25,7 @@ use crate::replicated::{
     Status, Task, nested,
 };
 use clock::QuorumClock;
+pub(super) use floor::WallClock;
 use proofmark_core::{Core, Effects, Input, NodeId, Output, Time, Wait};
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
@@ -75,6 +77,8 @@ pub struct Node<L> {
     version: u16,
     /// The versions of the peers that are up. Without a driver that reports them, all have `version`.
     peer_versions: Option<BTreeMap<NodeId, u16>>,
+    /// The time since 1970 at which the node's own time began, or zero if its driver has not told it.
+    epoch: Duration,
     planted: Planted<Bug>,
     planted_in_locks: Planted<service::Bug>,
 }
@@ -274,6 +278,7 @@ impl<L: ReplicatedLog<Entry>> Node<L> {
             inherited_index: None,
             version: *VERSIONS.end(),
             peer_versions: None,
+            epoch: Duration::ZERO,
             planted: config.planted,
             planted_in_locks: config.planted_in_locks,
         };
@@ -302,6 +307,7 @@ impl<L: ReplicatedLog<Entry>> Node<L> {
             Request::MoveLeader(to) => done(self.move_leader(now, *to, effects)),
             // Multi-Paxos may choose this command and lose the `Configure` before it. The founders would then be lost.
             Request::MemberAdd { .. } if self.leads && self.store().members.0.is_empty() => Reply::Busy { id },
+            Request::Lock(request) if let Some(refusal) = self.refuse_before_floor(id, request) => refusal,
             Request::Lock(request) if self.leads && self.is_too_early_for(request) => {
                 let problem = "a member runs a version without locks; upgrade all members first";
                 done(Err(Rejection::Members(problem.to_owned())))
@@ -503,8 +509,7 @@ impl<L: ReplicatedLog<Entry>> Node<L> {
     /// Proposes the first command of a leader. The log refuses it while too many entries are uncommitted, or while its
     /// members change. The leader then tries again after each step, so that no command of a client comes before it.
     fn configure(&mut self, now: Time, effects: &mut Effects<Self>) {
-        // The election timeout is random, so the time of the election is too.
-        let incarnation = now.as_nanos();
+        let incarnation = self.new_incarnation(now);
         let founders = self.founders.clone();
         let last = self.status().last_index;
         self.propose(now, vec![Command::Configure { founders, incarnation, limits: self.limits }], effects);

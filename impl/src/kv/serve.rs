@@ -1,11 +1,13 @@
 //! A running node: the store on a consensus protocol, with a data directory and a listener.
 
+pub(super) mod restore;
 mod sharded;
 
 pub(super) use sharded::shards_in;
 
 use super::advertise::advertise;
 use super::client::statuses;
+use super::node::WallClock;
 use super::validate::check_url;
 use super::{
     Backup, Bug, Call, Client, ClientOptions, Config, Consensus, Entry, Limits, LogSettings, Node, Outcome, Protocol,
@@ -17,7 +19,7 @@ use crate::drive::{
 };
 use crate::paxos::Paxos;
 use crate::raft::Raft;
-use crate::replicated::{self, Service, Sessions};
+use crate::replicated::{self, Service};
 use crate::{Planted, failure_detector, wal};
 use proofmark_core::{Core, NodeId, Wait};
 use std::collections::{BTreeMap, BTreeSet};
@@ -163,10 +165,17 @@ async fn run(mut options: ServeOptions, stop: Boxed<()>) -> Result<(), ServeErro
 pub(super) async fn run_on<L: Consensus>(prepared: Prepared) -> Result<(), ServeError> {
     let observer = L::observer(&prepared.options);
     let election_timer = super::node::Timer::Log(L::ELECTION);
-    run_service::<Node<L>>(prepared, ServeOptions::config::<L>, restore::<L>, observer, Some(election_timer)).await
+    run_service::<Node<L>>(
+        prepared,
+        ServeOptions::config::<L>,
+        restore::first_records::<L>,
+        observer,
+        Some(election_timer),
+    )
+    .await
 }
 
-async fn run_service<S: Service<Command = Call, Output = Outcome>>(
+async fn run_service<S: Service<Command = Call, Output = Outcome> + WallClock>(
     prepared: Prepared,
     configure: fn(&ServeOptions, &Identity) -> S::Config,
     restore: Restore<S>,
@@ -175,6 +184,7 @@ async fn run_service<S: Service<Command = Call, Output = Outcome>>(
 ) -> Result<(), ServeError> {
     let Prepared { mut options, opened, listener, stop } = prepared;
     let is_recovered = matches!(opened, Opened::Used(_));
+    let is_routine = is_recovered && !matches!(options.start, Start::Restore(_));
     let (origin, identity) = (options.describe_start(is_recovered), options.first_identity());
     // The node must not keep the snapshot in memory.
     let start = std::mem::replace(&mut options.start, Start::New);
@@ -191,7 +201,8 @@ async fn run_service<S: Service<Command = Call, Output = Outcome>>(
     options.driver.failure_detector = options.driver.failure_detector.or(options.failure_detector());
     let mut driver = Driver::recover_observed(storage, &config, options.driver, observer)?;
     driver.election_timer = election_timer;
-    if is_recovered {
+    driver.node.set_epoch(restore::wall_clock());
+    if is_routine {
         tracing::info!("{origin}");
     } else {
         tracing::warn!("{origin}");
@@ -211,16 +222,6 @@ async fn run_service<S: Service<Command = Call, Output = Outcome>>(
     let network = Tcp::start_on(listener, handle, &identity, options.network);
     tracing::info!(cluster = %identity.cluster, protocol = %identity.protocol, "listening on {address}");
     Ok(driver.run(network, stop).await?)
-}
-
-fn restore<L: Consensus>(config: &Config<L::Config>, backup: Backup) -> Result<Vec<L::Record>, String> {
-    // The quota held for each shard, so all together can be larger than any snapshot that a follower accepts.
-    let (size, quota) = (backup.store.size(), config.limits.quota_bytes);
-    if backup.is_sharded && size > quota {
-        return Err(format!("the snapshot has {size} bytes, but the quota is {quota}; use shards or a larger quota"));
-    }
-    super::backup::warn_if_over_quota("the store", &backup.store, quota);
-    Ok(L::restore(&config.server.log, replicated::encode_snapshot(&Sessions::new(*backup.store))))
 }
 
 impl ServeOptions {
@@ -314,7 +315,7 @@ impl ServeOptions {
             }
             _ if is_recovered => return format!("recovered the data in {}", directory.display()),
             Start::New => "starting as a founder of a new, empty cluster".to_owned(),
-            Start::Restore(backup) => format!("restoring a snapshot of revision {}", backup.revision()),
+            Start::Restore(backup) => restore::describe(backup),
             Start::Join(cluster) => format!("joining cluster {cluster}"),
         };
         format!("found no data in {}; {action}", directory.display())
@@ -344,11 +345,16 @@ impl ServeOptions {
     /// Returns the cluster of a first start. Founders with different addresses, snapshots or protocols get different
     /// ones, so they reject each other.
     fn cluster(&self) -> ClusterId {
-        let mut hasher = crc32fast::Hasher::new_with_initial(match &self.start {
-            Start::Join(cluster) => return *cluster,
-            Start::Restore(backup) => backup.checksum,
-            Start::New => 0,
-        });
+        match &self.start {
+            Start::Join(cluster) => *cluster,
+            Start::Restore(backup) => self.cluster_of_founders(restore::fingerprint(backup)),
+            Start::New => self.cluster_of_founders(0),
+        }
+    }
+
+    /// Returns the cluster that these founders form from a first state with this fingerprint.
+    fn cluster_of_founders(&self, fingerprint: u32) -> ClusterId {
+        let mut hasher = crc32fast::Hasher::new_with_initial(fingerprint);
         for (id, address) in &self.network.addresses {
             hasher.update(format!("{id}={},", address.to_lowercase()).as_bytes());
         }
@@ -360,7 +366,13 @@ impl ServeOptions {
     }
 
     fn check_owner(&self, Identity { cluster, node, .. }: &Identity) -> Result<(), String> {
-        if *node == self.id && (matches!(self.start, Start::New) || *cluster == self.cluster()) {
+        let fits = match &self.start {
+            Start::New => true,
+            // Commit `d6af6282` and earlier ones have used the checksum as the fingerprint.
+            Start::Restore(backup) if *cluster == self.cluster_of_founders(backup.checksum) => true,
+            _ => *cluster == self.cluster(),
+        };
+        if *node == self.id && fits {
             return Ok(());
         }
         Err(format!(

@@ -19,6 +19,7 @@ mod salvage;
 mod transactions;
 mod validate;
 
+pub(super) use backup::first_shards;
 pub use backup::restore;
 pub use bug::Bug;
 pub use bundle::Bundle;

@@ -89,7 +89,8 @@ pub enum Command {
     Configure {
         /// The first members. They count only if the store has none.
         founders: Arc<BTreeMap<NodeId, String>>,
-        /// A random number. The first one identifies the cluster.
+        /// A random number. The first one identifies the cluster. In a restored cluster, it is the leader's clock in
+        /// microseconds since 1970, and also the floor of the sequencers.
         incarnation: u64,
         /// The limits from now on.
         limits: Limits,
@@ -193,6 +194,9 @@ impl Store {
             Command::Client(request) => return self.execute(request),
             Command::Configure { founders, incarnation, limits } => {
                 self.tail.incarnation.get_or_insert(*incarnation);
+                if std::mem::take(&mut self.tail.awaits_floor) {
+                    self.tail.locks.set_floor(*incarnation);
+                }
                 self.limits = *limits;
                 if self.members.0.is_empty() {
                     for (id, address) in founders.iter() {

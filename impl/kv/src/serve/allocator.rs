@@ -20,7 +20,7 @@ pub(super) fn start() -> io::Result<()> {
 
 /// Asks for more memory than any machine has. mimalloc returns all freed memory before it refuses, and its function for
 /// only that is unsafe. Other allocators just refuse.
-fn return_freed_memory() {
+pub(crate) fn return_freed_memory() {
     let mut buffer = Vec::<u8>::new();
     let _ = buffer.try_reserve_exact(usize::MAX / 4);
     hint::black_box(buffer);

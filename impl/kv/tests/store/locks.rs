@@ -84,7 +84,8 @@ async fn data_passes_to_watchers_and_later_holders_and_survives_a_restore() {
     let backup = Backup::read(&cluster.client.snapshot().await.unwrap()).unwrap();
     let restored = Cluster::start(Protocol::Paxos, 1, |options| options.start = Start::Restore(backup.clone()));
     let guard = connect(&restored).await.try_lock("leader").await.unwrap();
-    assert_eq!((guard.data(), guard.sequencer()), (&"a:1".into(), (1 << 40) + 3));
+    assert_eq!(guard.data(), "a:1");
+    assert!(guard.sequencer() > 1 << 40);
     client.close().await.unwrap();
     assert_eq!(reader.status(), Status::Lost);
     view_with(&cluster, "leader", |view| view.holders.is_none()).await;

@@ -54,6 +54,7 @@ mod mock;
 mod operations;
 mod process;
 mod protocols;
+mod restore;
 mod roles;
 mod settings;
 mod shards;

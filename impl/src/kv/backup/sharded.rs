@@ -5,8 +5,8 @@ use super::{MAGIC, VERSION_WITH_SHARDS, encoder::write};
 use crate::kv::history::History;
 use crate::kv::keyspace::Keys;
 use crate::kv::size::Size;
-use crate::kv::{KeyRange, KeyValue, MAX_STORED_COUNTER, Store};
-use crate::locks::service::{Locks, Saved};
+use crate::kv::{KeyRange, KeyValue, Store};
+use crate::locks::service::Locks;
 use crate::replicated::Bytes;
 use serde::{Deserialize, Serialize};
 use std::sync::Arc;
@@ -60,6 +60,13 @@ impl Writer {
         self.append(bytes, chunk);
     }
 
+    /// Appends the shards that a salvaged file lacks, after the last chunk. Earlier programs skip these bytes.
+    pub(in crate::kv) fn push_missing(&mut self, bytes: &mut Vec<u8>, shards: &[u16]) {
+        if !shards.is_empty() {
+            self.append(bytes, &shards);
+        }
+    }
+
     /// Appends the totals and the checksum.
     pub(in crate::kv) fn end(&mut self, bytes: &mut Vec<u8>) {
         self.append(bytes, &(self.revision.to_le_bytes(), self.keys.to_le_bytes()));
@@ -72,26 +79,6 @@ impl Writer {
         hasher.update(&bytes[start..]);
         self.checksum = hasher.finalize();
     }
-}
-
-/// Returns one store with the keys of all shards, at the greatest of their revisions, and the number of shards. `body`
-/// has the bytes between the version and the checksum.
-pub(super) fn decode(body: &[u8]) -> Option<(Store, usize)> {
-    let ((locks, shards), mut rest) = postcard::take_from_bytes::<(Option<Saved>, usize)>(body).ok()?;
-    let (mut kvs, mut revision, mut complete) = (Vec::new(), 1, 0);
-    while complete < shards {
-        let chunk: Chunk;
-        (chunk, rest) = postcard::take_from_bytes(rest).ok()?;
-        (revision, complete) = (revision.max(chunk.revision), complete + usize::from(!chunk.more));
-        kvs.extend(chunk.kvs);
-    }
-    if revision > MAX_STORED_COUNTER {
-        return None;
-    }
-    kvs.sort_unstable_by(|first, second| first.key.cmp(&second.key));
-    let mut store = store_of(kvs, revision);
-    store.tail.locks = locks.map(Locks::restore).unwrap_or_default();
-    (totals(rest)? == (revision, store.keys.len() as u64) && store.has_possible_keys()).then_some((store, shards))
 }
 
 /// Returns the greatest revision and the number of keys, from the bytes before the checksum.

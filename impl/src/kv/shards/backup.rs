@@ -9,9 +9,10 @@ mod pins;
 mod tests;
 
 use super::bundle::{Item, Step};
+use super::placement::Placement;
 use super::{AttemptId, Config, Node, Record, Shard, ShardId, shard_of};
 use crate::kv::backup::sharded::{Chunk, Writer, store_of};
-use crate::kv::backup::{DOWNLOADS, IDLE, PART_BYTES, warn_if_over_quota};
+use crate::kv::backup::{DOWNLOADS, IDLE, PART_BYTES, Selection, warn_if_over_quota};
 use crate::kv::{Backup, Outcome, Rejection, Response, SnapshotResponse, Store};
 use crate::locks::service::Locks;
 use crate::replicated::{self, Bytes};
@@ -299,17 +300,30 @@ impl Download {
 /// # Errors
 /// If the backup does not fit into a cluster with this configuration.
 pub fn restore(config: &Config, backup: Backup) -> Result<Vec<Record>, String> {
+    let own = first_shards(config.control.server.id, config.control.founders.keys().copied(), config.shards);
+    backup.selection.check_covers(Some((config.shards, &own)))?;
     let (quota, parts, is_sharded) = (config.control.limits.quota_bytes, backup.parts, backup.is_sharded);
     let limit = if parts == usize::from(config.shards) { u64::MAX } else { quota };
-    let (control, stores) = split(backup, config.shards, limit).map_err(|problem| {
+    let (mut control, stores) = split(backup, config.shards, limit).map_err(|problem| {
         // A file with shards has no leases, so the problem is the quota.
         if is_sharded { format!("{problem}, or --shards {parts} as in the snapshot") } else { problem }
     })?;
     for (shard, store) in stores.iter().enumerate() {
         warn_if_over_quota(format_args!("shard {shard}"), store, quota);
     }
+    control.tail.awaits_floor = true;
     let shards: Vec<_> = stores.into_iter().map(Shard::from).collect();
     Ok(Node::first_records(config, &shards, Some(control)))
+}
+
+/// Returns the shards of which a founder has replicas when its cluster begins.
+pub(in crate::kv) fn first_shards(
+    id: NodeId,
+    founders: impl Iterator<Item = NodeId>,
+    shards: u16,
+) -> BTreeSet<ShardId> {
+    let placement = Placement::first(founders, shards);
+    placement.iter().filter(|(_, replicas)| replicas.on(id).is_some()).map(|(shard, _)| shard).collect()
 }
 
 /// Returns the first stores of the control group and of each shard. All shards begin at the revision of the file, so no
@@ -329,7 +343,12 @@ pub(super) fn split(backup: Backup, shards: u16, quota_bytes: u64) -> Result<(St
         kvs[shard_of(&kv.key, shards).index()].push(kv.clone());
     }
     let stores: Vec<_> = kvs.into_iter().map(|kvs| store_of(kvs, backup.revision())).collect();
-    if let Some((size, shard)) = stores.iter().map(Store::size).zip(0..shards).max()
+    // The shards of other nodes count too, so that all founders refuse the same files.
+    let sizes = match &backup.selection {
+        Selection::Shards { sizes, .. } => sizes.clone(),
+        _ => stores.iter().map(Store::size).collect(),
+    };
+    if let Some((size, shard)) = sizes.into_iter().zip(0..shards).max()
         && size > quota_bytes
     {
         return Err(format!(

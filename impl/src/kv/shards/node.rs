@@ -18,6 +18,7 @@ use super::record::RecordsByGroup;
 use super::replica::{Entry, Replica};
 use super::validate::{is_for_shards, is_possible, unsupported};
 use super::{Answer, Bug, Bundle, Config, Group, MAX_SHARDS, Message, Origin, Record, ShardId, is_local, route};
+use crate::kv::node::WallClock;
 use crate::kv::{self, Call, Outcome, RaftNode, Rejection, Request, Response};
 use crate::raft;
 use crate::replicated::{self, Operation, Prepared, ReplicatedLog, Service, Status, Task};
@@ -26,6 +27,7 @@ use proofmark_core::{Core, Effects, Input, NodeId, Output, Time, Wait};
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
 use std::sync::Arc;
+use std::time::Duration;
 
 /// A node of the store with shards. The identifiers of its clients' operations must be less than 2⁶³.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
@@ -147,6 +149,12 @@ impl Core for Node {
         let mut groups = RecordsByGroup::new(std::mem::take(records));
         groups.compact();
         *records = groups.into_records();
+    }
+}
+
+impl WallClock for Node {
+    fn set_epoch(&mut self, epoch: Duration) {
+        self.control.node.set_epoch(epoch);
     }
 }
 

@@ -177,6 +177,8 @@ impl Survivors {
             let keys = state.store().keys.len() as u64;
             shards.push(SalvagedShard { source, is_complete, keys, unread, missing_transactions, doubtful_writes });
         }
+        let missing = (0..).zip(&shards).filter(|(_, shard)| shard.source.is_none());
+        writer.push_missing(&mut file, &missing.map(|(number, _)| number).collect::<Vec<_>>());
         writer.end(&mut file);
         Ok((file, SalvageReport { shards, has_all_locks }))
     }

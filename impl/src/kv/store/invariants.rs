@@ -39,6 +39,8 @@ impl Store {
         for (_, kv) in self.keys.with_hidden().iter().take(CHECKED_ITEMS) {
             assert!(kv.mod_revision <= self.revision(), "a key is ahead of the store");
         }
+        let (_, sessions, _) = self.locks().counts();
+        assert!(!self.tail.awaits_floor || sessions == 0, "a sequencer could be issued before the floor is set");
         self.keys.check_invariants();
         self.leases.check_invariants(&self.keys);
         self.history.check_invariants(self.revision());

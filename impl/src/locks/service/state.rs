@@ -448,11 +448,26 @@ impl Locks {
     /// have given out more after the backup.
     pub fn restore(Saved { generation, data }: Saved) -> Self {
         Self {
-            generation: generation.saturating_add(1 << 40),
+            generation: generation.saturating_add(RESTORE_SKIP),
             data_bytes: data.iter().map(|(name, data)| data_size(name, data)).sum(),
             by_name: data.into_iter().map(|(name, data)| (name, Lock { data, ..Lock::default() })).collect(),
             ..Self::default()
         }
+    }
+
+    /// Sets the floor of a restored cluster that has issued no sequencer. `clock` is in microseconds since 1970.
+    ///
+    /// No cluster grants a million locks a second, so sequencers that begin at the clock stay behind it. A later
+    /// restore of any backup therefore begins above them. The skip of [`Self::restore`] would defeat that, since it
+    /// leads 12 days ahead of the clock. It is kept only if the clock is evidently wrong.
+    #[cfg(feature = "kv")]
+    pub(crate) fn set_floor(&mut self, clock: u64) {
+        /// The start of 2020.
+        const EARLIEST_CLOCK: u64 = 1_577_836_800_000_000;
+
+        let saved = self.generation.saturating_sub(RESTORE_SKIP);
+        let is_plausible = clock > saved.max(EARLIEST_CLOCK);
+        self.generation = if is_plausible { clock } else { self.generation.max(RESTORE_SKIP).saturating_add(clock) };
     }
 }
 
@@ -474,6 +489,7 @@ impl Locks {
     }
 }
 
+const RESTORE_SKIP: u64 = 1 << 40;
 const SESSIONS: usize = 65_536;
 const ATTEMPTS: u64 = 262_144;
 const DATA_BYTES: u64 = 32 << 20;

@@ -140,6 +140,16 @@ async fn the_survivors_of_five_nodes_give_what_they_have_and_say_what_is_lost() 
     assert_has(&text, &format!("but LACKS {} of {SHARDS} shards", lost.len()));
     assert_has(&text, &format!("LACKS ALL KEYS OF {} OF {SHARDS} SHARDS: {}\n", lost.len(), lost.join(", ")));
     assert_has(&text, "nodes that has survived: 2, 3, 4, 5");
+
+    let warning = format!("text LACKS ALL KEYS OF {} OF {SHARDS} SHARDS: {}\n", lost.len(), lost.join(", "));
+    let status = shell.kv("snapshot status text").await;
+    assert_has(&status, &format!("but LACKS {} of {SHARDS} shards", lost.len()));
+    assert_has(&status, &warning);
+    let json = shell.kv("snapshot status text --format json").await;
+    assert_has(&json, &format!(r#""missing_shards":[{}]"#, lost.join(",")));
+    assert!(!shell.kv("snapshot status three").await.contains("LACKS"));
+    let serve = format!("serve --id 1 --peers 1={} --data-dir new --restore text --log-level off", address());
+    shell.start(&serve).prints(&warning).await;
     assert_eq!(changes(&shell.directory.path().join("data")), before);
 }
 

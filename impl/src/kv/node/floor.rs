@@ -1,0 +1,45 @@
+//! The floor of the sequencers in a restored cluster, which keeps two restores of one file from issuing the same ones.
+//!
+//! Founders must begin in the same state, so the floor cannot be part of the restore. They begin in a state that awaits
+//! it, and the first `Configure` that is committed carries its leader's clock. No message or command is new.
+
+#[cfg(test)]
+mod tests;
+
+use super::{Entry, Node, Reply};
+use crate::locks::service::Request;
+use crate::replicated::ReplicatedLog;
+use proofmark_core::Time;
+use std::time::Duration;
+
+/// A node that its driver tells the time of day, since a core has no clock.
+pub(in crate::kv) trait WallClock {
+    /// Sets the time since 1970 at which the node's own time begins.
+    fn set_epoch(&mut self, epoch: Duration);
+}
+
+impl<L> WallClock for Node<L> {
+    fn set_epoch(&mut self, epoch: Duration) {
+        self.epoch = epoch;
+    }
+}
+
+impl<L: ReplicatedLog<Entry>> Node<L> {
+    /// Returns the number for a leader's `Configure`. The election timeout is random, so the number is too.
+    pub(super) fn new_incarnation(&self, now: Time) -> u64 {
+        if self.store().tail.awaits_floor {
+            (self.epoch + (now - Time::default())).as_micros() as u64
+        } else {
+            now.as_nanos()
+        }
+    }
+
+    /// Keeps the writes of the lock service out of the log until this node has applied the floor. Proposing them after
+    /// the `Configure` would not be enough: Multi-Paxos may choose them, and lose the command before.
+    pub(super) fn refuse_before_floor(&self, id: u64, request: &Request) -> Option<Reply> {
+        if !(self.store().tail.awaits_floor && request.writes()) {
+            return None;
+        }
+        Some(if self.leads { Reply::Busy { id } } else { self.not_leader(id) })
+    }
+}

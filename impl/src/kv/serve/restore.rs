@@ -1,0 +1,51 @@
+//! The first start of a founder that begins with a snapshot file.
+
+use crate::drive::host;
+use crate::kv::backup::warn_if_over_quota;
+use crate::kv::{Backup, Config, Consensus};
+use crate::replicated::{Sessions, encode_snapshot};
+use std::time::{Duration, SystemTime};
+
+/// Returns the first records of a founder without shards.
+pub(in crate::kv) fn first_records<L: Consensus>(
+    config: &Config<L::Config>,
+    mut backup: Backup,
+) -> Result<Vec<L::Record>, String> {
+    backup.selection.check_covers(None)?;
+    // The quota held for each shard, so all together can be larger than any snapshot that a follower accepts.
+    let (size, quota) = (backup.store.size(), config.limits.quota_bytes);
+    if backup.is_sharded && size > quota {
+        return Err(format!("the snapshot has {size} bytes, but the quota is {quota}; use shards or a larger quota"));
+    }
+    warn_if_over_quota("the store", &backup.store, quota);
+    backup.store.tail.awaits_floor = true;
+    Ok(L::restore(&config.server.log, encode_snapshot(&Sessions::new(*backup.store))))
+}
+
+/// Returns a number that differs between founders that would begin in different states. That includes founders of
+/// earlier programs, which set no floor and use the file's checksum.
+pub(super) fn fingerprint(backup: &Backup) -> u32 {
+    let mut hasher = crc32fast::Hasher::new_with_initial(backup.checksum);
+    hasher.update(&backup.skipped_revisions.to_le_bytes());
+    hasher.finalize()
+}
+
+/// Describes a restore for the log.
+pub(super) fn describe(backup: &Backup) -> String {
+    let mut parts = vec![format!("restoring a snapshot of revision {}", backup.revision() - backup.skipped_revisions)];
+    if backup.skipped_revisions > 0 {
+        parts.push(format!("bumped to {}", backup.revision()));
+    }
+    if !backup.missing_shards().is_empty() {
+        parts.push(format!("which lacks the shards {:?}", backup.missing_shards()));
+    }
+    parts.join(", ")
+}
+
+/// Returns the time since 1970.
+pub(super) fn wall_clock() -> Duration {
+    match host::simulated() {
+        Some(host) => host.uptime(),
+        None => SystemTime::now().duration_since(SystemTime::UNIX_EPOCH).unwrap_or_default(),
+    }
+}
