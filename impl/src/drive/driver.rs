@@ -29,7 +29,7 @@ use tokio::time::Instant;
 /// A node that has recovered and can run.
 pub struct Driver<S: Service> {
     id: NodeId,
-    node: S,
+    pub(crate) node: S,
     /// The effects of the steps since the last write began, except those in `held`.
     effects: Effects<S>,
     /// Earlier effects that wait for the current write. They are kept apart, so that no flush searches them again.
