@@ -162,6 +162,7 @@ impl<M, C> CrashTest<M, C> {
     ///
     /// | Kind | Without it |
     /// | --- | --- |
+    /// | `Kill` | Each crash is a power loss, so no recovery meets unsynced data. |
     /// | `TornWrite` | A crash loses all unsynced changes or none. |
     /// | `FailingDisk` | No call fails with `EIO`, except for a sync that discards its data. |
     /// | `FullDisk` | No write is short, or fails with `ENOSPC`. |

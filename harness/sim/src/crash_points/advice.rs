@@ -1,6 +1,6 @@
 //! Says what would have prevented a failure, and which setting applies if the code does not promise to survive it.
 
-use super::failure::{Crash, Failure};
+use super::failure::{Crash, Failure, Next};
 use super::host::{DOWNTIME_MS, Recording};
 use super::recorder::{FIRST_ACTION, Place, RecorderOptions};
 use super::report::{Numbers, stage_name};
@@ -106,6 +106,9 @@ fn settings(search: &Search<'_>, failure: &Failure) -> Vec<&'static str> {
         lines.push("If the code or the test may rely on a fast disk, add `without([FaultKind::SlowDisk])`.");
     }
 
+    if failure.crashes.iter().any(|crash| crash.next == Next::RetryChange) {
+        lines.push("If a retry may rely on the unsynced data of a killed process, add `without([FaultKind::Kill])`.");
+    }
     if failure.has_pause() {
         lines.push(
             "If the model does not allow for expiry or other timed work, add `without([FaultKind::PauseClient])`.",

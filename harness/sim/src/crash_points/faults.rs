@@ -88,7 +88,8 @@ pub(super) fn effect(kind: FaultKind, call: &Call, disk: &Disk) -> CallFault {
     }
 }
 
-pub(super) const KINDS: [FaultKind; 7] = [
+pub(super) const KINDS: [FaultKind; 8] = [
+    FaultKind::Kill,
     FaultKind::TornWrite,
     FaultKind::FailingDisk,
     FaultKind::FullDisk,

@@ -253,12 +253,12 @@ impl Machine for Hosts {
         with_recorder(|recorder| recorder.is_in_background = is_in_background);
     }
 
-    fn sleep(&self) -> bool {
+    fn sleep(&self, has_tasks: bool) -> bool {
         let (clock_ms, stamp, turns) =
             world::with(|world| (world.clock_ms(HOST), world.hosts[HOST].disk.stamp(), world.threading.turns));
         let next = with_recorder(|recorder| {
             let now = Activity { clock_ms, stamp, calls: recorder.calls(), turns };
-            recorder.pause.get_or_insert_with(|| Pause::new(now)).next_sleep(now)
+            recorder.pause.get_or_insert_with(|| Pause::new(now, has_tasks)).next_sleep(now)
         });
         let Some(time) = next else { return false };
         threads::sleep(HOST, time);

@@ -25,6 +25,9 @@ pub(super) fn needs(failure: &Failure) -> Vec<String> {
     if failure.differs_after_error() || failure.crashes.iter().any(|it| is_rare(it) || loses_synced_directory(it)) {
         lines.push(NEEDS_RARE.to_owned());
     }
+    if failure.crashes.iter().any(|crash| crash.state.is_none()) {
+        lines.push(needs_kind(FaultKind::Kill));
+    }
     if failure.has_slow_call() {
         lines.push(needs_kind(FaultKind::SlowDisk));
     }

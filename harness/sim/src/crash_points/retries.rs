@@ -11,6 +11,7 @@ use super::search::{Search, Stop};
 use super::states::Effort;
 use proofmark_check::AnyAction;
 use proofmark_engine::internal::link::Stage;
+use proofmark_scenario::FaultKind;
 use std::sync::Arc;
 
 impl Search<'_> {
@@ -24,7 +25,8 @@ impl Search<'_> {
 
         let disk = &run.log.points[point].disk;
         let has_returned = run.log.points[point].stage > stage;
-        if !self.options.faults.has_rare || has_returned || disk.is_synced() {
+        let faults = &self.options.faults;
+        if !faults.has_rare || !faults.includes(FaultKind::Kill) || has_returned || disk.is_synced() {
             return Ok(());
         }
         let space = Arc::new(disk.crash_states());

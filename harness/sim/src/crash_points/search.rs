@@ -195,7 +195,9 @@ impl Search<'_> {
         }
 
         // A kill differs from a crash that loses nothing only if a further crash follows.
-        if matches!(next, Next::KeepWorking(_) | Next::Retry | Next::CrashAgain(_)) {
+        if matches!(next, Next::KeepWorking(_) | Next::Retry | Next::CrashAgain(_))
+            && self.options.faults.includes(FaultKind::Kill)
+        {
             try_state(None, next)?;
         }
         Ok(is_complete)

@@ -27,11 +27,14 @@ pub(super) struct Pause {
     /// Number of calls before the previous sleep.
     calls: usize,
     sleeps: usize,
+    max_sleep_ms: u64,
+    previous_sleep_ms: u64,
 }
 
 impl Pause {
-    pub(super) fn new(start: Activity) -> Self {
-        Self { start, calls: start.calls, sleeps: 0 }
+    pub(super) fn new(start: Activity, has_tasks: bool) -> Self {
+        let max_sleep_ms = if has_tasks { MAX_DELAY_OF_TASKS_MS } else { MAX_PAUSE_MS };
+        Self { start, calls: start.calls, sleeps: 0, max_sleep_ms, previous_sleep_ms: 0 }
     }
 
     /// Returns the length of the next sleep, or `None` if the pause is over.
@@ -42,11 +45,13 @@ impl Pause {
             return None;
         }
 
-        // A task that uses files needs a turn of its runtime for each call.
-        let is_working = now.calls > self.calls;
+        // A task that uses files needs a turn of its runtime for each call. After a long sleep, it may just have woken.
+        let may_be_working = now.calls > self.calls || self.previous_sleep_ms > 1;
+        let sleep_ms = if may_be_working { 1 } else { self.max_sleep_ms.min(2 + elapsed_ms / 4) };
         self.calls = now.calls;
         self.sleeps += 1;
-        Some(Duration::from_millis(if is_working { 1 } else { 1 + elapsed_ms / 4 }))
+        self.previous_sleep_ms = sleep_ms;
+        Some(Duration::from_millis(sleep_ms))
     }
 }
 
@@ -110,6 +115,8 @@ const MAX_PAUSE_MS: u64 = 600_000;
 /// These end a pause early, so that frequent timers cost little.
 const MAX_CHANGES: u64 = 32;
 const MAX_TURNS: u64 = 1_000;
-const MAX_SLEEPS: usize = 300;
+const MAX_SLEEPS: usize = 1_000;
+/// A longer delay could make the timeouts of correct tasks expire.
+const MAX_DELAY_OF_TASKS_MS: u64 = 500;
 /// Number of places at the start of each run.
 const EARLY_PAUSES: usize = 4;

@@ -46,6 +46,12 @@ fn with_task(rewrite: Rewrite) -> CrashTest<Byte, ()> {
         tokio::spawn(async move {
             loop {
                 tokio::time::sleep(PERIOD).await;
+                // The pause must not make this timeout expire.
+                let work = async {
+                    tokio::task::spawn_blocking(|| sync("/")).await.unwrap()?;
+                    tokio::task::spawn_blocking(|| sync("/")).await.unwrap()
+                };
+                tokio::time::timeout(Duration::from_millis(100), work).await.unwrap().unwrap();
                 rewrite().unwrap();
             }
         });

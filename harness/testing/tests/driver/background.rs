@@ -266,6 +266,35 @@ fn a_task_that_panics_after_the_drop_gets_a_warning() {
 }
 
 #[test]
+fn an_executor_need_not_catch_a_panic_after_the_drop() {
+    thread_local!(static IS_OPEN: Cell<bool> = const { Cell::new(false) });
+    struct Channel;
+
+    impl Drop for Channel {
+        fn drop(&mut self) {
+            IS_OPEN.set(false);
+        }
+    }
+
+    let driver = drive!(Log)
+        .runtime(|mut run| {
+            while run.as_mut().poll(&mut std::task::Context::from_waker(std::task::Waker::noop())).is_pending() {
+                assert!(IS_OPEN.get(), "the channel is closed");
+            }
+        })
+        .create(|_| {
+            IS_OPEN.set(true);
+            Ok((Code::default(), Channel))
+        })
+        .perform(|(code, _), &action, step| {
+            code.apply(action);
+            step.returns(code.records, |model| *model.after)
+        });
+    let warning = weaknesses(driver.walk_steps(0)).concat();
+    assert!(warning.contains("after the drop, the channel is closed"), "{warning}");
+}
+
+#[test]
 fn a_task_panics_on_a_runtime_that_existed_before() {
     let shared = Builder::new_multi_thread().worker_threads(1).build().unwrap();
     let driver = with_effect(move |_, action| {

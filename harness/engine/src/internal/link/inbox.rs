@@ -130,7 +130,7 @@ impl Inbox {
         let message = message_of(panic.payload()).to_owned();
         let text = text_of(panic);
         let aborts = self.policy.aborts || !can_unwind(panic);
-        let is_late_task = origin == Origin::Task && self.is_winding_down.load(Relaxed);
+        let is_late_task = origin == Origin::Task && self.is_winding_down();
         let is_late_thread = origin == Origin::Thread && self.is_closing.load(Relaxed);
         if (is_late_task || is_late_thread) && !aborts {
             if is_channel_error(&message) {
@@ -166,6 +166,10 @@ impl Inbox {
     /// Notes whether the code's tasks are running after the drop. Their panics then get only a warning.
     pub(super) fn set_winding_down(&self, is_winding_down: bool) {
         self.is_winding_down.store(is_winding_down, Relaxed);
+    }
+
+    pub(super) fn is_winding_down(&self) -> bool {
+        self.is_winding_down.load(Relaxed)
     }
 
     /// Reports that the process is about to end, with the panics that may have led to that.

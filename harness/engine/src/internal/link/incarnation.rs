@@ -136,8 +136,7 @@ impl RecoveringLink {
                 retries_change: incarnation.retries_change,
                 ended: Ended::default(),
             };
-            runner.run.findings.compares_after_errors =
-                self.recovery.compares_after_errors && self.recovery.continues_after_errors;
+            runner.run.findings.compares_after_errors = self.recovery.limits_values_after_errors();
 
             link.code.block_on(pin!(runner.drive()))?;
             if let Some(cause) = inbox.take_caught() {

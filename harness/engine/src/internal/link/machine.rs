@@ -20,8 +20,8 @@ pub trait Machine: Send + Sync {
     /// Notes whether only the code's own tasks run, at the start of [`Stage::Agree`].
     fn set_background(&self, is_in_background: bool);
 
-    /// Sleeps for the next part of [`Stage::Pause`]. Returns false if that is over.
-    fn sleep(&self) -> bool;
+    /// Sleeps for the next part of [`Stage::Pause`]. Returns false if that is over. Tasks run only between two calls.
+    fn sleep(&self, has_tasks: bool) -> bool;
 
     /// Returns whether the code has got an injected error.
     fn has_failed(&self) -> bool;

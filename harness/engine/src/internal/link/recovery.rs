@@ -21,7 +21,7 @@ pub struct Recovery {
     durable: Vec<Predicate>,
     /// Whether the code gets further requests after it has returned an error of the disk.
     pub continues_after_errors: bool,
-    /// Whether its values must then fit the state with or without the failed action.
+    /// Whether its values are then compared, where the model says what they may be.
     pub compares_after_errors: bool,
 }
 
@@ -64,6 +64,12 @@ impl Recovery {
     /// Returns whether the user has named durable actions or restarts.
     pub fn is_customised(&self) -> bool {
         !self.restarts.is_empty() || !self.durable.is_empty()
+    }
+
+    /// Returns whether the code's values after an error must fit the state with or without the failed action. Code that
+    /// has state which is not durable may also lose that in an error.
+    pub(super) fn limits_values_after_errors(&self) -> bool {
+        self.compares_after_errors && self.continues_after_errors && !self.is_customised()
     }
 
     pub(super) fn is_restart(&self, action: &AnyAction) -> bool {

@@ -21,6 +21,7 @@ use proofmark_check::internal::debug_line;
 use proofmark_check::{AnyModel, AnyState};
 use proofmark_vocabulary::{Describe, Formula, StatePredicate};
 use std::any::Any;
+use std::panic::{AssertUnwindSafe, catch_unwind, resume_unwind};
 use std::pin::pin;
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::sync::{Arc, Mutex, MutexGuard, OnceLock, PoisonError};
@@ -175,7 +176,12 @@ pub(super) fn run(
             if let Some(journal) = context.journal() {
                 Entry::Start { initial: job.initial, pace: job.pace }.add_to(journal);
             }
-            code.block_on(pin!(run.drive(job, is_cancelled)))?;
+            match catch_unwind(AssertUnwindSafe(|| code.block_on(pin!(run.drive(job, is_cancelled))))) {
+                Ok(result) => result?,
+                // Some executors do not catch the panic of a task. The inbox has noted it.
+                Err(_) if inbox.is_winding_down() => {}
+                Err(panic) => resume_unwind(panic),
+            }
             if let Some(journal) = context.journal() {
                 journal.clear();
             }
@@ -441,7 +447,7 @@ impl<'a> Run<'a> {
         let machine = self.context.link.code.machine.as_ref().expect("only a simulated run pauses");
         self.begin(Call::Background)?;
         machine.begin(Stage::Pause);
-        while machine.sleep() {
+        while machine.sleep(self.context.link.code.runtime.is_some()) {
             yield_to_tasks().await;
         }
         self.judge_panics()
