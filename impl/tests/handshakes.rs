@@ -123,7 +123,8 @@ async fn a_directory_that_has_lost_only_its_log_is_new() {
 
 #[tokio::test]
 async fn a_peer_is_admitted_only_once_its_directory_is_stored() {
-    let witness = raft_node(1, new_disk()).await;
+    let mut witness = raft_node(1, new_disk()).await;
+    witness.connect_to(NodeId(2)).await;
     let mut peer = raft_node(2, new_disk()).await;
     witness.disk.set_capacity(0);
     let refusal = peer.greet(&witness).await.unwrap_err();
@@ -131,6 +132,39 @@ async fn a_peer_is_admitted_only_once_its_directory_is_stored() {
 
     witness.disk.set_capacity(u64::MAX);
     assert_eq!(peer.greet(&witness).await, Ok(()));
+}
+
+#[tokio::test]
+async fn a_full_disk_keeps_no_known_peer_out() {
+    let mut full = raft_node(1, new_disk()).await;
+    let mut peer = raft_node(2, new_disk()).await;
+    assert_eq!(full.greet(&peer).await, Ok(()));
+    assert_eq!(peer.greet(&full).await, Ok(()));
+
+    // The peer's next handshake has the directory of a third node.
+    full.disk.set_capacity(0);
+    assert_eq!(raft_node(3, new_disk()).await.greet(&peer).await, Ok(()));
+    assert_eq!(peer.greet(&full).await, Ok(()));
+}
+
+#[tokio::test]
+async fn a_node_that_is_upgraded_on_a_full_disk_still_meets_its_peers() {
+    let mut full = raft_node(1, new_disk()).await;
+    full.disk.set_capacity(0);
+    let mut peer = raft_node(2, new_disk()).await;
+    assert_eq!(full.greet(&peer).await, Ok(()));
+    assert_eq!(peer.greet(&full).await, Ok(()));
+}
+
+#[tokio::test]
+async fn a_refused_directory_admits_no_peer_that_has_never_met_the_node() {
+    let mut witness = raft_node(1, new_disk()).await;
+    assert_eq!(raft_node(2, new_disk()).await.greet(&witness).await, Ok(()));
+    let emptied = raft_node(2, new_disk()).await;
+    assert!(witness.greet(&emptied).await.is_err());
+
+    let refusal = raft_node(3, new_disk()).await.greet(&emptied).await.unwrap_err();
+    assert!(refusal.contains("node 1 knows node 2 with another data directory"), "{refusal}");
 }
 
 #[tokio::test]

@@ -5,12 +5,13 @@
 //! a peer refuses that peer with any other directory. Nodes also pass on the IDs that they know, which protects those
 //! that have never met the peer.
 //!
-//! Peers of earlier releases send no credentials, and are admitted.
+//! Peers of earlier releases send no credentials, and are admitted. A node whose disk has been full since its upgrade
+//! has no ID yet, and behaves like one of them.
 
 use super::wire::{encode, invalid};
 use super::{Error, Storage, host};
 use crate::replicated::Fingerprint;
-use crate::wal::PeersFile;
+use crate::wal::{self, PeersFile};
 use proofmark_core::NodeId;
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
@@ -41,6 +42,8 @@ struct Directories {
     known: DirectoryIds,
     /// The ID that the node's own directory gets, if it has none yet.
     new_id: u64,
+    /// The reason why a peer has refused this directory. No other peer may then learn its ID.
+    refusal: Option<String>,
 }
 
 type DirectoryIds = BTreeMap<NodeId, u64>;
@@ -52,7 +55,7 @@ impl Admission {
         let Some(wal) = &storage.wal else { return Ok(Self { node, fingerprint, directories: None }) };
         let (file, data) = wal.open_peers()?;
         let known = data.map(|data| storage.decode(&data)).transpose()?.unwrap_or_default();
-        let directories = Directories { file, known, new_id: wal.random() };
+        let directories = Directories { file, known, new_id: wal.random(), refusal: None };
         Ok(Self { node, fingerprint, directories: Some(Arc::new(Mutex::new(directories))) })
     }
 
@@ -63,7 +66,12 @@ impl Admission {
             return Ok(Credentials { directories: DirectoryIds::new(), fingerprint });
         };
         let own = [(self.node, directories.new_id)].into();
-        let known = &learn(directories, own).await?.known;
+        let (directories, _) = learn(directories, own).await?;
+        if let Some(refusal) = &directories.refusal {
+            return Err(invalid(refusal.clone()));
+        }
+
+        let known = &directories.known;
         let ends = [self.node, peer].into_iter().filter_map(|node| known.get_key_value(&node));
         let directories = known.iter().rev().take(SHARED_IDS).chain(ends).map(|(node, id)| (*node, *id)).collect();
         Ok(Credentials { directories, fingerprint })
@@ -77,10 +85,22 @@ impl Admission {
                 .map_err(|error| invalid(format!("nodes {node} and {peer} do not fit together: {error}")))?;
         }
 
-        let Some(directories) = self.lock().await else { return Ok(()) };
+        let Some(mut directories) = self.lock().await else { return Ok(()) };
         check_directory(peer, &credentials.directories, node, &directories.known)?;
-        check_directory(node, &directories.known, peer, &credentials.directories)?;
-        learn(directories, credentials.directories).await.map(drop)
+        if let Err(error) = check_directory(node, &directories.known, peer, &credentials.directories) {
+            directories.refusal = Some(error.to_string());
+        }
+        if let Some(refusal) = &directories.refusal {
+            return Err(invalid(refusal.clone()));
+        }
+
+        let needs_entry = credentials.directories.contains_key(&peer) && directories.known.contains_key(&node);
+        match learn(directories, credentials.directories).await? {
+            (directories, Some(full)) if needs_entry && !directories.known.contains_key(&peer) => {
+                Err(io::Error::other(full))
+            }
+            _ => Ok(()),
+        }
     }
 
     /// Waits for a write that is in progress, since that keeps the directory locked.
@@ -104,22 +124,26 @@ fn check_directory(node: NodeId, of_node: &DirectoryIds, witness: NodeId, of_wit
     )))
 }
 
-/// Stores the IDs of nodes that have none yet. The write continues if the caller is cancelled.
+/// Stores the IDs of nodes that have none yet, or also returns the error of a full disk. The write continues if the
+/// caller is cancelled.
 async fn learn(
     mut directories: OwnedMutexGuard<Directories>,
     mut ids: DirectoryIds,
-) -> io::Result<OwnedMutexGuard<Directories>> {
+) -> io::Result<(OwnedMutexGuard<Directories>, Option<wal::Error>)> {
     ids.extend(&directories.known);
     if ids.len() == directories.known.len() {
-        return Ok(directories);
+        return Ok((directories, None));
     }
     host::blocking(move || {
         let mut data = Vec::new();
         encode(&ids, &mut data);
         let written = directories.file.write(&data).ok_or_else(|| io::Error::other("the node has stopped"))?;
-        written.map_err(io::Error::other)?;
-        directories.known = ids;
-        Ok(directories)
+        match written {
+            Ok(()) => directories.known = ids,
+            Err(full @ wal::Error::Full { .. }) => return Ok((directories, Some(full))),
+            Err(error) => return Err(io::Error::other(error)),
+        }
+        Ok((directories, None))
     })
     .await
 }

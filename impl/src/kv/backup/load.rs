@@ -82,13 +82,15 @@ impl Backup {
         }
 
         let (_, keys) = postcard::from_bytes::<(u64, u64)>(rest).map_err(|_| invalid(DAMAGED))?;
+        // To describe the file, it needs only the bytes and the decoded keys.
+        let copies = if matches!(selection, Selection::Nothing) { 2 } else { COPIES };
         let mut bytes = start;
-        file.take(memory_bytes / COPIES).read_to_end(&mut bytes)?;
+        file.take(memory_bytes / copies).read_to_end(&mut bytes)?;
         let length = bytes.len() as u64 + io::copy(file, &mut io::sink())?;
         if keys > length {
             return Err(invalid(DAMAGED));
         }
-        check_memory(COPIES * (length + keys * ITEM_BYTES), memory_bytes)?;
+        check_memory(copies * (length + keys * ITEM_BYTES), memory_bytes)?;
         Self::read(&bytes).map_err(invalid)
     }
 }
