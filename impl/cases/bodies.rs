@@ -8,7 +8,17 @@ use crate::sync::Deadline;
 use Mode::{IS, IX, S, U, X};
 
 pub(super) const fn case(name: &'static str, about: &'static str, threads: usize, body: fn(&Stage)) -> Case {
-    Case { name, about, threads, keys: 2, policy: Policy::Detect, fairness: Fairness::Strict, looks: 0, body }
+    Case {
+        name,
+        about,
+        threads,
+        keys: 2,
+        policy: Policy::Detect,
+        fairness: Fairness::Strict,
+        looks: 0,
+        shards: 2,
+        body,
+    }
 }
 
 pub(super) const CASES: &[Case] = &[

@@ -1,13 +1,14 @@
 //! Cases of many threads, which draw what they do: too large for loom.
 
 use super::Case;
+use super::bodies;
 use super::eventual::OVERTAKEN_ONCE;
 use super::stage::{Actor, Alone, Lock, Stage};
-use super::table::{Fairness, Mode, Policy, Refused};
+use super::table::{Mode, Policy, Refused};
 use Mode::{IS, IX, S, U, X};
 
 const fn crowd(name: &'static str, about: &'static str, keys: usize, policy: Policy) -> Case {
-    Case { name, about, threads: THREADS + 1, keys, policy, fairness: Fairness::Strict, looks: 1, body: meet }
+    Case { keys, policy, looks: 1, ..bodies::case(name, about, THREADS + 1, meet) }
 }
 
 const fn overtaking(name: &'static str, about: &'static str, policy: Policy) -> Case {

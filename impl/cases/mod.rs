@@ -6,6 +6,7 @@
 //! protects is ordered by it, that sequencers grow, and that nothing is left behind.
 
 mod bodies;
+mod crowded_keys;
 mod crowds;
 mod eventual;
 mod history;
@@ -35,6 +36,7 @@ pub struct Case {
     pub fairness: Fairness,
     /// Number of spin attempts before a request joins the queue.
     pub looks: u32,
+    shards: usize,
     body: fn(&Stage),
 }
 
@@ -42,7 +44,7 @@ impl Case {
     /// Returns the cases with few threads. All their interleavings can be explored, and their histories checked against
     /// the model.
     pub fn all() -> impl Iterator<Item = &'static Self> {
-        bodies::CASES.iter().chain(eventual::CASES)
+        bodies::CASES.iter().chain(eventual::CASES).chain(crowded_keys::CASES)
     }
 
     /// Returns the cases with many threads, which choose their operations at random.

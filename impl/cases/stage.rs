@@ -35,9 +35,9 @@ pub(super) struct Stage {
 }
 
 impl Stage {
-    pub(super) fn new(&Case { policy, fairness, keys, looks, .. }: &Case, bug: Option<Bug>) -> Self {
+    pub(super) fn new(&Case { policy, fairness, keys, looks, shards, .. }: &Case, bug: Option<Bug>) -> Self {
         let planted = bug.map_or_else(Planted::none, Planted::some);
-        let config = Config { shards: 2, policy, looks, planted };
+        let config = Config { shards, policy, looks, planted };
         Self {
             table: Arc::new(LockTable::with_fairness(config, fairness, BuildHasherDefault::default())),
             recorder: Arc::default(),
@@ -139,6 +139,18 @@ impl Actor {
             Some(block_after(owner.acquire_async(key, mode), || output = Some(meanwhile())))
         });
         (acquired, output.expect("the request has waited"))
+    }
+
+    /// Queues a request for a key that is taken, and returns a function that cancels it.
+    pub(super) fn queue(self, key: u8, mode: Mode) -> impl FnOnce() + Send + 'static {
+        let call = self.invoked(Operation::Acquire(key, mode));
+        let Self { stage, mut owner, .. } = self;
+        let mut request = Box::pin(async move { owner.acquire_async(key, mode).await });
+        assert!(poll_once(request.as_mut()).is_none(), "a request for a taken key does not wait");
+        move || {
+            drop(request);
+            stage.recorder.responded(call, Answer::Cancelled);
+        }
     }
 
     /// Polls a request once, and drops it if it has to wait.

@@ -5,8 +5,8 @@
 
 pub(crate) use std::sync::atomic::Ordering;
 pub(crate) use threads::{
-    AtomicBool, AtomicU8, AtomicU32, AtomicU64, Deadline, Expiry, Mutex, MutexGuard, Parker, Patience, millis, spin,
-    step_aside,
+    AtomicBool, AtomicU8, AtomicU32, AtomicU64, Deadline, Expiry, LeafMutex, Mutex, MutexGuard, Parker, Patience,
+    millis, spin, step_aside,
 };
 
 /// A number that affects only timing. An update may be lost, and explorers do not see it.
@@ -18,6 +18,9 @@ mod threads {
     pub(crate) use std::sync::atomic::{AtomicBool, AtomicU8, AtomicU32, AtomicU64};
     use std::thread::{self, Thread};
     use std::time::{Duration, Instant};
+
+    /// A mutex that is taken only under a latch, and under which no other is taken.
+    pub(crate) type LeafMutex<T> = Mutex<T>;
 
     /// Milliseconds since some moment: the clock that costs least, right to some of them.
     #[inline]
@@ -171,6 +174,17 @@ mod threads {
         }
 
         pub(crate) fn lock(&self) -> MutexGuard<'_, T> {
+            self.0.lock().unwrap_or_else(std::sync::PoisonError::into_inner)
+        }
+    }
+
+    /// A mutex that is taken only under a latch, and under which no other is taken. Explorers do not see it, which
+    /// spares them many equivalent interleavings. A case in which its order matters has one shard, whose latch they see.
+    #[derive(Debug, Default)]
+    pub(crate) struct LeafMutex<T>(std::sync::Mutex<T>);
+
+    impl<T> LeafMutex<T> {
+        pub(crate) fn lock(&self) -> std::sync::MutexGuard<'_, T> {
             self.0.lock().unwrap_or_else(std::sync::PoisonError::into_inner)
         }
     }

@@ -4,6 +4,7 @@ mod deadlocks;
 mod invalid_messages;
 mod lock_scenarios;
 mod lock_table;
+mod naive_locks;
 mod paxos;
 mod raft;
 mod two_phase;

@@ -81,6 +81,9 @@ const LOOM: &[Explored] = &[
     bounded("overtaker-closes-cycle", 3, 560),
     bounded("overtake-wait-die", 3, 46),
     bounded("overtake-wound-wait", 3, 46),
+    bounded("cycle-through-readers", 3, 7_743),
+    bounded("cycle-after-grant", 2, 14_299),
+    bounded("cycle-behind-leaver", 2, 19_463),
 ];
 
 /// Loom's bounds in the deep profile: none where it finishes within a minute, and otherwise more preemptions.

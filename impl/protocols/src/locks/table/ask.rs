@@ -116,6 +116,7 @@ impl<K: Hash + Eq, S: BuildHasher> LockTable<K, S> {
             let Shard { entries, ledger, .. } = &mut *latch;
             let Some(Slot { entry, .. }) = entries.find_mut(hash, is_it) else { break };
             if let Some(sequencer) = entry.overtake(owner, mode, self.policy, ledger, |first| first.waiter.is_due()) {
+                self.after_change(hash, entry);
                 // The key is dropped after the latch, because its destructor may use the table.
                 drop(latch);
                 return Ok(Asked::Granted(sequencer));
@@ -145,7 +146,7 @@ impl<K: Hash + Eq, S: BuildHasher> LockTable<K, S> {
     /// Returns whether a request should spin and test the key again instead of joining the queue. A single holder
     /// often releases sooner than a wait could begin. In strict order, a request joins an existing queue at once.
     fn looks_again(&self, entry: &Entry<Arc<Waiter>>, question: &Question<'_>, backoff: Backoff, look: u32) -> bool {
-        let [holder] = entry.holdings() else { return false };
+        let Some(holder) = entry.only_holding() else { return false };
         let conflicts = holder.owner != question.owner && !holder.mode.is_compatible_with(question.mode);
         if backoff != Backoff::Brief && self.fairness != Fairness::Strict {
             conflicts && look < 2 * self.looks
@@ -182,15 +183,19 @@ impl<K: Hash + Eq, S: BuildHasher> LockTable<K, S> {
         let entry = &mut entries.find_mut(hash, is_it).ok_or(Refused::NotHeld)?.entry;
         let answer = if upgrades { entry.upgrade(owner, mode, ledger) } else { entry.request(owner, mode, ledger) };
         match answer {
-            Answer::Granted(sequencer) => Ok(Asked::Granted(sequencer)),
+            Answer::Granted(sequencer) => {
+                self.after_change(hash, entry);
+                Ok(Asked::Granted(sequencer))
+            }
             Answer::Improper if upgrades => Err(Refused::NotStronger),
             Answer::Improper => Err(Refused::AlreadyHeld),
             Answer::MustWait => {
                 mutate!(self, TriedUpgradeStaysQueued if sleeper.is_none() => self.strand(entry, ledger, question));
                 let sleeper = sleeper.ok_or(Refused::WouldWait)?();
-                let is_next = upgrades || entry.waiters().next().is_none();
-                let waiter = Arc::new(Waiter::new(sleeper, is_next, self.fairness, self.planted));
+                let is_next = upgrades || entry.waiter_count() == 0;
+                let waiter = Arc::new(Waiter::new(owner, sleeper, is_next, self.fairness, self.planted));
                 let wounded = self.enqueue(entry, ledger, question, &waiter)?;
+                self.after_change(hash, entry);
                 drop(latch);
                 self.has_begun_to_wait(question, &waiter, wounded);
                 Ok(Asked::Waits(waiter))
@@ -208,18 +213,15 @@ impl<K: Hash + Eq, S: BuildHasher> LockTable<K, S> {
     ) -> Result<Vec<Wait>, Refused> {
         let &Question { owner, mode, standing, .. } = question;
         let mut wounded = Vec::new();
+        // An anonymous caller holds one key and waits for no other, so it closes no cycle.
         if let Some(standing) = standing {
-            // An anonymous caller holds one key and waits for no other, so it closes no cycle.
-            let parties = || entry.parties(owner).filter(|party| !party.is_anonymous());
-            let mut dies = parties().any(|party| party < owner);
-            mutate!(self, YoungWaits => dies = parties().any(|party| party > owner));
-            if self.policy == Policy::WaitDie && dies {
+            if self.policy == Policy::WaitDie && self.dies(entry, owner) {
                 return Err(Refused::Died);
             }
             self.register_wait(standing, question.wait(waiter))?;
             if self.policy == Policy::WoundWait {
-                let younger = parties().filter(|&party| party > owner);
-                wounded = younger.filter_map(|party| self.owners.find(party)?.wound()).collect();
+                let younger = entry.crowd().take_younger(owner);
+                wounded = younger.into_iter().filter_map(|party| self.owners.find(party)?.wound()).collect();
             }
         }
         entry.wait(owner, mode, Arc::clone(waiter), ledger);
@@ -227,6 +229,15 @@ impl<K: Hash + Eq, S: BuildHasher> LockTable<K, S> {
             entry.allow_overtaking();
         }
         Ok(wounded)
+    }
+
+    /// Returns whether wait-die forbids an owner to wait for a key.
+    fn dies(&self, entry: &Entry<Arc<Waiter>>, owner: OwnerId) -> bool {
+        mutate!(self, YoungWaits => return entry.parties(owner).any(|party| owner.younger().contains(&party)));
+        match entry {
+            Entry::Sole(holding) => holding.owner < owner,
+            Entry::Crowd(crowd) => crowd.has_older_than(owner),
+        }
     }
 
     /// Makes a wait visible to the deadlock search, unless its owner is wounded.
@@ -257,7 +268,7 @@ impl<K, S> LockTable<K, S> {
     /// Queues an upgrade for which nobody waits.
     fn strand(&self, entry: &mut Entry<Arc<Waiter>>, ledger: &Ledger, question: &Question<'_>) {
         if question.upgrades {
-            let waiter = Arc::new(Waiter::new(None, false, self.fairness, self.planted));
+            let waiter = Arc::new(Waiter::new(question.owner, None, false, self.fairness, self.planted));
             entry.wait(question.owner, question.mode, waiter, ledger);
         }
     }

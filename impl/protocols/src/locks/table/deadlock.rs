@@ -1,10 +1,16 @@
 //! Deadlock detection in the wait-for graph.
+//!
+//! An owner that holds a lock searches for a cycle when it begins to wait. The depth-first search of [`cycle_through`]
+//! decides which cycle is found, and so which owner is refused. It lists all blockers of every owner that it visits,
+//! which is too slow for a hot key. So once it meets a crowded key or grows long, it goes on only where the faster test
+//! of [`reach`](super::reach) says that there may be a path back to its start. That changes no result.
 
-use super::LockTable;
 use super::bug::Bug;
-use super::entry::Waiting;
+use super::entry::{Crowd, Ledger};
 use super::owner::{OwnerId, Wait};
+use super::queue::Position;
 use super::waiter::{Fate, Waiter};
+use super::{LockTable, Shard};
 use crate::planted::Planted;
 use std::collections::{BTreeMap, BTreeSet};
 use std::hash::{BuildHasher, Hash};
@@ -41,14 +47,7 @@ impl<K: Hash + Eq, S: BuildHasher> LockTable<K, S> {
     pub(super) fn break_deadlocks(&self, start: OwnerId) {
         loop {
             let mut waits = BTreeMap::new();
-            let cycle = cycle_through(start, |owner| match self.wait_of(owner) {
-                Some((wait, blockers)) => {
-                    waits.insert(owner, wait);
-                    blockers
-                }
-                None => Vec::new(),
-            });
-            let Some(cycle) = cycle else { return };
+            let Some(cycle) = self.find_cycle(start, &mut waits) else { return };
             // The waits were seen one after another, so there may never have been such a circle. What is seen twice was
             // there all the time between: an owner that waits acquires nothing, and a wait that is over does not come
             // back.
@@ -70,20 +69,65 @@ impl<K: Hash + Eq, S: BuildHasher> LockTable<K, S> {
         }
     }
 
+    /// Returns a cycle of waits through `start`, if it sees one, and records the waits that it follows.
+    fn find_cycle(&self, start: OwnerId, waits: &mut BTreeMap<OwnerId, Wait>) -> Option<Vec<OwnerId>> {
+        let mut may_be_on_cycle = None;
+        let mut follow = |owner| {
+            if may_be_on_cycle == Some(false) {
+                return None;
+            }
+            let (mut wait, mut blockers) = self.at_wait_of(owner, |crowd, position, ledger| {
+                let is_crowded = crowd.holdings.len().max(crowd.waiters.len()) > MAX_UNCROWDED;
+                if is_crowded { None } else { Some(crowd.blockers(position, ledger)) }
+            })?;
+
+            let is_costly = blockers.is_none() || waits.len() >= MAX_SHORT_SEARCH;
+            if is_costly && !*may_be_on_cycle.get_or_insert_with(|| self.may_wait_for(start, start)) {
+                return None;
+            }
+            if blockers.is_none() && (owner == start || self.may_wait_for(owner, start)) {
+                let (present, all) = self.wait_of(owner)?;
+                wait = present;
+                blockers = Some(all);
+            }
+            waits.insert(owner, wait);
+            blockers
+        };
+        cycle_through(start, |owner| follow(owner).unwrap_or_default())
+    }
+
     /// Returns an owner's current wait, and the owners that block it.
     fn wait_of(&self, owner: OwnerId) -> Option<(Wait, Vec<OwnerId>)> {
+        self.at_wait_of(owner, Crowd::blockers)
+    }
+
+    /// Returns an owner's current wait, and what `look` sees under the latch of that key.
+    ///
+    /// The key becomes contested. A cycle enters each of its queues through a waiter that holds a lock, and that waiter's
+    /// search begins here. So the last of these searches to begin finds all keys of the cycle contested.
+    pub(super) fn at_wait_of<T>(
+        &self,
+        owner: OwnerId,
+        look: impl FnOnce(&Crowd<Arc<Waiter>>, Position, &Ledger) -> T,
+    ) -> Option<(Wait, T)> {
         let wait = self.owners.find(owner)?.wait()?;
         if wait.waiter.look() != Fate::Waiting {
             return None;
         }
-        let shard = self.shard(wait.hash).lock();
-        let is_it = |waiting: &Waiting<Arc<Waiter>>| Arc::ptr_eq(&waiting.waiter, &wait.waiter);
-        let slot = shard.entries.find(wait.hash, |slot| slot.entry.waiters().any(is_it))?;
-        let blockers = slot.entry.blockers(is_it, &shard.ledger)?;
-        drop(shard);
-        Some((wait, blockers))
+        let mut latch = self.shard(wait.hash).lock();
+        let Shard { entries, ledger, .. } = &mut *latch;
+        let crowd = entries.find_mut(wait.hash, |slot| slot.has_waiter(&wait.waiter))?.entry.crowd();
+        self.contested.add(wait.hash, crowd);
+        let seen = look(crowd, crowd.position_of(&wait.waiter)?, ledger);
+        drop(latch);
+        Some((wait, seen))
     }
 }
+
+/// Number of holders, and of waiters, up to which listing them costs no more than the test for a path.
+const MAX_UNCROWDED: usize = 2;
+/// Number of waits that a search follows before it tests whether there can be a cycle at all.
+const MAX_SHORT_SEARCH: usize = 3;
 
 #[cfg(all(test, not(threads)))]
 mod tests {

@@ -12,11 +12,12 @@
 
 use super::Policy;
 use super::bug::Bug;
+use super::holdings::Holdings;
 use super::mode::{Mode, Modes};
 use super::owner::OwnerId;
+use super::queue::{Position, Queue};
 use crate::planted::Planted;
 use serde::{Deserialize, Serialize};
-use std::collections::VecDeque;
 use std::hash::{Hash, Hasher};
 
 /// The entry of a key that is held or waited for.
@@ -61,11 +62,11 @@ pub struct Waiting<W> {
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 pub struct Crowd<W> {
     /// Invariant: their owners differ, and their modes are compatible.
-    holdings: Vec<Holding>,
+    pub(super) holdings: Holdings,
     /// The queue, in the order in which it is served.
     ///
     /// Invariant: upgraders come first.
-    waiters: VecDeque<Waiting<W>>,
+    pub(super) waiters: Queue<W>,
     /// The sequencer of the latest grant.
     ///
     /// Invariant: no holding has a greater one.
@@ -122,7 +123,7 @@ impl<W> Entry<W> {
         if self.holding_of(owner).is_some() {
             return Answer::Improper;
         }
-        let mut free = self.waiters().next().is_none();
+        let mut free = self.waiter_count() == 0;
         mutate!(ledger, Barges => free = true);
         if free && self.admits(owner, mode, ledger) {
             Answer::Granted(self.crowd().grant(owner, mode, ledger))
@@ -136,7 +137,7 @@ impl<W> Entry<W> {
         if !self.holding_of(owner).is_some_and(|holding| mode.is_stronger_than(holding.mode)) {
             return Answer::Improper;
         }
-        let free = self.waiters().all(|waiting| !waiting.upgrades);
+        let free = self.as_crowd().is_none_or(|crowd| !crowd.waiters.has_upgrader());
         let mut is_granted = free && self.admits(owner, mode, ledger);
         mutate!(ledger, UpgradeIgnoresHolders => is_granted = free);
         if is_granted { Answer::Granted(self.crowd().grant(owner, mode, ledger)) } else { Answer::MustWait }
@@ -147,12 +148,10 @@ impl<W> Entry<W> {
         let upgrades = self.holding_of(owner).is_some();
         let waiting = Waiting { owner, mode, upgrades, since: ledger.now, waiter };
         let crowd = self.crowd();
-        let waiters = &mut crowd.waiters;
-        let mut place =
-            if upgrades { waiters.iter().take_while(|other| other.upgrades).count() } else { waiters.len() };
-        mutate!(ledger, UpgradeQueuesLast => place = waiters.len());
-        waiters.insert(place, waiting);
-        mutate!(ledger, UpgradeReleasesFirst if upgrades => crowd.release_and_requeue(owner, place));
+        let mut goes_ahead = upgrades;
+        mutate!(ledger, UpgradeQueuesLast => goes_ahead = false);
+        mutate!(ledger, UpgradeReleasesFirst if upgrades => return crowd.release_and_queue(waiting));
+        crowd.waiters.insert(waiting, goes_ahead);
         if cfg!(debug_assertions) && ledger.planted.is_none() {
             crowd.check_invariants();
         }
@@ -168,7 +167,7 @@ impl<W> Entry<W> {
         accept: impl FnMut(&W, &Holding) -> bool,
     ) -> Option<u64> {
         self.holding_of(owner).filter(|holding| holding.mode.is_stronger_than(mode))?;
-        if self.waiters().any(|waiting| waiting.owner == owner) {
+        if self.as_crowd().is_some_and(|crowd| crowd.is_queued(owner)) {
             return None;
         }
         let crowd = self.crowd();
@@ -184,11 +183,10 @@ impl<W> Entry<W> {
     /// to `accept`, and leaves the queue without the key if that returns false.
     pub fn release(&mut self, owner: OwnerId, ledger: &mut Ledger, accept: impl FnMut(&W, &Holding) -> bool) -> bool {
         let crowd = self.crowd();
-        let before = crowd.holdings.len();
-        crowd.holdings.retain(|holding| holding.owner != owner);
-        mutate!(ledger, ServesByPreviousCount if before > 0 => return crowd.holdings.len() < before);
+        let had_one = crowd.holdings.remove(owner);
+        mutate!(ledger, ServesByPreviousCount if had_one || crowd.holdings.len() > 0 => return had_one);
         crowd.serve(ledger, accept);
-        self.holdings().len() < before
+        had_one
     }
 
     /// Removes a waiter, and returns whether it was queued. Each waiter that can now be granted the key is passed to
@@ -200,17 +198,8 @@ impl<W> Entry<W> {
         accept: impl FnMut(&W, &Holding) -> bool,
     ) -> bool {
         let crowd = self.crowd();
-        let Some(place) = crowd.waiters.iter().position(who) else { return false };
-        let owner = crowd.waiters[place].owner;
-        let mut was_woken = crowd.woken == Some(owner);
-        mutate!(ledger, LeaveKeepsWakeup => was_woken = false);
-        if was_woken {
-            crowd.woken = None;
-        }
-        crowd.waiters.remove(place);
-        mutate!(ledger, LeaveForgetsHolding => crowd.holdings.retain(|holding| holding.owner != owner));
-        mutate!(ledger, LeaveServesNobody => return true);
-        crowd.serve(ledger, accept);
+        let Some(position) = crowd.waiters.position(who) else { return false };
+        crowd.leave(position, ledger, accept);
         true
     }
 
@@ -219,19 +208,8 @@ impl<W> Entry<W> {
     /// owner are not searched further, so the holders that block them are named as well. `None` when there is no such
     /// waiter.
     pub fn blockers(&self, who: impl Fn(&Waiting<W>) -> bool, ledger: &Ledger) -> Option<Vec<OwnerId>> {
-        let waiters = self.waiter_count();
-        let place = self.waiters().position(who)?;
-        let waiting = self.waiters().nth(place)?;
-        let mut blockers: Vec<_> = self.opponents(waiting).collect();
-        mutate!(ledger, QueueBlocksNobody => return Some(blockers));
-        for before in self.waiters().rev().skip(waiters - place) {
-            blockers.push(before.owner);
-            if before.owner.is_anonymous() {
-                blockers.extend(self.opponents(before));
-            }
-            mutate!(ledger, NamesLastWaiterOnly if !before.owner.is_anonymous() => break);
-        }
-        Some(blockers)
+        let crowd = self.as_crowd()?;
+        Some(crowd.blockers(crowd.waiters.position(who)?, ledger))
     }
 
     /// The owners that hold the key or wait for it, but for this one.
@@ -245,17 +223,13 @@ impl<W> Entry<W> {
     pub fn holdings(&self) -> &[Holding] {
         match self {
             Entry::Sole(holding) => std::slice::from_ref(holding),
-            Entry::Crowd(crowd) => &crowd.holdings,
+            Entry::Crowd(crowd) => crowd.holdings.as_slice(),
         }
     }
 
     /// Returns the waiters, in the order in which they are served.
     pub fn waiters(&self) -> impl DoubleEndedIterator<Item = &Waiting<W>> {
-        let crowd = match self {
-            Entry::Sole(_) => None,
-            Entry::Crowd(crowd) => Some(crowd),
-        };
-        crowd.into_iter().flat_map(|crowd| &crowd.waiters)
+        self.as_crowd().into_iter().flat_map(|crowd| crowd.waiters.iter())
     }
 
     /// Returns the length of the queue.
@@ -268,36 +242,53 @@ impl<W> Entry<W> {
 
     /// Returns whether the key has neither holders nor waiters, so that its entry can be removed.
     pub fn is_unused(&self, planted: Planted<Bug>) -> bool {
-        let mut is_unused = self.holdings().is_empty() && self.waiter_count() == 0;
-        mutate!(in planted, RemovesAwaitedEntry => is_unused = self.holdings().is_empty());
+        let mut is_unused = self.holder_count() == 0 && self.waiter_count() == 0;
+        mutate!(in planted, RemovesAwaitedEntry => is_unused = self.holder_count() == 0);
         mutate!(in planted, KeepsUnused => is_unused = false);
         is_unused
     }
 
     /// An owner's holding.
     pub fn holding_of(&self, owner: OwnerId) -> Option<&Holding> {
-        self.holdings().iter().find(|holding| holding.owner == owner)
+        match self {
+            Entry::Sole(holding) => (holding.owner == owner).then_some(holding),
+            Entry::Crowd(crowd) => crowd.holdings.get(owner),
+        }
+    }
+
+    /// Returns the holding, if there is exactly one.
+    pub(super) fn only_holding(&self) -> Option<&Holding> {
+        match self {
+            Entry::Sole(holding) => Some(holding),
+            Entry::Crowd(crowd) => crowd.holdings.only(),
+        }
+    }
+
+    #[inline]
+    pub(super) fn as_crowd(&self) -> Option<&Crowd<W>> {
+        match self {
+            Entry::Sole(_) => None,
+            Entry::Crowd(crowd) => Some(crowd),
+        }
+    }
+
+    fn holder_count(&self) -> usize {
+        self.as_crowd().map_or(1, |crowd| crowd.holdings.len())
     }
 
     /// Whether the mode is compatible with what all others hold.
     fn admits(&self, owner: OwnerId, mode: Mode, ledger: &Ledger) -> bool {
-        let mut others = self.holdings().iter().filter(|holding| holding.owner != owner);
-        let is_compatible = |holding: &Holding| holding.mode.is_compatible_with(mode);
-        mutate!(ledger, ComparesWithFirstHolder => return others.next().is_none_or(is_compatible));
-        others.all(is_compatible)
+        mutate!(ledger, ComparesWithFirstHolder => return self.first_other_holder_admits(owner, mode));
+        match self {
+            Entry::Sole(holding) => holding.owner == owner || holding.mode.is_compatible_with(mode),
+            Entry::Crowd(crowd) => crowd.holdings.admit(owner, mode),
+        }
     }
 
-    /// The holders whose mode conflicts with a waiter's.
-    fn opponents<'a>(&'a self, waiting: &'a Waiting<W>) -> impl Iterator<Item = OwnerId> + 'a {
-        let conflicts =
-            |holding: &&Holding| holding.owner != waiting.owner && !holding.mode.is_compatible_with(waiting.mode);
-        self.holdings().iter().filter(conflicts).map(|holding| holding.owner)
-    }
-
-    fn crowd(&mut self) -> &mut Crowd<W> {
+    pub(super) fn crowd(&mut self) -> &mut Crowd<W> {
         if let Entry::Sole(holding) = *self {
             let (generation, granted) = (holding.sequencer, Modes::of(holding.mode));
-            let (holdings, waiters) = (vec![holding], VecDeque::new());
+            let (holdings, waiters) = (Holdings::of(vec![holding]), Queue::new());
             *self =
                 Entry::Crowd(Box::new(Crowd { holdings, waiters, generation, granted, eventual: false, woken: None }));
         }
@@ -312,17 +303,18 @@ impl<W> Entry<W> {
 impl<W> Entry<W> {
     /// Returns an entry without holders or waiters.
     pub fn unused() -> Self {
-        let (holdings, waiters, granted) = Default::default();
+        let (holdings, waiters, granted) = (Holdings::default(), Queue::new(), Modes::default());
         Entry::Crowd(Box::new(Crowd { holdings, waiters, generation: 0, granted, eventual: false, woken: None }))
     }
 
     /// Ends the holding or else the wait of an owner, and grants nothing. The driver must call [`Self::serve`] later.
     pub fn remove(&mut self, owner: OwnerId) {
         let Crowd { holdings, waiters, .. } = self.crowd();
-        if let Some(place) = holdings.iter().position(|holding| holding.owner == owner) {
-            holdings.remove(place);
-        } else if let Some(place) = waiters.iter().position(|waiting| waiting.owner == owner) {
-            waiters.remove(place);
+        let position = waiters.positions_of(owner).next();
+        if !holdings.remove(owner)
+            && let Some(position) = position
+        {
+            waiters.remove(position);
         }
     }
 
@@ -355,8 +347,7 @@ impl<W> Entry<W> {
     ) -> Option<u64> {
         let Entry::Crowd(crowd) = self else { return None };
         let first = crowd.waiters.front()?;
-        let is_free = crowd.eventual
-            && crowd.holdings.iter().all(|holding| holding.owner != owner && holding.mode.is_compatible_with(mode));
+        let is_free = crowd.eventual && crowd.holdings.get(owner).is_none() && crowd.holdings.admit(owner, mode);
         let mut upgrade_waits = first.upgrades;
         mutate!(ledger, OvertakesUpgrader => upgrade_waits = false);
         if !is_free || upgrade_waits {
@@ -412,26 +403,82 @@ impl<W: Hash> Hash for Crowd<W> {
 }
 
 impl<W> Crowd<W> {
+    /// Indexes the holders and waiters once they are many, so that no operation has to scan them. The table calls this
+    /// after each change. Other drivers keep the lists, which are cheaper to copy and to read whole.
+    #[inline]
+    pub(super) fn index_if_large(&mut self) {
+        if !self.waiters.is_indexed() && self.holdings.len() + self.waiters.len() > MAX_LISTED {
+            self.holdings.index();
+            self.waiters.index();
+        }
+    }
+
+    /// Removes the waiter at a position. Each waiter that can now be granted the key is passed to `accept`.
+    pub(super) fn leave(&mut self, position: Position, ledger: &mut Ledger, accept: impl FnMut(&W, &Holding) -> bool) {
+        let Some(Waiting { owner, .. }) = self.waiters.remove(position) else { return };
+        let mut was_woken = self.woken == Some(owner);
+        mutate!(ledger, LeaveKeepsWakeup => was_woken = false);
+        if was_woken {
+            self.woken = None;
+        }
+        mutate!(ledger, LeaveForgetsHolding => self.holdings.remove(owner));
+        mutate!(ledger, LeaveServesNobody => return);
+        self.serve(ledger, accept);
+    }
+
+    /// Returns the [blockers](Entry::blockers) of the waiter at a position.
+    pub(super) fn blockers(&self, position: Position, ledger: &Ledger) -> Vec<OwnerId> {
+        let waiting = self.waiters.get(position);
+        let mut blockers = Vec::new();
+        self.holdings.append_opponents(waiting.owner, waiting.mode, &mut blockers);
+        mutate!(ledger, QueueBlocksNobody => return blockers);
+        for before in self.waiters.ahead_of(position) {
+            blockers.push(before.owner);
+            if before.owner.is_anonymous() {
+                self.holdings.append_opponents(before.owner, before.mode, &mut blockers);
+            }
+            mutate!(ledger, NamesLastWaiterOnly if !before.owner.is_anonymous() => break);
+        }
+        blockers
+    }
+
+    /// Returns whether an older owner holds the key or waits for it.
+    pub(super) fn has_older_than(&self, owner: OwnerId) -> bool {
+        [self.holdings.oldest(), self.waiters.oldest()].into_iter().flatten().any(|oldest| oldest < owner)
+    }
+
+    /// Returns the younger owners that hold the key or wait for it, which the caller must wound. A holder stays wounded
+    /// until it has left, so one that an earlier call has returned may be omitted.
+    pub(super) fn take_younger(&mut self, owner: OwnerId) -> Vec<OwnerId> {
+        let mut younger = self.holdings.take_younger(owner);
+        younger
+            .extend(self.waiters.younger_than(owner).filter(|waiting| !waiting.upgrades).map(|waiting| waiting.owner));
+        younger
+    }
+
     /// Returns whether the policy lets every waiter wait for `owner`. Wait-die and wound-wait prevent cycles by
     /// allowing waits in one direction of age only, and overtaking must not add a wait in the other.
     fn may_wait_for(&self, owner: OwnerId, policy: Policy) -> bool {
-        let mut waiters = self.waiters.iter().map(|waiting| waiting.owner).filter(|waiter| !waiter.is_anonymous());
         owner.is_anonymous()
             || match policy {
                 Policy::Detect => true,
-                Policy::WaitDie => waiters.all(|waiter| waiter < owner),
-                Policy::WoundWait => waiters.all(|waiter| waiter > owner),
+                Policy::WaitDie => self.waiters.youngest().is_none_or(|youngest| youngest < owner),
+                Policy::WoundWait => self.waiters.oldest().is_none_or(|oldest| oldest > owner),
             }
     }
 
     /// Returns the woken waiter, if it is still in the queue.
     fn woken_if_queued(&self) -> Option<OwnerId> {
-        self.woken.filter(|&woken| self.waiters.iter().any(|waiting| waiting.owner == woken))
+        self.woken.filter(|&woken| self.is_queued(woken))
+    }
+
+    fn is_queued(&self, owner: OwnerId) -> bool {
+        self.waiters.positions_of(owner).next().is_some()
     }
 
     /// Returns whether a waiter's mode is compatible with what all others hold.
     fn admits(&self, waiting: &Waiting<W>) -> bool {
-        self.holdings.iter().all(|held| held.owner == waiting.owner || held.mode.is_compatible_with(waiting.mode))
+        self.holdings.admit(waiting.owner, waiting.mode)
     }
 
     /// Hands the key over: in strict order to any waiter, with eventual fairness only to upgraders.
@@ -479,7 +526,7 @@ impl<W> Crowd<W> {
     /// Returns the generation of a new holding, and the modes granted in it. A holder that joins others and conflicts
     /// with no mode of their generation shares it. The holding that a conversion replaces does not count.
     fn generation_for(&self, owner: OwnerId, mode: Mode, ledger: &Ledger) -> (u64, Modes) {
-        let joins = self.holdings.iter().any(|holding| holding.owner != owner);
+        let joins = self.holdings.has_other_than(owner);
         let mut conflicts = self.granted.conflict_with(mode);
         mutate!(ledger, JoinerKeepsGeneration => conflicts = false);
         if joins && !conflicts {
@@ -493,42 +540,39 @@ impl<W> Crowd<W> {
     fn begin_holding(&mut self, holding: Holding, granted: Modes, ledger: &mut Ledger) {
         ledger.generation = ledger.generation.max(holding.sequencer);
         (self.generation, self.granted) = (holding.sequencer, granted);
-        match self.holdings.iter_mut().find(|other| other.owner == holding.owner) {
-            Some(converted) => *converted = holding,
-            None => self.holdings.push(holding),
-        }
+        self.holdings.insert(holding);
     }
 
-    /// Checks the last few holdings and the end of the queue, so that the time does not depend on their numbers. Each
-    /// change of an entry ends with this, unless it only removes or wakes an owner.
+    /// Checks the invariants, in a time that does not depend on the number of holders and waiters. Each change of an
+    /// entry ends with this, unless it only removes or wakes an owner.
     fn check_invariants(&self) {
-        const CHECKED_HOLDINGS: usize = 4;
-        let holdings = &self.holdings[self.holdings.len().saturating_sub(CHECKED_HOLDINGS)..];
-        for (place, holding) in holdings.iter().enumerate() {
-            assert!(holding.sequencer <= self.generation, "a holding is of a future generation");
-            for other in &holdings[..place] {
-                assert!(holding.owner != other.owner, "an owner holds a key twice");
-                assert!(holding.mode.is_compatible_with(other.mode), "two holders conflict");
-            }
-        }
-        if self.waiters.back().is_some_and(|last| last.upgrades) {
-            assert!(self.waiters[0].upgrades, "an upgrader waits behind a first request");
-        }
+        self.holdings.check_invariants(self.generation);
+        self.waiters.check_invariants();
         assert!(self.eventual || self.woken.is_none(), "a waiter was woken in strict order");
     }
 }
 
 /// Code that only planted bugs call.
 impl<W> Crowd<W> {
-    /// Turns the queued upgrade at `place` into a release and a first request.
-    fn release_and_requeue(&mut self, owner: OwnerId, place: usize) {
-        self.holdings.retain(|holding| holding.owner != owner);
-        self.waiters[place].upgrades = false;
-        let last = self.waiters.remove(place);
-        self.waiters.extend(last);
+    /// Turns an upgrade into a release and a first request.
+    fn release_and_queue(&mut self, upgrade: Waiting<W>) {
+        self.holdings.remove(upgrade.owner);
+        self.waiters.insert(Waiting { upgrades: false, ..upgrade }, false);
     }
 
     fn sequencer_of(&self, owner: OwnerId) -> Option<u64> {
-        self.holdings.iter().find(|holding| holding.owner == owner).map(|holding| holding.sequencer)
+        self.holdings.get(owner).map(|holding| holding.sequencer)
     }
 }
+
+/// Code that only planted bugs call.
+impl<W> Entry<W> {
+    fn first_other_holder_admits(&self, owner: OwnerId, mode: Mode) -> bool {
+        let first = self.holdings().iter().find(|holding| holding.owner != owner);
+        first.is_none_or(|holding| holding.mode.is_compatible_with(mode))
+    }
+}
+
+/// Number of holders and waiters up to which lists are faster than an index. It is small for explorers, so that their
+/// cases have both forms.
+const MAX_LISTED: usize = if cfg!(threads) { 2 } else { 32 };

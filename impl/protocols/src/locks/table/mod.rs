@@ -18,17 +18,23 @@
 //! All decisions are made in [`entry`], a plain value without threads. Each shard of the keys has a mutex, its latch,
 //! which is held briefly and never together with another. One compare-and-swap decides the fate of a waiter, which is
 //! woken after the latch is dropped. [`Fairness`] decides whether a release hands the key to the first waiter or only
-//! wakes it.
+//! wakes it. An entry with many holders or waiters is indexed, so that no operation scans it.
 
 mod acquire;
 mod ask;
 mod bug;
+mod contested;
 mod deadlock;
 pub mod entry;
 mod fairness;
+#[cfg(all(test, not(threads)))]
+mod growth;
 mod guard;
+mod holdings;
 mod mode;
 mod owner;
+mod queue;
+mod reach;
 mod refused;
 mod slots;
 mod view;
@@ -48,8 +54,9 @@ pub use view::{EntryView, HolderView, WaiterView};
 use crate::planted::Planted;
 use crate::sync::{Deadline, Mutex, MutexGuard, millis};
 use acquire::{AcquireAlone, Want, named_alone};
+use contested::Contested;
 use crossbeam_utils::CachePadded;
-use entry::{Entry, Holding, Ledger};
+use entry::{Crowd, Entry, Ledger};
 use owner::{Owners, Wait};
 use slots::{Place, Slot, Slots};
 use std::fmt;
@@ -70,6 +77,7 @@ pub struct LockTable<K, S = RandomState> {
     fairness: Fairness,
     looks: u32,
     owners: Owners,
+    contested: Contested,
     planted: Planted<Bug>,
 }
 
@@ -201,6 +209,7 @@ impl<K: Hash + Eq, S: BuildHasher> LockTable<K, S> {
             fairness,
             looks: looks.min(MOST_LOOKS),
             owners: Owners::default(),
+            contested: Contested::default(),
             planted,
         }
     }
@@ -299,6 +308,7 @@ impl<K: Hash + Eq, S: BuildHasher> LockTable<K, S> {
         let mut wakeups = Wakeups::none(self.planted);
         place.entry().release(held.owner, ledger, |waiter, holding| wakeups.grant(waiter, holding));
         wakeups.add_next(place.entry());
+        self.after_change(held.hash, place.entry());
         let waiting = place.entry().waiter_count();
         let unused = self.remove_unused(place);
         entries.shrink(&self.hasher);
@@ -316,6 +326,7 @@ impl<K: Hash + Eq, S: BuildHasher> LockTable<K, S> {
         let mut wakeups = Wakeups::none(self.planted);
         let sequencer =
             slot.entry.downgrade(held.owner, mode, ledger, |waiter, holding| wakeups.grant(waiter, holding));
+        self.after_change(held.hash, &mut slot.entry);
         drop(latch);
         wakeups.wake();
         sequencer
@@ -328,9 +339,11 @@ impl<K: Hash + Eq, S: BuildHasher> LockTable<K, S> {
         ledger.now = millis();
         let Some(mut place) = entries.find_place(hash, |slot| slot.has_waiter(waiter)) else { return };
         let mut wakeups = Wakeups::none(self.planted);
-        let is_it = |waiting: &entry::Waiting<Arc<Waiter>>| Arc::ptr_eq(&waiting.waiter, waiter);
-        place.entry().leave(is_it, ledger, |waiter, holding| wakeups.grant(waiter, holding));
+        let crowd = place.entry().crowd();
+        let position = crowd.position_of(waiter).expect("the slot has the waiter");
+        crowd.leave(position, ledger, |waiter, holding| wakeups.grant(waiter, holding));
         wakeups.add_next(place.entry());
+        self.after_change(hash, place.entry());
         let unused = self.remove_unused(place);
         entries.shrink(&self.hasher);
         drop(latch);
@@ -351,6 +364,7 @@ impl<K: Hash + Eq, S: BuildHasher> LockTable<K, S> {
             let is_awake = Arc::ptr_eq(next, waiter);
             if is_awake { next.grant(holding.sequencer) } else { wakeups.grant(next, holding) }
         });
+        self.after_change(hash, place.entry());
         let unused = self.remove_unused(place);
         entries.shrink(&self.hasher);
         drop(latch);
@@ -370,6 +384,15 @@ impl<K: Hash + Eq, S: BuildHasher> LockTable<K, S> {
         if wait.waiter.kill(fate) {
             self.leave(wait.hash, &wait.waiter);
             wait.waiter.wake();
+        }
+    }
+
+    /// Updates the indexes. It is called after each change of an entry's holders or waiters, under the same latch.
+    #[inline]
+    fn after_change(&self, hash: u64, entry: &mut Entry<Arc<Waiter>>) {
+        if let Entry::Crowd(crowd) = entry {
+            crowd.index_if_large();
+            self.contested.update(hash, crowd);
         }
     }
 
@@ -415,12 +438,25 @@ impl<K, S> fmt::Debug for LockTable<K, S> {
 impl Held {
     #[inline]
     fn is_in(&self, entry: &Entry<Arc<Waiter>>) -> bool {
-        let is_it = |holding: &Holding| holding.owner == self.owner && holding.sequencer == self.sequencer;
         match entry {
-            Entry::Sole(holding) => is_it(holding),
-            Entry::Crowd(_) => entry.holdings().iter().any(is_it),
+            Entry::Sole(holding) => holding.owner == self.owner && holding.sequencer == self.sequencer,
+            Entry::Crowd(crowd) => self.is_in_crowd(crowd),
         }
     }
+
+    /// It is separate from [`Self::is_in`] to keep the inlined path short.
+    #[inline(never)]
+    fn is_in_crowd(&self, crowd: &Crowd<Arc<Waiter>>) -> bool {
+        crowd.holdings.get(self.owner).is_some_and(|holding| holding.sequencer == self.sequencer)
+    }
+}
+
+/// Returns the items of an iterator whose length has no bound. The tests of growth count them.
+#[inline]
+fn counted<I: DoubleEndedIterator>(items: I) -> impl DoubleEndedIterator<Item = I::Item> {
+    #[cfg(all(test, not(threads)))]
+    let items = items.inspect(|_| growth::count_step());
+    items
 }
 
 /// Each look takes twice as long as the one before.

@@ -11,11 +11,15 @@ use crate::sync::{AtomicBool, AtomicU32, Deadline, Hint, Mutex, Ordering};
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
 use std::fmt;
+use std::ops::Range;
 use std::sync::Arc;
 use std::time::Duration;
 
 /// The name of an owner in its table. Of two, the older has the smaller.
-#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
+#[derive(Clone, Copy, Eq, Hash, Serialize, Deserialize)]
+// The tests of growth count comparisons.
+#[cfg_attr(any(not(test), threads), derive(PartialEq, PartialOrd, Ord))]
+#[cfg_attr(all(test, not(threads)), expect(clippy::derived_hash_with_manual_eq, reason = "it only counts"))]
 pub struct OwnerId(u64);
 
 impl OwnerId {
@@ -27,6 +31,11 @@ impl OwnerId {
     /// Returns the identifier of an anonymous caller, which holds one key and waits for no other.
     pub(super) const fn anonymous(ticket: u64) -> Self {
         Self(ANONYMOUS | ticket)
+    }
+
+    /// Returns the range of the owners that are younger than this one. Neither it nor they are anonymous.
+    pub(super) const fn younger(self) -> Range<Self> {
+        Self(self.0 + 1)..Self(ANONYMOUS)
     }
 
     /// The number.

@@ -1,6 +1,7 @@
 //! The entries of one shard, by key.
 
-use super::entry::Entry;
+use super::entry::{Crowd, Entry};
+use super::queue::Position;
 use super::waiter::Waiter;
 use hashbrown::HashTable;
 use hashbrown::hash_table::{self, OccupiedEntry};
@@ -49,9 +50,9 @@ impl<K: Hash + Eq> Slots<K> {
         self.inline.iter().chain(&self.others)
     }
 
-    #[inline]
-    pub(super) fn find(&self, hash: u64, is_it: impl Fn(&Slot<K>) -> bool) -> Option<&Slot<K>> {
-        self.inline.as_ref().filter(|slot| is_it(slot)).or_else(|| self.others.find(hash, is_it))
+    /// Returns the slots of all keys with this hash, and perhaps a few others.
+    pub(super) fn candidates(&self, hash: u64) -> impl Iterator<Item = &Slot<K>> {
+        self.inline.iter().chain(self.others.iter_hash(hash))
     }
 
     #[inline]
@@ -118,7 +119,14 @@ impl<K: Hash + Eq> Slots<K> {
 
 impl<K> Slot<K> {
     pub(super) fn has_waiter(&self, waiter: &Arc<Waiter>) -> bool {
-        self.entry.waiters().any(|waiting| Arc::ptr_eq(&waiting.waiter, waiter))
+        self.entry.as_crowd().is_some_and(|crowd| crowd.position_of(waiter).is_some())
+    }
+}
+
+impl Crowd<Arc<Waiter>> {
+    pub(super) fn position_of(&self, waiter: &Arc<Waiter>) -> Option<Position> {
+        let is_it = |&position: &Position| Arc::ptr_eq(&self.waiters.get(position).waiter, waiter);
+        self.waiters.positions_of(waiter.owner).find(is_it)
     }
 }
 

@@ -2,6 +2,7 @@
 
 use super::bug::Bug;
 use super::fairness::Fairness;
+use super::owner::OwnerId;
 use crate::planted::Planted;
 use crate::sync::{AtomicBool, AtomicU8, AtomicU64, Deadline, Expiry, Mutex, Ordering, Parker, Patience};
 use std::mem;
@@ -12,6 +13,7 @@ use std::task::Waker;
 /// any thread), or of its own withdrawal, whichever comes first.
 #[derive(Debug)]
 pub(super) struct Waiter {
+    pub(super) owner: OwnerId,
     fate: AtomicU8,
     sequencer: AtomicU64,
     sleeper: Mutex<Option<Sleeper>>,
@@ -56,7 +58,13 @@ pub(super) enum Sleeper {
 }
 
 impl Waiter {
-    pub(super) fn new(sleeper: Option<Sleeper>, is_next: bool, fairness: Fairness, planted: Planted<Bug>) -> Self {
+    pub(super) fn new(
+        owner: OwnerId,
+        sleeper: Option<Sleeper>,
+        is_next: bool,
+        fairness: Fairness,
+        planted: Planted<Bug>,
+    ) -> Self {
         let eventual = match fairness {
             Fairness::Strict => None,
             Fairness::Eventual(limit) => {
@@ -64,6 +72,7 @@ impl Waiter {
             }
         };
         Self {
+            owner,
             fate: AtomicU8::new(WAITING),
             sequencer: AtomicU64::new(0),
             sleeper: Mutex::new(sleeper),
