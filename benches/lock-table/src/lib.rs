@@ -1,5 +1,5 @@
-//! Benchmarks of the lock table and its peers: the cost of a lock and unlock, the latency of a hand-over, fairness, and
-//! the memory of a held lock.
+//! Benchmarks of the lock table and its peers: the cost of a lock and unlock, the latency of a hand-over, fairness, the
+//! cost of deadlock detection at a hot key, and the memory of a held lock.
 //!
 //! Every subject locks the same keys, which are drawn beforehand, and does nothing while it holds one. Subjects take
 //! turns in every run, so what disturbs the machine disturbs all of them.
@@ -8,6 +8,7 @@ pub mod contender;
 pub mod crowd;
 pub mod hand_over;
 pub mod held;
+pub mod hot_key;
 pub mod keys;
 pub mod tables;
 

@@ -9,9 +9,11 @@ use proofmark_lock_table_benches::contender::{Calls, Contender};
 use proofmark_lock_table_benches::crowd::{Crowd, Done, Locks, Pass};
 use proofmark_lock_table_benches::hand_over;
 use proofmark_lock_table_benches::held::{Held, Hold};
+use proofmark_lock_table_benches::hot_key::Shape;
 use proofmark_lock_table_benches::keys::Keys;
 use proofmark_measurement::options::{Parts, TimedRuns};
 use proofmark_measurement::{Measurement, child, json};
+use proofmark_protocols::locks::table::Policy;
 use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::sync::mpsc::{self, RecvTimeoutError};
@@ -44,6 +46,8 @@ enum Part {
     Crowds(Keys),
     /// Throughput, longest wait and least share of threads that contend for few keys.
     Contention(Load),
+    /// The rate of transactions that all need one key, with deadlock detection and with wound-wait.
+    HotKey,
     /// The latency of handing a key to a parked thread.
     HandOver,
     /// The evenness with which workers get one key.
@@ -65,6 +69,7 @@ fn main() -> Result<()> {
             Part::Cycle => cycles(timed),
             Part::Crowds(keys) => crowds(keys, timed),
             Part::Contention(load) => contention::measure(load, timed)?,
+            Part::HotKey => hot_key(timed),
             Part::HandOver => hand_overs(timed),
             Part::Fairness => fairness(timed),
             Part::Memory => memory()?,
@@ -75,13 +80,14 @@ fn main() -> Result<()> {
 }
 
 impl Part {
-    const ALL: [Self; 9] = [
+    const ALL: [Self; 10] = [
         Self::Cycle,
         Self::Crowds(Keys::Uniform),
         Self::Crowds(Keys::Zipf16),
         Self::Crowds(Keys::One),
         Self::Contention(Load::Idle),
         Self::Contention(Load::Busy),
+        Self::HotKey,
         Self::HandOver,
         Self::Fairness,
         Self::Memory,
@@ -92,6 +98,7 @@ impl Part {
             Self::Cycle => "lock-table/cycle",
             Self::Crowds(keys) => keys.suite(),
             Self::Contention(load) => load.suite(),
+            Self::HotKey => "lock-table/hot-key",
             Self::HandOver => "lock-table/hand-over",
             Self::Fairness => "lock-table/fairness",
             Self::Memory => "lock-table/memory",
@@ -173,6 +180,29 @@ fn crowds(keys: Keys, timed: TimedRuns) -> Vec<Measurement> {
     measured
 }
 
+fn hot_key(timed: TimedRuns) -> Vec<Measurement> {
+    let suite = Part::HotKey.name();
+    let mut measured = Vec::new();
+    for shape in Shape::ALL {
+        for tasks in TASKS {
+            eprintln!("{suite}: {tasks} {}, {} runs of {:?} each", shape.name(), timed.runs.get(), timed.duration());
+            let mut rates = [const { Vec::new() }; POLICIES.len()];
+            for _ in 0..timed.runs.get() {
+                for ((_, policy), rates) in POLICIES.into_iter().zip(&mut rates) {
+                    let run = shape.run(policy, tasks, timed.duration());
+                    assert!(policy != Policy::Detect || run.refusals == 0, "detection refused without a deadlock");
+                    rates.push(run.rate);
+                }
+            }
+            for ((subject, _), rates) in POLICIES.into_iter().zip(rates) {
+                let params = json!({ "shape": shape.name(), "tasks": tasks });
+                measured.push(Measurement::of(suite, subject, params, "transactions/s", rates));
+            }
+        }
+    }
+    measured
+}
+
 fn fairness(timed: TimedRuns) -> Vec<Measurement> {
     let suite = Part::Fairness.name();
     let duration = 3 * timed.duration();
@@ -246,6 +276,12 @@ fn line(suite: &str, contender: Contender, threads: usize, metric: &str, values:
 
 /// The numbers of workers.
 const THREADS: [usize; 4] = [1, 2, 4, 8];
+
+/// The numbers of tasks at a hot key.
+const TASKS: [u32; 3] = [256, 1_000, 10_000];
+
+/// The policies that are compared at a hot key, with their names as subjects.
+const POLICIES: [(&str, Policy); 2] = [("proofmark", Policy::Detect), ("proofmark, wound-wait", Policy::WoundWait)];
 
 /// Time limit for one run of a table, which should take at most ten seconds.
 const PATIENCE: Duration = Duration::from_secs(90);
