@@ -320,7 +320,7 @@ fn rules_of(name: &str) -> Option<(usize, FairTable)> {
 /// The cases that notice a mutant soonest.
 const LIKELY: &[(&str, &[&str])] = &[
     ("barges", &["crowd-wound-wait", "crowd-wait-die", "crowd-of-three-keys"]),
-    ("dead-waiter-hides-queue", &["crowd-of-three-keys"]),
+    ("dead-waiter-hides-queue", &["cycle-behind-leaver"]),
     ("compares-with-first-holder", &["crowd-of-three-keys", "crowd"]),
     ("joiner-keeps-generation", &["crowd-of-three-keys", "crowd"]),
     ("leave-forgets-holding", &["two-upgrades", "two-upgrades-stress"]),
