@@ -14,7 +14,7 @@ use tokio::task::{JoinSet, yield_now};
 pub enum Shape {
     /// Each task has its own account, and writes the hot key.
     Writers,
-    /// Two tasks share each account, so each waiter for the hot key is itself waited for.
+    /// Every second task needs no hot key but its neighbour's account, so each waiter for the hot key is waited for.
     Pairs,
     /// Half of the tasks read the hot key together, while the other half wait to write it.
     Readers,
@@ -55,7 +55,8 @@ impl Shape {
             for task in 0..tasks {
                 let account = if self == Self::Pairs { task / 2 } else { task };
                 let mode = if self == Self::Readers && task < tasks / 2 { Mode::S } else { Mode::X };
-                running.spawn(repeat(Arc::clone(&table), [(account, Mode::X), (HOT_KEY, mode)], start + duration));
+                let second = if self == Self::Pairs && task % 2 == 1 { tasks + task } else { HOT_KEY };
+                running.spawn(repeat(Arc::clone(&table), [(account, Mode::X), (second, mode)], start + duration));
             }
             running.join_all().await
         });
