@@ -19,40 +19,40 @@ use std::time::Duration;
 
 #[test]
 fn detection_refuses_the_same_owners_as_a_naive_search() {
-    let seen = compare(Policy::Detect, 90);
-    assert!(seen.refusals > 500 && seen.longest_cycle > 8 && seen.largest_entry > 40, "{seen:?}");
+    let extremes = compare(Policy::Detect, 90);
+    assert!(extremes.refusals > 500 && extremes.longest_cycle > 8 && extremes.largest_entry > 40, "{extremes:?}");
 }
 
 #[test]
 fn wait_die_refuses_the_same_owners_as_a_naive_scan() {
-    let seen = compare(Policy::WaitDie, 24);
-    assert!(seen.refusals > 500 && seen.largest_entry > 40, "{seen:?}");
+    let extremes = compare(Policy::WaitDie, 24);
+    assert!(extremes.refusals > 500 && extremes.largest_entry > 40, "{extremes:?}");
 }
 
 #[test]
 fn wound_wait_refuses_the_same_owners_as_a_naive_scan() {
-    let seen = compare(Policy::WoundWait, 24);
-    assert!(seen.refusals > 500 && seen.largest_entry > 33, "{seen:?}");
+    let extremes = compare(Policy::WoundWait, 24);
+    assert!(extremes.refusals > 500 && extremes.largest_entry > 33, "{extremes:?}");
 }
 
 /// The extremes of some runs, which show that they reach the code for large entries and long searches.
 #[derive(Debug, Default)]
-struct Seen {
+struct Extremes {
     refusals: usize,
     longest_cycle: usize,
     largest_entry: usize,
 }
 
-fn compare(policy: Policy, seeds: u64) -> Seen {
+fn compare(policy: Policy, seeds: u64) -> Extremes {
     let is_deep = std::env::var_os("PROOFMARK_DEEP").is_some();
-    let mut seen = Seen::default();
+    let mut extremes = Extremes::default();
     for seed in 0..if is_deep { 20 * seeds } else { seeds } {
-        run(policy, seed, &mut seen);
+        run(policy, seed, &mut extremes);
     }
-    seen
+    extremes
 }
 
-fn run(policy: Policy, seed: u64, seen: &mut Seen) {
+fn run(policy: Policy, seed: u64, extremes: &mut Extremes) {
     let mut random = Rng::with_seed(seed);
     let (owners, keys) = [(8, 3), (24, 16), (90, 3)][seed as usize % 3];
     let is_eventual = random.bool();
@@ -64,7 +64,7 @@ fn run(policy: Policy, seed: u64, seen: &mut Seen) {
     let config = Config { policy, shards: 2, looks: 0, ..Config::default() };
     let table = Table::with_fairness(config, fairness, BuildHasherDefault::default());
     let mut clients: Vec<_> = (0..owners).map(|_| Client::new(&table)).collect();
-    let mut naive = Naive::new(policy, is_eventual, keys, seen);
+    let mut naive = Naive::new(policy, is_eventual, keys, extremes);
 
     for step in 0..400 {
         let client = &mut clients[random.usize(..owners)];
@@ -198,14 +198,14 @@ struct Naive<'a> {
     /// The owners that were taken out of a queue, and have not been told yet.
     refused: BTreeMap<OwnerId, Refused>,
     wounded: BTreeSet<OwnerId>,
-    seen: &'a mut Seen,
+    extremes: &'a mut Extremes,
 }
 
 impl<'a> Naive<'a> {
-    fn new(policy: Policy, is_eventual: bool, keys: u8, seen: &'a mut Seen) -> Self {
+    fn new(policy: Policy, is_eventual: bool, keys: u8, extremes: &'a mut Extremes) -> Self {
         let entries = vec![Entry::unused(); keys.into()];
         let (ledger, refused, wounded) = Default::default();
-        Self { policy, is_eventual, entries, ledger, refused, wounded, seen }
+        Self { policy, is_eventual, entries, ledger, refused, wounded, extremes }
     }
 
     fn ask(&mut self, owner: OwnerId, key: u8, mode: Mode) -> Outcome {
@@ -233,9 +233,9 @@ impl<'a> Naive<'a> {
     fn wait(&mut self, owner: OwnerId, key: u8, mode: Mode) -> Outcome {
         let entry = &mut self.entries[usize::from(key)];
         let parties: Vec<_> = entry.parties(owner).collect();
-        self.seen.largest_entry = self.seen.largest_entry.max(parties.len());
+        self.extremes.largest_entry = self.extremes.largest_entry.max(parties.len());
         if self.policy == Policy::WaitDie && parties.iter().any(|&party| party < owner) {
-            self.seen.refusals += 1;
+            self.extremes.refusals += 1;
             return Poll::Ready(Err(Refused::Died));
         }
         entry.wait(owner, mode, (), &self.ledger);
@@ -251,7 +251,7 @@ impl<'a> Naive<'a> {
         }
         while let Some(cycle) = cycle_through(owner, |waiter| self.blockers(waiter)) {
             assert_eq!(self.policy, Policy::Detect, "the other policies prevent cycles");
-            self.seen.longest_cycle = self.seen.longest_cycle.max(cycle.len());
+            self.extremes.longest_cycle = self.extremes.longest_cycle.max(cycle.len());
             self.refuse(cycle.into_iter().max().unwrap(), Refused::Deadlock);
         }
         self.poll(owner, false)
@@ -284,7 +284,7 @@ impl<'a> Naive<'a> {
     fn refuse(&mut self, owner: OwnerId, refused: Refused) {
         if self.leave(owner) {
             self.refused.insert(owner, refused);
-            self.seen.refusals += 1;
+            self.extremes.refusals += 1;
         }
     }
 
@@ -315,6 +315,6 @@ impl<'a> Naive<'a> {
     }
 }
 
-fn accept((): &(), _: &Holding) -> bool {
+fn accept<W>(_: &W, _: &Holding) -> bool {
     true
 }
