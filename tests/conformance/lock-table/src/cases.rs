@@ -81,6 +81,9 @@ const LOOM: &[Explored] = &[
     bounded("overtaker-closes-cycle", 3, 560),
     bounded("overtake-wait-die", 3, 46),
     bounded("overtake-wound-wait", 3, 46),
+    bounded("cycle-through-readers", 3, 7_743),
+    bounded("cycle-after-grant", 2, 14_299),
+    bounded("cycle-behind-leaver", 2, 19_463),
 ];
 
 /// Loom's bounds in the deep profile: none where it finishes within a minute, and otherwise more preemptions.
@@ -317,7 +320,7 @@ fn rules_of(name: &str) -> Option<(usize, FairTable)> {
 /// The cases that notice a mutant soonest.
 const LIKELY: &[(&str, &[&str])] = &[
     ("barges", &["crowd-wound-wait", "crowd-wait-die", "crowd-of-three-keys"]),
-    ("dead-waiter-hides-queue", &["crowd-of-three-keys"]),
+    ("dead-waiter-hides-queue", &["cycle-behind-leaver"]),
     ("compares-with-first-holder", &["crowd-of-three-keys", "crowd"]),
     ("joiner-keeps-generation", &["crowd-of-three-keys", "crowd"]),
     ("leave-forgets-holding", &["two-upgrades", "two-upgrades-stress"]),
