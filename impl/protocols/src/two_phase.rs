@@ -18,12 +18,17 @@
 //! A participant that is prepared and hears nothing is *in doubt*: it keeps its locks, however long, and asks. Only
 //! the coordinator can tell, so while that is down its participants wait: this is the protocol's one weakness.
 //!
+//! [`Core::compact`](proofmark_core::Core::compact) bounds the logs of both roles. To commit across databases or other
+//! resources of your own, see [`resources`].
+//!
 //! Left out: optimisations for transactions that only read or have one participant; a tree of coordinators.
 
 mod bug;
+mod compaction;
 mod coordinator;
 mod node;
 mod participant;
+pub mod resources;
 
 pub use bug::Bug;
 pub use coordinator::{Coordinator, CoordinatorConfig};
@@ -109,8 +114,8 @@ pub enum Message {
         transaction: TransactionId,
         /// The participant's share of it.
         work: Work,
-        /// All of the coordinator's transactions before this one have ended, so that a participant may forget
-        /// those that it has finished.
+        /// The coordinator has decided all of its transactions before this one, and the receiver has acknowledged its
+        /// commits among them. So the receiver may forget those that it has finished.
         ended_before: TransactionId,
     },
     /// A yes: the participant is prepared, and bound.

@@ -153,7 +153,10 @@ const MUTANTS: Mutants<Bug, Test> = Mutants {
         (Bug::NumberWraps, test, MIXED_UP),
         (Bug::RollbackLeavesLocks, test, &["AC4 non-triviality"]),
     ],
-    excluded: &[(Bug::UnlocksInDoubt, "it breaks isolation, and all nodes still reach the same decision")],
+    excluded: &[
+        (Bug::UnlocksInDoubt, "it breaks isolation, and all nodes still reach the same decision"),
+        (Bug::NoHorizonAtRecovery, "it needs a prepare that is delayed beyond four later transactions and a restart"),
+    ],
     // The search reports `AC5 termination` first.
     survivors: &[Bug::CommitTwice],
     quick: &[Bug::InquiryFromMemory],

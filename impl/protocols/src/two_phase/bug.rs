@@ -35,4 +35,6 @@ pub enum Bug {
     CommitTwice,
     /// The coordinator numbers its transactions by two bits.
     NumberWraps,
+    /// A participant drops old outcomes at a restart, and obeys late prepares of their transactions.
+    NoHorizonAtRecovery,
 }

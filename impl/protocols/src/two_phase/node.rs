@@ -65,6 +65,10 @@ impl Core for Node {
         }
         effects
     }
+
+    fn compact(records: &mut Vec<Record>) {
+        super::compaction::compact(records);
+    }
 }
 
 impl Node {

@@ -1,6 +1,8 @@
 //! A participant: a small store whose keys are locked from its vote to the outcome.
 
-use super::{Bug, Decision, Key, Message, Node, Operation, Reads, Record, Timer, TransactionId, Value, Work};
+use super::{
+    Bug, Decision, Key, Message, Node, Operation, Reads, Record, Timer, TransactionId, Value, Work, compaction,
+};
 use crate::Planted;
 use proofmark_core::{NodeId, Wait};
 use std::collections::BTreeMap;
@@ -30,7 +32,7 @@ pub struct Participant {
     prepared: BTreeMap<TransactionId, Prepared>,
     /// The outcomes of finished transactions, kept to answer late messages. Each has a record.
     finished: BTreeMap<TransactionId, Decision>,
-    /// For each coordinator the first of its transactions that may not have ended.
+    /// For each coordinator, the first transaction that may still be prepared. Older outcomes are forgotten.
     ended_before: BTreeMap<NodeId, TransactionId>,
 }
 
@@ -65,6 +67,11 @@ impl Participant {
                 _ => {}
             }
         }
+        for horizon in compaction::horizons(&participant.finished).into_values() {
+            participant.forget(horizon);
+        }
+        mutate!(config, NoHorizonAtRecovery => participant.ended_before.clear());
+
         let in_doubt: Vec<_> = participant.prepared.keys().copied().collect();
         let effects = in_doubt
             .into_iter()
@@ -93,7 +100,7 @@ impl Participant {
         }
         mutate!(self.config, VoteBeforeSync => return self.write_prepared_late(transaction));
         mutate!(self.config, HeuristicDecision => return self.finish_durably(transaction, Decision::Abort));
-        mutate!(self.config, UnlocksInDoubt => self.unlock(transaction));
+        mutate!(self.config, UnlocksInDoubt => self.unlock(transaction, &self.prepared[&transaction].work.clone()));
         self.send_inquiry(transaction)
     }
 
@@ -148,7 +155,7 @@ impl Participant {
             None => {}
         }
         if self.ended_before.get(&to).is_some_and(|&first| transaction < first) {
-            // It has ended, and nobody waits for the vote.
+            // Its outcome may be forgotten, so it must not be prepared again.
             return Effects::none();
         }
         if work.iter().any(|operation| self.locks.contains_key(operation.key())) {
@@ -203,22 +210,25 @@ impl Participant {
     }
 
     fn finish(&mut self, transaction: TransactionId, decision: Decision) {
-        if let Some(Prepared { work, .. }) = self.prepared.remove(&transaction)
-            && decision == Decision::Commit
-        {
+        self.finished.insert(transaction, decision);
+        let Some(Prepared { work, .. }) = self.prepared.remove(&transaction) else { return };
+        mutate!(self.config, RollbackLeavesLocks if decision == Decision::Abort => return);
+        self.unlock(transaction, &work);
+        if decision == Decision::Commit {
             for operation in work {
                 if let Operation::Put(key, value) = operation {
                     self.store.insert(key, value);
                 }
             }
         }
-        self.finished.insert(transaction, decision);
-        mutate!(self.config, RollbackLeavesLocks if decision == Decision::Abort => return);
-        self.unlock(transaction);
     }
 
-    fn unlock(&mut self, transaction: TransactionId) {
-        self.locks.retain(|_, owner| *owner != transaction);
+    fn unlock(&mut self, transaction: TransactionId, work: &Work) {
+        for key in work.iter().map(Operation::key) {
+            if self.locks.get(key) == Some(&transaction) {
+                self.locks.remove(key);
+            }
+        }
     }
 
     fn send_inquiry(&self, transaction: TransactionId) -> Effects {
@@ -231,9 +241,10 @@ impl Participant {
     fn forget(&mut self, ended_before: TransactionId) {
         let first = self.ended_before.entry(ended_before.coordinator).or_insert(ended_before);
         *first = ended_before.max(*first);
-        let first = *first;
-        let has_ended = |id: &TransactionId| id.coordinator == first.coordinator && *id < first;
-        self.finished.retain(|id, _| !has_ended(id));
+        let ended = TransactionId { incarnation: 0, number: 0, ..*first }..*first;
+        while let Some((&transaction, _)) = self.finished.range(ended.clone()).next() {
+            self.finished.remove(&transaction);
+        }
     }
 }
 
