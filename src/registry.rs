@@ -9,7 +9,7 @@ use proofmark_models::problems::{
 };
 use proofmark_models::{
     failover, failure_detector, multi_paxos, paxos, paxos_commit, raft, raft_rules, serializable_transactions,
-    sharding, single_decree_paxos, transactions, two_phase,
+    sharding, single_decree_paxos, transactions, two_phase, two_phase_resources,
 };
 
 /// Returns every model and every system of this repository.
@@ -31,6 +31,7 @@ pub fn registry() -> Registry {
         .model_entry(raft_rules::row())
         .model_entry(transaction_commit::row())
         .model_entry(two_phase::row())
+        .model_entry(two_phase_resources::row())
         .model_entry(transactions::row())
         .model_entry(serializable_transactions::row())
         .model_entry(paxos_commit::row())
@@ -44,6 +45,7 @@ pub fn registry() -> Registry {
         .model_entry(failure_detector::row())
         .model_entry(failover::row())
         .system_entry(proofmark_mapping_two_phase_commit::row())
+        .system_entry(proofmark_mapping_two_phase_resources::row())
         .system_entry(proofmark_mapping_lock_table::row())
         .system_entry(proofmark_mapping_raft::row())
         .system_entry(proofmark_mapping_paxos::row())

@@ -53,6 +53,7 @@ jobs:
           - bounds raft
           - bounds raft-rules
           - bounds transaction-commit two-phase-commit distributed-transactions serializable-transactions paxos-commit
+          - bounds two-phase-resources
           - bounds mutual-exclusion naive-lock lease-lock lock-table
           - bounds lock-service
           - bounds ownership sharding

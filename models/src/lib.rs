@@ -24,6 +24,7 @@
 //! replicated-log         <-  lock-service, what its masters know
 //! ownership              <-  sharding
 //!                            serializable-transactions, whose properties judge whole histories
+//!                            two-phase-resources, whose properties cover several transactions
 //!                            failure-detector, which refines nothing: it may be wrong for as long as it likes
 //! ```
 //!
@@ -59,6 +60,7 @@ pub use proofmark_model_serializable_transactions as serializable_transactions;
 pub use proofmark_model_sharding as sharding;
 pub use proofmark_model_single_decree_paxos as single_decree_paxos;
 pub use proofmark_model_two_phase_commit as two_phase;
+pub use proofmark_model_two_phase_resources as two_phase_resources;
 
 /// Titles and texts of the scripts that the explorer offers as stories, in the order for a newcomer.
 pub const STORIES: &[(&str, &str)] = &[

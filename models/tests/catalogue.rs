@@ -20,6 +20,7 @@ use proofmark_models::sharding::Sharding;
 use proofmark_models::single_decree_paxos::SingleDecreePaxos;
 use proofmark_models::transactions::Transactions;
 use proofmark_models::two_phase::TwoPhase;
+use proofmark_models::two_phase_resources::TwoPhaseResources;
 use proofmark_vocabulary::{Catalogued, Constants, Domain, Formula};
 use std::collections::{HashSet, VecDeque};
 
@@ -142,6 +143,8 @@ fn problems() {
 #[test]
 fn two_phase_commit() {
     keeps_its_promises::<TwoPhase>();
+    // A prime, so that every bug meets constants of all kinds.
+    every_so_many_keep::<TwoPhaseResources>(7);
 }
 
 #[test]

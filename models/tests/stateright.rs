@@ -20,6 +20,7 @@ use proofmark_models::sharding::Sharding;
 use proofmark_models::single_decree_paxos::SingleDecreePaxos;
 use proofmark_models::transactions::Transactions;
 use proofmark_models::two_phase::TwoPhase;
+use proofmark_models::two_phase_resources::TwoPhaseResources;
 use proofmark_vocabulary::{Bound, Catalogued, Constants, Counts, Profile};
 use stateright::Checker;
 
@@ -68,6 +69,7 @@ fn problems_have_the_recorded_counts() {
 #[test]
 fn algorithms_have_the_recorded_counts() {
     holds::<TwoPhase>();
+    holds::<TwoPhaseResources>();
     holds_up_to::<Transactions>(100_000);
     holds_up_to::<SerializableTransactions>(100_000);
     holds_up_to::<PaxosCommit>(100_000);

@@ -1,4 +1,7 @@
-//! The benchmarks of `cargo bench`: the main cases of the suites `replication` and `lock-table`, under criterion.
+//! The benchmarks of `cargo bench`: the main cases of the suites `replication` and `lock-table`, and the core of
+//! two-phase commit, under criterion.
+
+mod two_phase;
 
 use criterion::measurement::WallTime;
 use criterion::{BenchmarkGroup, BenchmarkId, Criterion, SamplingMode, Throughput};
@@ -23,6 +26,7 @@ fn main() {
         .configure_from_args();
 
     replication(&mut criterion);
+    two_phase_commit(&mut criterion);
     uncontended_locks(&mut criterion);
     contended_locks(&mut criterion);
     criterion.final_summary();
@@ -40,6 +44,17 @@ fn replication(criterion: &mut Criterion) {
         }
         group.finish();
     }
+}
+
+/// Measures the coordinator's own work. It has no peer, since other coordinators cannot run without I/O.
+fn two_phase_commit(criterion: &mut Criterion) {
+    let mut group = group(criterion, "two-phase-commit", COMMANDS);
+    for clients in [1, 64] {
+        group.bench_function(format!("clients-{clients}"), |bencher| {
+            bencher.iter_custom(|runs| (0..runs).map(|_| two_phase::time(clients, COMMANDS)).sum());
+        });
+    }
+    group.finish();
 }
 
 /// Measures one cycle of lock and unlock on a single thread.
@@ -95,7 +110,7 @@ fn group<'a>(criterion: &'a mut Criterion, name: &str, operations: usize) -> Ben
     group
 }
 
-/// Number of commands that a cluster commits in one iteration.
+/// Number of commands or transactions that commit in one iteration.
 const COMMANDS: usize = 4096;
 
 /// Number of threads or tasks that compete for keys.

@@ -7,3 +7,4 @@ mod lock_table;
 mod paxos;
 mod raft;
 mod two_phase;
+mod two_phase_resources;

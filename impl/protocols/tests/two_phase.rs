@@ -226,6 +226,32 @@ fn a_transaction_of_nobody_commits_at_once() {
     assert!(node.disk.durable().contains(&Record::Ended { transaction: id(1, 0) }));
 }
 
+#[test]
+fn a_compacted_log_keeps_the_store_and_obeys_no_old_prepare() {
+    let mut node = participant();
+    node.receive(COORDINATOR, prepare(id(1, 0), vec![put("held", "new")]));
+    for number in 1..100 {
+        let key = if number == 1 { "old" } else { "k" };
+        node.receive(COORDINATOR, prepare(id(1, number), vec![put(key, "v"), put("k", &number.to_string())]));
+        node.receive(COORDINATOR, outcome(id(1, number), Decision::Commit));
+    }
+    let mut records = node.disk.durable().to_vec();
+    Node::compact(&mut records);
+    assert!(records.len() < 10, "{records:?}");
+    node.node = Node::recover(&node.config, &records).0;
+
+    for number in 1..100 {
+        let transaction = id(1, number);
+        assert_eq!(node.receive(COORDINATOR, prepare(transaction, vec![put("k", "again")])), []);
+        let acknowledged = node.receive(COORDINATOR, outcome(transaction, Decision::Commit));
+        assert_eq!(sent(&acknowledged), [(COORDINATOR, Message::Acknowledged { transaction })]);
+    }
+    // The transaction in doubt is older than all forgotten outcomes.
+    node.receive(COORDINATOR, outcome(id(1, 0), Decision::Commit));
+    let Node::Participant(store) = &node.node else { panic!("a participant") };
+    assert_eq!(["held", "old", "k"].map(|key| store.get(key).unwrap().as_str()), ["new", "v", "99"]);
+}
+
 fn any_message() -> impl Strategy<Value = Message> {
     let transaction = || {
         (0..3_u16, 0..3_u64, 0..3_u64).prop_map(|(coordinator, incarnation, number)| TransactionId {
@@ -269,6 +295,24 @@ proptest! {
             };
             let expected = separate[coordinator.index()].receive(coordinator, message.clone());
             prop_assert_eq!(shared.receive(coordinator, message), expected);
+        }
+    }
+
+    #[test]
+    fn a_participant_recovers_the_same_from_a_log_that_was_compacted_at_any_moments(
+        messages in prop::collection::vec((any_message(), 0..8_u8), 0..120),
+    ) {
+        let (mut node, mut compacted) = (participant(), Vec::new());
+        for (message, then) in messages {
+            let known = node.disk.durable().len();
+            node.receive(COORDINATOR, message);
+            compacted.extend_from_slice(&node.disk.durable()[known..]);
+            if then == 0 {
+                Node::compact(&mut compacted);
+            } else if then == 1 {
+                node.restart();
+                prop_assert_eq!(&Node::recover(&node.config, &compacted).0, &node.node);
+            }
         }
     }
 

@@ -12,6 +12,7 @@ mod problems;
 mod raft_rules;
 mod serializable_transactions;
 mod sharding;
+mod two_phase_resources;
 
 pub(super) const ALL: &[crate::claims::Claims] = &[
     distributed_transactions::CLAIMS,
@@ -32,4 +33,5 @@ pub(super) const ALL: &[crate::claims::Claims] = &[
     raft_rules::CLAIMS,
     serializable_transactions::CLAIMS,
     sharding::CLAIMS,
+    two_phase_resources::CLAIMS,
 ];

@@ -3,16 +3,17 @@
 //! A [`ResourceCoordinator`] decides by the rules of [`Coordinator`](super::Coordinator), and writes the same records.
 //! It differs in how participants learn the outcome. A resource only answers calls, so the coordinator lists what each
 //! has prepared, at its start and then periodically, as with `xa_recover` in X/Open XA. It commits the transactions
-//! that it has a record of, leaves those that still collect votes or belong to another coordinator, and aborts the rest.
+//! that it has a record of, leaves those that still collect votes or belong to another coordinator, and aborts the
+//! rest.
 //!
 //! The code refines the model `two-phase-resources`.
 //!
 //! # What a driver must do
 //!
 //! 1. Call [`Core::recover`](proofmark_core::Core::recover) with the last checkpoint and the records after it.
-//! 2. After each step, carry out [`Effects::take_early`](proofmark_core::Effects::take_early) at once. The other outputs
-//!    wait until the records of this step and of all earlier steps are durable. Any number of steps can share a sync,
-//!    and only a start and a commit write records. Stop if the log fails.
+//! 2. After each step, carry out [`Effects::take_early`](proofmark_core::Effects::take_early) at once. The other
+//!    outputs wait until the records of this step and of all earlier steps are durable. Any number of steps can share a
+//!    sync, and only a start and a commit write records. Stop if the log fails.
 //! 3. Give a message to the coordinator's own ID back to it. Any other [`Message`] is a call of a resource.
 //! 4. Make the call of a [`Message::Prepare`] at most once. Every call may be dropped, overtake others, or take effect
 //!    arbitrarily late, and all others may be repeated.

@@ -72,6 +72,9 @@ pub(super) const MUTANTS: &[CodeMutant<Bug>] = &[
     CodeMutant::new("2pc-commit-twice-two-ts", Bug::CommitTwice)
         .killed_by(&[(Link::L1, REFINES[0]), (Link::L2, "rm_state"), (Link::L5, links::QUIESCENCE)])
         .lesson("a prepare that comes after the commit is not obeyed once more (tikv/tikv#10600)"),
+    CodeMutant::new("no-horizon-at-recovery", Bug::NoHorizonAtRecovery)
+        .killed_by(&[(Link::L2, "rm_state")])
+        .lesson("a participant that drops old outcomes must ignore the prepares of their transactions"),
     CodeMutant::new("number-wraps", Bug::NumberWraps)
         .killed_by(&[(Link::L2, "tm_state"), (Link::L5, links::LINEARIZABLE)])
         .at("two-transactions")

@@ -29,8 +29,8 @@ pub struct ResourceCoordinator {
 type Effects = proofmark_core::Effects<ResourceCoordinator>;
 
 impl ResourceCoordinator {
-    /// Returns the transactions that wait for votes or acknowledgements, the committed ones first. The coordinator keeps
-    /// nothing of an aborted transaction, so only a resource can tell whether that is still prepared.
+    /// Returns the transactions that wait for votes or acknowledgements, the committed ones first. The coordinator
+    /// keeps nothing of an aborted transaction, so only a resource can tell whether that is still prepared.
     pub fn in_doubt(&self) -> impl Iterator<Item = InDoubt> {
         let committed = self.decisions.unacknowledged().map(|transaction| (transaction, true));
         let undecided = self.decisions.undecided().map(|transaction| (transaction, false));
@@ -76,16 +76,16 @@ impl ResourceCoordinator {
         effects.push(Output::Arm { timer: Timer::Votes(transaction), wait: self.config.votes });
     }
 
-    fn receive(&mut self, from: NodeId, mut message: Message, effects: &mut Effects) {
-        mutate!(self.config, NoCountsAsYes if matches!(message, Message::No { .. }) => message = as_yes(message));
-        mutate!(self.config, UnknownCountsAsYes if matches!(message, Message::Unknown { .. }) => message = as_yes(message));
+    fn receive(&mut self, from: NodeId, message: Message, effects: &mut Effects) {
         match message {
             Message::Started if from == self.config.id => self.handle_started(effects),
             Message::Yes { transaction } => self.handle_yes(from, transaction, effects),
             Message::No { transaction } if self.decisions.is_asked(from, transaction) => {
+                mutate!(self.config, NoCountsAsYes => return self.handle_yes(from, transaction, effects));
                 self.abort(transaction, Some(from), effects);
             }
             Message::Unknown { transaction } if self.decisions.is_asked(from, transaction) => {
+                mutate!(self.config, UnknownCountsAsYes => return self.handle_yes(from, transaction, effects));
                 self.abort(transaction, None, effects);
             }
             Message::Committed { transaction } => self.handle_committed(from, transaction, effects),
@@ -251,13 +251,5 @@ impl ResourceCoordinator {
 
     fn is_partial(&self, record: &Record) -> bool {
         matches!(record, Record::Committed { participants, .. } if participants.len() < self.config.resources.len())
-    }
-}
-
-/// Code that only planted bugs call.
-fn as_yes(vote: Message) -> Message {
-    match vote {
-        Message::No { transaction } | Message::Unknown { transaction } => Message::Yes { transaction },
-        other => other,
     }
 }

@@ -1,0 +1,115 @@
+//! The model's bugs, mutants and bounds.
+
+use super::properties::{AGREEMENT, LOGGED, SPARED, TERMINATION, UNIQUE, VALIDITY};
+use super::{Guard, TwoPhaseResources};
+use proofmark_vocabulary::{Bound, BoundRow, Catalogued, Constant, ConstantError, Constants, Counts, Domain, Mutant};
+
+/// Bugs that can be planted in the model.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Bug {
+    /// A guard is dropped.
+    Drop(Guard),
+    /// A guard never holds.
+    Never(Guard),
+    /// A resource's no counts as a yes.
+    NoCountsAsYes,
+    /// No resource is ever listed.
+    NeverLists,
+    /// A checkpoint lacks the commits that some resource has acknowledged.
+    CheckpointDropsPartialCommits,
+    /// A checkpoint lacks the incarnation.
+    CheckpointDropsIncarnation,
+}
+
+impl Catalogued for TwoPhaseResources {
+    type Bug = Bug;
+
+    const NAME: &'static str = "two-phase-resources";
+    const ABOUT: &'static str = "Two-phase commit across resources that never ask, such as PostgreSQL: listings of \
+                                 prepared transactions, late prepares, group commit and checkpoints.";
+    const MUTANTS: &'static [Mutant<Bug>] = &[
+        Mutant::new("no-counts-as-yes", Bug::NoCountsAsYes)
+            .killed_by(VALIDITY)
+            .lesson("a call that returns is not yet a yes"),
+        Mutant::new("never-lists", Bug::NeverLists)
+            .killed_by(TERMINATION)
+            .lesson("only a listing finds a transaction that was undecided at a crash"),
+        Mutant::new("checkpoint-drops-partial-commits", Bug::CheckpointDropsPartialCommits)
+            .killed_by(AGREEMENT)
+            .lesson("a checkpoint keeps a commit until the last resource has acknowledged it"),
+        Mutant::new("checkpoint-drops-incarnation", Bug::CheckpointDropsIncarnation)
+            .killed_by(UNIQUE)
+            .lesson("a checkpoint keeps the incarnation, even if no transaction is in doubt"),
+        Mutant::new("acknowledgement-ignored", Bug::Never(Guard::CommittedSent))
+            .killed_by(TERMINATION)
+            .lesson("a commit that never ends stays in every checkpoint"),
+        Mutant::new("never-votes", Bug::Never(Guard::VotesOnce))
+            .killed_by("can abort by vote")
+            .lesson("a resource may refuse"),
+        Mutant::new("drop-start-durable", Bug::Drop(Guard::StartDurable))
+            .killed_by(UNIQUE)
+            .lesson("an incarnation is durable before its first ID leaves the coordinator"),
+        Mutant::new("drop-yes-sent", Bug::Drop(Guard::YesSent))
+            .killed_by(VALIDITY)
+            .lesson("a prepare with an unknown result is no yes"),
+        Mutant::new("drop-every-vote-counted", Bug::Drop(Guard::EveryVoteCounted))
+            .killed_by(VALIDITY)
+            .lesson("a commit needs every vote"),
+        Mutant::new("drop-commit-durable", Bug::Drop(Guard::CommitDurable))
+            .killed_by(LOGGED)
+            .lesson("a retransmission waits for the sync like the first message"),
+        Mutant::new("drop-listed-is-decided", Bug::Drop(Guard::ListedIsDecided))
+            .killed_by(AGREEMENT)
+            .lesson("a listing also shows transactions that still collect votes"),
+        Mutant::new("drop-listed-is-not-committed", Bug::Drop(Guard::ListedIsNotCommitted))
+            .killed_by(AGREEMENT)
+            .lesson("a listing also shows commits that are on their way"),
+        Mutant::new("drop-committed-sent", Bug::Drop(Guard::CommittedSent))
+            .killed_by(SPARED)
+            .lesson("a commit that is forgotten early is presumed aborted at the next listing"),
+        Mutant::new("drop-prepare-sent", Bug::Drop(Guard::PrepareSent))
+            .killed_by(AGREEMENT)
+            .lesson("only the resources that were asked take part"),
+        Mutant::new("drop-votes-once", Bug::Drop(Guard::VotesOnce))
+            .killed_by("AC2 stability")
+            .lesson("a resource keeps no outcomes, so a prepare must never be retried"),
+        Mutant::new("drop-commit-sent", Bug::Drop(Guard::CommitSent))
+            .killed_by(VALIDITY)
+            .lesson("a prepared resource does not commit on its own"),
+        Mutant::new("drop-abort-sent", Bug::Drop(Guard::AbortSent))
+            .killed_by(AGREEMENT)
+            .lesson("a prepared resource does not abort on its own"),
+    ];
+
+    fn constants() -> Vec<Constant> {
+        let constant = |name, most, about| Constant { name, domain: Domain::Integer(1, most), about };
+        vec![
+            constant("resources", 4, "how many resources there are"),
+            constant("transactions", 4, "how many transactions there may be"),
+            constant("crashes", 3, "how often the coordinator may crash"),
+        ]
+    }
+
+    fn bounds() -> Vec<Bound> {
+        Bound::from_rows(&Self::constants(), DEFAULTS, BOUNDS)
+    }
+
+    fn new(constants: &Constants, bug: Option<Bug>) -> Result<Self, ConstantError> {
+        let [resources, transactions, crashes] =
+            ["resources", "transactions", "crashes"].map(|name| constants.number(name));
+        Ok(Self { resources, transactions, crashes, bug })
+    }
+}
+
+const DEFAULTS: &str = "resources=2 transactions=1 crashes=1";
+
+const BOUNDS: &[BoundRow] = &[
+    BoundRow::new("ci")
+        .counts(Counts { generated: 7_782, distinct: 1_068, depth: 20 })
+        .about("one transaction, and a crash"),
+    BoundRow::new("two-transactions")
+        .set("resources=1 transactions=2 crashes=2")
+        .counts(Counts { generated: 71_206, distinct: 10_238, depth: 25 })
+        .about("a commit that logs the end of another, and IDs of several incarnations"),
+    BoundRow::new("deep").set("transactions=2").about("two transactions of two resources, and a crash"),
+];

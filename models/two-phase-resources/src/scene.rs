@@ -1,0 +1,144 @@
+//! States and actions in words, and scenes for diagrams.
+
+use super::{Action, Id, Kind, Log, Message, State, TwoPhaseResources};
+use proofmark_model_parts::words::listed;
+use proofmark_vocabulary::{BitSet, Fault, Message as Arrow, Scene, Value};
+use std::collections::BTreeMap;
+use std::fmt;
+
+/// The kinds of action, in the order of [`kind`].
+pub(super) const KINDS: &[&str] = &[
+    "Begin",
+    "Count",
+    "Commit",
+    "Abort",
+    "Sync",
+    "Checkpoint",
+    "Resend",
+    "Resolve",
+    "Acknowledge",
+    "Restart",
+    "Prepare",
+    "Refuse",
+    "CommitPrepared",
+    "RollbackPrepared",
+    "List",
+];
+
+pub(super) const fn kind(action: Action) -> usize {
+    match action {
+        Action::Begin(_) => 0,
+        Action::Count(..) => 1,
+        Action::Commit(_) => 2,
+        Action::Abort(_) => 3,
+        Action::Sync => 4,
+        Action::Checkpoint => 5,
+        Action::Resend(_) => 6,
+        Action::Resolve(..) => 7,
+        Action::Acknowledge(..) => 8,
+        Action::Restart => 9,
+        Action::Prepare(..) => 10,
+        Action::Refuse(..) => 11,
+        Action::CommitPrepared(..) => 12,
+        Action::RollbackPrepared(..) => 13,
+        Action::List(_) => 14,
+    }
+}
+
+pub(super) fn words(action: Action) -> String {
+    match action {
+        Action::Begin(asked) => {
+            format!("the coordinator begins a transaction of {}", listed("resource", &mut asked.iter()))
+        }
+        Action::Count(resource, id) => format!("the coordinator counts a yes of resource {resource} for {id}"),
+        Action::Commit(id) => format!("the coordinator decides to commit {id}"),
+        Action::Abort(id) => format!("the coordinator decides to abort {id}"),
+        Action::Sync => "the coordinator's log syncs".into(),
+        Action::Checkpoint => "the coordinator writes a checkpoint".into(),
+        Action::Resend(id) => format!("the coordinator sends the commit of {id} again"),
+        Action::Resolve(resource, id) => format!("the coordinator aborts {id}, which resource {resource} has listed"),
+        Action::Acknowledge(resource, id) => {
+            format!("the coordinator notes that resource {resource} has committed {id}")
+        }
+        Action::Restart => "the coordinator crashes and restarts".into(),
+        Action::Prepare(resource, id) => format!("resource {resource} prepares {id} and votes yes"),
+        Action::Refuse(resource, id) => format!("resource {resource} refuses {id}"),
+        Action::CommitPrepared(resource, id) => format!("resource {resource} is told to commit {id}"),
+        Action::RollbackPrepared(resource, id) => format!("resource {resource} is told to abort {id}"),
+        Action::List(resource) => format!("resource {resource} lists its prepared transactions"),
+    }
+}
+
+/// Returns the scene of a step: it sends the messages that it adds, and receives the one that it reads.
+pub(super) fn of(before: &State, action: Action, after: &State) -> Scene {
+    let read = match action {
+        Action::Count(resource, id) => Some(Message(Kind::Yes, resource, id)),
+        Action::Resolve(resource, id) => Some(Message(Kind::Listed, resource, id)),
+        Action::Acknowledge(resource, id) => Some(Message(Kind::Committed, resource, id)),
+        Action::Prepare(resource, id) | Action::Refuse(resource, id) => Some(Message(Kind::Prepare, resource, id)),
+        Action::CommitPrepared(resource, id) => Some(Message(Kind::Commit, resource, id)),
+        Action::RollbackPrepared(resource, id) => Some(Message(Kind::Abort, resource, id)),
+        _ => None,
+    };
+    let process = match (action, read) {
+        (Action::List(resource), _) => resource + 1,
+        (_, Some(message)) => ends(message).1,
+        (_, None) => COORDINATOR,
+    };
+    Scene {
+        sent: after.messages.difference(&before.messages).copied().map(arrow).collect(),
+        received: read.filter(|message| before.messages.contains(message)).map(arrow).into_iter().collect(),
+        fault: (action == Action::Restart).then_some(Fault::Restart),
+        ..Scene::at(process)
+    }
+}
+
+/// Returns the processes that send and receive a message.
+fn ends(Message(kind, resource, _): Message) -> (usize, usize) {
+    match kind {
+        Kind::Prepare | Kind::Commit | Kind::Abort => (COORDINATOR, resource + 1),
+        Kind::Yes | Kind::No | Kind::Committed | Kind::Listed => (resource + 1, COORDINATOR),
+    }
+}
+
+fn arrow(message: Message) -> Arrow {
+    let (from, to) = ends(message);
+    Arrow { from, to: Some(to), text: format!("{:?} {}", message.0, message.2) }
+}
+
+pub(super) fn value(m: &TwoPhaseResources, s: &State) -> Value {
+    let commits = |commits: &BTreeMap<Id, BitSet>| {
+        Value::fields(commits.iter().map(|(id, &resources)| (id.to_string(), Value::from(resources))))
+    };
+    let log = |log: &Log| {
+        Value::record([("incarnation", log.incarnation.cast_signed().into()), ("commits", commits(&log.commits))])
+    };
+    let undecided = s.undecided.iter().map(|(id, votes)| {
+        (id.to_string(), Value::record([("asked", votes.asked.into()), ("missing", votes.missing.into())]))
+    });
+    let phases = |resource| {
+        let own = s.phases.iter().filter(|((at, _), _)| *at == resource);
+        Value::fields(own.map(|((_, id), phase)| (id.to_string(), Value::from(phase.name()))))
+    };
+    let message = |Message(kind, resource, id): &Message| Value::Text(format!("{kind:?} {id}, resource {resource}"));
+    Value::record([
+        ("next", Value::Text(s.next.to_string())),
+        ("undecided", Value::fields(undecided)),
+        ("committed", commits(&s.committed)),
+        ("written", log(&s.written)),
+        ("durable", log(&s.durable)),
+        ("phases", Value::list((0..m.resources).map(phases))),
+        ("messages", Value::set(s.messages.iter().map(message))),
+        ("begun", s.begun.into()),
+        ("crashes", s.crashes.into()),
+    ])
+}
+
+/// Shows the third transaction of the first incarnation as `t1_2`, which is also a valid name of a field.
+impl fmt::Display for Id {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(f, "t{}_{}", self.0, self.1)
+    }
+}
+
+const COORDINATOR: usize = 0;
