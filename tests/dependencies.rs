@@ -270,7 +270,12 @@ const RULE: &[Row] = &[
     // A workspace of its own: nothing else builds it, and nothing may import it.
     Row {
         name: "proofmark-protocol-benches",
-        ours: &["proofmark-lock-table-benches", "proofmark-replication-benches"],
+        ours: &[
+            "proofmark-core",
+            "proofmark-lock-table-benches",
+            "proofmark-protocols",
+            "proofmark-replication-benches",
+        ],
         stateright: false,
     },
     Row {

@@ -116,6 +116,7 @@ const NEVER: &[(&str, &[&str])] = &[
     ("sharding.cluster", &["Sync"]),
     ("distributed-transactions.cluster", &["Sync"]),
     ("failure-detector.cluster", &["Request", "Sync"]),
+    ("two-phase-resources.cluster", &["Lose", "Sync"]),
 ];
 
 /// The claims whose parts are false behind more states than are looked at.

@@ -235,11 +235,11 @@ impl Resources {
         for output in effects.release(&mut self.disk).unwrap() {
             match output {
                 Output::Send { to, message: Prepare { transaction, .. } } => {
-                    self.answers.push_back((to, Yes { transaction }))
+                    self.answers.push_back((to, Yes { transaction }));
                 }
                 Output::Send { to: ABSENT, .. } if self.is_cut => {}
                 Output::Send { to, message: Commit { transaction } } => {
-                    self.answers.push_back((to, Committed { transaction }))
+                    self.answers.push_back((to, Committed { transaction }));
                 }
                 Output::Send { to, message: List } => self.answers.push_back((to, Listed { transactions: Vec::new() })),
                 Output::Send { to, message: Started } => self.answers.push_back((to, Started)),

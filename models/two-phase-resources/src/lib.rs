@@ -1,5 +1,5 @@
 //! Two-phase commit with presumed abort (Mohan, Lindsay and Obermarck, TODS 1986, section 3) across passive resources,
-//! such as PostgreSQL with `PREPARE TRANSACTION`.
+//! such as databases with `PREPARE TRANSACTION`.
 //!
 //! A resource differs from a participant of `two-phase-commit` in three ways. It never asks, so the coordinator lists
 //! what it has prepared. It ignores an abort of a transaction that is not prepared, so a prepare can take effect after

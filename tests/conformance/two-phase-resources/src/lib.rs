@@ -31,7 +31,7 @@ use std::time::Duration;
 
 /// A coordinator and its resources.
 #[derive(Clone, Debug)]
-struct Resources {
+struct Cluster {
     resources: u16,
     budget: Budget,
     crashes: u32,
@@ -40,7 +40,7 @@ struct Resources {
     bug: Option<Bug>,
 }
 
-impl Protocol for Resources {
+impl Protocol for Cluster {
     type Core = Node;
     type Model = TwoPhaseResources;
     type Bug = Bug;
@@ -183,7 +183,7 @@ impl Protocol for Resources {
     }
 }
 
-impl Resources {
+impl Cluster {
     fn config(&self, node: NodeId) -> Config {
         if node != COORDINATOR {
             return Config::Resource(node);
@@ -315,7 +315,7 @@ fn id_of(transaction: TransactionId) -> Id {
 
 /// Returns the code and its links as a row of a registry.
 pub fn row() -> SystemEntry {
-    SystemEntry::of_protocol::<Resources>()
+    SystemEntry::of_protocol::<Cluster>()
 }
 
 const COORDINATOR: NodeId = NodeId(0);

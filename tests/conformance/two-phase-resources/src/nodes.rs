@@ -1,4 +1,4 @@
-//! The nodes of the cluster: the coordinator inside a driver, and resources that behave like PostgreSQL.
+//! The nodes of the cluster: the coordinator inside a driver, and resources that behave like databases.
 //!
 //! The driver follows the rules in the documentation of `two_phase::resources`. Its syncs are timers and its
 //! checkpoints are requests, so the links explore every moment for both, and a node really restarts from a checkpoint.
