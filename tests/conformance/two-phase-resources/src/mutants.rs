@@ -12,6 +12,9 @@ const DIVERGES: &[(Link, &str)] = &[(Link::L1, REFINES), (Link::L2, REFINES)];
 /// The evidence of a commit that ends before it is durable. A checkpoint then releases a call that no log justifies.
 const ENDS_EARLY: &[(Link, &str)] =
     &[(Link::L1, REFINES), (Link::L2, REFINES), (Link::L3, "Checkpoint"), (Link::L5, ATOMIC)];
+/// The evidence of a wrong checkpoint: the code lacks the right one.
+const LOSES: &[(Link, &str)] =
+    &[(Link::L1, TAKES_ALL), (Link::L2, REFINES), (Link::L3, "Checkpoint"), (Link::L5, ATOMIC)];
 
 pub(super) const MUTANTS: &[CodeMutant<Bug>] = &[
     CodeMutant::new("no-counts-as-yes", Bug::NoCountsAsYes).killed_by(SPLITS).lesson("one no aborts the transaction"),
@@ -45,9 +48,9 @@ pub(super) const MUTANTS: &[CodeMutant<Bug>] = &[
         .at("two-incarnations")
         .lesson("a commit is sent until it is acknowledged"),
     CodeMutant::new("checkpoint-drops-partial-commits", Bug::CheckpointDropsPartialCommits)
-        .killed_by(&[(Link::L1, TAKES_ALL), (Link::L2, REFINES), (Link::L3, "Checkpoint"), (Link::L5, ATOMIC)])
+        .killed_by(LOSES)
         .lesson("a checkpoint keeps a commit until the last resource has acknowledged it"),
     CodeMutant::new("checkpoint-drops-incarnation", Bug::CheckpointDropsIncarnation)
-        .killed_by(&[(Link::L1, TAKES_ALL), (Link::L2, REFINES), (Link::L3, "Checkpoint")])
+        .killed_by(LOSES)
         .lesson("a checkpoint keeps the incarnation, even if no transaction is in doubt"),
 ];
