@@ -8,3 +8,4 @@ mod naive_locks;
 mod paxos;
 mod raft;
 mod two_phase;
+mod two_phase_resources;
