@@ -5,6 +5,7 @@ use crate::Planted;
 use proofmark_core::{NodeId, Wait};
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
+use std::hash::{Hash, Hasher};
 use std::ops::Bound;
 
 /// The configuration of a coordinator.
@@ -21,7 +22,7 @@ pub struct CoordinatorConfig {
 }
 
 /// A coordinator of any number of transactions at once.
-#[derive(Clone, PartialEq, Eq, Hash)]
+#[derive(Clone, PartialEq, Eq)]
 pub struct Coordinator {
     pub(super) config: CoordinatorConfig,
     incarnation: u64,
@@ -391,6 +392,14 @@ fn send_outcome(
 ) -> Effects {
     let outcome = Message::Outcome { transaction, decision };
     participants.into_iter().fold(Effects::none(), |effects, to| effects.send(to, outcome.clone()))
+}
+
+/// Omits the index, since saved links of the explorer contain the hashes of states.
+impl Hash for Coordinator {
+    fn hash<H: Hasher>(&self, state: &mut H) {
+        let Self { config, incarnation, begun, undecided, committed, awaited: _ } = self;
+        (config, incarnation, begun, undecided, committed).hash(state);
+    }
 }
 
 /// Omits the configuration, which never changes, and the index.
