@@ -36,7 +36,7 @@ pub struct Driver<S: Service> {
     held: Effects<S>,
     handle: Handle<S>,
     inbox: Inbox<S>,
-    admin: Admin,
+    admin: Box<Admin>,
     disk: Option<Disk<S>>,
     /// The number of writes that have begun.
     writes: u64,
@@ -155,7 +155,7 @@ impl<S: Service> Driver<S> {
             handle,
             held: Effects::none(),
             inbox,
-            admin: Admin::new(identity.founders.clone()),
+            admin: Box::new(Admin::new(identity.founders.clone())),
             observer: observer.clone(),
             detector: options.failure_detector.map(|settings| Hosted::start(identity.node, settings, probes.1)),
             disk: wal.map(|wal| Disk::start(wal, identity, sizes, options, observer)).transpose()?,
