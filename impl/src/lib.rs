@@ -12,6 +12,8 @@ extern crate proofmark_protocols;
 #[macro_use]
 pub mod tuning;
 
+#[cfg(feature = "coordinator")]
+pub mod coordinator;
 #[cfg(feature = "drive")]
 pub mod drive;
 pub mod failure_detector;

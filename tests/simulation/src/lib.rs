@@ -1,8 +1,10 @@
 //! Runs `kv::serve` with its driver and write-ahead log, `kv::Client` and the lock client under `proofmark-sim`.
 //! `tests/conformance/kv/README.md` is the manual. The module `wal` tests the log alone, at every crash point.
+//! The module `coordinator` tests the coordinator of two-phase commit.
 
 #![cfg(test)]
 
+mod coordinator;
 mod durability;
 mod holders;
 mod host;

@@ -1,0 +1,419 @@
+//! The task that runs the core, and connects it with the callers, the resources and the log.
+
+use super::caller::{Caller, Order};
+use super::catalog::{COORDINATOR, Catalog};
+use super::link::{Answer, Calls, Failure, Link};
+use super::log::{DecisionLog, Effects, Output, Started, split};
+use super::resource::Prepare;
+use super::timers::Timers;
+use super::{Branch, Bug, Committed, Error, InDoubt, OpenError, Options, Resources};
+use crate::two_phase::resources::{Message, Request, ResourceCoordinator, Timer};
+use crate::two_phase::{Decision, Record, TransactionId};
+use proofmark_core::{Core, Input, NodeId, Time};
+use std::collections::btree_map::Entry;
+use std::collections::{BTreeMap, BTreeSet};
+use std::path::Path;
+use std::sync::{Arc, OnceLock};
+use std::{io, mem, panic};
+use tokio::sync::{mpsc, oneshot};
+use tokio::task::{JoinSet, spawn_blocking};
+use tokio::time::Instant;
+
+/// A request of a handle.
+pub(super) enum Command {
+    Commit { branches: Vec<Branch>, order: Order, reply: oneshot::Sender<Result<Committed, Error>> },
+    InDoubt(oneshot::Sender<Vec<InDoubt>>),
+    Resolve(oneshot::Sender<()>),
+    Close,
+}
+
+pub(super) struct Driver {
+    core: ResourceCoordinator,
+    /// The identifier that the core gives to the next transaction. Its number is also the ticket of its request.
+    next: TransactionId,
+    options: Options,
+    catalog: Arc<Catalog>,
+    timers: Timers,
+    callers: BTreeMap<TransactionId, Caller>,
+
+    links: BTreeMap<NodeId, Link>,
+    nodes: BTreeMap<Arc<str>, NodeId>,
+    calls: Calls,
+    /// The acknowledgements of commits from earlier runs, until the resources are known to be in their places.
+    ///
+    /// If two addresses were swapped at the restart, each resource confirms the other's commits, since it does not have
+    /// them. The core would then forget those decisions. So it hears of none until every resource has been listed, and
+    /// none holds a transaction of another.
+    held_acknowledgements: Option<BTreeSet<(TransactionId, NodeId)>>,
+    /// Number of calls of `resolve`. Each needs listings that began after it.
+    round: u64,
+    /// The calls of `resolve` that wait, with their rounds.
+    resolvers: Vec<(u64, oneshot::Sender<()>)>,
+
+    /// The log, unless the job in `disk` has it.
+    log: Option<DecisionLog>,
+    /// At most one job, which returns the log and the outputs that it has released.
+    disk: JoinSet<(DecisionLog, io::Result<Vec<Output>>)>,
+    /// The effects of the steps since the last job began. Their outputs wait for all records so far.
+    batch: Effects,
+
+    is_closing: bool,
+    failure: Arc<OnceLock<String>>,
+}
+
+impl Driver {
+    pub(super) async fn recover(
+        directory: &Path,
+        resources: &Resources,
+        options: Options,
+        failure: Arc<OnceLock<String>>,
+    ) -> Result<Self, OpenError> {
+        let names: Vec<_> = resources.all.iter().map(|named| Arc::clone(&named.name)).collect();
+        let job = {
+            let (directory, names, options) = (directory.to_owned(), names.clone(), options.clone());
+            spawn_blocking(move || DecisionLog::start(&directory, &names, &options))
+        };
+        let started = match job.await.map_err(tokio::task::JoinError::try_into_panic) {
+            Ok(started) => started?,
+            Err(Ok(panic)) => panic::resume_unwind(panic),
+            Err(Err(_)) => return Err(OpenError::Invalid { problem: "the runtime is shutting down".to_owned() }),
+        };
+        let Started { log, catalog, core, incarnation, nodes, outputs } = started;
+
+        let mut links = BTreeMap::new();
+        for (&node, named) in nodes.iter().zip(&resources.all) {
+            links.insert(node, Link::new(node, named.clone(), Arc::clone(&catalog), options.timeout));
+        }
+        let mut driver = Self {
+            core,
+            next: TransactionId { coordinator: COORDINATOR, incarnation, number: 0 },
+            options,
+            catalog,
+            timers: Timers::new(),
+            callers: BTreeMap::new(),
+            links,
+            nodes: names.into_iter().zip(nodes).collect(),
+            calls: Calls::new(),
+            held_acknowledgements: Some(BTreeSet::new()),
+            round: 0,
+            resolvers: Vec::new(),
+            log: Some(log),
+            disk: JoinSet::new(),
+            batch: Effects::none(),
+            is_closing: false,
+            failure,
+        };
+        driver.carry_out(outputs);
+        Ok(driver)
+    }
+
+    /// Runs until the coordinator is closed or its log fails.
+    pub(super) async fn run(mut self, mut commands: mpsc::UnboundedReceiver<Command>) {
+        if let Err(error) = self.serve(&mut commands).await {
+            tracing::error!(%error, "the coordinator stops");
+            let _ = self.failure.set(error.to_string());
+        }
+
+        // Whoever learns that the coordinator has stopped can open the directory again at once.
+        self.calls.shutdown().await;
+        self.disk.shutdown().await;
+        let log = self.log.take();
+        let _ = spawn_blocking(|| drop(log)).await;
+
+        commands.close();
+        for caller in mem::take(&mut self.callers).into_values() {
+            let mut may_have_committed = caller.is_unanimous();
+            mutate!(self.options, FailedSyncReportedAsAbort => may_have_committed = false);
+            caller.answer(&self.catalog, || match self.failure.get() {
+                Some(cause) if may_have_committed => Error::Unknown { cause: cause.clone() },
+                _ => Error::stopped(&self.failure),
+            });
+        }
+        while let Some(command) = commands.recv().await {
+            if let Command::Commit { reply, .. } = command {
+                let _ = reply.send(Err(Error::stopped(&self.failure)));
+            }
+        }
+    }
+
+    async fn serve(&mut self, commands: &mut mpsc::UnboundedReceiver<Command>) -> io::Result<()> {
+        let mut has_handles = true;
+        while !(self.is_closing && self.callers.is_empty() && self.log.is_some()) {
+            // Work that has begun comes before new work.
+            tokio::select! {
+                biased;
+                Some(job) = self.disk.join_next() => self.handle_written(job?)?,
+                Some(answer) = self.calls.join_next() => self.handle_answer(answer?),
+                timer = self.timers.fired() => self.handle_timer(timer),
+                command = commands.recv(), if has_handles => {
+                    has_handles = command.is_some();
+                    self.handle_command(command.unwrap_or(Command::Close));
+                }
+            }
+            self.write_batch(false);
+            self.answer_resolvers();
+        }
+
+        // Otherwise the next run would repeat the last commits, and need their resources.
+        self.write_batch(true);
+        if let Some(job) = self.disk.join_next().await {
+            self.handle_written(job?)?;
+        }
+        Ok(())
+    }
+
+    fn handle_command(&mut self, command: Command) {
+        match command {
+            Command::Commit { reply, .. } if self.is_closing => drop(reply.send(Err(Error::stopped(&self.failure)))),
+            Command::Commit { branches, order, reply } => match self.place(branches) {
+                Ok(branches) if branches.is_empty() => drop(reply.send(Ok(Committed::default()))),
+                Ok(branches) => self.begin(branches, order, reply),
+                Err(problem) => drop(reply.send(Err(Error::Invalid { problem }))),
+            },
+            Command::InDoubt(reply) => drop(reply.send(self.in_doubt())),
+            Command::Resolve(reply) => {
+                self.round += 1;
+                self.resolvers.push((self.round, reply));
+                for link in self.links.values_mut() {
+                    link.list(self.round, &mut self.calls);
+                }
+            }
+            Command::Close => self.is_closing = true,
+        }
+    }
+
+    /// Finds the node of each branch.
+    fn place(&self, branches: Vec<Branch>) -> Result<Vec<(NodeId, Prepare)>, String> {
+        let mut placed: Vec<(NodeId, Prepare)> = Vec::with_capacity(branches.len());
+        for Branch { target, prepare } in branches {
+            let is_same = |node: &&NodeId| Arc::ptr_eq(&self.links[node].target.resource, &target.resource);
+            let Some(&node) = self.nodes.get(&target.name).filter(is_same) else {
+                return Err(format!("the coordinator was not opened with this resource `{}`", target.name));
+            };
+            if placed.iter().any(|(other, _)| *other == node) {
+                return Err(format!("it has two branches for `{}`; put their work into one", target.name));
+            }
+            placed.push((node, prepare));
+        }
+        Ok(placed)
+    }
+
+    fn begin(
+        &mut self,
+        branches: Vec<(NodeId, Prepare)>,
+        order: Order,
+        reply: oneshot::Sender<Result<Committed, Error>>,
+    ) {
+        let transaction = self.next;
+        self.next.number += 1;
+        let request = Request::new(transaction.number, branches.iter().map(|(node, _)| *node));
+        let deadline = Instant::now() + self.options.timeout;
+        self.callers.insert(transaction, Caller::new(branches, order, deadline, reply));
+        self.step(Input::Request(request));
+    }
+
+    fn handle_timer(&mut self, timer: Timer) {
+        if let Timer::Votes(transaction) = timer {
+            self.update_caller(transaction, Caller::record_timeout);
+        }
+        self.step(Input::Fired(timer));
+    }
+
+    fn handle_answer(&mut self, answer: Answer) {
+        match answer {
+            Answer::Vote { node, transaction, result } => self.handle_vote(node, transaction, result),
+            Answer::Finish { node, transaction, decision, result } => {
+                link(&mut self.links, node).handle_finish(transaction, &result);
+                self.update_caller(transaction, |caller| caller.stop_waiting(node, result.is_ok()));
+                if decision == Decision::Commit && result.is_ok() {
+                    self.acknowledge(transaction, node);
+                }
+            }
+            Answer::Listing { node, round, result } => self.handle_listing(node, round, result),
+        }
+    }
+
+    fn handle_vote(&mut self, from: NodeId, transaction: TransactionId, result: Result<(), Failure>) {
+        let is_yes = result.is_ok();
+        link(&mut self.links, from).handle_vote(transaction, is_yes, &mut self.calls);
+        self.update_caller(transaction, |caller| {
+            // The abort at a resource that hangs would probably take just as long.
+            if result.as_ref().is_err_and(|failure| failure.is_timeout) {
+                caller.stop_waiting(from, false);
+            }
+            caller.record_vote(from, result.map_err(|failure| failure.cause));
+        });
+
+        let message = if is_yes { Message::Yes { transaction } } else { Message::Unknown { transaction } };
+        self.step(Input::Receive { from, message });
+        self.start_due_branches(transaction);
+    }
+
+    fn handle_listing(&mut self, from: NodeId, round: u64, result: Result<Vec<String>, Failure>) {
+        if let Some(transactions) = link(&mut self.links, from).handle_listing(round, result) {
+            self.step(Input::Receive { from, message: Message::Listed { transactions } });
+        }
+        if round < self.round {
+            // A call of `resolve` came while this listing ran, and needs a later one.
+            link(&mut self.links, from).list(self.round, &mut self.calls);
+        }
+
+        let is_in_place = |link: &Link| link.listed_round.is_some() && !link.has_misplaced;
+        let held = self.held_acknowledgements.take_if(|_| self.links.values().all(is_in_place));
+        for (transaction, from) in held.into_iter().flatten() {
+            self.acknowledge(transaction, from);
+        }
+    }
+
+    fn acknowledge(&mut self, transaction: TransactionId, from: NodeId) {
+        match &mut self.held_acknowledgements {
+            Some(held) if transaction.incarnation < self.next.incarnation => drop(held.insert((transaction, from))),
+            _ => self.step(Input::Receive { from, message: Message::Committed { transaction } }),
+        }
+    }
+
+    fn in_doubt(&self) -> Vec<InDoubt> {
+        let mut own = BTreeMap::new();
+        for (&node, link) in &self.links {
+            own.extend(link.prepared().map(|(transaction, decision)| ((transaction, node), decision)));
+        }
+        // A decision is durable once its transaction has no caller.
+        for commit in self.core.in_doubt().filter(|commit| !self.callers.contains_key(&commit.transaction)) {
+            own.extend(commit.waits_for.iter().map(|&node| ((commit.transaction, node), Some(Decision::Commit))));
+        }
+
+        let mut found = Vec::new();
+        for ((transaction, node), decision) in own {
+            let resource = self.catalog.resource_name(node).to_owned();
+            found.push(InDoubt {
+                resource,
+                transaction: self.catalog.name(transaction, node),
+                decision,
+                is_foreign: false,
+            });
+        }
+        for link in self.links.values() {
+            for transaction in link.foreign.iter().cloned() {
+                found.push(InDoubt {
+                    resource: link.target.name.to_string(),
+                    transaction,
+                    decision: None,
+                    is_foreign: true,
+                });
+            }
+        }
+        found
+    }
+
+    fn answer_resolvers(&mut self) {
+        self.resolvers.retain(|(_, reply)| !reply.is_closed());
+        if self.resolvers.is_empty() {
+            return;
+        }
+        let remembered = self.core.in_doubt().map(|in_doubt| in_doubt.transaction);
+        let mut unfinished = self.links.values().flat_map(Link::unfinished).chain(remembered);
+        if unfinished.all(|transaction| self.callers.contains_key(&transaction)) {
+            let is_listed = |round| self.links.values().all(|link| link.listed_round >= Some(round));
+            for (_, reply) in self.resolvers.extract_if(.., |(round, _)| is_listed(*round)) {
+                let _ = reply.send(());
+            }
+        }
+    }
+
+    /// Gives the core an input. The outputs that need no record are carried out at once, and the rest join the batch.
+    fn step(&mut self, input: Input<ResourceCoordinator>) {
+        let mut effects = self.core.step(NOW, input);
+        let early = effects.take_early();
+        self.carry_out(early);
+        mutate!(self.options, CommitBeforeSync => self.carry_out(split(effects.clone()).1));
+        self.batch = mem::take(&mut self.batch).then(effects);
+    }
+
+    /// Starts to write the batch, unless an earlier one is being written.
+    fn write_batch(&mut self, must_compact: bool) {
+        let Some(mut log) = self.log.take() else { return };
+        let batch = mem::take(&mut self.batch);
+        let compacts = must_compact || log.needs_compaction();
+        if batch.writes() == 0 && !compacts {
+            // All earlier records are durable.
+            self.log = Some(log);
+            return self.carry_out(split(batch).1);
+        }
+
+        let checkpoint = if compacts { Some(self.checkpoint()) } else { None };
+        self.disk.spawn_blocking(move || {
+            let outputs = log.write(batch, checkpoint);
+            (log, outputs)
+        });
+    }
+
+    fn checkpoint(&self) -> Vec<Record> {
+        let mut records = self.core.checkpoint();
+        mutate!(self.options, CompactionLosesDecisions => records.truncate(1));
+        records
+    }
+
+    fn handle_written(&mut self, (log, outputs): (DecisionLog, io::Result<Vec<Output>>)) -> io::Result<()> {
+        self.log = Some(log);
+        self.carry_out(outputs?);
+        Ok(())
+    }
+
+    fn carry_out(&mut self, outputs: Vec<Output>) {
+        for output in outputs {
+            match output {
+                Output::Send { to, message } => self.send(to, message),
+                Output::Reply(reply) => {
+                    let transaction = TransactionId { number: reply.ticket, ..self.next };
+                    self.update_caller(transaction, |caller| caller.decide(reply.decision));
+                }
+                Output::Arm { timer, wait } => self.timers.arm(timer, Instant::now() + wait.least),
+                Output::Disarm(timer) => self.timers.disarm(timer),
+            }
+        }
+    }
+
+    fn send(&mut self, to: NodeId, message: Message) {
+        if to == COORDINATOR {
+            return self.step(Input::Receive { from: to, message });
+        }
+        let link = link(&mut self.links, to);
+        match message {
+            Message::Prepare { transaction, ticket } => {
+                assert_eq!(transaction, TransactionId { number: ticket, ..self.next }, "tickets count transactions");
+                self.update_caller(transaction, |caller| caller.ask(to));
+                self.start_due_branches(transaction);
+            }
+            Message::Commit { transaction } => link.finish(transaction, Decision::Commit, &mut self.calls),
+            Message::Abort { transaction } => link.finish(transaction, Decision::Abort, &mut self.calls),
+            Message::List => {
+                mutate!(self.options, ListsOnlyOnce if link.listed_round.is_some() => return);
+                link.list(self.round, &mut self.calls);
+            }
+            _ => unreachable!("the core does not send {message:?} to a resource"),
+        }
+    }
+
+    fn start_due_branches(&mut self, transaction: TransactionId) {
+        let Some(caller) = self.callers.get_mut(&transaction) else { return };
+        while let Some((node, work)) = caller.take_due() {
+            link(&mut self.links, node).prepare(transaction, work, caller.deadline, &mut self.calls);
+        }
+    }
+
+    /// Changes the caller of a transaction, if it has one, and answers it if it waits for nothing more.
+    fn update_caller(&mut self, transaction: TransactionId, update: impl FnOnce(&mut Caller)) {
+        let Entry::Occupied(mut caller) = self.callers.entry(transaction) else { return };
+        update(caller.get_mut());
+        if caller.get().is_done() {
+            caller.remove().answer(&self.catalog, || unreachable!("the core aborts only after a no or a timeout"));
+        }
+    }
+}
+
+fn link(links: &mut BTreeMap<NodeId, Link>, node: NodeId) -> &mut Link {
+    links.get_mut(&node).expect("the core knows only resources that were given")
+}
+
+/// The core has timers, but never reads the clock.
+const NOW: Time = Time::from_nanos(0);

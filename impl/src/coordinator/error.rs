@@ -1,0 +1,87 @@
+//! Errors of the coordinator.
+
+use super::ResourceError;
+use crate::wal;
+use std::path::PathBuf;
+use std::sync::OnceLock;
+
+/// A failure of a running coordinator. The message includes the cause.
+///
+/// A transaction that fails with [`Unknown`](Self::Unknown) may have committed. One that fails in any other way has
+/// not, and never will.
+#[derive(Debug, thiserror::Error)]
+#[non_exhaustive]
+pub enum Error {
+    /// A resource has refused to prepare the transaction, failed or timed out.
+    #[error("the transaction is aborted, because `{resource}` did not prepare it: {cause}")]
+    #[non_exhaustive]
+    Aborted {
+        /// Name of the resource.
+        resource: String,
+        /// The error of [`Resource::prepare`](super::Resource::prepare), or an [`std::io::Error`] after a timeout or
+        /// a panic.
+        cause: ResourceError,
+    },
+    /// The coordinator has stopped while the decision to commit may have been on its way to the disk. When it is opened
+    /// again, it commits the transaction at all resources or at none.
+    #[error("the outcome of the transaction is unknown; open the coordinator again to finish it: {cause}")]
+    #[non_exhaustive]
+    Unknown {
+        /// The reason why it has stopped.
+        cause: String,
+    },
+    /// The coordinator is closed, or its log has failed. It can be opened again.
+    #[error("the coordinator has stopped: {cause}")]
+    #[non_exhaustive]
+    Stopped {
+        /// The reason why it has stopped.
+        cause: String,
+    },
+    /// A branch is for a resource that this coordinator was not opened with, or two are for the same resource.
+    #[error("the transaction is invalid: {problem}")]
+    #[non_exhaustive]
+    Invalid {
+        /// The mistake.
+        problem: String,
+    },
+}
+
+impl Error {
+    pub(super) fn stopped(failure: &OnceLock<String>) -> Self {
+        Self::Stopped { cause: failure.get().map_or("it is closed", String::as_str).to_owned() }
+    }
+}
+
+/// A failure to open a coordinator. No resource has been called.
+#[derive(Debug, thiserror::Error)]
+#[non_exhaustive]
+pub enum OpenError {
+    /// The log is in use or damaged, or the disk has failed.
+    #[error(transparent)]
+    Log(#[from] wal::Error),
+    /// The directory holds the log of something else, or of a later release.
+    #[error("{directory} is not the log of a coordinator of this release: {problem}; choose another directory")]
+    #[non_exhaustive]
+    Format {
+        /// Directory of the log.
+        directory: PathBuf,
+        /// The part that cannot be read.
+        problem: String,
+    },
+    /// The log has a commit that may be unfinished at a resource that was not given.
+    #[error(
+        "the log has an unfinished commit for `{resource}`; open it with that resource, then `resolve` and `close`"
+    )]
+    #[non_exhaustive]
+    MissingResource {
+        /// Name of the resource.
+        resource: String,
+    },
+    /// The options or the names of the resources are invalid.
+    #[error("cannot open the coordinator: {problem}")]
+    #[non_exhaustive]
+    Invalid {
+        /// The mistake.
+        problem: String,
+    },
+}

@@ -1,0 +1,228 @@
+//! The calls to one resource, and the transactions that it may hold.
+
+use super::ResourceError;
+use super::catalog::{Catalog, Origin};
+use super::resource::{Call, Named, Prepare};
+use crate::two_phase::{Decision, TransactionId};
+use proofmark_core::NodeId;
+use std::collections::{BTreeMap, BTreeSet};
+use std::future::poll_fn;
+use std::io;
+use std::panic::{AssertUnwindSafe, catch_unwind};
+use std::sync::Arc;
+use std::task::Poll;
+use std::time::Duration;
+use tokio::task::JoinSet;
+use tokio::time::{Instant, timeout_at};
+
+/// The coordinator's view of one resource. It has at most one call for each transaction, and one listing.
+pub(super) struct Link {
+    node: NodeId,
+    pub(super) target: Named,
+    catalog: Arc<Catalog>,
+    timeout: Duration,
+    unfinished: BTreeMap<TransactionId, Unfinished>,
+    /// While a listing runs, the transactions that have been finished since it began. It may still show them.
+    finished_during_listing: Option<BTreeSet<TransactionId>>,
+    /// The round in which the last successful listing began.
+    pub(super) listed_round: Option<u64>,
+    /// The names in that listing that this coordinator must not finish.
+    pub(super) foreign: BTreeSet<String>,
+    /// Whether one of them belongs to another resource of this log.
+    pub(super) has_misplaced: bool,
+    /// Whether the last listing has failed. Only changes are logged.
+    is_absent: bool,
+}
+
+#[derive(Default)]
+struct Unfinished {
+    /// Whether the resource has said that it is prepared, by a vote or in a listing.
+    is_prepared: bool,
+    decision: Option<Decision>,
+    has_call: bool,
+}
+
+/// The result of a call to a resource.
+pub(super) enum Answer {
+    Vote { node: NodeId, transaction: TransactionId, result: Result<(), Failure> },
+    Finish { node: NodeId, transaction: TransactionId, decision: Decision, result: Result<(), Failure> },
+    Listing { node: NodeId, round: u64, result: Result<Vec<String>, Failure> },
+}
+
+/// A call that has not succeeded. It may still take effect.
+pub(super) struct Failure {
+    pub(super) cause: ResourceError,
+    pub(super) is_timeout: bool,
+}
+
+pub(super) type Calls = JoinSet<Answer>;
+
+impl Link {
+    pub(super) fn new(node: NodeId, target: Named, catalog: Arc<Catalog>, timeout: Duration) -> Self {
+        Self {
+            node,
+            target,
+            catalog,
+            timeout,
+            unfinished: BTreeMap::new(),
+            finished_during_listing: None,
+            listed_round: None,
+            foreign: BTreeSet::new(),
+            has_misplaced: false,
+            is_absent: false,
+        }
+    }
+
+    pub(super) fn prepare(&mut self, transaction: TransactionId, work: Prepare, deadline: Instant, calls: &mut Calls) {
+        self.unfinished.insert(transaction, Unfinished { has_call: true, ..Unfinished::default() });
+        let node = self.node;
+        let call = work(self.catalog.name(transaction, node));
+        calls.spawn(async move { Answer::Vote { node, transaction, result: guarded(call, deadline).await } });
+    }
+
+    /// Takes the result of a prepare. If the transaction was aborted meanwhile, the resource is told now.
+    pub(super) fn handle_vote(&mut self, transaction: TransactionId, is_yes: bool, calls: &mut Calls) {
+        let Some(unfinished) = self.unfinished.get_mut(&transaction) else { return };
+        unfinished.has_call = false;
+        unfinished.is_prepared |= is_yes;
+        if let Some(decision) = unfinished.decision {
+            self.finish(transaction, decision, calls);
+        }
+    }
+
+    /// Tells the resource an outcome, unless a call for the transaction is running.
+    pub(super) fn finish(&mut self, transaction: TransactionId, decision: Decision, calls: &mut Calls) {
+        if decision == Decision::Commit {
+            // After a restart, only the log knows of the transaction.
+            self.unfinished.entry(transaction).or_default().is_prepared = true;
+        }
+        let Some(unfinished) = self.unfinished.get_mut(&transaction) else { return };
+        unfinished.decision = Some(decision);
+        if unfinished.has_call {
+            return;
+        }
+        unfinished.has_call = true;
+
+        let node = self.node;
+        let resource = Arc::clone(&self.target.resource);
+        let name = self.catalog.name(transaction, node);
+        let call = match decision {
+            Decision::Commit => resource.commit(name),
+            Decision::Abort => resource.abort(name),
+        };
+        let deadline = Instant::now() + self.timeout;
+        calls.spawn(
+            async move { Answer::Finish { node, transaction, decision, result: guarded(call, deadline).await } },
+        );
+    }
+
+    /// Takes the result of a commit or an abort. After a failure, the core repeats it at the next listing.
+    pub(super) fn handle_finish(&mut self, transaction: TransactionId, result: &Result<(), Failure>) {
+        let Some(unfinished) = self.unfinished.get_mut(&transaction) else { return };
+        unfinished.has_call = false;
+        match result {
+            Ok(()) => {
+                self.unfinished.remove(&transaction);
+                if let Some(finished) = &mut self.finished_during_listing {
+                    finished.insert(transaction);
+                }
+            }
+            // Otherwise each transaction that fails because the resource is absent would take memory.
+            Err(_) if !unfinished.is_prepared => drop(self.unfinished.remove(&transaction)),
+            Err(_) if self.is_absent => {}
+            Err(Failure { cause, .. }) => {
+                let transaction = self.catalog.name(transaction, self.node);
+                tracing::warn!(resource = &*self.target.name, transaction, %cause, "cannot finish a transaction yet");
+            }
+        }
+    }
+
+    /// Asks the resource for its prepared transactions, unless a listing is running.
+    pub(super) fn list(&mut self, round: u64, calls: &mut Calls) {
+        if self.finished_during_listing.is_some() {
+            return;
+        }
+        self.finished_during_listing = Some(BTreeSet::new());
+
+        let node = self.node;
+        let call = Arc::clone(&self.target.resource).prepared();
+        let deadline = Instant::now() + self.timeout;
+        calls.spawn(async move { Answer::Listing { node, round, result: guarded(call, deadline).await } });
+    }
+
+    /// Takes the result of a listing, and returns this log's transactions in it if it has succeeded.
+    pub(super) fn handle_listing(
+        &mut self,
+        round: u64,
+        result: Result<Vec<String>, Failure>,
+    ) -> Option<Vec<TransactionId>> {
+        let finished = self.finished_during_listing.take().unwrap_or_default();
+        match (&result, self.is_absent) {
+            (Err(Failure { cause, .. }), false) => {
+                tracing::warn!(resource = &*self.target.name, %cause, "cannot list the prepared transactions");
+            }
+            (Ok(_), true) => tracing::info!(resource = &*self.target.name, "the resource has returned"),
+            _ => {}
+        }
+        self.is_absent = result.is_err();
+        let names = result.ok()?;
+        self.listed_round = Some(round);
+
+        let listed = &self.take_own(names) - &finished;
+        // A call that has failed may have taken effect nevertheless. The core remembers the commits that it still owes.
+        self.unfinished.retain(|transaction, unfinished| {
+            let is_waiting = unfinished.has_call || unfinished.decision.is_none();
+            is_waiting || listed.contains(transaction)
+        });
+        for &transaction in &listed {
+            self.unfinished.entry(transaction).or_default().is_prepared = true;
+        }
+        Some(listed.into_iter().collect())
+    }
+
+    /// Returns the transactions that the resource may hold.
+    pub(super) fn unfinished(&self) -> impl Iterator<Item = TransactionId> {
+        self.unfinished.keys().copied()
+    }
+
+    /// Returns the transactions that the resource has prepared, with the outcomes that it has been told.
+    pub(super) fn prepared(&self) -> impl Iterator<Item = (TransactionId, Option<Decision>)> {
+        let prepared = self.unfinished.iter().filter(|(_, unfinished)| unfinished.is_prepared);
+        prepared.map(|(&transaction, unfinished)| (transaction, unfinished.decision))
+    }
+
+    /// Returns the transactions that this log has issued to this resource, and remembers the foreign ones.
+    fn take_own(&mut self, names: Vec<String>) -> BTreeSet<TransactionId> {
+        let mut own = BTreeSet::new();
+        self.foreign.clear();
+        self.has_misplaced = false;
+        for name in names {
+            match self.catalog.origin(&name) {
+                Origin::ThisLog(transaction, node) if node == self.node => drop(own.insert(transaction)),
+                Origin::ThisLog(..) => {
+                    self.has_misplaced = true;
+                    self.foreign.insert(name);
+                }
+                Origin::OtherLog => drop(self.foreign.insert(name)),
+                Origin::OtherProgram => {}
+            }
+        }
+        own
+    }
+}
+
+/// Runs a call until its deadline, and turns a panic into an error.
+async fn guarded<T>(mut call: Call<T>, deadline: Instant) -> Result<T, Failure> {
+    let caught = poll_fn(|context| {
+        let panicked = |_| Poll::Ready(Err(io::Error::other("the resource has panicked").into()));
+        catch_unwind(AssertUnwindSafe(|| call.as_mut().poll(context))).unwrap_or_else(panicked)
+    });
+    match timeout_at(deadline, caught).await {
+        Ok(result) => result.map_err(|cause| Failure { cause, is_timeout: false }),
+        Err(_) => Err(Failure { cause: timed_out(), is_timeout: true }),
+    }
+}
+
+pub(super) fn timed_out() -> ResourceError {
+    io::Error::from(io::ErrorKind::TimedOut).into()
+}
