@@ -55,6 +55,8 @@ enum Contender {
     Unsharded,
     /// Two servers without replicas, for transfers only
     Postgresql,
+    /// The same servers with our coordinator of two-phase commit, which logs its decisions
+    Coordinator,
 }
 
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, ValueEnum)]
@@ -101,18 +103,25 @@ pub fn run(options: &Options) -> Result<()> {
     let has_idle = cases.pop_if(|case| *case == Case::Idle).is_some();
     let mut turns = options.timed.runs.turns(&options.only);
     let programs = options.postgresql.clone().or_else(postgres::find);
-    if programs.is_none() && turns.contains(&Contender::Postgresql) {
+    if programs.is_none() && turns.iter().any(|turn| turn.needs_postgres()) {
         Skipped::new("shards", "PostgreSQL is left out; on Debian, install postgresql, or pass --postgresql").print();
     }
-    turns.retain(|turn| *turn != Contender::Postgresql || cases.iter().any(|case| case.is_transfer()));
+    turns.retain(|turn| !turn.needs_postgres() || cases.iter().any(|case| case.is_transfer()));
     let mut suite = Suite { options, cases, results: BTreeMap::new(), idle: BTreeMap::new() };
     for contender in turns {
         let turn = async {
             match (contender, &programs) {
-                (Contender::Postgresql, None) => Ok(()),
+                (Contender::Postgresql | Contender::Coordinator, None) => Ok(()),
                 (Contender::Postgresql, Some(programs)) => {
                     let servers = postgres::Servers::start(programs, &options.setup.scratch)?;
                     suite.transfer(contender, None, servers.connect(TRANSFER_CLIENTS).await?, |_| true).await
+                }
+                (Contender::Coordinator, Some(programs)) => {
+                    let servers = postgres::Servers::start(programs, &options.setup.scratch)?;
+                    let directory = options.setup.scratch.create()?;
+                    let bank = servers.coordinate(directory.path(), TRANSFER_CLIENTS).await?;
+                    suite.transfer(contender, None, vec![bank.clone(); TRANSFER_CLIENTS.into()], |_| true).await?;
+                    bank.close().await
                 }
                 _ => suite.turn_of_store(contender, has_idle).await,
             }
@@ -121,6 +130,12 @@ pub fn run(options: &Options) -> Result<()> {
     }
     suite.print();
     Ok(())
+}
+
+impl Contender {
+    fn needs_postgres(self) -> bool {
+        matches!(self, Self::Postgresql | Self::Coordinator)
+    }
 }
 
 impl Case {
@@ -254,6 +269,11 @@ impl Suite<'_> {
             if !syncs.is_empty() {
                 measurement("syncs per node and operation", syncs.clone()).print();
                 measurement("processor microseconds per operation", processor.clone()).print();
+            }
+            let unlogged = self.results.get(&(case, clients, Contender::Postgresql));
+            if let Some(unlogged) = unlogged.filter(|_| contender == Contender::Coordinator) {
+                let rates = samples.iter().zip(&unlogged.samples).map(|(run, other)| run.rate / other.rate).collect();
+                measurement("rate relative to the client without a log", rates).better(Better::Higher).print();
             }
             if let Some(puts) = self.results.get(&(Case::Put, clients, contender)).filter(|_| case.is_transfer()) {
                 let rounds = || samples.iter().zip(&puts.samples);

@@ -1,11 +1,15 @@
 //! Two Postgres servers with default durability and without replicas. One has the even accounts, and one the odd ones.
 //!
-//! The client coordinates two-phase commit. It does not log its decision, as a real coordinator would have to.
+//! The client coordinates two-phase commit. It does not log its decision, as a real coordinator would have to. The
+//! module `logged` has ours, which does.
+
+mod logged;
 
 use super::bank::{ACCOUNTS, Bank, Change, OPENING_BALANCE};
 use anyhow::{Context, Result, ensure};
 use proofmark_measurement::options::Scratch;
 use proofmark_test_support::reserve_ports;
+use std::fmt::Display;
 use std::fs::{self, Permissions};
 use std::os::unix::fs::{MetadataExt, PermissionsExt, chown};
 use std::os::unix::process::CommandExt;
@@ -52,7 +56,10 @@ impl Servers {
     pub async fn connect(&self, clients: u16) -> Result<Vec<Coordinator>> {
         let ([even, odd], mut coordinators) = (&self.0, Vec::new());
         for id in 0..clients {
-            coordinators.push(Coordinator { connections: Arc::new([even.connect().await?, odd.connect().await?]), id });
+            coordinators.push(Coordinator {
+                connections: Arc::new([connect(&even.config()).await?, connect(&odd.config()).await?]),
+                id,
+            });
         }
         Ok(coordinators)
     }
@@ -92,13 +99,10 @@ impl Server {
         Ok(())
     }
 
-    async fn connect(&self) -> Result<Client> {
+    fn config(&self) -> Config {
         let mut config = Config::new();
         config.host("127.0.0.1").port(self.port).user("bench").password(&self.password).dbname("postgres");
-        let (client, connection) = config.connect(NoTls).await?;
-        tokio::spawn(connection);
-        client.batch_execute(SETUP).await?;
-        Ok(client)
+        config
     }
 }
 
@@ -109,11 +113,8 @@ impl Drop for Server {
 }
 
 impl Coordinator {
-    /// Executes a statement and prepares its transaction, in one round trip. Returns whether it has changed a row.
     async fn prepare(&self, account: u16, statement: String) -> Result<bool> {
-        let query = format!("BEGIN; EXECUTE {statement}; PREPARE TRANSACTION '{}'", self.id);
-        let results = self.connections[usize::from(account % 2)].simple_query(&query).await?;
-        Ok(matches!(results[..], [_, SimpleQueryMessage::CommandComplete(1), _]))
+        prepare(&self.connections[usize::from(account % 2)], &statement, self.id).await
     }
 
     /// Ends both prepared transactions at once.
@@ -159,6 +160,20 @@ impl Bank for Coordinator {
         accounts.sort_unstable();
         Ok(accounts.into_iter().map(|(_, balance)| balance).collect())
     }
+}
+
+async fn connect(config: &Config) -> Result<Client> {
+    let (client, connection) = config.connect(NoTls).await?;
+    tokio::spawn(connection);
+    client.batch_execute(SETUP).await?;
+    Ok(client)
+}
+
+/// Executes a statement and prepares its transaction, in one round trip. Returns whether it has changed a row.
+async fn prepare(client: &Client, statement: &str, transaction: impl Display) -> Result<bool> {
+    let query = format!("BEGIN; EXECUTE {statement}; PREPARE TRANSACTION '{transaction}'");
+    let results = client.simple_query(&query).await?;
+    Ok(matches!(results[..], [_, SimpleQueryMessage::CommandComplete(1), _]))
 }
 
 /// The free space lets an update stay in its page, and leave the index alone.
