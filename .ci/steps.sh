@@ -209,6 +209,11 @@ test_recorders() {
     in_workspace recorders test --workspace "$@"
 }
 
+# The example of two-phase commit starts PostgreSQL.
+test_transfers() {
+    in_workspace benches test -p transfers "$@"
+}
+
 # The features of openraft change it for the whole build, so clippy runs with none and with all of them.
 lint_recorders() {
     step "format of the recorders" in_workspace recorders fmt --all --check

@@ -322,6 +322,7 @@ const RULE: &[Row] = &[
         stateright: true,
     },
     Row { name: "proofmark-measurement", ours: &[], stateright: false },
+    Row { name: "transfers", ours: &["proofmark-impl"], stateright: false },
     // Another workspace of its own, with the libraries that it records.
     Row {
         name: "proofmark-raft-runs",
@@ -357,6 +358,7 @@ const ALONE: &[(&str, &str)] = &[
     ("proofmark-plain-benches", "benches"),
     ("proofmark-bench-runner", "benches"),
     ("proofmark-measurement", "benches"),
+    ("transfers", "benches"),
     ("proofmark-raft-runs", "recorders"),
     ("proofmark-raft-rs", "recorders"),
     ("proofmark-openraft", "recorders"),

@@ -1,0 +1,75 @@
+//! Moves money between the accounts of two Postgres databases. The program and each server may be killed at any time.
+
+mod database;
+
+use database::{ACCOUNTS, Change, Database};
+use proofmark_impl::coordinator::{Coordinator, Error, Options, Participant, ResourceError, Resources};
+use std::process::ExitCode;
+use std::time::Duration;
+use tokio::task::JoinSet;
+
+#[tokio::main(flavor = "current_thread")]
+async fn main() -> ExitCode {
+    match run().await {
+        Ok(()) => ExitCode::SUCCESS,
+        Err(error) => {
+            eprintln!("error: {error}");
+            ExitCode::FAILURE
+        }
+    }
+}
+
+async fn run() -> Result<(), ResourceError> {
+    let arguments: Vec<_> = std::env::args().skip(1).collect();
+    let [directory, first, second, transfers] = &arguments[..] else { return Err(USAGE.into()) };
+    let transfers: usize = transfers.parse().map_err(|_| USAGE)?;
+
+    // Each resource has the name of its database, so a mix-up of the addresses cannot give that name to other data.
+    let mut resources = Resources::new();
+    let first = Database::open(first).await?;
+    let second = Database::open(second).await?;
+    let banks = [first, second].map(|database| resources.add(&database.name(), database));
+
+    let coordinator = Coordinator::open(directory, &resources, Options::default()).await?;
+    coordinator.resolve().await?;
+
+    let mut clients = JoinSet::new();
+    for client in 0..CLIENTS {
+        let count = (client..transfers).step_by(CLIENTS).len();
+        clients.spawn(make_transfers(coordinator.clone(), banks.clone(), count));
+    }
+    while let Some(result) = clients.join_next().await {
+        result??;
+    }
+
+    coordinator.resolve().await?;
+    println!("total {}", banks[0].resource().total().await? + banks[1].resource().total().await?);
+    Ok(coordinator.close().await?)
+}
+
+async fn make_transfers(
+    coordinator: Coordinator,
+    banks: [Participant<Database>; 2],
+    count: usize,
+) -> Result<(), Error> {
+    for _ in 0..count {
+        let transfer = fastrand::i64(0..);
+        let amount = fastrand::i64(-100..=100);
+        let change = |amount| Change { transfer, account: fastrand::i32(0..ACCOUNTS), amount };
+
+        // All clients lock a row of the first bank before one of the second, so they cannot deadlock.
+        match coordinator.commit_in_order([banks[0].branch(change(-amount)), banks[1].branch(change(amount))]).await {
+            Ok(_) => println!("committed {transfer}"),
+            Err(error @ Error::Aborted { .. }) => {
+                println!("aborted {transfer}: {error}");
+                tokio::time::sleep(PAUSE_AFTER_ABORT).await;
+            }
+            Err(error) => return Err(error),
+        }
+    }
+    Ok(())
+}
+
+const USAGE: &str = "usage: bank DIRECTORY DATABASE_URL DATABASE_URL NUMBER_OF_TRANSFERS";
+const CLIENTS: usize = 8;
+const PAUSE_AFTER_ABORT: Duration = Duration::from_millis(100);

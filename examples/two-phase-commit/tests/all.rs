@@ -1,0 +1,7 @@
+//! Runs both programs.
+
+#![cfg(unix)]
+
+mod bank;
+mod memory;
+mod server;

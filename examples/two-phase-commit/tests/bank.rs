@@ -1,0 +1,126 @@
+//! Kills the bank's coordinator and its servers while it makes transfers.
+
+use crate::server::{Server, find_programs};
+use proofmark_test_support::{Process, is_deep, report_missing, wait_until};
+use std::collections::BTreeSet;
+use std::process::Command;
+use std::thread;
+use std::time::Duration;
+use tempfile::TempDir;
+
+#[test]
+fn transfers_are_atomic_when_the_coordinator_and_the_servers_are_killed() {
+    let Some(programs) = find_programs() else { return report_missing("PostgreSQL") };
+    let servers = thread::scope(|scope| {
+        let west = scope.spawn(|| Server::create(&programs, "west"));
+        [Server::create(&programs, "east"), west.join().unwrap()]
+    });
+    let mut bank = Bank { servers, directory: TempDir::new().unwrap(), output: String::new() };
+
+    for _ in 0..if is_deep() { 50 } else { 1 } {
+        until_hit("a transfer that one server had committed and the other had not", || bank.kill_coordinator());
+        let mut program = bank.start_transfers();
+        for server in &bank.servers {
+            until_hit("a prepared transaction", || crash_server(server, &program));
+        }
+        bank.assert_directory_is_locked();
+        bank.kill(&mut program);
+        bank.audit();
+    }
+}
+
+struct Bank {
+    servers: [Server; 2],
+    directory: TempDir,
+    /// The output of the runs that were killed.
+    output: String,
+}
+
+impl Bank {
+    /// Starts the program with the servers in a random order.
+    fn start(&self, transfers: u32) -> Process {
+        let mut urls = self.servers.each_ref().map(Server::url);
+        fastrand::shuffle(&mut urls);
+        let mut command = Command::new(env!("CARGO_BIN_EXE_bank"));
+        Process::start(command.arg("decisions").args(urls).arg(transfers.to_string()), self.directory.path())
+    }
+
+    fn start_transfers(&self) -> Process {
+        let program = self.start(u32::MAX);
+        wait_for_commits(&program);
+        program
+    }
+
+    fn kill(&mut self, program: &mut Process) {
+        assert_eq!(program.status(), None, "the program has ended by itself");
+        program.kill();
+        self.output += &program.output();
+    }
+
+    /// Returns whether the kill has left a transfer that only the log of decisions can finish correctly.
+    fn kill_coordinator(&mut self) -> bool {
+        let mut program = self.start_transfers();
+        // Otherwise most kills would come at the same point of a transfer.
+        thread::sleep(Duration::from_micros(fastrand::u64(..10_000)));
+        self.kill(&mut program);
+        let [east, west] = self.servers.each_ref().map(transfers);
+        east != west
+    }
+
+    fn assert_directory_is_locked(&self) {
+        let mut second = self.start(0);
+        assert!(!second.wait().success());
+        assert!(second.output().contains("is in use"), "{}", second.output());
+    }
+
+    /// Lets the program recover, and compares the servers with each other and with all that it has reported.
+    fn audit(&self) {
+        assert_eq!(self.start(0).finish(), format!("total {TOTAL}\n"));
+        let balances = self.servers.iter().flat_map(|server| server.query("SELECT balance FROM accounts"));
+        assert_eq!(balances.sum::<i64>(), TOTAL);
+        for server in &self.servers {
+            assert_eq!(server.query("SELECT count(*) FROM pg_prepared_xacts"), [0]);
+        }
+
+        let [east, west] = self.servers.each_ref().map(transfers);
+        assert_eq!(&east ^ &west, BTreeSet::new(), "these transfers are at only one server");
+        assert_eq!(&self.reported("committed ") - &east, BTreeSet::new(), "these commits are lost");
+        assert_eq!(&self.reported("aborted ") & &east, BTreeSet::new(), "these aborted transfers have committed");
+    }
+
+    fn reported(&self, outcome: &str) -> BTreeSet<i64> {
+        let lines = self.output.lines().filter_map(|line| line.strip_prefix(outcome));
+        lines.map(|rest| rest.split(':').next().unwrap().parse().unwrap()).collect()
+    }
+}
+
+/// Crashes and restarts a server, and waits until the running coordinator has finished what that had prepared. Returns
+/// whether there was anything.
+fn crash_server(server: &Server, program: &Process) -> bool {
+    let recovered_before = server.recovered_transactions();
+    server.crash();
+    server.start();
+    let old = "SELECT count(*) FROM pg_prepared_xacts WHERE prepared < pg_postmaster_start_time()";
+    wait_until("the end of the recovered transactions", || server.query(old) == [0]);
+    wait_for_commits(program);
+    server.recovered_transactions() > recovered_before
+}
+
+/// Repeats a fault until it has hit the moment that it is meant to test.
+fn until_hit(moment: &str, mut fault: impl FnMut() -> bool) {
+    assert!((0..MAX_ATTEMPTS).any(|_| fault()), "no kill has left {moment}");
+}
+
+fn wait_for_commits(program: &Process) {
+    let commits = || program.output().lines().filter(|line| line.starts_with("committed")).count();
+    let before = commits();
+    wait_until("more transfers", || commits() >= before + 20);
+}
+
+fn transfers(server: &Server) -> BTreeSet<i64> {
+    server.query("SELECT id FROM transfers").into_iter().collect()
+}
+
+/// Two servers have 100 accounts with 1,000 each.
+const TOTAL: i64 = 200_000;
+const MAX_ATTEMPTS: usize = 200;
