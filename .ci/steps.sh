@@ -204,6 +204,11 @@ in_workspace() {
     CARGO_TARGET_DIR="$PWD/target/others" cargo "$command" --manifest-path "$workspace/Cargo.toml" "$@"
 }
 
+# The example of two-phase commit starts PostgreSQL.
+test_transfers() {
+    in_workspace benches test -p transfers "$@"
+}
+
 # The features of openraft change it for the whole build, so clippy runs with none and with all of them.
 lint_recorders() {
     step "format of the recorders" in_workspace recorders fmt --all --check
