@@ -258,18 +258,33 @@ impl Driver {
             link(&mut self.links, from).list(self.round, &mut self.calls);
         }
 
-        let is_in_place = |link: &Link| link.listed_round.is_some() && !link.has_misplaced;
-        let held = self.held_acknowledgements.take_if(|_| self.links.values().all(is_in_place));
-        for (transaction, from) in held.into_iter().flatten() {
-            self.acknowledge(transaction, from);
+        if self.has_misplaced() {
+            // These may be from the wrong resource. The core repeats the commits.
+            if let Some(held) = &mut self.held_acknowledgements {
+                held.clear();
+            }
+        } else if self.links.values().all(|link| link.listed_round.is_some()) {
+            for (transaction, from) in self.held_acknowledgements.take().into_iter().flatten() {
+                self.acknowledge(transaction, from);
+            }
         }
     }
 
     fn acknowledge(&mut self, transaction: TransactionId, from: NodeId) {
-        match &mut self.held_acknowledgements {
-            Some(held) if transaction.incarnation < self.next.incarnation => drop(held.insert((transaction, from))),
-            _ => self.step(Input::Receive { from, message: Message::Committed { transaction } }),
+        if self.held_acknowledgements.is_none() || transaction.incarnation == self.next.incarnation {
+            self.step(Input::Receive { from, message: Message::Committed { transaction } });
+        } else if !self.has_misplaced()
+            && let Some(held) = &mut self.held_acknowledgements
+        {
+            held.insert((transaction, from));
         }
+    }
+
+    /// Returns whether a resource lists another one's transaction from an earlier run. Those of this run prove nothing,
+    /// since two resources may share a server.
+    fn has_misplaced(&self) -> bool {
+        let mut misplaced = self.links.values().filter_map(|link| link.oldest_misplaced);
+        misplaced.any(|transaction| transaction.incarnation < self.next.incarnation)
     }
 
     fn in_doubt(&self) -> Vec<InDoubt> {

@@ -28,8 +28,8 @@ pub(super) struct Link {
     pub(super) listed_round: Option<u64>,
     /// The names in that listing that this coordinator must not finish.
     pub(super) foreign: BTreeSet<String>,
-    /// Whether one of them belongs to another resource of this log.
-    pub(super) has_misplaced: bool,
+    /// The oldest of them that belongs to another resource of this log.
+    pub(super) oldest_misplaced: Option<TransactionId>,
     /// Whether the last listing has failed. Only changes are logged.
     is_absent: bool,
 }
@@ -68,7 +68,7 @@ impl Link {
             finished_during_listing: None,
             listed_round: None,
             foreign: BTreeSet::new(),
-            has_misplaced: false,
+            oldest_misplaced: None,
             is_absent: false,
         }
     }
@@ -195,12 +195,12 @@ impl Link {
     fn take_own(&mut self, names: Vec<String>) -> BTreeSet<TransactionId> {
         let mut own = BTreeSet::new();
         self.foreign.clear();
-        self.has_misplaced = false;
+        self.oldest_misplaced = None;
         for name in names {
             match self.catalog.origin(&name) {
                 Origin::ThisLog(transaction, node) if node == self.node => drop(own.insert(transaction)),
-                Origin::ThisLog(..) => {
-                    self.has_misplaced = true;
+                Origin::ThisLog(transaction, _) => {
+                    self.oldest_misplaced = Some(self.oldest_misplaced.map_or(transaction, |it| it.min(transaction)));
                     self.foreign.insert(name);
                 }
                 Origin::OtherLog => drop(self.foreign.insert(name)),
