@@ -12,7 +12,7 @@ fn a_large_entry_causes_no_election() {
     for protocol in PROTOCOLS {
         run(
             protocol,
-            |options| options.election_timeout = SECOND,
+            |_| {},
             async |store, links| {
                 let client = settled(&store).await;
                 let before = terms(&client).await;
