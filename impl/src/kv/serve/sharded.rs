@@ -7,7 +7,7 @@ use crate::kv::{Entry, Protocol};
 use crate::raft::Raft;
 
 pub(super) async fn run(prepared: Prepared) -> Result<(), ServeError> {
-    run_service::<shards::Node>(prepared, config, shards::restore, None, None).await
+    Box::pin(run_service::<shards::Node>(prepared, config, shards::restore, None, None)).await
 }
 
 /// Returns the number of shards in the name of a protocol.
