@@ -1,8 +1,8 @@
 //! The servers of a run. Each runs `kv::serve` on the log's simulated disk, which gets the plan's faults of disks.
 
-use crate::durability::Acknowledgements;
-use crate::pick;
+use crate::durability::{Acknowledgements, DURABLE};
 use crate::relay::Relay;
+use crate::{EVIDENCE, pick};
 use proofmark_core::NodeId;
 use proofmark_impl::Planted;
 use proofmark_impl::drive;
@@ -61,6 +61,10 @@ pub(crate) fn add(cluster: &mut Cluster, protocol: Protocol, (planted, in_store)
         let mut node =
             Node { name: name(id), options: options.clone(), disk, started: Cell::default(), relay: Rc::default() };
         node.options.id = id;
+        if !is_alone && EVIDENCE.get() == Some(DURABLE) {
+            // The last node gets snapshots from the others. A checkpoint of its own would hide that one is not written.
+            node.options.driver.checkpoint_bytes = if id.0 == count { 1 << 20 } else { 1 << 10 };
+        }
         node.options.raft_observer = Some(Arc::new(Acknowledgements::default()));
         relays.push(Rc::clone(&node.relay));
         cluster.server(name(id), async move || node.run().await);
