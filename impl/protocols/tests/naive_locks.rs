@@ -68,7 +68,9 @@ fn run(policy: Policy, seed: u64, extremes: &mut Extremes) {
 
     for step in 0..400 {
         let client = &mut clients[random.usize(..owners)];
-        let (owner, key, mode) = (client.id, random.u8(..keys), *random.choice(&modes).unwrap());
+        let owner = client.id;
+        let key = random.u8(..keys);
+        let mode = *random.choice(&modes).unwrap();
         let context = format_args!("{policy:?}, seed {seed}, step {step}, {owner:?}");
         if client.request.is_some() {
             let cancels = random.u8(..6) == 0;

@@ -34,7 +34,7 @@ pub(super) enum Origin {
     ThisLog(TransactionId, NodeId),
     /// Another log has issued it, or a run that this log does not know.
     OtherLog,
-    /// It is not the name of any log.
+    /// The name does not have the form that coordinators give.
     OtherProgram,
 }
 
@@ -110,7 +110,7 @@ mod tests {
         catalog
     }
 
-    /// That is the limit of XA for the ID of a transaction.
+    /// XA allows at most 64 bytes for the ID of a transaction.
     #[test]
     fn the_longest_name_has_64_bytes() {
         let catalog = started(u64::MAX, u64::MAX);

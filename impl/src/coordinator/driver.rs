@@ -70,7 +70,9 @@ impl Driver {
     ) -> Result<Self, OpenError> {
         let names: Vec<_> = resources.all.iter().map(|named| Arc::clone(&named.name)).collect();
         let job = {
-            let (directory, names, options) = (directory.to_owned(), names.clone(), options.clone());
+            let directory = directory.to_owned();
+            let names = names.clone();
+            let options = options.clone();
             spawn_blocking(move || DecisionLog::start(&directory, &names, &options))
         };
         let started = match job.await.map_err(tokio::task::JoinError::try_into_panic) {

@@ -20,7 +20,7 @@ pub trait Resource: Send + Sync + 'static {
 
     /// Does the work without showing it, and promises that it can be committed, even after a crash of the resource.
     ///
-    /// It is called once for each transaction. An error aborts the transaction.
+    /// The coordinator calls this once for each transaction. An error aborts the transaction.
     fn prepare(&self, transaction: &str, work: Self::Work) -> impl Future<Output = Result<(), ResourceError>> + Send;
 
     /// Commits a prepared transaction durably. It is repeated until it succeeds, and may be repeated after that, so it

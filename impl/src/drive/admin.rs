@@ -27,13 +27,13 @@ pub struct NodeStatus {
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 #[non_exhaustive]
 pub enum NodeRole {
-    /// It leads.
+    /// The leader.
     Leader,
-    /// It votes, and follows a leader or takes part in an election.
+    /// A voter that follows a leader or takes part in an election.
     Follower,
-    /// It only gets the log.
+    /// A member that only gets the log.
     Learner,
-    /// It has not joined yet, or knows that it was removed.
+    /// A node that has not joined yet, or knows that it was removed.
     NonMember,
 }
 

@@ -1,8 +1,8 @@
 //! A shell that keeps the fence closed if `fence` is killed and its command has closed the inherited descriptor.
 //!
-//! It has a session of its own, since a command under `sudo` survives when `lock` kills all that is left in the session
-//! of `fence`. Only unsafe code could call `setsid` between `fork` and `exec`, so it begins as a process of this
-//! program. It needs Linux's `/proc`, and does not exist elsewhere.
+//! The watchdog has a session of its own, since a command under `sudo` survives when `lock` kills all that is left in
+//! the session of `fence`. Only unsafe code could call `setsid` between `fork` and `exec`, so it begins as a process of
+//! this program. It needs Linux's `/proc`, and does not exist elsewhere.
 
 use crate::signals::{THIS_PROGRAM, shell};
 use std::io::{self, Write};

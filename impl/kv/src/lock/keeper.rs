@@ -1,8 +1,8 @@
 //! On Linux, a second process of this program is the parent of the command: the *keeper*.
 //!
-//! It is a subreaper (`PR_SET_CHILD_SUBREAPER`), so orphans of the command become its children, and its descendants are
-//! exactly the processes that the command has started. `lock` cannot play that part itself. It may have inherited
-//! unrelated children through `exec`, and the orphans must still be found after it is killed.
+//! The keeper is a subreaper (`PR_SET_CHILD_SUBREAPER`), so orphans of the command become its children, and its
+//! descendants are exactly the processes that the command has started. `lock` cannot play that part itself. It may have
+//! inherited unrelated children through `exec`, and the orphans must still be found after it is killed.
 //!
 //! The keeper writes integers to a pipe: the command's ID or a negated error number, and then each wait status of the
 //! command. After each status it sends `SIGCHLD`, so `lock` waits for it as for a child of its own.

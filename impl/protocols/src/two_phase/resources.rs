@@ -1,7 +1,7 @@
 //! Two-phase commit across resources that never ask, such as databases with `PREPARE TRANSACTION`.
 //!
 //! A [`ResourceCoordinator`] decides by the rules of [`Coordinator`](super::Coordinator), and writes the same records.
-//! It differs in how participants learn the outcome. A resource only answers calls, so the coordinator lists what each
+//! Participants learn the outcome in another way. A resource only answers calls, so the coordinator lists what each
 //! has prepared, at its start and then periodically, as with `xa_recover` in X/Open XA. It commits the transactions
 //! that it has a record of, leaves those that still collect votes or belong to another coordinator, and aborts the
 //! rest.

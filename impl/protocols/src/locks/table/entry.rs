@@ -303,7 +303,9 @@ impl<W> Entry<W> {
 impl<W> Entry<W> {
     /// Returns an entry without holders or waiters.
     pub fn unused() -> Self {
-        let (holdings, waiters, granted) = (Holdings::default(), Queue::new(), Modes::default());
+        let holdings = Holdings::default();
+        let waiters = Queue::new();
+        let granted = Modes::default();
         Entry::Crowd(Box::new(Crowd { holdings, waiters, generation: 0, granted, eventual: false, woken: None }))
     }
 

@@ -444,7 +444,7 @@ impl Held {
         }
     }
 
-    /// It is separate from [`Self::is_in`] to keep the inlined path short.
+    /// The part of [`Self::is_in`] for a crowd, which is separate to keep the inlined path short.
     #[inline(never)]
     fn is_in_crowd(&self, crowd: &Crowd<Arc<Waiter>>) -> bool {
         crowd.holdings.get(self.owner).is_some_and(|holding| holding.sequencer == self.sequencer)
