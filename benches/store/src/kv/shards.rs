@@ -270,12 +270,15 @@ impl Suite<'_> {
                 measurement("syncs per node and operation", syncs.clone()).print();
                 measurement("processor microseconds per operation", processor.clone()).print();
             }
-            let unlogged = self.results.get(&(case, clients, Contender::Postgresql));
-            if let Some(unlogged) = unlogged.filter(|_| contender == Contender::Coordinator) {
+            if contender == Contender::Coordinator
+                && let Some(unlogged) = self.results.get(&(case, clients, Contender::Postgresql))
+            {
                 let rates = samples.iter().zip(&unlogged.samples).map(|(run, other)| run.rate / other.rate).collect();
                 measurement("rate relative to the client without a log", rates).better(Better::Higher).print();
             }
-            if let Some(puts) = self.results.get(&(Case::Put, clients, contender)).filter(|_| case.is_transfer()) {
+            if case.is_transfer()
+                && let Some(puts) = self.results.get(&(Case::Put, clients, contender))
+            {
                 let rounds = || samples.iter().zip(&puts.samples);
                 measurement("p50 in puts", rounds().map(|(run, put)| run.p50 / put.p50).collect()).print();
                 let rates = rounds().map(|(run, put)| run.rate / put.rate).collect();
