@@ -152,6 +152,10 @@ impl Driver {
                     self.handle_command(command.unwrap_or(Command::Close));
                 }
             }
+            // The votes that have already arrived share the next sync. This ends, since it begins no transaction.
+            while let Some(answer) = self.calls.try_join_next() {
+                self.handle_answer(answer?);
+            }
             self.write_batch(false);
             self.answer_resolvers();
         }
