@@ -288,7 +288,7 @@ impl<W> Entry<W> {
     pub(super) fn crowd(&mut self) -> &mut Crowd<W> {
         if let Entry::Sole(holding) = *self {
             let (generation, granted) = (holding.sequencer, Modes::of(holding.mode));
-            let (holdings, waiters) = (Holdings::of(vec![holding]), Queue::new());
+            let (holdings, waiters) = (Holdings::of(holding), Queue::new());
             *self =
                 Entry::Crowd(Box::new(Crowd { holdings, waiters, generation, granted, eventual: false, woken: None }));
         }

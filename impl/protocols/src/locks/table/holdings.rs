@@ -50,7 +50,11 @@ struct Ranked {
 }
 
 impl Holdings {
-    pub(super) fn of(list: Vec<Holding>) -> Self {
+    /// Returns one holding, with room for a few more, so that a second holder needs no further allocation.
+    #[inline]
+    pub(super) fn of(holding: Holding) -> Self {
+        let mut list = Vec::with_capacity(FIRST_CAPACITY);
+        list.push(holding);
         Self { list, index: None, changes: None }
     }
 
@@ -62,10 +66,11 @@ impl Holdings {
         }
     }
 
+    #[inline]
     pub(super) fn len(&self) -> usize {
         match &self.index {
             None => self.list.len(),
-            Some(index) => index.by_mode.iter().map(BTreeMap::len).sum(),
+            Some(index) => index.len(),
         }
     }
 
@@ -87,25 +92,30 @@ impl Holdings {
     }
 
     /// Returns the holding, if there is exactly one.
+    #[inline]
     pub(super) fn only(&self) -> Option<&Holding> {
-        if self.len() == 1 { self.in_modes(|_| true).next() } else { None }
+        match &self.index {
+            _ if self.len() != 1 => None,
+            None => self.list.first(),
+            Some(index) => index.first(),
+        }
     }
 
     /// Returns whether another than `owner` holds the key.
+    #[inline]
     pub(super) fn has_other_than(&self, owner: OwnerId) -> bool {
         match &self.index {
             None => self.list.iter().any(|holding| holding.owner != owner),
-            Some(index) => index.by_mode.iter().any(|holders| has_other_than(holders, owner)),
+            Some(index) => index.has_other_than(owner),
         }
     }
 
     /// Returns whether `mode` is compatible with what all but `owner` hold.
+    #[inline]
     pub(super) fn admit(&self, owner: OwnerId, mode: Mode) -> bool {
         match &self.index {
             None => self.list.iter().all(|held| held.owner == owner || held.mode.is_compatible_with(mode)),
-            Some(index) => Mode::ALL
-                .into_iter()
-                .all(|held| held.is_compatible_with(mode) || !has_other_than(&index.by_mode[held as usize], owner)),
+            Some(index) => index.admits(owner, mode),
         }
     }
 
@@ -145,6 +155,7 @@ impl Holdings {
     }
 
     /// Adds a holding at the end, or in place of the one that its owner has.
+    #[inline]
     pub(super) fn insert(&mut self, holding: Holding) {
         let is_new = if let Some(index) = &mut self.index {
             index.insert(holding)
@@ -161,6 +172,7 @@ impl Holdings {
     }
 
     /// Removes an owner's holding, and returns whether it had one.
+    #[inline]
     pub(super) fn remove(&mut self, owner: OwnerId) -> bool {
         let had_one = if let Some(index) = &mut self.index {
             index.remove(owner).is_some()
@@ -183,6 +195,7 @@ impl Holdings {
     }
 
     /// Returns the changes since the last call.
+    #[inline]
     pub(super) fn take_changes(&mut self) -> Vec<Change> {
         self.changes.as_mut().map(mem::take).unwrap_or_default()
     }
@@ -206,6 +219,23 @@ impl Holdings {
 }
 
 impl Index {
+    fn len(&self) -> usize {
+        self.by_mode.iter().map(BTreeMap::len).sum()
+    }
+
+    fn first(&self) -> Option<&Holding> {
+        self.in_modes(|_| true).next().map(|ranked| &ranked.holding)
+    }
+
+    fn has_other_than(&self, owner: OwnerId) -> bool {
+        self.by_mode.iter().any(|holders| has_other_than(holders, owner))
+    }
+
+    fn admits(&self, owner: OwnerId, mode: Mode) -> bool {
+        let admits = |held: Mode| held.is_compatible_with(mode) || !has_other_than(&self.by_mode[held as usize], owner);
+        Mode::ALL.into_iter().all(admits)
+    }
+
     fn get(&self, owner: OwnerId) -> Option<&Ranked> {
         self.by_mode.iter().find_map(|holders| holders.get(&owner))
     }
@@ -282,7 +312,7 @@ impl Serialize for Holdings {
 
 impl<'de> Deserialize<'de> for Holdings {
     fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
-        Vec::deserialize(deserializer).map(Self::of)
+        Ok(Self { list: Vec::deserialize(deserializer)?, index: None, changes: None })
     }
 }
 
@@ -299,3 +329,6 @@ fn check(holdings: &[Holding], generation: u64) {
         }
     }
 }
+
+/// The capacity to which a vector of one holding would grow at its next push.
+const FIRST_CAPACITY: usize = 4;
