@@ -5,7 +5,8 @@ use proofmark_protocols::locks::table::{Config, Fairness, LockTable, Mode, Owner
 use std::collections::BTreeMap;
 use std::future::Future;
 use std::hash::{Hash, RandomState};
-use std::pin::pin;
+use std::mem::ManuallyDrop;
+use std::pin::{Pin, pin};
 use std::sync::atomic::{AtomicU64, AtomicUsize, Ordering};
 use std::sync::{Arc, Mutex};
 use std::task::{Context, Poll, Wake, Waker};
@@ -253,6 +254,23 @@ fn of_two_that_upgrade_the_younger_is_refused() {
     drop(theirs);
     assert_eq!(counter.woken(), 1);
     assert!(matches!(upgrade.as_mut().poll(&mut context), Poll::Ready(Ok(()))));
+}
+
+/// The forgotten request stays in the queue of a crowded key, but its owner no longer waits for it.
+#[test]
+fn a_forgotten_upgrade_of_a_dropped_owner_closes_no_cycle() {
+    let table = LockTable::new();
+    let _idle = table.acquire("k", Mode::S);
+    let mut old = table.owner();
+    let mut young = table.owner();
+    let mut mine = old.acquire("k", Mode::S).unwrap();
+    let mut theirs = young.acquire("k", Mode::S).unwrap();
+    let mut upgrade = ManuallyDrop::new(old.upgrade_async(&mut mine, Mode::X));
+    assert!(Pin::new(&mut *upgrade).poll(&mut Context::from_waker(Waker::noop())).is_pending());
+    drop(old);
+
+    let upgrade = pin!(young.upgrade_async(&mut theirs, Mode::X));
+    assert!(upgrade.poll(&mut Context::from_waker(Waker::noop())).is_pending());
 }
 
 #[test]

@@ -251,12 +251,25 @@ impl<'a> Naive<'a> {
                 self.refuse(younger, Refused::Wounded);
             }
         }
-        while let Some(cycle) = cycle_through(owner, |waiter| self.blockers(waiter)) {
+        while let Some(cycle) = self.cycle_through(owner, key) {
             assert_eq!(self.policy, Policy::Detect, "the other policies prevent cycles");
             self.extremes.longest_cycle = self.extremes.longest_cycle.max(cycle.len());
             self.refuse(cycle.into_iter().max().unwrap(), Refused::Deadlock);
         }
         self.poll(owner, false)
+    }
+
+    /// Returns a cycle through an owner that waits for a key. One with an earlier upgrader of that key comes first.
+    fn cycle_through(&self, owner: OwnerId, key: u8) -> Option<Vec<OwnerId>> {
+        let entry = &self.entries[usize::from(key)];
+        let position = entry.waiters().position(|waiting| waiting.owner == owner)?;
+        let mut ahead = entry.waiters().take(position);
+        if let Some(held) = entry.holding_of(owner)
+            && let Some(rival) = ahead.find(|waiting| !waiting.mode.is_compatible_with(held.mode))
+        {
+            return Some(vec![owner, rival.owner]);
+        }
+        cycle_through(owner, |waiter| self.blockers(waiter))
     }
 
     fn poll(&mut self, owner: OwnerId, cancels: bool) -> Outcome {

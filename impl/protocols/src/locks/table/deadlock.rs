@@ -4,6 +4,9 @@
 //! decides which cycle is found, and so which owner is refused. It lists all blockers of every owner that it visits,
 //! which is too slow for a hot key. So once it meets a crowded key or grows long, it goes on only where the faster test
 //! of [`reach`](super::reach) says that there may be a path back to its start. That changes no result.
+//!
+//! One cycle is taken before all others: that of two owners which upgrade the same key and block each other. Every
+//! reader of a hot key can close such a cycle, so it is found without a look at the other holders.
 
 use super::bug::Bug;
 use super::entry::{Crowd, Ledger};
@@ -55,10 +58,8 @@ impl<K: Hash + Eq, S: BuildHasher> LockTable<K, S> {
                 cycle.iter().zip(cycle.iter().cycle().skip(1)).chain(cycle.iter().zip(cycle.iter().skip(1)).take(1));
             let stands = |(owner, next): (&OwnerId, &OwnerId)| {
                 mutate!(self, BelievesFirstLook => return true);
-                let again = self.wait_of(*owner);
-                again.is_some_and(|(wait, blockers)| {
-                    Arc::ptr_eq(&wait.waiter, &waits[owner].waiter) && blockers.contains(next)
-                })
+                let again = self.at_wait_of(*owner, |crowd, position, ledger| crowd.blocks(*next, position, ledger));
+                again.is_some_and(|(wait, blocks)| blocks && Arc::ptr_eq(&wait.waiter, &waits[owner].waiter))
             };
             if !edges.into_iter().all(stands) {
                 continue;
@@ -72,14 +73,27 @@ impl<K: Hash + Eq, S: BuildHasher> LockTable<K, S> {
     /// Returns a cycle of waits through `start`, if it sees one, and records the waits that it follows.
     fn find_cycle(&self, start: OwnerId, waits: &mut BTreeMap<OwnerId, Wait>) -> Option<Vec<OwnerId>> {
         let mut may_be_on_cycle = None;
+        let mut cycle_of_upgraders = None;
         let mut follow = |owner| {
             if may_be_on_cycle == Some(false) {
                 return None;
             }
+            let mut rival = None;
             let (mut wait, mut blockers) = self.at_wait_of(owner, |crowd, position, ledger| {
                 let is_crowded = crowd.holdings.len().max(crowd.waiters.len()) > MAX_UNCROWDED;
+                // With only two holders, the search finds the rival first anyway.
+                if is_crowded && owner == start {
+                    rival = crowd.rival_of(position).cloned();
+                }
                 if is_crowded { None } else { Some(crowd.blockers(position, ledger)) }
             })?;
+            if let Some(rival) = rival
+                && let Some(rival_wait) = self.current_wait(&rival)
+            {
+                waits.extend([(start, wait), (rival.owner, rival_wait)]);
+                cycle_of_upgraders = Some(vec![start, rival.owner]);
+                return None;
+            }
 
             let is_costly = blockers.is_none() || waits.len() >= MAX_SHORT_SEARCH;
             if is_costly && !*may_be_on_cycle.get_or_insert_with(|| self.may_wait_for(start, start)) {
@@ -93,7 +107,15 @@ impl<K: Hash + Eq, S: BuildHasher> LockTable<K, S> {
             waits.insert(owner, wait);
             blockers
         };
-        cycle_through(start, |owner| follow(owner).unwrap_or_default())
+        let cycle = cycle_through(start, |owner| follow(owner).unwrap_or_default());
+        cycle_of_upgraders.or(cycle)
+    }
+
+    /// Returns the wait of a queued request, if its owner still waits for it. A refused or withdrawn request leaves the
+    /// queue only later, and one whose future was forgotten stays there while its owner goes on.
+    fn current_wait(&self, waiter: &Arc<Waiter>) -> Option<Wait> {
+        let wait = self.owners.find(waiter.owner)?.wait()?;
+        Some(wait).filter(|wait| Arc::ptr_eq(&wait.waiter, waiter) && waiter.look() == Fate::Waiting)
     }
 
     /// Returns an owner's current wait, and the owners that block it.
@@ -121,6 +143,25 @@ impl<K: Hash + Eq, S: BuildHasher> LockTable<K, S> {
         let seen = look(crowd, crowd.position_of(&wait.waiter)?, ledger);
         drop(latch);
         Some((wait, seen))
+    }
+}
+
+impl Crowd<Arc<Waiter>> {
+    /// Returns the rival of the waiter at a position: the first upgrader ahead of it that waits for its holding.
+    fn rival_of(&self, position: Position) -> Option<&Arc<Waiter>> {
+        let owner = self.waiters.get(position).owner;
+        let first = self.first_blocked_by(owner).filter(|&first| first < position)?;
+        Some(&self.waiters.get(first).waiter)
+    }
+
+    /// Returns whether `other` is among the [blockers](Self::blockers) of the waiter at a position. It lists them only
+    /// if `other` neither holds the key in a conflicting mode nor waits ahead.
+    fn blocks(&self, other: OwnerId, position: Position, ledger: &Ledger) -> bool {
+        let waiting = self.waiters.get(position);
+        let conflicts = self.holdings.get(other).is_some_and(|held| !held.mode.is_compatible_with(waiting.mode));
+        (conflicts && other != waiting.owner)
+            || self.waiters.positions_of(other).any(|of_other| of_other < position)
+            || self.blockers(position, ledger).contains(&other)
     }
 }
 

@@ -61,6 +61,20 @@ fn waiting_upgrades() {
     });
 }
 
+/// Each upgrade but the first closes a cycle. Its victim is the new upgrader in one order of ages, and the one that
+/// waited in the other.
+#[test]
+fn readers_that_all_upgrade_to_write() {
+    assert_linear(|n, script| {
+        for mode in [S, X] {
+            for i in 0..n {
+                script.lock(i, HOT, mode);
+            }
+        }
+        script.deadlocks = n as usize - 1;
+    });
+}
+
 #[test]
 fn readers_behind_an_upgrade_that_waits_for_readers() {
     assert_linear(|n, script| {
@@ -153,6 +167,14 @@ fn a_deadlock_beside_a_long_queue() {
         script.lock(n + 2, OTHER, X);
         script.deadlocks = 1;
     });
+}
+
+#[test]
+fn a_second_reader_allocates_only_its_entry_and_a_list_of_holders() {
+    let table = LockTable::new();
+    let _first = table.acquire(HOT, S);
+    let allocated = allocation_counter::measure(|| drop(table.acquire(HOT, S)));
+    assert_eq!(allocated.count_total, 2);
 }
 
 /// The requests of a run, in order.

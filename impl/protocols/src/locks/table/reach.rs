@@ -151,7 +151,7 @@ impl<W> Crowd<W> {
     }
 
     /// Returns the position of the first waiter that conflicts with the holding of `holder`, except `holder` itself.
-    fn first_blocked_by(&self, holder: OwnerId) -> Option<Position> {
+    pub(super) fn first_blocked_by(&self, holder: OwnerId) -> Option<Position> {
         let held = self.holdings.get(holder)?.mode;
         let is_other = |&position: &Position| self.waiters.get(position).owner != holder;
         let conflicting = Mode::ALL.into_iter().filter(|mode| !mode.is_compatible_with(held));
