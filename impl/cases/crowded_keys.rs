@@ -17,6 +17,8 @@ pub(super) const CASES: &[Case] = &[
     case("cycle-through-readers", "one of three readers closes a cycle with a writer", 2, cycle_through_readers),
     case("cycle-after-grant", "an owner is granted a contested key, and then closes a cycle", 3, cycle_after_grant),
     case("cycle-behind-leaver", "a cycle runs through a queue of three while one gives up", 3, cycle_behind_leaver),
+    case("upgrades-among-readers", "two of three readers upgrade while the third leaves", 3, upgrades_among_readers),
+    case("two-cancelled-upgrades", "two of three readers upgrade and give that up", 2, two_cancelled_upgrades),
 ];
 
 fn cycle_through_readers(stage: &Stage) {
@@ -79,6 +81,38 @@ fn cycle_behind_leaver(stage: &Stage) {
         leaver.join().unwrap();
     });
     writer.use_up(0, written);
+}
+
+fn upgrades_among_readers(stage: &Stage) {
+    let [mut oldest, mut rival, mut idle] = [(); 3].map(|()| stage.actor());
+    let [mut lock, mut rival_lock, idle_lock] =
+        [&mut oldest, &mut rival, &mut idle].map(|reader| reader.acquire(0, S).unwrap());
+    let rival = rival.spawn(move |mut rival| {
+        assert_eq!(rival.upgrade(0, &mut rival_lock, X), Err(Refused::Deadlock));
+        rival.release(0, rival_lock);
+    });
+    let idle = idle.spawn(move |idle| idle.release(0, idle_lock));
+
+    oldest.upgrade(0, &mut lock, X).expect("only the youngest of a cycle is refused");
+    oldest.release(0, lock);
+    rival.join().unwrap();
+    idle.join().unwrap();
+}
+
+/// The younger upgrader may be refused only while the older one still waits.
+fn two_cancelled_upgrades(stage: &Stage) {
+    let [mut leaver, mut younger, mut idle] = [(); 3].map(|()| stage.actor());
+    let [mut leaver_lock, mut lock, idle_lock] =
+        [&mut leaver, &mut younger, &mut idle].map(|reader| reader.acquire(0, S).unwrap());
+    let leaver = leaver.spawn(move |mut leaver| {
+        assert!(leaver.upgrade_or_cancel(0, &mut leaver_lock, X).is_err());
+        leaver.release(0, leaver_lock);
+    });
+
+    assert!(younger.upgrade_or_cancel(0, &mut lock, X).is_err());
+    younger.release(0, lock);
+    leaver.join().unwrap();
+    idle.release(0, idle_lock);
 }
 
 /// Starts a thread whose owner holds key 1, asks to write key 0, and must be refused.

@@ -84,6 +84,8 @@ const LOOM: &[Explored] = &[
     bounded("cycle-through-readers", 3, 7_743),
     bounded("cycle-after-grant", 2, 14_299),
     bounded("cycle-behind-leaver", 2, 19_463),
+    bounded("upgrades-among-readers", 2, 2_553),
+    bounded("two-cancelled-upgrades", 3, 7_306),
 ];
 
 /// Loom's bounds in the deep profile: none where it finishes within a minute, and otherwise more preemptions.
