@@ -21,6 +21,7 @@ mod driver;
 mod error;
 mod link;
 mod log;
+mod recovered;
 mod resource;
 mod timers;
 

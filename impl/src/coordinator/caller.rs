@@ -30,7 +30,7 @@ pub(super) enum Order {
     Sequential,
 }
 
-#[allow(clippy::struct_excessive_bools, reason = "a late answer makes them independent")]
+#[expect(clippy::struct_excessive_bools, reason = "a late answer makes them independent")]
 struct Progress {
     node: NodeId,
     /// The work, until it is started or no longer needed.

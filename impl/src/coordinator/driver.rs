@@ -4,14 +4,15 @@ use super::caller::{Caller, Order};
 use super::catalog::{COORDINATOR, Catalog};
 use super::link::{Answer, Calls, Failure, Link};
 use super::log::{DecisionLog, Effects, Output, Started, split};
+use super::recovered::{Listing, RecoveredCommits};
 use super::resource::Prepare;
 use super::timers::Timers;
 use super::{Branch, Bug, Committed, Error, InDoubt, OpenError, Options, Resources};
 use crate::two_phase::resources::{Message, Request, ResourceCoordinator, Timer};
 use crate::two_phase::{Decision, Record, TransactionId};
 use proofmark_core::{Core, Input, NodeId, Time};
+use std::collections::BTreeMap;
 use std::collections::btree_map::Entry;
-use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
 use std::sync::{Arc, OnceLock};
 use std::{io, mem, panic};
@@ -39,12 +40,7 @@ pub(super) struct Driver {
     links: BTreeMap<NodeId, Link>,
     nodes: BTreeMap<Arc<str>, NodeId>,
     calls: Calls,
-    /// The acknowledgements of commits from earlier runs, until the resources are known to be in their places.
-    ///
-    /// If two addresses were swapped at the restart, each resource confirms the other's commits, since it does not have
-    /// them. The core would then forget those decisions. So it hears of none until every resource has been listed, and
-    /// none holds a transaction of another.
-    held_acknowledgements: Option<BTreeSet<(TransactionId, NodeId)>>,
+    recovered: RecoveredCommits,
     /// Number of calls of `resolve`. Each needs listings that began after it.
     round: u64,
     /// The calls of `resolve` that wait, with their rounds.
@@ -86,6 +82,7 @@ impl Driver {
         for (&node, named) in nodes.iter().zip(&resources.all) {
             links.insert(node, Link::new(node, named.clone(), Arc::clone(&catalog), options.timeout));
         }
+        let recovered = RecoveredCommits::new(core.in_doubt(), &nodes);
         let mut driver = Self {
             core,
             next: TransactionId { coordinator: COORDINATOR, incarnation, number: 0 },
@@ -96,7 +93,7 @@ impl Driver {
             links,
             nodes: names.into_iter().zip(nodes).collect(),
             calls: Calls::new(),
-            held_acknowledgements: Some(BTreeSet::new()),
+            recovered,
             round: 0,
             resolvers: Vec::new(),
             log: Some(log),
@@ -228,7 +225,7 @@ impl Driver {
                 link(&mut self.links, node).handle_finish(transaction, &result);
                 self.update_caller(transaction, |caller| caller.stop_waiting(node, result.is_ok()));
                 if decision == Decision::Commit && result.is_ok() {
-                    self.acknowledge(transaction, node);
+                    self.step(Input::Receive { from: node, message: Message::Committed { transaction } });
                 }
             }
             Answer::Listing { node, round, result } => self.handle_listing(node, round, result),
@@ -252,41 +249,31 @@ impl Driver {
     }
 
     fn handle_listing(&mut self, from: NodeId, round: u64, result: Result<Vec<String>, Failure>) {
-        if let Some(transactions) = link(&mut self.links, from).handle_listing(round, result) {
+        if let Some(listing) = link(&mut self.links, from).handle_listing(round, result) {
+            self.locate_recovered_commits(from, &listing);
+            let transactions = listing.own.into_iter().collect();
             self.step(Input::Receive { from, message: Message::Listed { transactions } });
         }
         if round < self.round {
             // A call of `resolve` came while this listing ran, and needs a later one.
             link(&mut self.links, from).list(self.round, &mut self.calls);
         }
-
-        if self.has_misplaced() {
-            // These may be from the wrong resource. The core repeats the commits.
-            if let Some(held) = &mut self.held_acknowledgements {
-                held.clear();
-            }
-        } else if self.links.values().all(|link| link.listed_round.is_some()) {
-            for (transaction, from) in self.held_acknowledgements.take().into_iter().flatten() {
-                self.acknowledge(transaction, from);
-            }
-        }
     }
 
-    fn acknowledge(&mut self, transaction: TransactionId, from: NodeId) {
-        if self.held_acknowledgements.is_none() || transaction.incarnation == self.next.incarnation {
-            self.step(Input::Receive { from, message: Message::Committed { transaction } });
-        } else if !self.has_misplaced()
-            && let Some(held) = &mut self.held_acknowledgements
-        {
-            held.insert((transaction, from));
+    fn locate_recovered_commits(&mut self, from: NodeId, listing: &Listing) {
+        // The core repeats a resource's commits after its next listing, which need not wait for the timer.
+        for node in self.recovered.handle_listing(from, listing) {
+            if node != from {
+                link(&mut self.links, node).list(self.round, &mut self.calls);
+            }
         }
-    }
-
-    /// Returns whether a resource lists another one's transaction from an earlier run. Those of this run prove nothing,
-    /// since two resources may share a server.
-    fn has_misplaced(&self) -> bool {
-        let mut misplaced = self.links.values().filter_map(|link| link.oldest_misplaced);
-        misplaced.any(|transaction| transaction.incarnation < self.next.incarnation)
+        for node in self.recovered.take_suspects() {
+            tracing::warn!(
+                resource = self.catalog.resource_name(node),
+                "a committed transaction of this resource is prepared at another; check their addresses, or open the \
+                 coordinator again if the transaction has been finished by other means"
+            );
+        }
     }
 
     fn in_doubt(&self) -> Vec<InDoubt> {
@@ -401,6 +388,7 @@ impl Driver {
                 self.update_caller(transaction, |caller| caller.ask(to));
                 self.start_due_branches(transaction);
             }
+            Message::Commit { transaction } if self.recovered.withholds(transaction, to) => {}
             Message::Commit { transaction } => link.finish(transaction, Decision::Commit, &mut self.calls),
             Message::Abort { transaction } => link.finish(transaction, Decision::Abort, &mut self.calls),
             Message::List => {

@@ -2,6 +2,7 @@
 
 use super::ResourceError;
 use super::catalog::{Catalog, Origin};
+use super::recovered::Listing;
 use super::resource::{Call, Named, Prepare};
 use crate::two_phase::{Decision, TransactionId};
 use proofmark_core::NodeId;
@@ -28,8 +29,6 @@ pub(super) struct Link {
     pub(super) listed_round: Option<u64>,
     /// The names in that listing that this coordinator must not finish.
     pub(super) foreign: BTreeSet<String>,
-    /// The oldest of them that belongs to another resource of this log.
-    pub(super) oldest_misplaced: Option<TransactionId>,
     /// Whether the last listing has failed. Only changes are logged.
     is_absent: bool,
 }
@@ -68,7 +67,6 @@ impl Link {
             finished_during_listing: None,
             listed_round: None,
             foreign: BTreeSet::new(),
-            oldest_misplaced: None,
             is_absent: false,
         }
     }
@@ -151,11 +149,7 @@ impl Link {
     }
 
     /// Takes the result of a listing, and returns this log's transactions in it if it has succeeded.
-    pub(super) fn handle_listing(
-        &mut self,
-        round: u64,
-        result: Result<Vec<String>, Failure>,
-    ) -> Option<Vec<TransactionId>> {
+    pub(super) fn handle_listing(&mut self, round: u64, result: Result<Vec<String>, Failure>) -> Option<Listing> {
         let finished = self.finished_during_listing.take().unwrap_or_default();
         match (&result, self.is_absent) {
             (Err(Failure { cause, .. }), false) => {
@@ -168,16 +162,17 @@ impl Link {
         let names = result.ok()?;
         self.listed_round = Some(round);
 
-        let listed = &self.take_own(names) - &finished;
+        let mut listing = self.classify(names);
+        listing.own.retain(|transaction| !finished.contains(transaction));
         // A call that has failed may have taken effect nevertheless. The core remembers the commits that it still owes.
         self.unfinished.retain(|transaction, unfinished| {
             let is_waiting = unfinished.has_call || unfinished.decision.is_none();
-            is_waiting || listed.contains(transaction)
+            is_waiting || listing.own.contains(transaction)
         });
-        for &transaction in &listed {
+        for &transaction in &listing.own {
             self.unfinished.entry(transaction).or_default().is_prepared = true;
         }
-        Some(listed.into_iter().collect())
+        Some(listing)
     }
 
     /// Returns the transactions that the resource may hold.
@@ -191,23 +186,22 @@ impl Link {
         prepared.map(|(&transaction, unfinished)| (transaction, unfinished.decision))
     }
 
-    /// Returns the transactions that this log has issued to this resource, and remembers the foreign ones.
-    fn take_own(&mut self, names: Vec<String>) -> BTreeSet<TransactionId> {
-        let mut own = BTreeSet::new();
+    /// Returns the transactions that this log has issued, and remembers the names that are foreign to this resource.
+    fn classify(&mut self, names: Vec<String>) -> Listing {
+        let mut listing = Listing::default();
         self.foreign.clear();
-        self.oldest_misplaced = None;
         for name in names {
             match self.catalog.origin(&name) {
-                Origin::ThisLog(transaction, node) if node == self.node => drop(own.insert(transaction)),
-                Origin::ThisLog(transaction, _) => {
-                    self.oldest_misplaced = Some(self.oldest_misplaced.map_or(transaction, |it| it.min(transaction)));
+                Origin::ThisLog(transaction, node) if node == self.node => drop(listing.own.insert(transaction)),
+                Origin::ThisLog(transaction, node) => {
+                    listing.of_others.push((transaction, node));
                     self.foreign.insert(name);
                 }
                 Origin::OtherLog => drop(self.foreign.insert(name)),
                 Origin::OtherProgram => {}
             }
         }
-        own
+        listing
     }
 }
 

@@ -1,7 +1,9 @@
 //! The coordinator's costs, and its guards against mistakes. The clock is paused, so it moves only for timeouts.
 
 use super::database::{Database, Health, TIMEOUT, Vote, options, settle};
-use proofmark_impl::coordinator::{Committed, Coordinator, Error, InDoubt, OpenError, Participant, Resources};
+use proofmark_impl::coordinator::{
+    Committed, Coordinator, Error, InDoubt, OpenError, Participant, Resource, Resources,
+};
 use proofmark_impl::two_phase::Decision;
 use proofmark_impl::wal::testing::{Fault, SimulatedDisk};
 use proofmark_impl::wal::{self, Wal};
@@ -10,7 +12,7 @@ use std::path::Path;
 use std::time::Duration;
 use tokio::runtime::{Builder, Runtime};
 use tokio::task::{JoinSet, spawn_blocking, yield_now};
-use tokio::time::{Instant, sleep, timeout};
+use tokio::time::{Instant, sleep};
 
 #[tokio::test(start_paused = true)]
 async fn a_hanging_resource_delays_only_its_own_transactions() {
@@ -186,22 +188,6 @@ async fn resources_may_be_reordered_and_added_but_not_missing_while_they_have_a_
     Bank::open(&disk, [("east", &east)]).await.unwrap().commit([(0, Vote::Yes)]).await.unwrap();
 }
 
-/// Each database confirms the other's commit, since it does not have that transaction.
-#[tokio::test(start_paused = true)]
-async fn a_run_with_swapped_addresses_forgets_no_decision() {
-    let [east, west]: [Database; 2] = Default::default();
-    let disk = SimulatedDisk::new(0);
-    leave_unfinished_commit(&disk, &east, &west).await;
-
-    let bank = Bank::open(&disk, [("east", &west), ("west", &east)]).await.unwrap();
-    assert!(timeout(5 * TIMEOUT, bank.coordinator.resolve()).await.is_err());
-    assert_eq!(bank.in_doubt().await, [("west".into(), Some(Decision::Commit), false), ("east".into(), None, true)]);
-    bank.coordinator.close().await.unwrap();
-
-    Bank::open(&disk, [("east", &east), ("west", &west)]).await.unwrap().coordinator.resolve().await.unwrap();
-    assert_eq!([east.counts(), west.counts()], [(0, 1), (0, 1)]);
-}
-
 #[tokio::test(start_paused = true)]
 async fn a_directory_has_one_coordinator_until_that_is_closed_or_dropped() {
     let east = Database::default();
@@ -302,30 +288,33 @@ async fn a_log_of_version_1_opens_and_other_contents_are_refused() {
 }
 
 /// A coordinator with its resources.
-struct Bank {
-    coordinator: Coordinator,
-    participants: Vec<Participant<Database>>,
+pub(super) struct Bank<R> {
+    pub coordinator: Coordinator,
+    participants: Vec<Participant<R>>,
 }
 
-impl Bank {
-    async fn open<const N: usize>(disk: &SimulatedDisk, databases: [(&str, &Database); N]) -> Result<Self, OpenError> {
+impl<R: Resource<Work = Vote> + Clone> Bank<R> {
+    pub(super) async fn open<const N: usize>(
+        disk: &SimulatedDisk,
+        databases: [(&str, &R); N],
+    ) -> Result<Self, OpenError> {
         let mut resources = Resources::new();
         let participants = databases.map(|(name, database)| resources.add(name, database.clone())).into();
         Ok(Self { coordinator: Coordinator::open("/log", &resources, options(disk)).await?, participants })
     }
 
     /// Commits a transaction of the resources with these indices.
-    fn commit<const N: usize>(
+    pub(super) fn commit<const N: usize>(
         &self,
         votes: [(usize, Vote); N],
-    ) -> impl Future<Output = Result<Committed, Error>> + use<N> {
+    ) -> impl Future<Output = Result<Committed, Error>> + use<R, N> {
         let coordinator = self.coordinator.clone();
         let branches = votes.map(|(index, vote)| self.participants[index].branch(vote));
         async move { coordinator.commit(branches).await }
     }
 
     /// Returns the resource and the decision of each transaction in doubt, and whether it is foreign.
-    async fn in_doubt(&self) -> Vec<(String, Option<Decision>, bool)> {
+    pub(super) async fn in_doubt(&self) -> Vec<(String, Option<Decision>, bool)> {
         let all = self.coordinator.in_doubt().await.unwrap().into_iter();
         all.map(|InDoubt { resource, decision, is_foreign, .. }| (resource, decision, is_foreign)).collect()
     }
@@ -364,7 +353,7 @@ async fn commit_during_slow_sync(disk: &SimulatedDisk, segment_bytes: u64, [east
 }
 
 /// Commits a transaction that stays prepared at `west`, and closes the coordinator.
-async fn leave_unfinished_commit(disk: &SimulatedDisk, east: &Database, west: &Database) {
+pub(super) async fn leave_unfinished_commit(disk: &SimulatedDisk, east: &Database, west: &Database) {
     let bank = Bank::open(disk, [("east", east), ("west", west)]).await.unwrap();
     west.state().health = Health::Failing;
     bank.commit(BOTH).await.unwrap();
@@ -373,4 +362,4 @@ async fn leave_unfinished_commit(disk: &SimulatedDisk, east: &Database, west: &D
     assert_eq!([east.counts(), west.counts()], [(0, 1), (1, 0)]);
 }
 
-const BOTH: [(usize, Vote); 2] = [(0, Vote::Yes), (1, Vote::Yes)];
+pub(super) const BOTH: [(usize, Vote); 2] = [(0, Vote::Yes), (1, Vote::Yes)];
