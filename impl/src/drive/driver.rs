@@ -1,11 +1,12 @@
 //! The task that runs a node.
 
 mod admin;
+mod checkpoints;
 mod slow_links;
 
 use super::admission::Admission;
 use super::detector::Hosted;
-use super::disk::{Checkpoint, Disk, Job, Report};
+use super::disk::{Disk, Job, Report};
 use super::handle::{Call, Caller, Inbox, MESSAGES};
 use super::pauses::{Pauses, Start};
 use super::tasks::{Tasks, free_in_background};
@@ -14,6 +15,7 @@ use super::{Bug, Error, Handle, Network, Observer, Ping, Refusal, Storage};
 use crate::replicated::{Operation, Prepared, Response, Service, Status};
 use crate::{Planted, failure_detector};
 use admin::Admin;
+use checkpoints::Checkpoints;
 use metrics::{Counter, counter, gauge};
 use proofmark_core::{Effects, Input, Log, NodeId, Output, Time, Wait};
 use std::collections::{BTreeMap, BTreeSet, HashMap};
@@ -91,16 +93,6 @@ enum Timer<T> {
 }
 
 #[derive(Default)]
-struct Checkpoints {
-    is_due: bool,
-    /// Whether the addresses have changed since the last one.
-    lacks_addresses: bool,
-    is_running: bool,
-    /// The count of applied entries at the last one.
-    index: u64,
-}
-
-#[derive(Default)]
 struct Space {
     is_full: bool,
     refuses_writes: bool,
@@ -149,7 +141,7 @@ impl<S: Service> Driver<S> {
         Ok(Self {
             id: identity.node,
             addresses: node.addresses(),
-            checkpoints: Checkpoints { index: node.applied_entries(), ..Checkpoints::default() },
+            checkpoints: Checkpoints::after(node.applied_entries()),
             node,
             effects,
             handle,
@@ -418,55 +410,6 @@ impl<S: Service> Driver<S> {
         }
     }
 
-    /// Looks after snapshots between two writes, and returns a checkpoint for the next one. A checkpoint and a task
-    /// never run together, so that only one encoded snapshot is being made or read.
-    fn maintain(&mut self) -> Option<Checkpoint<S>> {
-        if !self.checkpoints.is_running
-            && let Some(records) = self.finish_task()
-        {
-            tracing::info!("caught up by a snapshot from the leader");
-            self.addresses = self.node.addresses();
-            self.checkpoints = Checkpoints { index: self.node.applied_entries(), ..Checkpoints::default() };
-            return Some(Checkpoint::Installed(records));
-        }
-        if std::mem::take(&mut self.needs_maintenance) {
-            let task = self.step(S::maintain);
-            self.tasks.add(task);
-        }
-        if self.checkpoints.is_running {
-            return None;
-        }
-        self.tasks.start_next();
-        if self.tasks.is_running() || !self.wants_checkpoint() {
-            return None;
-        }
-        let index = self.node.applied_entries();
-        self.checkpoints = Checkpoints { is_running: true, index, ..Checkpoints::default() };
-        Some(Checkpoint::Background(tracing::debug_span!("checkpoint").in_scope(|| self.step(S::begin_checkpoint))))
-    }
-
-    /// Gives the node the result of a task. Returns a checkpoint if it has installed a snapshot.
-    fn finish_task(&mut self) -> Option<Vec<S::Record>> {
-        let prepared = self.tasks.take_finished()?;
-        self.needs_maintenance = true;
-        let (from, last_part) = self.node.finish(prepared)?;
-        self.receive(from, last_part);
-        self.node.take_installed()
-    }
-
-    fn wants_checkpoint(&self) -> bool {
-        let Checkpoints { is_due, lacks_addresses, .. } = self.checkpoints;
-        let can_wait = || self.node.postpones_checkpoint() || self.awaits_commit();
-        self.disk.is_some() && (lacks_addresses || is_due && (self.space.is_full || !can_wait()))
-    }
-
-    /// Returns whether entries wait for their commit, and none was applied since the start or the last attempt at a
-    /// checkpoint. After a restart on Raft, a checkpoint would only copy the whole log.
-    fn awaits_commit(&self) -> bool {
-        let Status { last_index, commit_index, .. } = self.node.status();
-        last_index > commit_index && self.node.applied_entries() == self.checkpoints.index
-    }
-
     fn carry_out(&mut self, outputs: Vec<Output<S>>, network: &mut dyn Network<S>) {
         for output in outputs {
             match output {
@@ -517,7 +460,7 @@ impl<S: Service> Driver<S> {
             detector.join(voters.union(&learners).copied());
             self.flush_detector(network);
         }
-        self.checkpoints.is_due |= self.node.applied_entries() >= self.checkpoints.index + CHECKPOINT_ENTRIES;
+        self.checkpoints.record_applied(self.node.applied_entries());
         // A follower names the leader instead.
         self.space.refuses_writes = leader == Some(self.id) && !self.find_space(&voters, network);
         if std::mem::replace(&mut self.leader, leader) != leader {
@@ -614,6 +557,3 @@ const LONGEST_WRITE: Duration = Duration::from_secs(30);
 const BATCH: usize = 1_024;
 /// The number of outputs that wait for the disk at which the node takes no more messages.
 const HELD_OUTPUTS: usize = 16_384;
-/// The number of entries after which a checkpoint is due. Small ones take far more memory than disk space, and
-/// a restart applies them again.
-const CHECKPOINT_ENTRIES: u64 = 250_000;
