@@ -53,7 +53,7 @@ pub struct ClientOptions {
     /// The time after which a call fails. The default is 10 seconds.
     pub timeout: Duration,
     /// The time after which the client tries another node. The default is 2 seconds. The first attempts to renew a
-    /// lease are shorter.
+    /// lease are shorter. For a request of 64 KiB or more, the time doubles whenever it runs out.
     pub attempt_timeout: Duration,
     /// Whether the client may use the few connections that a node reserves for operators. Applications leave this off.
     pub is_operator: bool,

@@ -6,6 +6,7 @@ use crate::drive::{Answer, Backoff, ClusterId, Connection, Hello, Identity, Refu
 use crate::kv::serve::{Boxed, shards_in};
 use crate::kv::{Bug, Call, LOCKS_VERSION, Outcome, Rejection, Request, Response, watches};
 use crate::locks::service;
+use crate::replicated::size;
 use parking_lot::Mutex;
 use std::collections::{BTreeMap, VecDeque};
 use std::sync::Arc;
@@ -97,8 +98,7 @@ impl Router {
                 Some(route) => self.attempt(route, &call, limit, &mut attempts.in_doubt).await,
                 None => self.attempt_locally(&call, limit, &mut attempts.in_doubt).await,
             };
-            // A repeated read over shards begins anew, so it would starve if it needs longer than one attempt.
-            if Instant::now() >= limit && call.session.is_none() && self.needs_shards(&call) {
+            if Instant::now() >= limit && self.is_costly_to_repeat(&call) {
                 patience = patience.saturating_mul(2);
             } else if Instant::now() >= limit {
                 patience = patience.saturating_mul(2).min(self.options.attempt_timeout);
@@ -131,6 +131,12 @@ impl Router {
             }
         };
         Err(if attempts.in_doubt > 0 && has_effect(&call) { error.into_unknown() } else { error })
+    }
+
+    /// Returns whether repetitions could keep a slow call from ever ending. A read over shards begins anew, and each
+    /// copy of a large request takes its turn on the links to the leader and to its followers.
+    fn is_costly_to_repeat(&self, call: &Call) -> bool {
+        (call.session.is_none() && self.needs_shards(call)) || size(&call.request) >= LARGE_REQUEST_BYTES
     }
 
     fn needs_shards(&self, call: &Call) -> bool {
@@ -248,3 +254,5 @@ fn has_effect(call: &Call) -> bool {
 pub(super) const NO_ANSWER: &str = "no answer in time";
 /// The longest first attempt to renew a lease. Each timeout doubles it, so that a slow cluster can answer too.
 const FIRST_RENEWAL: Duration = Duration::from_millis(500);
+/// The size from which each timeout doubles the next attempt. Smaller requests leave a silent node at a steady pace.
+const LARGE_REQUEST_BYTES: u64 = 64 << 10;

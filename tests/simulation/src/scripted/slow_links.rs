@@ -26,6 +26,29 @@ fn a_large_entry_causes_no_election() {
     }
 }
 
+/// The value takes five seconds, and each repetition waits behind the earlier ones. Attempts of two seconds would never
+/// succeed. Those of 2, 4 and 8 seconds fail too, and the fourth has time for its answer.
+#[test]
+fn a_client_repeats_a_large_put_less_and_less_often() {
+    for protocol in PROTOCOLS {
+        run(
+            protocol,
+            |_| {},
+            async |store, links| {
+                settled(&store).await;
+                let client = Client::new(&store.addresses, patient());
+                links.state().bytes_per_second = VALUE / 5;
+                let revision = client.put("large", vec![1; VALUE]).await;
+                links.state().bytes_per_second = usize::MAX;
+                sleep(2 * SECOND).await;
+                assert_eq!(revision, Ok(3), "{protocol}");
+                let copies = links.state().sent_bytes / VALUE / 2;
+                assert!(copies <= 4, "{protocol} sent {copies} copies to each follower");
+            },
+        );
+    }
+}
+
 /// The heartbeats of all other groups wait behind the value too, and so do the answers of a node that forwards it.
 #[test]
 fn a_large_entry_of_one_shard_causes_no_election_in_any() {
