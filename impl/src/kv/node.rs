@@ -520,6 +520,9 @@ impl<L: ReplicatedLog<Entry>> Node<L> {
         self.configured_at = self.status().last_index;
         mutate!(self, ConfiguresOnce => return);
         self.must_configure = self.configured_at == last;
+        if !self.must_configure {
+            self.warn_of_wrong_clock(incarnation);
+        }
     }
 
     /// Turns a result of the state machine into the answer for the client.

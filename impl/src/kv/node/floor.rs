@@ -34,6 +34,26 @@ impl<L: ReplicatedLog<Entry>> Node<L> {
         }
     }
 
+    /// Logs a warning if the `Configure` that this leader has proposed cannot use its clock as the floor.
+    pub(super) fn warn_of_wrong_clock(&self, clock: u64) {
+        let tail = &self.store().tail;
+        let floor = tail.locks.floor(clock);
+        if !tail.awaits_floor || floor == clock {
+            return;
+        }
+        let saved = tail.locks.saved_generation();
+        let problem = if clock <= saved {
+            format!("is behind the snapshot's greatest sequencer, {saved}")
+        } else {
+            "is before 2020".to_owned()
+        };
+        tracing::warn!(
+            "this machine's clock ({clock} microseconds since 1970) {problem}, so the sequencers of locks skip ahead, \
+             and continue above {floor}; check the clock, and save a new snapshot now, since another restore of an \
+             older one could issue lower sequencers"
+        );
+    }
+
     /// Keeps the writes of the lock service out of the log until this node has applied the floor. Proposing them after
     /// the `Configure` would not be enough: Multi-Paxos may choose them, and lose the command before.
     pub(super) fn refuse_before_floor(&self, id: u64, request: &Request) -> Option<Reply> {

@@ -462,12 +462,23 @@ impl Locks {
     /// leads 12 days ahead of the clock. It is kept only if the clock is evidently wrong.
     #[cfg(feature = "kv")]
     pub(crate) fn set_floor(&mut self, clock: u64) {
+        self.generation = self.floor(clock);
+    }
+
+    /// Returns the floor for a clock. It is the clock itself, unless that is evidently wrong.
+    #[cfg(feature = "kv")]
+    pub(crate) fn floor(&self, clock: u64) -> u64 {
         /// The start of 2020.
         const EARLIEST_CLOCK: u64 = 1_577_836_800_000_000;
 
-        let saved = self.generation.saturating_sub(RESTORE_SKIP);
-        let is_plausible = clock > saved.max(EARLIEST_CLOCK);
-        self.generation = if is_plausible { clock } else { self.generation.max(RESTORE_SKIP).saturating_add(clock) };
+        let is_plausible = clock > self.saved_generation().max(EARLIEST_CLOCK);
+        if is_plausible { clock } else { self.generation.max(RESTORE_SKIP).saturating_add(clock) }
+    }
+
+    /// Returns the greatest sequencer in the backup of a cluster that awaits its floor.
+    #[cfg(feature = "kv")]
+    pub(crate) fn saved_generation(&self) -> u64 {
+        self.generation.saturating_sub(RESTORE_SKIP)
     }
 }
 
