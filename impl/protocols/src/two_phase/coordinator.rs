@@ -22,6 +22,11 @@ pub struct CoordinatorConfig {
 }
 
 /// A coordinator of any number of transactions at once.
+///
+/// Each unacknowledged commit has its own timer, so an absent participant costs one message for each of its commits in
+/// every [`resend`](CoordinatorConfig::resend) interval. The successor of this type,
+/// [`ResourceCoordinator`](super::resources::ResourceCoordinator), sends an absent resource one message per interval,
+/// and commits across resources of your own.
 #[derive(Clone, PartialEq, Eq)]
 pub struct Coordinator {
     pub(super) config: CoordinatorConfig,
