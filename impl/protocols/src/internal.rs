@@ -1,4 +1,4 @@
-//! Internals that `proofmark-impl` shares. They are not part of the public API, and may change in any release.
+//! Internals that our own crates share. They are not part of the public API, and may change in any release.
 
 pub use crate::replicated::garbage::{collect as collect_garbage, discard};
 pub use crate::replicated::outbox::Outbox;
@@ -6,6 +6,7 @@ pub use crate::replicated::proposal::{new_proposal, proposal_id, split_proposal}
 pub use crate::replicated::settings::{POSITIVE, check};
 pub use crate::replicated::storage::{Commit, SnapshotStorage};
 pub use crate::replicated::suffix::set_short_log;
+pub use crate::two_phase::compaction::compact as compact_two_phase;
 pub use crate::{if_mutants, mutate};
 
 use serde::Serialize;

@@ -24,7 +24,7 @@
 //! Left out: optimisations for transactions that only read or have one participant; a tree of coordinators.
 
 mod bug;
-mod compaction;
+pub(crate) mod compaction;
 mod coordinator;
 mod node;
 mod participant;

@@ -252,6 +252,59 @@ fn a_compacted_log_keeps_the_store_and_obeys_no_old_prepare() {
     assert_eq!(["held", "old", "k"].map(|key| store.get(key).unwrap().as_str()), ["new", "v", "99"]);
 }
 
+/// A restart forgets old outcomes only after more transactions than the exhaustive links have. So this tries every
+/// combination of phases of six transactions, and compares with a participant that has forgotten nothing.
+#[test]
+fn a_participant_that_forgets_at_a_restart_differs_only_by_ignoring_messages() {
+    const TRANSACTIONS: u64 = 6;
+    let prepare_of = |number| prepare(id(1, number), vec![put(&number.to_string(), "v")]);
+    let answer = |node: &Node, message: &Message| {
+        let effects =
+            node.clone().step(Time::default(), Input::Receive { from: COORDINATOR, message: message.clone() });
+        (effects.records().to_vec(), effects.release(&mut MemoryLog::new()).unwrap())
+    };
+    let mut ignored = 0;
+    for combination in 0..4_u64.pow(TRANSACTIONS as u32) {
+        let mut node = participant();
+        let mut late_messages = Vec::new();
+        for number in 0..TRANSACTIONS {
+            let commit = outcome(id(1, number), Decision::Commit);
+            let abort = outcome(id(1, number), Decision::Abort);
+            // A commit can only follow a yes.
+            let (received, can_commit) = match combination >> (2 * number) & 3 {
+                0 => (vec![], false),
+                1 => (vec![prepare_of(number)], true),
+                2 => (vec![prepare_of(number), commit.clone()], true),
+                _ => (vec![prepare_of(number), abort.clone()], false),
+            };
+            let is_in_doubt = received.len() == 1;
+            for message in received {
+                node.receive(COORDINATOR, message);
+            }
+            late_messages.extend([(prepare_of(number), !is_in_doubt), (abort, !is_in_doubt)]);
+            if can_commit {
+                late_messages.push((commit, false));
+            }
+        }
+
+        let mut records = node.disk.durable().to_vec();
+        Node::compact(&mut records);
+        let restarted = Node::recover(&node.config, &records).0;
+        // The comparison of each message is needless if the restart has changed nothing.
+        if restarted == node.node {
+            continue;
+        }
+        for (message, may_be_ignored) in late_messages {
+            let answered = answer(&restarted, &message);
+            if answered != answer(&node.node, &message) {
+                assert!(may_be_ignored && answered == (vec![], vec![]), "{message:?} to {restarted:?}: {answered:?}");
+                ignored += 1;
+            }
+        }
+    }
+    assert!(ignored > 0, "no restart has forgotten anything");
+}
+
 fn any_message() -> impl Strategy<Value = Message> {
     let transaction = || {
         (0..3_u16, 0..3_u64, 0..3_u64).prop_map(|(coordinator, incarnation, number)| TransactionId {

@@ -134,6 +134,8 @@ const LOST_WORK: &[&str] = &["AC1 agreement", "AC5 termination"];
 /// The votes and the outcome of one transaction count for another.
 const MIXED_UP: &[&str] = &["AC1 agreement", "AC3 commit validity", "AC4 non-triviality", "AC5 termination"];
 
+const NOT_IN_NODES: &str = "`Core::compact` takes no configuration, so the bug cannot be planted in a node";
+
 const MUTANTS: Mutants<Bug, Test> = Mutants {
     source: include_str!("../../protocols/src/two_phase/bug.rs"),
     eligible: &[
@@ -156,6 +158,10 @@ const MUTANTS: Mutants<Bug, Test> = Mutants {
     excluded: &[
         (Bug::UnlocksInDoubt, "it breaks isolation, and all nodes still reach the same decision"),
         (Bug::NoHorizonAtRecovery, "it needs a prepare that is delayed beyond four later transactions and a restart"),
+        (Bug::CompactionDropsCommits, NOT_IN_NODES),
+        (Bug::CompactionDropsPrepared, NOT_IN_NODES),
+        (Bug::CompactionKeepsOneOutcome, NOT_IN_NODES),
+        (Bug::CompactionDropsWrites, NOT_IN_NODES),
     ],
     // The search reports `AC5 termination` first.
     survivors: &[Bug::CommitTwice],

@@ -13,6 +13,9 @@
 //! message: the coordinator may answer at any moment. What is written and what is said in one action are
 //! never torn apart by a crash, since words that are lost are words never heard.
 //!
+//! Compaction of a log is a stuttering step. A participant that has forgotten an old outcome ignores late prepares and
+//! aborts of that transaction, which is the loss of those messages, so `rm_state` keeps its final phase as history.
+//!
 //! It refines [`transaction_commit`]. Its production bound is a model of its own, `distributed-transactions`.
 
 #![forbid(unsafe_code)]

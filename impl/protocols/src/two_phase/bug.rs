@@ -37,4 +37,12 @@ pub enum Bug {
     NumberWraps,
     /// A participant drops old outcomes at a restart, and obeys late prepares of their transactions.
     NoHorizonAtRecovery,
+    /// Compaction drops the coordinator's commits that have not ended.
+    CompactionDropsCommits,
+    /// Compaction drops a participant's transactions in doubt.
+    CompactionDropsPrepared,
+    /// Compaction keeps fewer of a participant's outcomes than recovery expects.
+    CompactionKeepsOneOutcome,
+    /// Compaction drops the writes of a participant's committed transactions.
+    CompactionDropsWrites,
 }

@@ -1,20 +1,26 @@
 //! Compaction of the logs of coordinators and participants.
 //!
 //! A coordinator needs its last start and the commits that have not ended. A participant needs its transactions in
-//! doubt, the writes that are still visible, and its latest outcomes.
+//! doubt, the writes that are still visible, and its latest outcomes. Recovery drops older outcomes also from a log that
+//! has them, so a node recovers the same state whether or not its log was compacted.
 
-use super::{Decision, Key, Operation, Record, TransactionId};
+use super::{Bug, Decision, Key, Operation, Record, TransactionId};
+use crate::Planted;
 use proofmark_core::NodeId;
 use std::collections::BTreeMap;
 
 /// Removes the records and the operations that recovery does not need. The others keep their order.
-pub(super) fn compact(records: &mut Vec<Record>) {
+pub fn compact(records: &mut Vec<Record>, planted: Planted<Bug>) {
     let mut is_needed = vec![false; records.len()];
     for index in needed_by_coordinator(records) {
+        mutate!(in planted, CompactionDropsCommits if matches!(records[index], Record::Committed { .. }) => continue);
         is_needed[index] = true;
     }
 
-    let ParticipantLog { in_doubt, outcomes, writers } = ParticipantLog::read(records);
+    let ParticipantLog { mut in_doubt, mut outcomes, mut writers } = ParticipantLog::read(records);
+    mutate!(in planted, CompactionDropsPrepared => in_doubt.clear());
+    mutate!(in planted, CompactionKeepsOneOutcome => outcomes = outcomes.pop_last().into_iter().collect());
+    mutate!(in planted, CompactionDropsWrites => writers.clear());
     for index in in_doubt.into_values().chain(latest_outcomes(&outcomes)) {
         is_needed[index] = true;
     }

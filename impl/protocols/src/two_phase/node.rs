@@ -1,6 +1,7 @@
 //! A node: one of the two roles.
 
 use super::{Coordinator, CoordinatorConfig, Message, Participant, ParticipantConfig, Record, Reply, Request, Timer};
+use crate::Planted;
 use proofmark_core::{Core, Effects, Input, Time};
 
 /// The configuration of a node.
@@ -67,7 +68,7 @@ impl Core for Node {
     }
 
     fn compact(records: &mut Vec<Record>) {
-        super::compaction::compact(records);
+        super::compaction::compact(records, Planted::none());
     }
 }
 

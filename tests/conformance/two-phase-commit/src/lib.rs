@@ -11,9 +11,13 @@
 //! | `tm_prepared` | the votes that it has counted: in memory, so a crash empties them; all once it commits   |
 //! | `msgs`        | the messages that were ever sent about the transaction, or may be as their record is on disk |
 //! | `down`        | the nodes without a core, once the transaction has begun                                 |
+//!
+//! The disks keep all records, which are the history of what nodes have forgotten. The module `compaction` checks that
+//! a node would behave the same on a compacted disk.
 
 #![forbid(unsafe_code)]
 
+mod compaction;
 mod mutants;
 
 use proofmark_conform::cluster::{Cluster, Envelope, Event, Member, State, System};
@@ -176,6 +180,9 @@ impl System for TwoPhase {
         claims.push(Temporal::always("a client is told once", told_once));
         claims.push(Temporal::always("who is decided about is told", told_when_decided));
         claims.push(Temporal::always(TIMERS, who_waits_has_a_timer));
+        if compaction::is_checked(self.bug) {
+            claims.push(Temporal::always(compaction::STUTTERS, compaction::stutters));
+        }
         claims.push(Temporal::can("can tell of a commit", |_, s| told(s, true)));
         claims.push(Temporal::can("can tell of an abort", |_, s| told(s, false)));
         if self.simulated {
@@ -193,6 +200,7 @@ impl System for TwoPhase {
         match claim {
             LOCKS => each("holds exactly the locks of its transactions in doubt", holds_its_locks),
             TIMERS => each("has a timer for everything that it awaits", waits_with_a_timer),
+            compaction::STUTTERS => compaction::clauses(self, s),
             _ => Vec::new(),
         }
     }

@@ -1,5 +1,6 @@
 //! The bugs of the code, and what each link must say of them. A link that is not named must miss the bug.
 
+use super::compaction::STUTTERS;
 use super::{LOCKS, REFINES};
 use proofmark_conform::links::{self, CodeMutant, Link};
 use proofmark_protocols::two_phase::Bug;
@@ -75,6 +76,19 @@ pub(super) const MUTANTS: &[CodeMutant<Bug>] = &[
     CodeMutant::new("no-horizon-at-recovery", Bug::NoHorizonAtRecovery)
         .killed_by(&[(Link::L2, "rm_state")])
         .lesson("a participant that drops old outcomes must ignore the prepares of their transactions"),
+    CodeMutant::new("compaction-drops-commits", Bug::CompactionDropsCommits)
+        .killed_by(&[(Link::L1, STUTTERS)])
+        .lesson("compaction keeps a commit until it has ended"),
+    CodeMutant::new("compaction-drops-prepared", Bug::CompactionDropsPrepared)
+        .killed_by(&[(Link::L1, STUTTERS)])
+        .lesson("compaction keeps each transaction in doubt"),
+    CodeMutant::new("compaction-keeps-one-outcome", Bug::CompactionKeepsOneOutcome)
+        .killed_by(&[(Link::L1, STUTTERS)])
+        .at("two-transactions")
+        .lesson("compaction drops an outcome only if recovery will ignore the prepare of its transaction"),
+    CodeMutant::new("compaction-drops-writes", Bug::CompactionDropsWrites)
+        .killed_by(&[(Link::L1, STUTTERS)])
+        .lesson("a participant's log is also its store, so compaction keeps the last write of each key"),
     CodeMutant::new("number-wraps", Bug::NumberWraps)
         .killed_by(&[(Link::L2, "tm_state"), (Link::L5, links::LINEARIZABLE)])
         .at("two-transactions")

@@ -236,7 +236,7 @@ impl Core for ResourceCoordinator {
     }
 
     fn compact(records: &mut Vec<Record>) {
-        compaction::compact(records);
+        compaction::compact(records, Planted::none());
     }
 }
 
