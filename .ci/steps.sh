@@ -79,6 +79,7 @@ skip() {
 # Lists the checks that only .ci/deep runs, except those that a test reports itself.
 skip_deep_checks() {
     skip "the recorders for raft-rs and openraft are only linted; \`.ci/deep recorders\` and \`openraft\` test them"
+    skip "scans that allocate nothing; \`.ci/deep growth\` counts the instructions of the tests of growth"
     skip "the simulator with tokio_unstable; \`.ci/deep simulator\` tests it"
     skip "each user's project built alone, and its doc tests; \`.ci/deep projects\` runs them"
     skip "that links miss the mutants that do not name them; \`.ci/deep verify\` checks it"

@@ -22,6 +22,7 @@ jobs:
           - verify
           - guided
           - tests
+          - growth
           - projects
           - nodes
           - clients

@@ -1,9 +1,10 @@
 //! Ten times the pending requests, lag, finished entries or sessions cost about ten times the work, and the memory
 //! returns afterwards. Each test runs three servers with sessions, on Raft and on Multi-Paxos.
 //!
-//! Work is counted, not timed. The unit tests of `Suffix` and `Sizes` count the moves within a log, which neither
-//! allocate nor touch a command.
+//! Work is counted, not timed. A scan that neither allocates nor touches a command shows only in the count of
+//! [`instructions`]. The unit tests of `Suffix` and `Sizes` count the moves within a log.
 
+use crate::instructions;
 use proofmark_core::{Core, Effects, Input, MemoryLog, NodeId, Output, Time};
 use proofmark_impl::paxos::{self, Paxos};
 use proofmark_impl::raft::{self, Raft};
@@ -144,6 +145,10 @@ fn replay_after_a_restart<L: Protocol>(cluster: &mut Cluster<L>, size: u64) {
 }
 
 fn check_growth<L: Protocol>(scenario: fn(&mut Cluster<L>, u64)) {
+    instructions::assert_linear(|size| _ = measure(scenario, size), || check_costs(scenario));
+}
+
+fn check_costs<L: Protocol>(scenario: fn(&mut Cluster<L>, u64)) {
     let small = measure(scenario, SIZE);
     let large = measure(scenario, 10 * SIZE);
     for ((name, small), (_, large)) in small.work.into_iter().zip(large.work) {

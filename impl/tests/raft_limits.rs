@@ -1,6 +1,7 @@
 //! Raft's limits of messages and memory, with commands of different sizes. The model knows no sizes.
 
 mod growth;
+mod instructions;
 
 use proofmark_core::{Core, Effects, Input, Log, NodeId, Output, Time};
 use proofmark_impl::raft::{Bytes, Config, ENTRY_BYTES, Limits, Membership, Message, Raft, Reply, Request, Timer};

@@ -1,4 +1,7 @@
-//! The growth of the costs of two-phase commit. Work is counted as steps, outputs and allocated bytes.
+//! The growth of the costs of two-phase commit. Work is counted as steps, outputs, allocated bytes and
+//! [`instructions`].
+
+mod instructions;
 
 use proofmark_core::{Core, Effects, Input, Log, NodeId, Output, Time, Wait};
 use proofmark_impl::Planted;
@@ -18,6 +21,10 @@ const MANY: u64 = 10 * FEW;
 
 /// Runs a scenario at two sizes. It returns its number of steps and outputs, and its nodes with nothing in doubt.
 fn assert_linear<T>(scenario: impl Fn(u64) -> (usize, T)) {
+    instructions::assert_linear(|size| drop(scenario(size)), || assert_linear_events_and_memory(&scenario));
+}
+
+fn assert_linear_events_and_memory<T>(scenario: impl Fn(u64) -> (usize, T)) {
     let measure = |size| {
         let mut result = None;
         let memory = allocation_counter::measure(|| result = Some(scenario(size)));
@@ -190,6 +197,24 @@ fn the_backlog_of_an_absent_participant_costs_linear_work() {
         cluster.commit([NodeId(1), ABSENT], 1);
         cluster.finish()
     });
+}
+
+/// Each request is followed by a scan of the undecided transactions, which allocates nothing.
+#[test]
+fn only_the_count_of_instructions_shows_a_planted_scan() {
+    let scenario = |size| {
+        let mut cluster = Cluster::new();
+        for number in 0..size {
+            cluster.begin([NodeId(1), NodeId(2)], &read(number));
+            let Node::Coordinator(coordinator) = &cluster.nodes[0] else { panic!("node 0 is the coordinator") };
+            assert_eq!(coordinator.undecided().filter(|id| id.number == number).count(), 1);
+        }
+        cluster.deliver();
+        cluster.commit([NodeId(1), NodeId(2)], 1);
+        cluster.finish()
+    };
+    let growth = instructions::growth(|size| drop(scenario(size)), || assert_linear_events_and_memory(scenario));
+    assert!(growth.is_none_or(|factor| factor > instructions::MAX_FACTOR), "the scan was missed: {growth:?}");
 }
 
 /// A coordinator of three resources that vote yes, and whose listings are too old to show anything.
