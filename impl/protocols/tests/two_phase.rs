@@ -271,7 +271,7 @@ fn a_participant_that_forgets_at_a_restart_differs_only_by_ignoring_messages() {
             let commit = outcome(id(1, number), Decision::Commit);
             let abort = outcome(id(1, number), Decision::Abort);
             // A commit can only follow a yes.
-            let (received, can_commit) = match combination >> (2 * number) & 3 {
+            let (received, can_commit) = match (combination >> (2 * number)) & 3 {
                 0 => (vec![], false),
                 1 => (vec![prepare_of(number)], true),
                 2 => (vec![prepare_of(number), commit.clone()], true),

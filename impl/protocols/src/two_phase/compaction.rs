@@ -1,8 +1,8 @@
 //! Compaction of the logs of coordinators and participants.
 //!
 //! A coordinator needs its last start and the commits that have not ended. A participant needs its transactions in
-//! doubt, the writes that are still visible, and its latest outcomes. Recovery drops older outcomes also from a log that
-//! has them, so a node recovers the same state whether or not its log was compacted.
+//! doubt, the writes that are still visible, and its latest outcomes. Recovery drops older outcomes also from a log
+//! that has them, so a node recovers the same state whether or not its log was compacted.
 
 use super::{Bug, Decision, Key, Operation, Record, TransactionId};
 use crate::Planted;
