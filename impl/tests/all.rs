@@ -3,6 +3,7 @@
 mod admin;
 mod checkpoints;
 mod clusters;
+mod coordinator;
 mod driver;
 mod handshakes;
 mod lock_service;

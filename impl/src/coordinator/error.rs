@@ -57,8 +57,8 @@ impl Error {
 #[non_exhaustive]
 pub enum OpenError {
     /// The log is in use or damaged, or the disk has failed.
-    #[error(transparent)]
-    Log(#[from] wal::Error),
+    #[error("{}", describe(.0))]
+    Log(wal::Error),
     /// The directory holds the log of something else, or of a later release.
     #[error("{directory} is not the log of a coordinator of this release: {problem}; choose another directory")]
     #[non_exhaustive]
@@ -84,4 +84,23 @@ pub enum OpenError {
         /// The mistake.
         problem: String,
     },
+}
+
+// The message includes the cause, so that is not also its source.
+impl From<wal::Error> for OpenError {
+    fn from(error: wal::Error) -> Self {
+        Self::Log(error)
+    }
+}
+
+/// Returns the message for an error of the log. The log's own advice for damage assumes that it is replicated.
+fn describe(error: &wal::Error) -> String {
+    let problem = match error {
+        wal::Error::Corrupt { path, offset, damage } => {
+            format!("{} is corrupt at offset {offset}: {damage}", path.display())
+        }
+        wal::Error::Missing { path } => format!("{} is missing, or the snapshot.wal that covers it", path.display()),
+        _ => return error.to_string(),
+    };
+    format!("{problem}; the decisions are lost, so finish the prepared transactions by hand, and use a new directory")
 }
