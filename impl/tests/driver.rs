@@ -143,6 +143,15 @@ async fn a_service_without_members_has_a_status_and_refuses_changes() {
     driver.run(Lossy, operator).await.unwrap();
 }
 
+#[tokio::test]
+async fn the_queue_of_commands_may_be_unlimited() {
+    let mut options = Options::default();
+    options.queue_bytes = usize::MAX;
+    let driver = Driver::<Journal>::recover(Storage::volatile(NodeId(0)), &1, options).unwrap();
+    let handle = driver.handle();
+    driver.run(Lossy, async { assert_eq!(handle.call(vec![7]).await, Ok(())) }).await.unwrap();
+}
+
 /// Returns a directory whose log has three records after an empty checkpoint.
 async fn used_directory() -> tempfile::TempDir {
     let directory = tempfile::tempdir().unwrap();

@@ -45,6 +45,21 @@ async fn a_server_with_other_founders_is_refused() {
 }
 
 #[test]
+fn a_joining_server_is_told_to_leave_the_quorum_out() {
+    let config = paxos::Config::new(NodeId(6), Members::default().with_accept_quorum(2));
+    let error = config.validate().unwrap_err().to_string();
+    assert!(error.contains("no accept quorum on a server that joins later"), "{error}");
+}
+
+#[tokio::test]
+async fn a_server_does_not_start_with_the_directory_of_another() {
+    let first = raft_node(1, new_disk()).await;
+    let second = Node::<Raft<_>>::start(2, "raft", raft_config(2), first.disk.after_power_loss()).await;
+    let error = second.err().expect("node 2 would take over the votes of node 1").to_string();
+    assert_eq!(error, "/data: the storage belongs to node 1, but the configuration is for node 2");
+}
+
+#[test]
 fn quorums_with_fitting_fingerprints_intersect() {
     for count in 1..=6 {
         let majorities = Members::new((0..count).map(NodeId), []);

@@ -116,7 +116,10 @@ impl<S: Service> Driver<S> {
     /// Rebuilds a node from its storage. It must be called within a tokio runtime.
     ///
     /// # Errors
-    /// If the records cannot be read or are of another service, or no thread can be started for the disk.
+    /// If the records cannot be read or are of another service or node, or no thread can be started for the disk.
+    ///
+    /// # Panics
+    /// If the configuration of the log is invalid. Its method `validate` returns the same message as an error.
     pub fn recover(storage: Storage, config: &S::Config, options: Options) -> Result<Self, Error> {
         Self::recover_observed(storage, config, options, None)
     }
@@ -137,6 +140,7 @@ impl<S: Service> Driver<S> {
             records.extend(frames.into_iter().flatten());
             Ok::<_, Error>(())
         })?;
+        storage.check_owner(node.configured_node())?;
         let admission = Arc::new(Admission::open(&storage, node.fingerprint())?);
         let Storage { identity, wal, sizes, .. } = storage;
         let probes = mpsc::channel(MESSAGES);

@@ -123,7 +123,7 @@ impl<S: Service> Handle<S> {
         let admin = mpsc::channel(ADMIN_CALLS);
         let handle = Self {
             calls: calls.0,
-            budget: Arc::new(Semaphore::new(budget)),
+            budget: Arc::new(Semaphore::new(budget.min(Semaphore::MAX_PERMITS))),
             answers: Arc::new(Semaphore::new(NODE_ANSWER_BYTES as usize)),
             busy: metrics::counter!("proofmark_busy_total"),
             messages: messages.0,

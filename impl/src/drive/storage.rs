@@ -116,6 +116,17 @@ impl Storage {
         Ok(self.take_checkpoint()?.into_iter().chain(self.read_frames()?.into_iter().flatten()).collect())
     }
 
+    /// Fails if it belongs to another node than the configured one. Peers and the service would then count the votes
+    /// of one server under different IDs.
+    pub(super) fn check_owner(&self, configured: Option<NodeId>) -> Result<(), Error> {
+        let owner = self.identity.node;
+        let Some(other) = configured.filter(|&node| node != owner) else { return Ok(()) };
+        Err(Error::Format {
+            directory: self.directory.clone(),
+            problem: format!("the storage belongs to node {owner}, but the configuration is for node {other}"),
+        })
+    }
+
     /// Decodes the records of the checkpoint, and frees its bytes.
     pub(super) fn take_checkpoint<R: Part>(&mut self) -> Result<Vec<R>, Error> {
         self.checkpoint.take().map_or(Ok(Vec::new()), |bytes| self.decode(&bytes))

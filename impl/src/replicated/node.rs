@@ -156,6 +156,10 @@ impl<L: ReplicatedLog<Entry<S::Command>>, S: StateMachine + Default> Service for
         self.server.take_installed()
     }
 
+    fn configured_node(&self) -> Option<NodeId> {
+        Some(self.id)
+    }
+
     fn fingerprint(&self) -> Option<Fingerprint> {
         self.server.fingerprint()
     }

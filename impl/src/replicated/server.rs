@@ -204,6 +204,10 @@ impl<L: ReplicatedLog<ProposalOf<S>>, S: StateMachine + Default> Service for Ser
         self.installed_checkpoint()
     }
 
+    fn configured_node(&self) -> Option<NodeId> {
+        Some(self.id)
+    }
+
     fn fingerprint(&self) -> Option<Fingerprint> {
         self.log.fingerprint()
     }

@@ -140,6 +140,12 @@ pub trait Service:
         Err(super::AdminError::Unsupported)
     }
 
+    /// Returns the node in the service's configuration, so that the driver can refuse the storage of another.
+    #[doc(hidden)]
+    fn configured_node(&self) -> Option<NodeId> {
+        None
+    }
+
     /// Learns whether the node's disk is full, in order to tell operators.
     fn set_disk_full(&mut self, is_full: bool) {
         let _ = is_full;

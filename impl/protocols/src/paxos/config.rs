@@ -50,7 +50,11 @@ impl Config {
     /// The first setting that is wrong.
     pub fn validate(&self) -> Result<(), ConfigError> {
         let fits = self.members.accept_quorum.is_none_or(|size| (1..=self.members.voters().len()).contains(&size));
-        let rules = [(fits, "members", "must have an accept quorum between 1 and the number of voters")];
+        let joins_with_quorum = self.members.voters().is_empty() && self.members.accept_quorum.is_some();
+        let rules = [
+            (!joins_with_quorum, "members", "must have no accept quorum on a server that joins later, which learns it"),
+            (fits, "members", "must have an accept quorum between 1 and the number of voters"),
+        ];
         settings::validate("Paxos", &self.election, &self.heartbeat, &self.limits, &rules)
     }
 
