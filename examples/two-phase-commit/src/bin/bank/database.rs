@@ -114,7 +114,7 @@ async fn apply_and_prepare(client: &Client, transaction: &str, change: Change) -
 }
 
 /// Adds the cause of an error to its message, which names only its kind.
-#[allow(clippy::needless_pass_by_value, reason = "it is passed to `map_err`")]
+#[expect(clippy::needless_pass_by_value, reason = "it is passed to `map_err`")]
 fn explain(error: tokio_postgres::Error) -> ResourceError {
     match (error.as_db_error(), std::error::Error::source(&error)) {
         (Some(refusal), _) => refusal.message().into(),
