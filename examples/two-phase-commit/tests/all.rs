@@ -4,4 +4,3 @@
 
 mod bank;
 mod memory;
-mod server;

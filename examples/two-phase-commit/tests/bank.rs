@@ -1,7 +1,6 @@
 //! Kills the bank's coordinator and its servers while it makes transfers.
 
-use crate::server::{Server, find_programs};
-use proofmark_test_support::{Process, is_deep, report_missing, wait_until};
+use proofmark_test_support::{Postgres, Process, is_deep, wait_until};
 use std::collections::BTreeSet;
 use std::process::Command;
 use std::thread;
@@ -10,12 +9,13 @@ use tempfile::TempDir;
 
 #[test]
 fn transfers_are_atomic_when_the_coordinator_and_the_servers_are_killed() {
-    let Some(programs) = find_programs() else { return report_missing("PostgreSQL") };
+    let create = |database| Postgres::create(TempDir::new().unwrap(), database);
     let servers = thread::scope(|scope| {
-        let west = scope.spawn(|| Server::create(&programs, "west"));
-        [Server::create(&programs, "east"), west.join().unwrap()]
+        let west = scope.spawn(|| create("west"));
+        [create("east"), west.join().unwrap()]
     });
-    let mut bank = Bank { servers, directory: TempDir::new().unwrap(), output: String::new() };
+    let [Some(east), Some(west)] = servers else { return };
+    let mut bank = Bank { servers: [east, west], directory: TempDir::new().unwrap(), output: String::new() };
 
     for _ in 0..if is_deep() { 50 } else { 1 } {
         until_hit("a transfer that one server had committed and the other had not", || bank.kill_coordinator());
@@ -30,7 +30,7 @@ fn transfers_are_atomic_when_the_coordinator_and_the_servers_are_killed() {
 }
 
 struct Bank {
-    servers: [Server; 2],
+    servers: [Postgres; 2],
     directory: TempDir,
     /// The output of the runs that were killed.
     output: String,
@@ -39,7 +39,7 @@ struct Bank {
 impl Bank {
     /// Starts the program with the servers in a random order.
     fn start(&self, transfers: u32) -> Process {
-        let mut urls = self.servers.each_ref().map(Server::url);
+        let mut urls = self.servers.each_ref().map(Postgres::url);
         fastrand::shuffle(&mut urls);
         let mut command = Command::new(env!("CARGO_BIN_EXE_bank"));
         Process::start(command.arg("decisions").args(urls).arg(transfers.to_string()), self.directory.path())
@@ -96,14 +96,15 @@ impl Bank {
 
 /// Crashes and restarts a server, and waits until the running coordinator has finished what that had prepared. Returns
 /// whether there was anything.
-fn crash_server(server: &Server, program: &Process) -> bool {
-    let recovered_before = server.recovered_transactions();
+fn crash_server(server: &Postgres, program: &Process) -> bool {
+    let recovered = || server.log().matches("recovering prepared transaction").count();
+    let recovered_before = recovered();
     server.crash();
     server.start();
     let old = "SELECT count(*) FROM pg_prepared_xacts WHERE prepared < pg_postmaster_start_time()";
     wait_until("the end of the recovered transactions", || server.query(old) == [0]);
     wait_for_commits(program);
-    server.recovered_transactions() > recovered_before
+    recovered() > recovered_before
 }
 
 /// Repeats a fault until it has hit the moment that it is meant to test.
@@ -117,7 +118,7 @@ fn wait_for_commits(program: &Process) {
     wait_until("more transfers", || commits() >= before + 20);
 }
 
-fn transfers(server: &Server) -> BTreeSet<i64> {
+fn transfers(server: &Postgres) -> BTreeSet<i64> {
     server.query("SELECT id FROM transfers").into_iter().collect()
 }
 

@@ -6,10 +6,14 @@
 
 mod capabilities;
 mod ports;
+#[cfg(unix)]
+mod postgres;
 mod process;
 
 pub use capabilities::{allows_namespaces, has_ptrace};
 pub use ports::{reserve_address, reserve_ports};
+#[cfg(unix)]
+pub use postgres::Postgres;
 pub use process::{PATIENCE, Process, wait_for, wait_until};
 
 use std::fs::File;

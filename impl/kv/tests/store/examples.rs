@@ -2,8 +2,7 @@
 
 use crate::cluster::{Cluster, assert_has, wait_until};
 use proofmark_impl::kv::Protocol;
-use proofmark_test_support::report_missing;
-use rustix::process::{Signal, geteuid};
+use proofmark_test_support::{Postgres, report_missing};
 use std::path::{Path, PathBuf};
 use std::process::Stdio;
 use std::{env, fs};
@@ -41,43 +40,12 @@ async fn the_last_step_of_the_guide_works_as_written() {
     }
 }
 
-/// A server that listens only on a socket in its directory.
-struct Postgres {
-    programs: PathBuf,
-    directory: TempDir,
-    server: Option<tokio::process::Child>,
-}
+/// A server, with calls that do not block the test's runtime.
+struct Database(Postgres);
 
-impl Postgres {
-    async fn start(programs: PathBuf) -> Self {
-        let mut postgres = Self { programs, directory: TempDir::new().unwrap(), server: None };
-        if geteuid().is_root() {
-            std::os::unix::fs::chown(&postgres.directory, Some(NOBODY), None).unwrap();
-        }
-        let created =
-            postgres.command("initdb").args(["-D", "data", "-U", "test", "--no-sync"]).output().await.unwrap();
-        assert!(created.status.success(), "{created:?}");
-        let mut server = postgres.command("postgres");
-        server.args(["-D", "data", "-F", "-h", "", "-k"]).arg(postgres.directory.path()).stderr(Stdio::null());
-        postgres.server = Some(server.spawn().unwrap());
-        wait_until(async || postgres.run("SELECT 1").await.is_ok()).await;
-        postgres
-    }
-
-    /// The server refuses to run as root.
-    fn command(&self, program: &str) -> Command {
-        let mut command = Command::new(self.programs.join(program));
-        if geteuid().is_root() {
-            command.uid(NOBODY);
-        }
-        command.current_dir(&self.directory).env_clear();
-        command
-    }
-
+impl Database {
     fn psql(&self) -> Command {
-        let mut psql = self.command("psql");
-        psql.args(["-XAtq", "-U", "test", "-d", "postgres", "-h"]).arg(self.directory.path());
-        psql
+        self.0.psql().into()
     }
 
     /// Runs statements in one transaction.
@@ -93,22 +61,9 @@ impl Postgres {
     }
 }
 
-impl Drop for Postgres {
-    fn drop(&mut self) {
-        if let Some(server) = self.server.as_ref().and_then(tokio::process::Child::id) {
-            crate::process::send(server.cast_signed(), Signal::QUIT);
-        }
-    }
-}
-
 #[tokio::test]
 async fn the_fence_in_postgres_rejects_a_former_holder() {
-    let versions = fs::read_dir("/usr/lib/postgresql").into_iter().flatten().flatten();
-    let Some(programs) = versions.map(|version| version.path().join("bin")).find(|bin| bin.join("initdb").exists())
-    else {
-        return report_missing("PostgreSQL");
-    };
-    let postgres = Postgres::start(programs).await;
+    let Some(postgres) = Postgres::create(TempDir::new().unwrap(), "fences").map(Database) else { return };
     postgres.run(&fs::read_to_string(example("fence.sql")).unwrap()).await.unwrap();
     postgres.run("CREATE TABLE counter AS SELECT 0 AS value").await.unwrap();
     a_sequencer_is_admitted_only_after_its_commit(&postgres).await;
@@ -116,7 +71,7 @@ async fn the_fence_in_postgres_rejects_a_former_holder() {
     the_next_holder_waits_for_an_open_transaction(&postgres).await;
 }
 
-async fn a_sequencer_is_admitted_only_after_its_commit(postgres: &Postgres) {
+async fn a_sequencer_is_admitted_only_after_its_commit(postgres: &Database) {
     for (sql, error) in [
         ("BEGIN; SELECT enter_fence('a', 1); SELECT value FROM counter; ROLLBACK", "first run CALL advance_fence"),
         ("BEGIN; CALL advance_fence('a', 1); ROLLBACK", "invalid transaction termination"),
@@ -132,7 +87,7 @@ async fn a_sequencer_is_admitted_only_after_its_commit(postgres: &Postgres) {
     }
 }
 
-async fn a_rollback_does_not_reopen_the_fence(postgres: &Postgres) {
+async fn a_rollback_does_not_reopen_the_fence(postgres: &Database) {
     postgres.run("CALL advance_fence('a', 2)").await.unwrap();
     let read = postgres.run("BEGIN; SELECT enter_fence('a', 2); SELECT value FROM counter; ROLLBACK").await;
     assert_eq!(read.unwrap(), "0");
@@ -142,7 +97,7 @@ async fn a_rollback_does_not_reopen_the_fence(postgres: &Postgres) {
     assert_eq!(postgres.run("SELECT enter_fence('a', 2); SELECT value FROM counter").await.unwrap(), "0");
 }
 
-async fn the_next_holder_waits_for_an_open_transaction(postgres: &Postgres) {
+async fn the_next_holder_waits_for_an_open_transaction(postgres: &Database) {
     let mut former = postgres.psql().stdin(Stdio::piped()).stdout(Stdio::null()).spawn().unwrap();
     let mut input = former.stdin.take().unwrap();
     input.write_all(b"BEGIN; SELECT enter_fence('a', 2);\n").await.unwrap();
@@ -154,5 +109,3 @@ async fn the_next_holder_waits_for_an_open_transaction(postgres: &Postgres) {
     tokio::join!(postgres.run("CALL advance_fence('a', 3)"), commit).0.unwrap();
     assert_eq!(postgres.run("SELECT enter_fence('a', 3); SELECT value FROM counter").await.unwrap(), "1");
 }
-
-const NOBODY: u32 = 65_534;
