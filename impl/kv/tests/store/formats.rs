@@ -1,6 +1,8 @@
-//! The frozen formats. Never change the files in `tests/version-*` or `tests/paxos-1` to make a test pass.
+//! The frozen formats. Never change the files in `tests/version-*`, `tests/paxos-1` or `tests/restored` to make a test
+//! pass.
 
 use crate::cluster::{Cluster, Node, address, patient};
+use crate::restore::sequencer_at;
 use proofmark_core::NodeId;
 use proofmark_impl::drive::{Answer, ClusterId, Hello, Peer, Refusal};
 use proofmark_impl::kv::*;
@@ -11,6 +13,7 @@ use proofmark_impl::replicated::StateMachine;
 use proofmark_impl::wal::testing::SimulatedDisk;
 use std::fs;
 use std::path::{Path, PathBuf};
+use std::time::UNIX_EPOCH;
 
 fn frozen(protocol: Protocol, name: &str) -> PathBuf {
     let directory = match protocol {
@@ -18,6 +21,13 @@ fn frozen(protocol: Protocol, name: &str) -> PathBuf {
         Protocol::Paxos => "tests/paxos-1",
     };
     Path::new(env!("CARGO_MANIFEST_DIR")).join(directory).join(name)
+}
+
+/// Returns a disk whose directory `/data` has the files of a real one.
+fn disk_with(directory: &Path) -> SimulatedDisk {
+    let files = fs::read_dir(directory).unwrap().map(Result::unwrap);
+    let files = files.map(|file| (Path::new("/data").join(file.file_name()), fs::read(file.path()).unwrap())).collect();
+    SimulatedDisk::from_files(0, files)
 }
 
 /// Returns a request of each kind.
@@ -184,10 +194,8 @@ fn the_handshakes_of_peers_keep_their_bytes() {
 
 with_each_protocol!(a_data_directory_and_a_snapshot_still_open);
 async fn a_data_directory_and_a_snapshot_still_open(protocol: Protocol) {
-    let files = fs::read_dir(frozen(protocol, "node-1")).unwrap().map(Result::unwrap);
-    let files = files.map(|file| (Path::new("/data").join(file.file_name()), fs::read(file.path()).unwrap())).collect();
     let restore = Start::Restore(Backup::read(&fs::read(frozen(Protocol::Raft, "snapshot")).unwrap()).unwrap());
-    for (disk, start) in [(SimulatedDisk::from_files(0, files), Start::New), (SimulatedDisk::new(0), restore)] {
+    for (disk, start) in [(disk_with(&frozen(protocol, "node-1")), Start::New), (SimulatedDisk::new(0), restore)] {
         let mut options = ServeOptions::new(NodeId(1), [(NodeId(1), address())].into(), "/data");
         options.protocol = matches!(start, Start::Restore(_)).then_some(protocol);
         (options.start, options.wal.segment_bytes) = (start, 4_096);
@@ -199,6 +207,29 @@ async fn a_data_directory_and_a_snapshot_still_open(protocol: Protocol) {
         assert_eq!(client.protocol().unwrap(), protocol.name());
         assert_eq!(client.lease_keep_alive(1).await, Ok(LeaseResponse { id: 1, ttl_ms: 3_600_000 }));
     }
+}
+
+with_each_protocol!(a_restored_directory_that_awaits_its_floor_still_gets_one);
+/// The node has restored `version-2/snapshot`, and was stopped before its first election.
+async fn a_restored_directory_that_awaits_its_floor_still_gets_one(protocol: Protocol) {
+    let clock = || UNIX_EPOCH.elapsed().unwrap().as_micros() as u64;
+    let before = clock();
+    let mut options = ServeOptions::new(NodeId(1), [(NodeId(1), address())].into(), "/data");
+    options.wal.segment_bytes = 4_096;
+    let node = Node::start(options, disk_with(&frozen(Protocol::Raft, &format!("../restored/{protocol}"))));
+    let sequencer = sequencer_at([node.address()]).await;
+    assert!((before..clock()).contains(&sequencer), "{sequencer} is not the time of the election");
+
+    let client = Client::new([node.address()], patient());
+    let cluster = Cluster { nodes: [(1, node)].into(), client };
+    assert_eq!(crate::locks::view_with(&cluster, "lock", |_| true).await.data, "data");
+    assert_eq!(cluster.client.protocol().unwrap(), protocol.name());
+}
+
+#[test]
+fn a_salvaged_file_still_names_its_missing_shards() {
+    let backup = Backup::read(&fs::read(frozen(Protocol::Raft, "../restored/salvaged")).unwrap()).unwrap();
+    assert_eq!((backup.shards(), backup.missing_shards(), backup.keys()), (Some(8), &[5, 6][..], 7));
 }
 
 #[test]

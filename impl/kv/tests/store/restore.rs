@@ -30,10 +30,14 @@ async fn save(cluster: &Cluster) -> Backup {
 
 /// Takes a lock, and returns its sequencer.
 async fn sequencer(cluster: &Cluster) -> u64 {
+    sequencer_at(cluster.nodes.values().map(Node::address)).await
+}
+
+pub(crate) async fn sequencer_at(addresses: impl IntoIterator<Item = &str>) -> u64 {
     let mut options = locks::Options::default();
     options.lease = Duration::from_hours(1);
     options.network = patient();
-    let client = locks::Client::connect(cluster.nodes.values().map(Node::address), options).await.unwrap();
+    let client = locks::Client::connect(addresses, options).await.unwrap();
     let sequencer = client.lock("job").await.unwrap().sequencer();
     client.close().await.unwrap();
     sequencer
@@ -73,6 +77,36 @@ async fn later_leaders_keep_the_floor() {
         assert_eq!(sequencer(&cluster).await, first + 1, "{kind:?}");
     })
     .await;
+}
+
+#[tokio::test]
+async fn a_clock_that_is_behind_the_saved_sequencers_causes_a_warning_and_a_skip() {
+    /// The start of 2100, in microseconds since 1970.
+    const SAVED: u64 = 4_102_444_800_000_000;
+
+    let source = Cluster::start(Protocol::Raft, 1, |_| {});
+    assert_eq!(sequencer(&source).await, 1);
+    let sound = source.client.snapshot().await.unwrap();
+    // The file ends with the greatest sequencer, the number of locks with data, and the checksum.
+    let start = sound[..sound.len() - 4].strip_suffix(&[1, 0]).unwrap();
+    let mut ahead = postcard::to_extend(&(SAVED, 0_u8), start.to_vec()).unwrap();
+    ahead.extend(crc32fast::hash(&ahead).to_le_bytes());
+
+    for (file, flags) in [(&ahead, ""), (&ahead, "--protocol paxos"), (&ahead, "--shards 2"), (&sound, "")] {
+        let at = address();
+        let shell = Shell::new(std::slice::from_ref(&at));
+        std::fs::write(shell.directory.path().join("backup"), file).unwrap();
+        let node =
+            shell.start(&format!("serve --id 1 --peers 1={at} --election-timeout 100ms --restore backup {flags}"));
+        let first = sequencer_at([at.as_str()]).await;
+        if *file == ahead {
+            assert!(first > SAVED + (1 << 40), "{flags}: {first}");
+            assert_has(&node.output(), &format!("is behind the snapshot's greatest sequencer, {SAVED}"));
+            assert_has(&node.output(), &format!("continue above {}", first - 1));
+        } else {
+            assert!(first < SAVED && !node.output().contains("clock"), "{first}: {}", node.output());
+        }
+    }
 }
 
 #[tokio::test]
