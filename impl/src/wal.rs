@@ -54,6 +54,8 @@ pub use error::{Damage, Error};
 pub use file_system::{Disk, File, FileSystem, Lock};
 pub use snapshot::SnapshotWriter;
 
+#[cfg(feature = "coordinator")]
+pub(crate) use directory::MAX_SEGMENT_BYTES;
 pub(crate) use format::Position;
 #[cfg(feature = "drive")]
 pub(crate) use peers::PeersFile;

@@ -81,7 +81,7 @@ impl DecisionLog {
             catalog: Arc::clone(&catalog),
             frame_bytes: recovered.frames.iter().map(|frame| frame.len() as u64).sum(),
             snapshot_bytes: recovered.snapshot.map_or(0, |snapshot| snapshot.len() as u64),
-            segment_bytes: options.wal.segment_bytes,
+            segment_bytes: options.wal.segment_bytes.min(wal::MAX_SEGMENT_BYTES),
         };
         log.append_entry(Some(&catalog), &start)?;
         log.wal.sync()?;

@@ -228,4 +228,4 @@ impl Directory {
 /// Bytes of a new file between two syncs. This bounds the I/O that a group commit can queue behind.
 pub(super) const BULK_SYNC_BYTES: usize = 256 << 10;
 const MIN_SEGMENT_BYTES: u64 = 256;
-const MAX_SEGMENT_BYTES: u64 = 1 << 30;
+pub(crate) const MAX_SEGMENT_BYTES: u64 = 1 << 30;
