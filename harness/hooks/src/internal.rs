@@ -7,6 +7,7 @@ use std::time::Duration;
 use std::{fmt, io};
 
 pub use crate::fence::Fence;
+pub use crate::scheduler::*;
 
 /// Returns whether a lock of `parking_lot` could go directly to a waiting thread. This tests the effect of
 /// [`postpone_handovers`](crate::postpone_handovers).

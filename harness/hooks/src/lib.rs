@@ -1,13 +1,23 @@
-//! Redirects the calls of the C library that simulated threads make. It is a part of `proofmark-sim`, and has no stable
-//! API.
+//! Redirects the calls of the C library that simulated or scheduled threads make. It is a part of `proofmark-sim` and
+//! `proofmark-threads`, and has no stable API.
 //!
 //! A function that a program defines itself takes precedence over that of a shared library. So the module `symbols`
 //! defines those through which Rust and C programs reach clocks, random numbers, threads, files and sockets. Each turns
-//! its arguments into safe values and asks the [`System`], or else calls the original. Only that module is unsafe.
+//! its arguments into safe values and asks the scheduler or the [`System`], or else calls the original. Only that
+//! module is unsafe.
 #![doc(hidden)]
 
 #[doc(hidden)]
 pub mod internal;
+#[cfg(not(all(
+    feature = "symbols",
+    target_os = "linux",
+    target_env = "gnu",
+    target_arch = "x86_64",
+    not(target_feature = "crt-static"),
+)))]
+mod no_weak_exchanges;
+mod scheduler;
 mod system;
 
 cfg_if::cfg_if! {
@@ -22,12 +32,14 @@ cfg_if::cfg_if! {
         mod symbols;
         pub use symbols::fairness::{postpone_handovers, reserve_lock_table};
         use symbols::{fairness::has_due_handover, fence, mappings::create_memory_file, trap};
-        use symbols::{allocates_with_malloc, interrupt_after};
+        use symbols::{allocates_with_malloc, interrupt_after, scheduled};
         /// Whether this build redirects any calls.
         pub const IS_AVAILABLE: bool = true;
     } else {
         mod no_fence;
+        mod unscheduled;
         use no_fence as fence;
+        use unscheduled as scheduled;
         fn has_due_handover() -> bool {
             false
         }

@@ -36,6 +36,7 @@ macro_rules! hooks {
     };
 }
 
+mod atomics;
 mod descriptors;
 mod directories;
 mod directory_streams;
@@ -50,6 +51,7 @@ mod messages;
 mod pointers;
 mod processes;
 mod raw;
+pub(crate) mod scheduled;
 mod sockets;
 mod transfers;
 
@@ -58,9 +60,16 @@ cfg_if::cfg_if! {
         mod interrupts;
         mod trap;
         mod vdso;
+        mod weak_exchanges;
         pub(crate) use interrupts::{allocates_with_malloc, interrupt_after};
         pub(crate) use trap::trap;
+        use weak_exchanges::is_weak_exchange;
+        pub use weak_exchanges::{fail_weak_exchanges, find_weak_exchanges};
     } else {
+        pub use crate::no_weak_exchanges::{fail_weak_exchanges, find_weak_exchanges};
+        fn is_weak_exchange(_caller: usize) -> bool {
+            false
+        }
         pub(crate) fn allocates_with_malloc() -> bool {
             false
         }

@@ -44,7 +44,7 @@
 //! | Feature | Adds | Guide |
 //! | --- | --- | --- |
 //! | `crash-points` | the module `crash_points`, which tests the recovery of a driver's code on a simulated disk | `docs/how-to/crash-points.md` |
-//! | `loom`, `shuttle`, `threads` | the module `threads`, which checks a concurrent object under loom, under shuttle or on real threads | `docs/how-to/threads.md` |
+//! | `scheduler`, `loom`, `shuttle`, `threads` | the module `threads`, which checks a concurrent object under our scheduler, under loom, under shuttle or on real threads | `docs/how-to/threads.md` |
 //! | `nodes` | the module `nodes`, which tests the nodes of a protocol against a specification, without a model | `docs/how-to/nodes.md` |
 //! | `sim` | the module `sim`, which runs a tokio service under faults; `crash-points` includes it | `docs/how-to/tokio.md` |
 //!
@@ -64,7 +64,7 @@ pub use proofmark_sim as sim;
 #[doc(inline)]
 pub use proofmark_sim::crash_points;
 #[cfg(feature = "threads")]
-pub use proofmark_threads as threads; // `Threads::loom` and `shuttle` need the features of those names.
+pub use proofmark_threads as threads; // Each explorer but `Threads::real` needs its feature.
 pub use proofmark_vocabulary::{self as vocabulary, Adapted};
 pub use stateright;
 

@@ -1,6 +1,6 @@
 //! The user's description of a test.
 
-use crate::explorer::{self, Explorer};
+use crate::explorer::{self, Explorer, Probe};
 use crate::test::{Body, Explicit, Handle, Operation, Options, Role, Test, Transitions};
 use crate::{Call, Coverage, Sequential, search};
 use std::any::Any;
@@ -35,6 +35,16 @@ pub struct Threads<T, H = Arc<T>> {
 
 /// # The explorer
 impl<T: 'static> Threads<T> {
+    /// Tests unchanged code, with all its dependencies, on threads that take turns. Small scenarios are searched
+    /// systematically, and larger ones at random. There is no weak memory.
+    ///
+    /// It needs Linux and an instrumented build, as `docs/how-to/scheduler.md` explains. In any other, the test *cannot
+    /// run*.
+    #[cfg(feature = "scheduler")]
+    pub fn scheduled(create: impl Fn() -> T + Send + Sync + 'static) -> Self {
+        Self::new(&explorer::Scheduler, create)
+    }
+
     /// Tests an object that is built from the types of loom 0.7, in all interleavings up to a number of
     /// [`preemptions`](Self::preemptions). Each interleaving calls `create`.
     #[cfg(feature = "loom")]
@@ -54,7 +64,7 @@ impl<T: 'static> Threads<T> {
     }
 
     fn new(explorer: &'static dyn Explorer, create: impl Fn() -> T + Send + Sync + 'static) -> Self {
-        let test = Test::new(explorer, Box::new(move || Box::new(Arc::new(create()))));
+        let test = Test::new(explorer, Box::new(move || Box::new(Arc::new(create()))), explorer::probe::<T>);
         Self { test, reminder: Reminder, types: PhantomData }
     }
 }
@@ -174,6 +184,14 @@ impl<T: 'static, H: 'static> Threads<T, H> {
         self
     }
 
+    /// Accepts any result of the last operation, as for a cache that may miss. A call in a thread may or may not take
+    /// effect. Its panics, deadlocks and lost wakeups still count.
+    #[track_caller]
+    pub fn without_result_check(mut self) -> Self {
+        self.test.last_operation().checks_result = false;
+        self
+    }
+
     /// Lets the last operation wait behind another call that rightly waits, as a reader of a fair lock does behind a writer.
     #[track_caller]
     pub fn may_queue(mut self) -> Self {
@@ -238,17 +256,19 @@ impl<T, H> Threads<T, H> {
         self
     }
 
-    /// Sets how often loom may preempt threads in one interleaving. The default is 2.
+    /// Sets how often loom or the scheduler may preempt threads in one interleaving. The default is 2. The scheduler
+    /// finishes this bound in all small scenarios only if it is set, and otherwise stops after its [`runs`](Self::runs).
     #[track_caller]
     pub fn preemptions(mut self, preemptions: u8) -> Self {
         if preemptions == 0 {
             misuse("`preemptions` must be at least 1");
         }
         self.test.options.preemptions = preemptions;
+        self.test.options.has_explicit_preemptions = true;
         self
     }
 
-    /// Limits the length of an interleaving, in loom's branches or shuttle's steps. The defaults are 5,000 and 100,000.
+    /// Limits the length of an interleaving, in loom's branches or the others' steps. The defaults are 5,000 and 100,000.
     pub fn max_branches(mut self, branches: usize) -> Self {
         self.test.options.max_branches = branches;
         self
@@ -262,13 +282,14 @@ impl<T, H> Threads<T, H> {
         self
     }
 
-    /// Sets how often each scenario runs under shuttle or on real threads. The default is 200.
+    /// Sets how often each scenario runs under shuttle or on real threads. The default is 200. The scheduler gives more
+    /// to pins and to the smallest scenarios.
     pub fn runs(mut self, runs: usize) -> Self {
         self.test.options.runs = runs;
         self
     }
 
-    /// Sets the seed of random scenarios and of shuttle's interleavings. The default is 0.
+    /// Sets the seed of random scenarios and random interleavings. The default is 0.
     pub fn seed(mut self, seed: u64) -> Self {
         self.test.options.seed = seed;
         self
@@ -305,6 +326,8 @@ impl<T, H> Threads<T, H> {
 
     /// Runs a scenario of any size before the others. A failure prints this text: the calls before, in and after the
     /// threads, as in `"push; pop | pop, push; pop"`. The test is *vacuous* if it has no such call.
+    ///
+    /// A fourth part is a schedule, which the scheduler runs before it searches the scenario. The others ignore it.
     pub fn pin(mut self, scenario: &str) -> Self {
         self.test.options.pins.push(scenario.to_owned());
         self
@@ -325,11 +348,12 @@ impl<T, H> Threads<T, H> {
 }
 
 impl Test {
-    fn new(explorer: &'static dyn Explorer, create: Box<dyn Fn() -> Box<dyn Any> + Send + Sync>) -> Self {
+    fn new(explorer: &'static dyn Explorer, create: Box<dyn Fn() -> Box<dyn Any> + Send + Sync>, probe: Probe) -> Self {
         let options = Options::new(explorer);
         Self {
             explorer,
             create,
+            probe,
             roles: Vec::new(),
             operations: Vec::new(),
             specifications: Vec::new(),
@@ -362,6 +386,7 @@ impl Test {
             condition: None,
             failures: Vec::new(),
             may_queue: false,
+            checks_result: true,
         });
     }
 

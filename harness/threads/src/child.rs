@@ -1,10 +1,10 @@
-//! The child process: checks the scenarios of its job, up to the first failure.
+//! The child process: checks the scenarios of its job, up to the first failure after which it cannot go on.
 
 use crate::execution::{Outcome, Pass, Program, Record};
 use crate::explorer::Trace;
 use crate::isolate::{self, Exploration};
 use crate::judge::judge;
-use crate::protocol::{self, Failure, Job, Kind, Report, Skip};
+use crate::protocol::{self, Extent, Failure, Job, Kind, Report, Skip};
 use crate::specification::Specification;
 use crate::test::Test;
 use crate::{diagnosis, self_test, table, value};
@@ -18,6 +18,7 @@ pub(crate) fn run(test: &'static Test, identity: &str, job: &Job) -> ! {
         Report { failure: Some(Failure::new(Kind::Unusable, reason)), ..Report::default() }.send();
         process::exit(0);
     }
+    test.explorer.prepare_process(job);
     protocol::exit_with_parent();
     isolate::catch_panics(test.explorer);
     value::never_pause_at(&job.unpaused);
@@ -26,12 +27,12 @@ pub(crate) fn run(test: &'static Test, identity: &str, job: &Job) -> ! {
     }
 
     if job.scenarios.is_empty() {
-        self_test::run(test.explorer).send();
+        self_test::run(test).send();
     }
     for scenario in &job.scenarios {
-        let report = check(&Arc::new(Program::new(test, scenario)), job);
+        let report = check(&Arc::new(Program::new(test, scenario, job.purpose)), job);
         report.send();
-        if report.failure.is_some() {
+        if report.is_last(job) {
             break;
         }
     }
@@ -60,12 +61,17 @@ fn check(program: &Arc<Program>, job: &Job) -> Report {
         count(program, &exploration, &mut report);
         match first_failure(&specification, pass, &exploration) {
             Some((mut failure, history)) => {
+                let schedule = failure.execution.and_then(|number| exploration.schedules.get(number as usize - 1));
+                failure.schedule = schedule.cloned();
                 if failure.kind == Kind::NotLinearizable {
                     specification.check_determinism();
                 }
                 let trace = explorer.take_trace();
                 diagnosis::note_thread_locals(&mut failure, &trace);
                 let running = history.iter().filter(|record| record.outcome == Outcome::Running);
+                if matches!(failure.kind, Kind::Deadlock | Kind::Livelock) {
+                    failure = failure.caused_by(running.clone().map(|record| program.name_of(record.call)));
+                }
                 if matches!(failure.kind, Kind::Deadlock | Kind::LostWakeup)
                     && running
                         .filter_map(|record| program.thread_of(record.call))
@@ -92,7 +98,8 @@ fn count(program: &Program, exploration: &Exploration, report: &mut Report) {
     report.interrupted.extend(exploration.interrupted.iter().map(|&call| program.steps[call].operation));
     report.value_users.extend(exploration.value_users.iter().map(|&call| program.steps[call].operation));
     report.value_sharers.extend(exploration.value_sharers.iter().map(|&call| program.steps[call].operation));
-    report.has_lower_bound |= exploration.has_lower_bound;
+    let has_lower_bound = report.extent.has_lower_bound || exploration.extent.has_lower_bound;
+    report.extent = Extent { has_lower_bound, ..exploration.extent };
     report.has_yielded |= exploration.has_yielded;
     for record in exploration.histories.keys().flatten() {
         if let Outcome::Returned(response) = &record.outcome
@@ -103,7 +110,8 @@ fn count(program: &Program, exploration: &Exploration, report: &mut Report) {
     }
 }
 
-/// Returns a failure with its history. A deadlock of calls that rightly wait is none.
+/// Returns a failure with its history. A deadlock of calls that rightly wait is none. Under the scheduler, it is the first
+/// of the worst kind.
 fn first_failure<'a>(
     specification: &Specification,
     pass: &Pass,
@@ -123,7 +131,7 @@ fn first_failure<'a>(
         histories.push((history, exploration.executions));
     }
 
-    histories.into_iter().find_map(|(history, execution)| {
+    let mut failures = histories.into_iter().filter_map(|(history, execution)| {
         let mut failure = judge(specification, pass, history).err()?;
         let is_timed_wait = exploration.failure.as_ref().is_some_and(|(end, _)| end.kind == Kind::TimedWait);
         if failure.kind == Kind::LostWakeup && is_timed_wait && execution == exploration.executions {
@@ -131,5 +139,9 @@ fn first_failure<'a>(
                              that timeout, use `Threads::real`.";
         }
         Some((Failure { execution: Some(execution), ..failure }, history.as_slice()))
-    })
+    });
+    if specification.program.test.explorer.is_scheduler() {
+        return failures.min_by_key(|(failure, _)| failure.kind.rank());
+    }
+    failures.next()
 }

@@ -1,9 +1,9 @@
 //! The result of a test that passes.
 
-use crate::protocol::{Report, Skip, Summary};
+use crate::protocol::{Report, Search, Skip, Summary};
 use crate::test::{Options, Test};
 use proofmark_check::text::{abridge, all_of, plural};
-use std::collections::{BTreeSet, HashSet};
+use std::collections::{BTreeMap, BTreeSet, HashSet};
 use std::fmt::{self, Write as _};
 
 /// The counts of a test that has passed. `Display` also states its bounds and the results of each operation.
@@ -33,7 +33,7 @@ impl Summary {
         let count = |is_counted: fn(&Report) -> bool| reports.iter().filter(|report| is_counted(report)).count();
         let scenarios = count(|report| report.skipped.is_none());
         let skipped = count(|report| report.skipped == Some(Skip::Blocks));
-        let lowered = count(|report| report.has_lower_bound);
+        let lowered = count(|report| report.extent.has_lower_bound);
         let yielding = count(|report| report.has_yielded);
         let interleavings: u64 = reports.iter().map(|report| report.interleavings).sum();
         let histories: u64 = reports.iter().map(|report| report.histories).sum();
@@ -49,6 +49,8 @@ impl Summary {
         if test.explorer.is_exhaustive() {
             let _ =
                 write!(line, ", with at most {}", plural(test.options.preemptions.into(), "preemption", "preemptions"));
+        } else if test.explorer.is_scheduler() {
+            line += &searches(reports);
         } else {
             line += "; this is only a sample of the interleavings";
         }
@@ -57,6 +59,9 @@ impl Summary {
             write!(line, "\n  bounds of the small scenarios: `max_calls({max_calls})`, `max_threads({max_threads})`");
         for operation in (0..test.operations.len()).filter(|&operation| is_listed(test, reports, operation)) {
             let _ = write!(line, "\n  `{}` returned {}", test.name_of(operation), list(&results(reports, operation)));
+            if !test.operations[operation].checks_result {
+                line += "; its results were not checked";
+            }
         }
         if yielding > 0 {
             let _ = write!(
@@ -91,6 +96,40 @@ impl Summary {
         let Self { scenarios, interleavings, histories, skipped, text, .. } = self;
         Coverage { scenarios, interleavings, histories, skipped, text }
     }
+}
+
+/// Says which searches the scheduler has run.
+fn searches(reports: &[Report]) -> String {
+    let mut counts = BTreeMap::new();
+    for search in reports.iter().filter_map(|report| report.extent.search) {
+        *counts.entry(search).or_insert(0) += 1;
+    }
+
+    let mut text = "\n  no weak memory: if the code chooses its own orderings, also test it under loom".to_owned();
+    for (search, count) in counts.into_iter().rev() {
+        let scenarios = plural(count, "scenario", "scenarios");
+        let _ = match search {
+            Search::Systematic { preemptions } => {
+                let preemptions = plural(preemptions, "preemption", "preemptions");
+                write!(
+                    text,
+                    "\n  systematic search in {scenarios}: all interleavings with at most {preemptions}, and a sample of the others"
+                )
+            }
+            Search::Unrepeatable => write!(
+                text,
+                "\n  only a sample in {scenarios}: the code's steps depend on more than the schedule, such as statics, \
+                 addresses or thread IDs"
+            ),
+            Search::Random => write!(text, "\n  random search in {scenarios}: only a sample of the interleavings"),
+        };
+    }
+    let stale = reports.iter().filter(|report| report.extent.has_stale_schedule).count();
+    if stale > 0 {
+        let pins = plural(stale, "pin", "pins");
+        let _ = write!(text, "\n  searched again: {pins} whose schedule no longer fits the code");
+    }
+    text
 }
 
 pub(crate) fn has_interleaved(reports: &[Report]) -> bool {

@@ -1,8 +1,10 @@
 //! Runs a scenario once, and records its history.
 
-use crate::executor::{Executor, poll, poll_alone};
-use crate::explorer::Task;
+use crate::executor::{Executor, poll};
+use crate::explorer::{Task, visible};
+use crate::protocol::Purpose;
 use crate::scenario::{Mode, Scenario, Step};
+use crate::schedule::Schedule;
 use crate::test::{Body, Handle, Operation, Test};
 use crate::{Call, lock, value};
 use std::ops::Range;
@@ -18,6 +20,8 @@ pub(crate) struct Program {
     pub before: Range<usize>,
     pub threads: Vec<Range<usize>>,
     pub after: Range<usize>,
+    pub schedule: Option<Schedule>,
+    pub purpose: Purpose,
     /// Number of handles of each role.
     handles: Vec<usize>,
 }
@@ -108,7 +112,7 @@ impl Log {
 }
 
 impl Program {
-    pub(crate) fn new(test: &'static Test, scenario: &Scenario) -> Self {
+    pub(crate) fn new(test: &'static Test, scenario: &Scenario, purpose: Purpose) -> Self {
         let steps: Vec<_> = scenario.steps().copied().collect();
         let call = |(index, step): (usize, &Step)| Call {
             name: Arc::clone(&test.operations[step.operation].name),
@@ -129,6 +133,8 @@ impl Program {
             before: next_range(&scenario.before),
             threads: scenario.threads.iter().map(&mut next_range).collect(),
             after: next_range(&scenario.after),
+            schedule: scenario.schedule.clone(),
+            purpose,
             handles: (0..test.roles.len()).map(|role| scenario.handles(test, role)).collect(),
         }
     }
@@ -146,6 +152,11 @@ impl Program {
         self.operation(call).can_wait() && self.steps[call].mode != Mode::Cancel
     }
 
+    /// Returns the name of a call's operation.
+    pub(crate) fn name_of(&self, call: usize) -> String {
+        self.test.name_of(self.steps[call].operation)
+    }
+
     pub(crate) fn label(&self, call: usize) -> String {
         let text = self.steps[call].text(self.test);
         let Call { number, has_argument, .. } = &self.calls[call];
@@ -155,12 +166,12 @@ impl Program {
     /// Creates the object, makes the calls, and drops all handles.
     pub(crate) fn execute(self: &Arc<Self>, pass: &Pass, log: Arc<Log>) {
         let explorer = self.test.explorer;
-        let mut object = (self.test.create)();
+        let mut object = visible(&self.test.create);
         let mut handles = Vec::new();
         for (role, &count) in self.test.roles.iter().zip(&self.handles) {
-            handles.push((0..count).map(|_| Mutex::new(Some((role.handle)(&mut *object)))).collect());
+            handles.push((0..count).map(|_| Mutex::new(Some(visible(|| (role.handle)(&mut *object))))).collect());
         }
-        drop(object);
+        visible(|| drop(object));
 
         let is_timed = *pass == Pass::RealTime;
         let executor = Executor::new(explorer, self.threads.len());
@@ -172,25 +183,11 @@ impl Program {
             tick: explorer.ticker(is_timed),
             is_timed,
         });
-        if let Pass::Alone(calls) = pass {
-            return run.call_alone(calls.iter().copied());
+        match pass {
+            Pass::Alone(calls) => run.call_alone(calls.iter().copied()),
+            Pass::RealTime | Pass::WeakMemory => run.call_all(),
         }
-
-        run.call_alone(self.before.clone());
-        let task = |thread| {
-            let run = Arc::clone(&run);
-            Box::new(move || run.run_thread(thread)) as Task
-        };
-        value::pause_writes(run.log.pauses_writes);
-        explorer.parallel((0..self.threads.len()).map(task).collect());
-        value::pause_writes(false);
-        if is_timed {
-            // This tells loom that the final calls follow all others, so that it does not try to reorder them.
-            (run.tick)();
-        }
-        if !run.executor.is_stuck() {
-            run.call_alone(self.after.clone());
-        }
+        visible(|| drop(run));
     }
 }
 
@@ -205,6 +202,25 @@ struct Execution {
 }
 
 impl Execution {
+    fn call_all(self: &Arc<Self>) {
+        let program = &self.program;
+        self.call_alone(program.before.clone());
+        let task = |thread| {
+            let run = Arc::clone(self);
+            Box::new(move || run.run_thread(thread)) as Task
+        };
+        value::pause_writes(self.log.pauses_writes);
+        program.test.explorer.parallel((0..program.threads.len()).map(task).collect());
+        value::pause_writes(false);
+        if self.is_timed {
+            // This tells loom that the final calls follow all others, so that it does not try to reorder them.
+            (self.tick)();
+        }
+        if !self.executor.is_stuck() {
+            self.call_alone(program.after.clone());
+        }
+    }
+
     fn call_alone(&self, calls: impl Iterator<Item = usize>) {
         for call in calls {
             self.call(call, None);
@@ -226,7 +242,7 @@ impl Execution {
         let call = &self.program.calls[index];
         let mut slot = lock(&self.handles[operation.role][call.handle]);
         let Some(handle) = &mut *slot else { return };
-        if operation.condition.as_ref().is_some_and(|condition| !condition(handle)) {
+        if operation.condition.as_ref().is_some_and(|condition| !visible(|| condition(handle))) {
             return;
         }
 
@@ -236,19 +252,21 @@ impl Execution {
         }
         self.log.invoke(index);
         let response = match (&operation.body, thread) {
-            (Body::Blocking { attempt: Some(attempt), .. }, None) => attempt(handle, call),
+            (Body::Blocking { attempt: Some(attempt), .. }, None) => visible(|| attempt(handle, call)),
             (Body::Plain(perform) | Body::Blocking { call: perform, .. }, _) => {
                 Some(self.watch(index, || perform(handle, call)))
             }
-            (Body::Future { start, .. }, None) => poll_alone(start(handle, call)),
+            (Body::Future { start, .. }, None) => self.executor.poll_alone(start(handle, call)),
             (Body::Future { start, .. }, Some(thread)) => {
                 let mut future = start(handle, call);
                 let mut poll = |waker: &Waker| self.watch(index, || poll(&mut future, waker));
-                match self.program.steps[index].mode {
+                let response = match self.program.steps[index].mode {
                     Mode::Complete => self.executor.block_on(thread, &mut poll),
                     Mode::Cancel => poll(Waker::noop()),
                     Mode::Repoll => poll(Waker::noop()).or_else(|| self.executor.block_on(thread, &mut poll)),
-                }
+                };
+                visible(|| drop(future));
+                response
             }
             (Body::Drop, _) => {
                 self.watch(index, || *slot = None);
@@ -263,18 +281,20 @@ impl Execution {
         self.log.respond(index, response.map_or(unfinished, Outcome::Returned));
     }
 
-    /// Runs the object's code, and notes whether another thread ran meanwhile. A switch in our own waker does not count.
+    /// Runs the object's code, and notes whether another thread ran meanwhile. A switch in our own waker does not count,
+    /// but the scheduler never switches there.
     fn watch<R>(&self, call: usize, code: impl FnOnce() -> R) -> R {
+        let code = || visible(code);
         let start = self.log.now();
         // Real threads would mix their accesses, and contend for the lock of the values.
-        let is_watched = self.program.test.explorer.shares_thread() && self.program.thread_of(call).is_some();
+        let is_watched = self.program.test.explorer.takes_turns() && self.program.thread_of(call).is_some();
         let (result, uses_value) = if is_watched { value::watch(code) } else { (code(), false) };
         // After a switch, another thread may be the one that has used the value.
         let has_switched = self.log.now() != start;
         if uses_value && !has_switched {
             lock(&self.log.value_users).push(call);
         }
-        if has_switched && !self.executor.has_woken() {
+        if has_switched && (self.program.test.explorer.is_scheduler() || !self.executor.has_woken()) {
             lock(&self.log.interrupted).push(call);
         }
         result

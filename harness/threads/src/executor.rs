@@ -3,7 +3,7 @@
 //! An explorer cannot continue after a deadlock. So this executor notices by itself that all threads sleep or have
 //! finished. Its bookkeeping is invisible to explorers: only a wakeup synchronises threads.
 
-use crate::explorer::{Explorer, Signal};
+use crate::explorer::{Explorer, Signal, hide, visible};
 use crate::lock;
 use crate::test::Response;
 use std::sync::atomic::{AtomicBool, Ordering};
@@ -15,6 +15,8 @@ pub(crate) struct Executor {
     threads: Mutex<Vec<Status>>,
     is_stuck: AtomicBool,
     has_woken: Arc<AtomicBool>,
+    /// The wakers that the scheduler ignores. They are kept, so that no other atomic gets the address of one.
+    ignored: Mutex<Vec<Arc<Task>>>,
 }
 
 enum Status {
@@ -34,7 +36,13 @@ struct Task {
 impl Executor {
     pub(crate) fn new(explorer: &'static dyn Explorer, threads: usize) -> Self {
         let threads = Mutex::new((0..threads).map(|_| Status::Running).collect());
-        Self { explorer, threads, is_stuck: AtomicBool::new(false), has_woken: Arc::default() }
+        Self {
+            explorer,
+            threads,
+            is_stuck: AtomicBool::new(false),
+            has_woken: Arc::default(),
+            ignored: Mutex::default(),
+        }
     }
 
     /// Polls after each wakeup. Returns `None` if no thread is left to wake this one.
@@ -44,6 +52,11 @@ impl Executor {
             wakeups: Mutex::new(0),
             has_woken: Arc::clone(&self.has_woken),
         });
+        if self.explorer.is_scheduler() {
+            // The count of an `Arc` is two words before its content. If that changes, the search only takes longer.
+            self.explorer.ignore(Arc::as_ptr(&task).addr() - 2 * size_of::<usize>());
+            lock(&self.ignored).push(Arc::clone(&task));
+        }
         let waker = Waker::from(Arc::clone(&task));
         let mut seen = 0;
         loop {
@@ -62,6 +75,26 @@ impl Executor {
         }
     }
 
+    /// Polls a future outside the threads, for as long as it or a thread of the object wakes it. Returns `None` if it has
+    /// to wait.
+    pub(crate) fn poll_alone(&self, mut future: Response<'_>) -> Option<String> {
+        let is_woken = Arc::new(Flag(AtomicBool::new(false)));
+        let waker = Waker::from(Arc::clone(&is_woken));
+        let mut response = None;
+        for _ in 0..MAX_POLLS {
+            response = visible(|| poll(&mut future, &waker));
+            if response.is_some() {
+                break;
+            }
+            self.explorer.settle();
+            if !is_woken.0.swap(false, Ordering::Relaxed) {
+                break;
+            }
+        }
+        visible(|| drop(future));
+        response
+    }
+
     pub(crate) fn finish(&self, thread: usize) {
         self.set(thread, Status::Finished);
     }
@@ -76,18 +109,13 @@ impl Executor {
     }
 
     fn set(&self, thread: usize, status: Status) {
-        let mut threads = lock(&self.threads);
-        threads[thread] = status;
-        let mut sleepers = Vec::new();
-        for status in &*threads {
-            match status {
-                Status::Sleeping { task, seen } if *lock(&task.wakeups) == *seen => sleepers.push(Arc::clone(task)),
-                Status::Finished => {}
-                _ => return,
-            }
+        lock(&self.threads)[thread] = status;
+        if self.sleepers().is_empty() {
+            return;
         }
-        drop(threads);
 
+        self.explorer.settle();
+        let sleepers = self.sleepers();
         if !sleepers.is_empty() && !self.is_stuck.swap(true, Ordering::SeqCst) {
             self.explorer.stop_branching();
             for task in sleepers {
@@ -95,13 +123,37 @@ impl Executor {
             }
         }
     }
+
+    /// Returns the wakers of the threads that have not finished, or none unless all of those sleep.
+    fn sleepers(&self) -> Vec<Arc<Task>> {
+        let mut sleepers = Vec::new();
+        for status in &*lock(&self.threads) {
+            match status {
+                Status::Sleeping { task, seen } if *lock(&task.wakeups) == *seen => sleepers.push(Arc::clone(task)),
+                Status::Finished => {}
+                _ => return Vec::new(),
+            }
+        }
+        sleepers
+    }
 }
 
 impl Wake for Task {
     fn wake(self: Arc<Self>) {
+        let _hidden = hide();
         self.has_woken.store(true, Ordering::Relaxed);
         *lock(&self.wakeups) += 1;
         self.signal.notify();
+    }
+}
+
+/// The waker of a call outside the threads.
+struct Flag(AtomicBool);
+
+impl Wake for Flag {
+    fn wake(self: Arc<Self>) {
+        let _hidden = hide();
+        self.0.store(true, Ordering::Relaxed);
     }
 }
 
@@ -110,27 +162,6 @@ pub(crate) fn poll(future: &mut Response<'_>, waker: &Waker) -> Option<String> {
         Poll::Ready(response) => Some(response),
         Poll::Pending => None,
     }
-}
-
-/// Polls a future while no other thread runs, for as long as it wakes itself. Returns `None` if it has to wait.
-pub(crate) fn poll_alone(mut future: Response<'_>) -> Option<String> {
-    struct Flag(AtomicBool);
-
-    impl Wake for Flag {
-        fn wake(self: Arc<Self>) {
-            self.0.store(true, Ordering::Relaxed);
-        }
-    }
-
-    let is_woken = Arc::new(Flag(AtomicBool::new(false)));
-    let waker = Waker::from(Arc::clone(&is_woken));
-    for _ in 0..MAX_POLLS {
-        let response = poll(&mut future, &waker);
-        if response.is_some() || !is_woken.0.swap(false, Ordering::Relaxed) {
-            return response;
-        }
-    }
-    None
 }
 
 /// A future may spin by waking itself. A yield hides interleavings and stale reads, so the first wakeups have none.

@@ -3,8 +3,9 @@
 //! Unwinding through an explorer may abort the process, so a thread that panics never leaves the panic hook.
 
 use crate::execution::{Log, Pass, Program, Record};
-use crate::explorer::Explorer;
-use crate::protocol::{Failure, Kind, Report};
+use crate::explorer::{self, Explorer, Plan};
+use crate::protocol::{Extent, Failure, Kind, Report};
+use crate::schedule::Schedule;
 use crate::test::{Options, Test};
 use crate::{diagnosis, lock, value};
 use proofmark_check::internal::panic_text;
@@ -15,6 +16,7 @@ use std::collections::{BTreeSet, HashMap};
 use std::panic::{self, AssertUnwindSafe};
 use std::sync::mpsc::{self, Receiver, Sender};
 use std::sync::{Arc, Mutex, OnceLock};
+use std::thread::JoinHandle;
 use std::time::Duration;
 use std::{mem, process, thread};
 
@@ -30,7 +32,9 @@ pub(crate) struct Exploration {
     pub value_users: BTreeSet<usize>,
     /// The calls that have used such a value in the same execution as another thread.
     pub value_sharers: BTreeSet<usize>,
-    pub has_lower_bound: bool,
+    pub extent: Extent,
+    /// The schedule of each execution, if the explorer has schedules.
+    pub schedules: Vec<Schedule>,
     pub has_yielded: bool,
     /// The reason why the last execution did not finish, and its history.
     pub failure: Option<(Failure, Vec<Record>)>,
@@ -41,6 +45,7 @@ pub(crate) struct Exploration {
 pub(crate) fn catch_panics(explorer: &'static dyn Explorer) {
     let judge = thread::current().id();
     panic::set_hook(Box::new(move |panic| {
+        let _hidden = explorer::hide();
         // The coroutines of loom and shuttle end with a panic. Their own hook hides it, unless this one has replaced that.
         if panic_text(panic.payload()).is_none()
             && panic.location().is_some_and(|place| place.file().contains("generator"))
@@ -54,26 +59,44 @@ pub(crate) fn catch_panics(explorer: &'static dyn Explorer) {
             Report { failure: Some(failure), ..Report::default() }.send();
             process::exit(0);
         }
-        if let Some(end) = &*lock(&END) {
-            let _ = end.send(Err(failure));
-        }
-        park_forever();
+        abandon(failure);
     }));
 }
 
-/// Calls a function that uses an explorer, and returns its result or the meaning of its panic.
-pub(crate) fn catch(work: impl FnOnce() -> bool + Send + 'static) -> Result<bool, Failure> {
-    spawn(work).recv().expect("`END` keeps a sender")
+/// Ends the current exploration with a failure. The calling thread never runs again.
+pub(crate) fn abandon(failure: Failure) -> ! {
+    let _hidden = explorer::hide();
+    if let Some(end) = &*lock(&END) {
+        let _ = end.send(Err(failure));
+    }
+    park_forever()
 }
 
-fn spawn(work: impl FnOnce() -> bool + Send + 'static) -> Receiver<Result<bool, Failure>> {
+/// Calls a function that uses an explorer, and returns its result or the meaning of its panic.
+pub(crate) fn catch<R: Send + 'static>(work: impl FnOnce() -> R + Send + 'static) -> Result<R, Failure> {
+    let (thread, ended) = spawn(work);
+    ended.recv().expect("`END` keeps a sender")?;
+    Ok(join(thread))
+}
+
+/// Starts a function, and returns its thread and the receiver of its end.
+fn spawn<R: Send + 'static>(
+    work: impl FnOnce() -> R + Send + 'static,
+) -> (JoinHandle<R>, Receiver<Result<(), Failure>>) {
     let (end, ended) = mpsc::channel();
     *lock(&END) = Some(end.clone());
-    thread::spawn(move || {
-        let result = panic::catch_unwind(AssertUnwindSafe(work));
-        let _ = end.send(result.map_err(|payload| diagnosis::of_unwinding(&*payload)));
+    let thread = thread::spawn(move || match panic::catch_unwind(AssertUnwindSafe(work)) {
+        Ok(result) => {
+            let _ = end.send(Ok(()));
+            result
+        }
+        Err(payload) => abandon(diagnosis::of_unwinding(&*payload)),
     });
-    ended
+    (thread, ended)
+}
+
+fn join<R>(thread: JoinHandle<R>) -> R {
+    thread.join().unwrap_or_else(|_| unreachable!("a thread that panics is abandoned"))
 }
 
 /// Runs a program in all interleavings. The explorer traces the execution with the number `traced`.
@@ -94,16 +117,23 @@ pub(crate) fn explore(program: &Arc<Program>, pass: &Pass, traced: Option<u64>) 
     };
     let state = Arc::clone(&shared);
     let program = Arc::clone(program);
-    let ended = spawn(move || {
-        let has_lower_bound = test.explorer.explore(&test.options, threads, body);
+    let (thread, ended) = spawn(move || {
+        let plan = Plan {
+            calls: program.after.start,
+            schedule: program.schedule.as_ref(),
+            purpose: program.purpose,
+            ..Plan::new(&test.options, threads)
+        };
+        let extent = test.explorer.explore(&plan, body);
         finish_execution(&program, &state);
-        has_lower_bound
+        extent
     });
     let end = supervise(test, &shared, &ended);
 
     let mut exploration = mem::take(&mut *lock(&shared));
+    exploration.schedules = test.explorer.take_schedules();
     match end {
-        Ok(has_lower_bound) => exploration.has_lower_bound = has_lower_bound,
+        Ok(()) => exploration.extent = join(thread),
         Err(failure) => {
             let history = exploration.current.take().map(|log| log.history()).unwrap_or_default();
             exploration.failure = Some((failure, history));
@@ -113,11 +143,7 @@ pub(crate) fn explore(program: &Arc<Program>, pass: &Pass, traced: Option<u64>) 
 }
 
 /// Waits until an exploration ends, hangs or takes too much memory.
-fn supervise(
-    test: &Test,
-    shared: &Mutex<Exploration>,
-    ended: &Receiver<Result<bool, Failure>>,
-) -> Result<bool, Failure> {
+fn supervise(test: &Test, shared: &Mutex<Exploration>, ended: &Receiver<Result<(), Failure>>) -> Result<(), Failure> {
     let timeout = test.options.run_timeout;
     let interval = MAX_CHECK_INTERVAL.min(timeout / MIN_CHECKS_PER_TIMEOUT);
     let mut executions = 0;
@@ -125,6 +151,10 @@ fn supervise(
     loop {
         if let Ok(end) = ended.recv_timeout(interval) {
             return end;
+        }
+
+        if let Some(signal) = test.explorer.crash() {
+            return Err(Failure::new(Kind::Abort, format!("a thread crashes with {signal}")));
         }
 
         let limit = memory_limit(&test.options);
@@ -168,8 +198,9 @@ fn begin_execution(program: &Program, shared: &Mutex<Exploration>, traced: Optio
     value::reset(program.test.explorer);
 
     let mut exploration = lock(shared);
-    // The other half of the executions keep the object's own timing.
-    let pauses_writes = !program.test.explorer.is_exhaustive() && exploration.executions % 2 == 1;
+    // The other half of the executions keep the object's own timing. A schedule needs the same pauses each time.
+    let explorer = program.test.explorer;
+    let pauses_writes = explorer.is_scheduler() || (!explorer.is_exhaustive() && exploration.executions % 2 == 1);
     let log = Arc::new(Log::new(program.calls.len(), pauses_writes));
     exploration.current = Some(Arc::clone(&log));
     exploration.executions += 1;
@@ -199,7 +230,7 @@ fn finish_execution(program: &Program, shared: &Mutex<Exploration>) {
 }
 
 /// Receives the end of the current exploration.
-static END: Mutex<Option<Sender<Result<bool, Failure>>>> = Mutex::new(None);
+static END: Mutex<Option<Sender<Result<(), Failure>>>> = Mutex::new(None);
 
 /// A hang needs several checks without progress, so that a process that was suspended is not taken for one.
 const MIN_CHECKS_PER_TIMEOUT: u32 = 10;

@@ -17,7 +17,34 @@ pub(crate) fn judge(specification: &Specification, pass: &Pass, records: &[Recor
     }
 }
 
+/// Judges a history. It passes if it does for any choice of the unchecked calls that have had no effect.
 fn judge_once(specification: &Specification, pass: &Pass, records: &[Record]) -> Result<(), Failure> {
+    let Err(mut failure) = judge_with(specification, pass, records, &[]) else { return Ok(()) };
+    let program = &specification.program;
+    let is_unchecked = |call: &usize| !program.operation(*call).checks_result && program.thread_of(*call).is_some();
+    let unchecked: Vec<_> = records.iter().map(|record| record.call).filter(is_unchecked).collect();
+    if unchecked.len() > MAX_STALE_CALLS {
+        return Err(too_many_orders());
+    }
+
+    for choice in 1_u32..1 << unchecked.len() {
+        let chosen = unchecked.iter().enumerate().filter(|(index, _)| choice >> index & 1 == 1);
+        let ineffective: Vec<_> = chosen.map(|(_, &call)| call).collect();
+        match judge_with(specification, pass, records, &ineffective) {
+            Ok(()) => return Ok(()),
+            Err(other) if !other.kind.is_bug() => failure = other,
+            Err(_) => {}
+        }
+    }
+    Err(failure)
+}
+
+fn judge_with(
+    specification: &Specification,
+    pass: &Pass,
+    records: &[Record],
+    ineffective: &[usize],
+) -> Result<(), Failure> {
     let (finished, waiting): (Vec<_>, Vec<_>) = records.iter().partition(|record| record.returned != usize::MAX);
     let waiting = waiting.iter().map(|record| record.call).collect();
     let is_timed = *pass == Pass::RealTime;
@@ -30,6 +57,7 @@ fn judge_once(specification: &Specification, pass: &Pass, records: &[Record]) ->
         is_ordered: true,
         stale_effects: None,
         excused: None,
+        ineffective,
     };
 
     let history = judge.history(Responses::All);
@@ -60,6 +88,8 @@ struct Judge<'a> {
     stale_effects: Option<u64>,
     /// A call that may fail spuriously although the user has not said so.
     excused: Option<usize>,
+    /// The calls with unchecked results that have had no effect.
+    ineffective: &'a [usize],
 }
 
 /// The calls whose results a history must explain, besides those before the threads.
@@ -102,7 +132,15 @@ impl Sequential for Judge<'_> {
             return None;
         }
 
-        let next = if response.is_none() {
+        let is_unchecked = !self.specification.program.operation(record.call).checks_result;
+        let next = if self.ineffective.contains(&record.call) {
+            state.clone()
+        } else if is_unchecked && matches!(record.outcome, Outcome::Returned(_)) {
+            match self.specification.effect(state, record.call) {
+                Effect::Moves(next) => next,
+                Effect::Waits | Effect::Skipped => state.clone(),
+            }
+        } else if response.is_none() {
             let Effect::Moves(next) = self.specification.effect(state, record.call) else { return None };
             next
         } else {
@@ -240,12 +278,14 @@ impl Judge<'_> {
     fn unexplained(&self, history: &History<Event, ()>, stuck: &Stuck) -> Failure {
         let (state, order) = self.follow(history, &stuck.prefix);
         let mut text = format!("no order of the calls explains their results\nThe longest valid order is: {order}");
+        let mut causes = Vec::new();
         let mut has_fields = false;
         let mut has_drop = false;
         let mut has_released_waiter = false;
         for (id, _) in &stuck.next {
             let Some(&Event::Call(index)) = history.operation(*id) else { continue };
             let record = self.finished[index];
+            causes.push(self.specification.program.name_of(record.call));
             let reason = match self.specification.replay(&state, record.call) {
                 Some(Outcome::Returned(response)) => {
                     has_fields |= response.contains(" { ");
@@ -278,7 +318,7 @@ impl Judge<'_> {
         if let Some(advice) = self.finished.iter().find_map(|record| self.advice_on_waiter(history, record)) {
             text += &advice;
         }
-        Failure::new(Kind::NotLinearizable, text)
+        Failure::new(Kind::NotLinearizable, text).caused_by(causes)
     }
 
     /// Returns advice if the only wrong result is that of this call, and it overlaps a call that has waited in vain.
@@ -304,13 +344,14 @@ impl Judge<'_> {
         let program = &self.specification.program;
         let (state, order) = self.follow(history, order);
         let ready = self.waiting.iter().filter(|&&call| !self.specification.may_wait(&state, &[call]));
-        let labels: Vec<_> = ready.map(|&call| program.label(call)).collect();
+        let ready: Vec<_> = ready.copied().collect();
+        let labels: Vec<_> = ready.iter().map(|&call| program.label(call)).collect();
         let mut text =
             format!("`{}` could continue, but waits for ever\nThe finished calls are: {order}", labels.join("` or `"));
         if labels.len() < self.waiting.len() {
             text += "\nIf it is meant to wait behind another waiting call, add `may_queue`.";
         }
-        Failure::new(Kind::LostWakeup, text)
+        Failure::new(Kind::LostWakeup, text).caused_by(ready.iter().map(|&call| program.name_of(call)))
     }
 
     /// Returns the state after a valid order, and the text of that order.

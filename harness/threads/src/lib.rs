@@ -1,4 +1,5 @@
-//! Checks a concurrent object in generated scenarios: under loom, under shuttle, or on real threads.
+//! Checks a concurrent object in generated scenarios: under our scheduler, under loom, under shuttle, or on real
+//! threads.
 //!
 //! Start with [`Threads`]. The guide is `docs/how-to/threads.md`. `proofmark-testing` re-exports this crate as its
 //! module `threads`.
@@ -12,13 +13,16 @@ mod diagnosis;
 mod execution;
 mod executor;
 mod explorer;
+mod findings;
 mod generate;
 mod isolate;
 mod judge;
 mod protocol;
 mod scenario;
+mod schedule;
 mod search;
 mod self_test;
+mod shrinking;
 mod specification;
 mod table;
 mod test;

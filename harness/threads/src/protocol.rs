@@ -5,15 +5,17 @@
 //! reaches the check, and then its reports.
 
 use crate::scenario::Scenario;
+use crate::schedule::Schedule;
 use serde::{Deserialize, Serialize};
 use std::collections::{BTreeMap, BTreeSet};
 use std::fs::File;
 use std::io::{self, BufRead as _, BufReader, Read as _, Seek as _, SeekFrom, Write as _};
+use std::ops::Range;
 use std::time::Duration;
 use std::{env, process, thread};
 
 /// The work of a child process.
-#[derive(Serialize, Deserialize)]
+#[derive(Clone, Serialize, Deserialize)]
 pub(crate) struct Job {
     /// The results of the test's earlier checks, which the child repeats without running them.
     pub earlier: Vec<Result<Summary, String>>,
@@ -23,12 +25,47 @@ pub(crate) struct Job {
     pub scenarios: Vec<Scenario>,
     /// Whether to skip a scenario that does the same as a smaller one.
     pub prunes: bool,
+    pub purpose: Purpose,
+    /// The functions whose weak exchanges may fail.
+    pub weak_exchanges: Vec<Range<isize>>,
+    /// Whether to go on after a wrong result.
+    pub continues: bool,
     /// Number of a failing execution whose switches the explorer is to trace.
     pub traced: Option<u64>,
     /// The places at which a write to a `Value` must not pause.
     pub unpaused: Vec<String>,
     /// Whether to hide each `Value` from the explorer, so that a race does not end the scenario.
     pub ignores_races: bool,
+}
+
+/// The reason for which a scenario runs. It decides the scheduler's effort.
+#[derive(Clone, Copy, PartialEq, Serialize, Deserialize)]
+pub(crate) enum Purpose {
+    Search,
+    Pin,
+    /// Only the scenario's schedule runs.
+    Replay,
+}
+
+/// The part of a scenario's interleavings that has run.
+#[derive(Clone, Copy, Default, Serialize, Deserialize)]
+pub(crate) struct Extent {
+    /// Whether loom's bound on preemptions was lowered to 1.
+    pub has_lower_bound: bool,
+    pub search: Option<Search>,
+    /// Whether the scenario's schedule has a decision that the code never reaches.
+    pub has_stale_schedule: bool,
+}
+
+/// The search that the scheduler has finished.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+pub(crate) enum Search {
+    Random,
+    /// The search was meant to be systematic, but the code took other steps under the same schedule.
+    Unrepeatable,
+    Systematic {
+        preemptions: usize,
+    },
 }
 
 /// The result of a check that has passed.
@@ -54,14 +91,15 @@ pub(crate) struct Report {
     pub value_users: BTreeSet<usize>,
     /// The operations that have used such a value in the same interleaving as another thread.
     pub value_sharers: BTreeSet<usize>,
-    /// Whether the bound on preemptions was lowered to 1.
-    pub has_lower_bound: bool,
+    pub extent: Extent,
     /// Whether a yield has kept the explorer from trying some interleavings.
     pub has_yielded: bool,
     /// The distinct responses of each operation that has returned in a thread.
     pub results: BTreeMap<usize, BTreeSet<String>>,
     /// Whether the self-test could not read the explorer's log.
     pub lacks_log: bool,
+    /// Whether the self-test has made a weak exchange fail.
+    pub fails_weak_exchanges: bool,
     pub skipped: Option<Skip>,
     pub failure: Option<Failure>,
 }
@@ -80,6 +118,10 @@ pub(crate) struct Failure {
     pub text: String,
     /// Number of the failing execution in its pass.
     pub execution: Option<u64>,
+    /// The schedule of that execution.
+    pub schedule: Option<Schedule>,
+    /// The places or operations to blame. Failures of one kind that share one are taken to be the same bug.
+    pub causes: BTreeSet<String>,
     /// The place of a write whose pause has caused the failure. The search then starts again without that pause.
     pub blocking_write: Option<String>,
 }
@@ -96,6 +138,8 @@ pub(crate) enum Kind {
     Panic,
     Abort,
     Hang,
+    /// Threads run for ever although each gets its turns. That proves no bug, but its schedule is worth showing.
+    Livelock,
     Incomplete,
     /// The trace shows that the explorer has caused the failure.
     Unmodelled,
@@ -131,6 +175,11 @@ impl Report {
         append("\n");
     }
 
+    /// Returns whether a child ends after this report. Any failure but a wrong result may leave threads and locks behind.
+    pub(crate) fn is_last(&self, job: &Job) -> bool {
+        self.failure.as_ref().is_some_and(|failure| !(job.continues && failure.kind == Kind::NotLinearizable))
+    }
+
     pub(crate) fn send(&self) {
         append(&(serde_json::to_string(self).unwrap_or_default() + "\n"));
     }
@@ -148,7 +197,11 @@ impl Report {
 
 impl Failure {
     pub(crate) fn new(kind: Kind, text: impl Into<String>) -> Self {
-        Self { kind, text: text.into(), execution: None, blocking_write: None }
+        Self { kind, text: text.into(), execution: None, schedule: None, causes: BTreeSet::new(), blocking_write: None }
+    }
+
+    pub(crate) fn caused_by(self, causes: impl IntoIterator<Item = String>) -> Self {
+        Self { causes: causes.into_iter().collect(), ..self }
     }
 }
 
@@ -162,12 +215,24 @@ impl Kind {
             Kind::Leak => "leaks",
             Kind::Panic => "panics",
             Kind::Abort => "aborts",
-            Kind::Hang | Kind::Incomplete | Kind::TimedWait | Kind::Unmodelled => "is incomplete",
+            Kind::Hang | Kind::Livelock | Kind::Incomplete | Kind::TimedWait | Kind::Unmodelled => "is incomplete",
             Kind::Vacuous => "is vacuous",
             Kind::Unusable => "cannot run",
         }
     }
 
+    /// Returns the place of a failure in a report that has several. The worst have the lowest.
+    pub(crate) fn rank(self) -> u8 {
+        match self {
+            Kind::Abort | Kind::Race | Kind::Panic => 0,
+            Kind::Deadlock | Kind::LostWakeup => 1,
+            Kind::Leak => 2,
+            Kind::NotLinearizable => 3,
+            _ => 4,
+        }
+    }
+
+    /// Returns whether a failure is shrunk and gets a pin.
     pub(crate) fn is_bug(self) -> bool {
         !matches!(
             self,

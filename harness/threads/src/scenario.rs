@@ -1,5 +1,6 @@
 //! Scenarios, and their text in pins.
 
+use crate::schedule::Schedule;
 use crate::test::{Body, Test};
 use serde::{Deserialize, Serialize};
 
@@ -10,6 +11,8 @@ pub(crate) struct Scenario {
     /// No thread is empty.
     pub threads: Vec<Vec<Step>>,
     pub after: Vec<Step>,
+    /// The interleaving that the scheduler runs first.
+    pub schedule: Option<Schedule>,
 }
 
 /// A planned call.
@@ -48,7 +51,7 @@ impl Scenario {
     /// Returns the scenario with only the calls that have these indices.
     pub(crate) fn only(&self, calls: &[usize]) -> Self {
         let mut is_kept = (0..).map(|call| calls.contains(&call));
-        let mut smaller = self.clone();
+        let mut smaller = Self { schedule: None, ..self.clone() };
         for steps in [&mut smaller.before].into_iter().chain(&mut smaller.threads).chain([&mut smaller.after]) {
             steps.retain(|_| is_kept.next() == Some(true));
         }
@@ -64,7 +67,11 @@ impl Scenario {
     pub(crate) fn text(&self, test: &Test) -> String {
         let list = |steps: &Vec<Step>| steps.iter().map(|step| step.text(test)).collect::<Vec<_>>().join(", ");
         let threads: Vec<_> = self.threads.iter().map(list).collect();
-        format!("{}; {}; {}", list(&self.before), threads.join(" | "), list(&self.after)).trim().to_owned()
+        let calls = format!("{}; {}; {}", list(&self.before), threads.join(" | "), list(&self.after));
+        match &self.schedule {
+            Some(schedule) if !schedule.decisions.is_empty() => format!("{}; {}", calls.trim(), schedule.text()),
+            _ => calls.trim().to_owned(),
+        }
     }
 
     /// Returns whether a pin has no call on one side of a `|`.
@@ -77,7 +84,19 @@ impl Scenario {
         let list = |pin: &str| -> Result<Vec<Step>, PinError> {
             pin.split(',').map(str::trim).filter(|step| !step.is_empty()).map(|step| Step::parse(step, test)).collect()
         };
-        let [before, threads, after] = pin.split(';').collect::<Vec<_>>()[..] else {
+        let mut parts: Vec<_> = pin.split(';').collect();
+        let mut schedule = None;
+        if let [_, _, _, text] = parts[..] {
+            schedule = Schedule::parse(text).filter(|schedule| !schedule.decisions.is_empty());
+            if schedule.is_none() {
+                return Err(PinError::Invalid(
+                    "it must have the form `BEFORE; THREAD | THREAD; AFTER`, which only a schedule such as `; 1.7>2` \
+                     may follow",
+                ));
+            }
+            parts.pop();
+        }
+        let [before, threads, after] = parts[..] else {
             return Err(PinError::Invalid("it must have the form `BEFORE; THREAD | THREAD; AFTER`"));
         };
         let mut threads = threads.split('|').map(list).collect::<Result<Vec<_>, _>>()?;
@@ -100,7 +119,7 @@ impl Scenario {
             taken.push(owner);
         }
 
-        let scenario = Self { before: list(before)?, threads, after: list(after)? };
+        let scenario = Self { before: list(before)?, threads, after: list(after)?, schedule };
         if scenario.steps().next().is_none() {
             return Err(PinError::Invalid("it has no calls"));
         }

@@ -1,20 +1,22 @@
-//! The test's own process: hands scenarios to child processes, shrinks a failure, and gives the verdict.
+//! The test's own process: hands scenarios to child processes, and gives the verdict.
 
 use crate::coverage::{has_interleaved, has_returned, is_interrupted, uses_value};
 use crate::execution::Program;
-use crate::protocol::{CANNOT_REPORT, CHILD_VARIABLE, Failure, Job, Kind, Report, Summary};
+use crate::findings::Findings;
+use crate::protocol::{CANNOT_REPORT, CHILD_VARIABLE, Failure, Job, Kind, Purpose, Report, Summary};
 use crate::scenario::{PinError, Scenario};
+use crate::shrinking::Shrinker;
 use crate::test::{Body, Test};
 use crate::{Coverage, child, generate, lock, self_test, table};
-use proofmark_check::shrink::{Attempt, Schedule, shrink};
 use proofmark_child::internal::process::{self, Termination};
 use proofmark_child::internal::reservation;
 use std::cell::RefCell;
 use std::collections::BTreeMap;
 use std::io::{self, Write as _};
+use std::ops::Range;
 use std::panic::Location;
-use std::sync::Mutex;
 use std::sync::atomic::{AtomicUsize, Ordering};
+use std::sync::{Mutex, OnceLock};
 use std::thread;
 use std::time::{Duration, Instant};
 
@@ -45,8 +47,10 @@ pub(crate) fn run(test: Test) -> Coverage {
             identity,
             earlier,
             unpaused: Vec::new(),
+            weak_exchanges: Vec::new(),
             started: Instant::now(),
             next_note: Mutex::new(FIRST_NOTE),
+            first_bug: OnceLock::new(),
         };
         let result = search.run();
         if let Ok(summary) = &result
@@ -74,8 +78,19 @@ struct Search<'a> {
     earlier: Vec<Result<Summary, String>>,
     /// The places of the writes whose pauses have blocked all threads.
     unpaused: Vec<String>,
+    /// The functions whose weak exchanges may fail.
+    weak_exchanges: Vec<Range<isize>>,
     started: Instant,
     next_note: Mutex<Duration>,
+    /// The first bug of a search that goes on.
+    first_bug: OnceLock<String>,
+}
+
+#[derive(Default)]
+struct Progress {
+    /// The reports of the scenarios that have passed.
+    reports: Vec<Report>,
+    findings: Findings,
 }
 
 impl Search<'_> {
@@ -105,6 +120,13 @@ impl Search<'_> {
             let (Ok(Summary { text, .. }) | Err(Failure { text, .. })) = &mut result;
             *text = format!("{text}\n{}", self_test::NO_LOG);
         }
+        if let Ok(summary) = &mut result
+            && self.test.explorer.is_scheduler()
+            && self.weak_exchanges.is_empty()
+        {
+            summary.text +=
+                "\n  no `compare_exchange_weak` failed spuriously, since that needs unoptimised code for x86-64";
+        }
         result
     }
 
@@ -125,22 +147,31 @@ impl Search<'_> {
         remarks
     }
 
-    /// Runs the explorer's self-test, unless it has passed in this process before.
-    fn test_explorer(&self) -> Report {
-        static PASSED: Mutex<BTreeMap<&str, Report>> = Mutex::new(BTreeMap::new());
+    /// Runs the explorer's self-test, unless it has passed in this process before, and sets `weak_exchanges`.
+    fn test_explorer(&mut self) -> Report {
+        type Passed = (Report, Vec<Range<isize>>);
+        static PASSED: Mutex<BTreeMap<&str, Passed>> = Mutex::new(BTreeMap::new());
 
         let explorer = self.test.explorer;
         if explorer.samples().is_empty() {
             return Report::default();
         }
-        if let Some(report) = lock(&PASSED).get(explorer.place()) {
+        if let Some((report, weak_exchanges)) = lock(&PASSED).get(explorer.place()) {
+            self.weak_exchanges.clone_from(weak_exchanges);
             return report.clone();
         }
 
-        let report = self.run_job(&self.job(Vec::new()), &|| false).pop().unwrap_or_default();
+        let run = |search: &Self| search.run_job(&search.job(Vec::new()), &|| false).pop().unwrap_or_default();
+        self.weak_exchanges = explorer.find_weak_exchanges();
+        let mut report = run(self);
+        // A debugger or an emulator may keep them from failing, or the compiler may have changed.
+        if !self.weak_exchanges.is_empty() && !report.fails_weak_exchanges {
+            self.weak_exchanges.clear();
+            report = run(self);
+        }
         // A failure may be due to this test alone, for example to its `timeout`.
         if report.failure.is_none() {
-            lock(&PASSED).insert(explorer.place(), report.clone());
+            lock(&PASSED).insert(explorer.place(), (report.clone(), self.weak_exchanges.clone()));
         }
         report
     }
@@ -154,7 +185,7 @@ impl Search<'_> {
             }
         }
 
-        let mut reports = Vec::new();
+        let mut progress = Progress::default();
         let mut has_parallel_pin = false;
         let mut stale_pins = Vec::new();
         for pin in &test.options.pins {
@@ -168,14 +199,13 @@ impl Search<'_> {
                 }
             };
             has_parallel_pin |= scenario.threads.len() > 1;
-            self.check(&[scenario], false, &mut reports)?;
-            if reports.iter().any(|report| report.skipped.is_some()) {
+            self.check(&Job { purpose: Purpose::Pin, ..self.job(Vec::new()) }, &[scenario], &mut progress)?;
+            if progress.reports.iter().any(|report| report.skipped.is_some()) {
                 return Err(unusable(format!("in the pin {pin:?}, a thread may rightly block for ever")));
             }
         }
-        let pins = reports.len();
-        self.check(&generate::small(test).map_err(unusable)?, true, &mut reports)?;
-        self.check(&generate::random(test), false, &mut reports)?;
+        let pins = progress.reports.len();
+        let reports = self.check_generated(progress)?;
 
         let has_searched = reports.len() > pins;
         let summary = Summary::of(test, &reports, has_searched);
@@ -196,48 +226,44 @@ impl Search<'_> {
         Ok(summary)
     }
 
-    /// Checks scenarios in parallel, and appends their reports. All scenarios before a failing one are finished, so the
-    /// result does not depend on the number of processes.
-    fn check(&self, scenarios: &[Scenario], prunes: bool, reports: &mut Vec<Report>) -> Result<(), Failure> {
-        let batch_size = (scenarios.len() / BATCHES).clamp(MIN_BATCH, MAX_BATCH);
-        let batches: Vec<_> = scenarios.chunks(batch_size).collect();
-        let next = AtomicUsize::new(0);
-        let first_failure = AtomicUsize::new(usize::MAX);
-        let results = Mutex::new(BTreeMap::new());
-        let work = || loop {
-            let index = next.fetch_add(1, Ordering::Relaxed);
-            let is_needless = || index > first_failure.load(Ordering::Relaxed);
-            if index >= batches.len() || is_needless() {
-                break;
-            }
-            self.note_progress(index * batch_size, scenarios.len());
-            let reports = self.run_job(&Job { prunes, ..self.job(batches[index].to_vec()) }, &is_needless);
-            if reports.iter().any(|report| report.failure.is_some()) {
-                first_failure.fetch_min(index, Ordering::Relaxed);
-            }
-            lock(&results).insert(index, reports);
-        };
-        thread::scope(|scope| {
-            for _ in 0..self.test.options.processes.min(batches.len()) {
-                scope.spawn(work);
-            }
-        });
+    /// Checks the small scenarios and the random ones, and returns all reports. Only the scheduler goes on after a bug.
+    fn check_generated(&self, mut progress: Progress) -> Result<Vec<Report>, Failure> {
+        let small = generate::small(self.test).map_err(|why| Failure::new(Kind::Unusable, why))?;
+        let job = Job { continues: self.test.explorer.is_scheduler(), ..self.job(Vec::new()) };
+        let end = self
+            .check(&Job { prunes: true, ..job.clone() }, &small, &mut progress)
+            .and_then(|()| self.check(&job, &generate::random(self.test), &mut progress));
 
-        let results = std::mem::take(&mut *lock(&results));
-        for (scenario, report) in scenarios.iter().zip(results.into_values().flatten()) {
+        let Some(mut worst) = progress.findings.into_failure(|scenario, failure| self.explain(scenario, failure))
+        else {
+            return end.map(|()| progress.reports);
+        };
+        if let Err(failure) = end {
+            let reason = failure.text.lines().next().unwrap_or_default();
+            worst.text = format!("{}\n\nThe search for further bugs has stopped early: {reason}", worst.text);
+        }
+        Err(worst)
+    }
+
+    /// Checks scenarios, and appends the reports of those that pass. If the job continues after failures, it adds the bugs
+    /// to the findings.
+    fn check(&self, job: &Job, scenarios: &[Scenario], progress: &mut Progress) -> Result<(), Failure> {
+        for (scenario, report) in scenarios.iter().zip(self.run_in_parallel(job, scenarios)) {
             match report.failure {
-                None => reports.push(report),
-                Some(failure) if failure.kind.is_bug() => return Err(self.explain(scenario, failure)),
+                None => progress.reports.push(report),
+                Some(failure) if failure.kind.is_bug() && job.continues => progress.findings.add(scenario, failure),
+                Some(failure) if failure.kind.is_bug() => return Err(self.explain(scenario, failure).1),
                 Some(failure) if failure.kind == Kind::Unusable || failure.blocking_write.is_some() => {
                     return Err(failure);
                 }
                 Some(failure) => {
                     let mut lines = vec![failure.text];
-                    if failure.kind == Kind::Hang && !has_interleaved(reports) {
-                        lines.push(self.test.explorer.remedy().to_owned());
+                    let explorer = self.test.explorer;
+                    if failure.kind == Kind::Hang && (explorer.is_scheduler() || !has_interleaved(&progress.reports)) {
+                        lines.push(explorer.remedy().to_owned());
                     }
                     lines.push(format!("stopped at: {:?}", scenario.text(self.test)));
-                    lines.push(format!("passed: {}", Summary::of(self.test, reports, false).text));
+                    lines.push(format!("passed: {}", Summary::of(self.test, &progress.reports, false).text));
                     return Err(Failure::new(failure.kind, lines.join("\n")));
                 }
             }
@@ -245,45 +271,47 @@ impl Search<'_> {
         Ok(())
     }
 
-    /// Deletes the calls that a failure does not need, and adds the switches of threads and the pin.
-    fn explain(&self, scenario: &Scenario, mut failure: Failure) -> Failure {
-        let kind = failure.kind;
-        let failure_of = |scenario: &Scenario, traced| {
-            let job = Job { traced, ..self.job(vec![scenario.clone()]) };
-            self.run_job(&job, &|| false)
-                .pop()?
-                .failure
-                .filter(|failure| failure.kind == kind || failure.kind == Kind::Unmodelled)
-        };
+    /// Returns a report for each scenario, at least up to the first failure that ends the search. So the result does not
+    /// depend on the number of processes.
+    fn run_in_parallel(&self, job: &Job, scenarios: &[Scenario]) -> Vec<Report> {
+        let batch_size = (scenarios.len() / BATCHES).clamp(MIN_BATCH, MAX_BATCH);
+        let batches: Vec<_> = scenarios.chunks(batch_size).collect();
+        let next = AtomicUsize::new(0);
+        let last_needed = AtomicUsize::new(usize::MAX);
+        let results = Mutex::new(BTreeMap::new());
+        let ends_search =
+            |report: &Report| report.failure.as_ref().is_some_and(|it| !(job.continues && it.kind.is_bug()));
+        let work = || loop {
+            let index = next.fetch_add(1, Ordering::Relaxed);
+            let is_needless = || index > last_needed.load(Ordering::Relaxed);
+            if index >= batches.len() || is_needless() {
+                break;
+            }
+            self.note_progress(index * batch_size, scenarios.len());
 
-        let mut smallest = scenario.clone();
-        let mut calls: Vec<_> = (0..scenario.steps().count()).collect();
-        shrink(&mut calls, Schedule::FromHalves, |calls| {
-            let smaller = scenario.only(&calls);
-            let Some(found) = failure_of(&smaller, None) else { return Attempt::Passes };
-            smallest = smaller;
-            failure = found;
-            Attempt::Fails(calls)
+            let mut reports = Vec::new();
+            while reports.len() < batches[index].len() && !reports.iter().any(ends_search) {
+                let scenarios = batches[index][reports.len()..].to_vec();
+                reports.extend(self.run_job(&Job { scenarios, ..job.clone() }, &is_needless));
+            }
+            if reports.iter().any(ends_search) {
+                last_needed.fetch_min(index, Ordering::Relaxed);
+            }
+            self.note_bug(batches[index], &reports);
+            lock(&results).insert(index, reports);
+        };
+        thread::scope(|scope| {
+            for _ in 0..self.test.options.processes.min(batches.len()) {
+                scope.spawn(work);
+            }
         });
-        if self.test.explorer.is_exhaustive() && failure.execution.is_some() {
-            failure = failure_of(&smallest, failure.execution).unwrap_or(failure);
-        }
-        if kind == Kind::Race && self.test.explorer.is_exhaustive() && self.is_never_interrupted(&smallest) {
-            failure.text += "\nloom sees no synchronisation between these calls at all, so this may be a false alarm. ";
-            failure.text += self.test.explorer.remedy();
-        }
-        // The constructor or the drop fails, which any scenario shows.
-        if smallest.steps().next().is_none() {
-            return failure;
-        }
-        let pin = smallest.text(self.test);
-        Failure::new(failure.kind, format!("{}\nTo run this scenario first, add `.pin({pin:?})`.", failure.text))
+        std::mem::take(&mut *lock(&results)).into_values().flatten().collect()
     }
 
-    /// Returns whether a scenario passes apart from races on values, and threads never switch inside its calls.
-    fn is_never_interrupted(&self, scenario: &Scenario) -> bool {
-        let reports = self.run_job(&Job { ignores_races: true, ..self.job(vec![scenario.clone()]) }, &|| false);
-        reports.iter().all(|report| report.failure.is_none() && report.skipped.is_none()) && !has_interleaved(&reports)
+    /// Shrinks a failure, and returns it with its smallest scenario.
+    fn explain(&self, scenario: &Scenario, failure: Failure) -> (Scenario, Failure) {
+        let run = |job: &Job| self.run_job(job, &|| false).pop().unwrap_or_default();
+        Shrinker { test: self.test, job: self.job(Vec::new()), run: &run }.explain(scenario, failure)
     }
 
     fn job(&self, scenarios: Vec<Scenario>) -> Job {
@@ -292,6 +320,9 @@ impl Search<'_> {
             check: self.identity.clone(),
             scenarios,
             prunes: false,
+            purpose: Purpose::Search,
+            weak_exchanges: self.weak_exchanges.clone(),
+            continues: false,
             traced: None,
             unpaused: self.unpaused.clone(),
             ignores_races: false,
@@ -313,6 +344,10 @@ impl Search<'_> {
         let input = file.try_clone().map_err(unprepared)?.into();
         let mut command = process::test_command(self.name).map_err(unprepared)?;
         command.env(CHILD_VARIABLE, "1");
+        if self.test.explorer.is_scheduler() {
+            // glibc then overwrites new and freed memory, so that a use after free has an effect.
+            command.env("GLIBC_TUNABLES", "glibc.malloc.perturb=165:glibc.malloc.tcache_count=0");
+        }
 
         let limit = self.test.options.timeout.saturating_sub(self.started.elapsed());
         let late = || Failure::new(Kind::Incomplete, "the search has reached its `timeout`");
@@ -330,9 +365,12 @@ impl Search<'_> {
         })?;
         let has_begun = sent.is_some();
         *reports = sent.unwrap_or_default();
-        let is_over =
-            reports.len() == job.scenarios.len().max(1) || reports.iter().any(|report| report.failure.is_some());
-        if is_over {
+        if let Some(Report { failure: Some(Failure { kind: Kind::Abort, text, .. }), .. }) = reports.last_mut()
+            && let Some(last) = output.err.lines().rfind(|line| !line.trim().is_empty())
+        {
+            *text = text.replacen("\n\n", &format!("; last output: {}\n\n", last.trim()), 1);
+        }
+        if reports.len() == job.scenarios.len().max(1) || reports.iter().any(|report| report.is_last(job)) {
             return Ok(());
         }
 
@@ -353,8 +391,19 @@ impl Search<'_> {
         let Some(scenario) = job.scenarios.get(reports.len()) else {
             return Err(Failure::new(Kind::Unusable, format!("the self-test of the explorer aborts: {why}")));
         };
-        let program = Program::new(self.test, scenario);
+        let program = Program::new(self.test, scenario, job.purpose);
         Err(Failure::new(Kind::Abort, format!("{why}\n\n{}", table::of_program(&program))))
+    }
+
+    /// Keeps the first bug for the notes of a slow search.
+    fn note_bug(&self, scenarios: &[Scenario], reports: &[Report]) {
+        for (scenario, report) in scenarios.iter().zip(reports) {
+            if let Some(failure) = report.failure.as_ref().filter(|failure| failure.kind.is_bug()) {
+                let pin = Scenario { schedule: failure.schedule.clone(), ..scenario.clone() }.text(self.test);
+                let verdict = failure.kind.verdict();
+                self.first_bug.get_or_init(|| format!("it {verdict}; `.pin({pin:?})` reports that at once"));
+            }
+        }
     }
 
     /// Prints the progress of a slow search, at growing intervals.
@@ -365,6 +414,7 @@ impl Search<'_> {
             *next_note = 2 * elapsed;
             // libtest would hold back the text of `eprintln!` until the test ends.
             let advice = "an optimised build, fewer operations, `max_threads` or `max_calls` shorten it";
+            let advice = self.first_bug.get().map_or(advice, String::as_str);
             let _ = writeln!(io::stderr(), "note: {}: at scenario {done} of at most {all}; {advice}", self.name);
         }
     }

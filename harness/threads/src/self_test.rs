@@ -1,27 +1,34 @@
 //! Tests that the user's versions of loom and shuttle still say what this crate expects.
 //!
 //! They report failures only in the texts of their panics, which any release may change. A correct object that waits
-//! would then seem to panic.
+//! would then seem to panic. Likewise, the scheduler relies on a pass of the compiler that Rust does not guarantee.
 
-use crate::explorer::{Explorer, Sample};
+use crate::explorer::{Plan, Sample};
 use crate::isolate;
 use crate::protocol::{Failure, Kind, Report};
-use crate::test::Options;
+use crate::test::{Options, Test};
 use std::sync::Arc;
 
 /// Runs the samples of an explorer. The caller must be a child process that catches panics.
-pub(crate) fn run(explorer: &'static dyn Explorer) -> Report {
+pub(crate) fn run(test: &'static Test) -> Report {
+    let explorer = test.explorer;
+    let unusable = |text| Report { failure: Some(Failure::new(Kind::Unusable, text)), ..Report::default() };
     let options = move || Options { max_branches: MAX_BRANCHES, runs: 1, ..Options::new(explorer) };
+    let fails_weak_exchanges = match isolate::catch(move || explorer.test_instrumentation(&options(), test.probe)) {
+        Ok(Ok(fails_weak_exchanges)) => fails_weak_exchanges,
+        Ok(Err(reason)) | Err(Failure { text: reason, .. }) => return unusable(reason),
+    };
+
     for sample in explorer.samples() {
-        let ended = isolate::catch(move || explorer.explore(&options(), 0, Arc::new(sample.body)));
+        let ended = isolate::catch(move || explorer.explore(&Plan::new(&options(), 0), Arc::new(sample.body)));
         if let Err(symptom) = compare(sample, ended.err()) {
-            let text = format!("the self-test {} fails, because {symptom}\n{REMEDY}", explorer.place());
-            return Report { failure: Some(Failure::new(Kind::Unusable, text)), ..Report::default() };
+            let remedy = if explorer.is_scheduler() { "Update proofmark." } else { REMEDY };
+            return unusable(format!("the self-test {} fails, because {symptom}\n{remedy}", explorer.place()));
         }
     }
 
     let can_trace = isolate::catch(move || explorer.can_trace(&options())).unwrap_or(false);
-    Report { lacks_log: !can_trace, ..Report::default() }
+    Report { lacks_log: !can_trace, fails_weak_exchanges, ..Report::default() }
 }
 
 /// Compares the end of a sample with the expected one.

@@ -2,6 +2,7 @@
 
 use crate::execution::{Outcome, Program, Record};
 use crate::explorer::Trace;
+use std::collections::BTreeSet;
 use std::fmt::Write as _;
 
 /// Returns a call with its result.
@@ -22,6 +23,12 @@ pub(crate) fn of_history(program: &Program, records: &[Record], trace: &Trace) -
         rows.push(Row { time: switch.time, thread: Some(switch.thread), text: format!("  pauses at [{number}]") });
         let _ = writeln!(notes, "  [{number}] {}", switch.place);
     }
+    for note in &trace.notes {
+        rows.push(Row { time: note.time, thread: note.thread, text: note.text.clone() });
+    }
+    for (number, place) in (1..).zip(&trace.places) {
+        let _ = writeln!(notes, "  [{number}] {place}");
+    }
     if trace.lacks_symbols {
         notes += "Backtraces lack loom's functions, so the switches are unknown, and a deadlock in `try_lock` may be a \
                   false alarm.\nBuild the test with debug information, and do not strip it.\n";
@@ -37,7 +44,8 @@ pub(crate) fn of_history(program: &Program, records: &[Record], trace: &Trace) -
 
     for record in records {
         let thread = program.thread_of(record.call);
-        let is_paused = trace.switches.iter().any(|switch| switch.time == record.returned);
+        let is_paused = trace.switches.iter().any(|switch| switch.time == record.returned)
+            || trace.notes.iter().any(|note| note.time == record.returned);
         if record.returned == usize::MAX || (record.returned == record.invoked + 1 && !is_paused) {
             rows.push(Row { time: record.invoked, thread, text: call(program, record) });
         } else {
@@ -66,8 +74,15 @@ fn layout(program: &Program, mut rows: Vec<Row>) -> String {
     rows.sort_by_key(|row| row.time);
     let mut lines = vec![String::new(); rows.len() + 1];
     let main = rows.iter().map(|row| row.thread).find(Option::is_none);
-    for thread in main.into_iter().chain((0..program.threads.len()).map(Some)) {
-        let title = thread.map_or_else(|| "main thread".to_owned(), |thread| format!("thread {}", thread + 1));
+    let first_of_object = program.threads.len();
+    let of_object: BTreeSet<_> =
+        rows.iter().filter_map(|row| row.thread).filter(|&thread| thread >= first_of_object).collect();
+    for thread in main.into_iter().chain((0..first_of_object).chain(of_object).map(Some)) {
+        let title = match thread {
+            None => "main thread".to_owned(),
+            Some(thread) if thread < first_of_object => format!("thread {}", thread + 1),
+            Some(thread) => format!("thread {}, of the object", thread + 1),
+        };
         let mut cells = vec![title.as_str()];
         cells.extend(rows.iter().map(|row| if row.thread == thread { row.text.as_str() } else { "" }));
         let width = cells.iter().map(|cell| cell.chars().count()).max().unwrap_or(0).min(MAX_WIDTH);

@@ -1,7 +1,7 @@
 //! A test without the user's types, so that the engine is compiled only once.
 
 use crate::Call;
-use crate::explorer::Explorer;
+use crate::explorer::{Explorer, Probe};
 use std::any::Any;
 use std::pin::Pin;
 use std::sync::Arc;
@@ -10,6 +10,7 @@ use std::time::Duration;
 pub(crate) struct Test {
     pub explorer: &'static dyn Explorer,
     pub create: Box<dyn Fn() -> Box<dyn Any> + Send + Sync>,
+    pub probe: Probe,
     /// The user's roles, or else one role without a name, whose handles share the object.
     pub roles: Vec<Role>,
     pub operations: Vec<Operation>,
@@ -35,6 +36,9 @@ pub(crate) struct Options {
     pub max_calls: usize,
     pub max_threads: usize,
     pub preemptions: u8,
+    /// Whether the user has set `preemptions`. The scheduler then finishes that bound, whatever it costs.
+    #[cfg_attr(not(feature = "scheduler"), expect(dead_code, reason = "loom always finishes its bound"))]
+    pub has_explicit_preemptions: bool,
     pub max_branches: usize,
     pub random_scenarios: usize,
     pub random_calls: usize,
@@ -55,6 +59,7 @@ impl Options {
             max_calls: 4,
             max_threads: 3,
             preemptions: 2,
+            has_explicit_preemptions: false,
             max_branches: if explorer.is_exhaustive() { 5_000 } else { 100_000 },
             random_scenarios: if explorer.is_exhaustive() { 0 } else { 100 },
             random_calls: 8,
@@ -83,6 +88,7 @@ pub(crate) struct Operation {
     /// Responses that a call may give without an effect if it overlaps another.
     pub failures: Vec<String>,
     pub may_queue: bool,
+    pub checks_result: bool,
 }
 
 impl Operation {

@@ -1,6 +1,6 @@
 //! The arguments of operations.
 
-use crate::explorer::{Cell, Explorer};
+use crate::explorer::{Cell, Explorer, hide};
 use crate::lock;
 use std::fmt;
 use std::panic::Location;
@@ -36,6 +36,7 @@ impl Call {
 
     /// Returns a number from 1 that no other call of the scenario has.
     pub fn number(&self) -> usize {
+        let _hidden = hide();
         self.has_argument.store(true, Ordering::Relaxed);
         self.number
     }
@@ -52,9 +53,9 @@ impl Call {
 /// The test fails if a value is leaked, dropped twice, used after its drop or read from uninitialised memory. Under
 /// loom, creating, replacing and dropping it are writes to an `UnsafeCell`, and other uses are reads. So handing it to
 /// another thread without `Release` and `Acquire` is a data race, even if the object keeps it where loom does not look.
-/// Under shuttle and on real threads, other threads can run in the middle of [`replace`](Self::replace), and any use of
-/// the value by them is a data race. Under shuttle, they can also run in the middle of its drop, and on real threads
-/// just before a read.
+/// Otherwise, other threads can run in the middle of [`replace`](Self::replace), and any use of the value by them is a
+/// data race. Under the scheduler and shuttle, they can also run in the middle of its drop. Under the scheduler and on
+/// real threads, they can run just before a read.
 pub struct Value {
     /// A value owns no memory, so that a wrong copy of it can be reported.
     id: u64,
@@ -67,6 +68,7 @@ impl Value {
     /// Outside the closures of a running test.
     #[track_caller]
     pub fn new(number: usize) -> Self {
+        let _hidden = hide();
         let mut values = lock(&VALUES);
         let explorer = values.explorer.expect("a `Value` can be made only in the closures of `Threads`");
         let cell = if values.ignores_races { None } else { explorer.cell() };
@@ -81,7 +83,8 @@ impl Value {
     /// Reads the number.
     #[track_caller]
     pub fn get(&self) -> usize {
-        pause_before_read();
+        let _hidden = hide();
+        pause_before_read(self.id);
         let mut values = lock(&VALUES);
         let slot = values.live_slot(self.id, Access::Read);
         if let Some(cell) = &slot.cell {
@@ -93,6 +96,7 @@ impl Value {
     /// Writes a number, and returns the old one. Use it under a lock, since merely moving a value is no access.
     #[track_caller]
     pub fn replace(&mut self, number: usize) -> usize {
+        let _hidden = hide();
         let mut values = lock(&VALUES);
         let slot = values.live_slot(self.id, Access::Write);
         if let Some(cell) = &slot.cell {
@@ -119,6 +123,7 @@ impl fmt::Debug for Value {
 
 impl Drop for Value {
     fn drop(&mut self) {
+        let _hidden = hide();
         let mut values = lock(&VALUES);
         let slot = values.live_slot(self.id, Access::Drop);
         slot.is_dropped = true;
@@ -128,21 +133,21 @@ impl Drop for Value {
             IS_IN_DROP.store(false, Ordering::Relaxed);
         }
         // An assignment drops the old value before it writes the new one. Real threads can overlap there without help.
-        if values.explorer.is_some_and(Explorer::shares_thread) {
+        if values.explorer.is_some_and(Explorer::takes_turns) {
             pause_in_write(values, self.id, &"its drop");
         }
     }
 }
 
-/// Gives a writer time to enter after this reader. The other explorers can already switch threads there.
-fn pause_before_read() {
+/// Gives a writer time to enter after this reader. loom and shuttle can already switch threads there.
+fn pause_before_read(id: u64) {
     let values = lock(&VALUES);
     if values.pauses_writes
         && let Some(explorer) = values.explorer
         && !explorer.shares_thread()
     {
         drop(values);
-        explorer.pause();
+        explorer.pause(id, false);
     }
 }
 
@@ -154,7 +159,7 @@ fn pause_in_write(mut values: MutexGuard<'_, Values>, id: u64, place: Place) {
     {
         values.slot(id).unfinished_write = Some(place);
         drop(values);
-        explorer.pause();
+        explorer.pause(id, true);
         lock(&VALUES).slot(id).unfinished_write = None;
     }
 }

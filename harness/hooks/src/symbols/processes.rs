@@ -3,6 +3,7 @@
 use super::fence::{lineage, waits};
 use super::pointers::{In, Out, Text};
 use super::{fail, fairness, keeping_errno, linux, number_of, raw, refusal, refuse, status, system, value};
+use crate::scheduler::{Scheduler, WaitResult, scheduled};
 use crate::{Escape, Prologue, SYSTEM, outside};
 use libc::{c_int, c_long, c_uint, c_void, clockid_t, pthread_attr_t, pthread_t, time_t, timespec, timeval};
 use std::sync::atomic::AtomicU32;
@@ -14,7 +15,7 @@ type Routine = unsafe extern "C" fn(*mut c_void) -> *mut c_void;
 /// The work of a new thread.
 struct Start {
     thread: lineage::Thread,
-    /// `None` unless the thread is simulated.
+    /// `None` unless the thread is simulated or scheduled.
     prologue: Option<Prologue>,
     routine: Routine,
     argument: *mut c_void,
@@ -40,22 +41,25 @@ hooks! {
 
     fn clock_nanosleep(clock: clockid_t, flags: c_int, time: In<'_, timespec>, _rest: *mut timespec) -> c_int {
         let start = if flags & libc::TIMER_ABSTIME == 0 { Duration::ZERO } else { now(clock)? };
-        system()?.sleep(duration(time.get()?)?.saturating_sub(start)).map(|()| 0)
+        pass_time(duration(time.get()?)?.saturating_sub(start)).map(|()| 0)
     }
 
     fn nanosleep(time: In<'_, timespec>, _rest: *mut timespec) -> c_int {
-        system()?.sleep(duration(time.get()?)?).map(|()| 0)
+        pass_time(duration(time.get()?)?).map(|()| 0)
     }
 
     fn usleep(microseconds: c_uint) -> c_int {
-        system()?.sleep(Duration::from_micros(microseconds.into())).map(|()| 0)
+        pass_time(Duration::from_micros(microseconds.into())).map(|()| 0)
     }
 
     fn sleep(seconds: c_uint) -> c_uint {
-        system()?.sleep(Duration::from_secs(seconds.into())).map(|()| 0)
+        pass_time(Duration::from_secs(seconds.into())).map(|()| 0)
     }
 
     fn sched_yield() -> c_int {
+        if scheduled(Scheduler::yield_now).is_some() {
+            return Some(0);
+        }
         system()?.yield_now();
         None
     }
@@ -73,6 +77,10 @@ hooks! {
     fn syscall(number: c_long, a: usize, b: usize, c: usize, d: usize, e: usize, f: usize) -> c_long {
         match number {
             libc::SYS_futex if is_wake(b as c_int) => {
+                if let Some(woken) = scheduled(|scheduler| scheduler.wake(a, c as u32 as usize)) {
+                    // SAFETY: A wake accesses no memory.
+                    return Some(woken as c_long + unsafe { raw::call_kernel(number, [a, b, c, d, e, f]) }.max(0));
+                }
                 let system = SYSTEM.get()?;
                 waits::wake_futex(a);
                 // The real waiters come first. One of them may wait for an allocator while it holds a lock of the system.
@@ -110,11 +118,13 @@ hooks! {
         };
         // SAFETY: The original has written the ID.
         let mut create_simulated = |prologue| create(Some(prologue)).map(|()| unsafe { id.read() });
-        let simulated = system().and_then(|system| system.spawn(&mut create_simulated));
+        let simulated = scheduled(|scheduler| scheduler.spawn(&mut create_simulated))
+            .or_else(|| system()?.spawn(&mut create_simulated));
         Some(simulated.unwrap_or_else(|| create(None)).map_or_else(|error| number_of(&error), |()| 0))
     }
 
     fn pthread_join(id: pthread_t, _result: *mut *mut c_void) -> c_int {
+        scheduled(|scheduler| scheduler.join(id));
         system()?.join(id).err().map(|_| libc::EDEADLK)
     }
 
@@ -180,13 +190,18 @@ hooks! {
 
 /// Reads a clock, unless it measures the time of a processor.
 fn now(clock: clockid_t) -> Option<Duration> {
-    match clock {
-        libc::CLOCK_REALTIME | libc::CLOCK_REALTIME_COARSE | libc::CLOCK_TAI => system()?.now(true),
+    let is_wall_clock = match clock {
+        libc::CLOCK_REALTIME | libc::CLOCK_REALTIME_COARSE | libc::CLOCK_TAI => true,
         libc::CLOCK_MONOTONIC | libc::CLOCK_MONOTONIC_COARSE | libc::CLOCK_MONOTONIC_RAW | libc::CLOCK_BOOTTIME => {
-            system()?.now(false)
+            false
         }
-        _ => None,
-    }
+        _ => return None,
+    };
+    scheduled(|scheduler| scheduler.now(is_wall_clock)).or_else(|| system()?.now(is_wall_clock))
+}
+
+fn pass_time(time: Duration) -> Option<()> {
+    scheduled(|scheduler| scheduler.sleep(time)).or_else(|| system()?.sleep(time))
 }
 
 /// Returns `None` for an invalid time.
@@ -199,15 +214,15 @@ pub(super) fn duration(time: timespec) -> Option<Duration> {
 /// # Safety
 /// `buffer` must have room for `length` bytes that nobody else uses.
 unsafe fn random(buffer: *mut u8, length: usize) -> Option<()> {
-    let system = system()?;
     // Libraries test the call with an empty buffer, once in the life of a program.
-    if length == 0 {
+    if length == 0 || (system().is_none() && scheduled(|_| ()).is_none()) {
         return None;
     }
     // SAFETY: The buffer has this much room.
     unsafe { buffer.write_bytes(0, length) };
     // SAFETY: The bytes are now initialised, and nobody else uses them.
-    system.random(unsafe { std::slice::from_raw_parts_mut(buffer, length) })
+    let bytes = unsafe { std::slice::from_raw_parts_mut(buffer, length) };
+    scheduled(|scheduler| scheduler.random(bytes)).or_else(|| system()?.random(bytes))
 }
 
 fn is_wake(operation: c_int) -> bool {
@@ -230,6 +245,10 @@ unsafe fn wait(arguments: raw::Arguments) -> Option<c_long> {
     let futex = unsafe { AtomicU32::from_ptr(ptr::with_exposed_provenance_mut(address)) };
     // SAFETY: This is a wait, so the time is null or readable.
     let time = unsafe { ptr::with_exposed_provenance::<timespec>(time).as_ref() }.copied().and_then(duration);
+    if let Some(result) = scheduled(|scheduler| schedule_wait(scheduler, futex, operation, expected, time)) {
+        return Some(result);
+    }
+
     // SAFETY: These are the caller's own arguments.
     let real = || unsafe { raw::call_kernel(libc::SYS_futex, arguments) };
     Some(waits::wait_for_futex(futex, expected, || {
@@ -237,14 +256,36 @@ unsafe fn wait(arguments: raw::Arguments) -> Option<c_long> {
     }))
 }
 
-fn simulate_wait(futex: &AtomicU32, operation: c_int, expected: u32, mut time: Option<Duration>) -> Option<c_long> {
-    let system = system()?;
-    if operation & libc::FUTEX_CMD_MASK == libc::FUTEX_WAIT_BITSET
-        && let Some(deadline) = time
-    {
-        time = Some(deadline.saturating_sub(system.now(operation & libc::FUTEX_CLOCK_REALTIME != 0)?));
+fn schedule_wait(
+    scheduler: &dyn Scheduler,
+    futex: &AtomicU32,
+    operation: c_int,
+    expected: u32,
+    time: Option<Duration>,
+) -> c_long {
+    let timeout = time.and_then(|time| timeout(operation, time, |is_wall_clock| Some(scheduler.now(is_wall_clock))));
+    match scheduler.wait(futex, expected, timeout) {
+        WaitResult::Woken => 0,
+        WaitResult::Changed => fail(libc::EAGAIN),
+        WaitResult::Expired => fail(libc::ETIMEDOUT),
     }
-    Some(value(system.wait(futex, expected, time)?.map(|()| 0)))
+}
+
+fn simulate_wait(futex: &AtomicU32, operation: c_int, expected: u32, time: Option<Duration>) -> Option<c_long> {
+    let system = system()?;
+    let timeout = match time {
+        Some(time) => Some(timeout(operation, time, |is_wall_clock| system.now(is_wall_clock))?),
+        None => None,
+    };
+    Some(value(system.wait(futex, expected, timeout)?.map(|()| 0)))
+}
+
+/// Returns the length of a timed wait for a futex. One of the two operations takes a deadline instead.
+fn timeout(operation: c_int, time: Duration, now: impl FnOnce(bool) -> Option<Duration>) -> Option<Duration> {
+    if operation & libc::FUTEX_CMD_MASK != libc::FUTEX_WAIT_BITSET {
+        return Some(time);
+    }
+    Some(time.saturating_sub(now(operation & libc::FUTEX_CLOCK_REALTIME != 0)?))
 }
 
 /// Runs a new thread.

@@ -1,7 +1,7 @@
 //! All interleavings up to a number of preemptions, explored by loom.
 
-use super::{Body, Cell, Explorer, STACK_BYTES, Sample, Signal, Task, Trace, loom_log};
-use crate::protocol::Kind;
+use super::{Body, Cell, Explorer, Plan, STACK_BYTES, Sample, Signal, Task, Trace, loom_log};
+use crate::protocol::{Extent, Kind};
 use crate::test::Options;
 use loom::cell::UnsafeCell;
 use loom::sync::{Condvar, Mutex};
@@ -26,7 +26,7 @@ impl Explorer for Loom {
         true
     }
 
-    fn explore(&self, options: &Options, threads: usize, body: Body) -> bool {
+    fn explore(&self, &Plan { options, threads, .. }: &Plan<'_>, body: Body) -> Extent {
         // Two threads that spin for a third can yield to each other for ever. loom counts no preemption for that, and so
         // tries ever longer interleavings. Once its preemptions are spent, it schedules fairly.
         let can_starve = threads > 2 && options.preemptions > 1;
@@ -35,7 +35,7 @@ impl Explorer for Loom {
         if is_abandoned {
             search(options, 1, usize::MAX, body);
         }
-        is_abandoned
+        Extent { has_lower_bound: is_abandoned, ..Extent::default() }
     }
 
     fn parallel(&self, tasks: Vec<Task>) {
@@ -112,7 +112,7 @@ impl Explorer for Loom {
     }
 
     fn can_trace(&self, options: &Options) -> bool {
-        self.explore(options, 2, Arc::new(log_each_event));
+        self.explore(&Plan::new(options, 2), Arc::new(log_each_event));
         loom_log::has_seen_each_event()
     }
 }

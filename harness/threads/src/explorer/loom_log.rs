@@ -2,6 +2,7 @@
 //!
 //! Its texts are no part of loom's API, and features of tracing can remove them. The self-test notices both.
 
+use super::frames::{self, Frame};
 use super::{Switch, Trace};
 use crate::lock;
 use std::backtrace::Backtrace;
@@ -51,6 +52,7 @@ pub(super) fn take_trace() -> Trace {
         has_doubtful_load: recorder.has_doubtful_load(),
         has_doubtful_store: recorder.has_doubtful_store(),
         lacks_symbols: recorder.stops.first().is_some_and(|stop| !stop.stack.to_string().contains("loom::")),
+        ..Trace::default()
     }
 }
 
@@ -175,32 +177,11 @@ fn field(event: &Event<'_>, name: &str) -> String {
     text
 }
 
-/// A function in a backtrace.
-struct Frame<'a> {
-    function: &'a str,
-    /// The text ` at FILE:LINE:COLUMN`, which is empty without debug information.
-    place: String,
-}
-
-impl Frame<'_> {
-    fn crate_name(&self) -> &str {
-        self.function.trim_start_matches('<').split("::").next().unwrap_or_default()
-    }
-
-    fn name(&self) -> &str {
-        self.function.rsplit("::").next().unwrap_or_default()
-    }
-}
-
 /// Returns the name of the function of loom that the user's code has called, and the frames of that code.
 fn user_frames(backtrace: &str) -> Option<(String, Vec<Frame<'_>>)> {
     let mut callee = None;
     let mut callers = Vec::new();
-    let mut lines = backtrace.lines().map(str::trim).peekable();
-    while let Some(line) = lines.next() {
-        let Some((_, function)) = line.split_once(": ") else { continue };
-        let place = lines.next_if(|line| line.starts_with("at ")).map(|line| format!(" {line}")).unwrap_or_default();
-        let frame = Frame { function, place };
+    for frame in frames::parse(backtrace) {
         match frame.crate_name() {
             "loom" if callers.is_empty() => callee = Some(frame.name().to_owned()),
             _ if callee.is_none() => {}

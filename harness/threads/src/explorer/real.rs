@@ -1,7 +1,7 @@
 //! Real threads.
 
-use super::{Body, Explorer, STACK_BYTES, Signal, Task};
-use crate::test::Options;
+use super::{Body, Explorer, Plan, STACK_BYTES, Signal, Task};
+use crate::protocol::Extent;
 use std::hash::{BuildHasher, RandomState};
 use std::sync::atomic::{AtomicUsize, Ordering};
 use std::sync::{Arc, Condvar, Mutex};
@@ -27,12 +27,12 @@ impl Explorer for Real {
         3
     }
 
-    fn explore(&self, options: &Options, threads: usize, body: Body) -> bool {
+    fn explore(&self, &Plan { options, threads, .. }: &Plan<'_>, body: Body) -> Extent {
         let runs = if threads == 0 { 1 } else { options.runs };
         for _ in 0..runs {
             body();
         }
-        false
+        Extent::default()
     }
 
     fn parallel(&self, tasks: Vec<Task>) {
@@ -69,7 +69,7 @@ impl Explorer for Real {
         thread::yield_now();
     }
 
-    fn pause(&self) {
+    fn pause(&self, _: u64, _: bool) {
         // Unlike a spin, this lets the others run even on one processor.
         thread::sleep(PAUSE);
     }

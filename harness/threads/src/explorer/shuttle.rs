@@ -1,8 +1,7 @@
 //! Random interleavings, chosen by shuttle.
 
-use super::{Body, Explorer, STACK_BYTES, Sample, Signal, Task};
-use crate::protocol::Kind;
-use crate::test::Options;
+use super::{Body, Explorer, Plan, STACK_BYTES, Sample, Signal, Task};
+use crate::protocol::{Extent, Kind};
 use shuttle::scheduler::{PctScheduler, RandomScheduler};
 use shuttle::sync::{Condvar, Mutex};
 use shuttle::{Config, FailurePersistence, MaxSteps, Runner, thread};
@@ -20,7 +19,7 @@ impl Explorer for Shuttle {
         "The object must use the atomics and locks of shuttle 0.8: enable the feature or `--cfg` that selects them."
     }
 
-    fn explore(&self, options: &Options, threads: usize, body: Body) -> bool {
+    fn explore(&self, &Plan { options, threads, .. }: &Plan<'_>, body: Body) -> Extent {
         let mut config = Config::new();
         config.stack_size = STACK_BYTES;
         config.failure_persistence = FailurePersistence::None;
@@ -37,7 +36,7 @@ impl Explorer for Shuttle {
             Runner::new(PctScheduler::new_from_seed(options.seed, PCT_DEPTH, with_priorities), config)
                 .run(move || body());
         }
-        false
+        Extent::default()
     }
 
     fn parallel(&self, tasks: Vec<Task>) {
@@ -48,12 +47,11 @@ impl Explorer for Shuttle {
     }
 
     fn ticker(&self, _: bool) -> Box<dyn Fn() + Send + Sync> {
-        Box::new(|| Shuttle.pause())
+        Box::new(allow_switch)
     }
 
-    fn pause(&self) {
-        // Unlike `yield_now`, this does not lower the thread's priority.
-        thread::sleep(Duration::ZERO);
+    fn pause(&self, _: u64, _: bool) {
+        allow_switch();
     }
 
     fn yield_now(&self) {
@@ -71,6 +69,11 @@ impl Explorer for Shuttle {
             Sample { name: "an endless loop", failure: Some(Kind::Incomplete), body: spin },
         ]
     }
+}
+
+/// Unlike `yield_now`, this does not lower the thread's priority.
+fn allow_switch() {
+    thread::sleep(Duration::ZERO);
 }
 
 fn spin() {

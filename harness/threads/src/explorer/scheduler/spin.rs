@@ -1,0 +1,71 @@
+//! Detects spin loops. `spin_loop` leaves no trace in instrumented code, so they are known by what they repeat.
+//!
+//! A thread that spins keeps its turn for longer than the bounded spins of std, `parking_lot` and crossbeam. So the
+//! slow paths that follow those are tested.
+
+/// The work of the running thread since it got its turn or began its call.
+#[derive(Default)]
+pub(super) struct Turn {
+    accesses: u32,
+    yields: u32,
+    /// The latest distinct atomics.
+    atomics: Vec<Atomic>,
+    is_overused: bool,
+}
+
+struct Atomic {
+    address: usize,
+    accesses: u32,
+    /// Number of accesses since the thread last changed any atomic.
+    idle_accesses: u32,
+}
+
+impl Turn {
+    pub(super) fn restart(&mut self) {
+        self.accesses = 0;
+        self.yields = 0;
+        self.atomics.clear();
+        self.is_overused = false;
+    }
+
+    pub(super) fn note_access(&mut self, address: usize, is_change: bool) {
+        let index = self.atomics.iter().position(|atomic| atomic.address == address).unwrap_or_else(|| {
+            if self.atomics.len() == MAX_ATOMICS {
+                self.atomics.remove(0);
+            }
+            self.atomics.push(Atomic { address, accesses: 0, idle_accesses: 0 });
+            self.atomics.len() - 1
+        });
+        let atomic = &mut self.atomics[index];
+        atomic.accesses += 1;
+        atomic.idle_accesses += 1;
+        self.accesses += 1;
+        self.is_overused |= atomic.accesses >= MAX_ACCESSES_TO_ONE;
+
+        if is_change {
+            for atomic in &mut self.atomics {
+                atomic.idle_accesses = 0;
+            }
+        }
+    }
+
+    pub(super) fn note_yield(&mut self) {
+        self.yields += 1;
+    }
+
+    /// Returns whether the thread only rereads an atomic, so that a switch there would show nothing new.
+    pub(super) fn is_repeating(&self, address: usize) -> bool {
+        self.atomics.iter().any(|atomic| atomic.address == address && atomic.idle_accesses >= MAX_IDLE_ACCESSES)
+    }
+
+    /// Returns whether other threads must get a turn.
+    pub(super) fn is_over(&self) -> bool {
+        self.is_overused || self.yields >= MAX_YIELDS || self.accesses >= MAX_ACCESSES
+    }
+}
+
+const MAX_IDLE_ACCESSES: u32 = 4;
+const MAX_YIELDS: u32 = 16;
+const MAX_ACCESSES_TO_ONE: u32 = 64;
+const MAX_ACCESSES: u32 = 2_000;
+const MAX_ATOMICS: usize = 16;

@@ -1,0 +1,105 @@
+//! Deletes the calls and the decisions that a failure does not need, and adds the switches of threads and the pin.
+
+use crate::coverage::has_interleaved;
+use crate::protocol::{Failure, Job, Kind, Purpose, Report};
+use crate::scenario::Scenario;
+use crate::schedule::Schedule;
+use crate::test::Test;
+use proofmark_check::shrink::{self, Attempt, shrink};
+
+pub(crate) struct Shrinker<'a> {
+    pub test: &'a Test,
+    /// A job without scenarios.
+    pub job: Job,
+    /// Runs a job with one scenario in a child process.
+    pub run: &'a dyn Fn(&Job) -> Report,
+}
+
+impl Shrinker<'_> {
+    /// Returns the smallest scenario that has the failure, and its report.
+    pub(crate) fn explain(&self, scenario: &Scenario, failure: Failure) -> (Scenario, Failure) {
+        let explorer = self.test.explorer;
+        let kind = failure.kind;
+        let (mut smallest, mut failure) = self.delete_calls(scenario, failure);
+        if explorer.is_scheduler() {
+            failure = self.delete_decisions(&smallest, failure);
+            smallest.schedule.clone_from(&failure.schedule);
+        } else if explorer.is_exhaustive() && failure.execution.is_some() {
+            let job = Job { traced: failure.execution, ..self.job_of(&smallest) };
+            failure = self.repeat(&job, &failure).unwrap_or(failure);
+        }
+        if kind == Kind::Race && explorer.is_exhaustive() && self.is_never_interrupted(&smallest) {
+            failure.text += "\nloom sees no synchronisation between these calls at all, so this may be a false alarm. ";
+            failure.text += explorer.remedy();
+        }
+
+        // Otherwise the constructor or the drop fails, which any scenario shows.
+        if smallest.steps().next().is_some() {
+            let pin = smallest.text(self.test);
+            failure = Failure::new(
+                failure.kind,
+                format!("{}\nTo run this scenario first, add `.pin({pin:?})`.", failure.text),
+            );
+        }
+        (smallest, failure)
+    }
+
+    fn delete_calls(&self, scenario: &Scenario, mut failure: Failure) -> (Scenario, Failure) {
+        let original = failure.clone();
+        let mut smallest = scenario.clone();
+        let mut calls: Vec<_> = (0..scenario.steps().count()).collect();
+        shrink(&mut calls, shrink::Schedule::FromHalves, |calls| {
+            let mut smaller = scenario.only(&calls);
+            // The schedule still fits if only calls outside the threads, or at their ends, are gone.
+            smaller.schedule.clone_from(&failure.schedule);
+            let Some(found) = self.repeat(&self.job_of(&smaller), &original) else { return Attempt::Passes };
+            smallest = smaller;
+            failure = found;
+            Attempt::Fails(calls)
+        });
+        (smallest, failure)
+    }
+
+    /// Shrinks the schedule of a failure, and traces the result.
+    fn delete_decisions(&self, scenario: &Scenario, mut failure: Failure) -> Failure {
+        let Some(Schedule { mut decisions }) = failure.schedule.clone() else { return failure };
+        let replay = |decisions: &[_]| {
+            let schedule = Some(Schedule { decisions: decisions.to_vec() });
+            Job { purpose: Purpose::Replay, ..self.job_of(&Scenario { schedule, ..scenario.clone() }) }
+        };
+        let Some(found) = self.repeat(&replay(&decisions), &failure) else {
+            failure.text += "\nThe schedule does not repeat this failure in a new process. The code depends on more, \
+                             such as statics, addresses or thread IDs.";
+            return failure;
+        };
+
+        failure = found;
+        shrink(&mut decisions, shrink::Schedule::FromHalves, |decisions| {
+            let Some(found) = self.repeat(&replay(&decisions), &failure) else { return Attempt::Passes };
+            failure = found;
+            Attempt::Fails(decisions)
+        });
+        let job = Job { traced: failure.execution, ..replay(&decisions) };
+        self.repeat(&job, &failure).unwrap_or(failure)
+    }
+
+    /// Returns the failure of a job, if it is like the original one.
+    fn repeat(&self, job: &Job, original: &Failure) -> Option<Failure> {
+        let failure = (self.run)(job).failure?;
+        // The scheduler reports several panics, and each must keep its place.
+        let is_other_panic =
+            self.test.explorer.is_scheduler() && failure.kind == Kind::Panic && failure.causes != original.causes;
+        let is_alike = (failure.kind == original.kind && !is_other_panic) || failure.kind == Kind::Unmodelled;
+        is_alike.then_some(failure)
+    }
+
+    /// Returns whether a scenario passes apart from races on values, and threads never switch inside its calls.
+    fn is_never_interrupted(&self, scenario: &Scenario) -> bool {
+        let report = (self.run)(&Job { ignores_races: true, ..self.job_of(scenario) });
+        report.failure.is_none() && report.skipped.is_none() && !has_interleaved(&[report])
+    }
+
+    fn job_of(&self, scenario: &Scenario) -> Job {
+        Job { scenarios: vec![scenario.clone()], ..self.job.clone() }
+    }
+}
