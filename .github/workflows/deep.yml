@@ -24,6 +24,7 @@ jobs:
           - tests
           - projects
           - nodes
+          - threads
           - clients
           - upgrade
           - store
