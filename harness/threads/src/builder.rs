@@ -121,12 +121,10 @@ impl<T: 'static, H: 'static> Threads<T, H> {
     where
         H: Send,
     {
-        let perform = Arc::new(perform);
+        // The scheduler would switch threads at the count of an `Arc`. `run` leaks the whole test anyway.
+        let perform = &*Box::leak(Box::new(perform));
         let body = Body::Future {
-            start: Box::new(move |handle, call| {
-                let perform = Arc::clone(&perform);
-                Box::pin(async move { text(&perform(typed(handle), call).await) })
-            }),
+            start: Box::new(move |handle, call| Box::pin(async move { text(&perform(typed(handle), call).await) })),
             is_cancellable: true,
         };
         self.add(name, body)

@@ -22,6 +22,7 @@ impl Shrinker<'_> {
         let kind = failure.kind;
         let (mut smallest, mut failure) = self.delete_calls(scenario, failure);
         if explorer.is_scheduler() {
+            failure = self.find_shorter_schedule(&smallest, failure);
             failure = self.delete_decisions(&smallest, failure);
             smallest.schedule.clone_from(&failure.schedule);
         } else if explorer.is_exhaustive() && failure.execution.is_some() {
@@ -58,6 +59,16 @@ impl Shrinker<'_> {
             Attempt::Fails(calls)
         });
         (smallest, failure)
+    }
+
+    /// Searches a scenario as long as a pin. The decisions of a random run depend on each other, and so shrink badly.
+    fn find_shorter_schedule(&self, scenario: &Scenario, failure: Failure) -> Failure {
+        let length = |failure: &Failure| failure.schedule.as_ref().map_or(0, |schedule| schedule.decisions.len());
+        if length(&failure) <= SHORT_SCHEDULE {
+            return failure;
+        }
+        let job = Job { purpose: Purpose::Pin, ..self.job_of(&Scenario { schedule: None, ..scenario.clone() }) };
+        self.repeat(&job, &failure).filter(|found| length(found) < length(&failure)).unwrap_or(failure)
     }
 
     /// Shrinks the schedule of a failure, and traces the result.
@@ -103,3 +114,5 @@ impl Shrinker<'_> {
         Job { scenarios: vec![scenario.clone()], ..self.job.clone() }
     }
 }
+
+const SHORT_SCHEDULE: usize = 4;

@@ -24,8 +24,16 @@ impl Frame<'_> {
         self.function.trim_start_matches('<').split("::").next().unwrap_or_default()
     }
 
+    /// Returns the last part of the function's path, without type arguments.
     pub(super) fn name(&self) -> &str {
-        self.function.rsplit("::").next().unwrap_or_default()
+        if self.function.contains("drop_in_place") {
+            return "drop";
+        }
+        let last = self
+            .function
+            .rsplit("::")
+            .find(|part| !part.starts_with('<') && part.matches('>').count() <= part.matches('<').count());
+        last.and_then(|part| part.split('<').next()).unwrap_or_default()
     }
 }
 

@@ -9,9 +9,10 @@
 //! | `turns` | receives the hooks, and hands the turn from one real thread to the next |
 //! | `state` | knows which threads can run, and picks one |
 //! | `steps`, `spin` | the points of an execution, and the detection of spin loops |
-//! | `search` | chooses the schedules of a scenario |
+//! | `search`, `needs` | choose the schedules of a scenario |
 //! | `trace` | describes an execution for a report |
 
+mod needs;
 mod search;
 mod spin;
 mod state;

@@ -1,19 +1,19 @@
 //! Chooses the schedules of a scenario.
 //!
 //! The systematic search is iterative context bounding (Musuvathi and Qadeer, PLDI 2007): it runs the schedules in the
-//! order of their preemptions. An expiry, a spurious wakeup and a failed weak exchange each count as one.
+//! order of their preemptions. The expiry of a timed wait counts as one, unless no thread can run.
 //!
 //! A preemption before an access is tried only once another thread has been seen to make a conflicting access later.
 //! Otherwise it equals the preemption at the thread's next point. The conflict may show only in a schedule that departs
 //! later, so each schedule also updates its ancestors.
 
-use super::steps::{Access, Chooser, Point, Step, ThreadSet};
+use super::needs::Needs;
+use super::steps::{Chooser, Point, Step};
 use crate::explorer::Plan;
 use crate::protocol::{Extent, Purpose, Search};
 use crate::schedule::{Choice, Decision, Schedule};
 use fastrand::Rng;
 use std::cell::RefCell;
-use std::collections::HashMap;
 use std::rc::Rc;
 
 /// Runs one execution, and returns its steps.
@@ -70,12 +70,19 @@ fn fits(schedule: &Schedule, steps: &[Step]) -> bool {
 }
 
 struct Systematic {
-    /// The schedules that are yet to run, by their costs. The last index is the bound.
-    queues: Vec<Vec<Candidate>>,
+    /// The schedules that are yet to run, in two queues for each cost from 0.
+    queues: Vec<Queue>,
+    max_cost: usize,
     /// Whether the user has asked for the whole bound, however long that takes.
     is_unlimited: bool,
     rng: Rng,
     executions: usize,
+}
+
+struct Queue {
+    cost: usize,
+    is_in_lock: bool,
+    candidates: Vec<Candidate>,
 }
 
 /// A schedule that has run.
@@ -100,50 +107,78 @@ struct Offer {
     fingerprint: u64,
     /// The cost of the whole schedule.
     cost: usize,
+    /// Whether any decision of the schedule seems to interrupt the holder of a lock.
+    is_in_lock: bool,
 }
 
 impl Systematic {
     fn new(plan: &Plan<'_>, rng: Rng) -> Self {
         let max_cost = PREEMPTION * usize::from(plan.options.preemptions);
-        let queues = (0..=max_cost).map(|_| Vec::new()).collect();
-        Self { queues, is_unlimited: plan.options.has_explicit_preemptions, rng, executions: 0 }
+        let pair = |cost| [false, true].map(|is_in_lock| Queue { cost, is_in_lock, candidates: Vec::new() });
+        let queues = (0..=max_cost).flat_map(pair).collect();
+        Self { queues, max_cost, is_unlimited: plan.options.has_explicit_preemptions, rng, executions: 0 }
     }
 
     fn run(&mut self, budget: usize, execute: &mut Execute<'_>) -> Search {
         let mut restarts = 0;
         let mut is_repeatable = true;
+        // The schedules with at most one preemption have a larger budget of their own.
+        let mut first_bound = budget.saturating_mul(FIRST_BOUND_FACTOR);
+        let mut rest = budget;
         self.visit(None, execute);
-        while let Some(cost) = self.queues.iter().position(|queue| !queue.is_empty()) {
-            let limit = if cost <= PREEMPTION { budget.saturating_mul(FIRST_BOUND_FACTOR) } else { budget };
-            if self.executions >= limit && !(self.is_unlimited && is_repeatable) {
-                return match cost.checked_sub(1) {
-                    _ if !is_repeatable => Search::Unrepeatable,
-                    Some(finished) => Search::Systematic { preemptions: finished / PREEMPTION },
-                    None => Search::Random,
-                };
+        while let Some(cost) = self.lowest_cost() {
+            let left = if cost <= PREEMPTION { &mut first_bound } else { &mut rest };
+            if *left == 0 && !(self.is_unlimited && is_repeatable) {
+                break;
             }
+            *left = left.saturating_sub(1);
 
-            // If the limit cuts this queue short, the part that has run is a uniform sample.
-            let index = self.rng.usize(..self.queues[cost].len());
-            let candidate = self.queues[cost].swap_remove(index);
+            let candidate = self.take_candidate(cost);
             if self.visit(Some(candidate), execute) {
                 continue;
             }
             // The first execution that takes some path may initialise a static, which later ones need not.
             if restarts < MAX_RESTARTS {
                 restarts += 1;
-                self.queues.iter_mut().for_each(Vec::clear);
+                self.queues.iter_mut().for_each(|queue| queue.candidates.clear());
                 self.visit(None, execute);
             } else {
                 is_repeatable = false;
             }
         }
 
-        if is_repeatable {
-            Search::Systematic { preemptions: self.max_cost() / PREEMPTION }
-        } else {
-            Search::Unrepeatable
+        match self.lowest_cost() {
+            _ if !is_repeatable => Search::Unrepeatable,
+            Some(0) => Search::Random,
+            Some(unfinished) => Search::Systematic { preemptions: (unfinished - 1) / PREEMPTION },
+            None => Search::Systematic { preemptions: self.max_cost / PREEMPTION },
         }
+    }
+
+    fn lowest_cost(&self) -> Option<usize> {
+        self.queues.iter().find(|queue| !queue.candidates.is_empty()).map(|queue| queue.cost)
+    }
+
+    /// Takes a candidate of the lowest cost. If the budget may end first, it draws from all queues instead, and prefers
+    /// cheap schedules that interrupt no lock.
+    fn take_candidate(&mut self, lowest_cost: usize) -> Candidate {
+        let is_sample = lowest_cost > PREEMPTION && !self.is_unlimited;
+        let weight = |queue: &Queue| match queue {
+            _ if queue.candidates.is_empty() => 0,
+            _ if !is_sample => usize::from(queue.cost == lowest_cost),
+            Queue { is_in_lock: true, .. } => 1,
+            _ if queue.cost == lowest_cost => 6,
+            _ => 3,
+        };
+        let mut draw = self.rng.usize(..self.queues.iter().map(weight).sum::<usize>());
+        for queue in &mut self.queues {
+            if draw < weight(queue) {
+                let index = self.rng.usize(..queue.candidates.len());
+                return queue.candidates.swap_remove(index);
+            }
+            draw -= weight(queue);
+        }
+        unreachable!("the draw is less than the sum of the weights")
     }
 
     /// Runs a schedule, and queues those that follow from it. Returns whether it began with the steps of its parent.
@@ -166,9 +201,10 @@ impl Systematic {
             let step = &steps[index];
             for (choice, added) in self.departures(step, needs[index], depth) {
                 let cost = last.map_or(0, |last| last.cost) + added;
-                if cost <= self.max_cost() {
+                if cost <= self.max_cost {
                     let decision = Decision { thread: step.thread, point: step.number, choice };
-                    let offer = Offer { decision, step: index, fingerprint: fingerprints[index], cost };
+                    let is_in_lock = last.is_some_and(|last| last.is_in_lock) || (added > 0 && needs[index].is_in_lock);
+                    let offer = Offer { decision, step: index, fingerprint: fingerprints[index], cost, is_in_lock };
                     node.offers.borrow_mut().push(offer);
                 }
             }
@@ -183,21 +219,22 @@ impl Systematic {
 
     /// Returns the choices at a step, each with its cost.
     fn departures(&self, step: &Step, needs: Needs, depth: usize) -> impl Iterator<Item = (Choice, usize)> + use<> {
-        let minor = MINOR.min(self.max_cost());
+        let minor = MINOR.min(self.max_cost);
         let switch = match step.point {
             Point::Block if depth < MAX_FREE_DEPTH => Some(0),
             Point::Block | Point::Call => Some(BETWEEN_CALLS),
             Point::Before { is_first: false, .. } => Some(PREEMPTION),
-            Point::After(_) if needs.precedes_wait => Some(PREEMPTION),
-            Point::Before { is_first: true, .. } | Point::After(Access { is_write: true, .. }) => Some(minor),
-            Point::After(_) | Point::WeakExchange | Point::Wait(_) | Point::Silent => None,
+            Point::After { .. } if needs.precedes_wait => Some(PREEMPTION),
+            Point::Before { is_first: true, .. } => Some(minor),
+            Point::After { access, .. } if access.is_write => Some(minor),
+            Point::After { .. } | Point::WeakExchange | Point::Wait(_) | Point::Silent => None,
         };
         let Step { ready, timed, .. } = *step;
         let switches = switch.into_iter().flat_map(move |cost| {
             let expiries = timed.iter().map(move |thread| (Choice::Run(thread), cost.max(PREEMPTION)));
             ready.iter().map(move |thread| (Choice::Run(thread), cost)).chain(expiries)
         });
-        let spurious = step.allows(Choice::Spurious).then_some((Choice::Spurious, PREEMPTION));
+        let spurious = step.allows(Choice::Spurious).then_some((Choice::Spurious, minor));
         switches.chain(spurious)
     }
 
@@ -206,14 +243,11 @@ impl Systematic {
         node.offers.borrow_mut().retain(|&offer| {
             let is_needed = offer.step < shared && needs[offer.step].switch;
             if is_needed {
-                self.queues[offer.cost].push(Candidate { parent: Rc::clone(node), offer });
+                let queue = &mut self.queues[2 * offer.cost + usize::from(offer.is_in_lock)];
+                queue.candidates.push(Candidate { parent: Rc::clone(node), offer });
             }
             !is_needed
         });
-    }
-
-    fn max_cost(&self) -> usize {
-        self.queues.len() - 1
     }
 }
 
@@ -224,59 +258,6 @@ impl Node {
     }
 }
 
-/// The facts about a step that follow from later ones.
-#[derive(Clone, Copy, Default)]
-struct Needs {
-    /// Whether a departure at this step may change the result.
-    switch: bool,
-    /// Whether the thread next waits for a futex. std's code before such a wait is not instrumented, and may be what
-    /// a notification races with.
-    precedes_wait: bool,
-}
-
-/// The threads that access an address.
-#[derive(Clone, Copy, Default)]
-struct Users {
-    all: ThreadSet,
-    writers: ThreadSet,
-}
-
-impl Needs {
-    fn of(steps: &[Step]) -> Vec<Self> {
-        let mut needs = vec![Self::default(); steps.len()];
-        let mut later: HashMap<usize, Users> = HashMap::new();
-        let mut about_to_wait = ThreadSet::default();
-        for (step, needs) in steps.iter().zip(&mut needs).rev() {
-            let conflicts = |access: Access| {
-                let users = later.get(&access.address).copied().unwrap_or_default();
-                !if access.is_write { users.all } else { users.writers }.without(step.thread).is_empty()
-            };
-            needs.precedes_wait = about_to_wait.contains(step.thread);
-            needs.switch = match step.point {
-                Point::Before { access, .. } => conflicts(access),
-                Point::After(access) => needs.precedes_wait || conflicts(access),
-                Point::Call | Point::WeakExchange | Point::Wait(_) | Point::Block | Point::Silent => true,
-            };
-
-            about_to_wait = about_to_wait.without(step.thread);
-            let access = match step.point {
-                Point::After(access) => access,
-                Point::Wait(address) => {
-                    about_to_wait = about_to_wait.with(step.thread);
-                    Access { address, is_write: true }
-                }
-                _ => continue,
-            };
-            let users = later.entry(access.address).or_default();
-            users.all = users.all.with(step.thread);
-            if access.is_write {
-                users.writers = users.writers.with(step.thread);
-            }
-        }
-        needs
-    }
-}
-
 /// Returns a hash of each prefix of the steps. It omits addresses, which differ between executions.
 fn fingerprints(steps: &[Step]) -> Vec<u64> {
     let mut hash = 0_u64;
@@ -284,7 +265,7 @@ fn fingerprints(steps: &[Step]) -> Vec<u64> {
         let kind = match step.point {
             Point::Call => 1,
             Point::Before { access, .. } => 2 + u64::from(access.is_write),
-            Point::After(_) => 4,
+            Point::After { .. } => 4,
             Point::WeakExchange => 5,
             Point::Wait(_) => 6,
             Point::Block => 7,
@@ -300,8 +281,9 @@ fn fingerprints(steps: &[Step]) -> Vec<u64> {
 /// tried before any call is interrupted twice.
 const BETWEEN_CALLS: usize = 1;
 const PREEMPTION: usize = 2;
-/// The cost of a switch right after a write, or before the first access of a call. It matters only to memory that is
-/// not atomic, as in a queue that publishes a slot before it fills it. So it is not combined with another preemption.
+/// The cost of a departure that rarely needs a second one: a spurious event, and a switch right after a write or before
+/// the first access of a call. Such a switch matters only to memory that is not atomic, as in a queue that publishes a
+/// slot before it fills it.
 const MINOR: usize = 3;
 /// Number of decisions after which a switch at a blocked thread has a cost, since threads may wake each other for ever.
 const MAX_FREE_DEPTH: usize = 12;

@@ -4,7 +4,7 @@ use super::spin::Turn;
 use super::steps::{Chooser, Point, Step, ThreadSet};
 use super::trace::{Event, Recorder};
 use super::turns::Gate;
-use crate::explorer::Plan;
+use crate::explorer::{Plan, Task};
 use crate::schedule::{Choice, Decision, Schedule};
 use std::mem;
 use std::sync::Arc;
@@ -43,6 +43,8 @@ pub(super) struct State {
 
 pub(super) struct Thread {
     pub gate: Arc<Gate>,
+    /// The work of a thread of the scenario, until its first turn.
+    pub unstarted: Option<Task>,
     pub status: Status,
     /// The time at which a wait expires. It is `None` unless the thread is blocked.
     pub deadline: Option<Duration>,
@@ -88,6 +90,7 @@ impl Thread {
     pub(super) fn new(status: Status) -> Self {
         Self {
             gate: Arc::default(),
+            unstarted: None,
             status,
             deadline: None,
             has_expired: false,

@@ -23,7 +23,7 @@ pub(super) enum Point {
     /// The thread is about to make an access. `is_first` says that it is the first of its call.
     Before { access: Access, is_first: bool },
     /// The thread has made an access.
-    After(Access),
+    After { access: Access, change: Change },
     /// A weak exchange is about to run, and may fail.
     WeakExchange,
     /// The thread is about to wait for the futex at this address, and may wake spuriously.
@@ -39,6 +39,14 @@ pub(super) enum Point {
 pub(super) struct Access {
     pub address: usize,
     pub is_write: bool,
+}
+
+/// The effect of an access, as far as it hints at a lock.
+#[derive(Clone, Copy, PartialEq)]
+pub(super) enum Change {
+    FromZero,
+    ToZero,
+    Other,
 }
 
 #[derive(Clone, Copy, Default, PartialEq)]
@@ -83,7 +91,7 @@ fn choose_at_random(step: &Step, rng: &mut Rng, odds: u32) -> Option<Choice> {
         Point::Block if !step.ready.is_empty() => rng.usize(..=step.ready.iter().count()) > 0,
         Point::Call => rng.u32(..CALL_ODDS) == 0,
         Point::Before { .. } | Point::Block => rng.u32(..odds) == 0,
-        Point::After(_) | Point::WeakExchange | Point::Wait(_) => rng.u32(..RARITY * odds) == 0,
+        Point::After { .. } | Point::WeakExchange | Point::Wait(_) => rng.u32(..RARITY * odds) == 0,
     };
     if !departs {
         return None;

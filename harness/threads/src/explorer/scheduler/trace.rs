@@ -86,7 +86,7 @@ impl Recorder {
         let shared = shared_addresses(&self.entries);
         let is_relevant = |entry: &&Entry| match entry.event {
             Event::Atomic { address, .. } | Event::Value { address, .. } => shared.contains(&address),
-            Event::Wakes { address, woken } => woken > 0 || shared.contains(&address),
+            Event::Wakes { woken, .. } => woken > 0,
             _ => true,
         };
         let entries: Vec<_> = self.entries.iter().filter(is_relevant).collect();
@@ -212,6 +212,9 @@ impl Writer {
     fn value(&mut self, value: u64) -> String {
         if value < MIN_HEXADECIMAL {
             return value.to_string();
+        }
+        if value.wrapping_neg() < MIN_HEXADECIMAL {
+            return format!("-{}", value.wrapping_neg());
         }
         if !POINTERS.contains(&value) {
             return format!("{value:#x}");

@@ -1,7 +1,7 @@
 //! Hands the turn from one real thread to the next. Every thread but one waits at its own gate.
 
 use super::state::{MAIN, Next, State, Status, Thread};
-use super::steps::{Access, Chooser, Point, Step, ThreadSet};
+use super::steps::{Access, Change, Chooser, Point, Step, ThreadSet};
 use super::trace::{Event, Recorder};
 use crate::explorer::{Body, Plan, Task};
 use crate::protocol::{Failure, Kind};
@@ -24,11 +24,8 @@ pub(super) fn execute(plan: &Plan<'_>, chooser: Chooser, body: Body) -> Vec<Step
     }
     *state = Some(State::new(plan, chooser, previous));
 
-    let state = Running(state).within_capacity();
-    let gate = Arc::clone(&state.threads[MAIN].gate);
-    drop(state);
-    gate.open();
-    start(gate, Box::new(move || body()));
+    drop(Running(state).within_capacity());
+    start(Box::new(move || body()));
     END.wait();
     with_state(State::take_steps)
 }
@@ -47,10 +44,10 @@ pub(super) fn parallel(tasks: Vec<Task>) {
         return;
     }
     let mut state = Running::new();
-    // A thread that starts only at its first turn need not be woken for that.
+    // A real thread starts only at its first turn, and so need not be woken for that.
     for (thread, task) in state.threads[MAIN + 1..].iter_mut().zip(tasks) {
         thread.unblock();
-        *lock(&thread.gate.unstarted) = Some(task);
+        thread.unstarted = Some(task);
     }
     state.block(Status::AwaitingScenario, None);
 }
@@ -77,7 +74,7 @@ pub(super) fn access_value(value: u64, is_write: bool) {
     let event = Event::Value { address: access.address, is_write };
     let mut state = Running::new().reach(Point::Before { access, is_first: false }, Some(event));
     state.record(event);
-    state.reach(Point::After(access), Some(Event::Continues));
+    state.reach(Point::After { access, change: Change::Other }, Some(Event::Continues));
 }
 
 /// Waits until the object's own threads have nothing left to do.
@@ -147,7 +144,13 @@ impl hooks::Scheduler for Hooks {
         if !is_repeated {
             state.record(Event::Atomic { address, kind, old, new });
             // A write of the same value has no effect without weak memory.
-            state.reach(Point::After(Access { address, is_write: old != new }), Some(Event::Continues));
+            let access = Access { address, is_write: old != new };
+            let change = match (old, new) {
+                (0, 1..) => Change::FromZero,
+                (1.., 0) => Change::ToZero,
+                _ => Change::Other,
+            };
+            state.reach(Point::After { access, change }, Some(Event::Continues));
         }
     }
 
@@ -174,7 +177,7 @@ impl hooks::Scheduler for Hooks {
         let mut state = Running::new().reach(before, Some(Event::IntendsWake { address }));
         let woken = state.wake(address, count);
         state.record(Event::Wakes { address, woken });
-        state.reach(Point::After(access), Some(Event::Continues));
+        state.reach(Point::After { access, change: Change::Other }, Some(Event::Continues));
         woken
     }
 
@@ -182,7 +185,8 @@ impl hooks::Scheduler for Hooks {
         let mut thread = Thread::new(Status::Ready);
         let gate = Arc::clone(&thread.gate);
         thread.id = Some(create(Box::new(move || {
-            enter(&gate);
+            gate.wait();
+            enter();
             stay_visible();
         }))?);
 
@@ -299,12 +303,11 @@ impl Running {
     fn hand_over(mut self, next: usize) {
         self.resume(next);
         let gate = Arc::clone(&self.running().gate);
+        let unstarted = self.running().unstarted.take();
         drop(self);
-
-        let unstarted = lock(&gate.unstarted).take();
-        gate.open();
-        if let Some(task) = unstarted {
-            start(gate, task);
+        match unstarted {
+            Some(task) => start(task),
+            None => gate.open(),
         }
     }
 
@@ -350,9 +353,9 @@ fn deadlock() -> Failure {
 }
 
 /// Starts the main thread or one of the scenario.
-fn start(gate: Arc<Gate>, task: Task) {
+fn start(task: Task) {
     let work = move || {
-        enter(&gate);
+        enter();
         if let Err(payload) = panic::catch_unwind(AssertUnwindSafe(task)) {
             isolate::abandon(diagnosis::of_unwinding(&*payload));
         }
@@ -364,8 +367,8 @@ fn start(gate: Arc<Gate>, task: Task) {
     }
 }
 
-/// Waits for the first turn of a new thread.
-fn enter(gate: &Gate) {
+/// Begins the first turn of a new thread.
+fn enter() {
     /// Ends the thread's last turn. It is the first thread-local of its thread, and so is destroyed last.
     struct Exit;
 
@@ -386,7 +389,6 @@ fn enter(gate: &Gate) {
     }
 
     thread_local!(static EXIT: Exit = const { Exit });
-    gate.wait();
     EXIT.with(|_| ());
     hooks::assign(Some(&Hooks));
 }
@@ -400,8 +402,6 @@ fn stay_visible() {
 pub(super) struct Gate {
     is_open: Mutex<bool>,
     opened: Condvar,
-    /// The work of a thread that is yet to be started.
-    unstarted: Mutex<Option<Task>>,
 }
 
 impl Gate {
@@ -421,7 +421,7 @@ static STATE: Mutex<Option<State>> = Mutex::new(None);
 /// The trace of an execution that another has followed.
 static FINISHED_RECORDER: Mutex<Option<Recorder>> = Mutex::new(None);
 /// The gate of the thread that has started the execution.
-static END: Gate = Gate { is_open: Mutex::new(false), opened: Condvar::new(), unstarted: Mutex::new(None) };
+static END: Gate = Gate { is_open: Mutex::new(false), opened: Condvar::new() };
 static HAS_FOREIGN_THREADS: AtomicBool = AtomicBool::new(false);
 
 /// The default of std.
