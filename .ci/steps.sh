@@ -7,7 +7,7 @@ export CARGO_TARGET_DIR="$PWD/target"
 # shellcheck source=.ci/tools.sh
 source .ci/tools.sh
 
-readonly page=harness/explore/page raft_registers=examples/faults/known/async-raft
+readonly page=harness/explore/page raft_registers=examples/faults/known/async-raft unchanged=examples/unchanged-code
 
 # The program as the tests build it. `cargo build` would enable other features of dependencies, and compile it all
 # again.
@@ -85,6 +85,7 @@ skip_deep_checks() {
     skip "most mutants of the services; \`.ci/deep store\`, \`locks\` and \`shards\` run them"
     skip "most examples of fault tests are only parsed; \`.ci/deep systems\` and \`known_bugs\` run more of them"
     skip "tests of nodes on other people's crates; \`.ci/deep nodes\` lints and runs them"
+    skip "the scheduler on other people's crates, optimised and with Rust 1.88; \`.ci/deep threads\` tests it"
     skip "the server for async-raft; \`.ci/deep known_bugs\` lints and runs it"
     skip "the disk model against a real ext4; \`.ci/deep disk\` compares them"
     skip "the newest dependencies, and Rust 1.88; \`.ci/deep newest\` and \`oldest\` test them"
@@ -129,9 +130,9 @@ build_once() {
 
 # The lock files are the ones that were reviewed.
 lock_files() {
-    local manifest
-    for manifest in Cargo.toml benches/Cargo.toml recorders/Cargo.toml "$raft_registers/Cargo.toml"; do
-        cargo metadata --locked --format-version 1 --quiet --manifest-path "$manifest" >/dev/null
+    local workspace
+    for workspace in . benches recorders "$raft_registers" "$unchanged"; do
+        cargo metadata --locked --format-version 1 --quiet --manifest-path "$workspace/Cargo.toml" >/dev/null
     done
 }
 
@@ -207,6 +208,16 @@ in_workspace() {
 # The example of two-phase commit starts PostgreSQL.
 test_transfers() {
     in_workspace benches test -p transfers "$@"
+}
+
+# Tests the scheduler with the alias of its example, as a user does.
+test_threads() {
+    (cd "$unchanged" && cargo test-threads "$@")
+}
+
+lint_unchanged_code() {
+    step "format of the scheduler's example" in_workspace "$unchanged" fmt --check
+    step "clippy of the scheduler's example" in_workspace "$unchanged" clippy --all-targets -- -D warnings
 }
 
 # The features of openraft change it for the whole build, so clippy runs with none and with all of them.

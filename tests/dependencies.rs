@@ -70,7 +70,7 @@ const RULE: &[Row] = &[
     },
     Row {
         name: "proofmark-threads",
-        ours: &["proofmark-check", "proofmark-child", "proofmark-linearizability"],
+        ours: &["proofmark-check", "proofmark-child", "proofmark-hooks", "proofmark-linearizability"],
         stateright: false,
     },
     Row { name: "proofmark-monitors", ours: &[], stateright: false },

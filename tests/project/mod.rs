@@ -63,6 +63,8 @@ pub(crate) fn of_guides() -> Vec<PathBuf> {
     let mut projects = in_directory(&root().join("examples"));
     // No guide describes this one, and its searches take minutes. `.ci/deep nodes` runs them.
     projects.retain(|project| !project.ends_with("protocols"));
+    // This one needs an instrumented build. `.ci/run workspaces` tests it.
+    projects.retain(|project| !project.ends_with("unchanged-code"));
     projects
 }
 

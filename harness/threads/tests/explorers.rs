@@ -45,6 +45,27 @@ fn shuttle_finds_a_lost_wakeup() {
 }
 
 #[test]
+fn an_unchecked_result_may_be_wrong_but_a_panic_still_counts() {
+    let test = || {
+        let test = Threads::shuttle(|| shuttle::sync::atomic::AtomicUsize::new(0)).operation("add", |counter, _| {
+            let seen = counter.load(SeqCst);
+            counter.store(seen + 1, SeqCst);
+            seen
+        });
+        test.max_calls(2).runs(50).random_scenarios(0, 0)
+    };
+    fails(test(), &["is not linearizable"]);
+    let coverage = test().without_result_check().run();
+    assert!(coverage.to_string().contains("`add` returned 0 and 1; its results were not checked"), "{coverage}");
+
+    let with_check = test().without_result_check().operation("check", |counter, _| {
+        let seen = counter.load(SeqCst);
+        assert!(counter.load(SeqCst) == seen, "the counter has changed");
+    });
+    fails(with_check.without_result_check(), &["panics: the counter has changed"]);
+}
+
+#[test]
 fn real_threads_give_a_sample() {
     let gate = |wakes: bool, delay: Duration| {
         Threads::real(<std::sync::Mutex<(bool, Vec<Waker>)>>::default)

@@ -1,6 +1,6 @@
 //! The planted bugs that the scenarios find, each with its test and evidence.
 
-use super::{overtaking, queue, tasks, threads, two_keys, upgrades};
+use super::scenarios::{overtaking, queue, tasks, threads, two_keys, upgrades};
 use proofmark_loom::planted::Planted;
 use proofmark_loom::table::{Bug, Policy};
 use proofmark_test_support::{is_deep, leave_to_deep};

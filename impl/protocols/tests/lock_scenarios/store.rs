@@ -1,10 +1,9 @@
-//! The object under test: a table of loom's types, and the value that it protects.
+//! The object under test: a table, and the value that it protects.
 
-use proofmark_loom::planted::Planted;
-use proofmark_loom::table::{Bug, Config, Fairness, Guard, LockTable, Mode, Owner, Policy, Refused, Table};
-use proofmark_threads::{Call, Value};
+use super::table::{Bug, Config, Fairness, Guard, LockTable, Mode, Owner, Policy, Refused, Table};
+use super::{Call, Planted, Value};
 use std::hash::{BuildHasherDefault, DefaultHasher};
-use std::sync::{Arc, Mutex};
+use std::sync::{Arc, RwLock};
 use std::thread;
 
 /// A table whose hasher is the same in every interleaving.
@@ -13,8 +12,9 @@ type Locks = Arc<LockTable<char, BuildHasherDefault<DefaultHasher>>>;
 #[derive(Clone)]
 pub(super) struct Store {
     pub table: Locks,
-    /// The data of the key `'a'`. loom does not see this mutex, so only the table orders the accesses.
-    value: Arc<Mutex<Option<Value>>>,
+    /// The data of the key `'a'`. Only the table orders the accesses: loom does not see this lock, and under the
+    /// scheduler nobody waits for it.
+    value: Arc<RwLock<Option<Value>>>,
 }
 
 impl Store {
@@ -30,18 +30,18 @@ impl Store {
 
     /// Gives the key a first value, so that a read before all writes is checked too.
     pub(super) fn filled(self) -> Self {
-        *self.value.lock().unwrap() = Some(Value::new(0));
+        *self.value.write().unwrap() = Some(Value::new(0));
         self
     }
 
     pub(super) fn read(&self, _guard: &Guard<impl Table>) -> String {
-        format!("{:?}", self.value.lock().unwrap())
+        format!("{:?}", self.value.try_read().expect(CONFLICT))
     }
 
     /// Replaces the value, and returns the old one.
     pub(super) fn write(&self, guard: &Guard<impl Table>, call: &Call) -> Option<Value> {
         assert_eq!(guard.mode(), Mode::X, "the guard is not exclusive");
-        self.value.lock().unwrap().replace(call.value())
+        self.value.try_write().expect(CONFLICT).replace(call.value())
     }
 }
 
@@ -83,3 +83,5 @@ impl Client {
         Ok(self.store.write(&second, call))
     }
 }
+
+const CONFLICT: &str = "the key has conflicting holders";

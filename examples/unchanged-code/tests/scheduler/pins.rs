@@ -1,0 +1,43 @@
+//! Pins with a schedule.
+
+use crate::{SEARCHED, add_atomically, add_in_two_steps, briefly, counter, fails, only, passes, pin_of};
+use proofmark_testing::threads::Threads;
+
+#[test]
+fn a_pin_repeats_its_failure_exactly_without_a_search() {
+    let report = fails(only("; add | add;", counter(add_in_two_steps)), &["is not linearizable"]);
+    assert_eq!(fails(replay(pin_of(&report), counter(add_in_two_steps)), &[]), report);
+
+    // Without its schedule, the same pin runs one thread after the other.
+    fails(replay("; add | add;", counter(add_in_two_steps)), &["is vacuous"]);
+}
+
+#[test]
+fn a_schedule_that_no_longer_fits_is_searched_again() {
+    let stale = "; add | add; ; 1.900>2";
+    let report = fails(only(stale, counter(add_in_two_steps)), &["is not linearizable"]);
+    assert_ne!(pin_of(&report), stale);
+    passes(only(stale, counter(add_atomically)), &[SEARCHED, STALE]);
+}
+
+#[test]
+fn a_schedule_that_still_fits_the_mended_code_is_not_called_stale() {
+    let report = fails(only("; add | add;", counter(add_in_two_steps)), &["is not linearizable"]);
+    let summary = passes(only(pin_of(&report), counter(add_atomically)), &[SEARCHED]);
+    assert!(!summary.contains(STALE), "{summary}");
+}
+
+#[test]
+fn a_malformed_schedule_is_refused() {
+    for schedule in ["", "1.2", "1>2", "1.2>x", "1.2>2; 1.3!"] {
+        let pin = format!("; add | add; ; {schedule}");
+        fails(only(&pin, counter(add_atomically)), &["cannot run", "is invalid: it must have the form"]);
+    }
+}
+
+/// Limits a test to the schedule of a pin, and to the one without preemptions.
+pub(crate) fn replay<T, H>(pin: &str, test: Threads<T, H>) -> Threads<T, H> {
+    briefly(test).max_calls(0).runs(0).pin(pin)
+}
+
+const STALE: &str = "searched again: 1 pin whose schedule no longer fits the code";

@@ -1,0 +1,79 @@
+//! Spin loops, which tell the scheduler nothing.
+
+use crate::{SEARCHED, add_in_two_steps, fails, only, passes};
+use proofmark_testing::threads::Threads;
+use std::hint::spin_loop;
+use std::sync::atomic::Ordering::SeqCst;
+use std::sync::atomic::{AtomicBool, AtomicUsize};
+
+#[test]
+fn a_spin_lock_must_test_and_set_in_one_step() {
+    let separate = |is_locked: &AtomicBool| {
+        while is_locked.load(SeqCst) {
+            spin_loop();
+        }
+        is_locked.store(true, SeqCst);
+    };
+    fails(locked_counter(separate), &["is not linearizable"]);
+    passes(locked_counter(lock), &[SEARCHED, "`add` returned 0 and 1"]);
+}
+
+#[test]
+fn the_code_after_a_bounded_spin_is_tested() {
+    fails(locked_counter(|is_locked| assert!(try_lock(is_locked), "the spin has ended")), &["panics: the spin has"]);
+
+    let with_slow_path = |is_locked: &AtomicBool| {
+        if !try_lock(is_locked) {
+            lock(is_locked);
+        }
+    };
+    passes(locked_counter(with_slow_path), &[SEARCHED]);
+}
+
+/// Each thread raises its flag, and waits until the other's is down. One of them must give way.
+#[test]
+fn threads_that_spin_for_each_other_are_a_livelock() {
+    let flags = |gives_way: bool| {
+        let test = Threads::scheduled(<[AtomicBool; 2]>::default).operation("enter", move |flags, call| {
+            let own = &flags[call.handle()];
+            let other = &flags[1 - call.handle()];
+            own.store(true, SeqCst);
+            while other.load(SeqCst) {
+                if gives_way && call.handle() == 1 {
+                    own.store(false, SeqCst);
+                    while other.load(SeqCst) {
+                        spin_loop();
+                    }
+                    own.store(true, SeqCst);
+                }
+            }
+            own.store(false, SeqCst);
+        });
+        only("; enter | enter;", test).max_branches(1_000)
+    };
+
+    fails(flags(false), &["is incomplete", "This is a livelock", "spins at [", "`.pin("]);
+    passes(flags(true), &[SEARCHED]);
+}
+
+/// Returns a test of a counter that only this lock protects.
+fn locked_counter(lock: fn(&AtomicBool)) -> Threads<(AtomicBool, AtomicUsize)> {
+    let test = Threads::scheduled(<(AtomicBool, AtomicUsize)>::default).operation("add", move |object, _| {
+        let (is_locked, counter) = &**object;
+        lock(is_locked);
+        let old = add_in_two_steps(counter);
+        is_locked.store(false, SeqCst);
+        old
+    });
+    only("; add | add;", test)
+}
+
+fn lock(is_locked: &AtomicBool) {
+    while is_locked.swap(true, SeqCst) {
+        spin_loop();
+    }
+}
+
+fn try_lock(is_locked: &AtomicBool) -> bool {
+    (0..40).any(|_| !is_locked.swap(true, SeqCst))
+}
