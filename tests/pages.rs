@@ -34,7 +34,11 @@ fn quoted_code_is_in_its_source() {
              examples/ordinary-code/tests/model/mod.rs",
         ),
         ("docs/tutorials/omnipaxos.md", "examples/omnipaxos/tests/paxos/tutorial.rs"),
-        ("docs/tutorials/threads.md", "examples/threads/src/lib.rs examples/threads/src/tests.rs"),
+        (
+            "docs/tutorials/threads.md",
+            "examples/unchanged-code/src/lib.rs examples/unchanged-code/tests/tutorial.rs \
+             examples/threads/src/lib.rs examples/threads/src/tests.rs",
+        ),
         ("examples/key-value/README.md", "examples/key-value/src/lib.rs"),
     ] {
         let text = read(page);
@@ -54,6 +58,14 @@ fn the_test_of_the_outbox_is_quoted_whole() {
     for page in ["README.md", "docs/tutorials/ordinary-code.md"] {
         assert!(read(page).contains(&format!("\n{test}```")), "{page} does not show this test:\n{test}");
     }
+}
+
+#[test]
+fn the_test_of_the_interner_is_quoted_whole() {
+    let source = read("examples/unchanged-code/tests/tutorial.rs");
+    let (test, _) = source[source.find("fn interner()").unwrap()..].split_once("\n}\n").unwrap();
+    let page = read("docs/tutorials/threads.md");
+    assert!(page.contains(&format!("\n{test}\n}}\n```")), "the tutorial does not show this test:\n{test}");
 }
 
 fn read(path: &str) -> String {

@@ -29,7 +29,7 @@ fn ordinary_code() {
 }
 
 fn threads() {
-    let [early, pin, relaxed] = &diffs("docs/tutorials/threads.md");
+    let [relaxed, early, pin] = &diffs("docs/tutorials/threads.md");
     let code = read("examples/threads/src/lib.rs");
     let test = read("examples/threads/src/tests.rs");
     let only_pin = replace_once(&apply(pin, &test), ".run();", ".max_calls(0).run();");

@@ -1,4 +1,4 @@
-//! Follows `docs/tutorials/threads.md`.
+//! Follows the part of `docs/tutorials/threads.md` that uses loom.
 
 include!(concat!(env!("OUT_DIR"), "/threads.rs"));
 
@@ -17,11 +17,11 @@ mod tests {
         assert_eq!(correct_with_pin::tests::run().scenarios, 1);
 
         let tutorial = Tutorial::read("threads.md");
-        tutorial.compare_output(&[&format!("tests::queue is ok: {coverage}"), &early, &relaxed]);
+        tutorial.compare_output(&[&format!("tests::queue is ok: {coverage}"), &relaxed, &early]);
         assert_eq!(pinned, early);
 
         let pin = early.rsplit('`').nth(1).unwrap();
-        assert!(tutorial.blocks("diff\n")[1].contains(pin), "the tutorial must add {pin}");
+        assert!(tutorial.blocks("diff\n")[2].contains(pin), "the tutorial must add {pin}");
     }
 }
 
