@@ -69,6 +69,13 @@ fn check(program: &Arc<Program>, job: &Job) -> Report {
                 let trace = explorer.take_trace();
                 diagnosis::note_thread_locals(&mut failure, &trace);
                 let running = history.iter().filter(|record| record.outcome == Outcome::Running);
+                failure.switches =
+                    trace.places.iter().filter_map(|place| place.lines().next()).map(str::to_owned).collect();
+                let is_sudden = matches!(failure.kind, Kind::Abort | Kind::Panic | Kind::Deadlock);
+                if explorer.is_scheduler() && is_sudden && !history.is_empty() && running.clone().next().is_none() {
+                    failure.text +=
+                        "\nNo call is running, so this happens in a destructor or in a thread of the object.";
+                }
                 if matches!(failure.kind, Kind::Deadlock | Kind::Livelock) {
                     failure = failure.caused_by(running.clone().map(|record| program.name_of(record.call)));
                 }

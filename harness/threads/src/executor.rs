@@ -86,7 +86,7 @@ impl Executor {
             if response.is_some() {
                 break;
             }
-            self.explorer.settle();
+            while !self.explorer.settle() {}
             if !is_woken.0.swap(false, Ordering::Relaxed) {
                 break;
             }
@@ -110,11 +110,8 @@ impl Executor {
 
     fn set(&self, thread: usize, status: Status) {
         lock(&self.threads)[thread] = status;
-        if self.sleepers().is_empty() {
-            return;
-        }
+        while !self.sleepers().is_empty() && !self.explorer.settle() {}
 
-        self.explorer.settle();
         let sleepers = self.sleepers();
         if !sleepers.is_empty() && !self.is_stuck.swap(true, Ordering::SeqCst) {
             self.explorer.stop_branching();

@@ -111,8 +111,11 @@ pub(crate) trait Explorer: Sync {
     /// explorer with a [`Cell`] has no need to.
     fn pause(&self, _value: u64, _is_write: bool) {}
 
-    /// Waits until the threads that the object has started have nothing left to do, if the explorer can tell.
-    fn settle(&self) {}
+    /// Waits until the threads that the object has started have nothing left to do, if the explorer can tell. Returns
+    /// false if a [`Signal`] is notified before that.
+    fn settle(&self) -> bool {
+        true
+    }
 
     /// Declares that an atomic is our own until the end of this execution, so that threads need not switch at it.
     fn ignore(&self, _address: usize) {}

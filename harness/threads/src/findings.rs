@@ -21,6 +21,10 @@ impl Findings {
         }
     }
 
+    pub(crate) fn is_empty(&self) -> bool {
+        self.found.is_empty()
+    }
+
     /// Returns one failure that describes all, the worst first. `explain` shrinks one, and returns its smallest
     /// scenario.
     pub(crate) fn into_failure(
@@ -32,7 +36,9 @@ impl Findings {
         for (scenario, failure) in self.found.into_iter().take(MAX_SHOWN) {
             let (smallest, failure) = explain(&scenario, failure);
             let is_repeated = |(other, earlier): &(Scenario, Failure)| {
-                earlier.kind == failure.kind && (&other.before, &other.threads) == (&smallest.before, &smallest.threads)
+                let has_same_calls = other.before == smallest.before && other.threads == smallest.threads;
+                let has_same_switches = !failure.switches.is_empty() && earlier.switches == failure.switches;
+                earlier.kind == failure.kind && (has_same_calls || has_same_switches)
             };
             if !explained.iter().any(is_repeated) {
                 explained.push((smallest, failure));

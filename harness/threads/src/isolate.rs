@@ -66,10 +66,15 @@ pub(crate) fn catch_panics(explorer: &'static dyn Explorer) {
 /// Ends the current exploration with a failure. The calling thread never runs again.
 pub(crate) fn abandon(failure: Failure) -> ! {
     let _hidden = explorer::hide();
+    report(failure);
+    park_forever()
+}
+
+/// Ends the current exploration with a failure. None of its threads may go on.
+pub(crate) fn report(failure: Failure) {
     if let Some(end) = &*lock(&END) {
         let _ = end.send(Err(failure));
     }
-    park_forever()
 }
 
 /// Calls a function that uses an explorer, and returns its result or the meaning of its panic.

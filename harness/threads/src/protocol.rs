@@ -122,6 +122,8 @@ pub(crate) struct Failure {
     pub schedule: Option<Schedule>,
     /// The places or operations to blame. Failures of one kind that share one are taken to be the same bug.
     pub causes: BTreeSet<String>,
+    /// The lines of the tested code at which threads have switched, if the scheduler has traced the execution.
+    pub switches: BTreeSet<String>,
     /// The place of a write whose pause has caused the failure. The search then starts again without that pause.
     pub blocking_write: Option<String>,
 }
@@ -197,7 +199,15 @@ impl Report {
 
 impl Failure {
     pub(crate) fn new(kind: Kind, text: impl Into<String>) -> Self {
-        Self { kind, text: text.into(), execution: None, schedule: None, causes: BTreeSet::new(), blocking_write: None }
+        Self {
+            kind,
+            text: text.into(),
+            execution: None,
+            schedule: None,
+            causes: BTreeSet::new(),
+            switches: BTreeSet::new(),
+            blocking_write: None,
+        }
     }
 
     pub(crate) fn caused_by(self, causes: impl IntoIterator<Item = String>) -> Self {
@@ -230,6 +240,11 @@ impl Kind {
             Kind::NotLinearizable => 3,
             _ => 4,
         }
+    }
+
+    /// Returns whether a failure is hardly ever intended, unlike a wrong result or a deferred drop.
+    pub(crate) fn is_severe(self) -> bool {
+        self.rank() < Kind::Leak.rank()
     }
 
     /// Returns whether a failure is shrunk and gets a pin.

@@ -230,9 +230,10 @@ impl Search<'_> {
     fn check_generated(&self, mut progress: Progress) -> Result<Vec<Report>, Failure> {
         let small = generate::small(self.test).map_err(|why| Failure::new(Kind::Unusable, why))?;
         let job = Job { continues: self.test.explorer.is_scheduler(), ..self.job(Vec::new()) };
-        let end = self
-            .check(&Job { prunes: true, ..job.clone() }, &small, &mut progress)
-            .and_then(|()| self.check(&job, &generate::random(self.test), &mut progress));
+        let mut end = self.check(&Job { prunes: true, ..job.clone() }, &small, &mut progress);
+        if end.is_ok() && progress.findings.is_empty() {
+            end = self.check(&job, &generate::random(self.test), &mut progress);
+        }
 
         let Some(mut worst) = progress.findings.into_failure(|scenario, failure| self.explain(scenario, failure))
         else {
@@ -297,6 +298,10 @@ impl Search<'_> {
             if reports.iter().any(ends_search) {
                 last_needed.fetch_min(index, Ordering::Relaxed);
             }
+            // A later scenario can hardly show anything worse, so the user need not wait for all.
+            if reports.iter().filter_map(|report| report.failure.as_ref()).any(|failure| failure.kind.is_severe()) {
+                last_needed.fetch_min(2 * index + 1, Ordering::Relaxed);
+            }
             self.note_bug(batches[index], &reports);
             lock(&results).insert(index, reports);
         };
@@ -305,7 +310,8 @@ impl Search<'_> {
                 scope.spawn(work);
             }
         });
-        std::mem::take(&mut *lock(&results)).into_values().flatten().collect()
+        let results = std::mem::take(&mut *lock(&results));
+        results.into_values().take(last_needed.into_inner().saturating_add(1)).flatten().collect()
     }
 
     /// Shrinks a failure, and returns it with its smallest scenario.
@@ -368,7 +374,7 @@ impl Search<'_> {
         if let Some(Report { failure: Some(Failure { kind: Kind::Abort, text, .. }), .. }) = reports.last_mut()
             && let Some(last) = output.err.lines().rfind(|line| !line.trim().is_empty())
         {
-            *text = text.replacen("\n\n", &format!("; last output: {}\n\n", last.trim()), 1);
+            text.insert_str(text.find('\n').unwrap_or(text.len()), &format!("; last output: {}", last.trim()));
         }
         if reports.len() == job.scenarios.len().max(1) || reports.iter().any(|report| report.is_last(job)) {
             return Ok(());

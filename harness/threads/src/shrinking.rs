@@ -37,10 +37,7 @@ impl Shrinker<'_> {
         // Otherwise the constructor or the drop fails, which any scenario shows.
         if smallest.steps().next().is_some() {
             let pin = smallest.text(self.test);
-            failure = Failure::new(
-                failure.kind,
-                format!("{}\nTo run this scenario first, add `.pin({pin:?})`.", failure.text),
-            );
+            failure.text = format!("{}\nTo run this scenario first, add `.pin({pin:?})`.", failure.text);
         }
         (smallest, failure)
     }

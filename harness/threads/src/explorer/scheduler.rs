@@ -81,8 +81,8 @@ impl Explorer for Scheduler {
         turns::access_value(value, is_write);
     }
 
-    fn settle(&self) {
-        turns::settle();
+    fn settle(&self) -> bool {
+        turns::settle()
     }
 
     fn ignore(&self, address: usize) {

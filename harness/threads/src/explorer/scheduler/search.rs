@@ -1,7 +1,7 @@
 //! Chooses the schedules of a scenario.
 //!
 //! The systematic search is iterative context bounding (Musuvathi and Qadeer, PLDI 2007): it runs the schedules in the
-//! order of their preemptions. The expiry of a timed wait counts as one, unless no thread can run.
+//! order of their preemptions. A spurious wakeup counts as one, and so does an expiry while a thread can run.
 //!
 //! A preemption before an access is tried only once another thread has been seen to make a conflicting access later.
 //! Otherwise it equals the preemption at the thread's next point. The conflict may show only in a schedule that departs
@@ -234,7 +234,11 @@ impl Systematic {
             let expiries = timed.iter().map(move |thread| (Choice::Run(thread), cost.max(PREEMPTION)));
             ready.iter().map(move |thread| (Choice::Run(thread), cost)).chain(expiries)
         });
-        let spurious = step.allows(Choice::Spurious).then_some((Choice::Spurious, minor));
+        let spurious = match step.point {
+            Point::Wait(_) => Some((Choice::Spurious, PREEMPTION)),
+            Point::WeakExchange => Some((Choice::Spurious, minor)),
+            _ => None,
+        };
         switches.chain(spurious)
     }
 
@@ -281,9 +285,9 @@ fn fingerprints(steps: &[Step]) -> Vec<u64> {
 /// tried before any call is interrupted twice.
 const BETWEEN_CALLS: usize = 1;
 const PREEMPTION: usize = 2;
-/// The cost of a departure that rarely needs a second one: a spurious event, and a switch right after a write or before
-/// the first access of a call. Such a switch matters only to memory that is not atomic, as in a queue that publishes a
-/// slot before it fills it.
+/// The cost of a departure that rarely needs a second one: a failed weak exchange, and a switch right after a write or
+/// before the first access of a call. Such a switch matters only to memory that is not atomic, as in a queue that
+/// publishes a slot before it fills it.
 const MINOR: usize = 3;
 /// Number of decisions after which a switch at a blocked thread has a cost, since threads may wake each other for ever.
 const MAX_FREE_DEPTH: usize = 12;

@@ -38,6 +38,8 @@ pub(super) struct State {
     forced_switches: u32,
     /// Number of timeouts in the object's threads since the last call began, or a thread began to settle.
     pub idle_expiries: u32,
+    /// Number of wakeups of futures.
+    pub notifications: u64,
     pub recorder: Option<Recorder>,
 }
 
@@ -139,6 +141,7 @@ impl State {
             clock_reads: 0,
             forced_switches: 0,
             idle_expiries: 0,
+            notifications: 0,
             recorder: None,
         }
     }

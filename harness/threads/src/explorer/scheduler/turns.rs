@@ -3,7 +3,7 @@
 use super::state::{MAIN, Next, State, Status, Thread};
 use super::steps::{Access, Change, Chooser, Point, Step, ThreadSet};
 use super::trace::{Event, Recorder};
-use crate::explorer::{Body, Plan, Task};
+use crate::explorer::{Body, Plan, Task, visible};
 use crate::protocol::{Failure, Kind};
 use crate::schedule::Choice;
 use crate::{diagnosis, isolate, lock};
@@ -69,6 +69,10 @@ pub(super) fn give_way() {
 }
 
 pub(super) fn access_value(value: u64, is_write: bool) {
+    // The object may have passed the value to a thread that the scheduler does not control.
+    if visible(|| hooks::scheduled(|_| ())).is_none() {
+        return;
+    }
     // The ID of a value is no valid address, so it cannot be taken for an atomic.
     let access = Access { address: value as usize, is_write };
     let event = Event::Value { address: access.address, is_write };
@@ -77,21 +81,25 @@ pub(super) fn access_value(value: u64, is_write: bool) {
     state.reach(Point::After { access, change: Change::Other }, Some(Event::Continues));
 }
 
-/// Waits until the object's own threads have nothing left to do.
-pub(super) fn settle() {
+/// Waits until the object's own threads have nothing left to do. Returns false if a notification comes first.
+pub(super) fn settle() -> bool {
     let mut state = Running::new();
-    if state.has_threads_of_object() {
-        state.idle_expiries = 0;
-        state.block(Status::Settling, None);
+    if !state.has_threads_of_object() {
+        return true;
     }
+    state.idle_expiries = 0;
+    let notifications = state.notifications;
+    state.block(Status::Settling, None).notifications == notifications
 }
 
 pub(super) fn notify(address: usize) {
-    if let Some(state) = &mut *lock(&STATE)
-        && state.wake(address, 1) > 0
-    {
-        state.record(Event::WakesTask);
+    let mut state = Running::new();
+    state.notifications += 1;
+    state.wake(address, 1);
+    for thread in state.threads.iter_mut().filter(|thread| thread.status == Status::Settling) {
+        thread.unblock();
     }
+    state.record(Event::WakesTask);
 }
 
 pub(super) fn await_notification(address: usize) {
@@ -274,17 +282,25 @@ impl Running {
         thread.status = status;
         thread.deadline = deadline;
         thread.has_expired = false;
-        match self.next() {
-            Next::Thread(next) => self.switch_to(next),
-            Next::Deadlock => self.fail(deadlock()),
-            Next::End => {
-                // This is a thread of the object, which a later execution may resume.
-                let gate = Arc::clone(&self.running().gate);
-                drop(self);
-                END.open();
-                gate.wait();
-                Self::new()
-            }
+        let next = self.next();
+        if let Next::Thread(next) = next {
+            return self.switch_to(next);
+        }
+
+        // If this is a thread of the object, a later execution may resume it.
+        let gate = Arc::clone(&self.running().gate);
+        self.end(&next);
+        gate.wait();
+        Self::new()
+    }
+
+    /// Ends an execution in which no thread can run.
+    fn end(self, next: &Next) {
+        drop(self);
+        if matches!(next, Next::Deadlock) {
+            isolate::report(deadlock());
+        } else {
+            END.open();
         }
     }
 
@@ -379,11 +395,7 @@ fn enter() {
             state.finish();
             match state.next() {
                 Next::Thread(next) => state.hand_over(next),
-                Next::Deadlock => state.fail(deadlock()),
-                Next::End => {
-                    drop(state);
-                    END.open();
-                }
+                next => state.end(&next),
             }
         }
     }
