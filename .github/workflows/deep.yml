@@ -25,6 +25,7 @@ jobs:
           - growth
           - projects
           - nodes
+          - threads
           - clients
           - upgrade
           - store
