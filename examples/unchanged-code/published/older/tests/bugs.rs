@@ -1,4 +1,4 @@
-//! The scheduler finds a bug of quick_cache 0.6.1 with its default settings.
+//! The scheduler finds a bug of `quick_cache` 0.6.1 with its default settings.
 
 #[path = "../../tests/bugs/cache.rs"]
 mod cache;

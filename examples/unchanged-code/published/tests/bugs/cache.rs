@@ -1,4 +1,4 @@
-//! The test of quick_cache, which is the same for both versions.
+//! The test of `quick_cache`, which is the same for both versions.
 
 use proofmark_testing::threads::Threads;
 use quick_cache::sync::Cache;

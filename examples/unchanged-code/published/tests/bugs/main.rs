@@ -22,13 +22,18 @@ macro_rules! flume_test {
 /// disconnection. See <https://github.com/zesterer/flume/pull/121>.
 #[test]
 fn flume_0_10_14_disconnects_before_the_last_message() {
-    assert_finds(flume_test!(flume_0_10), "is not linearizable", &["Err(Disconnected)"]);
+    let wrong_result = "Err(Disconnected)` cannot come next: on one thread it returns Ok(";
+    assert_finds(flume_test!(flume_0_10), "is not linearizable", &[wrong_result, "is_disconnected"]);
 }
 
 /// A woken receiver finds its message taken. The next one arrives before it has queued up again.
 #[test]
 fn flume_0_12_0_loses_a_wakeup() {
-    assert_finds(flume_test!(flume_0_12), "loses a wakeup", &["recv"]);
+    assert_finds(
+        flume_test!(flume_0_12),
+        "loses a wakeup",
+        &["could continue, but waits for ever", "flume-0.12.0/src/async.rs"],
+    );
 }
 
 /// The last receiver leaves while a sender installs the first block. It frees that block, and so does the channel.

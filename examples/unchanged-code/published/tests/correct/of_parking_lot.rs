@@ -21,7 +21,7 @@ fn rw_lock() {
         .run();
 }
 
-/// parking_lot has no semaphore, so this one is built from a condition variable.
+/// `parking_lot` has no semaphore, so this one is built from a condition variable.
 #[test]
 fn condvar() {
     Threads::scheduled(|| (Mutex::new(0_usize), Condvar::new()))

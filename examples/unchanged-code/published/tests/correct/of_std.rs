@@ -1,5 +1,5 @@
 use proofmark_testing::threads::{Threads, Value};
-use std::sync::mpsc::{self, TryRecvError, TrySendError};
+use std::sync::mpsc::{self, RecvError, TryRecvError, TrySendError};
 use std::sync::{Condvar, Mutex, RwLock};
 
 #[test]
@@ -49,7 +49,7 @@ fn unbounded_channel() {
     .role("sender", 2, |(sender, _)| sender.clone())
     .operation("send", |sender, call| sender.send(call.value()).is_ok())
     .role("receiver", 1, |(_, receiver)| receiver.take().unwrap())
-    .blocking("recv", |receiver, _| receiver.recv().ok())
+    .blocking("recv", |receiver, _| receiver.recv())
     .nonblocking_form(|receiver, _| try_recv(receiver))
     .run();
 }
@@ -67,15 +67,15 @@ fn bounded_channel() {
         result => Some(result.is_ok()),
     })
     .role("receiver", 1, |(_, receiver)| receiver.take().unwrap())
-    .blocking("recv", |receiver, _| receiver.recv().ok())
+    .blocking("recv", |receiver, _| receiver.recv())
     .nonblocking_form(|receiver, _| try_recv(receiver))
     .run();
 }
 
 /// Returns the result of `recv`, or `None` if that would block.
-fn try_recv(receiver: &mpsc::Receiver<Value>) -> Option<Option<Value>> {
+fn try_recv(receiver: &mpsc::Receiver<Value>) -> Option<Result<Value, RecvError>> {
     match receiver.try_recv() {
         Err(TryRecvError::Empty) => None,
-        result => Some(result.ok()),
+        result => Some(result.or(Err(RecvError))),
     }
 }

@@ -1,5 +1,5 @@
 use proofmark_testing::threads::{Threads, Value};
-use tokio::sync::{Mutex, RwLock, Semaphore, mpsc, oneshot};
+use tokio::sync::{Mutex, RwLock, Semaphore, SemaphorePermit, mpsc, oneshot};
 
 #[test]
 fn mutex() {
@@ -23,7 +23,7 @@ fn rw_lock() {
 fn semaphore() {
     Threads::scheduled(|| Semaphore::new(0))
         .operation("release", |semaphore, _| semaphore.add_permits(1))
-        .operation("try_acquire", |semaphore, _| semaphore.try_acquire().map(|permit| permit.forget()).is_ok())
+        .operation("try_acquire", |semaphore, _| semaphore.try_acquire().map(SemaphorePermit::forget).is_ok())
         .may_fail(false)
         .future("acquire", async |semaphore, _| semaphore.acquire().await.unwrap().forget())
         .run();
