@@ -9,7 +9,8 @@ use std::time::{Duration, Instant};
 
 #[test]
 fn a_timed_wait_expires() {
-    let ignoring = room(|freed, is_busy| Some(freed.wait_timeout_while(is_busy, TIMEOUT, |is_busy| *is_busy).unwrap().0));
+    let ignoring =
+        room(|freed, is_busy| Some(freed.wait_timeout_while(is_busy, TIMEOUT, |is_busy| *is_busy).unwrap().0));
     fails(ignoring, &["panics: the room is busy", "its time is up"]);
 
     let heeding = room(|freed, is_busy| {
@@ -27,7 +28,7 @@ fn a_timed_wait_expires() {
 #[test]
 fn a_wait_wakes_spuriously() {
     let with_if = room(|freed, is_busy| Some(if *is_busy { freed.wait(is_busy).unwrap() } else { is_busy }));
-    fails(with_if.preemptions(3), &["panics: the room is busy", "wakes spuriously"]);
+    fails(with_if, &["panics: the room is busy", "wakes spuriously"]);
 
     let with_while = room(|freed, is_busy| Some(freed.wait_while(is_busy, |is_busy| *is_busy).unwrap()));
     passes(with_while, &[SEARCHED, "`visit` returned true"]);

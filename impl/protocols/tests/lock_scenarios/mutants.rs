@@ -4,6 +4,7 @@ use super::scenarios::{overtaking, queue, tasks, threads, two_keys, upgrades};
 use proofmark_loom::planted::Planted;
 use proofmark_loom::table::{Bug, Policy};
 use proofmark_test_support::{is_deep, leave_to_deep};
+use proofmark_threads::Threads;
 use std::panic::catch_unwind;
 
 #[test]
@@ -53,8 +54,8 @@ fn further_mutants_are_killed() {
 }
 
 #[track_caller]
-fn assert_killed(bug: Bug, test: fn(Planted<Bug>), evidence: &str) {
-    let Err(panic) = catch_unwind(|| test(Planted::some(bug))) else { panic!("{bug:?} survived") };
+fn assert_killed<T, H>(bug: Bug, test: fn(Planted<Bug>) -> Threads<T, H>, evidence: &str) {
+    let Err(panic) = catch_unwind(|| test(Planted::some(bug)).run()) else { panic!("{bug:?} survived") };
     let report = panic.downcast::<String>().unwrap();
     assert!(report.contains(evidence), "the report of {bug:?} lacks `{evidence}`: {report}");
 }

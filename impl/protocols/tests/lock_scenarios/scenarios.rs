@@ -4,44 +4,44 @@
 use super::store::{Client, Store};
 use super::table::Mode::{S, U, X};
 use super::table::{Bug, Fairness, Policy, Refused};
-use super::{Planted, explore};
+use super::{Planted, Threads, explore};
 use proofmark_test_support::is_deep;
 use std::time::Duration;
 
 #[test]
 fn threads_exclude_each_other() {
-    threads(Planted::none());
+    threads(Planted::none()).run();
 }
 
 #[test]
 fn tasks_are_woken() {
-    tasks(Planted::none());
+    tasks(Planted::none()).run();
 }
 
 #[test]
 fn overtaken_waiters_are_woken_again() {
-    overtaking(Planted::none());
+    overtaking(Planted::none()).run();
 }
 
 #[test]
 fn a_downgrade_or_release_serves_the_queue() {
-    queue(Planted::none());
+    queue(Planted::none()).run();
 }
 
 #[test]
 fn an_upgrade_waits_only_for_readers() {
-    upgrades(Planted::none());
+    upgrades(Planted::none()).run();
 }
 
 #[test]
 fn a_deadlock_refuses_the_younger_owner() {
     for policy in [Policy::Detect, Policy::WaitDie, Policy::WoundWait] {
-        two_keys(policy, Planted::none());
+        two_keys(policy, Planted::none()).run();
     }
 }
 
 /// Checks critical sections that block, try or time out.
-pub(super) fn threads(bug: Planted<Bug>) {
+pub(super) fn threads(bug: Planted<Bug>) -> Threads<Store> {
     explore(move || Store::new(bug))
         .operation("read", |store, _| store.read(&store.table.acquire('a', S)))
         .operation("write", |store, call| store.write(&store.table.acquire('a', X), call))
@@ -53,20 +53,18 @@ pub(super) fn threads(bug: Planted<Bug>) {
         })
         .may_fail(None::<()>)
         .max_calls(calls(2))
-        .run();
 }
 
 /// Checks futures that are awaited, cancelled or moved to another task, beside threads that block.
-pub(super) fn tasks(bug: Planted<Bug>) {
+pub(super) fn tasks(bug: Planted<Bug>) -> Threads<Store> {
     explore(move || Store::new(bug))
         .operation("read", |store, _| store.read(&store.table.acquire('a', S)))
         .future("write", async |store, call| store.write(&store.table.acquire_async('a', X).await, call))
         .max_calls(calls(2))
-        .run();
 }
 
 /// Checks eventual fairness. Under loom, a limit of one nanosecond lets each waiter be overtaken once.
-pub(super) fn overtaking(bug: Planted<Bug>) {
+pub(super) fn overtaking(bug: Planted<Bug>) -> Threads<Store, Store> {
     explore(move || Store::with(Policy::Detect, Fairness::Eventual(Duration::from_nanos(1)), bug))
         .role("holder", 1, |store| Client::holding(store, X))
         .operation("release", |client, _| client.guard = None)
@@ -80,11 +78,10 @@ pub(super) fn overtaking(bug: Planted<Bug>) {
         .future("read", async |store, _| store.read(&store.table.acquire_async('a', S).await))
         .without_drop()
         .max_calls(3)
-        .run();
 }
 
 /// Checks readers that wait for a writer. They keep their guards, so that no later release makes up for a lost wakeup.
-pub(super) fn queue(bug: Planted<Bug>) {
+pub(super) fn queue(bug: Planted<Bug>) -> Threads<Store, Client> {
     explore(move || Store::new(bug))
         .role("writer", 1, |store| Client::holding(store, X))
         .operation("downgrade", |client, _| client.guard.as_mut().unwrap().downgrade(S))
@@ -93,11 +90,10 @@ pub(super) fn queue(bug: Planted<Bug>) {
         .when(|client| !client.holds())
         .without_drop()
         .max_calls(calls(2))
-        .run();
 }
 
 /// Checks an upgrade beside a reader that holds the key and a writer that wants it.
-pub(super) fn upgrades(bug: Planted<Bug>) {
+pub(super) fn upgrades(bug: Planted<Bug>) -> Threads<Store, Store> {
     explore(move || Store::new(bug).filled())
         .role("upgrader", 1, |store| Client::holding(store, U))
         .future("upgrade", async |Client { store, owner, guard }, call| {
@@ -116,11 +112,10 @@ pub(super) fn upgrades(bug: Planted<Bug>) {
         // The writer can return only in a scenario of three calls.
         .pin("; upgrader#0.drop | reader#0.drop | writer#0.write;")
         .max_calls(calls(2))
-        .run();
 }
 
 /// Checks two owners that name two keys in opposite orders. The older one is never refused.
-pub(super) fn two_keys(policy: Policy, bug: Planted<Bug>) {
+pub(super) fn two_keys(policy: Policy, bug: Planted<Bug>) -> Threads<Store, Client> {
     let refused: Result<(), _> = Err(match policy {
         Policy::Detect => Refused::Deadlock,
         Policy::WaitDie => Refused::Died,
@@ -142,7 +137,7 @@ pub(super) fn two_keys(policy: Policy, bug: Planted<Bug>) {
     if policy != Policy::Detect {
         test = test.may_fail(refused);
     }
-    test.max_calls(calls(2)).run();
+    test.max_calls(calls(2))
 }
 
 /// Returns the size of scenarios, which `PROOFMARK_DEEP` raises by one call.
