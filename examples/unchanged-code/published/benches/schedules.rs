@@ -20,8 +20,10 @@ fn schedules_a_second() {
         let mut ours = Vec::new();
         let mut shuttle = Vec::new();
         for _ in 0..ROUNDS {
-            ours.push(rate(stack!(scheduled, std::sync::Mutex<_>), scenario));
-            shuttle.push(rate(stack!(shuttle, shuttle::sync::Mutex<_>), scenario));
+            // The scheduler chooses the number of schedules, and shuttle runs as many.
+            let measurement = measure(stack!(scheduled, std::sync::Mutex<_>), scenario);
+            ours.push(measurement.rate);
+            shuttle.push(measure(stack!(shuttle, shuttle::sync::Mutex<_>).runs(measurement.schedules), scenario).rate);
         }
 
         let ours = median(ours);
@@ -30,12 +32,17 @@ fn schedules_a_second() {
     }
 }
 
-/// Returns the schedules a second in one child process, including its start and the check of the histories.
-fn rate<T>(test: Threads<T>, scenario: &str) -> f64 {
-    let test = test.pin(scenario).max_calls(0).random_scenarios(0, 0).processes(1).runs(RUNS);
+struct Measurement {
+    schedules: usize,
+    /// Schedules a second, including the start of the child process and the check of the histories.
+    rate: f64,
+}
+
+fn measure<T>(test: Threads<T>, scenario: &str) -> Measurement {
+    let test = test.pin(scenario).max_calls(0).random_scenarios(0, 0).processes(1);
     let start = Instant::now();
-    let coverage = test.run();
-    coverage.interleavings as f64 / start.elapsed().as_secs_f64()
+    let schedules = u32::try_from(test.run().interleavings).unwrap();
+    Measurement { schedules: schedules as usize, rate: f64::from(schedules) / start.elapsed().as_secs_f64() }
 }
 
 fn median(mut rates: Vec<f64>) -> f64 {
@@ -43,6 +50,6 @@ fn median(mut rates: Vec<f64>) -> f64 {
     rates[rates.len() / 2]
 }
 
-const SCENARIOS: [&str; 2] = ["; push, pop | push, pop;", "; push, pop, push | pop, push, pop | push, pop;"];
+/// The scheduler searches the first systematically, and the second at random.
+const SCENARIOS: [&str; 2] = ["; push, pop | push, pop | pop;", "; push, pop, push | pop, push, pop | push, pop;"];
 const ROUNDS: usize = 3;
-const RUNS: usize = 5_000;
