@@ -69,15 +69,8 @@ fn check(program: &Arc<Program>, job: &Job) -> Report {
                 let trace = explorer.take_trace();
                 diagnosis::note_thread_locals(&mut failure, &trace);
                 let running = history.iter().filter(|record| record.outcome == Outcome::Running);
-                failure.switches =
-                    trace.places.iter().filter_map(|place| place.lines().next()).map(str::to_owned).collect();
-                let is_sudden = matches!(failure.kind, Kind::Abort | Kind::Panic | Kind::Deadlock);
-                if explorer.is_scheduler() && is_sudden && !history.is_empty() && running.clone().next().is_none() {
-                    failure.text +=
-                        "\nNo call is running, so this happens in a destructor or in a thread of the object.";
-                }
-                if matches!(failure.kind, Kind::Deadlock | Kind::Livelock) {
-                    failure = failure.caused_by(running.clone().map(|record| program.name_of(record.call)));
+                if explorer.is_scheduler() {
+                    failure = with_causes(failure, program, history, &trace);
                 }
                 if matches!(failure.kind, Kind::Deadlock | Kind::LostWakeup)
                     && running
@@ -97,6 +90,26 @@ fn check(program: &Arc<Program>, job: &Job) -> Report {
         report.failure = with_table(failure.clone(), history, &Trace::default());
     }
     report
+}
+
+/// Adds what tells a failure of the scheduler from others.
+fn with_causes(mut failure: Failure, program: &Program, history: &[Record], trace: &Trace) -> Failure {
+    let running = history.iter().filter(|record| record.outcome == Outcome::Running);
+    let operations: Vec<_> = running.map(|record| program.name_of(record.call)).collect();
+    if matches!(failure.kind, Kind::Abort | Kind::Panic | Kind::Deadlock)
+        && !history.is_empty()
+        && operations.is_empty()
+    {
+        failure.text += "\nNo call is running, so this happens in a destructor or in a thread of the object.";
+    }
+
+    let lines = trace.places.iter().filter_map(|place| place.lines().next());
+    match failure.kind {
+        Kind::Panic => failure,
+        _ if !trace.places.is_empty() => failure.caused_by(lines.map(str::to_owned)),
+        Kind::Deadlock | Kind::Livelock => failure.caused_by(operations),
+        _ => failure,
+    }
 }
 
 fn count(program: &Program, exploration: &Exploration, report: &mut Report) {

@@ -37,8 +37,8 @@ impl Findings {
             let (smallest, failure) = explain(&scenario, failure);
             let is_repeated = |(other, earlier): &(Scenario, Failure)| {
                 let has_same_calls = other.before == smallest.before && other.threads == smallest.threads;
-                let has_same_switches = !failure.switches.is_empty() && earlier.switches == failure.switches;
-                earlier.kind == failure.kind && (has_same_calls || has_same_switches)
+                let has_same_causes = !failure.causes.is_empty() && earlier.causes == failure.causes;
+                earlier.kind == failure.kind && (has_same_calls || has_same_causes)
             };
             if !explained.iter().any(is_repeated) {
                 explained.push((smallest, failure));

@@ -120,10 +120,9 @@ pub(crate) struct Failure {
     pub execution: Option<u64>,
     /// The schedule of that execution.
     pub schedule: Option<Schedule>,
-    /// The places or operations to blame. Failures of one kind that share one are taken to be the same bug.
+    /// The place of a panic, the lines at which a traced execution has switched threads, or else the operations to blame.
+    /// They tell one bug from another of its kind.
     pub causes: BTreeSet<String>,
-    /// The lines of the tested code at which threads have switched, if the scheduler has traced the execution.
-    pub switches: BTreeSet<String>,
     /// The place of a write whose pause has caused the failure. The search then starts again without that pause.
     pub blocking_write: Option<String>,
 }
@@ -199,15 +198,7 @@ impl Report {
 
 impl Failure {
     pub(crate) fn new(kind: Kind, text: impl Into<String>) -> Self {
-        Self {
-            kind,
-            text: text.into(),
-            execution: None,
-            schedule: None,
-            causes: BTreeSet::new(),
-            switches: BTreeSet::new(),
-            blocking_write: None,
-        }
+        Self { kind, text: text.into(), execution: None, schedule: None, causes: BTreeSet::new(), blocking_write: None }
     }
 
     pub(crate) fn caused_by(self, causes: impl IntoIterator<Item = String>) -> Self {

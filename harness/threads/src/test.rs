@@ -37,7 +37,6 @@ pub(crate) struct Options {
     pub max_threads: usize,
     pub preemptions: u8,
     /// Whether the user has set `preemptions`. The scheduler then finishes that bound, whatever it costs.
-    #[cfg_attr(not(feature = "scheduler"), expect(dead_code, reason = "loom always finishes its bound"))]
     pub has_explicit_preemptions: bool,
     pub max_branches: usize,
     pub random_scenarios: usize,
