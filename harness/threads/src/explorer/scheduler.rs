@@ -122,7 +122,10 @@ impl Explorer for Scheduler {
     fn prepare_process(&self, job: &Job) {
         hooks::catch_crashes();
         hooks::fail_weak_exchanges(&job.weak_exchanges);
-        turns::note_foreign_threads();
+        // No other thread could end the deadlock of the self-test.
+        if !job.scenarios.is_empty() {
+            turns::note_foreign_threads();
+        }
     }
 
     fn crash(&self) -> Option<&'static str> {
