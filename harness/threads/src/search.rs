@@ -49,6 +49,7 @@ pub(crate) fn run(test: Test) -> Coverage {
             unpaused: Vec::new(),
             weak_exchanges: Vec::new(),
             started: Instant::now(),
+            extra_time: OnceLock::new(),
             next_note: Mutex::new(FIRST_NOTE),
             first_bug: OnceLock::new(),
         };
@@ -81,6 +82,8 @@ struct Search<'a> {
     /// The functions whose weak exchanges may fail.
     weak_exchanges: Vec<Range<isize>>,
     started: Instant,
+    /// The time beyond the `timeout` in which failures may be shrunk and traced, once the search is over.
+    extra_time: OnceLock<Duration>,
     next_note: Mutex<Duration>,
     /// The first bug of a search that goes on.
     first_bug: OnceLock<String>,
@@ -316,6 +319,10 @@ impl Search<'_> {
 
     /// Shrinks a failure, and returns it with its smallest scenario.
     fn explain(&self, scenario: &Scenario, failure: Failure) -> (Scenario, Failure) {
+        // A search that has gone on after this failure may have used up its time.
+        if self.test.explorer.is_scheduler() {
+            self.extra_time.get_or_init(|| self.test.options.run_timeout);
+        }
         let run = |job: &Job| self.run_job(job, &|| false).pop().unwrap_or_default();
         Shrinker { test: self.test, job: self.job(Vec::new()), run: &run }.explain(scenario, failure)
     }
@@ -355,7 +362,8 @@ impl Search<'_> {
             command.env("GLIBC_TUNABLES", "glibc.malloc.perturb=165:glibc.malloc.tcache_count=0");
         }
 
-        let limit = self.test.options.timeout.saturating_sub(self.started.elapsed());
+        let timeout = self.test.options.timeout.saturating_add(self.extra_time.get().copied().unwrap_or_default());
+        let limit = timeout.saturating_sub(self.started.elapsed());
         let late = || Failure::new(Kind::Incomplete, "the search has reached its `timeout`");
         if limit.is_zero() {
             return Err(late());

@@ -75,10 +75,14 @@ impl Shrinker<'_> {
             let schedule = Some(Schedule { decisions: decisions.to_vec() });
             Job { purpose: Purpose::Replay, ..self.job_of(&Scenario { schedule, ..scenario.clone() }) }
         };
-        let Some(found) = self.repeat(&replay(&decisions), &failure) else {
-            failure.text += "\nThe schedule does not repeat this failure in a new process. The code depends on more, \
-                             such as statics, addresses or thread IDs.";
-            return failure;
+        let found = match (self.run)(&replay(&decisions)).failure {
+            Some(found) if found.kind == failure.kind => found,
+            Some(Failure { kind: Kind::Incomplete, .. }) => return failure,
+            _ => {
+                failure.text += "\nThe schedule does not repeat this failure in a new process. The code depends on \
+                                 more, such as statics, addresses or thread IDs.";
+                return failure;
+            }
         };
 
         failure = found;

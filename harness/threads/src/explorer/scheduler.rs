@@ -55,9 +55,9 @@ impl Explorer for Scheduler {
         hooks::stay_on_processor();
         lock(&SCHEDULES).clear();
         search::run(plan, &mut |chooser| {
-            let steps = turns::execute(plan, chooser, Arc::clone(&body));
+            let execution = turns::execute(plan, chooser, Arc::clone(&body));
             lock(&SCHEDULES).push(turns::with_state(|state| state.schedule.clone()));
-            steps
+            execution
         })
     }
 

@@ -5,12 +5,15 @@ use std::collections::HashMap;
 
 /// The facts about a step that follow from the other steps of its execution.
 #[derive(Clone, Copy, Default)]
+#[expect(clippy::struct_excessive_bools, reason = "the facts are independent")]
 pub(super) struct Needs {
     /// Whether a departure at this step may change the result.
     pub switch: bool,
     /// Whether the thread next waits for a futex. std's code before such a wait is not instrumented, and may be what
     /// a notification races with.
     pub precedes_wait: bool,
+    /// Whether the thread blocks here in a wait for a futex that has a timeout.
+    pub is_timed_wait: bool,
     /// Whether the thread seems to hold a lock. Other threads then mostly block, and show nothing new.
     pub is_in_lock: bool,
 }
@@ -27,6 +30,9 @@ impl Needs {
         let mut needs = vec![Self::default(); steps.len()];
         mark_conflicts(steps, &mut needs);
         mark_locks(steps, &mut needs);
+        for (pair, needs) in steps.windows(2).zip(needs.iter_mut().skip(1)) {
+            needs.is_timed_wait = matches!(pair[0].point, Point::Wait(_)) && pair[1].timed.contains(pair[1].thread);
+        }
         needs
     }
 }

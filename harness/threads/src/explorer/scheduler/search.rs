@@ -16,8 +16,21 @@ use fastrand::Rng;
 use std::cell::RefCell;
 use std::rc::Rc;
 
-/// Runs one execution, and returns its steps.
-type Execute<'a> = dyn FnMut(Chooser) -> Vec<Step> + 'a;
+type Execute<'a> = dyn FnMut(Chooser) -> Execution + 'a;
+
+pub(super) struct Execution {
+    pub steps: Vec<Step>,
+    /// Number of atomic accesses, including those of the constructor and the final calls.
+    pub atomics: u64,
+}
+
+impl Execution {
+    /// Returns its share of the budget. Long executions count as several, so that a large object reaches its later
+    /// scenarios too. Time would be a better measure, but a result must not depend on the machine.
+    fn weight(&self) -> usize {
+        (self.atomics / ATOMICS_PER_RUN).max(1) as usize
+    }
+}
 
 pub(super) fn run(plan: &Plan<'_>, execute: &mut Execute<'_>) -> Extent {
     let mut extent = Extent::default();
@@ -27,7 +40,8 @@ pub(super) fn run(plan: &Plan<'_>, execute: &mut Execute<'_>) -> Extent {
     }
     if let Some(schedule) = plan.schedule {
         // The first executions of a process may have further steps, which initialise statics.
-        let fitting = (0..REPLAYS).filter(|_| fits(schedule, &execute(Chooser::Follow(schedule.clone())))).count();
+        let fitting =
+            (0..REPLAYS).filter(|_| fits(schedule, &execute(Chooser::Follow(schedule.clone())).steps)).count();
         extent.has_stale_schedule = fitting == 0;
     }
     if plan.purpose == Purpose::Replay {
@@ -42,10 +56,13 @@ pub(super) fn run(plan: &Plan<'_>, execute: &mut Execute<'_>) -> Extent {
         let mut search = Systematic::new(plan, rng.fork());
         extent.search = Some(search.run(budget, execute));
         // These reach beyond the bound.
-        random_runs = search.executions.min(budget).div_ceil(EXECUTIONS_PER_RANDOM_RUN);
+        random_runs = search.spent.min(budget).div_ceil(EXECUTIONS_PER_RANDOM_RUN);
     }
-    for odds in RANDOM_ODDS.into_iter().cycle().take(random_runs) {
-        execute(Chooser::Random { rng: rng.fork(), odds });
+    for odds in RANDOM_ODDS.into_iter().cycle() {
+        if random_runs == 0 {
+            break;
+        }
+        random_runs = random_runs.saturating_sub(execute(Chooser::Random { rng: rng.fork(), odds }).weight());
     }
     extent
 }
@@ -54,7 +71,7 @@ pub(super) fn run(plan: &Plan<'_>, execute: &mut Execute<'_>) -> Extent {
 fn budget(plan: &Plan<'_>) -> usize {
     let factor = match plan.calls {
         _ if plan.purpose == Purpose::Pin => 25,
-        ..=2 => 25,
+        ..=2 => 10,
         3 => 5,
         _ => 1,
     };
@@ -76,7 +93,10 @@ struct Systematic {
     /// Whether the user has asked for the whole bound, however long that takes.
     is_unlimited: bool,
     rng: Rng,
-    executions: usize,
+    /// Number of the scenario's threads.
+    threads: usize,
+    /// The sum of the weights of the executions.
+    spent: usize,
 }
 
 struct Queue {
@@ -116,7 +136,14 @@ impl Systematic {
         let max_cost = PREEMPTION * usize::from(plan.options.preemptions);
         let pair = |cost| [false, true].map(|is_in_lock| Queue { cost, is_in_lock, candidates: Vec::new() });
         let queues = (0..=max_cost).flat_map(pair).collect();
-        Self { queues, max_cost, is_unlimited: plan.options.has_explicit_preemptions, rng, executions: 0 }
+        Self {
+            queues,
+            max_cost,
+            is_unlimited: plan.options.has_explicit_preemptions,
+            rng,
+            threads: plan.threads,
+            spent: 0,
+        }
     }
 
     fn run(&mut self, budget: usize, execute: &mut Execute<'_>) -> Search {
@@ -131,10 +158,12 @@ impl Systematic {
             if *left == 0 && !(self.is_unlimited && is_repeatable) {
                 break;
             }
-            *left = left.saturating_sub(1);
 
+            let spent = self.spent;
             let candidate = self.take_candidate(cost);
-            if self.visit(Some(candidate), execute) {
+            let has_repeated = self.visit(Some(candidate), execute);
+            *left = left.saturating_sub(self.spent - spent);
+            if has_repeated {
                 continue;
             }
             // The first execution that takes some path may initialise a static, which later ones need not.
@@ -187,8 +216,9 @@ impl Systematic {
         let mut decisions: Vec<_> = node.lineage().map(|candidate| candidate.offer.decision).collect();
         decisions.reverse();
         let depth = decisions.len();
-        let steps = execute(Chooser::Follow(Schedule { decisions }));
-        self.executions += 1;
+        let execution = execute(Chooser::Follow(Schedule { decisions }));
+        self.spent += execution.weight();
+        let steps = execution.steps;
 
         let fingerprints = fingerprints(&steps);
         let last = node.origin.as_ref().map(|origin| origin.offer);
@@ -229,9 +259,12 @@ impl Systematic {
             Point::After { access, .. } if access.is_write => Some(minor),
             Point::After { .. } | Point::WeakExchange | Point::Wait(_) | Point::Silent => None,
         };
-        let Step { ready, timed, .. } = *step;
+        // A timeout that races with a wakeup needs two preemptions besides, so a call may give up at once for free.
+        let may_give_up = needs.is_timed_wait && step.thread <= self.threads && depth < MAX_FREE_EXPIRY_DEPTH;
+        let Step { thread: current, ready, timed, .. } = *step;
         let switches = switch.into_iter().flat_map(move |cost| {
-            let expiries = timed.iter().map(move |thread| (Choice::Run(thread), cost.max(PREEMPTION)));
+            let expiry = move |thread| if may_give_up && thread == current { 0 } else { cost.max(PREEMPTION) };
+            let expiries = timed.iter().map(move |thread| (Choice::Run(thread), expiry(thread)));
             ready.iter().map(move |thread| (Choice::Run(thread), cost)).chain(expiries)
         });
         let spurious = match step.point {
@@ -291,10 +324,13 @@ const PREEMPTION: usize = 2;
 const MINOR: usize = 3;
 /// Number of decisions after which a switch at a blocked thread has a cost, since threads may wake each other for ever.
 const MAX_FREE_DEPTH: usize = 12;
+/// The same for an expiry, since a call may wait again and again.
+const MAX_FREE_EXPIRY_DEPTH: usize = 3;
 
 const MAX_SYSTEMATIC_CALLS: usize = 6;
 /// The schedules with one preemption may exceed the budget by this factor.
 const FIRST_BOUND_FACTOR: usize = 10;
+const ATOMICS_PER_RUN: u64 = 150;
 const EXECUTIONS_PER_RANDOM_RUN: usize = 8;
 const RANDOM_ODDS: [u32; 4] = [8, 3, 20, 50];
 const REPLAYS: usize = 3;

@@ -6,7 +6,6 @@ use super::trace::{Event, Recorder};
 use super::turns::Gate;
 use crate::explorer::{Plan, Task};
 use crate::schedule::{Choice, Decision, Schedule};
-use std::mem;
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -241,10 +240,6 @@ impl State {
         {
             recorder.record(self.current, event);
         }
-    }
-
-    pub(super) fn take_steps(&mut self) -> Vec<Step> {
-        mem::take(&mut self.steps)
     }
 
     fn decide(&mut self, point: Point, ready: ThreadSet, timed: ThreadSet) -> Option<Choice> {

@@ -1,7 +1,8 @@
 //! Hands the turn from one real thread to the next. Every thread but one waits at its own gate.
 
+use super::search::Execution;
 use super::state::{MAIN, Next, State, Status, Thread};
-use super::steps::{Access, Change, Chooser, Point, Step, ThreadSet};
+use super::steps::{Access, Change, Chooser, Point, ThreadSet};
 use super::trace::{Event, Recorder};
 use crate::explorer::{Body, Plan, Task, visible};
 use crate::protocol::{Failure, Kind};
@@ -15,8 +16,8 @@ use std::sync::{Arc, Condvar, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 use std::{fs, io, mem, ops};
 
-/// Runs one execution on new threads, and returns its steps. It never returns if the execution fails.
-pub(super) fn execute(plan: &Plan<'_>, chooser: Chooser, body: Body) -> Vec<Step> {
+/// Runs one execution on new threads. It never returns if the execution fails.
+pub(super) fn execute(plan: &Plan<'_>, chooser: Chooser, body: Body) -> Execution {
     let mut state = lock(&STATE);
     let mut previous = state.take();
     if let Some(recorder) = previous.as_mut().and_then(|previous| previous.recorder.take()) {
@@ -27,7 +28,7 @@ pub(super) fn execute(plan: &Plan<'_>, chooser: Chooser, body: Body) -> Vec<Step
     drop(Running(state).within_capacity());
     start(Box::new(move || body()));
     END.wait();
-    with_state(State::take_steps)
+    with_state(|state| Execution { steps: mem::take(&mut state.steps), atomics: state.atomics })
 }
 
 pub(super) fn with_state<R>(function: impl FnOnce(&mut State) -> R) -> R {
