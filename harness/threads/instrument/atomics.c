@@ -60,16 +60,18 @@ DEFINE(32, uint32_t)
 DEFINE(64, uint64_t)
 
 #ifdef __x86_64__
-// `cmpxchg16b` is the only wider access of stable Rust. Reports show the lower halves of its values.
+// `cmpxchg16b` is the only wider access of stable Rust. Both halves go into the number that stands for a value.
+static uint64_t fold(unsigned __int128 value) { return (uint64_t)value + (uint64_t)(value >> 64) * 0x9e3779b97f4a7c15; }
+
 __attribute__((target("cx16"))) __int128 __tsan_atomic128_compare_exchange_val(__int128 *address, __int128 expected,
                                                                                __int128 new) {
     enum answer answer = BEFORE(EXCHANGE);
     __int128 old = __sync_val_compare_and_swap(address, expected, new);
     if (answer == UNSCHEDULED) return old;
     if (old == expected) {
-        proofmark_after_atomic(address, EXCHANGE, old, new);
+        proofmark_after_atomic(address, EXCHANGE, fold(old), fold(new));
     } else {
-        proofmark_after_atomic(address, FAILED_EXCHANGE, old, old);
+        proofmark_after_atomic(address, FAILED_EXCHANGE, fold(old), fold(old));
     }
     return old;
 }

@@ -69,6 +69,10 @@ fn check(program: &Arc<Program>, job: &Job) -> Report {
                 let trace = explorer.take_trace();
                 diagnosis::note_thread_locals(&mut failure, &trace);
                 let running = history.iter().filter(|record| record.outcome == Outcome::Running);
+                if let (Kind::LostWakeup | Kind::Leak, Some(doubt)) = (failure.kind, exploration.doubt) {
+                    failure.kind = Kind::Undecided;
+                    failure.text = format!("{}\nThis may be no bug, since {doubt}", failure.text);
+                }
                 if explorer.is_scheduler() {
                     failure = with_causes(failure, program, history, &trace);
                 }
@@ -107,7 +111,7 @@ fn with_causes(mut failure: Failure, program: &Program, history: &[Record], trac
     match failure.kind {
         Kind::Panic => failure,
         _ if !trace.places.is_empty() => failure.caused_by(lines.map(str::to_owned)),
-        Kind::Deadlock | Kind::Livelock => failure.caused_by(operations),
+        Kind::Deadlock | Kind::Undecided => failure.caused_by(operations),
         _ => failure,
     }
 }

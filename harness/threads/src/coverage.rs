@@ -63,7 +63,11 @@ impl Summary {
                 line += "; its results were not checked";
             }
         }
-        if yielding > 0 {
+        if yielding > 0 && test.explorer.is_scheduler() {
+            let scenarios = in_words(yielding);
+            let _ =
+                write!(line, "\n  a thread spins in {scenarios}; the others then get their turns in one fixed order");
+        } else if yielding > 0 {
             let _ = write!(
                 line,
                 "\n  a thread spins or yields in {}; the others then run first, so code \

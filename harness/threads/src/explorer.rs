@@ -107,6 +107,11 @@ pub(crate) trait Explorer: Sync {
         false
     }
 
+    /// Returns the reason why a lost wakeup or a leak in the last exploration would prove nothing, if there is one.
+    fn doubt(&self) -> Option<&'static str> {
+        None
+    }
+
     /// Gives other threads a chance to run in the middle of a write to the `Value` with this ID, or before a read. An
     /// explorer with a [`Cell`] has no need to.
     fn pause(&self, _value: u64, _is_write: bool) {}

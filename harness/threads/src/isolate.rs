@@ -36,6 +36,8 @@ pub(crate) struct Exploration {
     /// The schedule of each execution, if the explorer has schedules.
     pub schedules: Vec<Schedule>,
     pub has_yielded: bool,
+    /// The reason why a lost wakeup or a leak would prove nothing.
+    pub doubt: Option<&'static str>,
     /// The reason why the last execution did not finish, and its history.
     pub failure: Option<(Failure, Vec<Record>)>,
     current: Option<Arc<Log>>,
@@ -79,29 +81,33 @@ pub(crate) fn report(failure: Failure) {
 
 /// Calls a function that uses an explorer, and returns its result or the meaning of its panic.
 pub(crate) fn catch<R: Send + 'static>(work: impl FnOnce() -> R + Send + 'static) -> Result<R, Failure> {
-    let (thread, ended) = spawn(work);
-    ended.recv().expect("`END` keeps a sender")?;
-    Ok(join(thread))
+    let worker = Worker::start(work);
+    worker.ended.recv().expect("`END` keeps a sender")?;
+    Ok(worker.result())
 }
 
-/// Starts a function, and returns its thread and the receiver of its end.
-fn spawn<R: Send + 'static>(
-    work: impl FnOnce() -> R + Send + 'static,
-) -> (JoinHandle<R>, Receiver<Result<(), Failure>>) {
-    let (end, ended) = mpsc::channel();
-    *lock(&END) = Some(end.clone());
-    let thread = thread::spawn(move || match panic::catch_unwind(AssertUnwindSafe(work)) {
-        Ok(result) => {
-            let _ = end.send(Ok(()));
-            result
-        }
-        Err(payload) => abandon(diagnosis::of_unwinding(&*payload)),
-    });
-    (thread, ended)
+/// A thread that uses an explorer.
+struct Worker<R> {
+    thread: JoinHandle<()>,
+    ended: Receiver<Result<(), Failure>>,
+    result: Receiver<R>,
 }
 
-fn join<R>(thread: JoinHandle<R>) -> R {
-    thread.join().unwrap_or_else(|_| unreachable!("a thread that panics is abandoned"))
+impl<R: Send + 'static> Worker<R> {
+    fn start(work: impl FnOnce() -> R + Send + 'static) -> Self {
+        let (end, ended) = mpsc::channel();
+        let (finish, result) = mpsc::channel();
+        *lock(&END) = Some(end.clone());
+        let thread = thread::spawn(move || {
+            let outcome = panic::catch_unwind(AssertUnwindSafe(work)).map(|result| _ = finish.send(result));
+            let _ = end.send(outcome.map_err(|payload| diagnosis::of_unwinding(&*payload)));
+        });
+        Self { thread, ended, result }
+    }
+
+    fn result(&self) -> R {
+        self.result.recv().expect("the result is sent before the end")
+    }
 }
 
 /// Runs a program in all interleavings. The explorer traces the execution with the number `traced`.
@@ -122,7 +128,7 @@ pub(crate) fn explore(program: &Arc<Program>, pass: &Pass, traced: Option<u64>) 
     };
     let state = Arc::clone(&shared);
     let program = Arc::clone(program);
-    let (thread, ended) = spawn(move || {
+    let worker = Worker::start(move || {
         let plan = Plan {
             calls: program.after.start,
             schedule: program.schedule.as_ref(),
@@ -133,12 +139,20 @@ pub(crate) fn explore(program: &Arc<Program>, pass: &Pass, traced: Option<u64>) 
         finish_execution(&program, &state);
         extent
     });
-    let end = supervise(test, &shared, &ended);
+    let end = supervise(test, &shared, &worker.ended);
 
     let mut exploration = mem::take(&mut *lock(&shared));
+    exploration.doubt = test.explorer.doubt();
     exploration.schedules = test.explorer.take_schedules();
     match end {
-        Ok(()) => exploration.extent = join(thread),
+        Ok(()) => {
+            exploration.extent = worker.result();
+            // A thread of std takes a lock as it ends, for which a scheduled one must not wait. Under the other
+            // explorers, it runs the destructors of the object's thread-locals, and may never end.
+            if test.explorer.is_scheduler() {
+                let _ = worker.thread.join();
+            }
+        }
         Err(failure) => {
             let history = exploration.current.take().map(|log| log.history()).unwrap_or_default();
             exploration.failure = Some((failure, history));

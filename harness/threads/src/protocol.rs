@@ -139,8 +139,8 @@ pub(crate) enum Kind {
     Panic,
     Abort,
     Hang,
-    /// Threads run for ever although each gets its turns. That proves no bug, but its schedule is worth showing.
-    Livelock,
+    /// The failure proves no bug, but its schedule is worth showing, as for threads that seem to run for ever.
+    Undecided,
     Incomplete,
     /// The trace shows that the explorer has caused the failure.
     Unmodelled,
@@ -216,7 +216,7 @@ impl Kind {
             Kind::Leak => "leaks",
             Kind::Panic => "panics",
             Kind::Abort => "aborts",
-            Kind::Hang | Kind::Livelock | Kind::Incomplete | Kind::TimedWait | Kind::Unmodelled => "is incomplete",
+            Kind::Hang | Kind::Undecided | Kind::Incomplete | Kind::TimedWait | Kind::Unmodelled => "is incomplete",
             Kind::Vacuous => "is vacuous",
             Kind::Unusable => "cannot run",
         }

@@ -10,7 +10,7 @@ mod store;
 use crate::only;
 use proofmark_protocols::Planted;
 use proofmark_protocols::locks::table::{self, Bug, Mode, Policy};
-use proofmark_test_support::{is_deep, leave_to_deep};
+use proofmark_test_support::{is_deep, skip};
 use proofmark_testing::threads::{Call, Threads, Value};
 use scenarios::{overtaking, queue, tasks, threads, two_keys, upgrades};
 use std::panic::catch_unwind;
@@ -33,7 +33,7 @@ fn a_sample_of_mutants_is_killed() {
 #[test]
 fn further_mutants_are_killed() {
     if !is_deep() {
-        return leave_to_deep(&["mutants outside the sample".to_owned()]);
+        return skip("mutants outside the sample; left to `.ci/deep threads`");
     }
 
     assert_killed(Bug::CancelLosesGrant, |bug| tasks(bug).max_calls(2), "deadlocks");

@@ -80,6 +80,53 @@ fn a_worker_can_wake_a_future() {
 }
 
 #[test]
+fn a_future_that_waits_for_a_late_tick_proves_no_lost_wakeup() {
+    // The first call is ready at once, unless it overlaps the other. It then waits for the timer.
+    let test = Threads::scheduled(AtomicBool::default).future("enter", async |is_busy, _| {
+        if !is_busy.swap(true, SeqCst) {
+            return is_busy.store(false, SeqCst);
+        }
+        let mut has_waited = false;
+        poll_fn(|context| {
+            if std::mem::replace(&mut has_waited, true) {
+                return Poll::Ready(());
+            }
+            let waker = context.waker().clone();
+            thread::spawn(move || {
+                for _ in 0..20 {
+                    thread::sleep(Duration::from_millis(1));
+                }
+                waker.wake();
+            });
+            Poll::Pending
+        })
+        .await;
+    });
+    fails(only("; enter | enter;", test).preemptions(1), &["is incomplete", "still had a timer"]);
+}
+
+#[test]
+fn threads_that_wake_each_other_let_a_sleeping_one_stop_them() {
+    let test = Threads::scheduled(AtomicUsize::default).operation("rally", |counter, _| {
+        let is_over = AtomicBool::new(false);
+        let (serve, served) = mpsc::sync_channel(0);
+        thread::scope(|scope| {
+            scope.spawn(move || served.iter().count());
+            scope.spawn(|| {
+                thread::sleep(Duration::from_secs(1));
+                is_over.store(true, SeqCst);
+            });
+            while !is_over.load(SeqCst) {
+                serve.send(()).unwrap();
+            }
+            drop(serve);
+        });
+        add_atomically(counter)
+    });
+    passes(crate::briefly(test).max_calls(0).pin("; rally | rally;").runs(1), &["`rally` returned 0 and 1"]);
+}
+
+#[test]
 fn too_many_leaked_threads_end_the_search() {
     let pool = |are_leaked: bool| {
         let create = move || {
@@ -115,7 +162,7 @@ fn a_wait_for_a_thread_that_started_before_the_run_is_no_deadlock() {
         requests.send(reply).unwrap();
         replies.recv().unwrap();
     });
-    fails(only("; ask | ask;", test), &["is incomplete", "has started others before `run`"]);
+    fails(only("; ask | ask;", test), &["is incomplete", "has started other threads before `run`"]);
 }
 
 #[test]

@@ -15,7 +15,19 @@ fn a_spin_lock_must_test_and_set_in_one_step() {
         is_locked.store(true, SeqCst);
     };
     fails(locked_counter(separate), &["is not linearizable"]);
-    passes(locked_counter(lock), &[SEARCHED, "`add` returned 0 and 1"]);
+    passes(locked_counter(lock), &[SEARCHED, "`add` returned 0 and 1", "a thread spins in 1 scenario"]);
+}
+
+#[test]
+fn a_write_after_repeated_reads_can_be_preempted() {
+    let test = crate::counter(|counter| {
+        for _ in 0..5 {
+            counter.load(SeqCst);
+        }
+        add_in_two_steps(counter)
+    });
+    // Without `runs`, no random interleaving can find it.
+    fails(only("; add | add;", test).runs(0), &["is not linearizable", "pauses before store"]);
 }
 
 #[test]

@@ -54,6 +54,7 @@ impl Explorer for Scheduler {
     fn explore(&self, plan: &Plan<'_>, body: Body) -> Extent {
         hooks::stay_on_processor();
         lock(&SCHEDULES).clear();
+        turns::forget_doubt();
         search::run(plan, &mut |chooser| {
             let execution = turns::execute(plan, chooser, Arc::clone(&body));
             lock(&SCHEDULES).push(turns::with_state(|state| state.schedule.clone()));
@@ -75,6 +76,14 @@ impl Explorer for Scheduler {
 
     fn yield_now(&self) {
         turns::give_way();
+    }
+
+    fn has_yielded(&self) -> bool {
+        turns::with_state(|state| state.has_spun)
+    }
+
+    fn doubt(&self) -> Option<&'static str> {
+        turns::doubt()
     }
 
     fn pause(&self, value: u64, is_write: bool) {

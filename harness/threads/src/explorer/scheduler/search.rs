@@ -255,9 +255,8 @@ impl Systematic {
             Point::Block | Point::Call => Some(BETWEEN_CALLS),
             Point::Before { is_first: false, .. } => Some(PREEMPTION),
             Point::After { .. } if needs.precedes_wait => Some(PREEMPTION),
-            Point::Before { is_first: true, .. } => Some(minor),
-            Point::After { access, .. } if access.is_write => Some(minor),
-            Point::After { .. } | Point::WeakExchange | Point::Wait(_) | Point::Silent => None,
+            Point::Before { is_first: true, .. } | Point::After { .. } => Some(minor),
+            Point::WeakExchange | Point::Wait(_) | Point::Silent => None,
         };
         // A timeout that races with a wakeup needs two preemptions besides, so a call may give up at once for free.
         let may_give_up = needs.is_timed_wait && step.thread <= self.threads && depth < MAX_FREE_EXPIRY_DEPTH;
@@ -318,8 +317,8 @@ fn fingerprints(steps: &[Step]) -> Vec<u64> {
 /// tried before any call is interrupted twice.
 const BETWEEN_CALLS: usize = 1;
 const PREEMPTION: usize = 2;
-/// The cost of a departure that rarely needs a second one: a failed weak exchange, and a switch right after a write or
-/// before the first access of a call. Such a switch matters only to memory that is not atomic, as in a queue that
+/// The cost of a departure that rarely needs a second one: a failed weak exchange, and a switch right after an access or
+/// before the first one of a call. Such a switch matters only to memory that is not atomic, as in a queue that
 /// publishes a slot before it fills it.
 const MINOR: usize = 3;
 /// Number of decisions after which a switch at a blocked thread has a cost, since threads may wake each other for ever.

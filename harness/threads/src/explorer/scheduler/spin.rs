@@ -16,8 +16,9 @@ pub(super) struct Turn {
 struct Atomic {
     address: usize,
     accesses: u32,
-    /// Number of accesses since the thread last changed any atomic.
-    idle_accesses: u32,
+    /// Number of loads, and of other accesses, since the thread last changed any atomic.
+    idle_loads: u32,
+    idle_writes: u32,
 }
 
 impl Turn {
@@ -28,23 +29,28 @@ impl Turn {
         self.is_overused = false;
     }
 
-    pub(super) fn note_access(&mut self, address: usize, is_change: bool) {
+    pub(super) fn note_access(&mut self, address: usize, is_load: bool, is_change: bool) {
         let index = self.atomics.iter().position(|atomic| atomic.address == address).unwrap_or_else(|| {
             if self.atomics.len() == MAX_ATOMICS {
                 self.atomics.remove(0);
             }
-            self.atomics.push(Atomic { address, accesses: 0, idle_accesses: 0 });
+            self.atomics.push(Atomic { address, accesses: 0, idle_loads: 0, idle_writes: 0 });
             self.atomics.len() - 1
         });
         let atomic = &mut self.atomics[index];
         atomic.accesses += 1;
-        atomic.idle_accesses += 1;
+        if is_load {
+            atomic.idle_loads += 1;
+        } else {
+            atomic.idle_writes += 1;
+        }
         self.accesses += 1;
         self.is_overused |= atomic.accesses >= MAX_ACCESSES_TO_ONE;
 
         if is_change {
             for atomic in &mut self.atomics {
-                atomic.idle_accesses = 0;
+                atomic.idle_loads = 0;
+                atomic.idle_writes = 0;
             }
         }
     }
@@ -53,9 +59,10 @@ impl Turn {
         self.yields += 1;
     }
 
-    /// Returns whether the thread only rereads an atomic, so that a switch there would show nothing new.
-    pub(super) fn is_repeating(&self, address: usize) -> bool {
-        self.atomics.iter().any(|atomic| atomic.address == address && atomic.idle_accesses >= MAX_IDLE_ACCESSES)
+    /// Returns whether the thread only repeats an access that changes nothing, so that a switch would show nothing new.
+    pub(super) fn is_repeating(&self, address: usize, is_load: bool) -> bool {
+        let repeats = |atomic: &Atomic| if is_load { atomic.idle_loads } else { atomic.idle_writes };
+        self.atomics.iter().any(|atomic| atomic.address == address && repeats(atomic) >= MAX_IDLE_ACCESSES)
     }
 
     /// Returns whether other threads must get a turn.

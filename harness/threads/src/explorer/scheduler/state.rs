@@ -16,6 +16,8 @@ pub(super) struct State {
     pub current: usize,
     /// The index of the first thread of the object.
     first_of_object: usize,
+    /// The gate of the thread that waits for this execution. That of a failed one waits for ever.
+    pub end: Arc<Gate>,
     pub turn: Turn,
     chooser: Chooser,
     /// The decisions so far.
@@ -35,6 +37,12 @@ pub(super) struct State {
     pub clock_reads: u32,
     /// Number of times that a thread has had to give way.
     forced_switches: u32,
+    /// Whether another thread has then run.
+    pub has_spun: bool,
+    /// Number of times that a thread has blocked or finished.
+    blocks: u32,
+    /// Whether this or an earlier execution of the exploration has stopped waiting for a timer of the object.
+    pub has_left_timer: bool,
     /// Number of timeouts in the object's threads since the last call began, or a thread began to settle.
     pub idle_expiries: u32,
     /// Number of wakeups of futures.
@@ -116,6 +124,7 @@ impl State {
         let mut threads = vec![Thread::new(Status::Ready)];
         threads.extend((0..plan.threads).map(|_| Thread::new(Status::Absent)));
         let first_of_object = threads.len();
+        let has_left_timer = previous.as_ref().is_some_and(|previous| previous.has_left_timer);
         if let Some(mut previous) = previous {
             let left = previous.threads.drain(previous.first_of_object..);
             for thread in left.filter(|thread| thread.status != Status::Absent) {
@@ -127,6 +136,7 @@ impl State {
             threads,
             current: MAIN,
             first_of_object,
+            end: Arc::default(),
             turn: Turn::default(),
             chooser,
             schedule: Schedule::default(),
@@ -139,6 +149,9 @@ impl State {
             clock: Duration::ZERO,
             clock_reads: 0,
             forced_switches: 0,
+            has_spun: false,
+            blocks: 0,
+            has_left_timer,
             idle_expiries: 0,
             notifications: 0,
             recorder: None,
@@ -166,7 +179,14 @@ impl State {
     /// Chooses the successor of a thread that has blocked or finished.
     pub(super) fn next(&mut self) -> Next {
         let (ready, timed) = self.candidates();
-        let Some(default) = ready.after(self.current).or_else(|| self.earliest(timed)) else {
+        let next = ready.after(self.current);
+        let earliest = self.earliest(timed);
+        // Threads may wake each other until a sleeping one tells them to stop.
+        self.blocks += 1;
+        let prefers_expiry = self.blocks.is_multiple_of(BLOCKS_PER_EXPIRY);
+        let default = if prefers_expiry { earliest.or(next) } else { next.or(earliest) };
+        let Some(default) = default else {
+            self.has_left_timer |= self.threads.iter().any(|thread| thread.deadline.is_some());
             return match self.threads.iter().position(|thread| thread.status == Status::Settling) {
                 Some(thread) => Next::Thread(thread),
                 None if self.threads[MAIN].status == Status::Absent => Next::End,
@@ -292,4 +312,5 @@ const TYPICAL_STEPS: usize = 512;
 /// A constructor may fill a large table, which is no reason to stop.
 const LONE_POINTS_PER_STEP: usize = 100;
 const SPINS_PER_EXPIRY: u32 = 4;
+const BLOCKS_PER_EXPIRY: u32 = 64;
 const MAX_IDLE_EXPIRIES: u32 = 16;

@@ -25,9 +25,9 @@ pub(super) fn execute(plan: &Plan<'_>, chooser: Chooser, body: Body) -> Executio
     }
     *state = Some(State::new(plan, chooser, previous));
 
-    drop(Running(state).within_capacity());
+    let end = Arc::clone(&Running(state).within_capacity().end);
     start(Box::new(move || body()));
-    END.wait();
+    end.wait();
     with_state(|state| Execution { steps: mem::take(&mut state.steps), atomics: state.atomics })
 }
 
@@ -116,6 +116,23 @@ pub(super) fn note_foreign_threads() {
     HAS_FOREIGN_THREADS.store(all > ours, Ordering::Relaxed);
 }
 
+pub(super) fn forget_doubt() {
+    if let Some(state) = &mut *lock(&STATE) {
+        state.has_left_timer = false;
+    }
+}
+
+/// Returns the reason why a thread might still have woken a future or dropped a value, if there is one.
+pub(super) fn doubt() -> Option<&'static str> {
+    if with_state(|state| state.has_left_timer) {
+        Some(TIMER_LEFT)
+    } else if HAS_FOREIGN_THREADS.load(Ordering::Relaxed) {
+        Some(FOREIGN_THREADS)
+    } else {
+        None
+    }
+}
+
 struct Hooks;
 
 impl hooks::Scheduler for Hooks {
@@ -128,7 +145,7 @@ impl hooks::Scheduler for Hooks {
         if state.turn.is_over() {
             state = state.give_way();
         }
-        if state.turn.is_repeating(address) {
+        if state.turn.is_repeating(address, kind == AtomicKind::Load) {
             state.reach(Point::Silent, None);
             return false;
         }
@@ -148,8 +165,9 @@ impl hooks::Scheduler for Hooks {
         if state.ignored.contains(&address) {
             return;
         }
-        let is_repeated = old == new && state.turn.is_repeating(address);
-        state.turn.note_access(address, old != new);
+        let is_load = kind == AtomicKind::Load;
+        let is_repeated = old == new && state.turn.is_repeating(address, is_load);
+        state.turn.note_access(address, is_load, old != new);
         if !is_repeated {
             state.record(Event::Atomic { address, kind, old, new });
             // A write of the same value has no effect without weak memory.
@@ -272,6 +290,7 @@ impl Running {
         self.pass(Point::Silent);
         let next = self.next_after_spin();
         if next != self.current {
+            self.has_spun = true;
             self.record(Event::Spins);
         }
         self.switch_to(next)
@@ -297,11 +316,12 @@ impl Running {
 
     /// Ends an execution in which no thread can run.
     fn end(self, next: &Next) {
+        let end = Arc::clone(&self.end);
         drop(self);
         if matches!(next, Next::Deadlock) {
             isolate::report(deadlock());
         } else {
-            END.open();
+            end.open();
         }
     }
 
@@ -330,7 +350,7 @@ impl Running {
 
     fn within_length(self) -> Self {
         if self.is_too_long() {
-            self.fail(Failure::new(Kind::Livelock, TOO_LONG));
+            self.fail(Failure::new(Kind::Undecided, TOO_LONG));
         }
         self
     }
@@ -364,7 +384,7 @@ impl ops::DerefMut for Running {
 
 fn deadlock() -> Failure {
     if HAS_FOREIGN_THREADS.load(Ordering::Relaxed) {
-        return Failure::new(Kind::Incomplete, FOREIGN_THREADS);
+        return Failure::new(Kind::Incomplete, format!("all threads are blocked, but {FOREIGN_THREADS}"));
     }
     Failure::new(Kind::Deadlock, "all threads are blocked")
 }
@@ -433,8 +453,6 @@ impl Gate {
 static STATE: Mutex<Option<State>> = Mutex::new(None);
 /// The trace of an execution that another has followed.
 static FINISHED_RECORDER: Mutex<Option<Recorder>> = Mutex::new(None);
-/// The gate of the thread that has started the execution.
-static END: Gate = Gate { is_open: Mutex::new(false), opened: Condvar::new() };
 static HAS_FOREIGN_THREADS: AtomicBool = AtomicBool::new(false);
 
 /// The default of std.
@@ -452,5 +470,7 @@ const TOO_LONG: &str = "an interleaving is longer than `max_branches`, although 
                         the limit.";
 const TOO_MANY_THREADS: &str = "an interleaving has more than 64 threads, including those that earlier objects have \
                                 left running. Let the object start fewer, and end them when it is dropped.";
-const FOREIGN_THREADS: &str = "all threads are blocked, but the test has started others before `run`, which the \
-                               scheduler does not control. Start those in the constructor, or not at all.";
+const FOREIGN_THREADS: &str = "the test has started other threads before `run`, which the scheduler does not control. Start \
+                               those in the constructor, or not at all.";
+const TIMER_LEFT: &str = "a thread of the object still had a timer, after 16 had expired without an effect. Let it tick \
+                          more slowly, or turn it off.";
