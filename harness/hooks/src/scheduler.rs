@@ -1,7 +1,7 @@
 //! The interface to the scheduler of `proofmark-threads`, which runs real threads one at a time.
 //!
-//! It shares the hooks for clocks, random numbers, threads and futexes with the simulator. A thread belongs to at most
-//! one of the two, so a program can have both.
+//! The scheduler and the simulator share the hooks for clocks, random numbers, threads and futexes. A thread belongs to
+//! at most one of the two, so a program can have both.
 
 use crate::Prologue;
 use std::cell::Cell;

@@ -38,8 +38,8 @@ impl<T: 'static> Threads<T> {
     /// Tests unchanged code, with all its dependencies, on threads that take turns. Small scenarios are searched
     /// systematically, and larger ones at random. There is no weak memory.
     ///
-    /// It needs Linux and an instrumented build, as `docs/how-to/scheduler.md` explains. In any other, the test *cannot
-    /// run*.
+    /// The scheduler needs Linux and an instrumented build, as `docs/how-to/scheduler.md` explains. Without them, the
+    /// test *cannot run*.
     #[cfg(feature = "scheduler")]
     pub fn scheduled(create: impl Fn() -> T + Send + Sync + 'static) -> Self {
         Self::new(&explorer::Scheduler, create)

@@ -51,7 +51,7 @@ impl Scenario {
     /// Returns the scenario with only the calls that have these indices.
     pub(crate) fn only(&self, calls: &[usize]) -> Self {
         let mut is_kept = (0..).map(|call| calls.contains(&call));
-        let mut smaller = Self { schedule: None, ..self.clone() };
+        let mut smaller = self.clone();
         for steps in [&mut smaller.before].into_iter().chain(&mut smaller.threads).chain([&mut smaller.after]) {
             steps.retain(|_| is_kept.next() == Some(true));
         }

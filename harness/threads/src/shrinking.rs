@@ -47,9 +47,8 @@ impl Shrinker<'_> {
         let mut smallest = scenario.clone();
         let mut calls: Vec<_> = (0..scenario.steps().count()).collect();
         shrink(&mut calls, shrink::Schedule::FromHalves, |calls| {
-            let mut smaller = scenario.only(&calls);
             // The schedule still fits if only calls outside the threads, or at their ends, are gone.
-            smaller.schedule.clone_from(&failure.schedule);
+            let smaller = Scenario { schedule: failure.schedule.clone(), ..scenario.only(&calls) };
             let Some(found) = self.repeat(&self.job_of(&smaller), &original) else { return Attempt::Passes };
             smallest = smaller;
             failure = found;

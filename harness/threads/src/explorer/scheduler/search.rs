@@ -40,9 +40,12 @@ pub(super) fn run(plan: &Plan<'_>, execute: &mut Execute<'_>) -> Extent {
     }
     if let Some(schedule) = plan.schedule {
         // The first executions of a process may have further steps, which initialise statics.
-        let fitting =
-            (0..REPLAYS).filter(|_| fits(schedule, &execute(Chooser::Follow(schedule.clone())).steps)).count();
-        extent.has_stale_schedule = fitting == 0;
+        let mut has_fitted = false;
+        for _ in 0..REPLAYS {
+            let execution = execute(Chooser::Follow(schedule.clone()));
+            has_fitted |= fits(schedule, &execution.steps);
+        }
+        extent.has_stale_schedule = !has_fitted;
     }
     if plan.purpose == Purpose::Replay {
         return extent;
