@@ -93,6 +93,9 @@ fn check(program: &Arc<Program>, job: &Job) -> Report {
     if let Some((failure, history)) = specification.failure.get() {
         report.failure = with_table(failure.clone(), history, &Trace::default());
     }
+    if report.failure.is_none() && report.extent.is_late {
+        report.failure = Some(Failure::timeout());
+    }
     report
 }
 

@@ -110,6 +110,7 @@ impl Executor {
 
     fn set(&self, thread: usize, status: Status) {
         lock(&self.threads)[thread] = status;
+        // A thread of the object may still wake a sleeper.
         while !self.sleepers().is_empty() && !self.explorer.settle() {}
 
         let sleepers = self.sleepers();

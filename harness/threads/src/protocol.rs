@@ -28,6 +28,8 @@ pub(crate) struct Job {
     pub purpose: Purpose,
     /// The functions whose weak exchanges may fail.
     pub weak_exchanges: Vec<Range<isize>>,
+    /// The time until the `timeout`. The scheduler then stops, so that the histories so far can still be judged.
+    pub time_left: Duration,
     /// Whether to go on after a wrong result.
     pub continues: bool,
     /// Number of a failing execution whose switches the explorer is to trace.
@@ -55,6 +57,8 @@ pub(crate) struct Extent {
     pub search: Option<Search>,
     /// Whether the scenario's schedule has a decision that the code never reaches.
     pub has_stale_schedule: bool,
+    /// Whether the scheduler has stopped at the `timeout`.
+    pub is_late: bool,
 }
 
 /// The search that the scheduler has finished.
@@ -199,6 +203,10 @@ impl Report {
 impl Failure {
     pub(crate) fn new(kind: Kind, text: impl Into<String>) -> Self {
         Self { kind, text: text.into(), execution: None, schedule: None, causes: BTreeSet::new(), blocking_write: None }
+    }
+
+    pub(crate) fn timeout() -> Self {
+        Self::new(Kind::Incomplete, "the search has reached its `timeout`")
     }
 
     pub(crate) fn caused_by(self, causes: impl IntoIterator<Item = String>) -> Self {

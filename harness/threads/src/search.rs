@@ -49,7 +49,7 @@ pub(crate) fn run(test: Test) -> Coverage {
             unpaused: Vec::new(),
             weak_exchanges: Vec::new(),
             started: Instant::now(),
-            extra_time: OnceLock::new(),
+            shrinking_since: OnceLock::new(),
             next_note: Mutex::new(FIRST_NOTE),
             first_bug: OnceLock::new(),
         };
@@ -82,8 +82,8 @@ struct Search<'a> {
     /// The functions whose weak exchanges may fail.
     weak_exchanges: Vec<Range<isize>>,
     started: Instant,
-    /// The time beyond the `timeout` in which failures may be shrunk and traced, once the search is over.
-    extra_time: OnceLock<Duration>,
+    /// The time at which the scheduler has ended its search, and begun to shrink the failures.
+    shrinking_since: OnceLock<Instant>,
     next_note: Mutex<Duration>,
     /// The first bug of a search that goes on.
     first_bug: OnceLock<String>,
@@ -319,12 +319,21 @@ impl Search<'_> {
 
     /// Shrinks a failure, and returns it with its smallest scenario.
     fn explain(&self, scenario: &Scenario, failure: Failure) -> (Scenario, Failure) {
-        // A search that has gone on after this failure may have used up its time.
         if self.test.explorer.is_scheduler() {
-            self.extra_time.get_or_init(|| self.test.options.run_timeout);
+            self.shrinking_since.get_or_init(Instant::now);
         }
         let run = |job: &Job| self.run_job(job, &|| false).pop().unwrap_or_default();
         Shrinker { test: self.test, job: self.job(Vec::new()), run: &run }.explain(scenario, failure)
+    }
+
+    /// Returns the time that a job may take. A search that goes on after a failure may use up the `timeout`, so shrinking
+    /// gets a further `run_timeout`. The replays that trace a failure get two, since they come last.
+    fn time_left(&self, purpose: Purpose) -> Duration {
+        let options = &self.test.options;
+        let until_timeout = options.timeout.saturating_sub(self.started.elapsed());
+        let Some(shrinking_since) = self.shrinking_since.get() else { return until_timeout };
+        let extra_time = options.run_timeout.saturating_mul(if purpose == Purpose::Replay { 2 } else { 1 });
+        until_timeout.max(extra_time.saturating_sub(shrinking_since.elapsed()))
     }
 
     fn job(&self, scenarios: Vec<Scenario>) -> Job {
@@ -335,6 +344,7 @@ impl Search<'_> {
             prunes: false,
             purpose: Purpose::Search,
             weak_exchanges: self.weak_exchanges.clone(),
+            time_left: Duration::MAX,
             continues: false,
             traced: None,
             unpaused: self.unpaused.clone(),
@@ -352,22 +362,24 @@ impl Search<'_> {
     }
 
     fn run_child(&self, job: &Job, is_needless: &dyn Fn() -> bool, reports: &mut Vec<Report>) -> Result<(), Failure> {
+        let time_left = self.time_left(job.purpose);
+        if time_left.is_zero() {
+            return Err(Failure::timeout());
+        }
+
         let unprepared = |error| Failure::new(Kind::Unusable, format!("cannot prepare a child process: {error}"));
-        let file = job.to_file().map_err(unprepared)?;
+        let file = Job { time_left, ..job.clone() }.to_file().map_err(unprepared)?;
         let input = file.try_clone().map_err(unprepared)?.into();
         let mut command = process::test_command(self.name).map_err(unprepared)?;
         command.env(CHILD_VARIABLE, "1");
+        let mut limit = time_left;
         if self.test.explorer.is_scheduler() {
+            // The child stops by itself, and then judges its histories.
+            limit = limit.saturating_add(self.test.options.run_timeout);
             // glibc then overwrites new and freed memory, so that a use after free has an effect.
             command.env("GLIBC_TUNABLES", "glibc.malloc.perturb=165:glibc.malloc.tcache_count=0");
         }
 
-        let timeout = self.test.options.timeout.saturating_add(self.extra_time.get().copied().unwrap_or_default());
-        let limit = timeout.saturating_sub(self.started.elapsed());
-        let late = || Failure::new(Kind::Incomplete, "the search has reached its `timeout`");
-        if limit.is_zero() {
-            return Err(late());
-        }
         let output = process::run_with_input(command, input, limit, is_needless, &|| ())
             .map_err(|why| Failure::new(Kind::Unusable, why))?;
         // With only pins, the user is debugging, and the output is short enough to read.
@@ -379,17 +391,15 @@ impl Search<'_> {
         })?;
         let has_begun = sent.is_some();
         *reports = sent.unwrap_or_default();
-        if let Some(Report { failure: Some(Failure { kind: Kind::Abort, text, .. }), .. }) = reports.last_mut()
-            && let Some(last) = output.err.lines().rfind(|line| !line.trim().is_empty())
-        {
-            text.insert_str(text.find('\n').unwrap_or(text.len()), &format!("; last output: {}", last.trim()));
+        if let Some(Report { failure: Some(Failure { kind: Kind::Abort, text, .. }), .. }) = reports.last_mut() {
+            text.insert_str(text.find('\n').unwrap_or(text.len()), &process::last_output(&output.err));
         }
         if reports.len() == job.scenarios.len().max(1) || reports.iter().any(|report| report.is_last(job)) {
             return Ok(());
         }
 
         let Termination::Exited(status) = output.ended else {
-            return Err(late());
+            return Err(Failure::timeout());
         };
         let why = process::describe_exit(status, &output.err);
         if process::is_killed(status) || status.code() == Some(CANNOT_REPORT) {

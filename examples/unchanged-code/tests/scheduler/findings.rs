@@ -1,9 +1,11 @@
 //! Reports of several bugs, and results that are not checked.
 
-use crate::{add_in_two_steps, briefly, counter, fails, passes};
+use crate::{add_atomically, add_in_two_steps, briefly, counter, fails, passes};
 use proofmark_testing::threads::Threads;
+use std::sync::Mutex;
 use std::sync::atomic::AtomicUsize;
 use std::sync::atomic::Ordering::SeqCst;
+use std::time::Duration;
 
 #[test]
 fn the_search_goes_on_after_a_wrong_result_and_reports_a_panic_first() {
@@ -11,6 +13,27 @@ fn the_search_goes_on_after_a_wrong_result_and_reports_a_panic_first() {
     let (first, second) = report.split_once("It also is not linearizable").expect(&report);
     assert!(first.lines().next().unwrap().contains("panics: the counter has changed"), "{report}");
     assert!(second.contains("; add | add;"), "{report}");
+}
+
+#[test]
+fn the_search_goes_on_after_a_deadlock() {
+    let lock_both = |locks: &[Mutex<()>; 2], order: [usize; 2]| drop(order.map(|index| locks[index].lock().unwrap()));
+    let test = Threads::scheduled(<[Mutex<()>; 2]>::default)
+        .operation("pay", move |locks, _| lock_both(locks, [0, 1]))
+        .operation("refund", move |locks, _| lock_both(locks, [1, 0]))
+        .operation("audit", |locks, _| drop(locks[0].try_lock().expect("the account is busy")));
+    let report = fails(briefly(test), &["It also deadlocks", "; pay | refund;"]);
+    assert!(report.lines().next().unwrap().contains("panics: the account is busy"), "{report}");
+}
+
+#[test]
+fn a_timeout_keeps_the_wrong_results_of_the_scenario_that_it_ends() {
+    let endless = |add| {
+        let test = briefly(counter(add)).max_calls(0).pin("; add, add, add, add | add, add, add, add;");
+        test.runs(usize::MAX).timeout(Duration::from_secs(3)).run_timeout(Duration::from_secs(2))
+    };
+    fails(endless(add_in_two_steps), &["is not linearizable", "pauses before store"]);
+    fails(endless(add_atomically), &["is incomplete: the search has reached its `timeout`"]);
 }
 
 #[test]

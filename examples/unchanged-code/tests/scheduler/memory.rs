@@ -51,6 +51,26 @@ fn a_write_under_a_read_lock_is_a_data_race() {
 }
 
 #[test]
+fn a_thread_can_pause_between_its_last_load_and_a_read_of_plain_memory() {
+    struct Slot {
+        is_full: AtomicBool,
+        content: UnsafeCell<u8>,
+    }
+    // SAFETY: The bug of `peek` breaks this promise on purpose, in a child process whose threads take turns.
+    unsafe impl Sync for Slot {}
+
+    let test = Threads::scheduled(|| Slot { is_full: AtomicBool::new(true), content: UnsafeCell::new(7) })
+        // SAFETY: The pointer is valid. The race with `clear` is the bug.
+        .operation("peek", |slot, _| slot.is_full.load(SeqCst).then(|| unsafe { slot.content.get().read_volatile() }))
+        .operation("clear", |slot, _| {
+            slot.is_full.store(false, SeqCst);
+            // SAFETY: The same holds here.
+            unsafe { slot.content.get().write_volatile(0) };
+        });
+    fails(only("; peek | clear;", test).runs(0), &["is not linearizable", "peek → Some(0)"]);
+}
+
+#[test]
 fn an_abort_is_reported_with_a_schedule_that_repeats_it() {
     let fragile = |takes_lock: bool| {
         Threads::scheduled(<(Mutex<()>, AtomicBool)>::default).operation("enter", move |object, _| {

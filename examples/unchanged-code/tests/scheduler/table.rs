@@ -37,6 +37,21 @@ fn the_table_shows_each_access_in_its_column_with_values_and_lines() {
     assert_contains(place, &["add_seven", &format!("table.rs:{}", FIRST_LINE + 3)]);
 }
 
+#[test]
+#[cfg(debug_assertions)] // Optimised code has other points of choice, and so another pin.
+fn the_tutorial_shows_the_real_report() {
+    let test = proofmark_testing::threads::Threads::scheduled(unchanged_code::Interner::default)
+        .operation("intern a", |interner, _| interner.intern("a"))
+        .operation("intern b", |interner, _| interner.intern("b"));
+    let report = fails(test.max_calls(2).random_scenarios(0, 0), &[]);
+
+    let tutorial = include_str!("../../../../docs/tutorials/threads.md");
+    let (_, shown) = tutorial.split_once("\ninterner is ").unwrap();
+    let (shown, _) = shown.split_once("\n…").unwrap();
+    let lines: Vec<_> = shown.lines().filter(|line| !line.contains("called by tutorial::")).collect();
+    assert_contains(&report, &lines);
+}
+
 const FIRST_LINE: u32 = line!();
 fn add_seven(counter: &AtomicUsize) -> usize {
     let old = counter.load(SeqCst);

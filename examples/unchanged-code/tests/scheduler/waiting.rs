@@ -26,6 +26,21 @@ fn a_timed_wait_expires() {
 }
 
 #[test]
+fn a_call_can_give_up_as_soon_as_it_waits_without_a_preemption() {
+    let test = Threads::scheduled(<(Mutex<bool>, Condvar)>::default)
+        .operation("pass", |gate, _| {
+            let (is_open, opened) = &**gate;
+            *opened.wait_timeout_while(is_open.lock().unwrap(), TIMEOUT, |is_open| !*is_open).unwrap().0
+        })
+        .operation("open", |gate, _| {
+            let (is_open, opened) = &**gate;
+            *is_open.lock().unwrap() = true;
+            opened.notify_all();
+        });
+    passes(only("; pass | open;", test).preemptions(0).runs(0), &["`pass` returned false and true"]);
+}
+
+#[test]
 fn a_wait_wakes_spuriously() {
     let with_if = room(|freed, is_busy| Some(if *is_busy { freed.wait(is_busy).unwrap() } else { is_busy }));
     fails(with_if, &["panics: the room is busy", "wakes spuriously"]);

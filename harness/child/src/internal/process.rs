@@ -112,10 +112,14 @@ pub fn message_of(panic: &PanicHookInfo<'_>) -> String {
 
 /// Describes a child that ended without a report.
 pub fn describe_exit(status: ExitStatus, err: &str) -> String {
-    let last = err.lines().rev().map(str::trim).find(|line| !line.is_empty());
-    let last = last.map_or_else(String::new, |line| format!("; last output: {line}"));
     // `ExitStatus` names a signal, or else the code.
-    format!("the process ended without a result: {status}{last}")
+    format!("the process ended without a result: {status}{}", last_output(err))
+}
+
+/// Returns a clause such as "; last output: double free", or nothing if the child has printed nothing.
+pub fn last_output(err: &str) -> String {
+    let last = err.lines().rev().map(str::trim).find(|line| !line.is_empty());
+    last.map_or_else(String::new, |line| format!("; last output: {line}"))
 }
 
 /// Returns whether a process was killed from outside, by the user or for lack of memory.

@@ -64,6 +64,11 @@ impl Frame<'_> {
         self.function.contains("closure")
     }
 
+    /// Returns whether another crate defines the function, as a method of one of this crate's traits.
+    pub(super) fn implements_trait_of(&self, crate_name: &str) -> bool {
+        self.crate_name() != crate_name && self.function.contains(&format!(" as {crate_name}::"))
+    }
+
     /// Returns a text that is the same for the frames of one package.
     pub(super) fn package(&self) -> &str {
         self.place.rsplit_once("/src/").map_or_else(|| self.crate_name(), |(folder, _)| folder)

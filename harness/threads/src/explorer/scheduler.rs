@@ -28,7 +28,8 @@ use crate::test::Options;
 use proofmark_hooks::internal as hooks;
 use std::ops::Range;
 use std::sync::atomic::{AtomicBool, AtomicUsize, Ordering};
-use std::sync::{Arc, Mutex};
+use std::sync::{Arc, Mutex, OnceLock};
+use std::time::Instant;
 use std::{mem, thread};
 
 pub(crate) struct Scheduler;
@@ -55,7 +56,7 @@ impl Explorer for Scheduler {
         hooks::stay_on_processor();
         lock(&SCHEDULES).clear();
         turns::forget_doubt();
-        search::run(plan, &mut |chooser| {
+        search::run(plan, DEADLINE.get().copied(), &mut |chooser| {
             let execution = turns::execute(plan, chooser, Arc::clone(&body));
             lock(&SCHEDULES).push(turns::with_state(|state| state.schedule.clone()));
             execution
@@ -131,9 +132,12 @@ impl Explorer for Scheduler {
     fn prepare_process(&self, job: &Job) {
         hooks::catch_crashes();
         hooks::fail_weak_exchanges(&job.weak_exchanges);
-        // No other thread could end the deadlock of the self-test.
+        // The self-test always runs to its end, and no other thread could end its deadlock.
         if !job.scenarios.is_empty() {
             turns::note_foreign_threads();
+            if let Some(deadline) = Instant::now().checked_add(job.time_left) {
+                DEADLINE.get_or_init(|| deadline);
+            }
         }
     }
 
@@ -187,6 +191,8 @@ impl Signal for Counter {
 
 /// The schedules of the finished executions of the current exploration.
 static SCHEDULES: Mutex<Vec<Schedule>> = Mutex::new(Vec::new());
+/// The time of the `timeout`.
+static DEADLINE: OnceLock<Instant> = OnceLock::new();
 
 const NOT_INSTRUMENTED: &str = concat!(
     "this build is not instrumented, so the scheduler cannot see atomics. Add this to .cargo/config.toml, and run \

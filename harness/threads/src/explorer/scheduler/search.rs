@@ -15,6 +15,7 @@ use crate::schedule::{Choice, Decision, Schedule};
 use fastrand::Rng;
 use std::cell::RefCell;
 use std::rc::Rc;
+use std::time::Instant;
 
 type Execute<'a> = dyn FnMut(Chooser) -> Execution + 'a;
 
@@ -32,7 +33,7 @@ impl Execution {
     }
 }
 
-pub(super) fn run(plan: &Plan<'_>, execute: &mut Execute<'_>) -> Extent {
+pub(super) fn run(plan: &Plan<'_>, deadline: Option<Instant>, execute: &mut Execute<'_>) -> Extent {
     let mut extent = Extent::default();
     if plan.threads == 0 {
         execute(Chooser::Follow(Schedule::default()));
@@ -51,22 +52,24 @@ pub(super) fn run(plan: &Plan<'_>, execute: &mut Execute<'_>) -> Extent {
         return extent;
     }
 
+    let is_late = || deadline.is_some_and(|deadline| Instant::now() >= deadline);
     let budget = budget(plan);
     let mut rng = Rng::with_seed(plan.options.seed);
     let mut random_runs = budget;
     extent.search = Some(Search::Random);
     if plan.calls <= plan.options.max_calls.max(MAX_SYSTEMATIC_CALLS) {
         let mut search = Systematic::new(plan, rng.fork());
-        extent.search = Some(search.run(budget, execute));
+        extent.search = Some(search.run(budget, &is_late, execute));
         // These reach beyond the bound.
         random_runs = search.spent.min(budget).div_ceil(EXECUTIONS_PER_RANDOM_RUN);
     }
     for odds in RANDOM_ODDS.into_iter().cycle() {
-        if random_runs == 0 {
+        if random_runs == 0 || is_late() {
             break;
         }
         random_runs = random_runs.saturating_sub(execute(Chooser::Random { rng: rng.fork(), odds }).weight());
     }
+    extent.is_late = is_late();
     extent
 }
 
@@ -149,7 +152,7 @@ impl Systematic {
         }
     }
 
-    fn run(&mut self, budget: usize, execute: &mut Execute<'_>) -> Search {
+    fn run(&mut self, budget: usize, is_late: &dyn Fn() -> bool, execute: &mut Execute<'_>) -> Search {
         let mut restarts = 0;
         let mut is_repeatable = true;
         // The schedules with at most one preemption have a larger budget of their own.
@@ -158,7 +161,7 @@ impl Systematic {
         self.visit(None, execute);
         while let Some(cost) = self.lowest_cost() {
             let left = if cost <= PREEMPTION { &mut first_bound } else { &mut rest };
-            if *left == 0 && !(self.is_unlimited && is_repeatable) {
+            if is_late() || (*left == 0 && !(self.is_unlimited && is_repeatable)) {
                 break;
             }
 

@@ -256,17 +256,25 @@ struct Place<'a> {
 
 impl<'a> Place<'a> {
     /// Finds the tested code in a backtrace. That is the user's own code below the closure of the operation, or else the
-    /// package that the closure calls.
+    /// package that the closure calls. A wrapper such as `lock_api` is passed over for the package that implements its
+    /// traits.
     fn find(frames: &'a [Frame<'a>]) -> Option<Self> {
         let is_foreign = |index: &usize| !frames[*index].is_std();
         let first = frames.iter().position(|frame| !frame.is_ours() && !frame.is_std())?;
         let end = (first..frames.len()).find(|&index| frames[index].is_ours()).unwrap_or(frames.len());
         let mut candidates: Vec<_> = (first..end).filter(is_foreign).collect();
-        let closure = candidates.pop_if(|index| frames[*index].is_local() && frames[*index].is_closure());
+        let mut closure = None;
+        while let Some(index) = candidates.pop_if(|index| frames[*index].is_local() && frames[*index].is_closure()) {
+            closure = Some(index);
+        }
 
-        let entry = candidates.last().map(|&index| frames[index].package());
+        let candidate_frames = || candidates.iter().map(|&index| &frames[index]);
+        let package = candidate_frames().next_back().map(|entry| {
+            let implementation = candidate_frames().rfind(|frame| frame.implements_trait_of(entry.crate_name()));
+            implementation.unwrap_or(entry).package()
+        });
         let local = candidates.iter().find(|&&index| frames[index].is_local());
-        let tested = local.or_else(|| candidates.iter().find(|&&index| Some(frames[index].package()) == entry));
+        let tested = local.or_else(|| candidates.iter().find(|&&index| Some(frames[index].package()) == package));
         let index = tested.copied().or(closure)?;
         Some(Self {
             callee: frames[..index].last().filter(|frame| !frame.is_ours()),
