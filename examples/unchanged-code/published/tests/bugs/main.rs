@@ -54,3 +54,21 @@ fn crossbeam_channel_0_5_14_frees_a_block_twice() {
 fn quick_cache_0_6_19_misses_a_waiter_whose_waker_changes() {
     assert_finds(cache::test(), "panics", &["sync_placeholder.rs", "get_or_insert:repoll"]);
 }
+
+/// A receiver is dropped while the sender wakes it. It takes its own mark of the disconnection for the sender's last
+/// write, and frees the channel.
+#[test]
+fn oneshot_0_2_1_frees_a_channel_that_is_in_use() {
+    let create = || {
+        let (sender, receiver) = oneshot::async_channel();
+        (Some(sender), Some(receiver))
+    };
+    let test = Threads::scheduled(create)
+        .role("sender", 1, |(sender, _)| sender.take())
+        .operation("send", |sender, call| sender.take().unwrap().send(call.value()).is_ok())
+        .when(Option::is_some)
+        .role("receiver", 1, |(_, receiver)| receiver.take().unwrap())
+        .future("recv", async |receiver, _| receiver.await.ok());
+    // glibc fills freed memory with this byte.
+    assert_finds(test, "leaks", &["receiver#0.recv:cancel", "swap a1: 165"]);
+}
