@@ -1,6 +1,6 @@
 //! The result of a test that passes.
 
-use crate::protocol::{Report, Search, Skip, Summary};
+use crate::protocol::{Clock, Report, Search, Skip, Summary};
 use crate::test::{Options, Test};
 use proofmark_check::text::{abridge, all_of, plural};
 use std::collections::{BTreeMap, BTreeSet, HashSet};
@@ -127,6 +127,9 @@ fn searches(reports: &[Report]) -> String {
             ),
             Search::Random => write!(text, "\n  random search in {scenarios}: only a sample of the interleavings"),
         };
+    }
+    if reports.iter().map(|report| report.extent.clock).max() == Some(Clock::Still) {
+        text += "\n  no time passed, but the code or a library reads the clock: if time matters, add an operation that sleeps";
     }
     let stale = reports.iter().filter(|report| report.extent.has_stale_schedule).count();
     if stale > 0 {

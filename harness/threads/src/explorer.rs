@@ -137,6 +137,9 @@ pub(crate) trait Explorer: Sync {
     /// Starts to record the switches of the current execution, with the times that `now` returns.
     fn start_trace(&self, _now: Box<dyn Fn() -> usize + Send>) {}
 
+    /// Adds the panic of the calling thread to the trace. The place that a panic names may be in std.
+    fn trace_panic(&self) {}
+
     fn take_trace(&self) -> Trace {
         Trace::default()
     }

@@ -61,6 +61,7 @@ pub(crate) fn catch_panics(explorer: &'static dyn Explorer) {
             Report { failure: Some(failure), ..Report::default() }.send();
             process::exit(0);
         }
+        explorer.trace_panic();
         abandon(failure);
     }));
 }

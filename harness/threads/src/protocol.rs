@@ -59,6 +59,16 @@ pub(crate) struct Extent {
     pub has_stale_schedule: bool,
     /// Whether the scheduler has stopped at the `timeout`.
     pub is_late: bool,
+    pub clock: Clock,
+}
+
+/// The object's use of the scheduler's clock. Of several executions, the highest counts.
+#[derive(Clone, Copy, Default, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+pub(crate) enum Clock {
+    #[default]
+    Unread,
+    Still,
+    Advanced,
 }
 
 /// The search that the scheduler has finished.

@@ -8,6 +8,7 @@ use crate::scenario::{PinError, Scenario};
 use crate::shrinking::Shrinker;
 use crate::test::{Body, Test};
 use crate::{Coverage, child, generate, lock, self_test, table};
+use proofmark_check::text::plural;
 use proofmark_child::internal::process::{self, Termination};
 use proofmark_child::internal::reservation;
 use std::cell::RefCell;
@@ -267,6 +268,10 @@ impl Search<'_> {
                         lines.push(explorer.remedy().to_owned());
                     }
                     lines.push(format!("stopped at: {:?}", scenario.text(self.test)));
+                    if report.extent.is_late {
+                        let interleavings = plural(report.interleavings as usize, "interleaving", "interleavings");
+                        lines.push(format!("  {interleavings} of that scenario showed no bug"));
+                    }
                     lines.push(format!("passed: {}", Summary::of(self.test, &progress.reports, false).text));
                     return Err(Failure::new(failure.kind, lines.join("\n")));
                 }

@@ -33,7 +33,10 @@ fn a_timeout_keeps_the_wrong_results_of_the_scenario_that_it_ends() {
         test.runs(usize::MAX).timeout(Duration::from_secs(3)).run_timeout(Duration::from_secs(2))
     };
     fails(endless(add_in_two_steps), &["is not linearizable", "pauses before store"]);
-    fails(endless(add_atomically), &["is incomplete: the search has reached its `timeout`"]);
+    fails(
+        endless(add_atomically),
+        &["is incomplete: the search has reached its `timeout`", "of that scenario showed no bug"],
+    );
 }
 
 #[test]

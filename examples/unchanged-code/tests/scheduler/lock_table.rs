@@ -36,7 +36,6 @@ fn further_mutants_are_killed() {
         return skip("mutants outside the sample; left to `.ci/deep threads`");
     }
 
-    assert_killed(Bug::CancelLosesGrant, |bug| tasks(bug).max_calls(2), "deadlocks");
     assert_killed(Bug::LooksBeforeRegistering, |bug| tasks(bug).max_calls(2), "loses a wakeup");
     assert_killed(Bug::WakesBeforeRetryFlag, overtaking, "loses a wakeup");
     assert_killed(Bug::ParksOnce, timeout, "the key is granted beside its holder");
@@ -58,6 +57,7 @@ fn further_mutants_are_killed() {
     assert_killed(Bug::UnorderedKeys, |bug| two_keys(Policy::Detect, bug).max_calls(2), "is not linearizable");
 
     // These need a third call or a second preemption.
+    assert_killed(Bug::CancelLosesGrant, |bug| tasks(bug).max_calls(2).preemptions(2), "deadlocks");
     assert_killed(Bug::WakesBeforeGrant, |bug| only("; read | write;", tasks(bug)), "deadlocks");
     assert_killed(
         Bug::UpgradeReleasesFirst,

@@ -3,6 +3,7 @@
 use crate::{SEARCHED, add_atomically, add_in_two_steps, briefly, counter, fails, only, passes};
 use proofmark_testing::threads::Threads;
 use std::collections::HashSet;
+use std::sync::OnceLock;
 use std::sync::atomic::AtomicUsize;
 use std::sync::atomic::Ordering::SeqCst;
 
@@ -29,6 +30,30 @@ fn steps_that_depend_on_a_static_give_only_a_sample() {
     };
     let summary = passes(only("; add | add;", counter(add)), &["only a sample in 1 scenario", "such as statics"]);
     assert!(!summary.contains("systematic"), "{summary}");
+}
+
+#[test]
+fn threads_switch_at_atomics_that_only_code_without_instrumentation_changes() {
+    let claim = |highest: &AtomicUsize| {
+        let next = highest.load(SeqCst) + 1;
+        highest.fetch_max(next, SeqCst);
+        next
+    };
+    fails(only("; add | add;", counter(claim)).runs(0), &["is not linearizable"]);
+
+    let once = |initialise: fn(&OnceLock<usize>, usize) -> usize| {
+        let test =
+            Threads::scheduled(OnceLock::new).operation("init", move |cell, call| initialise(cell, call.number()));
+        only("; init | init;", test).runs(0)
+    };
+    let careless = once(|cell, value| {
+        cell.get().copied().unwrap_or_else(|| {
+            let _ = cell.set(value);
+            value
+        })
+    });
+    fails(careless, &["is not linearizable"]);
+    passes(once(|cell, value| *cell.get_or_init(|| value)), &[SEARCHED]);
 }
 
 #[test]

@@ -1,10 +1,11 @@
 //! Timed waits, spurious and lost wakeups, and deadlocks.
 
-use crate::{SEARCHED, fails, only, passes};
+use crate::{SEARCHED, briefly, fails, only, passes};
 use proofmark_testing::threads::Threads;
 use std::sync::atomic::AtomicBool;
 use std::sync::atomic::Ordering::SeqCst;
 use std::sync::{Condvar, Mutex, MutexGuard};
+use std::thread;
 use std::time::{Duration, Instant};
 
 #[test]
@@ -26,18 +27,34 @@ fn a_timed_wait_expires() {
 }
 
 #[test]
-fn a_call_can_give_up_as_soon_as_it_waits_without_a_preemption() {
+fn a_call_that_gives_up_as_soon_as_it_waits_needs_no_preemption_for_that() {
     let test = Threads::scheduled(<(Mutex<bool>, Condvar)>::default)
         .operation("pass", |gate, _| {
             let (is_open, opened) = &**gate;
-            *opened.wait_timeout_while(is_open.lock().unwrap(), TIMEOUT, |is_open| !*is_open).unwrap().0
+            let wait = opened.wait_timeout_while(is_open.lock().unwrap(), TIMEOUT, |is_open| !*is_open).unwrap().1;
+            assert!(!(wait.timed_out() && *is_open.lock().unwrap()), "the gate has opened too late");
         })
         .operation("open", |gate, _| {
             let (is_open, opened) = &**gate;
             *is_open.lock().unwrap() = true;
             opened.notify_all();
         });
-    passes(only("; pass | open;", test).preemptions(0).runs(0), &["`pass` returned false and true"]);
+    fails(only("; pass | open;", test).preemptions(1).runs(0), &["panics: the gate has opened too late"]);
+}
+
+#[test]
+fn a_stale_time_shows_only_with_an_operation_that_sleeps() {
+    let limiter = || {
+        Threads::scheduled(|| Mutex::new(Instant::now())).operation("refill", |last_refill, _| {
+            let now = Instant::now();
+            let last_refill = std::mem::replace(&mut *last_refill.lock().unwrap(), now);
+            assert!(last_refill <= now, "time runs backwards");
+        })
+    };
+    passes(briefly(limiter()), &["no time passed, but the code or a library reads the clock"]);
+
+    let with_time = limiter().role("time", 1, |_| ()).operation("pass", |(), _| thread::sleep(TIMEOUT)).without_drop();
+    fails(briefly(with_time).max_calls(3).preemptions(2), &["panics: time runs backwards", "  panics at ["]);
 }
 
 #[test]

@@ -9,7 +9,7 @@
 //! | `turns` | receives the hooks, and hands the turn from one real thread to the next |
 //! | `state` | knows which threads can run, and picks one |
 //! | `steps`, `spin` | the points of an execution, and the detection of spin loops |
-//! | `search`, `needs` | choose the schedules of a scenario |
+//! | `search`, `needs`, `unseen` | choose the schedules of a scenario |
 //! | `trace` | describes an execution for a report |
 
 mod needs;
@@ -19,10 +19,11 @@ mod state;
 mod steps;
 mod trace;
 mod turns;
+mod unseen;
 
 use super::{Body, Explorer, Plan, Probe, Sample, Signal, Task, Trace};
 use crate::lock;
-use crate::protocol::{Extent, Job, Kind};
+use crate::protocol::{Clock, Extent, Job, Kind};
 use crate::schedule::Schedule;
 use crate::test::Options;
 use proofmark_hooks::internal as hooks;
@@ -56,11 +57,14 @@ impl Explorer for Scheduler {
         hooks::stay_on_processor();
         lock(&SCHEDULES).clear();
         turns::forget_doubt();
-        search::run(plan, DEADLINE.get().copied(), &mut |chooser| {
+        let mut clock = Clock::Unread;
+        let extent = search::run(plan, DEADLINE.get().copied(), &mut |chooser| {
             let execution = turns::execute(plan, chooser, Arc::clone(&body));
             lock(&SCHEDULES).push(turns::with_state(|state| state.schedule.clone()));
+            clock = clock.max(turns::with_state(|state| state.use_of_clock()));
             execution
-        })
+        });
+        Extent { clock, ..extent }
     }
 
     fn parallel(&self, tasks: Vec<Task>) {
@@ -105,6 +109,10 @@ impl Explorer for Scheduler {
 
     fn start_trace(&self, now: Box<dyn Fn() -> usize + Send>) {
         turns::with_state(|state| state.recorder = Some(trace::Recorder::new(now)));
+    }
+
+    fn trace_panic(&self) {
+        turns::record_panic();
     }
 
     fn take_trace(&self) -> Trace {
@@ -198,6 +206,7 @@ const NOT_INSTRUMENTED: &str = concat!(
     "this build is not instrumented, so the scheduler cannot see atomics. Add this to .cargo/config.toml, and run \
      `cargo test-threads`:\n\n[alias]\ntest-threads = [\"test\", \"--target-dir\", \"target/threads\", \"--config\", \"",
     env!("CARGO_MANIFEST_DIR"),
-    "/instrument/config.toml\"]\n\nIf you did, then RUSTFLAGS or a `target.*.rustflags` has replaced the flags of that \
+    "/instrument/config.toml\"]\n\nWith a git dependency, that path changes with each update, so copy the folder into your \
+     project.\nIf you did run the alias, then RUSTFLAGS or a `target.*.rustflags` has replaced the flags of that \
      file: add them there. Otherwise, this version of Rust does not support `-Cpasses=tsan`."
 );

@@ -1,7 +1,7 @@
 //! Finds the points of an execution at which a switch of threads may matter.
 
 use super::steps::{Access, Change, Point, Step, ThreadSet};
-use std::collections::HashMap;
+use std::collections::{HashMap, HashSet};
 
 /// The facts about a step that follow from the other steps of its execution.
 #[derive(Clone, Copy, Default)]
@@ -26,9 +26,9 @@ struct Users {
 }
 
 impl Needs {
-    pub(super) fn of(steps: &[Step]) -> Vec<Self> {
+    pub(super) fn of(steps: &[Step], unseen_writes: &HashSet<usize>) -> Vec<Self> {
         let mut needs = vec![Self::default(); steps.len()];
-        mark_conflicts(steps, &mut needs);
+        mark_conflicts(steps, unseen_writes, &mut needs);
         mark_locks(steps, &mut needs);
         for (pair, needs) in steps.windows(2).zip(needs.iter_mut().skip(1)) {
             needs.is_timed_wait = matches!(pair[0].point, Point::Wait(_)) && pair[1].timed.contains(pair[1].thread);
@@ -37,15 +37,16 @@ impl Needs {
     }
 }
 
-/// Marks the accesses that conflict with a later one of another thread.
-fn mark_conflicts(steps: &[Step], needs: &mut [Needs]) {
+/// Marks the accesses that conflict with a later one of another thread. An unseen write may be that of any thread, at
+/// any time.
+fn mark_conflicts(steps: &[Step], unseen_writes: &HashSet<usize>, needs: &mut [Needs]) {
     let mut later: HashMap<usize, Users> = HashMap::new();
     let mut about_to_wait = ThreadSet::default();
     for (step, needs) in steps.iter().zip(needs).rev() {
         let conflicts = |access: Access| {
             let users = later.get(&access.address).copied().unwrap_or_default();
             let rivals = if access.is_write { users.all } else { users.writers };
-            !rivals.without(step.thread).is_empty()
+            !rivals.without(step.thread).is_empty() || unseen_writes.contains(&access.address)
         };
         needs.precedes_wait = about_to_wait.contains(step.thread);
         needs.switch = match step.point {

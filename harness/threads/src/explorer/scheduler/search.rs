@@ -14,6 +14,7 @@ use crate::protocol::{Extent, Purpose, Search};
 use crate::schedule::{Choice, Decision, Schedule};
 use fastrand::Rng;
 use std::cell::RefCell;
+use std::collections::HashSet;
 use std::rc::Rc;
 use std::time::Instant;
 
@@ -23,6 +24,8 @@ pub(super) struct Execution {
     pub steps: Vec<Step>,
     /// Number of atomic accesses, including those of the constructor and the final calls.
     pub atomics: u64,
+    /// The addresses of the atomics that code without instrumentation has changed.
+    pub unseen_writes: HashSet<usize>,
 }
 
 impl Execution {
@@ -232,7 +235,7 @@ impl Systematic {
             return false;
         }
 
-        let needs = Needs::of(&steps);
+        let needs = Needs::of(&steps, &execution.unseen_writes);
         for index in last.map_or(0, |last| last.step + 1)..steps.len() {
             let step = &steps[index];
             for (choice, added) in self.departures(step, needs[index], depth) {

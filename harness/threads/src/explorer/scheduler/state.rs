@@ -4,7 +4,9 @@ use super::spin::Turn;
 use super::steps::{Chooser, Point, Step, ThreadSet};
 use super::trace::{Event, Recorder};
 use super::turns::Gate;
+use super::unseen::UnseenWrites;
 use crate::explorer::{Plan, Task};
+use crate::protocol::Clock;
 use crate::schedule::{Choice, Decision, Schedule};
 use std::sync::Arc;
 use std::time::Duration;
@@ -27,6 +29,7 @@ pub(super) struct State {
     pub is_branching: bool,
     /// The addresses of our own atomics that the object's code uses.
     pub ignored: Vec<usize>,
+    pub unseen_writes: UnseenWrites,
     /// Number of atomic accesses in this execution.
     pub atomics: u64,
     /// Number of points that the main thread has passed while it was the only one. They are no steps.
@@ -143,6 +146,7 @@ impl State {
             steps: Vec::with_capacity(TYPICAL_STEPS),
             is_branching: true,
             ignored: Vec::new(),
+            unseen_writes: UnseenWrites::default(),
             atomics: 0,
             lone_points: 0,
             max_steps: plan.options.max_branches,
@@ -164,6 +168,14 @@ impl State {
 
     pub(super) fn has_threads_of_object(&self) -> bool {
         self.threads[self.first_of_object..].iter().any(|thread| thread.status != Status::Absent)
+    }
+
+    pub(super) fn use_of_clock(&self) -> Clock {
+        match (self.clock_reads, self.clock) {
+            (0, _) => Clock::Unread,
+            (_, Duration::ZERO) => Clock::Still,
+            _ => Clock::Advanced,
+        }
     }
 
     pub(super) fn is_too_long(&self) -> bool {

@@ -42,6 +42,7 @@ pub(super) enum Event {
     Spawns,
     Joins,
     Spins,
+    Panics,
     /// A future is not ready.
     Pending,
     WakesTask,
@@ -158,7 +159,7 @@ impl Writer {
         let frames = frames::parse(&stack);
         let Some(place) = Place::find(&frames) else { return self.add_note(entry, &text) };
 
-        if matches!(entry.event, Event::Pauses | Event::Waits { .. } | Event::Spins | Event::Joins) {
+        if matches!(entry.event, Event::Pauses | Event::Waits { .. } | Event::Spins | Event::Joins | Event::Panics) {
             let place = place.long();
             let number = number_of(&mut self.trace.places, place) + 1;
             self.add_note(entry, &format!("{text} at [{number}]"));
@@ -197,6 +198,7 @@ impl Writer {
             Event::Spawns => "starts a thread".to_owned(),
             Event::Joins => "waits for the end of a thread".to_owned(),
             Event::Spins => "spins".to_owned(),
+            Event::Panics => "panics".to_owned(),
             Event::Pending => "is pending".to_owned(),
             Event::WakesTask => "wakes a future".to_owned(),
             Event::Pauses | Event::Continues => "pauses".to_owned(),

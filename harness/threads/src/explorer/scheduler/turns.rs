@@ -28,7 +28,11 @@ pub(super) fn execute(plan: &Plan<'_>, chooser: Chooser, body: Body) -> Executio
     let end = Arc::clone(&Running(state).within_capacity().end);
     start(Box::new(move || body()));
     end.wait();
-    with_state(|state| Execution { steps: mem::take(&mut state.steps), atomics: state.atomics })
+    with_state(|state| Execution {
+        steps: mem::take(&mut state.steps),
+        atomics: state.atomics,
+        unseen_writes: mem::take(&mut state.unseen_writes.addresses),
+    })
 }
 
 pub(super) fn with_state<R>(function: impl FnOnce(&mut State) -> R) -> R {
@@ -71,7 +75,7 @@ pub(super) fn give_way() {
 
 pub(super) fn access_value(value: u64, is_write: bool) {
     // The object may have passed the value to a thread that the scheduler does not control.
-    if visible(|| hooks::scheduled(|_| ())).is_none() {
+    if !is_scheduled() {
         return;
     }
     // The ID of a value is no valid address, so it cannot be taken for an atomic.
@@ -80,6 +84,15 @@ pub(super) fn access_value(value: u64, is_write: bool) {
     let mut state = Running::new().reach(Point::Before { access, is_first: false }, Some(event));
     state.record(event);
     state.reach(Point::After { access, change: Change::Other }, Some(Event::Continues));
+}
+
+pub(super) fn record_panic() {
+    // If our own code has panicked, this thread may hold the lock.
+    if is_scheduled()
+        && let Ok(state) = STATE.try_lock()
+    {
+        Running(state).record(Event::Panics);
+    }
 }
 
 /// Waits until the object's own threads have nothing left to do. Returns false if a notification comes first.
@@ -100,7 +113,10 @@ pub(super) fn notify(address: usize) {
     for thread in state.threads.iter_mut().filter(|thread| thread.status == Status::Settling) {
         thread.unblock();
     }
-    state.record(Event::WakesTask);
+    // Otherwise our executor ends the futures that are stuck.
+    if state.is_branching {
+        state.record(Event::WakesTask);
+    }
 }
 
 pub(super) fn await_notification(address: usize) {
@@ -165,6 +181,7 @@ impl hooks::Scheduler for Hooks {
         if state.ignored.contains(&address) {
             return;
         }
+        state.unseen_writes.note_access(address, old, new);
         let is_load = kind == AtomicKind::Load;
         let is_repeated = old == new && state.turn.is_repeating(address, is_load);
         state.turn.note_access(address, is_load, old != new);
@@ -424,6 +441,10 @@ fn enter() {
     thread_local!(static EXIT: Exit = const { Exit });
     EXIT.with(|_| ());
     hooks::assign(Some(&Hooks));
+}
+
+fn is_scheduled() -> bool {
+    visible(|| hooks::scheduled(|_| ())).is_some()
 }
 
 fn stay_visible() {
