@@ -53,7 +53,11 @@ fn a_stale_time_shows_only_with_an_operation_that_sleeps() {
     };
     passes(briefly(limiter()), &["no time passed, but the code or a library reads the clock"]);
 
-    let with_time = limiter().role("time", 1, |_| ()).operation("pass", |(), _| thread::sleep(TIMEOUT)).without_drop();
+    let with_time = limiter().operation("sleep", |_, _| {
+        static TURN: Mutex<()> = Mutex::new(());
+        let _turn = TURN.lock();
+        thread::sleep(TIMEOUT);
+    });
     fails(briefly(with_time).max_calls(3).preemptions(2), &["panics: time runs backwards", "  panics at ["]);
 }
 
