@@ -218,7 +218,8 @@ test_threads() {
 
 lint_unchanged_code() {
     step "format of the scheduler's example" in_workspace "$unchanged" fmt --check
-    step "clippy of the scheduler's example" in_workspace "$unchanged" clippy --all-targets -- -D warnings
+    step "clippy of the scheduler's example" \
+        in_workspace "$unchanged" clippy --all-targets --features lock-table -- -D warnings
 }
 
 # The features of openraft change it for the whole build, so clippy runs with none and with all of them.

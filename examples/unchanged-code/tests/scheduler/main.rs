@@ -2,6 +2,7 @@
 
 mod exchanges;
 mod findings;
+#[cfg(feature = "lock-table")]
 mod lock_table;
 mod memory;
 mod object_threads;
