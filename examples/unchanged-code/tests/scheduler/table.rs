@@ -48,7 +48,9 @@ fn the_tutorial_shows_the_real_report() {
     let tutorial = include_str!("../../../../docs/tutorials/threads.md");
     let (_, shown) = tutorial.split_once("\ninterner is ").unwrap();
     let (shown, _) = shown.split_once("\n…").unwrap();
-    let lines: Vec<_> = shown.lines().filter(|line| !line.contains("called by tutorial::")).collect();
+    let lines = shown.lines().filter(|line| !line.contains("called by tutorial::"));
+    // The column of a place depends on the compiler.
+    let lines: Vec<_> = lines.map(|line| line.trim_end_matches(char::is_numeric)).collect();
     assert_contains(&report, &lines);
 }
 
