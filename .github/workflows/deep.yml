@@ -24,6 +24,7 @@ jobs:
           - tests
           - growth
           - projects
+          - driver
           - nodes
           - threads
           - clients

@@ -67,7 +67,7 @@ pub mod internal {
         pub use crate::collections::compact::{collect, sort_by_key};
     }
 
-    pub use crate::model::{action_of, erase_action, state_of};
+    pub use crate::model::{action_of, annotate, annotation, erase_action, state_of};
     pub use crate::paths::cover::{Path, cover, cover_lazily};
     pub use crate::runtime::panic_text;
     pub use crate::runtime::write::{WriteError, write_atomically};

@@ -9,7 +9,7 @@ mod properties;
 
 pub(crate) use actions::{Order, OrderedModel, Unsteady, repeat_step, successors};
 pub(crate) use erased::ErasedState;
-pub use erased::{AnyAction, AnyModel, AnyState, action_of, erase_action, state_of};
+pub use erased::{AnyAction, AnyModel, AnyState, action_of, annotate, annotation, erase_action, state_of};
 pub(crate) use fairness::{Class, Excuse, Obligations, StepClasses};
 pub(crate) use properties::{Claims, DEADLOCK, Evidence, Findings, StateClaim, StepClaim};
 pub use properties::{twin, two_of_one_name};

@@ -16,6 +16,7 @@ pub const CASES: &[Case] = &[
     Case::new("internal/1m", Shape::Cyclic, CYCLIC_1M, Mode::Internal).slow(),
     Case::new("unobserved/30k", Shape::Cyclic, CYCLIC_30K, Mode::Unobserved),
     Case::new("sample", Shape::Cyclic, &[99; 6], Mode::Sample),
+    Case::new("generated", Shape::Cyclic, &[99; 6], Mode::Generated),
     Case::new("chain/400k", Shape::Grid, &[199_999], Mode::Tour).slow(),
     Case::new("grid/1m", Shape::Grid, &[499, 499], Mode::Tour).slow(),
     Case::new("wide/1m", Shape::Complete, &[999], Mode::Tour).slow(),
@@ -45,6 +46,8 @@ pub enum Mode {
     Unobserved,
     /// Like `Tour`, for a model that is too large for one.
     Sample,
+    /// The driver has the peer's model, and so takes only generated actions.
+    Generated,
 }
 
 impl Case {
@@ -63,6 +66,6 @@ impl Case {
     /// Returns whether the peer can test this code. It computes a run's states before it creates the code, so the code
     /// cannot decide anything.
     pub fn has_peer(&self) -> bool {
-        matches!(self.mode, Mode::Tour | Mode::Sample)
+        matches!(self.mode, Mode::Tour | Mode::Sample | Mode::Generated)
     }
 }

@@ -106,6 +106,10 @@ fn report(bench: &str, threads: NonZeroUsize, ours: &[Run], peer: &[Cost]) {
     print_both("µs per step", |cost| 1e6 * cost.seconds / cost.steps as f64);
     print_both("processor µs per step", |cost| 1e6 * cost.processor_seconds / cost.steps as f64);
     print_both("peak MiB", |cost| cost.peak_bytes as f64 / f64::from(1 << 20));
+    // Generated actions are no transitions, and their model lists nothing.
+    if ours.iter().any(|run| run.taken == 0) {
+        return;
+    }
     of_ours("steps per transition taken", &|run| run.cost.steps as f64 / run.taken as f64).print();
     let share = |run: &Run| 100.0 * run.model_seconds / run.cost.processor_seconds;
     of_ours("% of time in the model", &share).better(Better::Higher).print();

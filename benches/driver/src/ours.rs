@@ -3,9 +3,11 @@
 use crate::cases::{Case, Mode};
 use crate::cost::Cost;
 use crate::counters::{Action, Counters, EXPANSIONS, Values};
+use crate::peer;
 use proofmark_testing::driver::{Coverage, Driver};
 use proofmark_testing::stateright::Model;
-use proofmark_testing::{Config, drive};
+use proofmark_testing::{Config, drive, drive_state_machine};
+use proptest_state_machine::ReferenceStateMachine;
 use serde::{Deserialize, Serialize};
 use std::hint::black_box;
 use std::sync::atomic::Ordering;
@@ -23,11 +25,28 @@ pub struct Run {
 pub fn run(case: &Case, threads: usize) -> Run {
     let mut coverage = Coverage::default();
     let cost = Cost::of(|| {
-        coverage = driver(case, threads).run();
+        coverage =
+            if case.mode == Mode::Generated { run_generated(case.model, threads) } else { driver(case, threads).run() };
         coverage.steps
     });
     let expansions = EXPANSIONS.load(Ordering::Relaxed);
     Run { cost, taken: coverage.taken, model_seconds: model_seconds(case.model, expansions) }
+}
+
+fn run_generated(counters: Counters, threads: usize) -> Coverage {
+    peer::set_model(counters);
+    drive_state_machine!(peer::Test, Config::new().threads(threads))
+        .create(|initial| Ok(**initial))
+        .perform(|values, action, _| {
+            *values = black_box(action.apply(*values));
+            Ok(())
+        })
+        .agree(move |values, model| {
+            assert!(counters.is_within_limits(values));
+            model.equals("values", *values, |state| **state)
+        })
+        .walk_steps(peer::STEPS.into())
+        .run()
 }
 
 fn driver(case: &Case, threads: usize) -> Driver<Counters, Values> {
@@ -44,7 +63,7 @@ fn driver(case: &Case, threads: usize) -> Driver<Counters, Values> {
         });
 
     match mode {
-        Mode::Tour => driver,
+        Mode::Tour | Mode::Generated => driver,
         Mode::Choice => driver.may_choose(
             |&requested, &other| matches!(requested, Action::Increment(counter) if other == Action::Reset(counter)),
         ),

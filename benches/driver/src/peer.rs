@@ -21,9 +21,14 @@ thread_local! {
     };
 }
 
+/// Sets the model of [`Test`].
+pub fn set_model(model: Counters) {
+    assert!(MODEL.set(model).is_ok(), "a process runs one case");
+}
+
 /// Measures the walks, including their generation.
 pub fn run(model: Counters) -> Cost {
-    assert!(MODEL.set(model).is_ok(), "the peer runs one case in a process");
+    set_model(model);
     // The peer cannot end a walk at a state without actions, and rejects ever more draws as it comes near one.
     let length = if model.shape == Shape::Acyclic { model.limits.iter().sum::<u32>() * 3 / 4 } else { WALK_STEPS };
     let cases = STEPS / length;
@@ -40,7 +45,8 @@ pub fn run(model: Counters) -> Cost {
     })
 }
 
-struct Test;
+/// The model and the code.
+pub struct Test;
 
 impl ReferenceStateMachine for Test {
     type State = Values;
@@ -82,5 +88,5 @@ impl StateMachineTest for Test {
 }
 
 /// Number of steps of all walks, and of each. The cost of a step does not depend on the number of walks.
-const STEPS: u32 = 500_000;
+pub const STEPS: u32 = 500_000;
 const WALK_STEPS: u32 = 100;

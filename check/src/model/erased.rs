@@ -116,8 +116,21 @@ impl AnyAction {
 
     fn get<A: 'static>(&self) -> &A {
         let action: &dyn Any = &*self.0;
-        action.downcast_ref().expect("a model is asked about its own actions")
+        action.downcast_ref().unwrap_or_else(|| {
+            action.downcast_ref::<Annotated>().expect("a model is asked about its own actions").action.get()
+        })
     }
+}
+
+/// Returns an action that carries a note. It equals the plain action, and has the same text.
+pub fn annotate(action: AnyAction, note: Box<dyn Any + Send + Sync>) -> AnyAction {
+    AnyAction::new(Annotated { action, note })
+}
+
+/// Returns the note of an action, if it has one.
+pub fn annotation(action: &AnyAction) -> Option<&(dyn Any + Send + Sync)> {
+    let action: &dyn Any = &*action.0;
+    Some(&*action.downcast_ref::<Annotated>()?.note)
 }
 
 /// Returns a state of the erased model `M` with its type.
@@ -524,6 +537,23 @@ trait ErasedAction: Any + Debug + Send + Sync {
 impl<A: PartialEq + Debug + Send + Sync + 'static> ErasedAction for A {
     fn equals(&self, other: &AnyAction) -> bool {
         self == other.get::<A>()
+    }
+}
+
+struct Annotated {
+    action: AnyAction,
+    note: Box<dyn Any + Send + Sync>,
+}
+
+impl ErasedAction for Annotated {
+    fn equals(&self, other: &AnyAction) -> bool {
+        self.action == *other
+    }
+}
+
+impl Debug for Annotated {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        self.action.fmt(f)
     }
 }
 

@@ -46,12 +46,16 @@
 //! | `crash-points` | the module `crash_points`, which tests the recovery of a driver's code on a simulated disk | `docs/how-to/crash-points.md` |
 //! | `scheduler`, `loom`, `shuttle`, `threads` | the module `threads`, which checks a concurrent object under our scheduler, under loom, under shuttle or on real threads | `docs/how-to/threads.md` |
 //! | `nodes` | the module `nodes`, which tests the nodes of a protocol against a specification, without a model | `docs/how-to/nodes.md` |
+//! | `proptest` | the module `generated`, with which a driver walks beyond its model's bounds, or takes a model of proptest-state-machine | `docs/how-to/generate.md` |
 //! | `sim` | the module `sim`, which runs a tokio service under faults; `crash-points` includes it | `docs/how-to/tokio.md` |
 //!
 //! `mimalloc` makes that allocator the global one, and needs a C compiler. It speeds up models whose states have maps
 //! or vectors. It is not a default, since a program can have only one global allocator.
 
 #![forbid(unsafe_code)]
+
+#[cfg(feature = "proptest")]
+pub mod generated;
 
 pub use proofmark_check::actors::Actors;
 #[doc(inline)]

@@ -4,6 +4,8 @@ mod actions;
 mod background;
 mod failures;
 mod gaps;
+mod generated;
+mod large_models;
 mod log;
 mod machine;
 mod pins;

@@ -20,6 +20,8 @@ pub struct Coverage {
     pub is_complete: bool,
     /// Number of actions that the code performed.
     pub steps: u64,
+    /// Number of those steps whose actions were generated. They do not count as transitions.
+    pub generated: u64,
     /// Number of times that the code was created.
     pub runs: u64,
     /// Number of times that the code refused a forbidden action.
@@ -37,12 +39,17 @@ impl Display for Coverage {
     /// Writes the counts on one line, and an indented line for each reservation.
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let transitions = |number: u64| plural(number as usize, "transition", "transitions");
+        let has_only_generated = self.generated > 0 && self.generated == self.steps;
         match self.transitions {
             Some(all) => write!(f, "the code took {} of {}", count(self.taken), transitions(all))?,
+            None if has_only_generated => write!(f, "the code took generated actions")?,
             None => write!(f, "the code took {}", transitions(self.taken))?,
         }
-        let steps = plural(self.steps as usize, "step", "steps");
-        write!(f, ", in {steps} and {}", plural(self.runs as usize, "run", "runs"))?;
+        write!(f, ", in {}", plural(self.steps as usize, "step", "steps"))?;
+        if self.generated > 0 && !has_only_generated {
+            write!(f, " ({} generated)", count(self.generated))?;
+        }
+        write!(f, " and {}", plural(self.runs as usize, "run", "runs"))?;
         if self.refused > 0 {
             write!(f, ", and refused {}", plural(self.refused as usize, "forbidden action", "forbidden actions"))?;
         }

@@ -156,7 +156,7 @@ impl PlainKind {
     /// Returns a driver that checks the properties that Stateright knows.
     #[track_caller]
     pub fn drive<M: Checkable, Code>(self, model: M, config: Config) -> Driver<M, Code> {
-        drive(Plain(model), type_name::<M>(), config)
+        drive_plain(model, type_name::<M>(), config)
     }
 }
 
@@ -177,6 +177,12 @@ fn check(type_name: &str, file: Option<&'static str>, search: &Search<'_, Outcom
     // A test with a limit may expect a violation within it, which depends on the order of the search.
     settings.chooses_search = !config.is_breadth_first && settings.options.memory.is_none();
     ModelCheck { name, file, search }.run(settings, &config.expected_failures)
+}
+
+/// Returns a driver for a plain model that stands for the user's type with this name.
+#[track_caller]
+pub fn drive_plain<M: Checkable, Code>(model: M, type_name: &str, config: Config) -> Driver<M, Code> {
+    drive(Plain(model), type_name, config)
 }
 
 /// Returns a driver for the user's model `M`. The described model has the same states and actions.

@@ -5,8 +5,8 @@
 //!
 //! | Module | Job |
 //! | --- | --- |
-//! | `roles` | what the user has said about the actions |
-//! | `kinds`, `determinism` | the kinds of an action; whether the model repeats its answers |
+//! | `kinds`, `generator` | the kinds of an action; generated actions, and how to get one again |
+//! | `roles`, `determinism` | what the user has said about the actions; whether the model repeats its answers |
 //! | `graph` | the model's states and transitions, by number |
 //! | `record`, `moves` | what happened in a run, and how often for each kind |
 //! | `candidates` | the states that explain a run, and the actions that can be requested in all of them |
@@ -14,7 +14,7 @@
 //! | `machine`, `code` | where the user's closures run, and the closures |
 //! | `inbox`, `thread_tags`, `panics` | the panics of a run, those of other threads, and the hook |
 //! | `catcher` | that hook for tools without a link |
-//! | `map`, `plan` | where the code has been, and what a run requests next |
+//! | `map`, `plan`, `swarm`, `chooser` | where the code has been, and what a run requests next |
 //! | `conditions`, `journal`, `run` | what runs adapt to the code, their notes in a child process, and one run |
 //! | `workers`, `experiments` | many runs on several threads, hangs, and whether a run is to blame |
 //! | `starts` | the first steps that have passed, which show if a run fails because of an earlier one |
@@ -27,6 +27,7 @@
 mod candidates;
 mod catcher;
 pub(crate) mod child;
+mod chooser;
 mod code;
 mod conditions;
 mod determinism;
@@ -34,6 +35,7 @@ mod divergence;
 mod exact;
 mod experiments;
 pub(crate) mod filter;
+mod generator;
 mod graph;
 mod inbox;
 mod incarnation;
@@ -55,6 +57,7 @@ mod run;
 mod search;
 mod shrink;
 mod starts;
+mod swarm;
 mod symptom;
 mod tally;
 pub mod test;
@@ -64,6 +67,7 @@ mod workers;
 
 pub use catcher::Catcher;
 pub use divergence::{Divergence, KIND};
+pub use generator::{Generator, Tree};
 pub use inbox::is_channel_error;
 pub use incarnation::{Ended, Incarnation, RecoveringLink, Start};
 pub use machine::{Machine, Path, Stage};
@@ -212,6 +216,15 @@ impl Link {
         driver.into_link()
     }
 
+    /// Gives a driver a source of actions for walks beyond its model's bounds.
+    pub fn generate<M, C>(driver: Driver<M, C>, generator: Arc<dyn Generator>) -> Driver<M, C> {
+        let mut link = driver.into_link();
+        if link.roles.generator.replace(generator).is_some() {
+            link.code.replaced.insert("generate");
+        }
+        Driver::new(link)
+    }
+
     /// Repeats the pins, checks the model, and tests the code.
     ///
     /// In the phase `runs`, the progress has the steps so far as `generated`, the runs as `distinct`, and the steps that
@@ -232,12 +245,51 @@ impl Link {
             }
         }
 
-        let mut settings = self.config.settings.clone();
-        settings.options.memory = self.max_memory();
+        let mut outcome = self.explore_and_test(watch)?;
+        paths.append(&mut outcome.paths);
+        if !matches!(outcome.verdict, Verdict::WrongModel) {
+            outcome.coverage.reservations.extend(pin_reservations);
+        }
+        Ok(Outcome { paths, ..outcome })
+    }
+
+    /// Computes the graph and tests the code. If the graph is large, some short walks come first.
+    fn explore_and_test(&self, watch: &dyn Watch) -> Result<Outcome, String> {
+        let limit = self.graph_limit();
+        let max_memory = self.max_memory();
         let mut graph = Graph::new(&self.model, &self.roles)?;
-        graph.explore(self.graph_limit(), settings.options.memory, watch);
+        if self.code.machine.is_some() {
+            graph.explore(limit, max_memory, watch);
+            return self.test(graph, max_memory, watch);
+        }
+
+        graph.explore_to_depth(EARLY_DEPTH, limit.min(EARLY_TRANSITIONS), max_memory, watch);
+        let is_deep = graph.depth >= EARLY_DEPTH;
+        if graph.is_whole() || (limit <= EARLY_TRANSITIONS && !is_deep) {
+            return self.test(graph, max_memory, watch);
+        }
+
+        if !graph.allows_tour() {
+            let mut early = self.clone();
+            early.options.sample = Some(self.options.sample.unwrap_or(u64::MAX).min(EARLY_STEPS));
+            early.options.walk_steps = None;
+            let outcome = early.test(graph, max_memory, watch)?;
+            // The model's own check explains a broken invariant better.
+            if matches!(&outcome.verdict, Verdict::Diverges(found) if found.failure.rule != Rule::Invariant) {
+                return Ok(outcome);
+            }
+        }
+        let mut graph = Graph::new(&self.model, &self.roles)?;
+        graph.explore(limit, max_memory, watch);
+        self.test(graph, max_memory, watch)
+    }
+
+    /// Checks the model, and tests the code.
+    fn test(&self, graph: Graph, max_memory: Option<u64>, watch: &dyn Watch) -> Result<Outcome, String> {
         determinism::check_states(&self.model, &graph.expanded_states())?;
 
+        let mut settings = self.config.settings.clone();
+        settings.options.memory = max_memory;
         let model = self.check_model(&graph, settings, watch)?;
         let mut model_cut = None;
         if let Some((judgement, comparison)) = &model {
@@ -246,15 +298,13 @@ impl Link {
                 verdict::Verdict::Incomplete if comparison.undecided.is_empty() => {
                     model_cut = Some(super::verdict::incomplete(judgement, super::verdict::unlabelled));
                 }
-                _ => return Ok(Outcome { model, paths, ..Outcome::without_search(Verdict::WrongModel) }),
+                _ => return Ok(Outcome { model, ..Outcome::without_search(Verdict::WrongModel) }),
             }
         }
 
         let context = Context::new(self, graph, model_cut.is_some());
-        let Outcome { mut verdict, mut coverage, mut weaknesses, paths: runs, omits_variables, .. } =
+        let Outcome { mut verdict, mut coverage, mut weaknesses, paths, omits_variables, .. } =
             search::search(&context, watch);
-        paths.extend(runs);
-        coverage.reservations.extend(pin_reservations);
         match &model {
             Some((judgement, _)) => weaknesses.extend(super::verdict::weakness(judgement)),
             None => coverage.reservations.push("the model has no properties of its own".to_owned()),
@@ -307,7 +357,7 @@ impl Link {
 
     /// Returns the number of transitions up to which the model is searched before the runs.
     fn graph_limit(&self) -> u64 {
-        // A step of a walk computes about ten transitions, so a small sample does not wait long for a large model.
+        // A small sample should not wait long for a large model.
         let of_sample = self.options.sample.map_or(u64::MAX, |steps| steps.saturating_mul(10).max(10_000));
         self.options.max_transitions.min(of_sample)
     }
@@ -340,5 +390,10 @@ impl Link {
         check.judge(&settings, expected).map(Some)
     }
 }
+
+/// The size or depth of a graph from which walks with this many steps come before the rest of it.
+const EARLY_TRANSITIONS: u64 = 100_000;
+const EARLY_DEPTH: u32 = 1_000;
+const EARLY_STEPS: u64 = 1_000;
 
 const MODEL_ADVICE: &str = "Choose smaller constants, raise the limit as in `drive!(model, Config::new().max_states(N))`, or ask for a `sample`.";

@@ -3,6 +3,7 @@
 #![cfg(all(target_os = "linux", target_env = "gnu"))]
 
 mod exits;
+mod generated;
 mod log;
 mod real_files;
 mod report;

@@ -7,17 +7,23 @@ pub(super) struct Machine<S, A> {
     actions: fn(&S) -> Vec<A>,
     next: fn(&S, A) -> Option<S>,
     goal: Option<fn(&S) -> bool>,
+    invariant: Option<fn(&S) -> bool>,
     is_inside: fn(&S) -> bool,
 }
 
 impl<S, A> Machine<S, A> {
     pub(super) fn new(actions: fn(&S) -> Vec<A>, next: fn(&S, A) -> Option<S>) -> Self {
-        Self { actions, next, goal: None, is_inside: |_| true }
+        Self { actions, next, goal: None, invariant: None, is_inside: |_| true }
     }
 
     /// Adds the property `goal`.
     pub(super) fn eventually(self, goal: fn(&S) -> bool) -> Self {
         Self { goal: Some(goal), ..self }
+    }
+
+    /// Adds the property `invariant`.
+    pub(super) fn always(self, invariant: fn(&S) -> bool) -> Self {
+        Self { invariant: Some(invariant), ..self }
     }
 
     pub(super) fn within(self, is_inside: fn(&S) -> bool) -> Self {
@@ -46,9 +52,13 @@ impl<S: Default, A> Model for Machine<S, A> {
     }
 
     fn properties(&self) -> Vec<Property<Self>> {
-        if self.goal.is_none() {
-            return Vec::new();
+        let mut properties = Vec::new();
+        if self.goal.is_some() {
+            properties.push(Property::<Self>::eventually("goal", |model, state| model.goal.unwrap()(state)));
         }
-        vec![Property::<Self>::eventually("goal", |model, state| model.goal.unwrap()(state))]
+        if self.invariant.is_some() {
+            properties.push(Property::<Self>::always("invariant", |model, state| model.invariant.unwrap()(state)));
+        }
+        properties
     }
 }

@@ -52,6 +52,10 @@ impl Candidates {
         Self { all, is_truncated: false, doubts: Doubts::default(), seen: HashSet::default() }
     }
 
+    pub(super) fn states(&self) -> Vec<StateId> {
+        self.all.iter().map(|candidate| candidate.state).collect()
+    }
+
     /// Returns a fingerprint of the set of states.
     pub(super) fn key(&self, graph: &RunGraph<'_>) -> u64 {
         self.all.iter().fold(0, |sum, candidate| sum.wrapping_add(graph.state_key(candidate.state)))

@@ -92,7 +92,7 @@ fn next_task(previous: Option<Task>, death: &Death, is_late: bool) -> Result<Tas
 
 /// Does a task, and returns the verdict if the process survives.
 fn explain(link: &Link, task: &Task) -> String {
-    let FatalCall { initial, pace, ref script, call, .. } = task.shortest;
+    let FatalCall { initial, pace, ref script, ref origins, call, .. } = task.shortest;
     let mut graph = Graph::new(&link.model, &link.roles).unwrap_or_else(|error| panic!("{error}"));
     // The graph serves only for shortcuts, and each child computes it again.
     graph.explore(link.graph_limit().min(MAX_TRANSITIONS), link.config.settings.options.memory, &());
@@ -100,7 +100,7 @@ fn explain(link: &Link, task: &Task) -> String {
         graph.look_for_omitted_variables(graph.edges.iter().map(|edge| edge.id).collect(), usize::MAX);
     }
     let context = Context::new(link, graph, false);
-    let job = Job { initial, plan: Plan::Script(script.clone()), seed: 0, mode: Mode::Detailed, pace };
+    let job = Job { initial, plan: Plan::of_script(script, origins), seed: 0, mode: Mode::Detailed, pace };
     let repeat = || shrink::run_alone(&context, job.clone(), link.options.step_timeout, &());
 
     if task.phase == Phase::Repeat {
@@ -155,6 +155,7 @@ struct CoverageFields {
     excluded: u64,
     is_complete: bool,
     steps: u64,
+    generated: u64,
     runs: u64,
     refused: u64,
     ignored: u64,

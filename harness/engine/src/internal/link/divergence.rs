@@ -1,6 +1,7 @@
 //! A failed run, as text and as a file.
 
 use super::Verdict;
+use super::generator::{self, Origin};
 use super::record::{Cause, Record};
 use super::run::Context;
 use super::transcript::{self, Failure, Rule, Transcript};
@@ -33,6 +34,8 @@ pub struct Divergence {
     pub needs: Vec<String>,
     /// The file, if the run is one of the driver's pins.
     pub pinned_in: Option<PathBuf>,
+    /// The origin of each request, if they are generated.
+    pub(super) origins: Vec<Origin>,
 }
 
 impl Divergence {
@@ -46,7 +49,8 @@ impl Divergence {
             remarks.push(OMITTED_VARIABLE.to_owned());
         }
         remarks.extend(possible_cause_in_test(context, cause).map(str::to_owned));
-        Self { transcript, failure, remarks, needs: Vec::new(), pinned_in: None }
+        let origins = generator::origins(&record.requests);
+        Self { transcript, failure, remarks, needs: Vec::new(), pinned_in: None, origins }
     }
 
     pub(super) fn verdict(self) -> Verdict {
@@ -124,6 +128,10 @@ impl Divergence {
         for need in &self.needs {
             identity += need;
             let _ = write!(explanation, "\n{need}");
+        }
+        if !self.origins.is_empty() {
+            identity += "generated";
+            let _ = write!(explanation, "\n{}", generator::write_origins(&self.origins));
         }
         for remark in self.remarks.iter().filter(|remark| remark.starts_with(FLAKY)) {
             identity += FLAKY;

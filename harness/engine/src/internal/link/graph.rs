@@ -3,18 +3,22 @@
 //! All runs share the graph of a model that is small enough for a tour. Otherwise each run has a graph of its own, which
 //! grows along its path.
 
+mod of_run;
+
+pub(super) use of_run::{Growth, Listings, RunGraph};
+
 use super::determinism::Order;
 use super::kinds::{Kind, MAX_KINDS, kind_names};
 use super::roles::{Roles, Usage};
-use foldhash::quality::FixedState;
+use of_run::Chain;
 use proofmark_check::distinct::Distinct;
 use proofmark_check::internal::debug_line;
 use proofmark_check::{AnyAction, AnyModel, AnyState, Progress, Watch, memory};
 use proofmark_vocabulary::Model;
 use std::collections::VecDeque;
 use std::fmt::{self, Debug};
-use std::hash::{BuildHasher, Hash, Hasher};
-use std::ops::{Deref, Range};
+use std::hash::{Hash, Hasher};
+use std::ops::Range;
 use std::sync::atomic::{AtomicBool, Ordering::Relaxed};
 use std::time::Instant;
 
@@ -26,8 +30,12 @@ pub(super) type EdgeId = u32;
 pub(super) struct Graph {
     pub(super) model: AnyModel,
     pub(super) roles: Roles,
+    growth: Growth,
+    /// The states, unless they are in the chain.
     states: Distinct<AnyState>,
+    chain: Option<Chain>,
     nodes: Vec<Node>,
+    /// The IDs of the actions. It is empty for a chain of generated actions, each of which gets a new ID.
     actions: Distinct<Unhashed>,
     facts: Vec<ActionFacts>,
     pub(super) kinds: Vec<Kind>,
@@ -67,11 +75,12 @@ pub(super) struct Edge {
     pub(super) status: Status,
     /// Whether the action may be requested, and stays within the boundary.
     pub(super) is_request: bool,
+    is_change: bool,
 }
 
 impl Edge {
     pub(super) fn is_change(&self) -> bool {
-        self.to != self.from
+        self.is_change
     }
 }
 
@@ -83,6 +92,9 @@ pub(super) enum Status {
 }
 
 struct ActionFacts {
+    action: AnyAction,
+    /// A fingerprint of the text, if the graph is lazy and the action is listed.
+    key: u64,
     usage: Usage,
     kind: usize,
     nested_kinds: Box<[usize]>,
@@ -116,19 +128,21 @@ impl Graph {
         let mut initial = model.init_states();
         initial.retain(|state| model.within_boundary(state));
         order.apply(&mut initial);
-        Ok(Self::with_states(model, roles, order, initial))
+        Ok(Self::with_states(model, roles, order, Growth::WHOLE, initial))
     }
 
     /// Returns a graph of the same model with only these states, which count as its initial ones.
-    pub(super) fn starting_at(&self, initial: Vec<AnyState>) -> Self {
-        Self::with_states(&self.model, &self.roles, self.order, initial)
+    pub(super) fn starting_at(&self, initial: Vec<AnyState>, growth: Growth) -> Self {
+        Self::with_states(&self.model, &self.roles, self.order, growth, initial)
     }
 
-    fn with_states(model: &AnyModel, roles: &Roles, order: Order, initial: Vec<AnyState>) -> Self {
+    fn with_states(model: &AnyModel, roles: &Roles, order: Order, growth: Growth, initial: Vec<AnyState>) -> Self {
         let mut graph = Self {
             model: model.clone(),
             roles: roles.clone(),
+            growth,
             states: Distinct::of([]),
+            chain: if growth.is_lazy && roles.is_deterministic() { Some(Chain::default()) } else { None },
             nodes: Vec::new(),
             actions: Distinct::of([]),
             facts: Vec::new(),
@@ -151,10 +165,29 @@ impl Graph {
 
     /// Computes the graph breadth first, up to a number of edges and of bytes for the process.
     pub(super) fn explore(&mut self, max_edges: u64, max_memory: Option<u64>, watch: &dyn Watch) {
+        self.explore_to_depth(u32::MAX, max_edges, max_memory, watch);
+    }
+
+    /// Like [`Self::explore`], but also ends at a depth.
+    pub(super) fn explore_to_depth(
+        &mut self,
+        max_depth: u32,
+        max_edges: u64,
+        max_memory: Option<u64>,
+        watch: &dyn Watch,
+    ) {
         let start = Instant::now();
         let mut next_report = REPORT_EDGES;
+        let mut next_reading = MIN_READING_EDGES;
         let mut may_continue = |graph: &Self| {
             let generated = graph.edges.len() as u64;
+            if generated >= next_reading {
+                next_reading = generated + (generated / 8).clamp(MIN_READING_EDGES, MAX_READING_EDGES);
+                // The check of the model and the runs need the other half.
+                if max_memory.is_some_and(|bytes| memory::resident() > bytes / 2) {
+                    return false;
+                }
+            }
             if generated >= next_report {
                 next_report = generated + REPORT_EDGES;
                 let progress = Progress {
@@ -167,12 +200,11 @@ impl Graph {
                     elapsed: start.elapsed(),
                 };
                 watch.progress(&progress);
-                // The check of the model and the runs need the other half.
-                if watch.interrupted() || max_memory.is_some_and(|bytes| progress.memory > bytes / 2) {
+                if watch.interrupted() {
                     return false;
                 }
             }
-            generated - graph.leaving <= max_edges
+            generated - graph.leaving <= max_edges && graph.depth < max_depth
         };
 
         let mut queue: VecDeque<_> = (0..self.initial).map(|state| (state, 0)).collect();
@@ -252,7 +284,10 @@ impl Graph {
     }
 
     pub(super) fn state(&self, state: StateId) -> &AnyState {
-        &self.states.all()[state as usize]
+        match &self.chain {
+            Some(chain) => chain.state(state),
+            None => &self.states.all()[state as usize],
+        }
     }
 
     pub(super) fn is_inside(&self, state: StateId) -> bool {
@@ -285,7 +320,7 @@ impl Graph {
     }
 
     pub(super) fn action(&self, action: ActionId) -> &AnyAction {
-        &self.actions.all()[action as usize].0
+        &self.facts[action as usize].action
     }
 
     /// Returns the IDs of all actions that were listed so far, whether or not they are enabled.
@@ -324,6 +359,9 @@ impl Graph {
         if let Some(edges) = &self.nodes[from as usize].edges {
             return edges.clone();
         }
+        if self.growth.is_lazy {
+            return self.expand_lazily(from);
+        }
         let first = self.edges.len() as EdgeId;
         let first_request = self.requests.len() as u32;
         let state = self.state(from).clone();
@@ -353,7 +391,11 @@ impl Graph {
         for id in ignored {
             self.add_edge(from, id, from, Status::Ignored);
         }
+        self.assign_edges(from, first, first_request)
+    }
 
+    /// Gives a state the edges and the requests from these on.
+    fn assign_edges(&mut self, from: StateId, first: EdgeId, first_request: u32) -> Range<EdgeId> {
         let edges = first..self.edges.len() as EdgeId;
         self.nodes[from as usize].edges = Some(edges.clone());
         self.nodes[from as usize].requests = first_request..self.requests.len() as u32;
@@ -363,7 +405,7 @@ impl Graph {
     /// Updates the kinds of an action that the model lists in a state.
     fn note_kinds(&mut self, from: StateId, action: ActionId, to: Option<StateId>) {
         let is_enabled = to.is_some_and(|to| self.is_inside(to));
-        let is_change = is_enabled && to != Some(from);
+        let is_change = is_enabled && to.is_some_and(|to| self.differ(from, to));
         let usage = self.usage(action);
         for index in self.facts[action as usize].kinds() {
             let kind = &mut self.kinds[index];
@@ -387,22 +429,34 @@ impl Graph {
 
     /// Adds an edge, unless the state has one for that action.
     fn add_edge(&mut self, from: StateId, action: ActionId, to: StateId, status: Status) {
-        if self.facts[action as usize].last_state.replace(from) == Some(from) {
-            return;
+        if self.facts[action as usize].last_state.replace(from) != Some(from) {
+            self.push_edge(from, action, to, status);
         }
+    }
+
+    fn push_edge(&mut self, from: StateId, action: ActionId, to: StateId, status: Status) {
         let is_inside = self.is_inside(to);
         self.leaving += u64::from(!is_inside);
         let is_request = is_inside && self.usage(action).is_requested;
         if is_request {
             self.requests.push(action);
         }
-        self.edges.push(Edge { id: self.edges.len() as EdgeId, from, action, to, status, is_request });
+        let is_change = self.differ(from, to);
+        self.edges.push(Edge { id: self.edges.len() as EdgeId, from, action, to, status, is_request, is_change });
+    }
+
+    /// Returns whether two states are unequal. In a chain, equal states can have different IDs.
+    fn differ(&self, one: StateId, other: StateId) -> bool {
+        one != other && self.chain.as_ref().is_none_or(|chain| chain.differ(one, other))
     }
 
     fn add_state(&mut self, state: AnyState) -> StateId {
-        let id = self.states.insert(state);
+        let id = match &mut self.chain {
+            Some(chain) => chain.push(state),
+            None => self.states.insert(state),
+        };
         if id as usize == self.nodes.len() {
-            let is_inside = self.model.within_boundary(self.state(id));
+            let is_inside = self.growth.is_unbounded || self.model.within_boundary(self.state(id));
             let edges = if is_inside { None } else { Some(0..0) };
             self.nodes.push(Node { edges, requests: 0..0, is_inside, parent: None });
         }
@@ -417,75 +471,25 @@ impl Graph {
 
         if id as usize == self.facts.len() {
             let (outer, nested) = kind_names(&self.model, action);
-            let kind = self.add_kind(&outer, false).expect("outer kinds have no limit");
-            let nested_kinds = nested.iter().filter_map(|name| self.add_kind(name, true)).collect();
-            let usage = self.roles.usage(action);
-            self.facts.push(ActionFacts { usage, kind, nested_kinds, follower: id, last_state: None });
+            self.add_facts(action.clone(), &outer, &nested);
+            if self.growth.is_lazy {
+                self.facts[id as usize].key = of_run::text_key(action);
+            }
         }
         if let Some(previous) = previous.replace(id) {
             self.facts[previous as usize].follower = id;
         }
         id
     }
-}
 
-/// The graph of one run.
-pub(super) enum RunGraph<'a> {
-    Shared(&'a Graph),
-    Own(Box<Graph>),
-}
-
-impl<'a> RunGraph<'a> {
-    /// Returns the graph for a run from an initial state, and the ID of the state in that graph.
-    pub(super) fn new(shared: &'a Graph, initial: StateId) -> (Self, StateId) {
-        if shared.allows_tour() {
-            return (Self::Shared(shared), initial);
-        }
-        let own = shared.starting_at(vec![shared.state(initial).clone()]);
-        (Self::Own(Box::new(own)), 0)
-    }
-
-    /// Makes sure that a state has its edges.
-    pub(super) fn expand(&mut self, state: StateId) {
-        if let Self::Own(graph) = self {
-            graph.expand(state);
-        }
-    }
-
-    /// Returns whether a stored state may differ from the run's in a variable that `==` omits. A graph of one run is not
-    /// searched for those, since that would cost more than to assume them.
-    pub(super) fn may_omit_variables(&self) -> bool {
-        matches!(self, Self::Own(_)) || self.omits_variables()
-    }
-
-    /// Returns a fingerprint of a state that is the same in all runs.
-    pub(super) fn state_key(&self, state: StateId) -> u64 {
-        match self {
-            Self::Shared(_) => FixedState::default().hash_one(state),
-            Self::Own(graph) => FixedState::default().hash_one(graph.state(state)),
-        }
-    }
-
-    /// Returns a number for an edge that is the same in all runs. In the shared graph, it is the ID.
-    pub(super) fn edge_key(&self, edge: &Edge) -> u64 {
-        match self {
-            Self::Shared(_) => edge.id.into(),
-            Self::Own(graph) => {
-                let position = edge.id - graph.edges_of(edge.from)[0].id;
-                self.state_key(edge.from).wrapping_add(position.into())
-            }
-        }
-    }
-}
-
-impl Deref for RunGraph<'_> {
-    type Target = Graph;
-
-    fn deref(&self) -> &Graph {
-        match self {
-            Self::Shared(graph) => graph,
-            Self::Own(graph) => graph,
-        }
+    /// Gives an action the next ID. The other arguments name its kinds.
+    fn add_facts(&mut self, action: AnyAction, outer: &str, nested: &[String]) -> ActionId {
+        let id = self.facts.len() as ActionId;
+        let kind = self.add_kind(outer, false).expect("outer kinds have no limit");
+        let nested_kinds = nested.iter().filter_map(|name| self.add_kind(name, true)).collect();
+        let usage = self.roles.usage(&action);
+        self.facts.push(ActionFacts { action, key: 0, usage, kind, nested_kinds, follower: id, last_state: None });
+        id
     }
 }
 
@@ -507,3 +511,6 @@ impl Debug for Unhashed {
 const MIN_TEXT_BYTES: usize = 32;
 /// Number of edges between two reports of progress.
 const REPORT_EDGES: u64 = 1 << 14;
+/// Bounds on the number of edges between two readings of the memory. States can be large.
+const MIN_READING_EDGES: u64 = 16;
+const MAX_READING_EDGES: u64 = 256;

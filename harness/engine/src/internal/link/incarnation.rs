@@ -5,10 +5,12 @@
 
 use super::candidates::Candidates;
 use super::divergence::Divergence;
-use super::graph::{ActionId, Graph, RunGraph, StateId, Status};
+use super::generator::{self, Generator, Wanted};
+use super::graph::{ActionId, Graph, Growth, RunGraph, StateId, Status};
 use super::inbox::Inbox;
+use super::kinds::kind_name;
 use super::machine::Path;
-use super::plan::{Plan, Planner};
+use super::plan::is_same;
 use super::record::{Cause, Manner, Pace, Record};
 use super::recovery::{Recovery, StateSet, Window, after_internal_steps};
 use super::run::{Context, Mode, Monitor, Run};
@@ -120,7 +122,8 @@ impl RecoveringLink {
         };
         let inbox = Inbox::new(&link.code.panics, false, None);
         panics::record(&inbox, || {
-            let graph = RunGraph::Own(Box::new(self.context.graph.starting_at(states)));
+            let growth = Growth { is_lazy: false, is_unbounded: link.roles.generator.is_some() };
+            let graph = RunGraph::Own(Box::new(self.context.graph.starting_at(states, growth)));
             let candidates = Candidates::new(0..graph.initial);
             let monitor = Monitor::default();
             if incarnation.is_hurried {
@@ -205,15 +208,17 @@ impl Runner<'_> {
     async fn take_steps(&mut self, code: &mut dyn Any) -> Result<(), Cause> {
         self.agree(code).await?;
 
-        let plan = Plan::Actions(self.incarnation.actions.clone());
-        let mut planner = Planner::new(&plan, self.incarnation.seed);
-        loop {
+        for action in &self.incarnation.actions {
+            if let Some(origin) = generator::origin(action) {
+                self.offer_generated(|generator, state| {
+                    generator::find(generator, state, Wanted::Action(action), origin)
+                });
+            }
             let requests = self.requests();
-            let key = self.run.candidates.key(&self.run.graph);
-            let Some(index) = planner.next(&self.run.graph, key, self.run.candidates.all[0].state, &requests) else {
-                break;
-            };
-            self.step(code, requests[index as usize]).await?;
+            if let Some(request) = requests.into_iter().find(|&request| is_same(self.run.graph.action(request), action))
+            {
+                self.step(code, request).await?;
+            }
         }
 
         if self.incarnation.pauses {
@@ -232,7 +237,7 @@ impl Runner<'_> {
         let mut known = self.window.clone();
         for _ in 0..FURTHER_STEPS {
             let now = self.window_of_candidates();
-            let mut choices = self.choices();
+            let mut choices = self.choices(&mut rng);
             rng.shuffle(&mut choices);
             // Only a state that the run has not had shows that the step is lost.
             let best = choices.into_iter().max_by_key(|(_, after)| (known.union(after) != known, *after != now));
@@ -243,7 +248,7 @@ impl Runner<'_> {
 
         if self.window.size() > 1 {
             let now = self.window_of_candidates();
-            let choices = self.choices();
+            let choices = self.choices(&mut rng);
             let narrows = |(request, after): &(ActionId, Window)| {
                 after.size() < self.window.size()
                     && self.recovery.is_durable(self.run.graph.action(*request), *after != now)
@@ -256,7 +261,11 @@ impl Runner<'_> {
     }
 
     /// Returns the requests other than restarts, each with the states that a crash after it would lead to.
-    fn choices(&mut self) -> Vec<(ActionId, Window)> {
+    fn choices(&mut self, rng: &mut Rng) -> Vec<(ActionId, Window)> {
+        for _ in 0..GENERATED_CHOICES {
+            self.offer_generated(|generator, state| generator::draw(generator, state, rng.u64(..)));
+        }
+
         let states = self.states();
         let mut choices = Vec::new();
         for request in self.requests() {
@@ -268,6 +277,16 @@ impl Runner<'_> {
             }
         }
         choices
+    }
+
+    /// Adds an action of the link's generator to those that may be requested next, if there is one.
+    fn offer_generated(&mut self, generate: impl FnOnce(&dyn Generator, &AnyState) -> Option<AnyAction>) {
+        let Run { graph, candidates, .. } = &mut self.run;
+        let Some(generator) = &graph.roles.generator else { return };
+        if let Some(action) = generate(&**generator, graph.state(candidates.all[0].state)) {
+            let kind = kind_name(&graph.model, &action);
+            graph.offer_generated(&candidates.states(), action, &kind);
+        }
     }
 
     fn requests(&mut self) -> Vec<ActionId> {
@@ -423,3 +442,5 @@ impl Runner<'_> {
 
 /// Number of steps with which recovered code shows that it still works.
 const FURTHER_STEPS: usize = 2;
+/// Number of generated actions among which it chooses each of those, besides the listed ones.
+const GENERATED_CHOICES: usize = 8;

@@ -1,8 +1,10 @@
 //! The journal in which a child process notes its current run, and the call in which it has died.
 
+use super::generator::{self, Origin};
 use super::graph::StateId;
 use super::record::{Call, Fatal, Pace, Record};
 use crate::internal::isolation::{Death, Journal};
+use proofmark_check::AnyAction;
 use proofmark_check::internal::debug_line;
 use serde::{Deserialize, Serialize};
 use serde_json::json;
@@ -16,6 +18,8 @@ pub(super) enum Entry {
     },
     /// The `Debug` text of a request.
     Request(String),
+    /// The origin of that request, if it is generated.
+    Origin(Origin),
     Call(Call),
     Fatal(Fatal),
 }
@@ -27,6 +31,7 @@ pub(super) struct FatalCall {
     pub(super) pace: Pace,
     /// The `Debug` texts of the requests up to it.
     pub(super) script: Vec<String>,
+    pub(super) origins: Vec<Origin>,
     pub(super) call: Call,
     pub(super) fatal: Fatal,
     /// Whether the drop of the code may be fatal too.
@@ -36,6 +41,13 @@ pub(super) struct FatalCall {
 impl Entry {
     pub(super) fn add_to(&self, journal: &Journal) {
         journal.add(&json!(self).to_string());
+    }
+
+    pub(super) fn add_request(request: &AnyAction, journal: &Journal) {
+        Self::Request(debug_line(request)).add_to(journal);
+        if let Some(origin) = generator::origin(request) {
+            Self::Origin(origin.clone()).add_to(journal);
+        }
     }
 }
 
@@ -47,10 +59,19 @@ impl FatalCall {
 
         let verb = if death.status.code().is_some() { "exits" } else { "aborts" };
         let fatal = Fatal { verb: verb.to_owned(), message: format!("{}\n{}", death.status, death.last_output) };
-        let mut found = Self { initial, pace, script: Vec::new(), call: Call::Create, fatal, skips_drop: false };
+        let mut found = Self {
+            initial,
+            pace,
+            script: Vec::new(),
+            origins: Vec::new(),
+            call: Call::Create,
+            fatal,
+            skips_drop: false,
+        };
         for entry in entries {
             match entry {
                 Entry::Request(text) => found.script.push(text),
+                Entry::Origin(origin) => found.origins.push(origin),
                 Entry::Call(call) => found.call = call,
                 Entry::Fatal(fatal) if !fatal.message.is_empty() => found.fatal = fatal,
                 Entry::Fatal(_) | Entry::Start { .. } => {}

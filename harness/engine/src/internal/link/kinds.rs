@@ -5,6 +5,7 @@
 
 use proofmark_check::{AnyAction, AnyModel};
 use proofmark_vocabulary::Describe;
+use std::fmt::{self, Write as _};
 use std::sync::Arc;
 
 /// A kind of action.
@@ -32,7 +33,26 @@ impl Kind {
 
 /// Returns the name of an action's outer kind.
 pub(super) fn kind_name(model: &AnyModel, action: &AnyAction) -> String {
+    if model.action_kinds().is_empty() {
+        // Most texts start with the name, and the rest need not be written.
+        let mut start = FirstWord(String::new());
+        let _ = write!(start, "{action:?}");
+        if start.0.starts_with(char::is_alphabetic) && start.0 != "Deliver" {
+            return start.0;
+        }
+    }
     kind_names(model, action).0
+}
+
+/// A text that ends its writer with an error after its first word.
+struct FirstWord(String);
+
+impl fmt::Write for FirstWord {
+    fn write_str(&mut self, text: &str) -> fmt::Result {
+        let end = text.find(|c| !is_in_word(c));
+        self.0.push_str(&text[..end.unwrap_or(text.len())]);
+        if end.is_some() { Err(fmt::Error) } else { Ok(()) }
+    }
 }
 
 /// Returns the names of an action's outer kind and of its nested kinds.
@@ -108,7 +128,7 @@ fn literal_length(text: &str, quote: char) -> usize {
     1
 }
 
-fn is_in_word(character: char) -> bool {
+pub(super) fn is_in_word(character: char) -> bool {
     character.is_alphanumeric() || character == '_'
 }
 

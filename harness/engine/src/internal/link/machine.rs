@@ -60,7 +60,8 @@ impl Link {
     pub fn run_on(&mut self, machine: Arc<dyn Machine>) {
         self.code.machine = Some(machine);
         self.options.tour_slack = TOUR_SLACK;
-        self.options.walk_steps.get_or_insert(WALK_STEPS);
+        let kinds_of_walk = if self.roles.generator.is_some() { 2 } else { 1 };
+        self.options.walk_steps.get_or_insert(kinds_of_walk * WALK_STEPS);
     }
 
     /// Returns whether the code's tasks run between the steps, unless an incarnation is hurried.
@@ -80,5 +81,5 @@ impl Link {
 }
 
 const TOUR_SLACK: usize = 12;
-/// Two walks, of 16 and 32 steps.
+/// Two walks of each kind, of 16 and 32 steps.
 const WALK_STEPS: u64 = 48;

@@ -1,10 +1,11 @@
 //! Repeats a saved failure.
 
 use super::divergence::{Divergence, FLAKY, KIND};
-use super::graph::Graph;
+use super::generator::{self, Origin, Wanted};
+use super::graph::{Graph, Growth};
 use super::machine;
 use super::plan::Plan;
-use super::record::{Manner, Record};
+use super::record::Record;
 use super::run::{Context, Mode};
 use super::shrink::run_at_each_pace;
 use super::transcript::{Rule, Transcript};
@@ -74,6 +75,10 @@ pub(super) fn replay(link: &Link, saved: &Saved, watch: &dyn Watch) -> Result<Re
     let (first, rest) = saved.steps.split_first().ok_or("it has no steps")?;
     let script: Option<Vec<_>> = rest.iter().map(|step| step.action.clone()).collect();
     let script = script.ok_or("one of its steps has no action")?;
+    let origins = generator::read_origins(saved.explanation.as_deref().unwrap_or_default(), script.len())?;
+    if !origins.is_empty() && link.roles.generator.is_none() {
+        return Ok(Replay::Stale("its actions are generated, but the driver has no `generate`".to_owned()));
+    }
 
     // With a single initial state, a pin survives a change of the model's variables.
     let graph = Graph::new(&link.model, &link.roles)?;
@@ -83,7 +88,7 @@ pub(super) fn replay(link: &Link, saved: &Saved, watch: &dyn Watch) -> Result<Re
     };
 
     let context = Context::new(link, graph, true);
-    let job = context.job(initial, Plan::Script(script.clone()), 0, Mode::Detailed);
+    let job = context.job(initial, Plan::of_script(&script, &origins), 0, Mode::Detailed);
     let mut farthest = Record::default();
     let was_flaky = saved.explanation.iter().flat_map(|text| text.lines()).any(|line| line.starts_with(FLAKY));
     let tries = if was_flaky || !link.roles.is_deterministic() { TRIES } else { 1 };
@@ -105,7 +110,10 @@ pub(super) fn replay(link: &Link, saved: &Saved, watch: &dyn Watch) -> Result<Re
     let done = farthest.requests.len();
     let mut disabled = None;
     if done < script.len() {
-        let reason = staleness(&context, saved, &script, &farthest, watch);
+        let reason = match origins.get(done) {
+            Some(origin) => staleness_of_generated(&context, saved, &script, origin, &farthest),
+            None => staleness(&context, saved, &script, &farthest, watch),
+        };
         if watch.interrupted() {
             return Ok(Replay::Interrupted);
         }
@@ -134,7 +142,7 @@ fn staleness(
     let reason = |index: usize, clause| format!("its step {}, {}, {clause}", index + 1, script[index]);
 
     // Many models list only the enabled actions, so other states must show whether an action still exists.
-    let mut graph = context.graph.starting_at(context.graph.states().to_vec());
+    let mut graph = context.graph.starting_at(context.graph.states().to_vec(), Growth::WHOLE);
     graph.explore(link.graph_limit(), link.max_memory(), watch);
     let actions: HashMap<_, _> = graph.action_ids().map(|id| (debug_line(graph.action(id)), id)).collect();
     if let Some(index) = (done..script.len()).find(|&index| !actions.contains_key(&script[index])) {
@@ -155,14 +163,33 @@ fn staleness(
     None
 }
 
+/// Like [`staleness`], for generated actions. The origin is that of the first step that the run has not taken.
+fn staleness_of_generated(
+    context: &Context,
+    saved: &Saved,
+    script: &[String],
+    origin: &Origin,
+    record: &Record,
+) -> Option<String> {
+    let Link { model, roles, .. } = &context.link;
+    let done = record.requests.len();
+    let reason = |clause| Some(format!("its step {}, {}, {clause}", done + 1, script[done]));
+
+    let state = record.state_after(model, context.graph.state(record.initial), done);
+    let Some(action) = generator::find(roles.generator.as_deref()?, &state, Wanted::Text(&script[done]), origin) else {
+        return reason("is no longer among the actions that the strategy generates there");
+    };
+    let was_forbidden = done + 1 == script.len() && saved.property == Rule::Refusal.name();
+    if was_forbidden || model.next_state(&state, action).is_some() {
+        return reason("can no longer be requested");
+    }
+    None
+}
+
 /// Returns whether a run ends within the boundary, in a state that does not enable an action.
 fn is_disabled_after(context: &Context, record: &Record, action: &AnyAction) -> bool {
     let model = &context.link.model;
-    let mut state = context.graph.state(record.initial).clone();
-    let moves: Vec<_> = record.moves_back_from(record.tip).collect();
-    for next in moves.into_iter().rev().filter(|next| !matches!(next.manner, Manner::Refused | Manner::Ignored)) {
-        state = model.next_state(&state, next.action.clone()).expect("a model is deterministic");
-    }
+    let state = record.state_after(model, context.graph.state(record.initial), record.requests.len());
     if !model.within_boundary(&state) {
         return false;
     }

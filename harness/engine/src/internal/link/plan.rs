@@ -1,6 +1,7 @@
 //! Chooses the requests of a run.
 
-use super::graph::{ActionId, Graph, StateId, Status};
+use super::generator::{self, Origin};
+use super::graph::{ActionId, Graph, StateId};
 use super::kinds::kind_name;
 use super::map::{Hop, Map};
 use fastrand::Rng;
@@ -26,9 +27,32 @@ pub(super) enum Plan {
     Explore { route: Vec<Hop>, map: Arc<Map>, length: usize },
     /// Requests random actions. With a map, it prefers untried ones.
     Walk { length: usize, map: Option<Arc<Map>> },
+    /// Requests generated actions.
+    Generate { length: usize },
+    /// Like `Script`, for generated actions.
+    Regenerate(Vec<(String, Origin)>),
 }
 
-/// The progress of a run in its plan.
+impl Plan {
+    /// Returns the plan for the texts of saved actions. Listed actions have no origins.
+    pub(super) fn of_script(texts: &[String], origins: &[Origin]) -> Self {
+        if origins.is_empty() {
+            return Self::Script(texts.to_vec());
+        }
+        Self::Regenerate(texts.iter().cloned().zip(origins.iter().cloned()).collect())
+    }
+
+    /// Returns whether the actions are generated. A run has either only those, or none.
+    pub(super) fn is_generated(&self) -> bool {
+        match self {
+            Self::Generate { .. } | Self::Regenerate(_) => true,
+            Self::Actions(actions) | Self::Similar(actions) => actions.first().and_then(generator::origin).is_some(),
+            Self::Path(_) | Self::Script(_) | Self::Explore { .. } | Self::Walk { .. } => false,
+        }
+    }
+}
+
+/// The progress of a run in a plan of listed actions.
 pub(super) struct Planner<'a> {
     plan: &'a Plan,
     rng: Rng,
@@ -104,9 +128,29 @@ impl<'a> Planner<'a> {
             Plan::Walk { length, .. } if step == *length || self.is_at_dead_end(graph, state) => return None,
             Plan::Walk { map: None, .. } => self.draw(graph, requests),
             Plan::Walk { map: Some(map), .. } => self.draw_untried(graph, map, key, requests),
+            Plan::Generate { .. } | Plan::Regenerate(_) => unreachable!("generated actions are not listed"),
         };
         self.history.push(requests[index]);
         Some(index as u32)
+    }
+
+    /// Takes the last request back, since it cannot be made, and removes it from `requests`.
+    ///
+    /// A walk keeps the kind that it has drawn if it can. So this also removes the other actions of that kind, and
+    /// returns them in a random order. [`Self::insert`] notes the one that is taken.
+    pub(super) fn retract(&mut self, graph: &Graph, requests: &mut Vec<ActionId>) -> Vec<ActionId> {
+        let refused = self.history.pop().expect("a request comes first");
+        requests.retain(|&request| request != refused);
+        if !matches!(self.plan, Plan::Walk { .. } | Plan::Similar(_)) {
+            return Vec::new();
+        }
+        let mut others: Vec<_> = requests.extract_if(.., |other| graph.kind(*other) == graph.kind(refused)).collect();
+        self.rng.shuffle(&mut others);
+        others
+    }
+
+    pub(super) fn insert(&mut self, request: ActionId) {
+        self.history.push(request);
     }
 
     fn imitate(&mut self, graph: &Graph, actions: &[AnyAction], requests: &[ActionId]) -> Option<usize> {
@@ -128,11 +172,7 @@ impl<'a> Planner<'a> {
 
     /// Returns whether a walk has spent some steps in a state that it cannot leave.
     fn is_at_dead_end(&mut self, graph: &Graph, state: StateId) -> bool {
-        let can_leave = graph
-            .edges_of(state)
-            .iter()
-            .any(|edge| edge.status == Status::Enabled && (edge.is_request || graph.usage(edge.action).is_internal));
-        self.idle = if can_leave { 0 } else { self.idle + 1 };
+        self.idle = if graph.may_leave(state) { 0 } else { self.idle + 1 };
         self.idle > MAX_IDLE_STEPS
     }
 
@@ -224,7 +264,7 @@ impl<'a> Planner<'a> {
 
 /// Compares actions. Those with a NaN are not equal to themselves, and are compared by their text.
 #[expect(clippy::eq_op, reason = "a NaN is not equal to itself")]
-fn is_same(one: &AnyAction, other: &AnyAction) -> bool {
+pub(super) fn is_same(one: &AnyAction, other: &AnyAction) -> bool {
     one == other || (other != other && debug_line(one) == debug_line(other))
 }
 
@@ -240,4 +280,4 @@ const REPEATED_STEPS: f32 = 0.9;
 const MAX_PERIOD: usize = 4;
 const MAX_IDLE_STEPS: usize = 4;
 /// Share of the steps of a similar run that draw their arguments again without need.
-const CHANGED_ARGUMENTS: f32 = 0.2;
+pub(super) const CHANGED_ARGUMENTS: f32 = 0.2;

@@ -1,7 +1,8 @@
 //! The record of a run. It has all that a report needs, so another thread can report a run that hangs.
 
 use super::graph::{EdgeId, StateId};
-use proofmark_check::AnyAction;
+use proofmark_check::{AnyAction, AnyModel, AnyState};
+use proofmark_vocabulary::Model;
 use serde::{Deserialize, Serialize};
 use std::time::Duration;
 
@@ -11,6 +12,8 @@ pub(super) struct Record {
     /// The initial state, in the shared graph.
     pub(super) initial: StateId,
     pub(super) pace: Pace,
+    /// Whether the actions are generated.
+    pub(super) is_generated: bool,
     /// The requested actions, including the current one.
     pub(super) requests: Vec<AnyAction>,
     /// The position before each request, and after the last one if that has passed.
@@ -47,7 +50,7 @@ pub(super) struct Visit {
     pub(super) state: StateId,
     /// Number of actions that can be requested here.
     pub(super) requests: u32,
-    /// The index of the request that came next.
+    /// The index of the request that came next; `None` also for a generated one.
     pub(super) chosen: Option<u32>,
 }
 
@@ -148,6 +151,16 @@ impl Record {
     pub(super) fn moves_back_from(&self, tip: Option<MoveId>) -> impl Iterator<Item = &Move> {
         let get = |id: Option<MoveId>| id.map(|id| &self.moves[id as usize]);
         std::iter::successors(get(tip), move |later| get(later.parent))
+    }
+
+    /// Returns the state of the simplest behaviour after this many requests.
+    pub(super) fn state_after(&self, model: &AnyModel, initial: &AnyState, requests: usize) -> AnyState {
+        let moves: Vec<_> = self.moves_back_from(self.tip).filter(|taken| taken.step <= requests).collect();
+        let mut state = initial.clone();
+        for next in moves.into_iter().rev().filter(|next| !matches!(next.manner, Manner::Refused | Manner::Ignored)) {
+            state = model.next_state(&state, next.action.clone()).expect("a model is deterministic");
+        }
+        state
     }
 
     /// Returns whether no further run should follow. After a doubt at the boundary, others may still show a fault.

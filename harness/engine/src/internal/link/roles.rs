@@ -1,5 +1,6 @@
 //! The user's statements about the actions of the model.
 
+use super::generator::Generator;
 use proofmark_check::{AnyAction, AnyState};
 use std::sync::Arc;
 
@@ -9,6 +10,7 @@ pub(crate) struct Roles {
     pub(crate) assigned: Vec<(Role, Predicate)>,
     pub(crate) choices: Vec<Choice>,
     pub(crate) forbidden: Vec<Listing>,
+    pub(super) generator: Option<Arc<dyn Generator>>,
 }
 
 pub(crate) type Predicate = Arc<dyn Fn(&AnyAction) -> bool + Send + Sync>;

@@ -1,23 +1,23 @@
 //! One run: creates the code, performs actions, compares, and drops the code.
 
 use super::candidates::{Candidates, Doubts};
+use super::chooser::Chooser;
 use super::code::Pending;
 use super::conditions::{Conditions, LONG_WAIT, SHORT_WAIT};
 use super::exact::ExactStates;
 use super::filter::{Filter, Findings};
-use super::graph::{ActionId, Graph, RunGraph, StateId};
+use super::graph::{ActionId, Graph, Growth, RunGraph, StateId};
 use super::inbox::{Inbox, Report};
 use super::journal::{Entry, FatalCall};
 use super::kinds::Kind;
 use super::machine::Stage;
 use super::moves::Moves;
-use super::plan::{Plan, Planner};
-use super::record::{Call, Cause, Fatal, Manner, Observation, Pace, Record, Visit};
+use super::plan::Plan;
+use super::record::{Call, Cause, Fatal, Manner, Observation, Pace, Record};
 use super::thread_tags::{self, Claim};
 use super::{Link, panics};
 use crate::internal::isolation::Journal;
 use fastrand::Rng;
-use proofmark_check::internal::debug_line;
 use proofmark_check::{AnyModel, AnyState};
 use proofmark_vocabulary::{Describe, Formula, StatePredicate};
 use std::any::Any;
@@ -32,8 +32,10 @@ use std::time::Duration;
 pub(super) struct Context {
     pub(super) link: Link,
     pub(super) graph: Graph,
-    /// The invariants that runs must check, since the model's own check has not reached every state.
     invariants: Vec<(&'static str, StatePredicate<AnyModel>)>,
+    /// Whether all runs must check those, since the model's own check has not reached every state. Generated actions
+    /// leave its states in any case.
+    checks_invariants: bool,
     conditions: Mutex<Conditions>,
     /// The call that has ended an earlier process. A run fails there without making it.
     pub(super) fatal_call: OnceLock<FatalCall>,
@@ -102,7 +104,7 @@ pub(super) struct Finished {
 impl Context {
     pub(super) fn new(link: &Link, graph: Graph, checks_invariants: bool) -> Arc<Self> {
         let mut invariants = Vec::new();
-        if checks_invariants {
+        if checks_invariants || link.roles.generator.is_some() {
             for claim in link.model.claims() {
                 let is_expected = link.config.expected_failures.iter().any(|name| name == claim.name);
                 if !is_expected && let Formula::Always(holds) = claim.formula {
@@ -113,13 +115,38 @@ impl Context {
 
         panics::install_hook();
         let conditions = Mutex::new(Conditions::new());
-        Arc::new(Self { link: link.clone(), graph, invariants, conditions, fatal_call: OnceLock::new() })
+        Arc::new(Self {
+            link: link.clone(),
+            graph,
+            invariants,
+            checks_invariants,
+            conditions,
+            fatal_call: OnceLock::new(),
+        })
     }
 
     /// Returns a run of the search. Half of the walks are hurried.
     pub(super) fn job(&self, initial: StateId, plan: Plan, seed: u64, mode: Mode) -> Job {
-        let is_hurried = self.link.code.can_hurry() && matches!(plan, Plan::Walk { .. }) && seed.is_multiple_of(2);
+        let is_walk = matches!(plan, Plan::Walk { .. } | Plan::Generate { .. });
+        let is_hurried = self.link.code.can_hurry() && is_walk && seed.is_multiple_of(2);
         Job { initial, plan, seed, mode, pace: if is_hurried { Pace::Hurried } else { Pace::Yielding } }
+    }
+
+    /// Returns whether walks compute only the listed actions that they request. A simulated machine has few and slow
+    /// steps, so it rather lets them prefer untried transitions.
+    pub(super) fn has_lazy_walks(&self) -> bool {
+        !self.graph.allows_tour() && self.link.code.machine.is_none()
+    }
+
+    /// Returns the graph for a run, and the ID of the initial state in that graph.
+    fn graph_for(&self, job: &Job) -> (RunGraph<'_>, StateId) {
+        let is_unbounded = job.plan.is_generated();
+        if self.graph.allows_tour() && !is_unbounded {
+            return (RunGraph::Shared(&self.graph), job.initial);
+        }
+        let is_lazy = is_unbounded || (self.has_lazy_walks() && !matches!(job.plan, Plan::Script(_)));
+        let initial = vec![self.graph.state(job.initial).clone()];
+        (RunGraph::Own(Box::new(self.graph.starting_at(initial, Growth { is_lazy, is_unbounded }))), 0)
     }
 
     pub(super) fn conditions(&self) -> MutexGuard<'_, Conditions> {
@@ -166,8 +193,9 @@ pub(super) fn run(
 
     let run_here = || {
         panics::record(&inbox, || {
-            *monitor.record() = Record { initial: job.initial, pace: job.pace, ..Record::default() };
-            let (graph, initial) = RunGraph::new(&context.graph, job.initial);
+            let is_generated = job.plan.is_generated();
+            *monitor.record() = Record { initial: job.initial, pace: job.pace, is_generated, ..Record::default() };
+            let (graph, initial) = context.graph_for(job);
             let mut run = Run::new(context, monitor, &inbox, graph, Candidates::new([initial]), job.mode, job.seed);
             if is_real {
                 run.watch_threads(job);
@@ -247,7 +275,7 @@ impl<'a> Run<'a> {
     fn watch_threads(&mut self, job: &Job) {
         let conditions = self.context.conditions();
         self.wait_for_threads = conditions.wait_for_threads;
-        if matches!(job.plan, Plan::Script(_)) {
+        if matches!(job.plan, Plan::Script(_) | Plan::Regenerate(_)) {
             // A saved failure may be that of a thread.
             self.wait_for_threads = SHORT_WAIT;
         } else if job.mode == Mode::Detailed && !self.wait_for_threads.is_zero() {
@@ -323,24 +351,23 @@ impl<'a> Run<'a> {
         job: &Job,
         is_cancelled: &dyn Fn() -> bool,
     ) -> Result<(), Cause> {
-        let mut planner = Planner::new(&job.plan, job.seed);
-        let mut requests = Vec::new();
+        let mut chooser = Chooser::new(&job.plan, job.seed);
+        let checks_invariants = self.context.checks_invariants || job.plan.is_generated();
         let initial = self.candidates.all[0].state;
         self.judge_panics()?;
         loop {
             self.agree(code).await?;
             self.has_left_initial |= self.candidates.all.iter().all(|candidate| candidate.state != initial);
-            self.check_invariants()?;
+            if checks_invariants {
+                self.check_invariants()?;
+            }
 
-            self.candidates.requests(&self.graph, &mut requests);
-            let key = self.candidates.key(&self.graph);
-            let state = self.candidates.all[0].state;
-            let chosen = if is_cancelled() { None } else { planner.next(&self.graph, key, state, &requests) };
-            self.monitor.record().visits.push(Visit { key, state, requests: requests.len() as u32, chosen });
+            let (visit, chosen) = chooser.next(&mut self.graph, &mut self.candidates, is_cancelled());
+            self.monitor.record().visits.push(visit);
 
-            let Some(index) = chosen else { return Ok(()) };
-            self.request(requests[index as usize])?;
-            self.perform(code, requests[index as usize]).await?;
+            let Some(request) = chosen else { return Ok(()) };
+            self.request(request)?;
+            self.perform(code, request).await?;
             self.has_left_initial |= self.candidates.all.iter().all(|candidate| candidate.before != initial);
         }
     }
@@ -516,7 +543,7 @@ impl<'a> Run<'a> {
 
         let Some(journal) = self.context.journal() else { return Ok(()) };
         if call == Call::Perform {
-            Entry::Request(debug_line(record.requests.last().expect("a request comes first"))).add_to(journal);
+            Entry::add_request(record.requests.last().expect("a request comes first"), journal);
         }
         Entry::Call(call).add_to(journal);
         match self.context.fatal_call.get() {
@@ -560,16 +587,18 @@ impl<'a> Run<'a> {
         for passed in record.moves_back_from(record.tip).filter(|taken| taken.step < record.visits.len()) {
             let Some(edge) = passed.edge.map(|id| &self.graph.edges[id as usize]) else { continue };
             Moves::count(&mut moves, &self.graph, &record, passed, edge);
-            if self.graph.is_transition(edge) {
+            if !record.is_generated && self.graph.is_transition(edge) {
                 taken.push(self.graph.edge_key(edge));
             }
         }
 
         let steps = record.requests.len() as u64;
         // The tour is not hurried, so it could not return to the positions of this run.
-        let is_off_tour = record.pace == Pace::Hurried && !self.graph.roles.is_deterministic();
+        let is_hurried = record.pace == Pace::Hurried && !self.graph.roles.is_deterministic();
+        let is_off_tour = is_hurried || record.is_generated;
         if record.cause.is_none() && self.mode != Mode::Detailed && self.context.link.code.machine.is_none() {
-            record = Record { initial: record.initial, pace: record.pace, visits: record.visits, ..Record::default() };
+            let Record { initial, pace, is_generated, visits, .. } = record;
+            record = Record { initial, pace, is_generated, visits, ..Record::default() };
         }
         let own_kinds = match self.graph {
             RunGraph::Shared(_) => None,

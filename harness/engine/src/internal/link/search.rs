@@ -57,7 +57,11 @@ pub(super) fn search(context: &Arc<Context>, watch: &dyn Watch) -> Outcome {
     }
 
     let is_complete = search.is_complete();
-    let mut coverage = search.tally.coverage(is_complete);
+    let has_only_generated = graph.edges.is_empty() && search.tally.generated > 0;
+    let mut coverage = search.tally.coverage(is_complete && !has_only_generated);
+    if has_only_generated {
+        coverage.transitions = None;
+    }
     let verdict = search.verdict(ended);
     let mut weaknesses = Vec::new();
     if matches!(verdict, Verdict::Conforms) {
@@ -78,7 +82,7 @@ pub(super) fn search(context: &Arc<Context>, watch: &dyn Watch) -> Outcome {
 
 /// Returns whether a failed run is the first to show that `==` omits a variable. It may then have got wrong states.
 fn reveals_omitted_variable(graph: &Graph, record: &Record) -> bool {
-    if !graph.allows_tour() || graph.omits_variables() {
+    if !graph.allows_tour() || graph.omits_variables() || record.is_generated {
         return false;
     }
     let mut edges: Vec<_> = record.moves.iter().filter_map(|candidate| candidate.edge).collect();
@@ -112,6 +116,13 @@ struct Search<'a> {
     undecided: Option<Record>,
 }
 
+/// The source of a walk's actions.
+#[derive(Clone, Copy)]
+enum Walk {
+    Listed,
+    Generated,
+}
+
 /// A reason why the search ends early.
 enum Stop {
     Failed(Box<Record>),
@@ -141,7 +152,7 @@ impl Search<'_> {
         let requests = graph.edges.iter().filter(|edge| edge.is_request).count() as u64;
         let tour_budget = self.options.sample.map_or(u64::MAX, |steps| steps / 2);
         let has_tour = graph.allows_tour() && requests <= tour_budget;
-        self.learns = !(has_tour && graph.roles.is_deterministic());
+        self.learns = !(self.context.has_lazy_walks() || has_tour && graph.roles.is_deterministic());
 
         // This also tests the initial states that have no action.
         if has_tour {
@@ -153,11 +164,12 @@ impl Search<'_> {
             (true, true) => self.adaptive_tour(tour_budget)?,
         };
 
-        if self.tour_cut.is_none() && self.tally.steps == 0 {
+        let kinds_of_walk = self.kinds_of_walk().len() as u64;
+        if kinds_of_walk == 0 {
             return Ok(());
         }
 
-        let usual_steps = self.tally.steps.clamp(MIN_WALK_STEPS, MAX_WALK_STEPS);
+        let usual_steps = kinds_of_walk * self.tally.steps.clamp(MIN_WALK_STEPS, MAX_WALK_STEPS);
         let rest_of_sample = self.options.sample.map(|steps| steps.saturating_sub(self.tally.steps));
         self.walk(rest_of_sample.or(self.options.walk_steps).unwrap_or(usual_steps), Mode::Search)?;
         self.try_decoys()?;
@@ -277,9 +289,22 @@ impl Search<'_> {
         Ok(None)
     }
 
-    /// Takes random walks with this many steps in all.
+    /// Returns the kinds of walk that can take a step.
+    fn kinds_of_walk(&self) -> Vec<Walk> {
+        let mut kinds = Vec::new();
+        if self.tour_cut.is_some() || self.tally.steps > self.tally.generated {
+            kinds.push(Walk::Listed);
+        }
+        if self.context.link.roles.generator.is_some() {
+            kinds.push(Walk::Generated);
+        }
+        kinds
+    }
+
+    /// Takes random walks with this many steps in all. The kinds of walk take turns.
     fn walk(&mut self, steps: u64, mode: Mode) -> Result<(), Stop> {
-        let prefers_untried = self.tour_cut.is_some();
+        let kinds = self.kinds_of_walk();
+        let prefers_untried = self.tour_cut.is_some() && !self.context.has_lazy_walks();
         let round_size = if prefers_untried { LEARNING_ROUND } else { MAX_ROUND };
         let end = self.tally.steps.saturating_add(steps);
         self.planned_steps = end;
@@ -291,11 +316,16 @@ impl Search<'_> {
             let mut plans = Vec::new();
             while unplanned > 0 && (plans.len() as u64) < round_size {
                 // Walks of twice the length are half as frequent, so each length gets the same share of the steps.
-                self.walks += 1;
-                let length = (MIN_WALK << self.walks.trailing_zeros().min(MAX_DOUBLINGS)).min(unplanned);
-                unplanned -= length;
+                let turn = self.walks / kinds.len() as u64 + 1;
+                let length = (MIN_WALK << turn.trailing_zeros().min(MAX_DOUBLINGS)).min(unplanned) as usize;
                 let map = if prefers_untried { Some(Arc::clone(&self.map)) } else { None };
-                plans.push((self.rng.u32(..self.context.graph.initial), Plan::Walk { length: length as usize, map }));
+                let plan = match kinds[self.walks as usize % kinds.len()] {
+                    Walk::Listed => Plan::Walk { length, map },
+                    Walk::Generated => Plan::Generate { length },
+                };
+                self.walks += 1;
+                unplanned -= length as u64;
+                plans.push((self.rng.u32(..self.context.graph.initial), plan));
             }
 
             let runs = plans.len();

@@ -3,9 +3,10 @@
 use super::conditions::SHORT_WAIT;
 use super::divergence::{Divergence, FLAKY};
 use super::experiments::scheduling;
+use super::generator::{self, Shrinking};
 use super::graph::StateId;
 use super::inbox::IN_THREAD;
-use super::plan::Plan;
+use super::plan::{Plan, is_same};
 use super::record::{Cause, Pace, Record};
 use super::run::{Context, Job, Mode};
 use super::starts::Starts;
@@ -195,15 +196,62 @@ impl Shrinker<'_> {
             });
             self.delete_loops();
             self.delete_pairs();
-            if self.len() == before && !self.delete_and_vary() {
+            let is_simpler = self.simplify_arguments();
+            if self.len() == before && !is_simpler && !self.delete_and_vary() {
                 return;
             }
         }
     }
 
+    /// Tries the earlier initial states of a run with generated actions, and simplifies each action as its strategy
+    /// does. Returns whether anything has changed.
+    fn simplify_arguments(&mut self) -> bool {
+        if !self.best.is_generated {
+            return false;
+        }
+        let before = self.best.requests.clone();
+        let is_earlier = (0..self.best.initial).take(MAX_INITIAL_STATES).any(|initial| self.attempt(initial, &before));
+
+        let mut index = 0;
+        while index < self.len() && !self.is_exhausted() {
+            self.simplify_action(index);
+            index += 1;
+        }
+        let is_unchanged = self.len() == before.len()
+            && self.best.requests.iter().zip(&before).all(|(one, other)| is_same(one, other));
+        !self.is_exhausted() && (is_earlier || !is_unchanged)
+    }
+
+    fn simplify_action(&mut self, index: usize) -> Option<()> {
+        let Context { link, graph, .. } = &**self.context;
+        let state = self.best.state_after(&link.model, graph.state(self.best.initial), index);
+        let origin = generator::origin(&self.best.requests[index])?;
+        let mut shrinking = Shrinking::resume(link.roles.generator.as_deref()?, &state, origin)?;
+        // If several states explain the run, the action may come from another one.
+        if !is_same(&shrinking.current(), &self.best.requests[index]) {
+            return None;
+        }
+
+        let length = self.len();
+        let mut fails = true;
+        while self.len() == length && !self.is_exhausted() && shrinking.advance(fails) {
+            let action = shrinking.current();
+            if is_same(&action, &self.best.requests[index]) {
+                // A strategy may need many moves that change nothing.
+                self.steps += 1;
+                fails = true;
+                continue;
+            }
+            let mut actions = self.best.requests.clone();
+            actions[index] = action;
+            fails = self.attempt(self.best.initial, &actions);
+        }
+        Some(())
+    }
+
     /// Replaces the start of the run by the model's shortest path to the same state, which deleting steps may not find.
     fn take_shortcut(&mut self) {
-        if !self.context.graph.allows_tour() {
+        if !self.context.graph.allows_tour() || self.best.is_generated {
             return;
         }
         let mut kept = 1;
@@ -283,11 +331,11 @@ impl Shrinker<'_> {
 
     fn keep_if_failing(&mut self, initial: StateId, plan: Plan, mode: Mode) -> bool {
         let Some(record) = self.run(initial, plan, mode) else { return false };
-        let is_same = record.cause.as_ref().map(discriminant) == self.best.cause.as_ref().map(discriminant);
-        if is_same {
+        let has_same_cause = record.cause.as_ref().map(discriminant) == self.best.cause.as_ref().map(discriminant);
+        if has_same_cause {
             self.best = record;
         }
-        is_same
+        has_same_cause
     }
 
     fn run(&mut self, initial: StateId, plan: Plan, mode: Mode) -> Option<Record> {
@@ -315,6 +363,7 @@ pub(super) const REPETITIONS: usize = 10;
 const MAX_PAIR_DISTANCE: usize = 12;
 const VARIATIONS_FOR_STEP: usize = 30;
 const MAX_VARIATIONS: usize = 500;
+const MAX_INITIAL_STATES: usize = 64;
 
 /// Limits on shrinking.
 const MAX_STEPS: usize = 200_000;

@@ -15,6 +15,10 @@ pub(super) struct Starts(HashSet<u64, FixedState>);
 
 impl Starts {
     pub(super) fn add(&mut self, run: &Record) {
+        // The visits do not identify generated actions.
+        if run.is_generated {
+            return;
+        }
         // A step has passed if a visit follows it.
         self.0.extend(fingerprints(run).take(run.visits.len().min(MAX_STEPS + 1)));
     }
@@ -29,6 +33,7 @@ impl Starts {
         };
         // A failure in the drop has a visit after its last step.
         is_in_step
+            && !failed.is_generated
             && failed.visits.len() == failed.requests.len()
             && fingerprints(failed).last().is_some_and(|fingerprint| self.0.contains(&fingerprint))
     }

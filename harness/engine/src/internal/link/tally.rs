@@ -19,6 +19,9 @@ pub(super) struct Tally<'a> {
     graph: &'a Graph,
     pub(super) runs: u64,
     pub(super) steps: u64,
+    /// Number of runs with generated actions, and of their steps.
+    generated_runs: u64,
+    pub(super) generated: u64,
     /// Whether a result was checked or a state rejected.
     pub(super) is_selective: bool,
     /// Whether a run has let the background tasks fall behind.
@@ -55,6 +58,8 @@ impl<'a> Tally<'a> {
             graph,
             runs: 0,
             steps: 0,
+            generated_runs: 0,
+            generated: 0,
             is_selective: false,
             has_hurried: false,
             has_left_initial: false,
@@ -67,6 +72,10 @@ impl<'a> Tally<'a> {
     pub(super) fn add(&mut self, run: &Finished) {
         self.runs += 1;
         self.steps += run.steps;
+        if run.record.is_generated {
+            self.generated_runs += 1;
+            self.generated += run.steps;
+        }
         self.is_selective |= run.is_selective;
         self.has_hurried |= run.record.pace == Pace::Hurried;
         self.has_left_initial |= run.has_left_initial;
@@ -129,6 +138,7 @@ impl<'a> Tally<'a> {
     pub(super) fn coverage(&self, is_complete: bool) -> Coverage {
         let graph = self.graph;
         let mut coverage = Coverage { is_complete, steps: self.steps, runs: self.runs, ..Coverage::default() };
+        coverage.generated = self.generated;
         coverage.taken = self.taken_keys.len() as u64;
         let mut known = 0;
         for edge in graph.edges.iter().filter(|edge| graph.is_transition(edge)) {
@@ -161,6 +171,9 @@ impl<'a> Tally<'a> {
 
         if !graph.is_whole() {
             lines.push(format!("the model has {}", transitions(known.max(coverage.taken))));
+        }
+        if graph.roles.generator.is_some() && self.generated_runs == 0 {
+            lines.push("not used: `generate`, since no walk has had its turn".to_owned());
         }
         if self.taken_keys.len() >= MAX_KEYS {
             lines.push("the code took more transitions than were counted".to_owned());

@@ -64,7 +64,7 @@ fn small_share(tally: &Tally<'_>, coverage: &Coverage) -> Option<String> {
     let all = match coverage.transitions {
         Some(all) if is_small_share_of(all) => count(all),
         // Any sample of an endless model is a small share, so it is weak only if its steps mostly repeat each other.
-        None if is_small_share_of(coverage.steps) => {
+        None if is_small_share_of(coverage.steps - coverage.generated) => {
             let known = tally.graph.edges.iter().filter(|edge| tally.graph.is_transition(edge)).count() as u64;
             if !is_small_share_of(known) {
                 return None;
@@ -117,6 +117,11 @@ fn untested_actions(tally: &Tally<'_>) -> Option<String> {
         return Some(format!(
             "the code never took {names}\nIf it cannot, or only after excluded actions, `exclude` such actions."
         ));
+    }
+    if tally.generated_runs > 0 && tally.generated == 0 {
+        return Some(
+            "no generated action was requested\nCheck the strategy, the guards and the exclusions.".to_owned(),
+        );
     }
     if tally.steps == 0 {
         return Some("no action was requested\nCheck the initial states, the boundary and the exclusions.".to_owned());

@@ -1,0 +1,189 @@
+//! Generated actions, and how to get one again.
+//!
+//! Actions cannot be read from a file, since they have only a `Debug` text. So each generated action carries its
+//! [`Origin`], which repeats it as long as the state and the strategy stay the same. If they do not, a search steers the
+//! strategy to the same text. Either way, a run requests only what the strategy can generate in the current state.
+
+mod text;
+
+use fastrand::Rng;
+use proofmark_check::internal::{annotate, annotation, debug_line};
+use proofmark_check::{AnyAction, AnyState};
+use serde::{Deserialize, Serialize};
+use std::fmt::Write as _;
+
+/// A source of actions, such as a strategy of proptest.
+pub trait Generator: Send + Sync {
+    /// Draws an action for a state, or gives up. The same arguments give the same tree.
+    fn draw(&self, state: &AnyState, seed: u64) -> Option<Box<dyn Tree>>;
+}
+
+/// An action and its simpler forms, like a `ValueTree` of proptest.
+pub trait Tree {
+    /// Returns the current action.
+    fn current(&self) -> AnyAction;
+
+    /// Moves to a simpler action, and returns false if there is none.
+    fn simplify(&mut self) -> bool;
+
+    /// Takes a part of the last simplification back, and returns false if that is not possible.
+    fn complicate(&mut self) -> bool;
+}
+
+/// The way in which a generator has arrived at an action.
+#[derive(Clone, Debug, Default, Serialize, Deserialize)]
+pub(super) struct Origin {
+    seed: u64,
+    /// For each move in the tree, whether it has simplified the action.
+    moves: Vec<bool>,
+}
+
+/// A tree with the origin of its current action.
+pub(super) struct Shrinking {
+    tree: Box<dyn Tree>,
+    origin: Origin,
+}
+
+/// An action that is to be generated again.
+#[derive(Clone, Copy)]
+pub(super) enum Wanted<'a> {
+    /// One of an earlier run. It can be done without, so the search is short.
+    Action(&'a AnyAction),
+    /// The text of a saved one.
+    Text(&'a str),
+}
+
+impl Origin {
+    pub(super) fn of_seed(seed: u64) -> Self {
+        Self { seed, moves: Vec::new() }
+    }
+}
+
+impl Shrinking {
+    /// Returns the tree at an origin.
+    pub(super) fn resume(generator: &dyn Generator, state: &AnyState, origin: &Origin) -> Option<Self> {
+        let mut shrinking = Self { tree: generator.draw(state, origin.seed)?, origin: Origin::of_seed(origin.seed) };
+        for &simplifies in &origin.moves {
+            if !shrinking.advance(simplifies) {
+                return None;
+            }
+        }
+        Some(shrinking)
+    }
+
+    /// Simplifies or complicates the action, and returns false if that is not possible.
+    pub(super) fn advance(&mut self, simplifies: bool) -> bool {
+        self.origin.moves.push(simplifies);
+        if simplifies { self.tree.simplify() } else { self.tree.complicate() }
+    }
+
+    pub(super) fn current(&self) -> AnyAction {
+        with_origin(self.tree.current(), self.origin.clone())
+    }
+}
+
+pub(super) fn draw(generator: &dyn Generator, state: &AnyState, seed: u64) -> Option<AnyAction> {
+    Some(with_origin(generator.draw(state, seed)?.current(), Origin::of_seed(seed)))
+}
+
+pub(super) fn with_origin(action: AnyAction, origin: Origin) -> AnyAction {
+    annotate(action, Box::new(origin))
+}
+
+/// Returns the origin of an action, unless it is listed.
+pub(super) fn origin(action: &AnyAction) -> Option<&Origin> {
+    annotation(action)?.downcast_ref()
+}
+
+/// Returns the origin of each request of a run, or nothing if they are listed.
+pub(super) fn origins(requests: &[AnyAction]) -> Vec<Origin> {
+    if requests.first().and_then(origin).is_none() {
+        return Vec::new();
+    }
+    requests.iter().map(|request| origin(request).cloned().unwrap_or_default()).collect()
+}
+
+/// Generates an action in a state: from its origin, or else by a search.
+///
+/// The search draws until an action *covers* the wanted one, and then shrinks it as if only such actions failed a test.
+pub(super) fn find(
+    generator: &dyn Generator,
+    state: &AnyState,
+    wanted: Wanted<'_>,
+    origin: &Origin,
+) -> Option<AnyAction> {
+    let is_wanted = |action: &AnyAction| match wanted {
+        Wanted::Action(wanted) => action == wanted || debug_line(action) == debug_line(wanted),
+        Wanted::Text(text) => debug_line(action) == text,
+    };
+    if let Some(action) = Shrinking::resume(generator, state, origin).map(|at_origin| at_origin.current())
+        && is_wanted(&action)
+    {
+        return Some(action);
+    }
+
+    let (wanted_text, mut budget) = match wanted {
+        Wanted::Action(action) => (format!("{action:?}"), SHORT_SEARCH),
+        Wanted::Text(text) => (text.to_owned(), LONG_SEARCH),
+    };
+    let wanted_tokens = text::tokens(&wanted_text);
+    let mut rng = Rng::with_seed(origin.seed);
+    let mut seed = origin.seed;
+    while budget > 0 {
+        let mut shrinking = Shrinking::resume(generator, state, &Origin::of_seed(seed))?;
+        while budget > 0 {
+            budget -= 1;
+            let action = shrinking.tree.current();
+            let text = format!("{action:?}");
+            let tokens = text::tokens(&text);
+            if tokens == wanted_tokens && is_wanted(&action) {
+                return Some(shrinking.current());
+            }
+            let covers = text::covers(&tokens, &wanted_tokens);
+            if (!covers && shrinking.origin.moves.is_empty()) || !shrinking.advance(covers) {
+                break;
+            }
+        }
+        seed = rng.u64(..);
+    }
+    None
+}
+
+/// Returns the line of a saved failure that has the origins of its steps.
+///
+/// Each origin is a seed in hexadecimal, followed by `-` for each simplification and `+` for each complication.
+pub(super) fn write_origins(origins: &[Origin]) -> String {
+    let mut line = format!("{HEADER}{VERSION}:");
+    for Origin { seed, moves } in origins {
+        let _ = write!(line, " {seed:x}");
+        line.extend(moves.iter().map(|&simplifies| if simplifies { '-' } else { '+' }));
+    }
+    line
+}
+
+/// Reads the origins in the explanation of a saved failure with this many steps. It has none for listed actions.
+pub(super) fn read_origins(explanation: &str, steps: usize) -> Result<Vec<Origin>, String> {
+    let Some(line) = explanation.lines().find_map(|line| line.strip_prefix(HEADER)) else { return Ok(Vec::new()) };
+    let (version, words) = line.split_once(':').ok_or(DAMAGED)?;
+    if version != VERSION {
+        return Err(format!("its generated actions have version {version}, but this program reads version {VERSION}"));
+    }
+
+    let read = |word: &str| {
+        let seed = word.trim_end_matches(['-', '+']);
+        let moves = word[seed.len()..].chars().map(|sign| sign == '-').collect();
+        Some(Origin { seed: u64::from_str_radix(seed, 16).ok()?, moves })
+    };
+    let mut origins: Vec<_> = words.split_whitespace().map(read).collect::<Option<_>>().ok_or(DAMAGED)?;
+    // The texts decide, so a user may add or remove steps.
+    origins.resize(steps, Origin::default());
+    Ok(origins)
+}
+
+const HEADER: &str = "Origins of the generated actions, version ";
+const VERSION: &str = "1";
+const DAMAGED: &str = "the origins of its generated actions are damaged";
+
+/// Numbers of actions that a search looks at.
+const SHORT_SEARCH: usize = 128;
+const LONG_SEARCH: usize = 20_000;

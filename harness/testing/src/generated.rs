@@ -1,0 +1,114 @@
+//! Draws the actions of a driver from strategies of proptest. The guide is `docs/how-to/generate.md`.
+//!
+//! [`Generate`] adds walks beyond a model's bounds to [`drive!`](crate::drive).
+//! [`drive_state_machine!`](crate::drive_state_machine) takes a model of proptest-state-machine instead.
+
+mod state_machine;
+
+pub use state_machine::{State, StateMachine};
+
+use crate::driver::Driver;
+use proofmark_check::internal::{erase_action, state_of};
+use proofmark_check::{AnyAction, AnyState};
+use proofmark_engine::internal::link::{Generator, Link, Tree};
+use proofmark_vocabulary::Checkable;
+use proptest::strategy::{Strategy, ValueTree};
+use proptest::test_runner::{Config, RngAlgorithm, TestRng, TestRunner};
+use std::marker::PhantomData;
+use std::sync::Arc;
+
+/// Parts for the macros. They are not public API.
+#[doc(hidden)]
+pub mod internal {
+    pub use super::state_machine::{Functions, drive};
+    pub use proofmark_engine::internal::{is_optimised, with_build, with_panic_strategy};
+}
+
+/// Adds the method [`generate`](Self::generate) to a [`Driver`].
+pub trait Generate<M: Checkable>: sealed::Sealed {
+    /// Adds walks whose actions come from a strategy, which the closure returns for the current state.
+    ///
+    /// These walks ignore the model's `within_boundary`, and an action need not be among its `actions`. It is requested
+    /// unless `next_state` returns `None`. A failure is shrunk to fewer steps and to simpler arguments.
+    ///
+    /// A later call replaces the earlier one, and the result says so.
+    #[must_use = "call `run`"]
+    fn generate<S>(self, strategy: impl Fn(&M::State) -> S + Send + Sync + 'static) -> Self
+    where
+        S: Strategy<Value = M::Action, Tree: 'static>;
+}
+
+impl<M: Checkable, C> Generate<M> for Driver<M, C> {
+    fn generate<S>(self, strategy: impl Fn(&M::State) -> S + Send + Sync + 'static) -> Self
+    where
+        S: Strategy<Value = M::Action, Tree: 'static>,
+    {
+        let draw = move |state: &AnyState, runner: &mut TestRunner| {
+            let tree = strategy(state_of::<M>(state)).new_tree(runner).ok()?;
+            Some(Box::new(Erased::<M, _> { tree, model: PhantomData }) as Box<dyn Tree>)
+        };
+        Link::generate(self, Arc::new(Strategies { draw: Box::new(draw), config: config() }))
+    }
+}
+
+mod sealed {
+    pub trait Sealed {}
+
+    impl<M, C> Sealed for crate::driver::Driver<M, C> {}
+}
+
+/// The strategies of a driver, without their types.
+struct Strategies {
+    draw: Box<Draw>,
+    config: Config,
+}
+
+type Draw = dyn Fn(&AnyState, &mut TestRunner) -> Option<Box<dyn Tree>> + Send + Sync;
+
+impl Generator for Strategies {
+    fn draw(&self, state: &AnyState, seed: u64) -> Option<Box<dyn Tree>> {
+        (self.draw)(state, &mut runner(&self.config, seed))
+    }
+}
+
+/// A tree of the actions of `M`.
+struct Erased<M, T> {
+    tree: T,
+    model: PhantomData<fn(M)>,
+}
+
+impl<M: Checkable, T: ValueTree<Value = M::Action>> Tree for Erased<M, T> {
+    fn current(&self) -> AnyAction {
+        erase_action::<M>(self.tree.current())
+    }
+
+    fn simplify(&mut self) -> bool {
+        self.tree.simplify()
+    }
+
+    fn complicate(&mut self) -> bool {
+        self.tree.complicate()
+    }
+}
+
+/// Returns the options of strategies. It states those that they read, since the defaults depend on the environment.
+fn config() -> Config {
+    Config {
+        cases: FLAT_MAP_DRAWS,
+        max_flat_map_regens: u32::MAX,
+        max_local_rejects: MAX_FILTERED,
+        failure_persistence: None,
+        ..Config::default()
+    }
+}
+
+fn runner(config: &Config, seed: u64) -> TestRunner {
+    // Saved failures have these seeds, so the expansion must not change.
+    let bytes = (u128::from(seed) + 1).wrapping_mul(0x2360_ed05_1fc6_5da4_4385_df64_9fcc_f645).to_le_bytes();
+    TestRunner::new_with_rng(config.clone(), TestRng::from_seed(RngAlgorithm::XorShift, &bytes))
+}
+
+/// Number of inner values that `prop_flat_map` tries for a simpler outer one.
+const FLAT_MAP_DRAWS: u32 = 8;
+/// Number of values that the filters of one draw may reject.
+const MAX_FILTERED: u32 = 1_024;

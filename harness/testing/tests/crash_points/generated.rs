@@ -1,0 +1,68 @@
+//! Crash points with generated actions.
+
+use super::log::{Action, Bug, Log, Register};
+use super::report::fails;
+use proofmark_testing::crash_points::Reopen;
+use proofmark_testing::generated::Generate;
+use proofmark_testing::{drive, drive_state_machine};
+use proptest::prelude::*;
+use std::sync::Arc;
+use std::sync::atomic::{AtomicBool, Ordering::Relaxed};
+
+/// The register, with the functions of a `ReferenceStateMachine`.
+struct Reference;
+
+#[expect(clippy::trivially_copy_pass_by_ref, reason = "the trait has these signatures")]
+impl Reference {
+    fn init_state() -> BoxedStrategy<u8> {
+        Just(0).boxed()
+    }
+
+    fn transitions(_: &u8) -> BoxedStrategy<Action> {
+        (100..=u8::MAX).prop_map(Action::Set).boxed()
+    }
+
+    fn preconditions(value: &u8, action: &Action) -> bool {
+        *action != Action::Set(*value)
+    }
+
+    fn apply(value: u8, action: &Action) -> u8 {
+        if let Action::Set(next) = action { *next } else { value }
+    }
+}
+
+#[test]
+fn a_state_machine_gets_crash_points_and_pins() {
+    let test = |bug, pin: Option<&str>| {
+        let driver = drive_state_machine!(Reference)
+            .create(move |_| Ok(Log::open(bug)?))
+            .perform(|log, action, _| Ok(log.perform(action)?))
+            .agree(|log, model| model.equals("value", log.value, |value| **value));
+        let driver = if let Some(file) = pin { driver.pin(file) } else { driver };
+        driver.walk_steps(3).reopen(move || Ok(Log::open(bug)?))
+    };
+    let report = fails(test(Some(Bug::NoSync), None), &["Reference diverges", "Set("]);
+    let pin = report.lines().find_map(|line| line.strip_prefix("saved as: "));
+    assert!(std::fs::read_to_string(pin.unwrap()).unwrap().contains("Origins of the generated actions"));
+
+    let coverage = test(None, pin).run();
+    assert!(coverage.tour.generated >= 3 && coverage.states > 3, "{coverage}");
+}
+
+#[test]
+fn recovered_code_gets_generated_actions_too() {
+    let has_happened = Arc::new(AtomicBool::new(false));
+    let flag = Arc::clone(&has_happened);
+    drive!(Register)
+        .generate(|_| Just(Action::Set(200)))
+        .create(|_| Ok((Log::open(None)?, false)))
+        .perform(move |(log, is_recovered), action, _| {
+            flag.fetch_or(*is_recovered && *action == Action::Set(200), Relaxed);
+            Ok(log.perform(action)?)
+        })
+        .agree(|(log, _), model| model.equals("value", log.value, |value| *value))
+        .walk_steps(0)
+        .reopen(|| Ok((Log::open(None)?, true)))
+        .run();
+    assert!(has_happened.load(Relaxed));
+}
