@@ -230,7 +230,10 @@ impl<M, C> Driver<M, C> {
     }
 
     /// Sets the number of steps of all random walks. By default they take as many as the tour, but at least 20,000 and
-    /// at most a million. Walks with generated actions take half of the steps, and double that default. A [`sample`](Self::sample) overrides this.
+    /// at most a million. A [`sample`](Self::sample) overrides this.
+    ///
+    /// Walks with generated actions take three quarters of the steps. The default is then four times as high, up to the
+    /// same maximum.
     pub fn walk_steps(mut self, steps: u64) -> Self {
         self.link.options.walk_steps = Some(steps);
         self

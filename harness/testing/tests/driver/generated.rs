@@ -208,7 +208,7 @@ fn invariants_hold_beyond_the_boundary_too() {
 #[test]
 fn code_that_aborts_is_shrunk_in_a_child() {
     let aborts = |_: &[u64], action: &Action| matches!(action, Action::Push(2..)) && std::process::exit(3);
-    let driver = listed(model(), aborts).generate(|_| (0..4_u64).prop_map(Action::Push)).child_process();
+    let driver = listed(model(), aborts).generate(|_| (0..16_u64).prop_map(Action::Push)).child_process();
     assert_eq!(steps(&fails_with(driver, "Machine diverges: the code exits")), ["Push(2)"]);
 }
 
@@ -220,6 +220,7 @@ struct Cache {
     entries: HashMap<u8, u8>,
 }
 
+#[expect(clippy::trivially_copy_pass_by_ref, reason = "the trait has these signatures")]
 impl Cache {
     fn init_state() -> BoxedStrategy<Self> {
         (1..8_usize).prop_map(|capacity| Self { capacity, entries: HashMap::new() }).boxed()

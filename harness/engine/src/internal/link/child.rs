@@ -79,7 +79,7 @@ fn next_task(previous: Option<Task>, death: &Death, is_late: bool) -> Result<Tas
     match (previous.phase, found) {
         (Phase::Describe, _) => Err(without_model(&previous.shortest)),
         (Phase::Repeat, Some(shortest)) => Ok(Task { phase, shortest, ..previous }),
-        (Phase::Shrink, Some(shortest)) if shortest.script.len() < previous.shortest.script.len() => {
+        (Phase::Shrink, Some(shortest)) if is_simpler(&shortest, &previous.shortest) => {
             Ok(Task { phase, shortest, ..previous })
         }
         // A run that avoided the fatal call may die in its drop instead. Shrinking is repeated once without that drop.
@@ -88,6 +88,14 @@ fn next_task(previous: Option<Task>, death: &Death, is_late: bool) -> Result<Tas
         }
         _ => Ok(Task { phase: Phase::Describe, ..previous }),
     }
+}
+
+/// Returns whether shrinking has made progress. It also simplifies generated actions, which keeps their number.
+fn is_simpler(found: &FatalCall, previous: &FatalCall) -> bool {
+    if found.origins.is_empty() || found.script.len() != previous.script.len() {
+        return found.script.len() < previous.script.len();
+    }
+    found.script != previous.script || found.initial != previous.initial
 }
 
 /// Does a task, and returns the verdict if the process survives.

@@ -112,8 +112,8 @@ impl<'a> Chooser<'a> {
         *used += 1;
         match plan {
             Plan::Generate { length } if step == *length => None,
-            Plan::Generate { length } => {
-                swarm.begin_step(step, *length);
+            Plan::Generate { .. } => {
+                swarm.begin_step();
                 (0..MAX_DRAWS).find_map(|_| {
                     let (action, kind) = swarm.draw(generator, model, state)?;
                     request(action, &kind)

@@ -57,12 +57,17 @@ impl Origin {
     pub(super) fn of_seed(seed: u64) -> Self {
         Self { seed, moves: Vec::new() }
     }
+
+    /// Returns the origin before any shrinking.
+    pub(super) fn start(&self) -> Self {
+        Self::of_seed(self.seed)
+    }
 }
 
 impl Shrinking {
     /// Returns the tree at an origin.
     pub(super) fn resume(generator: &dyn Generator, state: &AnyState, origin: &Origin) -> Option<Self> {
-        let mut shrinking = Self { tree: generator.draw(state, origin.seed)?, origin: Origin::of_seed(origin.seed) };
+        let mut shrinking = Self { tree: generator.draw(state, origin.seed)?, origin: origin.start() };
         for &simplifies in &origin.moves {
             if !shrinking.advance(simplifies) {
                 return None;
@@ -101,6 +106,11 @@ pub(super) fn origins(requests: &[AnyAction]) -> Vec<Origin> {
         return Vec::new();
     }
     requests.iter().map(|request| origin(request).cloned().unwrap_or_default()).collect()
+}
+
+/// Guesses whether shrinking may turn one action into the other. Each action covers itself.
+pub(super) fn covers(large: &AnyAction, small: &AnyAction) -> bool {
+    large == small || text::covers(&text::tokens(&format!("{large:?}")), &text::tokens(&format!("{small:?}")))
 }
 
 /// Generates an action in a state: from its origin, or else by a search.

@@ -164,12 +164,12 @@ impl Search<'_> {
             (true, true) => self.adaptive_tour(tour_budget)?,
         };
 
-        let kinds_of_walk = self.kinds_of_walk().len() as u64;
-        if kinds_of_walk == 0 {
+        let walks_of_turn = self.walks_of_turn().len() as u64;
+        if walks_of_turn == 0 {
             return Ok(());
         }
 
-        let usual_steps = kinds_of_walk * self.tally.steps.clamp(MIN_WALK_STEPS, MAX_WALK_STEPS);
+        let usual_steps = (walks_of_turn * self.tally.steps.max(MIN_WALK_STEPS)).min(MAX_WALK_STEPS);
         let rest_of_sample = self.options.sample.map(|steps| steps.saturating_sub(self.tally.steps));
         self.walk(rest_of_sample.or(self.options.walk_steps).unwrap_or(usual_steps), Mode::Search)?;
         self.try_decoys()?;
@@ -289,21 +289,23 @@ impl Search<'_> {
         Ok(None)
     }
 
-    /// Returns the kinds of walk that can take a step.
-    fn kinds_of_walk(&self) -> Vec<Walk> {
-        let mut kinds = Vec::new();
+    /// Returns the walks of one turn, which all have the same length. It omits those that cannot take a step.
+    fn walks_of_turn(&self) -> Vec<Walk> {
+        let mut walks = Vec::new();
         if self.tour_cut.is_some() || self.tally.steps > self.tally.generated {
-            kinds.push(Walk::Listed);
+            walks.push(Walk::Listed);
         }
         if self.context.link.roles.generator.is_some() {
-            kinds.push(Walk::Generated);
+            // On a simulated machine, each step is repeated for hundreds of crashes.
+            let count = if self.context.link.code.machine.is_some() { 1 } else { GENERATED_WALKS };
+            walks.extend(std::iter::repeat_n(Walk::Generated, count));
         }
-        kinds
+        walks
     }
 
-    /// Takes random walks with this many steps in all. The kinds of walk take turns.
+    /// Takes random walks with this many steps in all.
     fn walk(&mut self, steps: u64, mode: Mode) -> Result<(), Stop> {
-        let kinds = self.kinds_of_walk();
+        let walks = self.walks_of_turn();
         let prefers_untried = self.tour_cut.is_some() && !self.context.has_lazy_walks();
         let round_size = if prefers_untried { LEARNING_ROUND } else { MAX_ROUND };
         let end = self.tally.steps.saturating_add(steps);
@@ -316,10 +318,10 @@ impl Search<'_> {
             let mut plans = Vec::new();
             while unplanned > 0 && (plans.len() as u64) < round_size {
                 // Walks of twice the length are half as frequent, so each length gets the same share of the steps.
-                let turn = self.walks / kinds.len() as u64 + 1;
+                let turn = self.walks / walks.len() as u64 + 1;
                 let length = (MIN_WALK << turn.trailing_zeros().min(MAX_DOUBLINGS)).min(unplanned) as usize;
                 let map = if prefers_untried { Some(Arc::clone(&self.map)) } else { None };
-                let plan = match kinds[self.walks as usize % kinds.len()] {
+                let plan = match walks[self.walks as usize % walks.len()] {
                     Walk::Listed => Plan::Walk { length, map },
                     Walk::Generated => Plan::Generate { length },
                 };
@@ -515,6 +517,8 @@ const MAX_WALK_STEPS: u64 = 1_000_000;
 /// Walks have from 16 to 4,096 steps.
 const MIN_WALK: u64 = 16;
 const MAX_DOUBLINGS: u32 = 8;
+/// Number of walks with generated actions for each other one. They have far more states to reach.
+const GENERATED_WALKS: usize = 3;
 
 /// Bounds on the number of runs in a round, and the number for walks that prefer what earlier rounds have not tried.
 const MIN_ROUND: u64 = 8;

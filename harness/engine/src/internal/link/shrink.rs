@@ -182,6 +182,7 @@ impl Shrinker<'_> {
     }
 
     fn shrink(&mut self) {
+        let mut rounds_of_arguments = 0;
         loop {
             let before = self.len();
             self.take_shortcut();
@@ -196,7 +197,8 @@ impl Shrinker<'_> {
             });
             self.delete_loops();
             self.delete_pairs();
-            let is_simpler = self.simplify_arguments();
+            let is_simpler = rounds_of_arguments < MAX_ROUNDS_OF_ARGUMENTS && self.simplify_arguments();
+            rounds_of_arguments = if self.len() < before { 0 } else { rounds_of_arguments + 1 };
             if self.len() == before && !is_simpler && !self.delete_and_vary() {
                 return;
             }
@@ -222,22 +224,25 @@ impl Shrinker<'_> {
         !self.is_exhausted() && (is_earlier || !is_unchanged)
     }
 
+    /// Shrinks an action from its first form again. A tree never returns to values that have passed once, but they may
+    /// fail now that other steps have changed.
     fn simplify_action(&mut self, index: usize) -> Option<()> {
         let Context { link, graph, .. } = &**self.context;
+        let generator = link.roles.generator.as_deref()?;
         let state = self.best.state_after(&link.model, graph.state(self.best.initial), index);
         let origin = generator::origin(&self.best.requests[index])?;
-        let mut shrinking = Shrinking::resume(link.roles.generator.as_deref()?, &state, origin)?;
         // If several states explain the run, the action may come from another one.
-        if !is_same(&shrinking.current(), &self.best.requests[index]) {
+        if !is_same(&Shrinking::resume(generator, &state, origin)?.current(), &self.best.requests[index]) {
             return None;
         }
 
+        let mut shrinking = Shrinking::resume(generator, &state, &origin.start())?;
         let length = self.len();
         let mut fails = true;
         while self.len() == length && !self.is_exhausted() && shrinking.advance(fails) {
             let action = shrinking.current();
-            if is_same(&action, &self.best.requests[index]) {
-                // A strategy may need many moves that change nothing.
+            if generator::covers(&action, &self.best.requests[index]) {
+                // It is no simpler than the best one, so it needs no run. It still counts, in case the tree never ends.
                 self.steps += 1;
                 fails = true;
                 continue;
@@ -364,6 +369,8 @@ const MAX_PAIR_DISTANCE: usize = 12;
 const VARIATIONS_FOR_STEP: usize = 30;
 const MAX_VARIATIONS: usize = 500;
 const MAX_INITIAL_STATES: usize = 64;
+/// Number of rounds that simplify the arguments of a run with one length. Two values can hold each other up for ever.
+const MAX_ROUNDS_OF_ARGUMENTS: usize = 4;
 
 /// Limits on shrinking.
 const MAX_STEPS: usize = 200_000;

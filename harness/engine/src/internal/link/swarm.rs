@@ -11,8 +11,9 @@ use proofmark_check::{AnyAction, AnyModel, AnyState};
 /// The preferences of one walk.
 pub(super) struct Swarm {
     rng: Rng,
-    /// Number of phases of the walk; 0 if it keeps the strategy's own mix.
-    phases: usize,
+    mix: Mix,
+    /// Number of steps until the next phase.
+    steps_left: usize,
     /// The kinds that the phase has met.
     kinds: Vec<Preference>,
     /// The liking below which the phase avoids a kind.
@@ -23,6 +24,15 @@ pub(super) struct Swarm {
     seeds: Option<Vec<u64>>,
 }
 
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Mix {
+    /// The strategy's own.
+    Unchanged,
+    /// That of a single phase, in which a structure can grow very large.
+    Steady,
+    Phases,
+}
+
 struct Preference {
     kind: String,
     /// A random number from 0 to 1.
@@ -31,17 +41,26 @@ struct Preference {
 
 impl Swarm {
     pub(super) fn new(mut rng: Rng) -> Self {
-        let phases = rng.usize(..=MAX_PHASES);
+        let mix = match rng.u32(..8) {
+            0 => Mix::Unchanged,
+            1 => Mix::Steady,
+            _ => Mix::Phases,
+        };
         let seeds = if rng.f32() < REPEATING_WALKS { Some(Vec::new()) } else { None };
-        Self { rng, phases, kinds: Vec::new(), threshold: 0.0, rejected: 0, seeds }
+        Self { rng, mix, steps_left: 0, kinds: Vec::new(), threshold: 0.0, rejected: 0, seeds }
     }
 
-    /// Notes that a step of a walk with this length begins.
-    pub(super) fn begin_step(&mut self, step: usize, length: usize) {
+    /// Notes that a step begins, and with it perhaps a phase.
+    pub(super) fn begin_step(&mut self) {
         self.rejected = 0;
-        if self.phases > 0 && step.is_multiple_of(length.div_ceil(self.phases)) {
+        if self.steps_left == 0 {
             self.kinds.clear();
             self.threshold = THRESHOLDS[self.rng.usize(..THRESHOLDS.len())];
+            // Phases of twice the length are half as frequent.
+            self.steps_left = MIN_PHASE << self.rng.u32(..).trailing_zeros().min(MAX_DOUBLINGS);
+        }
+        if self.mix == Mix::Phases {
+            self.steps_left -= 1;
         }
     }
 
@@ -62,7 +81,10 @@ impl Swarm {
             let action = generator.draw(state, seed)?.current();
             let kind = kind_name(model, &action);
             // The state may allow only the avoided kinds.
-            if self.phases > 0 && self.rejected < MAX_REJECTED && self.is_avoided(&kind) && self.rng.f32() >= KEPT_DRAWS
+            if self.mix != Mix::Unchanged
+                && self.rejected < MAX_REJECTED
+                && self.is_avoided(&kind)
+                && self.rng.f32() >= KEPT_DRAWS
             {
                 self.rejected += 1;
                 continue;
@@ -86,7 +108,9 @@ impl Swarm {
     }
 }
 
-const MAX_PHASES: usize = 3;
+/// Phases have from 16 to 2,048 steps.
+const MIN_PHASE: usize = 16;
+const MAX_DOUBLINGS: u32 = 7;
 /// Shares of the kinds that a phase avoids.
 const THRESHOLDS: [f32; 2] = [0.3, 0.7];
 /// Share of the draws of an avoided kind that are kept, and the number of draws that a step may reject.

@@ -173,7 +173,7 @@ impl<'a> Tally<'a> {
             lines.push(format!("the model has {}", transitions(known.max(coverage.taken))));
         }
         if graph.roles.generator.is_some() && self.generated_runs == 0 {
-            lines.push("not used: `generate`, since no walk has had its turn".to_owned());
+            lines.push("no walk took generated actions".to_owned());
         }
         if self.taken_keys.len() >= MAX_KEYS {
             lines.push("the code took more transitions than were counted".to_owned());
