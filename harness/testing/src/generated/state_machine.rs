@@ -14,8 +14,8 @@ use std::ops::Deref;
 
 /// Returns a [`Driver`] whose model is a type that implements `ReferenceStateMachine` of proptest-state-machine.
 ///
-/// That trait must be in scope. The machine's states and transitions need `PartialEq`, `Send` and `Sync`, but not `Hash`.
-/// All actions are generated, so the test has no tour. The optional second argument is a [`Config`].
+/// That trait must be in scope. The machine's states and transitions need `PartialEq`, `Send` and `Sync`, but not
+/// `Hash`. All actions are generated, so the test has no tour. The optional second argument is a [`Config`].
 #[macro_export]
 macro_rules! drive_state_machine {
     ($machine:ty $(,)?) => {

@@ -1,4 +1,4 @@
-//! Issue 28 of priority-queue: `remove` never moves the item that fills the gap upwards. It takes six items to show that.
+//! Issue 28 of priority-queue: `remove` never moves the item that fills the gap upwards.
 
 use crate::{pin_of, report};
 use proofmark_testing::drive;

@@ -1,8 +1,8 @@
 //! Generated actions, and how to get one again.
 //!
 //! Actions cannot be read from a file, since they have only a `Debug` text. So each generated action carries its
-//! [`Origin`], which repeats it as long as the state and the strategy stay the same. If they do not, a search steers the
-//! strategy to the same text. Either way, a run requests only what the strategy can generate in the current state.
+//! [`Origin`], which repeats it as long as the state and the strategy stay the same. If they do not, a search steers
+//! the strategy to the same text. Either way, a run requests only what the strategy can generate in the current state.
 
 mod text;
 

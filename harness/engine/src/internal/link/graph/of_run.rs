@@ -126,8 +126,8 @@ impl RunGraph<'_> {
         id
     }
 
-    /// Returns whether a stored state may differ from the run's in a variable that `==` omits. A graph of one run is not
-    /// searched for those, since that would cost more than to assume them.
+    /// Returns whether a stored state may differ from the run's in a variable that `==` omits. A graph of one run is
+    /// not searched for those, since that would cost more than to assume them.
     pub(in crate::internal::link) fn may_omit_variables(&self) -> bool {
         match self {
             Self::Shared(graph) => graph.omits_variables(),
@@ -144,7 +144,7 @@ impl RunGraph<'_> {
         }
     }
 
-    /// Returns a number for the edge of a listed action that is the same in all runs. In the shared graph, it is the ID.
+    /// Returns a number for the edge of a listed action that is the same in all runs. A shared edge has its ID.
     pub(in crate::internal::link) fn edge_key(&self, edge: &Edge) -> u64 {
         let within_state = match self {
             Self::Shared(_) => return edge.id.into(),
