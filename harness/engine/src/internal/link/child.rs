@@ -79,7 +79,7 @@ fn next_task(previous: Option<Task>, death: &Death, is_late: bool) -> Result<Tas
     match (previous.phase, found) {
         (Phase::Describe, _) => Err(without_model(&previous.shortest)),
         (Phase::Repeat, Some(shortest)) => Ok(Task { phase, shortest, ..previous }),
-        (Phase::Shrink, Some(shortest)) if shortest.script.len() < previous.shortest.script.len() => {
+        (Phase::Shrink, Some(shortest)) if is_simpler(&shortest, &previous.shortest) => {
             Ok(Task { phase, shortest, ..previous })
         }
         // A run that avoided the fatal call may die in its drop instead. Shrinking is repeated once without that drop.
@@ -90,9 +90,17 @@ fn next_task(previous: Option<Task>, death: &Death, is_late: bool) -> Result<Tas
     }
 }
 
+/// Returns whether shrinking has made progress. It also simplifies generated actions, which keeps their number.
+fn is_simpler(found: &FatalCall, previous: &FatalCall) -> bool {
+    if found.origins.is_empty() || found.script.len() != previous.script.len() {
+        return found.script.len() < previous.script.len();
+    }
+    found.script != previous.script || found.initial != previous.initial
+}
+
 /// Does a task, and returns the verdict if the process survives.
 fn explain(link: &Link, task: &Task) -> String {
-    let FatalCall { initial, pace, ref script, call, .. } = task.shortest;
+    let FatalCall { initial, pace, ref script, ref origins, call, .. } = task.shortest;
     let mut graph = Graph::new(&link.model, &link.roles).unwrap_or_else(|error| panic!("{error}"));
     // The graph serves only for shortcuts, and each child computes it again.
     graph.explore(link.graph_limit().min(MAX_TRANSITIONS), link.config.settings.options.memory, &());
@@ -100,7 +108,7 @@ fn explain(link: &Link, task: &Task) -> String {
         graph.look_for_omitted_variables(graph.edges.iter().map(|edge| edge.id).collect(), usize::MAX);
     }
     let context = Context::new(link, graph, false);
-    let job = Job { initial, plan: Plan::Script(script.clone()), seed: 0, mode: Mode::Detailed, pace };
+    let job = Job { initial, plan: Plan::of_script(script, origins), seed: 0, mode: Mode::Detailed, pace };
     let repeat = || shrink::run_alone(&context, job.clone(), link.options.step_timeout, &());
 
     if task.phase == Phase::Repeat {
@@ -155,6 +163,7 @@ struct CoverageFields {
     excluded: u64,
     is_complete: bool,
     steps: u64,
+    generated: u64,
     runs: u64,
     refused: u64,
     ignored: u64,
