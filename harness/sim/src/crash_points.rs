@@ -8,18 +8,23 @@
 //! may leave of a copy is then opened by a new process.
 
 mod advice;
+mod causes;
 mod coverage;
 mod failed_calls;
 mod failure;
 mod faults;
+mod groups;
 mod host;
+mod long_walk;
 mod overtaking;
 mod pins;
 mod process_ids;
 mod recorder;
 mod report;
 mod retries;
+mod schedule;
 mod search;
+mod severity;
 mod shrink;
 mod states;
 mod test;
@@ -56,6 +61,7 @@ impl<M, C: 'static> Reopen<M, C> for Driver<M, C> {
             skips_creation: false,
             states_per_point: 64,
             known_failures: Vec::new(),
+            max_failures: 8,
             real_files: Vec::new(),
             max_run_memory: 2 << 30,
         };
@@ -82,6 +88,7 @@ struct Options {
     skips_creation: bool,
     states_per_point: usize,
     known_failures: Vec<String>,
+    max_failures: usize,
     real_files: Vec<PathBuf>,
     max_run_memory: u64,
 }
@@ -196,8 +203,22 @@ impl<M, C> CrashTest<M, C> {
         self
     }
 
-    /// Goes on after each error or panic whose message contains this text, so that a known bug hides no others. The
-    /// result counts those runs.
+    /// Sets the number of failures with different causes at which the search ends. The default is 8.
+    ///
+    /// After the first failure, the search goes on until the driver's [`timeout`](Driver::timeout). Without one, it
+    /// tries a sample of each kind of fault, for at most a minute.
+    ///
+    /// # Panics
+    /// If the number is zero.
+    #[track_caller]
+    pub fn max_failures(mut self, failures: usize) -> Self {
+        assert!(failures > 0, "`max_failures` must be at least 1");
+        self.options.max_failures = failures;
+        self
+    }
+
+    /// Accepts each error or panic whose message contains this text, and each failure whose cause is exactly this text.
+    /// A report says what to write for its cause, which may also be one of wrong data. The result counts those runs.
     ///
     /// # Panics
     /// If the text is blank.

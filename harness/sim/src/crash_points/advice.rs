@@ -115,8 +115,7 @@ fn settings(search: &Search<'_>, failure: &Failure) -> Vec<&'static str> {
         );
     }
 
-    let tears_sector = |crash: &Crash| crash.state.as_ref().is_some_and(|state| crash.space.tears_sector(state));
-    if !search.options.atomic_sectors && failure.crashes.iter().any(tears_sector) {
+    if !search.options.atomic_sectors && failure.crashes.iter().any(Crash::tears_sector) {
         lines.push("If the code may rely on a disk that never tears a sector, add `atomic_sectors(true)`.");
     }
 

@@ -4,8 +4,9 @@ use super::host::Recording;
 use super::recorder::{Chance, Point};
 use crate::kernel::fs::disk::Loss;
 use proofmark_check::AnyAction;
-use proofmark_disk::{CrashStates, State};
+use proofmark_disk::{CrashStates, FileOutcome, Lost, SECTOR, State};
 use proofmark_engine::internal::link::{Path, Rule, Stage, Start, Symptom};
+use std::iter;
 use std::sync::Arc;
 
 pub(super) struct Failure {
@@ -70,6 +71,14 @@ impl Next {
 }
 
 impl Failure {
+    /// Returns the failure of an incarnation, with the crashes that have led to it.
+    pub(super) fn new(last: Arc<Recording>) -> Self {
+        let earlier = iter::successors(last.trial.origin.as_ref(), |crash| crash.recording.trial.origin.as_ref());
+        let mut crashes: Vec<_> = earlier.cloned().collect();
+        crashes.reverse();
+        Self { crashes, last }
+    }
+
     pub(super) fn symptom(&self) -> &Symptom {
         &self.last.ended.symptom.as_ref().expect("the last incarnation has failed").1
     }
@@ -147,6 +156,22 @@ impl Crash {
 
     pub(super) fn losses(&self) -> Vec<Loss> {
         self.state.as_ref().map_or_else(Vec::new, |state| self.point().disk.losses(&self.space, state))
+    }
+
+    /// Returns whether it keeps only a part of what a write has put into one sector, as when the file ends there.
+    pub(super) fn tears_sector(&self) -> bool {
+        let Some(state) = &self.state else { return false };
+        if self.space.tears_sector(state) {
+            return true;
+        }
+
+        let losses = self.space.losses(state);
+        let ends_in_write = |file: &FileOutcome| {
+            losses.iter().filter(|loss| loss.file == file.file && !loss.is_whole).any(|loss| {
+                matches!(&loss.what, Lost::Bytes(ranges) if ranges.iter().any(|range| range.start == file.length))
+            })
+        };
+        self.space.outcome(state).files.iter().any(|file| !file.length.is_multiple_of(SECTOR) && ends_in_write(file))
     }
 
     /// Returns the index of the call that has made a lost change, unless an earlier incarnation has made it.

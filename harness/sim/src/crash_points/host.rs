@@ -3,6 +3,7 @@
 //! The host has no runtime but the user's, and time passes only while all its threads wait.
 
 use super::Options;
+use super::failure::Crash;
 use super::recorder::{Log, Recorder, RecorderOptions};
 use super::timers::{Activity, Pause};
 use crate::campaign::simulation::Simulation;
@@ -44,6 +45,8 @@ pub(super) struct Trial {
     pub(super) incarnation: Incarnation,
     /// `None` for an empty disk.
     pub(super) disk: Option<Arc<Disk>>,
+    /// The crash that has left the disk.
+    pub(super) origin: Option<Crash>,
     pub(super) boot: Boot,
     pub(super) options: RecorderOptions,
 }
@@ -90,6 +93,11 @@ impl Hosts {
             escape: OnceLock::new(),
             polling: Arc::default(),
         }
+    }
+
+    /// Returns hosts for the same test, with the disk that these options describe.
+    pub(super) fn with_disk(&self, options: &Options) -> Self {
+        Self { polling: Arc::clone(&self.polling), ..Self::new(options, self.seed) }
     }
 
     /// Protects the real files from the threads to which the code may pass work.

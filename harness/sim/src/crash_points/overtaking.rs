@@ -14,17 +14,11 @@ use proofmark_scenario::FaultKind;
 
 impl Search<'_> {
     /// Repeats a run of the tour until shortly after one of its chances, takes that, and crashes at each later point.
-    pub(super) fn overtake(
-        &self,
-        run: &Recording,
-        index: usize,
-        first_stage: usize,
-        prefixes: &[u64],
-    ) -> Result<(), Stop> {
+    pub(super) fn overtake(&self, run: &Recording, index: usize, prefixes: &[u64]) -> Result<(), Stop> {
         let chance = &run.log.chances[index];
         let last_stage = (chance.stage + LATER_STAGES).min(prefixes.len() - 1);
         let key = hash(("overtaking", prefixes[last_stage], index));
-        if last_stage < first_stage || self.has_passed(key) {
+        if self.has_passed(key) {
             return Ok(());
         }
 
@@ -71,4 +65,4 @@ impl Search<'_> {
 }
 
 /// Two actions with their comparisons: one overtakes the thread, and one follows after that has caught up.
-const LATER_STAGES: usize = 4;
+pub(super) const LATER_STAGES: usize = 4;

@@ -7,7 +7,6 @@ use super::failure::Failure;
 use super::host::Boot;
 use super::recorder::Place;
 use super::search::{Search, Stop};
-use std::sync::{Arc, Mutex};
 
 impl Search<'_> {
     /// Returns a new search in which each incarnation has an ID of its own, if that changes a failure.
@@ -17,19 +16,13 @@ impl Search<'_> {
             return None;
         }
 
-        let search = Self {
-            link: Arc::clone(&self.link),
-            hosts: Arc::clone(&self.hosts),
-            boot: Boot { process_id: Some(FIRST_ID), ..self.boot },
-            tally: Mutex::default(),
-            ..*self
-        };
+        let search = Self { boot: Boot { process_id: Some(FIRST_ID), ..self.boot }, ..self.restarted() };
         let path = failure.path();
         // The last action, or else `create`, is followed by its comparison and the drop.
         match search.record_path(&path).and_then(|run| search.try_run(&run, run.log.stages.len().saturating_sub(3))) {
             Err(Stop::Failed(other)) if other.symptom().details == failure.symptom().details => None,
             Err(Stop::Timeout | Stop::Escape(_)) => None,
-            Ok(()) | Err(Stop::Failed(_)) => Some(Self { tally: Mutex::default(), ..search }),
+            Ok(()) | Err(Stop::Failed(_)) => Some(search.restarted()),
         }
     }
 }

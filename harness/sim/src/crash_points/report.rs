@@ -6,7 +6,7 @@ use super::recorder::{Chance, LoggedCall, Place, only_reads};
 use crate::kernel::fs::call::{Access, CallFault};
 use proofmark_check::internal::debug_line;
 use proofmark_check::text::{abridge, duration, plural};
-use proofmark_engine::internal::link::{Rule, Stage, Start};
+use proofmark_engine::internal::link::{Rule, Stage, Start, Symptom};
 use std::time::Duration;
 
 /// The numbers by which a report names calls. They rise through all incarnations, and skip the reads that succeed.
@@ -76,8 +76,17 @@ pub(super) fn headline(failure: &Failure) -> String {
     format!("{faults}, {} {place}", failure.symptom().summary)
 }
 
+/// Returns the lines of a report that follow its headline.
+pub(super) fn symptom_and_events(failure: &Failure) -> Vec<String> {
+    let details = failure.symptom().details.iter();
+    let mut lines: Vec<_> = details.map(|line| format!("  {}", abridge(line, Symptom::MAX_CHARACTERS))).collect();
+    lines.push("The actions, with their calls of files:".to_owned());
+    lines.extend(events(failure, &Numbers::new(failure)));
+    lines
+}
+
 /// Returns the actions and the crashes, with the calls that matter.
-pub(super) fn events(failure: &Failure, numbers: &Numbers) -> Vec<String> {
+fn events(failure: &Failure, numbers: &Numbers) -> Vec<String> {
     let mut lines = Vec::new();
     for (index, recording) in failure.recordings().enumerate() {
         let crash = failure.crashes.get(index);

@@ -30,7 +30,7 @@ impl Search<'_> {
             return Ok(());
         }
         let space = Arc::new(disk.crash_states());
-        self.try_crash(Crash { recording: Arc::clone(run), point, space, state: None, next: Next::RetryChange })
+        self.try_crash(&Crash { recording: Arc::clone(run), point, space, state: None, next: Next::RetryChange })
     }
 
     /// Performs an action right after a recovery. One that changes nothing is also performed after further steps, which

@@ -4,22 +4,26 @@
 //! crashes do not depend on which thread reaches a state first. The sample of second crashes can: disks with equal
 //! files may differ in the order of their inodes and their unsynced changes.
 
+use super::causes::{cause_of_error, causes};
 use super::failure::{Crash, Depth, Failure, Next};
+use super::groups::Filter;
 use super::host::{Boot, Hosts, Recording, Trial};
+use super::overtaking::LATER_STAGES;
 use super::recorder::{FIRST_ACTION, Place, Point, RecorderOptions};
 use super::retries::action_to_retry;
 use super::states::Effort;
+use super::timers::stages_before_pauses;
 use super::{Coverage, Options};
 use crate::util::{hash, lock};
 use proofmark_check::AnyState;
 use proofmark_check::internal::debug_line;
-use proofmark_engine::internal::link::{Incarnation, Path, RecoveringLink, Rule, Stage, Start};
+use proofmark_engine::internal::link::{Incarnation, Path, RecoveringLink, Stage, Start};
 use proofmark_scenario::search::find_first;
 use proofmark_scenario::{FaultKind, Rng};
-use std::collections::{BTreeMap, HashSet};
+use std::collections::{BTreeMap, BTreeSet, HashSet};
 use std::hash::{DefaultHasher, Hash, Hasher};
 use std::sync::{Arc, Mutex};
-use std::time::Instant;
+use std::time::{Duration, Instant};
 
 pub(super) struct Search<'a> {
     pub(super) link: Arc<RecoveringLink>,
@@ -33,7 +37,20 @@ pub(super) struct Search<'a> {
     pub(super) is_hurried: bool,
     /// The start of the process that creates the code.
     pub(super) boot: Boot,
+    pub(super) filter: Filter,
+    /// The time for each part of the shrinking of a failure.
+    pub(super) time_to_shrink: Duration,
     pub(super) tally: Mutex<Tally>,
+}
+
+/// A place in a run at which a pass injects its first fault. Each has an index into the run's log.
+#[derive(Clone, Copy)]
+pub(super) enum Target {
+    Chance(usize),
+    Call(usize),
+    Point(usize),
+    /// The stage after which the caller pauses.
+    Pause(usize),
 }
 
 /// A kind of test for all runs of the tour. They come in this order, so that a bug shows with the fewest faults.
@@ -65,6 +82,8 @@ pub(super) struct Tally {
     pub(super) known_failures: BTreeMap<String, usize>,
     /// Number of those runs that followed a single crash.
     pub(super) skipped_states: usize,
+    /// The known failures that have accepted wrong data.
+    pub(super) accepted_data: BTreeSet<String>,
 }
 
 /// A reason why the search ends.
@@ -76,8 +95,23 @@ pub(super) enum Stop {
 }
 
 impl Search<'_> {
+    /// Returns the same search, without its memory of the tests that have passed.
+    pub(super) fn restarted(&self) -> Self {
+        Self {
+            link: Arc::clone(&self.link),
+            hosts: Arc::clone(&self.hosts),
+            filter: self.filter.clone(),
+            tally: Mutex::default(),
+            ..*self
+        }
+    }
+
     /// Performs a run of the tour without faults.
     pub(super) fn record_path(&self, path: &Path) -> Result<Arc<Recording>, Stop> {
+        self.record(&self.trial_of(path))
+    }
+
+    pub(super) fn trial_of(&self, path: &Path) -> Trial {
         let start = Start::Create(path.initial.clone());
         let mut incarnation = Incarnation::new(start, self.link.link().options.seed, self.is_hurried);
         incarnation.actions.clone_from(&path.actions);
@@ -86,47 +120,82 @@ impl Search<'_> {
             skips_open: self.options.skips_creation,
             ..RecorderOptions::default()
         };
-        self.record(&Trial { incarnation, disk: None, boot: self.boot, options })
+        Trial { incarnation, disk: None, origin: None, boot: self.boot, options }
+    }
+
+    /// Applies the current pass to the last action of a path, and to the drop.
+    pub(super) fn try_last_action(&self, path: &Path) -> Result<(), Stop> {
+        let run = self.record_path(path)?;
+        let last_action = run.log.stages.iter().rposition(|stage| matches!(stage, Stage::Perform(_)));
+        self.try_run(&run, last_action.unwrap_or(0))
     }
 
     /// Applies the current pass to a run of the tour, from a stage on.
     pub(super) fn try_run(&self, run: &Arc<Recording>, first_stage: usize) -> Result<(), Stop> {
-        if self.pass == Pass::CleanRestarts {
-            let point = run.log.points.len() - 1;
-            let space = Arc::new(run.log.points[point].disk.crash_states());
-            let state = Some(space.nothing_lost());
-            return self.try_crash(Crash { recording: Arc::clone(run), point, space, state, next: Next::Compare });
+        self.try_targets(run, &self.targets(run, first_stage))
+    }
+
+    /// Returns the targets of the current pass in a run of the tour, from a stage on.
+    pub(super) fn targets(&self, run: &Recording, first_stage: usize) -> Vec<Target> {
+        let log = &run.log;
+        let mut targets = Vec::new();
+        match self.pass {
+            Pass::CleanRestarts => return vec![Target::Point(log.points.len() - 1)],
+            Pass::Pauses => return stages_before_pauses(run, first_stage).into_iter().map(Target::Pause).collect(),
+            Pass::Overtaking => {
+                let is_late = |&chance: &usize| log.chances[chance].stage + LATER_STAGES >= first_stage;
+                targets.extend((0..log.chances.len()).filter(is_late).map(Target::Chance));
+            }
+            Pass::FailedCalls => {
+                let is_due = |&call: &usize| log.calls[call].stage >= first_stage && !log.calls[call].is_of_comparison;
+                targets.extend((0..log.calls.len()).filter(is_due).map(Target::Call));
+            }
+            Pass::Crashes | Pass::LaterSteps | Pass::SecondCrashes | Pass::ClockJumps => {}
         }
 
+        let is_due =
+            |&point: &usize| log.points[point].stage >= first_stage && self.crashes_at(log.points[point].place);
+        targets.extend((0..log.points.len()).filter(is_due).map(Target::Point));
+        targets
+    }
+
+    /// Tries targets in parallel, and returns the result of the first that does not pass.
+    pub(super) fn try_targets(&self, run: &Arc<Recording>, targets: &[Target]) -> Result<(), Stop> {
         let prefixes = self.prefixes(run);
-        if self.pass == Pass::Pauses {
-            return self.try_pauses(run, first_stage, &prefixes);
-        }
-        let threads = self.link.link().options.threads;
-        let each = |count: usize, test: &(dyn Fn(usize) -> Result<(), Stop> + Sync)| {
-            find_first(threads, count as u64, |index| test(index as usize).err()).map_or(Ok(()), Err)
+        let try_target = |target| match target {
+            Target::Chance(chance) => self.overtake(run, chance, &prefixes),
+            Target::Call(call) => self.fail_call(run, call, prefixes[run.log.calls[call].stage]),
+            Target::Point(point) if self.pass == Pass::CleanRestarts => self.restart_cleanly(run, point),
+            Target::Point(point) => self.try_first_point(run, point, prefixes[run.log.points[point].stage]),
+            Target::Pause(stage) => self.pause_after(run, stage, prefixes[stage]),
         };
+        let threads = self.link.link().options.threads.min(targets.len());
+        find_first(threads, targets.len() as u64, |index| try_target(targets[index as usize]).err()).map_or(Ok(()), Err)
+    }
 
-        if self.pass == Pass::Overtaking {
-            each(run.log.chances.len(), &|chance| self.overtake(run, chance, first_stage, &prefixes))?;
+    /// Returns whether the current pass has its first crash at such a place.
+    fn crashes_at(&self, place: Place) -> bool {
+        match self.pass {
+            Pass::Crashes | Pass::LaterSteps | Pass::SecondCrashes => {
+                place != Place::BeforeReturn || self.samples_each_point
+            }
+            Pass::FailedCalls => place == Place::Idle || place == Place::BeforeSync && self.options.faults.has_rare,
+            Pass::Overtaking | Pass::ClockJumps => place == Place::Idle,
+            Pass::CleanRestarts | Pass::Pauses => false,
         }
-        if self.pass == Pass::FailedCalls {
-            each(run.log.calls.len(), &|call| match run.log.calls[call].stage {
-                stage if stage < first_stage => Ok(()),
-                stage => self.fail_call(run, call, prefixes[stage]),
-            })?;
-        }
-        each(run.log.points.len(), &|point| match run.log.points[point].stage {
-            stage if stage < first_stage => Ok(()),
-            stage => self.try_first_point(run, point, prefixes[stage]),
-        })
+    }
+
+    fn restart_cleanly(&self, run: &Arc<Recording>, point: usize) -> Result<(), Stop> {
+        let space = Arc::new(run.log.points[point].disk.crash_states());
+        let state = Some(space.nothing_lost());
+        self.try_crash(&Crash { recording: Arc::clone(run), point, space, state, next: Next::Compare })
     }
 
     /// Tries a crash point of the tour, unless an earlier run has begun with the same stages.
     fn try_first_point(&self, run: &Arc<Recording>, point: usize, prefix: u64) -> Result<(), Stop> {
         let key = hash(("point", self.pass, self.samples_each_point, prefix, point));
         let place = run.log.points[point].place;
-        if self.has_passed(key) || place == Place::BeforeReturn && !self.samples_each_point {
+        if self.has_passed(key) {
             return Ok(());
         }
 
@@ -142,17 +211,11 @@ impl Search<'_> {
                 is_complete
             }
             Pass::SecondCrashes => self.try_point(run, point, effort, Next::CrashAgain(Depth::Thorough))?,
-            Pass::Overtaking if place == Place::Idle => self.try_point(run, point, Effort::NONE, Next::Overtake)?,
+            Pass::Overtaking => self.try_point(run, point, Effort::NONE, Next::Overtake)?,
             Pass::FailedCalls if place == Place::Idle => self.try_point(run, point, Effort::NONE, Next::FailCalls)?,
-            Pass::FailedCalls if place == Place::BeforeSync && self.options.faults.has_rare => {
-                self.try_point(run, point, self.few_tears(), Next::FailRepair)?
-            }
-            Pass::ClockJumps if place == Place::Idle => {
-                self.try_point(run, point, Effort::NONE, Next::KeepWorking(Depth::Thorough))?
-            }
-            Pass::CleanRestarts | Pass::Overtaking | Pass::FailedCalls | Pass::ClockJumps | Pass::Pauses => {
-                return Ok(());
-            }
+            Pass::FailedCalls => self.try_point(run, point, self.few_tears(), Next::FailRepair)?,
+            Pass::ClockJumps => self.try_point(run, point, Effort::NONE, Next::KeepWorking(Depth::Thorough))?,
+            Pass::CleanRestarts | Pass::Pauses => unreachable!("these passes have targets of their own"),
         };
 
         self.note_passed(key, |tally| {
@@ -175,7 +238,7 @@ impl Search<'_> {
         let disk = &recording.log.points[point].disk;
         let space = Arc::new(disk.crash_states());
         let try_state = |state, next| {
-            self.try_crash(Crash { recording: Arc::clone(recording), point, space: Arc::clone(&space), state, next })
+            self.try_crash(&Crash { recording: Arc::clone(recording), point, space: Arc::clone(&space), state, next })
         };
 
         try_state(Some(space.nothing_lost()), next)?;
@@ -204,7 +267,7 @@ impl Search<'_> {
     }
 
     /// Opens the code after a crash and tests it, unless that has passed before.
-    pub(super) fn try_crash(&self, crash: Crash) -> Result<(), Stop> {
+    pub(super) fn try_crash(&self, crash: &Crash) -> Result<(), Stop> {
         let Some(allowed) = allowed(&crash.recording, crash.point) else {
             lock(&self.tally).undecided_passes.insert(self.pass);
             return Ok(());
@@ -216,7 +279,7 @@ impl Search<'_> {
 
         let of_model = allowed.iter().map(hash).fold(0, u64::wrapping_add);
         let seed = hash((self.link.link().options.seed, disk.fingerprint(), durable, of_model, point.clock_ms));
-        let retried = action_to_retry(&crash);
+        let retried = action_to_retry(crash);
         let key = hash((seed, self.pass, crash.next, retried.map(|action| debug_line(action))));
         if self.has_passed(key) {
             return Ok(());
@@ -233,6 +296,7 @@ impl Search<'_> {
                 ..Incarnation::new(Start::Reopen(Arc::clone(allowed)), seed, self.is_hurried)
             },
             disk: Some(Arc::new(disk)),
+            origin: Some(crash.clone()),
             boot,
             options: RecorderOptions { records_points: crash.next != Next::Compare, ..RecorderOptions::default() },
         };
@@ -240,14 +304,8 @@ impl Search<'_> {
             Some(action) => self.retry(&trial, action),
             None => self.try_recovery(&trial, crash.next),
         };
-        if let Err(mut stop) = result {
-            if self.skips_as_known(key, &stop) {
-                return Ok(());
-            }
-            if let Stop::Failed(failure) = &mut stop {
-                failure.crashes.insert(0, crash);
-            }
-            return Err(stop);
+        if let Err(stop) = result {
+            return if self.skips_as_known(key, &stop) { Ok(()) } else { Err(stop) };
         }
 
         self.note_passed(key, |Tally { coverage, .. }| match (self.pass, crash.next) {
@@ -337,9 +395,9 @@ impl Search<'_> {
             let incarnation = Incarnation::new(Start::Reopen(Arc::clone(allowed)), 0, self.is_hurried);
             let disk = Some(Arc::clone(&created));
             let boot = self.boot.after_crash(0);
-            match self.record(&Trial { incarnation, disk, boot, options: RecorderOptions::default() }) {
+            match self.record(&Trial { incarnation, disk, origin: None, boot, options: RecorderOptions::default() }) {
                 Ok(_) => {}
-                Err(stop) if self.known_failure(&stop).is_some() => {}
+                Err(Stop::Failed(failure)) if self.known_error(&failure).is_some() => {}
                 Err(Stop::Failed(_)) => return Ok(true),
                 Err(stop) => return Err(stop),
             }
@@ -358,29 +416,42 @@ impl Search<'_> {
             return Err(Stop::Escape(escape.clone()));
         }
         if recording.ended.symptom.is_some() {
-            return Err(Stop::Failed(Failure { crashes: Vec::new(), last: recording }));
+            return Err(Stop::Failed(Failure::new(recording)));
         }
         assert_eq!(recording.ended.allowed.len(), recording.log.stages.len(), "each stage has its allowed states");
         Ok(recording)
     }
 
-    /// Returns whether a test has ended with one of the user's known failures, and counts it if so.
+    /// Returns whether a test has ended with one of the user's known failures, which it counts, or one of the filter.
     pub(super) fn skips_as_known(&self, key: u64, stop: &Stop) -> bool {
-        let Some(known) = self.known_failure(stop) else { return false };
-        self.note_passed(key, |tally| {
+        let Stop::Failed(failure) = stop else { return false };
+        let count = |tally: &mut Tally, known: &String| {
             *tally.known_failures.entry(known.clone()).or_default() += 1;
             tally.skipped_states += usize::from(self.pass == Pass::Crashes);
+        };
+        if let Some(known) = self.known_error(failure) {
+            self.note_passed(key, |tally| count(tally, known));
+            return true;
+        }
+
+        // Other faults may leave the same files and then count as another cause, so the test's key does not pass.
+        let causes = causes(failure);
+        let Some(known) = self.options.known_failures.iter().find(|text| causes.contains(text)) else {
+            return self.filter.skips(failure, &causes);
+        };
+        self.note_passed(hash((key, known)), |tally| {
+            count(tally, known);
+            tally.accepted_data.insert(known.clone());
         });
         true
     }
 
-    fn known_failure(&self, stop: &Stop) -> Option<&String> {
-        let Stop::Failed(failure) = stop else { return None };
-        let symptom = failure.symptom();
-        if !matches!(symptom.rule, Rule::NoError | Rule::NoPanic | Rule::NoAbort) {
-            return None;
-        }
-        self.options.known_failures.iter().find(|text| symptom.details.iter().any(|line| line.contains(*text)))
+    /// Returns the known failure that accepts an error, a panic or an abort.
+    fn known_error(&self, failure: &Failure) -> Option<&String> {
+        let cause = cause_of_error(failure)?;
+        let details = &failure.symptom().details;
+        let accepts = |text: &&String| **text == cause || details.iter().any(|line| line.contains(*text));
+        self.options.known_failures.iter().find(accepts)
     }
 
     /// Returns for each stage of a run of the tour a hash of it and all earlier ones.

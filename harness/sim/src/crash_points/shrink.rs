@@ -1,37 +1,48 @@
 //! Shrinks a failure: first its actions, and then what each crash loses.
 
 use super::failure::{Crash, Failure};
+use super::recorder::FIRST_ACTION;
 use super::search::{Pass, Search, Stop};
 use proofmark_check::shrink::{self, Attempt, Schedule};
-use proofmark_engine::internal::link::{Path, Rule, Stage};
-use std::time::{Duration, Instant};
+use proofmark_engine::internal::link::{Path, Rule};
+use std::time::Instant;
 
 pub(super) struct Shrunk {
     pub(super) failure: Failure,
     /// Whether the crash points before its first crash have passed, each with a sample of its own.
     pub(super) is_earliest: bool,
+    /// Whether it has failed again on the same files.
+    pub(super) is_repeatable: bool,
     /// Sentences about its shrinking and its repetition.
     pub(super) remarks: Vec<&'static str>,
 }
 
+/// Shrinks a failure, and leaves the search without a deadline.
 pub(super) fn shrink(search: &mut Search<'_>, failure: Failure) -> Shrunk {
-    let mut shrunk = Shrunk { failure, is_earliest: false, remarks: Vec::new() };
+    let mut shrunk = Shrunk { failure, is_earliest: false, is_repeatable: false, remarks: Vec::new() };
+    search.deadline = None;
     // Each hang takes long, and leaves a thread behind.
     if shrunk.failure.symptom().rule == Rule::NoHang {
         return shrunk;
     }
-    search.deadline = None;
     if search.record(&shrunk.failure.last.trial).is_ok() {
         shrunk.remarks.push(FLAKY);
         return shrunk;
     }
+    shrunk.is_repeatable = true;
 
-    search.deadline = Some(Instant::now() + TIME_FOR_EACH_PART);
+    // In a search by rounds, a costly pass may be the first to meet what a single crash shows.
+    let needs_one_crash = shrunk.failure.crashes.len() == 1 && shrunk.failure.has_only_crashes();
+    if needs_one_crash && shrunk.failure.failed_stage() < FIRST_ACTION && search.pass != Pass::CleanRestarts {
+        search.pass = Pass::Crashes;
+    }
+
+    start_part(search);
     if !shrunk.delete_actions(search) {
         shrunk.remarks.push("Shrinking was cut short, so fewer actions may fail too.");
     }
 
-    search.deadline = Some(Instant::now() + TIME_FOR_EACH_PART);
+    start_part(search);
     if matches!(search.pass, Pass::Crashes | Pass::LaterSteps) {
         search.samples_each_point = true;
         let result = search.record_path(&shrunk.failure.path()).and_then(|run| search.try_run(&run, 0));
@@ -41,13 +52,20 @@ pub(super) fn shrink(search: &mut Search<'_>, failure: Failure) -> Shrunk {
         }
     }
 
-    search.deadline = Some(Instant::now() + TIME_FOR_EACH_PART);
+    start_part(search);
     let mut index = 0;
     while index < shrunk.failure.crashes.len() {
         while shrunk.lose_less(search, index) {}
         index += 1;
     }
+    search.samples_each_point = false;
+    search.deadline = None;
     shrunk
+}
+
+/// Sets the deadline for one part of the shrinking.
+pub(super) fn start_part(search: &mut Search<'_>) {
+    search.deadline = Some(Instant::now() + search.time_to_shrink);
 }
 
 impl Shrunk {
@@ -55,11 +73,7 @@ impl Shrunk {
     fn delete_actions(&mut self, search: &Search<'_>) -> bool {
         let mut actions = self.failure.path().actions;
         shrink::shrink(&mut actions, Schedule::FromHalves, |actions| {
-            let result = search.record_path(&Path { actions, ..self.failure.path() }).and_then(|run| {
-                let last_action = run.log.stages.iter().rposition(|stage| matches!(stage, Stage::Perform(_)));
-                search.try_run(&run, last_action.unwrap_or(0))
-            });
-            match result {
+            match search.try_last_action(&Path { actions, ..self.failure.path() }) {
                 Err(Stop::Failed(failure)) if self.is_like(&failure) => {
                     self.failure = failure;
                     Attempt::Fails(self.failure.path().actions)
@@ -79,11 +93,9 @@ impl Shrunk {
         }
 
         for smaller in crash.space.smaller(state) {
-            match search.try_crash(Crash { state: Some(smaller), ..crash.clone() }) {
-                Err(Stop::Failed(rest)) if self.is_like(&rest) => {
-                    self.failure.crashes.truncate(index);
-                    self.failure.crashes.extend(rest.crashes);
-                    self.failure.last = rest.last;
+            match search.try_crash(&Crash { state: Some(smaller), ..crash.clone() }) {
+                Err(Stop::Failed(failure)) if self.is_like(&failure) => {
+                    self.failure = failure;
                     return true;
                 }
                 Ok(()) | Err(Stop::Failed(_)) => {}
@@ -98,6 +110,5 @@ impl Shrunk {
     }
 }
 
-const TIME_FOR_EACH_PART: Duration = Duration::from_secs(15);
 const FLAKY: &str = "It did not fail again on the same files. If instances of the code share a `static`, such as a \
                      table of open paths, set `threads(1)`.";

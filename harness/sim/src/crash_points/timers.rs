@@ -56,20 +56,16 @@ impl Pause {
 }
 
 impl Search<'_> {
-    /// Repeats the start of a run of the tour, with a pause after each of its first actions or after its last one.
-    pub(super) fn try_pauses(&self, run: &Recording, first_stage: usize, prefixes: &[u64]) -> Result<(), Stop> {
-        let stages = &run.log.stages;
-        let idle: Vec<_> = (first_stage..stages.len()).filter(|&stage| stages[stage] == Stage::Agree).collect();
-        for &stage in idle.iter().take(EARLY_PAUSES).chain(idle.last()) {
-            let key = hash(("pause", prefixes[stage]));
-            if self.has_passed(key) {
-                continue;
-            }
-            match self.try_pause(run, stage) {
-                Ok(has_changed) => self.note_passed(key, |tally| tally.coverage.pauses += usize::from(has_changed)),
-                Err(stop) if self.skips_as_known(key, &stop) => {}
-                Err(stop) => return Err(stop),
-            }
+    /// Repeats a run of the tour up to a stage, and pauses. `prefix` is a hash of all that has led to the stage.
+    pub(super) fn pause_after(&self, run: &Recording, stage: usize, prefix: u64) -> Result<(), Stop> {
+        let key = hash(("pause", prefix));
+        if self.has_passed(key) {
+            return Ok(());
+        }
+        match self.try_pause(run, stage) {
+            Ok(has_changed) => self.note_passed(key, |tally| tally.coverage.pauses += usize::from(has_changed)),
+            Err(stop) if self.skips_as_known(key, &stop) => {}
+            Err(stop) => return Err(stop),
         }
         Ok(())
     }
@@ -101,6 +97,16 @@ impl Search<'_> {
         }
         Ok(true)
     }
+}
+
+/// Returns the stages that follow each of a run's first actions, and its last one.
+pub(super) fn stages_before_pauses(run: &Recording, first_stage: usize) -> Vec<usize> {
+    let stages = &run.log.stages;
+    let mut idle: Vec<_> = (first_stage..stages.len()).filter(|&stage| stages[stage] == Stage::Agree).collect();
+    if idle.len() > EARLY_PAUSES {
+        idle.drain(EARLY_PAUSES..idle.len() - 1);
+    }
+    idle
 }
 
 fn changes_file_in_pause(recording: &Recording) -> bool {

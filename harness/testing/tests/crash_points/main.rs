@@ -3,9 +3,11 @@
 #![cfg(all(target_os = "linux", target_env = "gnu"))]
 
 mod exits;
+mod groups;
 mod log;
 mod real_files;
 mod report;
+mod schedule;
 mod stores;
 mod threads;
 mod timers;

@@ -36,6 +36,8 @@ pub struct Incarnation {
     pub actions: Vec<AnyAction>,
     /// Whether the first request repeats a change that a kill has interrupted. Its success must then be durable.
     pub retries_change: bool,
+    /// Number of random requests that follow them.
+    pub random_steps: usize,
     /// Whether a [pause](super::Stage::Pause) follows the requests.
     pub pauses: bool,
     /// Whether a few further requests follow, which change what a crash must keep.
@@ -73,7 +75,16 @@ impl Incarnation {
     /// Returns one that only opens the code and compares it.
     pub fn new(start: Start, seed: u64, is_hurried: bool) -> Self {
         let actions = Vec::new();
-        Self { start, actions, retries_change: false, pauses: false, keeps_working: false, seed, is_hurried }
+        Self {
+            start,
+            actions,
+            retries_change: false,
+            random_steps: 0,
+            pauses: false,
+            keeps_working: false,
+            seed,
+            is_hurried,
+        }
     }
 }
 
@@ -214,6 +225,12 @@ impl Runner<'_> {
                 break;
             };
             self.step(code, requests[index as usize]).await?;
+        }
+
+        let mut rng = Rng::with_seed(self.incarnation.seed);
+        for _ in 0..self.incarnation.random_steps {
+            let Some(request) = rng.choice(self.requests()) else { break };
+            self.step(code, request).await?;
         }
 
         if self.incarnation.pauses {

@@ -1,0 +1,235 @@
+//! Decides in which order the passes visit the runs.
+//!
+//! A search without a limit finishes each pass before the next, so that a bug shows with the fewest faults. One that
+//! may be cut short works in rounds. A round gives each pass a random share of each run, and the next doubles it.
+
+use super::host::Recording;
+use super::search::{Pass, Stop};
+use super::test::Test;
+use proofmark_engine::internal::link::Path;
+use proofmark_scenario::{FaultKind, Rng, saved};
+use std::sync::Arc;
+use std::time::{Duration, Instant};
+
+/// A run without faults that the passes visit.
+#[derive(Clone)]
+pub(super) struct Run {
+    pub(super) path: Path,
+    /// The first stage that gets faults.
+    pub(super) first_stage: usize,
+}
+
+/// The limits of a search.
+#[derive(Clone, Copy)]
+pub(super) struct Budget {
+    pub(super) time: Option<Duration>,
+    /// Number of [targets](super::search::Target). Unlike that of recoveries, it does not depend on the threads.
+    pub(super) targets: Option<usize>,
+}
+
+impl Test<'_> {
+    /// Applies all passes to all runs, until one fails or the budget ends.
+    pub(super) fn run_schedule(&mut self) -> Result<(), Stop> {
+        self.search.deadline = self.deadline;
+        self.search.is_hurried = false;
+        self.changed_runs = 0;
+        let run = |path: &Path| Run { path: path.clone(), first_stage: 0 };
+        let (pins, tour): (Vec<_>, Vec<_>) = self.paths.iter().map(run).partition(|run| run.path.is_pinned);
+
+        if self.groups.is_empty() {
+            self.run_in_order(&pins)?;
+        }
+        if self.budget.time.is_none() {
+            self.run_in_order(&tour)?;
+            let late = self.late_runs()?;
+            return self.run_in_order(&late);
+        }
+
+        let mut runs = if self.groups.is_empty() { tour } else { [pins, tour].concat() };
+        runs.extend(self.late_runs()?);
+        self.run_in_rounds(&from_both_ends(runs))
+    }
+
+    pub(super) fn is_late(&self) -> bool {
+        self.deadline.is_some_and(|deadline| Instant::now() >= deadline)
+    }
+
+    /// Applies one pass after another, and then repeats that for the runs in which tasks can fall behind.
+    fn run_in_order(&mut self, runs: &[Run]) -> Result<(), Stop> {
+        self.search.is_hurried = false;
+        self.run_passes(runs)?;
+
+        let mut lagging = Vec::new();
+        for run in runs {
+            if self.can_lag(&run.path)? {
+                lagging.push(run.clone());
+            }
+        }
+        self.search.is_hurried = true;
+        self.run_passes(&lagging)
+    }
+
+    fn run_passes(&mut self, runs: &[Run]) -> Result<(), Stop> {
+        for pass in self.passes() {
+            self.search.pass = pass;
+            for (index, run) in runs.iter().enumerate() {
+                self.note_progress(index, runs.len());
+                let recording = self.record_run(run, pass == Pass::Crashes)?;
+                self.search.try_run(&recording, run.first_stage)?;
+            }
+        }
+        Ok(())
+    }
+
+    fn run_in_rounds(&mut self, runs: &[Run]) -> Result<(), Stop> {
+        // A search that starts again also counts what it remembers, so it ends at the same place.
+        let mut tried = 0;
+        let mut is_finished = vec![false; runs.len()];
+        let mut round = 0;
+        while is_finished.contains(&false) {
+            for (index, run) in runs.iter().enumerate() {
+                if is_finished[index] {
+                    continue;
+                }
+                is_finished[index] = true;
+                let paces: &[bool] = if self.can_lag(&run.path)? { &[false, true] } else { &[false] };
+                for &is_hurried in paces {
+                    self.search.is_hurried = is_hurried;
+                    let recording = self.record_run(run, round == 0)?;
+                    for pass in self.passes() {
+                        self.search.pass = pass;
+                        self.note_progress(index, runs.len());
+                        let rng = Rng::of(self.search.link.link().options.seed, &[index as u64, pass as u64]);
+                        is_finished[index] &= self.try_share(&recording, run.first_stage, round, rng, &mut tried)?;
+                    }
+                }
+            }
+            round += 1;
+        }
+        Ok(())
+    }
+
+    /// Tries the targets of the current pass that are due up to a round. Returns whether all targets have passed.
+    fn try_share(
+        &mut self,
+        run: &Arc<Recording>,
+        first_stage: usize,
+        round: u32,
+        mut rng: Rng,
+        tried: &mut usize,
+    ) -> Result<bool, Stop> {
+        let mut targets = self.search.targets(run, first_stage);
+        for index in 1..targets.len() {
+            targets.swap(index, rng.below(index as u64 + 1) as usize);
+        }
+        let growth = 2_u32.saturating_pow(round);
+        let share = first_share(self.search.pass).saturating_mul(growth as usize);
+        let due = targets.len().min(share);
+        let earlier = if round == 0 { 0 } else { due.min(share / 2) };
+        if self.budget.targets.is_some_and(|limit| *tried >= limit) && due > earlier {
+            return Err(Stop::Timeout);
+        }
+        *tried += due - earlier;
+
+        // A single target of slow code could take all the time.
+        let slice = self.budget.time.map(|time| (time / SLICES).saturating_mul(growth));
+        let end_of_slice = slice.and_then(|slice| Instant::now().checked_add(slice));
+        self.search.deadline = self.deadline.into_iter().chain(end_of_slice).min();
+        let result = self.search.try_targets(run, &targets[..due]);
+        self.search.deadline = self.deadline;
+        match result {
+            Ok(()) => Ok(due == targets.len()),
+            Err(Stop::Timeout) if !self.is_late() => Ok(false),
+            Err(stop) => Err(stop),
+        }
+    }
+
+    /// Performs a run without faults. Its first visit also judges whether the test can notice anything.
+    fn record_run(&mut self, run: &Run, is_first_visit: bool) -> Result<Arc<Recording>, Stop> {
+        let recording = self.search.record_path(&run.path)?;
+        self.passed = Some(recording.trial.clone());
+        if is_first_visit && !self.search.is_hurried && run.first_stage == 0 && self.groups.is_empty() {
+            self.changed_runs += usize::from(recording.actions_until(usize::MAX).len() < run.path.actions.len());
+            self.notices_loss = self.notices_loss || self.search.notices_loss(&recording)?;
+        }
+        Ok(recording)
+    }
+
+    /// Returns whether a run must also be tried with tasks that fall behind. A failure leaves the search at its pace.
+    fn can_lag(&mut self, path: &Path) -> Result<bool, Stop> {
+        if !self.search.link.link().yields() {
+            return Ok(false);
+        }
+        // The bug of a pin may also need a task that falls behind only after a fault.
+        Ok(path.is_pinned || self.stages_of_calls(path, false)? != self.stages_of_calls(path, true)?)
+    }
+
+    fn stages_of_calls(&mut self, path: &Path, is_hurried: bool) -> Result<Vec<usize>, Stop> {
+        self.search.is_hurried = is_hurried;
+        Ok(self.search.record_path(path)?.log.calls.iter().map(|call| call.stage).collect())
+    }
+
+    fn passes(&self) -> Vec<Pass> {
+        let faults = &self.search.options.faults;
+        let mut passes =
+            vec![Pass::CleanRestarts, Pass::Crashes, Pass::LaterSteps, Pass::SecondCrashes, Pass::Overtaking];
+        if faults.fails_calls() {
+            passes.push(Pass::FailedCalls);
+        }
+        if faults.includes(FaultKind::WallClockJump) {
+            passes.push(Pass::ClockJumps);
+        }
+        if faults.includes(FaultKind::PauseClient) {
+            passes.push(Pass::Pauses);
+        }
+        passes
+    }
+
+    fn note_progress(&mut self, index: usize, runs: usize) {
+        if !self.progress.is_due(self.start.elapsed()) {
+            return;
+        }
+        let name = &self.search.link.link().name;
+        let activity = format!("trying {} in run {} of {runs}", label(self.search.pass), index + 1);
+        saved::note(&match self.groups.first() {
+            Some(group) => format!("{name} diverges: {}; {activity} for further failures", group.headline),
+            None => format!("{name}: {activity}"),
+        });
+    }
+}
+
+/// Alternates between the short runs at the start and the long ones at the end.
+fn from_both_ends(runs: Vec<Run>) -> Vec<Run> {
+    let mut mixed = Vec::new();
+    let mut runs = runs.into_iter();
+    while let Some(first) = runs.next() {
+        mixed.push(first);
+        mixed.extend(runs.next_back());
+    }
+    mixed
+}
+
+/// Returns the number of targets of each run that a pass tries in the first round. Cheap passes get more.
+fn first_share(pass: Pass) -> usize {
+    match pass {
+        Pass::Crashes => 8,
+        Pass::FailedCalls => 4,
+        _ => 2,
+    }
+}
+
+fn label(pass: Pass) -> &'static str {
+    match pass {
+        Pass::CleanRestarts => "clean restarts",
+        Pass::Crashes => "crashes",
+        Pass::LaterSteps => "further steps after each crash",
+        Pass::SecondCrashes => "crashes in the recovery",
+        Pass::Overtaking => "overtaken threads",
+        Pass::FailedCalls => "failed calls",
+        Pass::ClockJumps => "jumps of the clock",
+        Pass::Pauses => "pauses of the caller",
+    }
+}
+
+/// In the first round, a pass may spend one of this many slices of the time on a run.
+const SLICES: u32 = 24;

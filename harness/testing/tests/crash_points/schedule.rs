@@ -1,0 +1,94 @@
+//! The spread of faults over long runs and over a limited time.
+
+use crate::driver;
+use crate::log::{Action, Bug, Endless, Log};
+use crate::report::fails;
+use proofmark_testing::crash_points::Reopen;
+use proofmark_testing::drive;
+use proofmark_testing::driver::Driver;
+use proofmark_testing::sim::FaultKind;
+use proofmark_testing::stateright::Model;
+use std::fs;
+use std::sync::atomic::{AtomicUsize, Ordering};
+use std::time::Duration;
+
+#[test]
+fn a_step_that_only_a_long_run_has_gets_faults() {
+    let test = |driver: Driver<Endless, (Log, usize)>| {
+        driver.reopen(|| Ok((Log::open(None)?, 0))).without([FaultKind::TornWrite, FaultKind::FailingDisk])
+    };
+    let parts = ["after a crash, `value` disagrees", "truncate /log", "a kill"];
+    fails(test(emptied_in_step_50()), &parts);
+    fails(test(emptied_in_step_50().sample(8)), &parts);
+    assert!(test(emptied_in_step_50().walk_steps(0)).run().states > 0);
+}
+
+#[test]
+fn a_test_that_ends_before_its_timeout_has_tried_all_points() {
+    let run = |driver: Driver<_, _>| driver.reopen(|| Ok(Log::open(None)?)).states_per_point(2).run();
+    let in_order = run(driver(None));
+    let in_rounds = run(driver(None).timeout(Duration::from_secs(3_600)));
+    assert_eq!(
+        (in_rounds.points, in_rounds.states, in_rounds.failed_calls),
+        (in_order.points, in_order.states, in_order.failed_calls)
+    );
+}
+
+#[test]
+fn the_last_pass_gets_its_turn_although_the_first_cannot_finish() {
+    // A limit on the recoveries stands in for slow code, so that the result does not depend on the machine.
+    let recoveries = AtomicUsize::new(0);
+    let bug = Some(Bug::SyncErrorIgnored);
+    let test = drive!(Steps)
+        .create(move |_| Ok(Log::open(bug)?))
+        .perform(|log, action, _| Ok(log.perform(action)?))
+        .agree(|log, model| model.equals("value", log.value, |value| *value))
+        .walk_steps(0)
+        .timeout(Duration::from_secs(3_600))
+        .reopen(move || {
+            let calls = recoveries.fetch_add(1, Ordering::Relaxed);
+            assert!(calls < MAX_RECOVERIES, "too slow");
+            Ok(Log::open(bug)?)
+        });
+    fails(test.without([FaultKind::TornWrite, FaultKind::FullDisk]), &["after a failed call and a crash, `value`"]);
+}
+
+/// A value that rises by one, a hundred times.
+struct Steps;
+
+impl Model for Steps {
+    type State = u8;
+    type Action = Action;
+
+    fn init_states(&self) -> Vec<u8> {
+        vec![0]
+    }
+
+    fn actions(&self, value: &u8, actions: &mut Vec<Action>) {
+        if *value < 100 {
+            actions.push(Action::Set(value + 1));
+        }
+    }
+
+    fn next_state(&self, value: &u8, _: Action) -> Option<u8> {
+        Some(value + 1)
+    }
+}
+
+/// Returns the driver of a log that empties its file before its fiftieth write.
+fn emptied_in_step_50() -> Driver<Endless, (Log, usize)> {
+    drive!(Endless)
+        .create(|_| Ok((Log::open(None)?, 0)))
+        .perform(|(log, steps), action, _| {
+            *steps += 1;
+            if *steps == 50 {
+                fs::write("/log", [])?;
+            }
+            Ok(log.perform(action)?)
+        })
+        .agree(|(log, _), model| model.equals("value", log.value, |value| *value))
+        .exclude(|action| *action == Action::Compact)
+}
+
+/// Far fewer than the earlier passes need for the whole run.
+const MAX_RECOVERIES: usize = 1_000;
