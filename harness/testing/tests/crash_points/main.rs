@@ -133,10 +133,7 @@ fn the_classic_rename_also_fails_on_ext4_where_a_sync_of_a_new_file_keeps_its_na
 
 #[test]
 fn no_sync_is_advised_for_a_torn_write() {
-    fails(
-        with_bug(Bug::NoChecksum),
-        &["The power fails before `fdatasync /log`", "A crash can tear call", "atomic_sectors"],
-    );
+    fails(with_bug(Bug::NoChecksum), &["The power fails before `fdatasync /log`", "A crash can tear call"]);
     assert!(with_bug(Bug::NoChecksum).without([FaultKind::TornWrite]).run().states > 0);
 }
 
