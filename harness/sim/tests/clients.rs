@@ -113,7 +113,11 @@ fn observers_see_a_second_leader_and_may_be_refused_by_a_follower() {
     let report = pair(false, true).run();
     assert_eq!(report.verdict(), Verdict::Ok, "{report}");
     assert!(report.to_string().contains("\n  shapes of episodes: "), "{report}");
-    assert_eq!(pair(true, false).run().verdict(), Verdict::Ok);
+    assert!(!report.to_string().contains("no observers"), "{report}");
+
+    let unobserved = pair(true, false).run();
+    assert_eq!(unobserved.verdict(), Verdict::Ok);
+    assert!(unobserved.to_string().contains("note: the cluster has no observers."), "{unobserved}");
     assert_eq!(pair(true, true).shrinking(false).run().rule(), Some("not-linearizable"));
 }
 

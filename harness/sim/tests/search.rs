@@ -13,8 +13,8 @@ use std::time::Duration;
 use tokio::sync::Notify;
 
 /// Returns a cluster that fails if `b` is back within 2 ms of the only message that `a` sends.
-fn narrow_window() -> Simulation {
-    let simulation = Simulation::new(|cluster| {
+fn narrow_window(has_observers: bool) -> Simulation {
+    let simulation = Simulation::new(move |cluster| {
         let sent_at = Rc::new(Cell::new(None));
         let seen = Rc::clone(&sent_at);
         cluster.server("a", async move || {
@@ -33,18 +33,46 @@ fn narrow_window() -> Simulation {
             forever().await
         });
         add_idle_client(cluster);
+        if has_observers {
+            cluster.observers(async |_| Ok(()), async |(), _| Ok(Reply::ok(0)));
+        }
     });
-    simulation.timeout(TIMEOUT).faults([FaultKind::Kill]).seeds(6).shrinking(false)
+    simulation.timeout(TIMEOUT).faults([FaultKind::Kill]).shrinking(false)
 }
 
 #[test]
 fn a_variation_hits_a_window_that_its_seeds_miss_and_replays() {
-    assert_eq!(narrow_window().run().verdict(), Verdict::Ok);
+    assert_eq!(narrow_window(false).seeds(6).run().verdict(), Verdict::Ok);
 
-    let report = narrow_window().variations(16).run();
+    let report = narrow_window(false).seeds(6).variations(16).run();
     assert!(report.to_string().contains("This is variation "), "{report}");
     let plan = Plan::from_json(&report.plan().unwrap().to_json()).unwrap();
-    assert_eq!(narrow_window().replay(&plan).unwrap().rule(), Some("the window"));
+    assert_eq!(narrow_window(false).replay(&plan).unwrap().rule(), Some("the window"));
+}
+
+#[test]
+fn with_observers_the_default_runs_hit_a_window_that_as_many_seeds_miss() {
+    let report = narrow_window(true).run();
+    assert_eq!(report.rule(), Some("the window"), "{report}");
+    assert!(report.to_string().contains("This is variation "), "{report}");
+
+    let seeds = narrow_window(true).seeds(100).run().to_string();
+    assert!(seeds.starts_with("ok: ") && seeds.contains("runs: 100,") && !seeds.contains("variations"), "{seeds}");
+}
+
+#[test]
+fn only_observers_bring_variations_and_only_if_no_number_is_set() {
+    let summary = |simulation: Simulation| {
+        let short = simulation.duration(TIMEOUT / 4).quiet_time(Duration::ZERO);
+        short.faults([FaultKind::Pause]).run().to_string()
+    };
+    let default = summary(narrow_window(true));
+    assert!(default.contains("runs: 100,") && default.contains("variations: 75,"), "{default}");
+
+    for simulation in [narrow_window(false), narrow_window(true).variations(0)] {
+        let text = summary(simulation);
+        assert!(text.contains("runs: 100,") && !text.contains("variations"), "{text}");
+    }
 }
 
 #[test]

@@ -71,6 +71,8 @@ pub(crate) struct Tally {
     has_listened: bool,
     /// Whether any server has started a thread.
     has_threads: bool,
+    /// Whether any run could have had observers, but had none.
+    lacks_observers: bool,
     pub(crate) first_runs: FirstRuns,
     /// Real files that hosts have used as logs. Each run may have its own, so the report names only the first.
     real_logs: BTreeSet<PathBuf>,
@@ -287,6 +289,7 @@ impl Tally {
         }
         self.has_listened |= run.events.iter().any(|event| event.kind == EventKind::Server(Status::Stopping));
         self.has_threads |= run.has_threads;
+        self.lacks_observers |= run.lacks_observers;
         self.first_runs.add(run);
         self.real_logs.extend(run.real_log.clone());
         for (action, count) in &run.trace.assumed_steps {
@@ -351,6 +354,9 @@ impl Tally {
         if !self.has_listened && self.fired.get(&FaultKind::GracefulStop) > Some(&0) {
             lines.push(format!("note: {NO_LISTENER}"));
         }
+        if self.lacks_observers {
+            lines.push(format!("note: {NO_OBSERVERS}"));
+        }
         if self.has_threads {
             lines.push(format!("note: {UNEXPLORED_RACES}"));
         }
@@ -414,6 +420,8 @@ const UNSYNCED_NAMES: &str = "A name is durable only after a sync of its directo
                               call `Simulation::durability(Durability::Ext4)`.";
 const REAL_LOG: &str = "and the data was discarded. If it is only a log, name it in `Simulation::real_files`.";
 const NO_LISTENER: &str = "each graceful stop was a kill, since no server has listened with `proofmark_sim::signal`.";
+const NO_OBSERVERS: &str = "the cluster has no observers. If its servers have a leader or a lease, call \
+                            `Cluster::observers`, which shows what a replaced leader still answers.";
 const UNEXPLORED_RACES: &str = "a server has several threads, which never switch at a free lock or an atomic. Races \
                                 and deadlocks that need this were not explored. Check such code with loom: see \
                                 docs/how-to/threads.md.";

@@ -32,6 +32,8 @@ pub(crate) struct Run {
     pub(crate) plan: Plan,
     pub(crate) hosts: Vec<String>,
     has_clients: bool,
+    /// Whether the cluster has clients and several servers, but no observers.
+    pub(crate) lacks_observers: bool,
     /// Whether a cluster without clients has got none of the requested faults, as with partitions of its only host.
     lacks_faults: bool,
     pub(crate) events: Vec<Event>,
@@ -158,6 +160,7 @@ impl Run {
             plan,
             hosts,
             has_clients: false,
+            lacks_observers: false,
             lacks_faults: false,
             events: Vec::new(),
             history: RecordedHistory::default(),
@@ -188,6 +191,7 @@ impl Run {
         world::with(|world| world.add_hosts(&run.hosts, cluster.server_names.len()));
         let (workload, client) = cluster.take_clients();
         run.has_clients = client.is_some();
+        run.lacks_observers = run.has_clients && cluster.server_names.len() > 1 && cluster.observer.is_none();
         let clients = Rc::new(Clients::new(workload, &cluster, simulation, &run.plan.traffic));
         let mut driver = Driver::new(&clients);
         let ended = guard::catch(&run.hosts, || {

@@ -16,14 +16,23 @@ use std::mem::take;
 use std::sync::Mutex;
 use std::time::Instant;
 
+/// The number of runs of a search.
+#[derive(Clone, Copy)]
+pub(crate) struct Budget {
+    pub(crate) seeds: u64,
+    /// Number of variations for each seed.
+    pub(crate) variations: u64,
+}
+
 /// Returns the runs to report, which are not shrunk. There is at most one, unless the simulation keeps going.
-pub(crate) fn run(simulation: &Simulation, tally: &Mutex<Tally>) -> Vec<ShownRun> {
-    if simulation.seeds == 0 {
+pub(crate) fn run(simulation: &Simulation, budget: Budget, tally: &Mutex<Tally>) -> Vec<ShownRun> {
+    if budget.seeds == 0 {
         return Vec::new();
     }
 
     let mut search = Search {
         simulation,
+        budget,
         tally,
         first_run: Mutex::new(Some(simulation.run_seed(0))),
         corpus: Corpus::default(),
@@ -38,6 +47,7 @@ pub(crate) fn run(simulation: &Simulation, tally: &Mutex<Tally>) -> Vec<ShownRun
 
 struct Search<'a> {
     simulation: &'a Simulation,
+    budget: Budget,
     tally: &'a Mutex<Tally>,
     /// The run of seed 0, until its job takes it. It is made alone, so that one run has fresh statics.
     first_run: Mutex<Option<(Run, Coverage)>>,
@@ -65,7 +75,7 @@ enum Outcome {
 impl Search<'_> {
     /// Returns the run that has ended the search early, if any.
     fn run_batches(&mut self) -> Option<ShownRun> {
-        let Simulation { seeds, variations, .. } = *self.simulation;
+        let Budget { seeds, variations } = self.budget;
         let mut next_seed: u64 = 0;
         let mut varied = 0;
         loop {
@@ -115,7 +125,7 @@ impl Search<'_> {
         match *job {
             Job::Seed(seed) => {
                 if lock(&self.progress).is_due(self.start.elapsed()) {
-                    saved::note(&format!("starting seed {seed} of {}", simulation.seeds));
+                    saved::note(&format!("starting seed {seed} of {}", self.budget.seeds));
                 }
                 let first_run = if seed == 0 { lock(&self.first_run).take() } else { None };
                 let (run, coverage) = first_run.unwrap_or_else(|| simulation.run_seed(seed));
@@ -149,7 +159,7 @@ impl Search<'_> {
                 Outcome::Failed(signature, Box::new(shown))
             }
             _ if shown.is_remarkable() => Outcome::Final(Box::new(shown)),
-            _ if simulation.variations == 0 => Outcome::Passed(None),
+            _ if self.budget.variations == 0 => Outcome::Passed(None),
             _ => Outcome::Passed(Some(Box::new(windows::observe(run, simulation.nemesis(run.plan.seed), changed_ms)))),
         }
     }

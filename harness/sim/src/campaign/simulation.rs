@@ -3,7 +3,8 @@
 use crate::campaign::cluster::Cluster;
 use crate::campaign::report::{Report, ShownRun, Tally, Verdict};
 use crate::campaign::run::Run;
-use crate::campaign::{search, statics};
+use crate::campaign::search::{self, Budget};
+use crate::campaign::statics;
 use crate::kernel::fence::TestFence;
 use crate::kernel::fs::disk::{DEFAULT_SETTINGS, Durability};
 use crate::kernel::world::Options;
@@ -13,6 +14,7 @@ use proofmark_scenario::run::{Coverage, Rule};
 use proofmark_scenario::saved::{self, Requested};
 use proofmark_scenario::search::{find_first, processors};
 use proofmark_scenario::{FaultKind, Nemesis, Plan, PlanError};
+use std::env;
 use std::path::{Path, PathBuf};
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, Mutex, PoisonError};
@@ -32,9 +34,9 @@ pub struct Simulation {
     duration_ms: Option<u64>,
     recovery_ms: Option<u64>,
     quiet_ms: Option<u64>,
-    pub(crate) seeds: u64,
+    seeds: Option<u64>,
     /// Number of variations for each seed.
-    pub(crate) variations: u64,
+    variations: Option<u64>,
     pub(crate) keeps_going: bool,
     shrinks: bool,
     kinds: Vec<FaultKind>,
@@ -65,8 +67,8 @@ impl Simulation {
             duration_ms: None,
             recovery_ms: None,
             quiet_ms: None,
-            seeds: 100,
-            variations: 0,
+            seeds: None,
+            variations: None,
             keeps_going: false,
             shrinks: true,
             kinds: FaultKind::ALL.to_vec(),
@@ -82,16 +84,20 @@ impl Simulation {
     }
 
     /// Sets the number of seeds, which count from 0. The default is 100.
+    ///
+    /// If a cluster has [observers](Cluster::observers), and neither this nor [`variations`](Self::variations) is set,
+    /// its 100 runs are 25 seeds with three variations each.
     pub fn seeds(self, seeds: u64) -> Self {
-        Self { seeds, ..self }
+        Self { seeds: Some(seeds), ..self }
     }
 
-    /// Adds this number of variations for each seed. The default is 0, and 8 suits programs with leases or elections.
+    /// Adds this number of variations for each seed. 8 suits programs with leases or elections. There are none by
+    /// default, unless the cluster has observers and the number of [`seeds`](Self::seeds) is not set.
     ///
     /// A variation repeats an earlier run up to a moment such as a timer, a message in flight or a restart, and aims
     /// new faults at that moment. It prefers the situations that few runs have reached.
     pub fn variations(self, variations: u64) -> Self {
-        Self { variations, ..self }
+        Self { variations: Some(variations), ..self }
     }
 
     /// Sets whether the seeds continue after a failure. The report then has each distinct failure once, the later ones
@@ -311,7 +317,7 @@ impl Simulation {
         let tally = Mutex::new(Tally::new(&self.kinds));
         let shown = match self.pinned.iter().find_map(|pin| self.run_pin(pin, &tally)) {
             Some(shown) => vec![shown],
-            None => search::run(self, &tally).into_iter().map(|shown| self.shrink(shown)).collect(),
+            None => search::run(self, self.budget(), &tally).into_iter().map(|shown| self.shrink(shown)).collect(),
         };
         self.report(tally.into_inner().unwrap_or_else(PoisonError::into_inner), shown)
     }
@@ -348,6 +354,14 @@ impl Simulation {
         self.quiet_ms.unwrap_or(2 * self.timeout_ms)
     }
 
+    fn budget(&self) -> Budget {
+        let is_default = self.seeds.is_none() && self.variations.is_none();
+        if is_default && Cluster::new(0, &*self.setup).observer.is_some() {
+            return BUDGET_WITH_OBSERVERS;
+        }
+        Budget { seeds: self.seeds.unwrap_or(DEFAULT_RUNS), variations: self.variations.unwrap_or(0) }
+    }
+
     /// Returns a clause about the kinds of fault that the test has asked for, and has lost without excluding them.
     fn replaced_faults(&self) -> Option<String> {
         let is_lost = |kind: &FaultKind| {
@@ -361,7 +375,7 @@ impl Simulation {
     }
 
     fn run_as_requested(&self) -> Result<Report, String> {
-        match Requested::from_env(self.seeds, !self.pinned.is_empty())? {
+        match Requested::from_env(self.seeds.unwrap_or(DEFAULT_RUNS), !self.pinned.is_empty())? {
             Requested::Plan(file) => {
                 let replay = || Ok(self.replay(&Plan::from_json(&saved::read(&file)?)?)?);
                 replay().map_err(|error: crate::campaign::cluster::Error| {
@@ -373,6 +387,7 @@ impl Simulation {
                 let (run, _) = self.run_seed(seed);
                 Ok(self.report(Tally::of(&run, false), Some(self.shrink(self.run_again(run)))))
             }
+            Requested::Seeds(_) if env::var_os("PROOFMARK_SEEDS").is_none_or(|text| text.is_empty()) => Ok(self.run()),
             Requested::Seeds(seeds) => Ok(self.clone().seeds(seeds).run()),
         }
     }
@@ -551,6 +566,9 @@ fn next_steps(file: &Path, has_trace: bool) -> String {
     format!("{page}{}\n{}", trace.unwrap_or_default(), saved::next_steps(file))
 }
 
+const DEFAULT_RUNS: u64 = 100;
+/// Observers suggest a leader or a lease, whose bugs often have a window that only a variation hits.
+const BUDGET_WITH_OBSERVERS: Budget = Budget { seeds: DEFAULT_RUNS / 4, variations: 3 };
 const DAY_MS: u64 = 24 * 60 * 60 * 1_000;
 const EQUAL_INSTANTS: &str = "This plan passes if no two readings of `Instant` are equal. If the program may rely on \
                               that, call `Simulation::distinct_instants(true)`.";
