@@ -62,15 +62,19 @@ fn with_observers_the_default_runs_hit_a_window_that_as_many_seeds_miss() {
 
 #[test]
 fn only_observers_bring_variations_and_only_if_no_number_is_set() {
-    let summary = |simulation: Simulation| {
-        let short = simulation.duration(TIMEOUT / 4).quiet_time(Duration::ZERO);
+    let summary = |simulation: Simulation, duration| {
+        let short = simulation.duration(duration).quiet_time(Duration::ZERO);
         short.faults([FaultKind::Pause]).run().to_string()
     };
-    let default = summary(narrow_window(true));
+    let default = summary(narrow_window(true), TIMEOUT);
     assert!(default.contains("runs: 100,") && default.contains("variations: 75,"), "{default}");
 
-    for simulation in [narrow_window(false), narrow_window(true).variations(0)] {
-        let text = summary(simulation);
+    // In the last case, the faults end before there is anything to vary.
+    for text in [
+        summary(narrow_window(false), TIMEOUT),
+        summary(narrow_window(true).variations(0), TIMEOUT),
+        summary(narrow_window(true), TIMEOUT / 4),
+    ] {
         assert!(text.contains("runs: 100,") && !text.contains("variations"), "{text}");
     }
 }

@@ -22,6 +22,8 @@ pub(crate) struct Budget {
     pub(crate) seeds: u64,
     /// Number of variations for each seed.
     pub(crate) variations: u64,
+    /// Number of runs up to which further seeds follow, if there is too little to vary.
+    pub(crate) min_runs: u64,
 }
 
 /// Returns the runs to report, which are not shrunk. There is at most one, unless the simulation keeps going.
@@ -75,7 +77,7 @@ enum Outcome {
 impl Search<'_> {
     /// Returns the run that has ended the search early, if any.
     fn run_batches(&mut self) -> Option<ShownRun> {
-        let Budget { seeds, variations } = self.budget;
+        let Budget { seeds, variations, min_runs } = self.budget;
         let mut next_seed: u64 = 0;
         let mut varied = 0;
         loop {
@@ -92,7 +94,9 @@ impl Search<'_> {
             }
 
             if jobs.is_empty() && next_seed == seeds {
-                return None;
+                let end = min_runs.saturating_sub(lock(self.tally).variations);
+                self.budget.seeds = seeds.max(end);
+                return self.run_batch(&(seeds..end).map(Job::Seed).collect::<Vec<_>>());
             }
             if let Some(shown) = self.run_batch(&jobs) {
                 return Some(shown);

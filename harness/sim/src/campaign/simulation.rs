@@ -359,7 +359,7 @@ impl Simulation {
         if is_default && Cluster::new(0, &*self.setup).observer.is_some() {
             return BUDGET_WITH_OBSERVERS;
         }
-        Budget { seeds: self.seeds.unwrap_or(DEFAULT_RUNS), variations: self.variations.unwrap_or(0) }
+        Budget { seeds: self.seeds.unwrap_or(DEFAULT_RUNS), variations: self.variations.unwrap_or(0), min_runs: 0 }
     }
 
     /// Returns a clause about the kinds of fault that the test has asked for, and has lost without excluding them.
@@ -568,7 +568,7 @@ fn next_steps(file: &Path, has_trace: bool) -> String {
 
 const DEFAULT_RUNS: u64 = 100;
 /// Observers suggest a leader or a lease, whose bugs often have a window that only a variation hits.
-const BUDGET_WITH_OBSERVERS: Budget = Budget { seeds: DEFAULT_RUNS / 4, variations: 3 };
+const BUDGET_WITH_OBSERVERS: Budget = Budget { seeds: DEFAULT_RUNS / 4, variations: 3, min_runs: DEFAULT_RUNS };
 const DAY_MS: u64 = 24 * 60 * 60 * 1_000;
 const EQUAL_INSTANTS: &str = "This plan passes if no two readings of `Instant` are equal. If the program may rely on \
                               that, call `Simulation::distinct_instants(true)`.";
