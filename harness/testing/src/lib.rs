@@ -37,7 +37,8 @@
 //! [`check!`] takes any model, and [`Config`] has the limits and options. [`Adapted`] and [`Actors`] add fairness and
 //! symmetry to an unchanged model. The guide is `docs/how-to/own-model.md`.
 //!
-//! [`drive!`] tests ordinary code with the actions of a model. Its guide is `docs/how-to/drive.md`.
+//! [`drive!`] tests ordinary code with the actions of a model. Its guide is `docs/how-to/drive.md`. For a map, a log
+//! or a queue, the module [`ready`] has the model.
 //!
 //! # Features
 //!
@@ -52,6 +53,8 @@
 //! or vectors. It is not a default, since a program can have only one global allocator.
 
 #![forbid(unsafe_code)]
+
+pub mod ready;
 
 pub use proofmark_check::actors::Actors;
 #[doc(inline)]

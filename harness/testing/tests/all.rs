@@ -7,3 +7,4 @@ mod models;
 mod nodes;
 mod options;
 mod oracle;
+mod ready;

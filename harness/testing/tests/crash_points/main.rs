@@ -4,6 +4,7 @@
 
 mod exits;
 mod log;
+mod ready;
 mod real_files;
 mod report;
 mod stores;

@@ -1,0 +1,174 @@
+//! The ready models, on a map and a log in memory with planted bugs.
+
+use proofmark_testing::ready::{Log, Map};
+use std::collections::{BTreeMap, VecDeque};
+use std::ops::Bound;
+use std::panic::{AssertUnwindSafe, catch_unwind};
+
+type Tree = BTreeMap<Vec<u8>, Vec<u8>>;
+
+fn map() -> Map<Tree> {
+    Map::new(|| Ok(Tree::new()))
+        .put(|tree, key, value| Ok(put(tree, key, value)))
+        .get(|tree, key| Ok(tree.get(key).cloned()))
+        .configure(|driver| driver.sample(STEPS))
+}
+
+fn put(tree: &mut Tree, key: &[u8], value: &[u8]) {
+    tree.insert(key.to_vec(), value.to_vec());
+}
+
+fn apply(tree: &mut Tree, &(key, value): &(&[u8], Option<&[u8]>)) {
+    match value {
+        Some(value) => put(tree, key, value),
+        None => _ = tree.remove(key),
+    }
+}
+
+fn range(tree: &Tree, bounds: (Bound<&[u8]>, Bound<&[u8]>)) -> Vec<(Vec<u8>, Vec<u8>)> {
+    tree.range::<[u8], _>(bounds).map(|(key, value)| (key.clone(), value.clone())).collect()
+}
+
+fn queue() -> Log<VecDeque<Vec<u8>>> {
+    Log::new(|| Ok(VecDeque::new()))
+        .append(|queue, entry| Ok(queue.push_back(entry.to_vec())))
+        .read(|queue| Ok(queue.iter().cloned().collect()))
+        .configure(|driver| driver.sample(STEPS))
+}
+
+/// Returns a log that deletes the entries before the index that `first_kept` returns for a truncation.
+fn log(first_kept: fn(u64) -> u64) -> Log<(u64, BTreeMap<u64, Vec<u8>>)> {
+    Log::new(|| Ok((0, BTreeMap::new())))
+        .append(|(next, entries), entry| {
+            entries.insert(*next, entry.to_vec());
+            *next += 1;
+            Ok(())
+        })
+        .read(|(_, entries)| Ok(entries.values().cloned().collect()))
+        .truncate_front(move |(_, entries), index| Ok(entries.retain(|&other, _| other >= first_kept(index))))
+        .truncate_back(|(next, entries), index| {
+            entries.split_off(&index);
+            *next = index;
+            Ok(())
+        })
+        .configure(|driver| driver.sample(STEPS))
+}
+
+#[track_caller]
+fn assert_fails<T>(test: impl FnOnce() -> T, parts: &[&str]) {
+    let Err(panic) = catch_unwind(AssertUnwindSafe(test)) else { panic!("the test should fail") };
+    let report = panic.downcast_ref::<String>().map_or_else(|| *panic.downcast_ref::<&str>().unwrap(), String::as_str);
+    for part in parts {
+        assert!(report.contains(part), "`{part}` is missing in:\n{report}");
+    }
+}
+
+#[test]
+fn a_correct_map_passes_with_all_operations() {
+    let coverage = map()
+        .remove(|tree, key| Ok(apply(tree, &(key, None))))
+        .batch(|tree, changes| Ok(changes.iter().for_each(|change| apply(tree, change))))
+        .scan(|tree| Ok(tree.clone().into_iter().rev().collect()))
+        .range(|tree, bounds| Ok(range(tree, bounds)))
+        .flush(|_| Ok(()))
+        .compact(|_| Ok(()))
+        .run();
+    assert!(coverage.steps >= STEPS, "{coverage}");
+}
+
+#[test]
+fn the_keys_show_mistakes_of_encoding() {
+    let with_key = |encode: fn(&[u8]) -> &[u8]| {
+        map()
+            .put(move |tree, key, value| Ok(put(tree, encode(key), value)))
+            .get(move |tree, key| Ok(tree.get(encode(key)).cloned()))
+    };
+    assert_fails(|| with_key(|key| &key[..key.len() % 256]).run(), &["Map diverges", "of 300 bytes"]);
+    assert_fails(|| with_key(|key| key.split(|&byte| byte == 0).next().unwrap()).run(), &["Map diverges", r"\x00"]);
+
+    let signed = map().range(|tree, bounds| {
+        let mut entries = range(tree, bounds);
+        entries.sort_by_key(|(key, _)| key.iter().map(|byte| byte.cast_signed()).collect::<Vec<_>>());
+        Ok(entries)
+    });
+    assert_fails(|| signed.run(), &["Map diverges", r"\xff"]);
+}
+
+#[test]
+fn the_values_show_mistakes_of_encoding() {
+    let with_value = |encode: fn(&[u8]) -> &[u8]| map().put(move |tree, key, value| Ok(put(tree, key, encode(value))));
+    assert_fails(|| with_value(|value| &value[..value.len() % 65_536]).run(), &["wrong bytes, which match"]);
+    assert_fails(|| with_value(|value| value.strip_suffix(&[0]).unwrap_or(value)).run(), &["with zeros"]);
+
+    let empty_is_absent = map().get(|tree, key| Ok(tree.get(key).filter(|value| !value.is_empty()).cloned()));
+    assert_fails(|| empty_is_absent.run(), &["Map diverges", ", 0 bytes)"]);
+
+    let keeps_equal_size = map().put(|tree, key, value| {
+        if tree.get(key).is_none_or(|old| old.len() != value.len()) {
+            put(tree, key, value);
+        }
+        Ok(())
+    });
+    assert_fails(|| keeps_equal_size.run(), &["Map diverges", "bytes #2"]);
+}
+
+#[test]
+fn batches_ranges_and_compactions_are_checked() {
+    let reversed = map().batch(|tree, changes| Ok(changes.iter().rev().for_each(|change| apply(tree, change))));
+    assert_fails(|| reversed.run(), &["Map diverges", "Batch(["]);
+
+    let includes_end = map().range(|tree, (start, end)| match end {
+        Bound::Excluded(key) => Ok(range(tree, (start, Bound::Included(key)))),
+        _ => Ok(range(tree, (start, end))),
+    });
+    assert_fails(|| includes_end.run(), &["Map diverges", "key < "]);
+
+    let loses_last = map().compact(|tree| Ok(_ = tree.pop_last()));
+    assert_fails(|| loses_last.run(), &["Map diverges", "Compact"]);
+}
+
+#[test]
+fn sizes_stay_within_their_limits() {
+    map()
+        .key_sizes(8..=8)
+        .value_sizes(1..100)
+        .put(|tree, key, value| {
+            assert!(key.len() == 8 && (1..100).contains(&value.len()));
+            Ok(put(tree, key, value))
+        })
+        .run();
+
+    // With only one key, there are no ranges between two.
+    let single = map().key_sizes(..1).value_sizes(..=1);
+    single.range(|tree, bounds| Ok(range(tree, bounds))).run();
+    assert_fails(|| map().key_sizes((Bound::Included(1), Bound::Excluded(1))), &["the range of sizes is empty"]);
+}
+
+#[test]
+fn a_queue_must_pop_its_oldest_entry() {
+    queue().pop(|queue| Ok(queue.pop_front())).run();
+    assert_fails(|| queue().pop(|queue| Ok(queue.pop_back())).run(), &["Log diverges", "Pop"]);
+}
+
+#[test]
+fn a_log_may_keep_released_entries_but_must_keep_the_others() {
+    log(|index| index).run();
+    log(|index| index / 4 * 4).run();
+    assert_fails(|| log(|index| index.next_multiple_of(4)).run(), &["Log diverges", "TruncateFront("]);
+}
+
+#[test]
+fn a_truncation_at_the_back_must_be_complete_when_it_returns() {
+    let removes_one = queue().truncate_back(|queue, _| Ok(_ = queue.pop_back()));
+    assert_fails(|| removes_one.run(), &["Log diverges", "TruncateBack("]);
+}
+
+#[test]
+fn a_test_that_lacks_an_operation_says_which() {
+    assert_fails(|| Map::new(|| Ok(())).get(|(), _| Ok(None)).run(), &["add `put` or `batch`"]);
+    assert_fails(|| Map::new(|| Ok(())).put(|(), _, _| Ok(())).run(), &["add `get`, `scan` or `range`"]);
+    assert_fails(|| Log::new(|| Ok(())).append(|(), _| Ok(())).run(), &["add `read`"]);
+    assert_fails(|| log(|index| index).pop(|_| Ok(None)).run(), &["give each a test of its own"]);
+}
+
+const STEPS: u64 = 300;
