@@ -23,6 +23,11 @@ fn quoted_code_is_in_its_source() {
     let project = project.map(|name| format!("examples/primary-backup/src/{name}.rs")).join(" ");
     for (page, sources) in [
         ("docs/concepts/models.md", "models/two-phase-commit/src/lib.rs models/problems/src/consensus.rs"),
+        (
+            "docs/how-to/crash-points.md",
+            "examples/ordinary-code/published-storage/tests/all/redb_test.rs \
+             examples/ordinary-code/published-storage/tests/all/of_redb.rs",
+        ),
         ("docs/how-to/link-code.md", format!("{project} harness/examples/stop_and_wait.rs").as_str()),
         ("docs/libraries/paxos.md", "impl/examples/replicated_map.rs"),
         ("docs/libraries/raft.md", "impl/examples/replicated_map.rs"),

@@ -25,6 +25,7 @@ jobs:
           - growth
           - projects
           - nodes
+          - storage
           - threads
           - clients
           - upgrade

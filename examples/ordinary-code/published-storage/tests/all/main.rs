@@ -1,0 +1,20 @@
+//! Each test has a ready model and the default search, and requires a defect that ../DEFECTS.md describes.
+
+mod of_fjall;
+mod of_okaywal;
+mod of_persy;
+mod of_queue_file;
+mod of_redb;
+mod of_rusty_leveldb;
+
+use std::panic::{AssertUnwindSafe, catch_unwind};
+
+/// Requires that a test finds a divergence, and that its report has all these parts.
+#[track_caller]
+fn assert_finds<T>(test: impl FnOnce() -> T, parts: &[&str]) {
+    let Err(panic) = catch_unwind(AssertUnwindSafe(test)) else { panic!("the test has found nothing") };
+    let report = panic.downcast::<String>().unwrap();
+    for part in ["diverges"].iter().chain(parts) {
+        assert!(report.contains(part), "`{part}` is missing in:\n{report}");
+    }
+}
