@@ -28,6 +28,11 @@ fn quoted_code_is_in_its_source() {
             "examples/ordinary-code/published-storage/tests/all/redb_test.rs \
              examples/ordinary-code/published-storage/tests/all/of_redb.rs",
         ),
+        (
+            "docs/how-to/generate.md",
+            "examples/ordinary-code/published-logic/tests/bugs/queue.rs \
+             examples/ordinary-code/published-logic/tests/bugs/state_machine.rs",
+        ),
         ("docs/how-to/link-code.md", format!("{project} harness/examples/stop_and_wait.rs").as_str()),
         ("docs/libraries/paxos.md", "impl/examples/replicated_map.rs"),
         ("docs/libraries/raft.md", "impl/examples/replicated_map.rs"),
