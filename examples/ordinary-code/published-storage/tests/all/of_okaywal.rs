@@ -26,9 +26,8 @@ fn open() -> Result<(WriteAheadLog, Entries)> {
     Ok((log, entries))
 }
 
-#[test]
-fn its_example_does_not_recover_from_a_crash_in_an_entry() {
-    let test = Log::new(open)
+fn log() -> Log<(WriteAheadLog, Entries)> {
+    Log::new(open)
         .append(|(log, entries), entry| {
             let mut writer = log.begin_entry()?;
             writer.write_chunk(entry)?;
@@ -37,7 +36,14 @@ fn its_example_does_not_recover_from_a_crash_in_an_entry() {
             Ok(())
         })
         .read(|(_, entries)| Ok(entries.0.lock()?.clone()))
-        .reopen(open)
-        .skip_creation();
-    assert_finds(|| test.run(), &["XXX"]);
+}
+
+#[test]
+fn it_does_not_open_with_a_segment_that_lacks_its_header() {
+    assert_finds(|| log().reopen(open).run(), &["UnexpectedEof"]);
+}
+
+#[test]
+fn its_example_does_not_recover_from_a_crash_in_an_entry() {
+    assert_finds(|| log().reopen(open).skip_creation().run(), &["crc check failed"]);
 }

@@ -1,5 +1,5 @@
 use crate::assert_finds;
-use persy::{Config, Persy, PersyId};
+use persy::{Config, Persy};
 use proofmark_testing::driver::Result;
 use proofmark_testing::ready::Log;
 
@@ -11,10 +11,6 @@ fn open() -> Result<Persy> {
     })?)
 }
 
-fn records(persy: &Persy) -> Result<Vec<(PersyId, Vec<u8>)>> {
-    Ok(persy.scan("queue")?.collect())
-}
-
 #[test]
 fn a_record_has_wrong_bytes() {
     let test = Log::new(open)
@@ -23,7 +19,7 @@ fn a_record_has_wrong_bytes() {
             transaction.insert("queue", entry)?;
             Ok(transaction.prepare()?.commit()?)
         })
-        .read(|persy| Ok(records(persy)?.into_iter().map(|(_, entry)| entry).collect()))
+        .read(|persy| Ok(persy.scan("queue")?.map(|(_, entry)| entry).collect()))
         .reopen(open)
         .skip_creation();
     assert_finds(|| test.run(), &["wrong bytes"]);

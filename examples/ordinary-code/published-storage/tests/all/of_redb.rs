@@ -6,6 +6,8 @@ mod faulty {
 
 mod fixed {
     use redb_5 as redb;
+    // In this version, `get` is only in the trait.
+    use redb::ReadableTable;
     include!("redb_test.rs");
 }
 
