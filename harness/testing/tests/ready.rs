@@ -1,5 +1,7 @@
 //! The ready models, on a map and a log in memory with planted bugs.
 
+#![expect(clippy::unit_arg, reason = "the closures are shorter that way")]
+
 use proofmark_testing::ready::{Log, Map};
 use std::collections::{BTreeMap, VecDeque};
 use std::ops::Bound;

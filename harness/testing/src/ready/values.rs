@@ -57,9 +57,11 @@ impl Value {
 
 impl Debug for Value {
     fn fmt(&self, f: &mut Formatter<'_>) -> fmt::Result {
+        let zeros = if self.has_zeros { " with zeros" } else { "" };
         match self.size {
             0 => f.write_str("0 bytes"),
-            size => write!(f, "{size} bytes #{}{}", self.version, if self.has_zeros { " with zeros" } else { "" }),
+            1 => write!(f, "1 byte #{}{zeros}", self.version),
+            size => write!(f, "{size} bytes #{}{zeros}", self.version),
         }
     }
 }

@@ -1,15 +1,24 @@
 //! The ready models, on a map in one file and a log with a file for each entry.
 
 use crate::report::fails;
+use proofmark_testing::driver::Driver;
 use proofmark_testing::ready::{Log, Map};
 use proofmark_testing::sim::FaultKind;
 use std::collections::BTreeMap;
 use std::fs::{self, File};
 use std::io::{ErrorKind, Result, Write};
+use std::time::Duration;
 
 type Tree = BTreeMap<Vec<u8>, Vec<u8>>;
 
-const ERRORS: [FaultKind; 2] = [FaultKind::FailingDisk, FaultKind::FullDisk];
+/// The stores do not handle errors, and a crash that loses all changes or none shows their bugs.
+const OTHER_FAULTS: [FaultKind; 4] =
+    [FaultKind::FailingDisk, FaultKind::FullDisk, FaultKind::TornWrite, FaultKind::Kill];
+
+/// Leaves out the long walk, and lets no test depend on the speed of the machine.
+fn short<M, C>(driver: Driver<M, C>) -> Driver<M, C> {
+    driver.sample(32).walk_steps(0).timeout(Duration::from_secs(10_000))
+}
 
 fn sync_directory() -> Result<()> {
     File::open("/")?.sync_all()
@@ -42,13 +51,13 @@ fn map() -> Map<Tree> {
         .value_sizes(1..=1)
         .put(|tree, key, value| Ok(_ = tree.insert(key.to_vec(), value.to_vec())))
         .scan(|tree| Ok(tree.clone().into_iter().collect()))
-        .configure(|driver| driver.sample(16))
+        .configure(short)
 }
 
 #[test]
 fn with_a_flush_only_the_changes_before_it_must_survive() {
     let flushed = map().flush(|tree| Ok(save(tree).and_then(|()| sync_directory())?));
-    let coverage = flushed.reopen(load).states_per_point(2).without(ERRORS).run();
+    let coverage = flushed.reopen(load).without(OTHER_FAULTS).run();
     assert!(coverage.states > 0, "{coverage}");
 
     fails(map().flush(|tree| Ok(save(tree)?)).reopen(load), &["Map diverges", "Put(", "Flush"]);
@@ -72,8 +81,8 @@ fn a_batch_must_be_atomic() {
             Ok(())
         })
         .get(|tree, key| Ok(tree.get(key).cloned()))
-        .configure(|driver| driver.sample(16));
-    fails(one_by_one.reopen(load).states_per_point(2).without(ERRORS), &["Map diverges: after a crash", "Batch(["]);
+        .configure(short);
+    fails(one_by_one.reopen(load).without(OTHER_FAULTS), &["Map diverges: after ", "Batch(["]);
 }
 
 /// Returns the indices of the log's entries.
@@ -110,12 +119,12 @@ fn log(removes_newest_first: bool) -> Log<()> {
             }
             Ok(())
         })
-        .configure(|driver| driver.sample(64))
+        .configure(short)
 }
 
 #[test]
 fn an_interrupted_truncation_may_be_partial_but_must_leave_no_gap() {
-    log(true).reopen(open_log).states_per_point(2).without(ERRORS).run();
-    let gap = log(false).reopen(open_log).states_per_point(2).without(ERRORS);
-    fails(gap, &["Log diverges: after a crash", "TruncateBack("]);
+    log(true).reopen(open_log).without(OTHER_FAULTS).run();
+    let gap = log(false).reopen(open_log).without(OTHER_FAULTS);
+    fails(gap, &["Log diverges: after ", "TruncateBack("]);
 }

@@ -2,32 +2,32 @@ use crate::assert_finds;
 use fjall::{Database, Keyspace, KeyspaceCreateOptions, PersistMode};
 use proofmark_testing::driver::Result;
 use proofmark_testing::ready::Map;
+use proofmark_testing::sim::FaultKind;
+use std::time::Duration;
 
 fn open() -> Result<(Keyspace, Database)> {
     let database = Database::builder("/fjall").worker_threads(1).open()?;
     Ok((database.keyspace("map", KeyspaceCreateOptions::default)?, database))
 }
 
+/// Returns a short test, since each recovery of fjall is slow.
 fn map() -> Map<(Keyspace, Database)> {
     Map::new(open)
         .key_sizes(1..)
         .put(|(map, _), key, value| Ok(map.insert(key, value)?))
-        .remove(|(map, _), key| Ok(map.remove(key)?))
-        .range(|(map, _), range| {
-            let entries = map.range::<&[u8], _>(range).map(fjall::Guard::into_inner);
-            Ok(entries
-                .map(|entry| entry.map(|(key, value)| (key.to_vec(), value.to_vec())))
-                .collect::<Result<_, _>>()?)
-        })
+        .get(|(map, _), key| Ok(map.get(key)?.map(|value| value.to_vec())))
         .flush(|(_, database)| Ok(database.persist(PersistMode::SyncAll)?))
+        .configure(|driver| driver.sample(32).walk_steps(0).timeout(Duration::from_secs(300)))
 }
 
 #[test]
 fn it_does_not_open_after_a_crash_in_its_creation() {
-    assert_finds(|| map().reopen(open).run(), &["AlreadyExists"]);
+    let test = map().reopen(open).without([FaultKind::TornWrite]);
+    assert_finds(|| test.max_failures(1).run(), &["AlreadyExists"]);
 }
 
 #[test]
 fn it_does_not_open_with_a_hole_in_its_last_batch() {
-    assert_finds(|| map().reopen(open).skip_creation().run(), &["ChecksumMismatch"]);
+    let test = map().reopen(open).skip_creation().states_per_point(8);
+    assert_finds(|| test.max_failures(1).run(), &["ChecksumMismatch"]);
 }

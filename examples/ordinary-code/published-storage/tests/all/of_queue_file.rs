@@ -1,6 +1,7 @@
 use crate::assert_finds;
 use proofmark_testing::driver::Result;
 use proofmark_testing::ready::Log;
+use proofmark_testing::sim::FaultKind;
 use queue_file::QueueFile;
 
 fn open() -> Result<QueueFile> {
@@ -8,7 +9,16 @@ fn open() -> Result<QueueFile> {
 }
 
 fn queue() -> Log<QueueFile> {
-    Log::new(open).append(|queue, entry| Ok(queue.add(entry)?)).read(|queue| Ok(queue.iter().collect()))
+    Log::new(open).append(|queue, entry| Ok(queue.add(entry)?)).read(read)
+}
+
+/// Reads all entries. The iterator hides an error, and ends early.
+fn read(queue: &mut QueueFile) -> Result<Vec<Vec<u8>>> {
+    let entries: Vec<_> = queue.iter().collect();
+    if entries.len() < queue.size() {
+        return Err("an entry is unreadable".into());
+    }
+    Ok(entries)
 }
 
 fn pop(queue: &mut QueueFile) -> Result<Option<Vec<u8>>> {
@@ -29,5 +39,6 @@ fn it_does_not_open_after_a_crash_in_its_creation() {
 
 #[test]
 fn an_element_is_unreadable_after_a_failed_write() {
-    assert_finds(|| queue().reopen(open).skip_creation().run(), &["ENOSPC"]);
+    let test = queue().reopen(open).skip_creation().without([FaultKind::FailingDisk]);
+    assert_finds(|| test.run(), &["after a failed call", "ENOSPC"]);
 }
