@@ -1,4 +1,4 @@
-//! Each test has a ready model and the default search, and requires a defect that ../DEFECTS.md describes.
+//! Each test has a ready model, and requires a defect that ../DEFECTS.md describes.
 
 mod of_fjall;
 mod of_okaywal;

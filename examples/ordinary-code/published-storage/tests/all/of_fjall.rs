@@ -17,7 +17,7 @@ fn map() -> Map<(Keyspace, Database)> {
         .put(|(map, _), key, value| Ok(map.insert(key, value)?))
         .get(|(map, _), key| Ok(map.get(key)?.map(|value| value.to_vec())))
         .flush(|(_, database)| Ok(database.persist(PersistMode::SyncAll)?))
-        .configure(|driver| driver.sample(32).walk_steps(0).timeout(Duration::from_secs(300)))
+        .configure(|driver| driver.sample(32).walk_steps(0).timeout(Duration::from_mins(5)))
 }
 
 #[test]

@@ -2,28 +2,46 @@ use crate::assert_finds;
 use okaywal::{Configuration, Entry, EntryId, LogManager, SegmentReader, WriteAheadLog};
 use proofmark_testing::driver::Result;
 use proofmark_testing::ready::Log;
-use std::io;
+use std::collections::BTreeMap;
+use std::fs::{self, File};
+use std::io::{self, Write};
 use std::sync::{Arc, Mutex};
 
-/// The entries that were recovered or appended.
+/// The entries by their IDs. A checkpoint copies each to a file of that name.
 #[derive(Clone, Debug, Default)]
-struct Entries(Arc<Mutex<Vec<Vec<u8>>>>);
+struct Entries(Arc<Mutex<BTreeMap<u64, Vec<u8>>>>);
 
 impl LogManager for Entries {
     fn recover(&mut self, entry: &mut Entry<'_>) -> io::Result<()> {
-        self.0.lock().unwrap().extend(entry.read_all_chunks()?.into_iter().flatten());
+        if let Some(chunks) = entry.read_all_chunks()? {
+            self.0.lock().unwrap().insert(entry.id().0, chunks.concat());
+        }
         Ok(())
     }
 
-    fn checkpoint_to(&mut self, _: EntryId, _: &mut SegmentReader, _: &WriteAheadLog) -> io::Result<()> {
-        unreachable!("the test makes no checkpoints")
+    fn checkpoint_to(&mut self, _: EntryId, segment: &mut SegmentReader, _: &WriteAheadLog) -> io::Result<()> {
+        while let Some(mut entry) = segment.read_entry()? {
+            let Some(chunks) = entry.read_all_chunks()? else { continue };
+            let mut file = File::create("/new")?;
+            file.write_all(&chunks.concat())?;
+            file.sync_all()?;
+            fs::rename("/new", format!("/{}", entry.id().0))?;
+            File::open("/")?.sync_all()?;
+        }
+        Ok(())
     }
 }
 
 fn open() -> Result<(WriteAheadLog, Entries)> {
     let entries = Entries::default();
-    let log = Configuration::default_for("/wal").checkpoint_after_bytes(u64::MAX).open(entries.clone())?;
-    Ok((log, entries))
+    for file in fs::read_dir("/")? {
+        let file = file?;
+        if let Ok(id) = file.file_name().to_string_lossy().parse() {
+            entries.0.lock()?.insert(id, fs::read(file.path())?);
+        }
+    }
+    let configuration = Configuration::default_for("/wal").preallocate_bytes(8_192).checkpoint_after_bytes(4_096);
+    Ok((configuration.open(entries.clone())?, entries))
 }
 
 fn log() -> Log<(WriteAheadLog, Entries)> {
@@ -31,19 +49,15 @@ fn log() -> Log<(WriteAheadLog, Entries)> {
         .append(|(log, entries), entry| {
             let mut writer = log.begin_entry()?;
             writer.write_chunk(entry)?;
-            writer.commit()?;
-            entries.0.lock()?.push(entry.to_vec());
+            let id = writer.commit()?;
+            entries.0.lock()?.insert(id.0, entry.to_vec());
             Ok(())
         })
-        .read(|(_, entries)| Ok(entries.0.lock()?.clone()))
+        .read(|(_, entries)| Ok(entries.0.lock()?.values().cloned().collect()))
 }
 
 #[test]
-fn it_does_not_open_with_a_segment_that_lacks_its_header() {
-    assert_finds(|| log().reopen(open).run(), &["UnexpectedEof"]);
-}
-
-#[test]
-fn its_example_does_not_recover_from_a_crash_in_an_entry() {
-    assert_finds(|| log().reopen(open).skip_creation().run(), &["crc check failed"]);
+fn one_run_shows_all_three_defects() {
+    let lost_commit = "`entries` disagrees with the model after the loss of the rename of wal-#-cp";
+    assert_finds(|| log().reopen(open).run(), &[lost_commit, "UnexpectedEof", "crc check failed"]);
 }

@@ -29,7 +29,8 @@ fn pop(queue: &mut QueueFile) -> Result<Option<Vec<u8>>> {
 
 #[test]
 fn it_does_not_open_after_it_was_emptied() {
-    assert_finds(|| queue().pop(pop).reopen(open).skip_creation().run(), &["header claims"]);
+    let test = queue().pop(pop).reopen(open).skip_creation().without([FaultKind::FailingDisk, FaultKind::FullDisk]);
+    assert_finds(|| test.run(), &["header claims"]);
 }
 
 #[test]

@@ -1,5 +1,10 @@
 //! The first test of docs/how-to/crash-points.md, with two versions of redb.
 
+use std::time::Duration;
+
+/// The guide has the default. With this limit, a slow machine finds both bugs too.
+const TIMEOUT: Duration = Duration::from_mins(5);
+
 mod faulty {
     include!("redb_test.rs");
 }
@@ -13,7 +18,8 @@ mod fixed {
 
 #[test]
 fn version_4_has_two_bugs() {
-    crate::assert_finds(faulty::redb_survives_crashes, &["raw_file_len", ": the growth of /map.redb"]);
+    let lost_commit = "`get` disagrees with the model after a crash in `reopen`";
+    crate::assert_finds(faulty::redb_survives_crashes, &["raw_file_len", ": the growth of /map.redb", lost_commit]);
 }
 
 #[test]

@@ -18,6 +18,7 @@ pub fn redb_survives_crashes() {
             Err(TableError::TableDoesNotExist(_)) => Ok(None),
             table => Ok(table?.get(key)?.map(|value| value.value().to_vec())),
         })
+        .configure(|driver| driver.timeout(super::TIMEOUT))
         .reopen(|| Ok(Database::open("/map.redb")?))
         .skip_creation()
         .run();
