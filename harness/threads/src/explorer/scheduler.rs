@@ -9,7 +9,7 @@
 //! | `turns` | receives the hooks, and hands the turn from one real thread to the next |
 //! | `state` | knows which threads can run, and picks one |
 //! | `steps`, `spin` | the points of an execution, and the detection of spin loops |
-//! | `search`, `needs` | choose the schedules of a scenario |
+//! | `search`, `needs`, `unseen` | choose the schedules of a scenario |
 //! | `trace` | describes an execution for a report |
 
 mod needs;
@@ -19,16 +19,18 @@ mod state;
 mod steps;
 mod trace;
 mod turns;
+mod unseen;
 
 use super::{Body, Explorer, Plan, Probe, Sample, Signal, Task, Trace};
 use crate::lock;
-use crate::protocol::{Extent, Job, Kind};
+use crate::protocol::{Clock, Extent, Job, Kind};
 use crate::schedule::Schedule;
 use crate::test::Options;
 use proofmark_hooks::internal as hooks;
 use std::ops::Range;
 use std::sync::atomic::{AtomicBool, AtomicUsize, Ordering};
-use std::sync::{Arc, Mutex};
+use std::sync::{Arc, Mutex, OnceLock};
+use std::time::Instant;
 use std::{mem, thread};
 
 pub(crate) struct Scheduler;
@@ -55,11 +57,14 @@ impl Explorer for Scheduler {
         hooks::stay_on_processor();
         lock(&SCHEDULES).clear();
         turns::forget_doubt();
-        search::run(plan, &mut |chooser| {
+        let mut clock = Clock::Unread;
+        let extent = search::run(plan, DEADLINE.get().copied(), &mut |chooser| {
             let execution = turns::execute(plan, chooser, Arc::clone(&body));
             lock(&SCHEDULES).push(turns::with_state(|state| state.schedule.clone()));
+            clock = clock.max(turns::with_state(|state| state.use_of_clock()));
             execution
-        })
+        });
+        Extent { clock, ..extent }
     }
 
     fn parallel(&self, tasks: Vec<Task>) {
@@ -106,6 +111,10 @@ impl Explorer for Scheduler {
         turns::with_state(|state| state.recorder = Some(trace::Recorder::new(now)));
     }
 
+    fn trace_panic(&self) {
+        turns::record_panic();
+    }
+
     fn take_trace(&self) -> Trace {
         turns::take_recorder().map(trace::Recorder::into_trace).unwrap_or_default()
     }
@@ -131,9 +140,12 @@ impl Explorer for Scheduler {
     fn prepare_process(&self, job: &Job) {
         hooks::catch_crashes();
         hooks::fail_weak_exchanges(&job.weak_exchanges);
-        // No other thread could end the deadlock of the self-test.
+        // The self-test always runs to its end, and no other thread could end its deadlock.
         if !job.scenarios.is_empty() {
             turns::note_foreign_threads();
+            if let Some(deadline) = Instant::now().checked_add(job.time_left) {
+                DEADLINE.get_or_init(|| deadline);
+            }
         }
     }
 
@@ -187,11 +199,14 @@ impl Signal for Counter {
 
 /// The schedules of the finished executions of the current exploration.
 static SCHEDULES: Mutex<Vec<Schedule>> = Mutex::new(Vec::new());
+/// The time of the `timeout`.
+static DEADLINE: OnceLock<Instant> = OnceLock::new();
 
 const NOT_INSTRUMENTED: &str = concat!(
     "this build is not instrumented, so the scheduler cannot see atomics. Add this to .cargo/config.toml, and run \
      `cargo test-threads`:\n\n[alias]\ntest-threads = [\"test\", \"--target-dir\", \"target/threads\", \"--config\", \"",
     env!("CARGO_MANIFEST_DIR"),
-    "/instrument/config.toml\"]\n\nIf you did, then RUSTFLAGS or a `target.*.rustflags` has replaced the flags of that \
+    "/instrument/config.toml\"]\n\nWith a git dependency, that path changes with each update, so copy the folder into your \
+     project.\nIf you did run the alias, then RUSTFLAGS or a `target.*.rustflags` has replaced the flags of that \
      file: add them there. Otherwise, this version of Rust does not support `-Cpasses=tsan`."
 );

@@ -42,6 +42,7 @@ pub(super) enum Event {
     Spawns,
     Joins,
     Spins,
+    Panics,
     /// A future is not ready.
     Pending,
     WakesTask,
@@ -158,7 +159,7 @@ impl Writer {
         let frames = frames::parse(&stack);
         let Some(place) = Place::find(&frames) else { return self.add_note(entry, &text) };
 
-        if matches!(entry.event, Event::Pauses | Event::Waits { .. } | Event::Spins | Event::Joins) {
+        if matches!(entry.event, Event::Pauses | Event::Waits { .. } | Event::Spins | Event::Joins | Event::Panics) {
             let place = place.long();
             let number = number_of(&mut self.trace.places, place) + 1;
             self.add_note(entry, &format!("{text} at [{number}]"));
@@ -197,6 +198,7 @@ impl Writer {
             Event::Spawns => "starts a thread".to_owned(),
             Event::Joins => "waits for the end of a thread".to_owned(),
             Event::Spins => "spins".to_owned(),
+            Event::Panics => "panics".to_owned(),
             Event::Pending => "is pending".to_owned(),
             Event::WakesTask => "wakes a future".to_owned(),
             Event::Pauses | Event::Continues => "pauses".to_owned(),
@@ -256,17 +258,25 @@ struct Place<'a> {
 
 impl<'a> Place<'a> {
     /// Finds the tested code in a backtrace. That is the user's own code below the closure of the operation, or else the
-    /// package that the closure calls.
+    /// package that the closure calls. A wrapper such as `lock_api` is passed over for the package that implements its
+    /// traits.
     fn find(frames: &'a [Frame<'a>]) -> Option<Self> {
         let is_foreign = |index: &usize| !frames[*index].is_std();
         let first = frames.iter().position(|frame| !frame.is_ours() && !frame.is_std())?;
         let end = (first..frames.len()).find(|&index| frames[index].is_ours()).unwrap_or(frames.len());
         let mut candidates: Vec<_> = (first..end).filter(is_foreign).collect();
-        let closure = candidates.pop_if(|index| frames[*index].is_local() && frames[*index].is_closure());
+        let mut closure = None;
+        while let Some(index) = candidates.pop_if(|index| frames[*index].is_local() && frames[*index].is_closure()) {
+            closure = Some(index);
+        }
 
-        let entry = candidates.last().map(|&index| frames[index].package());
+        let candidate_frames = || candidates.iter().map(|&index| &frames[index]);
+        let package = candidate_frames().next_back().map(|entry| {
+            let implementation = candidate_frames().rfind(|frame| frame.implements_trait_of(entry.crate_name()));
+            implementation.unwrap_or(entry).package()
+        });
         let local = candidates.iter().find(|&&index| frames[index].is_local());
-        let tested = local.or_else(|| candidates.iter().find(|&&index| Some(frames[index].package()) == entry));
+        let tested = local.or_else(|| candidates.iter().find(|&&index| Some(frames[index].package()) == package));
         let index = tested.copied().or(closure)?;
         Some(Self {
             callee: frames[..index].last().filter(|frame| !frame.is_ours()),
