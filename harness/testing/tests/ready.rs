@@ -56,13 +56,15 @@ fn log(first_kept: fn(u64) -> u64) -> Log<(u64, BTreeMap<u64, Vec<u8>>)> {
         .configure(|driver| driver.sample(STEPS))
 }
 
+/// Requires that a test fails with a report that has these parts, and returns the report.
 #[track_caller]
-fn assert_fails<T>(test: impl FnOnce() -> T, parts: &[&str]) {
+fn assert_fails<T>(test: impl FnOnce() -> T, parts: &[&str]) -> String {
     let Err(panic) = catch_unwind(AssertUnwindSafe(test)) else { panic!("the test should fail") };
     let report = panic.downcast_ref::<String>().map_or_else(|| *panic.downcast_ref::<&str>().unwrap(), String::as_str);
     for part in parts {
         assert!(report.contains(part), "`{part}` is missing in:\n{report}");
     }
+    report.to_owned()
 }
 
 #[test]
@@ -163,6 +165,16 @@ fn a_log_may_keep_released_entries_but_must_keep_the_others() {
 fn a_truncation_at_the_back_must_be_complete_when_it_returns() {
     let removes_one = queue().truncate_back(|queue, _| Ok(_ = queue.pop_back()));
     assert_fails(|| removes_one.run(), &["Log diverges", "TruncateBack("]);
+}
+
+#[test]
+fn a_pin_fails_until_its_bug_is_fixed() {
+    let faulty = || map().remove(|tree, _| Ok(tree.clear()));
+    let report = assert_fails(|| faulty().run(), &["Map diverges"]);
+    let file = report.lines().find_map(|line| line.strip_prefix("saved as: ")).unwrap();
+
+    assert_fails(|| faulty().pin(file).run(), &["pinned in: "]);
+    map().remove(|tree, key| Ok(apply(tree, &(key, None)))).pin(file).run();
 }
 
 #[test]

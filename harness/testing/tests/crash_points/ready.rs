@@ -57,7 +57,7 @@ fn map() -> Map<Tree> {
 #[test]
 fn with_a_flush_only_the_changes_before_it_must_survive() {
     let flushed = map().flush(|tree| Ok(save(tree).and_then(|()| sync_directory())?));
-    let coverage = flushed.reopen(load).without(OTHER_FAULTS).run();
+    let coverage = flushed.configure(|driver| driver.sample(16)).reopen(load).without(OTHER_FAULTS).run();
     assert!(coverage.states > 0, "{coverage}");
 
     fails(map().flush(|tree| Ok(save(tree)?)).reopen(load), &["Map diverges", "Put(", "Flush"]);
