@@ -24,6 +24,11 @@ fn quoted_code_is_in_its_source() {
     for (page, sources) in [
         ("docs/concepts/models.md", "models/two-phase-commit/src/lib.rs models/problems/src/consensus.rs"),
         (
+            "docs/how-to/crash-points.md",
+            "examples/ordinary-code/published-storage/tests/all/redb_test.rs \
+             examples/ordinary-code/published-storage/tests/all/of_redb.rs",
+        ),
+        (
             "docs/how-to/generate.md",
             "examples/ordinary-code/published-logic/tests/bugs/queue.rs \
              examples/ordinary-code/published-logic/tests/bugs/state_machine.rs",

@@ -26,6 +26,7 @@ jobs:
           - projects
           - driver
           - nodes
+          - storage
           - threads
           - clients
           - upgrade

@@ -6,6 +6,7 @@ mod exits;
 mod generated;
 mod groups;
 mod log;
+mod ready;
 mod real_files;
 mod report;
 mod schedule;
