@@ -54,7 +54,9 @@ fn failed_syncs_kill_their_mutants() {
 /// Checks that a test finds a bug, and that its report has all these parts.
 #[track_caller]
 fn assert_killed(bug: Bug, test: fn(Planted<Bug>) -> CrashTest<Log, Node>, evidence: &[&str]) {
-    let Err(panic) = catch_unwind(|| test(Planted::some(bug)).run()) else { panic!("{bug:?} survives") };
+    let Err(panic) = catch_unwind(|| test(Planted::some(bug)).max_failures(1).run()) else {
+        panic!("{bug:?} survives")
+    };
     let report = panic.downcast::<String>().unwrap();
     assert!(evidence.iter().all(|part| report.contains(part)), "{bug:?} must show {evidence:?}:\n{report}");
 }
@@ -79,6 +81,8 @@ fn test(log: Log, planted: Planted<Bug>, steps: u64) -> CrashTest<Log, Node> {
         .agree(Node::agree)
         .exclude(is_restart)
         .sample(steps)
+        // The model rolls and compacts the log by itself, so the long walk would only take time.
+        .walk_steps(0)
         .reopen(move || Node::open(planted))
         .restart(is_restart)
         .atomic_sectors(true)

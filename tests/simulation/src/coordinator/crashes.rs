@@ -53,11 +53,14 @@ fn test(planted: Planted<Bug>) {
         })
         .exclude(move |action| *action == Action::Restart || (*action == Action::Abort && !is_deep))
         .sample(if is_deep { 32 } else { 3 })
+        // Each step of the long walk would cost hundreds of recoveries.
+        .walk_steps(0)
         .reopen_async(open)
         .restart(|action| *action == Action::Restart)
         .skip_creation()
         .atomic_sectors(true)
         .states_per_point(4)
+        .max_failures(1)
         .run();
 }
 
