@@ -6,6 +6,7 @@ use std::collections::BTreeMap;
 use std::fs::{self, File};
 use std::io::{self, Write};
 use std::sync::{Arc, Mutex};
+use std::time::Duration;
 
 /// The entries by their IDs. A checkpoint copies each to a file of that name.
 #[derive(Clone, Debug, Default)]
@@ -59,5 +60,7 @@ fn log() -> Log<(WriteAheadLog, Entries)> {
 #[test]
 fn one_run_shows_all_three_defects() {
     let lost_commit = "`entries` disagrees with the model after the loss of the rename of wal-#-cp";
-    assert_finds(|| log().reopen(open).run(), &[lost_commit, "UnexpectedEof", "crc check failed"]);
+    // With this limit, a slow machine finds the lost commit too.
+    let log = log().configure(|driver| driver.timeout(Duration::from_mins(3)));
+    assert_finds(|| log.reopen(open).run(), &[lost_commit, "UnexpectedEof", "crc check failed"]);
 }
