@@ -49,7 +49,7 @@ fn threads_switch_in_the_destructors_of_thread_locals() {
     };
 
     let in_two_steps = registry(|members| members.store(members.load(SeqCst) - 1, SeqCst));
-    fails(in_two_steps, &["panics", "Membership"]);
+    fails(in_two_steps, &["panics: a member is left", "pauses before store"]);
     passes(registry(|members| _ = members.fetch_sub(1, SeqCst)), &[SEARCHED]);
 }
 

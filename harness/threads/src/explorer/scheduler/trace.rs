@@ -279,7 +279,7 @@ impl<'a> Place<'a> {
         let tested = local.or_else(|| candidates.iter().find(|&&index| Some(frames[index].package()) == package));
         let index = tested.copied().or(closure)?;
         Some(Self {
-            callee: frames[..index].last().filter(|frame| !frame.is_ours()),
+            callee: frames[..index].last().filter(|frame| !frame.is_ours() && !frame.function.starts_with("__tsan")),
             frame: &frames[index],
             caller: (index + 1..end).find(is_foreign).map(|index| &frames[index]),
         })
