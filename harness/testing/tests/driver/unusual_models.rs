@@ -112,6 +112,24 @@ fn an_omitted_counter_may_overflow() {
 }
 
 #[test]
+fn a_model_without_a_tour_may_panic_only_through_an_omitted_counter() {
+    let walks = |next| {
+        drive!(Machine::new(|_| vec![0, 1], next))
+            .create(|_| Ok(()))
+            .perform(|(), _, step| step.returns(true, |_| true))
+            .max_transitions(1)
+            .sample(200)
+    };
+    let omitted =
+        walks(|old: &Partial<u8>, value| Some(Partial { value, omitted: old.omitted.checked_add(20).unwrap() }));
+    assert_eq!(omitted.run().steps, 200);
+
+    let compared = walks(|old, _| Some(Partial { value: old.value.checked_add(20).expect("too large"), omitted: 0 }));
+    let message = fails_with(compared, "while checking Machine");
+    assert!(message.contains("too large"), "{message}");
+}
+
+#[test]
 fn choices_that_differ_only_in_an_omitted_variable_are_named() {
     let model = Machine::new(|_| vec![0, 1], |_, omitted: u8| Some(Partial { value: 0, omitted }));
     let driver = drive!(model)

@@ -4,10 +4,11 @@
 
 use super::candidates::Candidates;
 use super::generator::{self, Wanted};
-use super::graph::{ActionId, Listings, RunGraph};
+use super::graph::{ActionId, Graph, Growth, Listings, RunGraph};
 use super::kinds::kind_name;
-use super::plan::{CHANGED_ARGUMENTS, Plan, Planner};
-use super::record::Visit;
+use super::panics;
+use super::plan::{CHANGED_ARGUMENTS, Plan, Planner, is_same};
+use super::record::{Record, Visit};
 use super::swarm::Swarm;
 use fastrand::Rng;
 use proofmark_check::AnyAction;
@@ -36,12 +37,13 @@ impl<'a> Chooser<'a> {
         Self { plan, planner, listings: Listings::default(), swarm, rng, used: 0, requests: Vec::new() }
     }
 
-    /// Returns the current position, and the next request unless the run ends.
+    /// Returns the current position, and the next request unless the run ends. `retrace` calls [`retrace`] for the run.
     pub(super) fn next(
         &mut self,
         graph: &mut RunGraph<'_>,
         candidates: &mut Candidates,
         is_cancelled: bool,
+        retrace: &dyn Fn(),
     ) -> (Visit, Option<ActionId>) {
         let key = candidates.key(graph);
         let mut visit = Visit { key, state: candidates.all[0].state, requests: 0, chosen: None };
@@ -58,8 +60,15 @@ impl<'a> Chooser<'a> {
             None
         } else if self.plan.is_generated() {
             self.next_generated(graph, candidates)
-        } else {
+        } else if graph.may_omit_variables() {
             self.next_listed(graph, candidates, &mut visit)
+        } else {
+            // Here each state comes from the previous one, so a long walk may overflow a counter that `==` omits. The
+            // run then ends. Any other panic of the model recurs, and fails the test.
+            panics::tolerate(|| self.next_listed(graph, candidates, &mut visit)).unwrap_or_else(|| {
+                retrace();
+                None
+            })
         };
         (visit, request)
     }
@@ -144,6 +153,23 @@ impl<'a> Chooser<'a> {
                 unreachable!("the plan is generated")
             }
         }
+    }
+}
+
+/// Computes the successors of each state of a run whose requests alone decide the state. Like the shared graph, it
+/// keeps the first of all equal states.
+///
+/// # Panics
+/// If the model does.
+pub(super) fn retrace(shared: &Graph, record: &Record) {
+    let initial = vec![shared.state(record.initial).clone()];
+    let mut graph = RunGraph::Own(Box::new(shared.starting_at(initial, Growth::WHOLE)));
+    let mut state = 0;
+    graph.expand(state);
+    for request in &record.requests {
+        let edge = graph.edges_of(state).iter().find(|edge| is_same(graph.action(edge.action), request));
+        state = edge.map_or(state, |edge| edge.to);
+        graph.expand(state);
     }
 }
 

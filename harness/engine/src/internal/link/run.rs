@@ -1,7 +1,7 @@
 //! One run: creates the code, performs actions, compares, and drops the code.
 
 use super::candidates::{Candidates, Doubts};
-use super::chooser::Chooser;
+use super::chooser::{self, Chooser};
 use super::code::Pending;
 use super::conditions::{Conditions, LONG_WAIT, SHORT_WAIT};
 use super::exact::ExactStates;
@@ -362,7 +362,8 @@ impl<'a> Run<'a> {
                 self.check_invariants()?;
             }
 
-            let (visit, chosen) = chooser.next(&mut self.graph, &mut self.candidates, is_cancelled());
+            let retrace = || chooser::retrace(&self.context.graph, &self.monitor.record());
+            let (visit, chosen) = chooser.next(&mut self.graph, &mut self.candidates, is_cancelled(), &retrace);
             self.monitor.record().visits.push(visit);
 
             let Some(request) = chosen else { return Ok(()) };
