@@ -232,8 +232,9 @@ impl<M, C> Driver<M, C> {
     /// Sets the number of steps of all random walks. By default they take as many as the tour, but at least 20,000 and
     /// at most a million. A [`sample`](Self::sample) overrides this.
     ///
-    /// Walks with generated actions take three quarters of the steps. The default is then four times as high, up to the
-    /// same maximum.
+    /// If the driver also generates actions, those walks take three quarters of the steps. The default is then four
+    /// times as high, up to the same maximum. With `drive_state_machine!`, all steps are generated, and the default is
+    /// 60,000. A test of crash points has its own default, and generates the actions of every second walk.
     pub fn walk_steps(mut self, steps: u64) -> Self {
         self.link.options.walk_steps = Some(steps);
         self

@@ -10,6 +10,8 @@ mod log;
 mod machine;
 mod pins;
 mod process;
+#[path = "crash_points/reference.rs"]
+mod reference;
 mod unusual_models;
 mod verdicts;
 #[path = "crash_points/warnings.rs"]

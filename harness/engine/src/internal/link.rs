@@ -87,6 +87,7 @@ use proofmark_check::verdict::{self, Judgement};
 use proofmark_check::{AnyModel, Comparison, Settings, Watch, memory};
 use proofmark_vocabulary::Describe;
 use run::Context;
+use search::Spent;
 use std::panic::Location;
 use std::path::PathBuf;
 use std::sync::Arc;
@@ -155,6 +156,8 @@ pub struct Outcome {
     pub paths: Vec<Path>,
     /// Whether the model's `==` is known to omit a variable.
     pub omits_variables: bool,
+    /// The time of the runs, which counts towards the `timeout`.
+    time: Duration,
 }
 
 impl Outcome {
@@ -166,6 +169,7 @@ impl Outcome {
             model: None,
             paths: Vec::new(),
             omits_variables: false,
+            time: Duration::ZERO,
         }
     }
 }
@@ -225,6 +229,13 @@ impl Link {
         Driver::new(link)
     }
 
+    /// Tells a driver that its model lists no actions, as for `drive_state_machine!`.
+    pub fn without_listed_actions<M, C>(driver: Driver<M, C>) -> Driver<M, C> {
+        let mut link = driver.into_link();
+        link.roles.lacks_listed_actions = true;
+        Driver::new(link)
+    }
+
     /// Repeats the pins, checks the model, and tests the code.
     ///
     /// In the phase `runs`, the progress has the steps so far as `generated`, the runs as `distinct`, and the steps that
@@ -237,6 +248,7 @@ impl Link {
     /// If the model, the runtime, or a closure that selects actions panics.
     pub fn run(&self, watch: &dyn Watch) -> Result<Outcome, String> {
         self.code.validate()?;
+        self.roles.validate()?;
         let mut paths = Vec::new();
         let mut pin_reservations = Vec::new();
         for file in &self.options.pins {
@@ -257,35 +269,51 @@ impl Link {
     fn explore_and_test(&self, watch: &dyn Watch) -> Result<Outcome, String> {
         let limit = self.graph_limit();
         let max_memory = self.max_memory();
+        let mut spent = Spent::default();
         let mut graph = Graph::new(&self.model, &self.roles)?;
         if self.code.machine.is_some() {
             graph.explore(limit, max_memory, watch);
-            return self.test(graph, max_memory, watch);
+            return self.test(graph, max_memory, &spent, watch);
         }
 
         graph.explore_to_depth(EARLY_DEPTH, limit.min(EARLY_TRANSITIONS), max_memory, watch);
         let is_deep = graph.depth >= EARLY_DEPTH;
         if graph.is_whole() || (limit <= EARLY_TRANSITIONS && !is_deep) {
-            return self.test(graph, max_memory, watch);
+            return self.test(graph, max_memory, &spent, watch);
         }
 
-        if !graph.allows_tour() {
-            let mut early = self.clone();
-            early.options.sample = Some(self.options.sample.unwrap_or(u64::MAX).min(EARLY_STEPS));
-            early.options.walk_steps = None;
-            let outcome = early.test(graph, max_memory, watch)?;
+        if let Some(outcome) = self.walk_early(graph, max_memory, watch)? {
             // The model's own check explains a broken invariant better.
             if matches!(&outcome.verdict, Verdict::Diverges(found) if found.failure.rule != Rule::Invariant) {
                 return Ok(outcome);
             }
+            spent = Spent { coverage: outcome.coverage, time: outcome.time };
         }
         let mut graph = Graph::new(&self.model, &self.roles)?;
         graph.explore(limit, max_memory, watch);
-        self.test(graph, max_memory, watch)
+        self.test(graph, max_memory, &spent, watch)
+    }
+
+    /// Takes short walks through the first part of a graph, unless that allows a tour or the limits leave no step.
+    fn walk_early(&self, graph: Graph, max_memory: Option<u64>, watch: &dyn Watch) -> Result<Option<Outcome>, String> {
+        let Options { sample, walk_steps, timeout, .. } = self.options;
+        let steps =
+            sample.or(walk_steps).map_or(EARLY_STEPS, |steps| EARLY_STEPS.min(steps / u64::from(EARLY_DIVISOR)));
+        if graph.allows_tour() || steps == 0 {
+            return Ok(None);
+        }
+
+        let mut early = self.clone();
+        early.options.sample = Some(steps);
+        early.options.walk_steps = None;
+        early.options.timeout = timeout.map(|timeout| timeout / EARLY_DIVISOR);
+        let max_states = &mut early.config.settings.options.max_states;
+        *max_states = max_states.map(|stated| stated.min(graph.states().len() as u64));
+        early.test(graph, max_memory, &Spent::default(), watch).map(Some)
     }
 
     /// Checks the model, and tests the code.
-    fn test(&self, graph: Graph, max_memory: Option<u64>, watch: &dyn Watch) -> Result<Outcome, String> {
+    fn test(&self, graph: Graph, max_memory: Option<u64>, spent: &Spent, watch: &dyn Watch) -> Result<Outcome, String> {
         determinism::check_states(&self.model, &graph.expanded_states())?;
 
         let mut settings = self.config.settings.clone();
@@ -303,8 +331,8 @@ impl Link {
         }
 
         let context = Context::new(self, graph, model_cut.is_some());
-        let Outcome { mut verdict, mut coverage, mut weaknesses, paths, omits_variables, .. } =
-            search::search(&context, watch);
+        let Outcome { mut verdict, mut coverage, mut weaknesses, paths, omits_variables, time, .. } =
+            search::search(&context, spent, watch);
         match &model {
             Some((judgement, _)) => weaknesses.extend(super::verdict::weakness(judgement)),
             None => coverage.reservations.push("the model has no properties of its own".to_owned()),
@@ -321,7 +349,7 @@ impl Link {
                 coverage.reservations.push(reason);
             }
         }
-        Ok(Outcome { verdict, coverage, weaknesses, model, paths, omits_variables })
+        Ok(Outcome { verdict, coverage, weaknesses, model, paths, omits_variables, time })
     }
 
     /// Repeats a saved failure.
@@ -333,6 +361,7 @@ impl Link {
     /// As [`Self::run`] does.
     pub fn replay(&self, saved: &Saved, watch: &dyn Watch) -> Result<Replay, String> {
         self.code.validate()?;
+        self.roles.validate()?;
         pin::replay(self, saved, watch)
     }
 
@@ -395,5 +424,7 @@ impl Link {
 const EARLY_TRANSITIONS: u64 = 100_000;
 const EARLY_DEPTH: u32 = 1_000;
 const EARLY_STEPS: u64 = 1_000;
+/// Those walks get at most a tenth of the steps and of the time that the user allows.
+const EARLY_DIVISOR: u32 = 10;
 
 const MODEL_ADVICE: &str = "Choose smaller constants, raise the limit as in `drive!(model, Config::new().max_states(N))`, or ask for a `sample`.";

@@ -6,6 +6,7 @@ use super::{Generate as _, config, runner};
 use crate::Config;
 use crate::driver::Driver;
 use proofmark_engine::internal::kind;
+use proofmark_engine::internal::link::Link;
 use proptest::strategy::{BoxedStrategy, Strategy as _};
 use stateright::Model;
 use std::fmt::{self, Debug};
@@ -14,8 +15,11 @@ use std::ops::Deref;
 
 /// Returns a [`Driver`] whose model is a type that implements `ReferenceStateMachine` of proptest-state-machine.
 ///
-/// That trait must be in scope. The machine's states and transitions need `PartialEq`, `Send` and `Sync`, but not
-/// `Hash`. All actions are generated, so the test has no tour. The optional second argument is a [`Config`].
+/// That trait must be in scope under its own name. The machine's states and transitions need `PartialEq`, `Send` and
+/// `Sync`, but not `Hash`. The optional second argument is a [`Config`].
+///
+/// All actions are generated, so the test has no tour. It refuses internal actions, `may_choose` and `restart`, which
+/// select among the actions that a model lists.
 #[macro_export]
 macro_rules! drive_state_machine {
     ($machine:ty $(,)?) => {
@@ -23,10 +27,10 @@ macro_rules! drive_state_machine {
     };
     ($machine:ty, $config:expr $(,)?) => {{
         let functions = $crate::generated::internal::Functions {
-            init_state: <$machine>::init_state,
-            transitions: <$machine>::transitions,
-            preconditions: <$machine>::preconditions,
-            apply: <$machine>::apply,
+            init_state: <$machine as ReferenceStateMachine>::init_state,
+            transitions: <$machine as ReferenceStateMachine>::transitions,
+            preconditions: <$machine as ReferenceStateMachine>::preconditions,
+            apply: <$machine as ReferenceStateMachine>::apply,
         };
         let config = $crate::generated::internal::with_panic_strategy($config, ::core::cfg!(panic = "abort"));
         let config = $crate::generated::internal::with_build(config, $crate::generated::internal::is_optimised!());
@@ -64,7 +68,7 @@ where
 {
     let Functions { init_state, transitions, preconditions, apply } = functions;
     let model = StateMachine { initial: initial_states(&init_state()), preconditions, apply };
-    kind::drive_plain(model, type_name, config).generate(move |state| transitions(state))
+    Link::without_listed_actions(kind::drive_plain(model, type_name, config)).generate(move |state| transitions(state))
 }
 
 /// Returns a fixed sample of a strategy. Its simplest state comes first, since shrinking prefers earlier ones.

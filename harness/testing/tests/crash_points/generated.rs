@@ -1,19 +1,23 @@
 //! Crash points with generated actions.
 
 use super::log::{Action, Bug, Log, Register};
+use super::reference::ReferenceStateMachine;
 use super::report::fails;
 use proofmark_testing::crash_points::Reopen;
 use proofmark_testing::generated::Generate;
+use proofmark_testing::stateright::Model;
 use proofmark_testing::{drive, drive_state_machine};
 use proptest::prelude::*;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering::Relaxed};
 
-/// The register, with the functions of a `ReferenceStateMachine`.
+/// The register as a state machine.
 struct Reference;
 
-#[expect(clippy::trivially_copy_pass_by_ref, reason = "the trait has these signatures")]
-impl Reference {
+impl ReferenceStateMachine for Reference {
+    type State = u8;
+    type Transition = Action;
+
     fn init_state() -> BoxedStrategy<u8> {
         Just(0).boxed()
     }
@@ -47,6 +51,55 @@ fn a_state_machine_gets_crash_points_and_pins() {
 
     let coverage = test(None, pin).run();
     assert!(coverage.tour.generated >= 3 && coverage.states > 3, "{coverage}");
+}
+
+#[test]
+fn a_state_machine_has_no_restarts() {
+    let test = drive_state_machine!(Reference)
+        .create(|_| Ok(Log::open(None)?))
+        .perform(|log, action, _| Ok(log.perform(action)?))
+        .agree(|log, model| model.equals("value", log.value, |value| **value))
+        .reopen(|| Ok(Log::open(None)?))
+        .restart(|action| *action == Action::Compact);
+    fails(test, &["`restart` needs a model that lists its actions", "use `drive!` with `generate`"]);
+}
+
+#[test]
+fn internal_steps_that_only_the_boundary_limits_get_advice() {
+    /// A register that counts its compactions.
+    struct Counting;
+
+    impl Model for Counting {
+        type State = (u8, u32);
+        type Action = Action;
+
+        fn init_states(&self) -> Vec<(u8, u32)> {
+            vec![(0, 0)]
+        }
+
+        fn actions(&self, (value, _): &(u8, u32), actions: &mut Vec<Action>) {
+            Register.actions(value, actions);
+        }
+
+        fn next_state(&self, &(value, compactions): &(u8, u32), action: Action) -> Option<(u8, u32)> {
+            let compactions = compactions + u32::from(action == Action::Compact);
+            Some((Register.next_state(&value, action)?, compactions))
+        }
+
+        fn within_boundary(&self, &(_, compactions): &(u8, u32)) -> bool {
+            compactions <= 1
+        }
+    }
+
+    let test = drive!(Counting)
+        .generate(|_| Just(Action::Set(200)))
+        .create(|_| Ok(Log::open(None)?))
+        .perform(|log, action, _| Ok(log.perform(action)?))
+        .agree(|log, model| model.equals("state", (log.value, 0), |state| *state))
+        .internal(|action| *action == Action::Compact)
+        .walk_steps(0)
+        .reopen(|| Ok(Log::open(None)?));
+    fails(test, &["Counting is incomplete", "With `generate`, runs ignore `within_boundary`"]);
 }
 
 #[test]

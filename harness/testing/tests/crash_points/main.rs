@@ -8,6 +8,7 @@ mod groups;
 mod log;
 mod ready;
 mod real_files;
+mod reference;
 mod report;
 mod schedule;
 mod stores;

@@ -2,6 +2,7 @@
 
 use super::log::{fails_with, steps};
 use super::machine::Machine;
+use super::reference::ReferenceStateMachine;
 use proofmark_testing::driver::Driver;
 use proofmark_testing::generated::{Generate, StateMachine};
 use proofmark_testing::{drive, drive_state_machine};
@@ -206,22 +207,51 @@ fn invariants_hold_beyond_the_boundary_too() {
 }
 
 #[test]
+fn internal_steps_need_another_bound_than_the_boundary() {
+    // The requests add 1, and the internal steps 2.
+    let driver = |actions| {
+        let model = Machine::new(actions, |sum: &u32, addend: u32| Some(sum + addend)).within(|&sum| sum <= 4);
+        drive!(model)
+            .create(|_| Ok(0))
+            .perform(|sum, addend, _| {
+                *sum += if *sum == 0 { addend + 2 } else { *addend };
+                Ok(())
+            })
+            .agree(|sum, model| model.equals("sum", *sum, |sum| *sum))
+            .internal(|&addend| addend == 2)
+            .sample(200)
+    };
+    driver(|_| vec![1, 2]).run();
+    let message = fails_with(driver(|_| vec![1, 2]).generate(|_| Just(1)), "Machine is incomplete: more than 10,000");
+    assert!(message.contains("Bound the internal steps in `actions` or `next_state` instead"), "{message}");
+    driver(|&sum| if sum <= 4 { vec![1, 2] } else { vec![1] }).generate(|_| Just(1)).run();
+}
+
+#[test]
 fn code_that_aborts_is_shrunk_in_a_child() {
     let aborts = |_: &[u64], action: &Action| matches!(action, Action::Push(2..)) && std::process::exit(3);
     let driver = listed(model(), aborts).generate(|_| (0..16_u64).prop_map(Action::Push)).child_process();
     assert_eq!(steps(&fails_with(driver, "Machine diverges: the code exits")), ["Push(2)"]);
 }
 
-/// A cache with a random capacity. It has the functions of a `ReferenceStateMachine`; `.ci/deep driver` tests that
-/// trait itself.
+/// A cache with a random capacity.
 #[derive(Clone, Debug, PartialEq)]
 struct Cache {
     capacity: usize,
     entries: HashMap<u8, u8>,
 }
 
-#[expect(clippy::trivially_copy_pass_by_ref, reason = "the trait has these signatures")]
 impl Cache {
+    /// Has the name of the trait's function, and so must not be taken for it.
+    fn apply(&mut self, key: u8, value: u8) {
+        self.entries.insert(key, value);
+    }
+}
+
+impl ReferenceStateMachine for Cache {
+    type State = Self;
+    type Transition = (u8, u8);
+
     fn init_state() -> BoxedStrategy<Self> {
         (1..8_usize).prop_map(|capacity| Self { capacity, entries: HashMap::new() }).boxed()
     }
@@ -230,13 +260,13 @@ impl Cache {
         (0..8_u8, any::<u8>()).boxed()
     }
 
-    fn preconditions(&self, &(key, _): &(u8, u8)) -> bool {
-        self.entries.len() < self.capacity || self.entries.contains_key(&key)
+    fn preconditions(cache: &Self, &(key, _): &(u8, u8)) -> bool {
+        cache.entries.len() < cache.capacity || cache.entries.contains_key(&key)
     }
 
-    fn apply(mut self, &(key, value): &(u8, u8)) -> Self {
-        self.entries.insert(key, value);
-        self
+    fn apply(mut cache: Self, &(key, value): &(u8, u8)) -> Self {
+        cache.apply(key, value);
+        cache
     }
 }
 
@@ -263,4 +293,12 @@ fn a_state_machine_serves_as_the_model() {
     assert_eq!(shrunk, ["(0, 0)", "(1, 0)", "(2, 0)"]);
     assert!(fails_with(cache(2).pin(file_in(&message)), "Cache diverges").contains("pinned in"));
     cache(7).pin(file_in(&message)).run();
+}
+
+#[test]
+fn a_state_machine_has_no_internal_actions_or_choices() {
+    let start = "an internal action needs a model that lists its actions";
+    fails_with(cache(7).internal(|&(key, _)| key == 0), start);
+    fails_with(cache(7).internal_or_requested(|&(key, _)| key == 0), start);
+    fails_with(cache(7).may_choose(|_, _| true), "`may_choose` needs a model that lists its actions");
 }

@@ -5,6 +5,7 @@ use super::machine::Machine;
 use proofmark_testing::driver::Driver;
 use proofmark_testing::{Config, drive};
 use std::sync::atomic::{AtomicU64, Ordering::Relaxed};
+use std::time::Duration;
 
 /// Returns the driver of a sum. The code is wrong once that reaches a limit.
 fn sum(model: Machine<u64, u64>, limit: u64) -> Driver<Machine<u64, u64>, u64> {
@@ -102,6 +103,69 @@ fn an_endless_log_keeps_the_memory_limit() {
         .sample(2_000)
         .child_process()
         .run();
+}
+
+#[test]
+fn a_small_model_keeps_its_tour_if_other_tests_hold_the_memory() {
+    const LIMIT: usize = 64 << 20;
+    let _held = std::hint::black_box(vec![1_u8; LIMIT / 2]);
+    let model = Machine::new(|_| vec![1], |sum: &u64, addend: u64| Some(sum + addend)).within(|&sum| sum <= 50);
+    drive!(model, Config::new().max_memory(LIMIT as u64))
+        .create(|_| Ok(()))
+        .perform(|(), _, step| step.returns(true, |_| true))
+        .walk_steps(0)
+        .child_process()
+        .run();
+}
+
+#[test]
+fn early_walks_count_towards_the_steps() {
+    static STEPS: AtomicU64 = AtomicU64::new(0);
+    let counted = |model: Machine<u64, u64>| {
+        drive!(model).create(|_| Ok(())).perform(|(), _, step| {
+            STEPS.fetch_add(1, Relaxed);
+            step.returns(true, |_| true)
+        })
+    };
+    let endless = || Machine::new(|_| vec![1], |sum: &u64, addend: u64| Some(sum + addend));
+
+    let sample = counted(endless()).sample(40).run();
+    assert_eq!((sample.steps, sample.actions.values().sum(), STEPS.swap(0, Relaxed)), (40, 40, 40));
+    let toured = counted(endless().within(|&sum| sum <= 1_100)).walk_steps(100).run();
+    assert_eq!((toured.steps, STEPS.swap(0, Relaxed), toured.is_complete), (1_200, 1_200, true));
+}
+
+#[test]
+fn early_walks_count_towards_the_timeout() {
+    const TIMEOUT: Duration = Duration::from_millis(300);
+    static RUNS: AtomicU64 = AtomicU64::new(0);
+    // Ten steps leave a single one to the early walks, and its run uses up the time.
+    let driver = sum(Machine::new(|_| vec![1], |sum, addend| Some(sum + addend)), u64::MAX)
+        .create(|_| {
+            RUNS.fetch_add(1, Relaxed);
+            std::thread::sleep(TIMEOUT);
+            Ok(0)
+        })
+        .max_transitions(2_000)
+        .walk_steps(10)
+        .timeout(TIMEOUT);
+    fails_with(driver, "Machine is incomplete: the runs reached their `timeout`");
+    assert!(RUNS.load(Relaxed) <= 1);
+}
+
+#[test]
+fn only_one_check_of_the_model_goes_up_to_max_states() {
+    static CHECKS: AtomicU64 = AtomicU64::new(0);
+    let model = Machine::new(|_| vec![1], |sum: &u64, addend: u64| Some(sum + addend)).always(|&sum| {
+        CHECKS.fetch_add(u64::from(sum == 20_000), Relaxed);
+        true
+    });
+    drive!(model, Config::new().max_states(30_000).threads(1))
+        .create(|_| Ok(()))
+        .perform(|(), _, step| step.returns(true, |_| true))
+        .sample(40)
+        .run();
+    assert_eq!(CHECKS.load(Relaxed), 1);
 }
 
 #[test]

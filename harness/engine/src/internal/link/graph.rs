@@ -177,14 +177,14 @@ impl Graph {
         watch: &dyn Watch,
     ) {
         let start = Instant::now();
+        let memory_at_start = max_memory.map_or(0, |_| memory::resident());
         let mut next_report = REPORT_EDGES;
         let mut next_reading = MIN_READING_EDGES;
         let mut may_continue = |graph: &Self| {
             let generated = graph.edges.len() as u64;
             if generated >= next_reading {
                 next_reading = generated + (generated / 8).clamp(MIN_READING_EDGES, MAX_READING_EDGES);
-                // The check of the model and the runs need the other half.
-                if max_memory.is_some_and(|bytes| memory::resident() > bytes / 2) {
+                if max_memory.is_some_and(|bytes| is_out_of_memory(generated, memory_at_start, bytes)) {
                     return false;
                 }
             }
@@ -491,6 +491,15 @@ impl Graph {
         self.facts.push(ActionFacts { action, key: 0, usage, kind, nested_kinds, follower: id, last_state: None });
         id
     }
+}
+
+/// Returns whether a graph with this many edges must stop growing. `at_start` is the memory of the process before it.
+fn is_out_of_memory(edges: u64, at_start: u64, max_memory: u64) -> bool {
+    let resident = memory::resident();
+    // Other tests of the process may hold the memory, and then a small model must keep its tour.
+    let is_large = edges >= REPORT_EDGES || resident.saturating_sub(at_start) > max_memory / 8;
+    // The check of the model and the runs need the other half.
+    is_large && resident > max_memory / 2
 }
 
 /// An action in a [`Distinct`]. Actions need not implement `Hash`, so they are found by their `Debug` text.

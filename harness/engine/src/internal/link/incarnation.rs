@@ -15,6 +15,7 @@ use super::record::{Cause, Manner, Pace, Record};
 use super::recovery::{Recovery, StateSet, Window, after_internal_steps};
 use super::run::{Context, Mode, Monitor, Run};
 use super::symptom::Symptom;
+use super::transcript::GENERATED_ADVICE;
 use super::{Link, Outcome, panics};
 use fastrand::Rng;
 use proofmark_check::{AnyAction, AnyState};
@@ -94,9 +95,12 @@ impl RecoveringLink {
     /// Joins a link that [runs on a machine](Link::run_on) and its recovery.
     ///
     /// # Errors
-    /// If the driver lacks a closure, or the model is random.
+    /// If the driver lacks a closure, or the model is random or cannot list its restarts.
     pub fn new(link: &Link, recovery: Recovery) -> Result<Self, String> {
         link.code.validate()?;
+        if recovery.has_restarts() {
+            link.roles.require_listed_actions("`restart`")?;
+        }
         if link.code.agree.is_empty() {
             return Err("the driver cannot compare the recovered code: add `.agree(|code, model| …)`".to_owned());
         }
@@ -451,7 +455,11 @@ impl Runner<'_> {
             }
             _ => {
                 let states: Vec<_> = self.states().into_iter().map(|state| self.run.graph.state(state)).collect();
-                self.ended.symptom = Some((self.ended.allowed.len() - 1, Symptom::new(cause, &states)));
+                let mut symptom = Symptom::new(cause, &states);
+                if matches!(cause, Cause::TooManyStates) && self.run.graph.roles.generator.is_some() {
+                    symptom.details.extend(GENERATED_ADVICE.lines().map(str::to_owned));
+                }
+                self.ended.symptom = Some((self.ended.allowed.len() - 1, symptom));
             }
         }
     }

@@ -66,6 +66,10 @@ impl Recovery {
         !self.restarts.is_empty() || !self.durable.is_empty()
     }
 
+    pub(super) fn has_restarts(&self) -> bool {
+        !self.restarts.is_empty()
+    }
+
     /// Returns whether the code's values after an error must fit the state with or without the failed action. Code that
     /// has state which is not durable may also lose that in an error.
     pub(super) fn limits_values_after_errors(&self) -> bool {

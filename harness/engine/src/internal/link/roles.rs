@@ -11,6 +11,8 @@ pub(crate) struct Roles {
     pub(crate) choices: Vec<Choice>,
     pub(crate) forbidden: Vec<Listing>,
     pub(super) generator: Option<Arc<dyn Generator>>,
+    /// Whether the model is a state machine of proptest, which cannot list its actions.
+    pub(super) lacks_listed_actions: bool,
 }
 
 pub(crate) type Predicate = Arc<dyn Fn(&AnyAction) -> bool + Send + Sync>;
@@ -44,6 +46,28 @@ impl Usage {
 }
 
 impl Roles {
+    /// Refuses the statements that have no effect in this model.
+    pub(super) fn validate(&self) -> Result<(), String> {
+        if self.has_internal_steps() {
+            self.require_listed_actions("an internal action")?;
+        }
+        if !self.choices.is_empty() {
+            self.require_listed_actions("`may_choose`")?;
+        }
+        Ok(())
+    }
+
+    /// Refuses a feature that selects among the listed actions, if the model cannot list any.
+    pub(super) fn require_listed_actions(&self, feature: &str) -> Result<(), String> {
+        if self.lacks_listed_actions {
+            return Err(format!(
+                "{feature} needs a model that lists its actions, but `drive_state_machine!` only generates them\n\
+                 Write a `Model` that lists such actions in `actions`, and use `drive!` with `generate`."
+            ));
+        }
+        Ok(())
+    }
+
     pub(super) fn usage(&self, action: &AnyAction) -> Usage {
         let has = |role| self.assigned.iter().any(|(assigned, selects)| *assigned == role && selects(action));
         let is_internal = INTERNAL.into_iter().any(has);

@@ -12,15 +12,16 @@ use super::starts::Starts;
 use super::tally::{Tally, gaps};
 use super::workers::Control;
 use super::{Options, Outcome, Verdict, experiments, machine, shrink};
+use crate::driver::Coverage;
 use fastrand::Rng;
 use proofmark_check::internal::{Path, cover_lazily, debug_line};
 use proofmark_check::text::{abridge, bytes, count, duration, plural};
 use proofmark_check::{Progress, Watch, memory};
 use std::sync::Arc;
-use std::time::Instant;
+use std::time::{Duration, Instant};
 
 /// Tests the code, up to its first failure. The outcome has neither the model's check nor the pins.
-pub(super) fn search(context: &Arc<Context>, watch: &dyn Watch) -> Outcome {
+pub(super) fn search(context: &Arc<Context>, spent: &Spent, watch: &dyn Watch) -> Outcome {
     let graph = &context.graph;
     if graph.allows_tour() {
         graph.look_for_omitted_variables((0..graph.edges.len() as EdgeId).collect(), SAMPLE_BYTES);
@@ -30,6 +31,7 @@ pub(super) fn search(context: &Arc<Context>, watch: &dyn Watch) -> Outcome {
     let mut search = Search {
         context,
         options,
+        spent,
         watch,
         paths: Vec::new(),
         start: Instant::now(),
@@ -48,7 +50,7 @@ pub(super) fn search(context: &Arc<Context>, watch: &dyn Watch) -> Outcome {
     if let Err(Stop::Failed(record)) = &ended
         && (reveals_omitted_variable(graph, record) || experiments::scheduling::adapt_to(context, record, watch))
     {
-        return self::search(context, watch);
+        return self::search(context, spent, watch);
     }
     if search.tour_cut.is_none()
         && let Some(edge) = search.tally.withheld().next()
@@ -62,6 +64,7 @@ pub(super) fn search(context: &Arc<Context>, watch: &dyn Watch) -> Outcome {
     if has_only_generated {
         coverage.transitions = None;
     }
+    let time = search.start.elapsed();
     let verdict = search.verdict(ended);
     let mut weaknesses = Vec::new();
     if matches!(verdict, Verdict::Conforms) {
@@ -70,6 +73,7 @@ pub(super) fn search(context: &Arc<Context>, watch: &dyn Watch) -> Outcome {
         }
         weaknesses = gaps::weaknesses(&search.tally, &mut coverage);
     }
+    spent.add_to(&mut coverage);
     Outcome {
         verdict,
         coverage,
@@ -77,6 +81,28 @@ pub(super) fn search(context: &Arc<Context>, watch: &dyn Watch) -> Outcome {
         model: None,
         paths: search.paths,
         omits_variables: graph.omits_variables(),
+        time,
+    }
+}
+
+/// The walks that have come before a search. They count towards its limits.
+#[derive(Default)]
+pub(super) struct Spent {
+    pub(super) coverage: Coverage,
+    pub(super) time: Duration,
+}
+
+impl Spent {
+    /// Adds the counts of the steps and the runs. The transitions are left out, since the search may repeat them.
+    fn add_to(&self, total: &mut Coverage) {
+        total.steps += self.coverage.steps;
+        total.generated += self.coverage.generated;
+        total.runs += self.coverage.runs;
+        total.refused += self.coverage.refused;
+        total.ignored += self.coverage.ignored;
+        for (kind, taken) in &self.coverage.actions {
+            *total.actions.entry(kind.clone()).or_default() += taken;
+        }
     }
 }
 
@@ -95,6 +121,7 @@ fn reveals_omitted_variable(graph: &Graph, record: &Record) -> bool {
 struct Search<'a> {
     context: &'a Arc<Context>,
     options: &'a Options,
+    spent: &'a Spent,
     watch: &'a dyn Watch,
     /// The runs that have passed on a simulated machine.
     paths: Vec<machine::Path>,
@@ -171,12 +198,14 @@ impl Search<'_> {
 
         let usual_steps = (walks_of_turn * self.tally.steps.max(MIN_WALK_STEPS)).min(MAX_WALK_STEPS);
         let rest_of_sample = self.options.sample.map(|steps| steps.saturating_sub(self.tally.steps));
-        self.walk(rest_of_sample.or(self.options.walk_steps).unwrap_or(usual_steps), Mode::Search)?;
+        let walk_steps = rest_of_sample.or(self.options.walk_steps).unwrap_or(usual_steps);
+        self.walk(walk_steps.saturating_sub(self.spent.coverage.steps), Mode::Search)?;
         self.try_decoys()?;
 
         // State that the model lacks may have led the walks to new positions.
         if self.tour_cut.is_none() && self.learns {
-            self.tour_cut = self.adaptive_tour(self.options.sample.unwrap_or(u64::MAX))?;
+            let budget = self.options.sample.unwrap_or(u64::MAX).saturating_sub(self.spent.coverage.steps);
+            self.tour_cut = self.adaptive_tour(budget)?;
         }
         self.hurry_recent_runs()
     }
@@ -428,7 +457,7 @@ impl Search<'_> {
             return Some(Stop::Memory);
         }
         // A sample that has used up its time still needs the decoys for its verdict.
-        if mode != Mode::Decoys && self.options.timeout.is_some_and(|timeout| elapsed >= timeout) {
+        if mode != Mode::Decoys && self.options.timeout.is_some_and(|timeout| self.spent.time + elapsed >= timeout) {
             return Some(Stop::Timeout);
         }
         None

@@ -213,7 +213,12 @@ pub(super) fn describe(context: &Context, record: &Record, cause: &Cause) -> (Tr
         }
         Cause::TooManyStates => {
             let headline = format!("more than {} states may explain {request}", count(MAX_CANDIDATES as u64));
-            new(Rule::Undecided, headline, Some("Bound the internal steps in the model, or compare more in `agree`."))
+            let advice = if record.is_generated {
+                GENERATED_ADVICE
+            } else {
+                "Bound the internal steps in the model, or compare more in `agree`."
+            };
+            new(Rule::Undecided, headline, Some(advice))
         }
     };
     (Transcript::new(context, record, record.tip), failure)
@@ -296,3 +301,5 @@ const BOUNDARY_ADVICE: &str =
 pub(super) const RUNTIME_ADVICE: &str = "Runs cannot use the runtime of `#[tokio::test]`. Start the code's tasks in \
     `create`, and give each run a runtime:\n\
     .runtime(|run| tokio::runtime::Builder::new_current_thread().enable_all().build().unwrap().block_on(run))";
+pub(super) const GENERATED_ADVICE: &str = "With `generate`, runs ignore `within_boundary`.\n\
+    Bound the internal steps in `actions` or `next_state` instead, or compare more in `agree`.";
