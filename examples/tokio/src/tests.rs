@@ -10,7 +10,7 @@ pub fn simulation(bug: Option<Bug>) -> Simulation {
         let connect = async |_| Ok(Client::new(&["http://a:7000", "http://b:7000", "http://c:7000"])?);
         cluster.clients(3, workload::register(), connect, invoke);
         // These replicas have no leader. If yours have one, or a lease, add observers and remove `seeds` below:
-        // cluster.observers(async |server| Ok(Client::of_only(server)), invoke);
+        // cluster.observers(async |server| Ok(Client::of(server)), invoke);
     });
     simulation.timeout(TIMEOUT).all_faults().seeds(40)
 }
