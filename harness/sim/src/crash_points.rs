@@ -16,6 +16,7 @@ mod faults;
 mod groups;
 mod host;
 mod long_walk;
+mod lossless;
 mod overtaking;
 mod pins;
 mod process_ids;
@@ -206,7 +207,7 @@ impl<M, C> CrashTest<M, C> {
     /// Sets the number of failures with different causes at which the search ends. The default is 8.
     ///
     /// After the first failure, the search goes on until the driver's [`timeout`](Driver::timeout). Without one, it
-    /// tries a sample of each kind of fault, for at most a minute.
+    /// tries a sample of each kind of fault, for at most a minute. No search follows the failure of a pin.
     ///
     /// # Panics
     /// If the number is zero.

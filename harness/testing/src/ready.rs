@@ -26,5 +26,5 @@ mod map;
 mod store;
 mod values;
 
-pub use log::Log;
-pub use map::Map;
+pub use log::{Log, LogModel};
+pub use map::{Map, MapModel};

@@ -4,6 +4,8 @@
 //! of such a failure is a possible cause. Shrinking removes those that do not matter, and the first that remains names
 //! the group. A failure belongs to each group whose name is among its causes.
 //!
+//! Nearly every failure has an action and a crash. So those are causes only if it [needs no other fault](super::lossless).
+//!
 //! Users write these texts into `known_failure`, so they must never be reworded.
 
 use super::failure::{Crash, Failure};
@@ -22,6 +24,12 @@ pub(super) fn causes(failure: &Failure) -> Vec<String> {
 /// Returns those of the [`causes`] that a disk with atomic sectors can have too.
 pub(super) fn causes_without_tears(failure: &Failure) -> Vec<String> {
     causes_with(failure, &[])
+}
+
+/// Returns the causes that wrong data has if its crashes lose nothing, and it has no other fault.
+pub(super) fn lossless_causes(failure: &Failure) -> Vec<String> {
+    let crashes = || failure.crashes.iter().rev();
+    after_each(failure, crashes().filter_map(interruption).chain(crashes().flat_map(restarts)).collect())
 }
 
 /// Returns the cause of an error, a panic or an abort.
@@ -50,19 +58,25 @@ fn causes_with(failure: &Failure, tears: &[String]) -> Vec<String> {
         return vec![cause];
     }
 
-    let crashes = || failure.crashes.iter().rev();
     let mut circumstances = other_faults(failure);
     circumstances.extend(failure.crashes.iter().skip(1).filter(|it| it.point().stage == 0).filter_map(interruption));
     circumstances.extend_from_slice(tears);
-    for crash in crashes() {
+    for crash in failure.crashes.iter().rev() {
         circumstances.extend(crash.losses().iter().map(|loss| kind_of_loss(crash, loss)));
     }
-    circumstances.extend(crashes().filter_map(interruption));
-    circumstances.extend(crashes().flat_map(restarts));
 
+    let mut causes = after_each(failure, circumstances);
+    if failure.is_lossless() {
+        causes.extend(lossless_causes(failure));
+    }
+    causes
+}
+
+/// Returns a cause for each distinct circumstance.
+fn after_each(failure: &Failure, circumstances: Vec<String>) -> Vec<String> {
     let mut causes = Vec::new();
     for circumstance in circumstances {
-        let cause = format!("{} after {circumstance}", symptom.summary);
+        let cause = format!("{} after {circumstance}", failure.symptom().summary);
         if !causes.contains(&cause) {
             causes.push(cause);
         }
@@ -116,7 +130,11 @@ fn kind_of_loss(crash: &Crash, loss: &Loss) -> String {
     let stage = crash.call_of(loss).map(|call| crash.recording.log.calls[call].stage);
     let is_unfinished = stage == Some(point.stage) && matches!(point.place, Place::BeforeChange | Place::BeforeSync);
     let age = if is_unfinished { "an unfinished" } else { "a finished" };
-    format!("the loss of {age} write to {}", generalise(&loss.path.to_string_lossy()))
+    let file = generalise(&loss.path.to_string_lossy());
+    match loss.resize {
+        Some(resize) => format!("the loss of {age} {resize} of {file}"),
+        None => format!("the loss of {age} write to {file}"),
+    }
 }
 
 fn interruption(crash: &Crash) -> Option<String> {
@@ -141,8 +159,10 @@ fn restarts(crash: &Crash) -> Vec<String> {
 /// Returns the name of a stage, without the arguments of its action.
 fn kind_of_stage(recording: &Recording, stage: usize) -> String {
     let name = stage_name(recording, stage);
-    if !matches!(recording.log.stages.get(stage), Some(Stage::Perform(_))) {
-        return name;
+    match recording.log.stages.get(stage) {
+        Some(Stage::Perform(_)) => {}
+        Some(Stage::Agree) => return format!("the work that follows {}", kind_of_stage(recording, stage - 1)),
+        _ => return name,
     }
     match name.split(|it: char| !it.is_alphanumeric() && it != '_').next() {
         Some(variant) if variant.starts_with(char::is_alphabetic) => format!("`{variant}`"),

@@ -94,6 +94,11 @@ impl Failure {
         crash.point + 1 == crash.recording.log.points.len() && crash.losses().is_empty() && self.has_only_crashes()
     }
 
+    /// Returns whether its only faults are crashes that lose nothing.
+    pub(super) fn is_lossless(&self) -> bool {
+        self.has_only_crashes() && self.crashes.iter().all(|crash| crash.losses().is_empty())
+    }
+
     pub(super) fn has_only_crashes(&self) -> bool {
         !self.has_failed_call() && self.overtaking().is_none() && !self.has_clock_jump() && !self.has_pause()
     }
@@ -141,6 +146,13 @@ impl Failure {
         let stage = first.failed_call().map_or(stage, |call| first.log.calls[call].stage);
         let stage = first.log.stages.iter().take(stage).position(|it| *it == Stage::Pause).unwrap_or(stage);
         Path { initial: initial.clone(), actions: first.actions_until(stage), is_pinned: false }
+    }
+
+    /// Returns the requests of all incarnations as one run.
+    pub(super) fn joined_path(&self) -> Path {
+        let before_crashes = self.crashes.iter().flat_map(|crash| crash.recording.actions_until(crash.point().stage));
+        let actions = before_crashes.chain(self.last.actions_until(self.failed_stage())).collect();
+        Path { actions, ..self.path() }
     }
 }
 

@@ -5,13 +5,13 @@
 
 use super::causes::causes;
 use super::failure::Failure;
-use super::schedule::Budget;
 use super::search::{Search, Stop};
 use super::severity::{Milder, Severity, find_milder};
 use super::shrink::{Shrunk, shrink};
 use super::test::Test;
 use super::{advice, pins, report};
 use crate::campaign::statics;
+use crate::kernel::fs::disk::Durability;
 use proofmark_check::text::duration;
 use proofmark_engine::internal::link::{Divergence, Rule, Symptom, test};
 use std::time::{Duration, Instant};
@@ -87,13 +87,13 @@ impl Test<'_> {
     /// Adds groups until the search or its budget ends. Returns a sentence if there may be more.
     fn find_further_groups(&mut self) -> Option<String> {
         let max_failures = self.search.options.max_failures;
-        if max_failures == 1 || self.groups.iter().any(|group| group.ends_search) {
+        if max_failures == 1 || self.has_failed_pin || self.groups.iter().any(|group| group.ends_search) {
             return None;
         }
         let ended = |reason: &str| Some(format!("The search for further failures ended {reason}"));
 
         if self.timeout.is_none() {
-            self.budget = Budget { time: Some(EXTRA_TIME), targets: Some(EXTRA_TARGETS) };
+            self.max_targets = Some(EXTRA_TARGETS);
             self.deadline = Some(Instant::now() + EXTRA_TIME);
         }
         // Shrinking now takes its time from the search.
@@ -138,6 +138,8 @@ impl Test<'_> {
             return Err(format!("is incomplete: {}\n{events}", report::headline(&shrunk.failure)));
         }
         let mut group = self.label(&shrunk);
+        // The group may show a run on another disk, which the test's own need not find in its samples.
+        group.divergence = divergence(&self.search, &shrunk.failure);
         if self.keeps_process_id {
             group.lines.push(SAME_PROCESS_ID.to_owned());
             group.ends_search = true;
@@ -160,11 +162,18 @@ impl Test<'_> {
     }
 
     /// Returns the group of a failure, with the mildest fault that shows it in the same actions.
-    fn label(&mut self, shrunk: &Shrunk) -> Group {
+    fn label(&self, shrunk: &Shrunk) -> Group {
         let severity = Severity::of(&shrunk.failure);
+        let options = self.search.options;
+        if severity == Severity::PowerLoss && options.durability == Durability::Ext4 && options.atomic_sectors {
+            return Group::new(&self.search, shrunk, Severity::PowerLossOnExt4);
+        }
+
         let milder = if shrunk.is_repeatable { find_milder(&self.search, &shrunk.failure) } else { None };
         match milder {
-            Some(Milder { severity: milder, mut search, failure }) if severity == Severity::TornSector => {
+            Some(Milder { severity: milder, mut search, failure })
+                if severity == Severity::TornSector || failure.is_lossless() =>
+            {
                 let shrunk = shrink(&mut search, failure);
                 Group::new(&search, &shrunk, milder.min(Severity::of(&shrunk.failure)))
             }
@@ -191,7 +200,7 @@ impl Group {
         let failure = &shrunk.failure;
         let symptom = failure.symptom();
         let headline = report::headline(failure);
-        let causes = causes(failure);
+        let causes = search.all_causes(failure);
 
         let mut lines = report::symptom_and_events(failure);
         lines.extend(advice::advise(search, shrunk, &report::Numbers::new(failure)));
@@ -203,13 +212,6 @@ impl Group {
             lines.push(format!("To accept it, add `.known_failure({cause:?})`."));
         }
 
-        // The file has only the actions. All their faults are tried again, so it survives a change of the code's calls.
-        let path = failure.path();
-        let divergence = search.record_path(&path).ok().map(|run| {
-            let mut divergence = search.link.divergence(&path, &run.ended, symptom, headline.clone());
-            divergence.needs = pins::needs(failure);
-            divergence
-        });
         Self {
             ends_search: causes.is_empty() || !shrunk.is_repeatable,
             causes,
@@ -217,7 +219,7 @@ impl Group {
             has_wrong_data: symptom.rule == Rule::Agreement,
             headline,
             lines,
-            divergence,
+            divergence: None,
         }
     }
 
@@ -234,6 +236,10 @@ impl Group {
 }
 
 impl Filter {
+    pub(super) fn has_group(&self, cause: &str) -> bool {
+        self.reported.iter().any(|(name, _)| name == cause)
+    }
+
     /// Returns whether a failure with these causes is skipped.
     pub(super) fn skips(&self, failure: &Failure, causes: &[String]) -> bool {
         if causes.is_empty() {
@@ -250,6 +256,15 @@ impl Rank {
     fn of(failure: &Failure) -> Self {
         Self { severity: Severity::of(failure), crashes: failure.crashes.len() }
     }
+}
+
+/// Returns the contents of a pin. It has only the actions, so it survives a change of the code's calls.
+fn divergence(search: &Search<'_>, failure: &Failure) -> Option<Divergence> {
+    let path = failure.path();
+    let run = search.record_path(&path).ok()?;
+    let mut divergence = search.link.divergence(&path, &run.ended, failure.symptom(), report::headline(failure));
+    divergence.needs = pins::needs(failure);
+    Some(divergence)
 }
 
 /// The budget of the search after the first failure, unless the test has a `timeout`.

@@ -1,10 +1,11 @@
 //! Reaches the work that code does only after many steps, such as a compaction or the start of a new segment.
 //!
 //! Faults in each step of a long walk would cost far too much. So the walk gets them only at its end, and in the steps
-//! with a new combination of calls.
+//! with a new combination of calls. A driver with generated actions gets a second walk with those, since a pin cannot
+//! mix them with listed ones.
 
 use super::causes::generalise;
-use super::host::Recording;
+use super::host::{Recording, Trial};
 use super::recorder::only_reads;
 use super::schedule::Run;
 use super::search::Stop;
@@ -30,7 +31,7 @@ impl Test<'_> {
         let mut known = BTreeSet::new();
         let mut steps = 0;
         // A short time limit must leave time for faults.
-        let is_in_time = || self.budget.time.is_none_or(|time| start.elapsed() < time / SHARES_OF_TIME);
+        let is_in_time = || self.timeout.is_none_or(|time| start.elapsed() < time / SHARES_OF_TIME);
         for path in self.paths.iter().rev().take(MAX_COMPARED_RUNS) {
             known.extend(kinds_of_steps(&*self.search.record_path(path)?).into_values());
             steps += path.actions.len();
@@ -42,11 +43,27 @@ impl Test<'_> {
         let empty = Path { initial, actions: Vec::new(), is_pinned: false };
         let mut trial = self.search.trial_of(&empty);
         trial.options.records_points = false;
-        trial.incarnation.random_steps = self.budget.time.map_or(STEPS, |time| {
+        trial.incarnation.random_steps = self.timeout.map_or(STEPS, |time| {
             let affordable = (time / SHARES_OF_TIME).as_nanos() * steps as u128 / start.elapsed().as_nanos().max(1);
             affordable.min(STEPS as u128) as usize
         });
-        let walk = match self.search.record(&trial) {
+
+        let mut runs = self.runs_of_walk(&trial, &empty, &mut known)?;
+        if self.search.link.has_generator() {
+            trial.incarnation.generates = true;
+            runs.extend(self.runs_of_walk(&trial, &empty, &mut known)?);
+        }
+        Ok(runs)
+    }
+
+    /// Takes one walk from the start of an empty path. `known` has the combinations of calls that other runs have.
+    fn runs_of_walk(
+        &self,
+        trial: &Trial,
+        empty: &Path,
+        known: &mut BTreeSet<BTreeSet<String>>,
+    ) -> Result<Vec<Run>, Stop> {
+        let walk = match self.search.record(trial) {
             Err(Stop::Failed(failure)) if failure.symptom().rule == Rule::Undecided => Arc::clone(&failure.last),
             result => result?,
         };

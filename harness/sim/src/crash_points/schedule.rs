@@ -9,7 +9,7 @@ use super::test::Test;
 use proofmark_engine::internal::link::Path;
 use proofmark_scenario::{FaultKind, Rng, saved};
 use std::sync::Arc;
-use std::time::{Duration, Instant};
+use std::time::Instant;
 
 /// A run without faults that the passes visit.
 #[derive(Clone)]
@@ -19,33 +19,25 @@ pub(super) struct Run {
     pub(super) first_stage: usize,
 }
 
-/// The limits of a search.
-#[derive(Clone, Copy)]
-pub(super) struct Budget {
-    pub(super) time: Option<Duration>,
-    /// Number of [targets](super::search::Target). Unlike that of recoveries, it does not depend on the threads.
-    pub(super) targets: Option<usize>,
-}
-
 impl Test<'_> {
     /// Applies all passes to all runs, until one fails or the budget ends.
     pub(super) fn run_schedule(&mut self) -> Result<(), Stop> {
-        self.search.deadline = self.deadline;
         self.search.is_hurried = false;
         self.changed_runs = 0;
         let run = |path: &Path| Run { path: path.clone(), first_stage: 0 };
         let (pins, tour): (Vec<_>, Vec<_>) = self.paths.iter().map(run).partition(|run| run.path.is_pinned);
 
         if self.groups.is_empty() {
-            self.run_in_order(&pins)?;
+            self.run_pins(&pins)?;
         }
-        if self.budget.time.is_none() {
+        self.search.deadline = self.deadline;
+        if self.timeout.is_none() && self.max_targets.is_none() {
             self.run_in_order(&tour)?;
             let late = self.late_runs()?;
             return self.run_in_order(&late);
         }
 
-        let mut runs = if self.groups.is_empty() { tour } else { [pins, tour].concat() };
+        let mut runs = tour;
         runs.extend(self.late_runs()?);
         self.run_in_rounds(&from_both_ends(runs))
     }
@@ -54,8 +46,19 @@ impl Test<'_> {
         self.deadline.is_some_and(|deadline| Instant::now() >= deadline)
     }
 
+    /// Tries all faults of the pins. Their time does not count, so that none passes untested.
+    fn run_pins(&mut self, pins: &[Run]) -> Result<(), Stop> {
+        let start = Instant::now();
+        self.search.deadline = None;
+        let result = self.run_in_order(pins);
+        self.deadline = self.deadline.and_then(|deadline| deadline.checked_add(start.elapsed()));
+        self.has_failed_pin = result.is_err();
+        result
+    }
+
     /// Applies one pass after another, and then repeats that for the runs in which tasks can fall behind.
     fn run_in_order(&mut self, runs: &[Run]) -> Result<(), Stop> {
+        self.search.is_in_rounds = false;
         self.search.is_hurried = false;
         self.run_passes(runs)?;
 
@@ -82,6 +85,7 @@ impl Test<'_> {
     }
 
     fn run_in_rounds(&mut self, runs: &[Run]) -> Result<(), Stop> {
+        self.search.is_in_rounds = true;
         // A search that starts again also counts what it remembers, so it ends at the same place.
         let mut tried = 0;
         let mut is_finished = vec![false; runs.len()];
@@ -126,13 +130,13 @@ impl Test<'_> {
         let share = first_share(self.search.pass).saturating_mul(growth as usize);
         let due = targets.len().min(share);
         let earlier = if round == 0 { 0 } else { due.min(share / 2) };
-        if self.budget.targets.is_some_and(|limit| *tried >= limit) && due > earlier {
+        if self.max_targets.is_some_and(|limit| *tried >= limit) && due > earlier {
             return Err(Stop::Timeout);
         }
         *tried += due - earlier;
 
-        // A single target of slow code could take all the time.
-        let slice = self.budget.time.map(|time| (time / SLICES).saturating_mul(growth));
+        // A single target of slow code could take all the time. Without a `timeout`, the machine's speed must not matter.
+        let slice = self.timeout.map(|time| (time / SLICES).saturating_mul(growth));
         let end_of_slice = slice.and_then(|slice| Instant::now().checked_add(slice));
         self.search.deadline = self.deadline.into_iter().chain(end_of_slice).min();
         let result = self.search.try_targets(run, &targets[..due]);

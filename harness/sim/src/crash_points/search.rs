@@ -4,7 +4,7 @@
 //! crashes do not depend on which thread reaches a state first. The sample of second crashes can: disks with equal
 //! files may differ in the order of their inodes and their unsynced changes.
 
-use super::causes::{cause_of_error, causes};
+use super::causes::{cause_of_error, causes, lossless_causes};
 use super::failure::{Crash, Depth, Failure, Next};
 use super::groups::Filter;
 use super::host::{Boot, Hosts, Recording, Trial};
@@ -35,6 +35,8 @@ pub(super) struct Search<'a> {
     pub(super) samples_each_point: bool,
     /// Whether the code's tasks run only while a call waits.
     pub(super) is_hurried: bool,
+    /// Whether the passes take turns, so that any of them may be the first to meet a bug.
+    pub(super) is_in_rounds: bool,
     /// The start of the process that creates the code.
     pub(super) boot: Boot,
     pub(super) filter: Filter,
@@ -434,8 +436,12 @@ impl Search<'_> {
             return true;
         }
 
+        // The repetition without losses takes time, so it happens only if its causes could match.
+        let is_named = |cause: &String| self.options.known_failures.contains(cause) || self.filter.has_group(cause);
+        let may_match = lossless_causes(failure).iter().any(is_named);
+        let causes = if may_match { self.all_causes(failure) } else { causes(failure) };
+
         // Other faults may leave the same files and then count as another cause, so the test's key does not pass.
-        let causes = causes(failure);
         let Some(known) = self.options.known_failures.iter().find(|text| causes.contains(text)) else {
             return self.filter.skips(failure, &causes);
         };
@@ -487,6 +493,6 @@ impl Search<'_> {
 }
 
 /// Returns the states that the model allows after a crash at a point, if it says.
-fn allowed(recording: &Recording, point: usize) -> Option<&Arc<[AnyState]>> {
+pub(super) fn allowed(recording: &Recording, point: usize) -> Option<&Arc<[AnyState]>> {
     recording.ended.allowed[recording.log.points[point].stage].as_ref()
 }

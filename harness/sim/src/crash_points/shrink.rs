@@ -1,5 +1,6 @@
 //! Shrinks a failure: first its actions, and then what each crash loses.
 
+use super::causes::causes;
 use super::failure::{Crash, Failure};
 use super::recorder::FIRST_ACTION;
 use super::search::{Pass, Search, Stop};
@@ -38,7 +39,12 @@ pub(super) fn shrink(search: &mut Search<'_>, failure: Failure) -> Shrunk {
     }
 
     start_part(search);
-    if !shrunk.delete_actions(search) {
+    let mut has_finished = shrunk.delete_actions(search);
+    if search.is_in_rounds && shrunk.try_single_crash(search) {
+        start_part(search);
+        has_finished = shrunk.delete_actions(search);
+    }
+    if !has_finished {
         shrunk.remarks.push("Shrinking was cut short, so fewer actions may fail too.");
     }
 
@@ -82,6 +88,28 @@ impl Shrunk {
                 Err(Stop::Timeout | Stop::Escape(_)) => Attempt::Stop,
             }
         })
+    }
+
+    /// Replaces the failure by one of a single crash in the same actions, if that shares a cause. Returns whether it has.
+    fn try_single_crash(&mut self, search: &mut Search<'_>) -> bool {
+        let pass = search.pass;
+        if self.failure.crashes.is_empty() || matches!(pass, Pass::CleanRestarts | Pass::Crashes) {
+            return false;
+        }
+
+        // The bug may be in the steps after the first fault. But a pin cannot mix listed and generated actions.
+        let path = if search.link.has_generator() { self.failure.path() } else { self.failure.joined_path() };
+        start_part(search);
+        search.pass = Pass::Crashes;
+        if let Err(Stop::Failed(single)) = search.record_path(&path).and_then(|run| search.try_run(&run, 0)) {
+            let own_causes = search.all_causes(&self.failure);
+            if causes(&single).iter().any(|cause| own_causes.contains(cause)) {
+                self.failure = single;
+                return true;
+            }
+        }
+        search.pass = pass;
+        false
     }
 
     /// Lets one of the crashes lose less if that still fails, and returns whether it does.

@@ -2,7 +2,7 @@
 
 use super::groups::{Filter, Group};
 use super::host::{Boot, Hosts, Trial};
-use super::schedule::{Budget, Run};
+use super::schedule::Run;
 use super::search::{Pass, Search, Stop};
 use super::{Coverage, Options, pins, process_ids};
 use crate::campaign::statics;
@@ -63,6 +63,7 @@ pub(super) fn run(mut link: Link, recovery: Recovery, options: &Options) -> Cove
             pass: Pass::Crashes,
             samples_each_point: false,
             is_hurried: false,
+            is_in_rounds: false,
             boot: Boot::default(),
             filter: Filter::default(),
             time_to_shrink: TIME_TO_SHRINK,
@@ -73,9 +74,10 @@ pub(super) fn run(mut link: Link, recovery: Recovery, options: &Options) -> Cove
             paths: &outcome.paths,
             late_runs: if has_long_walk { None } else { Some(Vec::new()) },
             timeout,
-            budget: Budget { time: timeout, targets: None },
+            max_targets: None,
             deadline,
             groups: Vec::new(),
+            has_failed_pin: false,
             keeps_process_id: false,
             start: Instant::now(),
             progress: Progress::default(),
@@ -102,11 +104,14 @@ pub(super) struct Test<'a> {
     pub(super) late_runs: Option<Vec<Run>>,
     /// The user's time limit.
     pub(super) timeout: Option<Duration>,
-    pub(super) budget: Budget,
-    /// The end of the budget's time. The search has earlier deadlines for parts of its work.
+    /// Limit of the [targets](super::search::Target). Unlike that of recoveries, their number does not depend on threads.
+    pub(super) max_targets: Option<usize>,
+    /// The end of the test's time. The search has earlier deadlines for parts of its work.
     pub(super) deadline: Option<Instant>,
     /// The failures so far.
     pub(super) groups: Vec<Group>,
+    /// Whether the first failure is that of a pin, after which no other run may follow.
+    pub(super) has_failed_pin: bool,
     /// Whether the latest failure may come from the process ID, which could not be changed.
     pub(super) keeps_process_id: bool,
     pub(super) start: Instant,

@@ -2,12 +2,14 @@
 
 mod model;
 
+pub use model::LogModel;
+
 use super::store::{self, Call, Store, given};
 use super::values::{Found, Sizes, Value, Values};
 #[cfg(feature = "crash-points")]
 use crate::crash_points::{CrashTest, Reopen};
 use crate::driver::{Coverage, Driver, Result, States, Step};
-use model::{Action, LogModel};
+use model::Action;
 use std::ops::RangeBounds;
 use std::path::PathBuf;
 use std::sync::Arc;
@@ -66,8 +68,8 @@ impl<C: 'static> Log<C> {
         self
     }
 
-    /// Sets how to remove the entries from an index on, so that the next one gets this index. If it is interrupted, it
-    /// may have removed only the newest of them.
+    /// Sets how to remove the entries from an index on, so that the next one gets this index. After a crash in it, or
+    /// before the next [`flush`](Self::flush), it may have removed only the newest of them.
     pub fn truncate_back(mut self, truncate: impl Fn(&mut C, u64) -> Result + Send + Sync + 'static) -> Self {
         self.operations.truncate_back = Some(Box::new(truncate));
         self
@@ -119,8 +121,15 @@ impl<C: 'static> Log<C> {
     #[track_caller]
     pub fn reopen(self, reopen: impl Fn() -> Result<C> + Send + Sync + 'static) -> CrashTest<LogModel, C> {
         let has_flush = self.operations.flush.is_some();
-        let test = self.driver(store::STEPS_WITH_CRASHES).reopen(reopen);
-        if has_flush { test.durable(|action| *action == Action::Flush) } else { test }
+        let restarts = has_flush && self.operations.truncate_back.is_some();
+        let mut test = self.driver(store::STEPS_WITH_CRASHES, restarts).reopen(reopen);
+        if has_flush {
+            test = test.durable(|action| *action == Action::Flush);
+        }
+        if restarts {
+            test = test.restart(is_restart);
+        }
+        test
     }
 
     /// Runs the test without crash points.
@@ -130,11 +139,11 @@ impl<C: 'static> Log<C> {
     /// [`Driver::run`] does.
     #[track_caller]
     pub fn run(self) -> Coverage {
-        self.driver(store::STEPS).run()
+        self.driver(store::STEPS, false).run()
     }
 
     #[track_caller]
-    fn driver(self, steps: u64) -> Driver<LogModel, C> {
+    fn driver(self, steps: u64, restarts: bool) -> Driver<LogModel, C> {
         let Self { store, operations } = self;
         assert!(operations.append.is_some(), "the log cannot write: add `append`");
         assert!(operations.read.is_some(), "the log cannot be read: add `read`");
@@ -151,18 +160,26 @@ impl<C: 'static> Log<C> {
             truncates_back: operations.truncate_back.is_some(),
             flushes: operations.flush.is_some(),
             compacts: operations.compact.is_some(),
+            restarts,
         };
 
         let truncates_back = model.truncates_back;
         let performer = Arc::new(Adapter { operations, values });
         let comparer = Arc::clone(&performer);
         store.driver("Log", model, steps, |driver| {
-            let driver = driver
+            let mut driver = driver
                 .perform(move |code, action, step| performer.perform(code, action, step))
                 .agree(move |code, model| comparer.agree(code, model));
+            if restarts {
+                driver = driver.exclude(is_restart);
+            }
             if truncates_back { driver.may_choose(is_partial_truncation) } else { driver }
         })
     }
+}
+
+fn is_restart(action: &Action) -> bool {
+    matches!(action, Action::Restart { .. })
 }
 
 /// Returns whether a crash or an error during the requested action may leave the effect of the other one.
@@ -206,6 +223,7 @@ impl<C> Adapter<C> {
             }
             Action::Flush => given(flush.as_ref())(code),
             Action::Compact => given(compact.as_ref())(code),
+            Action::Restart { .. } => unreachable!("restarts are excluded"),
         }
     }
 

@@ -2,12 +2,14 @@
 
 mod model;
 
+pub use model::MapModel;
+
 use super::store::{self, Call, Store, given};
 use super::values::{Found, Sizes, Value, Values};
 #[cfg(feature = "crash-points")]
 use crate::crash_points::{CrashTest, Reopen};
 use crate::driver::{Coverage, Driver, Result, States, Step};
-use model::{Action, Change, Contents, Key, KeyBytes, MapModel, Offer};
+use model::{Action, Change, Contents, Key, KeyBytes, Offer};
 use std::fmt::{self, Debug, Formatter};
 use std::ops::{Bound, RangeBounds};
 use std::path::PathBuf;
@@ -280,7 +282,7 @@ struct Entries(Vec<(KeyBytes, Found)>);
 impl Entries {
     fn of(contents: &Contents, range: &impl RangeBounds<Vec<u8>>) -> Self {
         let entry = |(key, value): (&Key, &Value)| (KeyBytes(key.bytes()), Found::Value(*value));
-        Self(contents.iter().map(entry).filter(|(key, _)| range.contains(&key.0)).collect())
+        Self(contents.0.iter().map(entry).filter(|(key, _)| range.contains(&key.0)).collect())
     }
 }
 

@@ -1,9 +1,10 @@
 //! Crash points with generated actions.
 
-use super::log::{Action, Bug, Log, Register};
+use super::log::{Action, Bug, Endless, Log, Register};
 use super::report::fails;
 use proofmark_testing::crash_points::Reopen;
 use proofmark_testing::generated::Generate;
+use proofmark_testing::sim::FaultKind;
 use proofmark_testing::{drive, drive_state_machine};
 use proptest::prelude::*;
 use std::sync::Arc;
@@ -65,4 +66,31 @@ fn recovered_code_gets_generated_actions_too() {
         .reopen(|| Ok((Log::open(None)?, true)))
         .run();
     assert!(has_happened.load(Relaxed));
+}
+
+#[test]
+fn a_long_walk_has_generated_actions_and_its_failure_can_be_pinned() {
+    // The log empties its file before it writes the fortieth large value.
+    let driver = || {
+        drive!(Endless)
+            .generate(|_| (100..=u8::MAX).prop_map(Action::Set))
+            .create(|_| Ok((Log::open(None)?, 0)))
+            .perform(|(log, large_values), action, _| {
+                if matches!(action, Action::Set(100..)) {
+                    *large_values += 1;
+                    if *large_values == 40 {
+                        std::fs::write("/log", [])?;
+                    }
+                }
+                Ok(log.perform(action)?)
+            })
+            .agree(|(log, _), model| model.equals("value", log.value, |value| *value))
+            .sample(8)
+    };
+    let reopen = || Ok((Log::open(None)?, 0));
+    let others = [FaultKind::TornWrite, FaultKind::FailingDisk, FaultKind::FullDisk, FaultKind::Kill];
+    let report = fails(driver().reopen(reopen).without(others), &["diverges", "truncate /log"]);
+
+    let pin = report.lines().find_map(|line| line.strip_prefix("saved as: ")).unwrap();
+    fails(driver().pin(pin).walk_steps(0).reopen(reopen).without(others), &["diverges", "truncate /log"]);
 }

@@ -329,7 +329,10 @@ fn the_calls_of_a_background_thread_are_crash_points() {
         })
         .agree(|(log, _), model| model.equals("value", log.value, |value| *value))
         .reopen(open);
-    fails(test, &["Compact", "or a thread of the code", "The power fails"]);
+    fails(
+        test,
+        &["Compact", "or a thread of the code", "The power fails", "a crash in the work that follows `Compact`"],
+    );
 }
 
 #[test]

@@ -1,12 +1,14 @@
 //! The ready models, on a map in one file and a log with a file for each entry.
 
 use crate::report::fails;
+use proofmark_testing::crash_points::CrashTest;
 use proofmark_testing::driver::Driver;
-use proofmark_testing::ready::{Log, Map};
+use proofmark_testing::ready::{Log, LogModel, Map, MapModel};
 use proofmark_testing::sim::FaultKind;
 use std::collections::BTreeMap;
 use std::fs::{self, File};
 use std::io::{ErrorKind, Result, Write};
+use std::sync::atomic::{AtomicUsize, Ordering};
 use std::time::Duration;
 
 type Tree = BTreeMap<Vec<u8>, Vec<u8>>;
@@ -85,6 +87,25 @@ fn a_batch_must_be_atomic() {
     fails(one_by_one.reopen(load).without(OTHER_FAULTS), &["Map diverges: after ", "Batch(["]);
 }
 
+#[test]
+fn the_long_walk_takes_each_kind_of_action_about_as_often() {
+    // The model has far more puts than compactions, and only the long walk has this many steps.
+    let test: CrashTest<MapModel, (Tree, usize)> = Map::new(|| Ok((load()?, 0)))
+        .value_sizes(1..=1)
+        .put(|(tree, _), key, value| {
+            tree.insert(key.to_vec(), value.to_vec());
+            Ok(save(tree).and_then(|()| sync_directory())?)
+        })
+        .scan(|(tree, _)| Ok(tree.clone().into_iter().collect()))
+        .compact(|(_, compactions)| {
+            *compactions += 1;
+            if *compactions == 20 { Err("the twentieth compaction".into()) } else { Ok(()) }
+        })
+        .configure(|driver| driver.sample(4).timeout(Duration::from_secs(10_000)))
+        .reopen(|| Ok((load()?, 0)));
+    fails(test.without(OTHER_FAULTS), &["the twentieth compaction"]);
+}
+
 /// Returns the indices of the log's entries.
 fn indices() -> Result<Vec<u64>> {
     let mut indices = Vec::new();
@@ -127,4 +148,56 @@ fn an_interrupted_truncation_may_be_partial_but_must_leave_no_gap() {
     log(true).reopen(open_log).without(OTHER_FAULTS).run();
     let gap = log(false).reopen(open_log).without(OTHER_FAULTS);
     fails(gap, &["Log diverges: after ", "TruncateBack("]);
+}
+
+#[test]
+fn a_truncation_may_be_partial_until_a_flush() {
+    fn open() -> proofmark_testing::driver::Result<Vec<u8>> {
+        sync_directory()?;
+        Ok(if fs::exists("/log")? { fs::read("/log")? } else { Vec::new() })
+    }
+
+    // Each change makes the previous one durable.
+    let test = |flush: fn(&[u8]) -> Result<()>| -> CrashTest<LogModel, Vec<u8>> {
+        Log::new(open)
+            .entry_sizes(1..=1)
+            .append(|log, entry| {
+                log.extend_from_slice(entry);
+                Ok(sync_directory().and_then(|()| replace("/log", log))?)
+            })
+            .read(|log| Ok(log.iter().map(|&entry| vec![entry]).collect()))
+            .truncate_back(|log, start| {
+                while log.len() as u64 > start {
+                    log.pop();
+                    sync_directory().and_then(|()| replace("/log", log))?;
+                }
+                Ok(())
+            })
+            .flush(move |log| Ok(flush(log)?))
+            .configure(|driver| short(driver).sample(100))
+            .reopen(open)
+            .without(OTHER_FAULTS)
+    };
+    assert!(test(|_| sync_directory()).run().states > 0);
+
+    // This flush syncs an append, but not the removal of the last entry.
+    let skips_empty_log = test(|log| if log.is_empty() { Ok(()) } else { sync_directory() });
+    fails(skips_empty_log, &["Log diverges: after ", "TruncateBack(0)", "Flush"]);
+}
+
+#[test]
+fn released_entries_do_not_count_towards_the_limit_of_a_log() {
+    static MAX_APPENDS: AtomicUsize = AtomicUsize::new(0);
+    Log::new(|| Ok(Vec::new()))
+        .entry_sizes(1..=1)
+        .append(|log, entry| {
+            log.push(entry.to_vec());
+            MAX_APPENDS.fetch_max(log.len(), Ordering::Relaxed);
+            Ok(())
+        })
+        .read(|log| Ok(log.clone()))
+        .truncate_front(|_, _| Ok(()))
+        .configure(|driver| short(driver).sample(1_500))
+        .run();
+    assert!(MAX_APPENDS.load(Ordering::Relaxed) > 128);
 }

@@ -21,6 +21,9 @@ fn a_step_that_only_a_long_run_has_gets_faults() {
     fails(test(emptied_in_step_50()), &parts);
     fails(test(emptied_in_step_50().sample(8)), &parts);
     assert!(test(emptied_in_step_50().walk_steps(0)).run().states > 0);
+
+    let sample = test(emptied_in_step_50().sample(8).walk_steps(0)).run();
+    assert!(sample.states > 0 && !sample.tour.to_string().contains("not used"), "{}", sample.tour);
 }
 
 #[test]

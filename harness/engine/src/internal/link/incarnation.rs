@@ -40,6 +40,8 @@ pub struct Incarnation {
     pub retries_change: bool,
     /// Number of random requests that follow them.
     pub random_steps: usize,
+    /// Whether those are generated, and not listed by the model.
+    pub generates: bool,
     /// Whether a [pause](super::Stage::Pause) follows the requests.
     pub pauses: bool,
     /// Whether a few further requests follow, which change what a crash must keep.
@@ -82,6 +84,7 @@ impl Incarnation {
             actions,
             retries_change: false,
             random_steps: 0,
+            generates: false,
             pauses: false,
             keeps_working: false,
             seed,
@@ -106,6 +109,11 @@ impl RecoveringLink {
     /// Returns the link.
     pub fn link(&self) -> &Link {
         &self.context.link
+    }
+
+    /// Returns whether the driver generates actions.
+    pub fn has_generator(&self) -> bool {
+        self.link().roles.generator.is_some()
     }
 
     /// Returns the statements about the recovery.
@@ -234,7 +242,9 @@ impl Runner<'_> {
 
         let mut rng = Rng::with_seed(self.incarnation.seed);
         for _ in 0..self.incarnation.random_steps {
-            let Some(request) = rng.choice(self.requests()) else { break };
+            let drawn =
+                if self.incarnation.generates { self.draw_generated(&mut rng) } else { self.draw_listed(&mut rng) };
+            let Some(request) = drawn else { break };
             self.step(code, request).await?;
         }
 
@@ -246,6 +256,30 @@ impl Runner<'_> {
             self.keep_working(code).await?;
         }
         Ok(())
+    }
+
+    /// Returns a random request. It draws the kind first, so a kind with many arguments is not favoured.
+    fn draw_listed(&mut self, rng: &mut Rng) -> Option<ActionId> {
+        let mut requests = self.requests();
+        let graph = &self.run.graph;
+        let mut kinds: Vec<_> = requests.iter().map(|&request| graph.kind(request)).collect();
+        kinds.sort_unstable();
+        kinds.dedup();
+
+        let kind = rng.choice(kinds)?;
+        requests.retain(|&request| graph.kind(request) == kind);
+        rng.choice(requests)
+    }
+
+    /// Returns a generated action that can be requested.
+    fn draw_generated(&mut self, rng: &mut Rng) -> Option<ActionId> {
+        for _ in 0..MAX_DRAWS {
+            let offered = self.offer_generated(|generator, state| generator::draw(generator, state, rng.u64(..)));
+            if offered.is_some_and(|action| self.requests().contains(&action)) {
+                return offered;
+            }
+        }
+        None
     }
 
     /// Takes steps whose loss a later recovery would notice, and then one that makes them durable.
@@ -296,14 +330,16 @@ impl Runner<'_> {
         choices
     }
 
-    /// Adds an action of the link's generator to those that may be requested next, if there is one.
-    fn offer_generated(&mut self, generate: impl FnOnce(&dyn Generator, &AnyState) -> Option<AnyAction>) {
+    /// Adds an action of the link's generator to those that may be requested next, if there is one, and returns it.
+    fn offer_generated(
+        &mut self,
+        generate: impl FnOnce(&dyn Generator, &AnyState) -> Option<AnyAction>,
+    ) -> Option<ActionId> {
         let Run { graph, candidates, .. } = &mut self.run;
-        let Some(generator) = &graph.roles.generator else { return };
-        if let Some(action) = generate(&**generator, graph.state(candidates.all[0].state)) {
-            let kind = kind_name(&graph.model, &action);
-            graph.offer_generated(&candidates.states(), action, &kind);
-        }
+        let generator = graph.roles.generator.as_ref()?;
+        let action = generate(&**generator, graph.state(candidates.all[0].state))?;
+        let kind = kind_name(&graph.model, &action);
+        Some(graph.offer_generated(&candidates.states(), action, &kind))
     }
 
     fn requests(&mut self) -> Vec<ActionId> {
@@ -461,3 +497,5 @@ impl Runner<'_> {
 const FURTHER_STEPS: usize = 2;
 /// Number of generated actions among which it chooses each of those, besides the listed ones.
 const GENERATED_CHOICES: usize = 8;
+/// Number of generated actions that cannot be requested, after which a walk ends.
+const MAX_DRAWS: usize = 64;

@@ -7,14 +7,23 @@ use std::fmt::{self, Debug, Formatter};
 use std::hash::{Hash, Hasher};
 use std::ops::Bound;
 
-/// A map that enables the same actions in every state.
+/// The model of a [`Map`](crate::ready::Map), which creates it. Its states and actions are not public.
 pub struct MapModel {
+    /// The actions, which are enabled in every state.
     actions: Vec<Action>,
 }
 
-pub(super) type Contents = BTreeMap<Key, Value>;
+#[derive(Clone, PartialEq, Eq, Hash)]
+pub struct Contents(pub(super) BTreeMap<Key, Value>);
+
+impl Debug for Contents {
+    fn fmt(&self, f: &mut Formatter<'_>) -> fmt::Result {
+        self.0.fmt(f)
+    }
+}
 
 #[derive(Clone, Debug, PartialEq)]
+#[non_exhaustive]
 pub enum Action {
     Put(Key, Value),
     Remove(Key),
@@ -79,7 +88,7 @@ impl Model for MapModel {
     type Action = Action;
 
     fn init_states(&self) -> Vec<Contents> {
-        vec![Contents::new()]
+        vec![Contents(BTreeMap::new())]
     }
 
     fn actions(&self, _: &Contents, actions: &mut Vec<Action>) {
@@ -89,8 +98,8 @@ impl Model for MapModel {
     fn next_state(&self, contents: &Contents, action: Action) -> Option<Contents> {
         let mut next = contents.clone();
         let mut apply = |change| match change {
-            Change::Put(key, value) => _ = next.insert(key, value),
-            Change::Remove(key) => _ = next.remove(&key),
+            Change::Put(key, value) => _ = next.0.insert(key, value),
+            Change::Remove(key) => _ = next.0.remove(&key),
         };
         match action {
             Action::Put(key, value) => apply(Change::Put(key, value)),

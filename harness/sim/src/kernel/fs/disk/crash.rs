@@ -25,6 +25,8 @@ pub(crate) struct Loss {
     pub(crate) path: PathBuf,
     /// Whether it is a change of a name.
     pub(crate) is_name: bool,
+    /// The word `growth` or `truncation`, if it only sets the length of a file.
+    pub(crate) resize: Option<&'static str>,
     /// Whether nothing is left of the change.
     pub(crate) is_whole: bool,
 }
@@ -127,15 +129,17 @@ impl Disk {
         let names: BTreeMap<_, _> = self.model.unsynced_names().collect();
         let describe = |loss: proofmark_disk::Loss| {
             let path = self.latest_path(loss.file);
+            let mut resize = None;
             let phrase = match &loss.what {
                 Lost::Name => return self.loss_of_name(loss.stamp, names[&loss.stamp]),
                 Lost::Bytes(ranges) => describe_bytes(ranges, &path),
                 Lost::Length { kept, written } => {
                     let change = if kept < written { "growth" } else { "truncation" };
+                    resize = Some(change);
                     format!("the {change} of {} from {kept} to {written} bytes", path.display())
                 }
             };
-            Loss { stamp: loss.stamp, phrase, number: loss.file, path, is_name: false, is_whole: loss.is_whole }
+            Loss { stamp: loss.stamp, phrase, number: loss.file, path, is_name: false, resize, is_whole: loss.is_whole }
         };
         states.losses(state).into_iter().map(describe).collect()
     }
@@ -156,6 +160,7 @@ impl Disk {
             number: name.directory,
             path: self.latest_path(name.directory),
             is_name: true,
+            resize: None,
             is_whole: true,
         }
     }
