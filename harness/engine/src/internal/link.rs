@@ -282,16 +282,24 @@ impl Link {
             return self.test(graph, max_memory, &spent, watch);
         }
 
+        let mut broken_invariant = None;
         if let Some(outcome) = self.walk_early(graph, max_memory, watch)? {
-            // The model's own check explains a broken invariant better.
-            if matches!(&outcome.verdict, Verdict::Diverges(found) if found.failure.rule != Rule::Invariant) {
-                return Ok(outcome);
+            spent = Spent { coverage: outcome.coverage.clone(), time: outcome.time };
+            match &outcome.verdict {
+                // The model's own check explains it better, if it gets that far.
+                Verdict::Diverges(found) if found.failure.rule == Rule::Invariant => broken_invariant = Some(outcome),
+                Verdict::Diverges(_) => return Ok(outcome),
+                _ => {}
             }
-            spent = Spent { coverage: outcome.coverage, time: outcome.time };
         }
+
         let mut graph = Graph::new(&self.model, &self.roles)?;
         graph.explore(limit, max_memory, watch);
-        self.test(graph, max_memory, &spent, watch)
+        let outcome = self.test(graph, max_memory, &spent, watch)?;
+        if matches!(outcome.verdict, Verdict::WrongModel | Verdict::Diverges(_)) {
+            return Ok(outcome);
+        }
+        Ok(broken_invariant.unwrap_or(outcome))
     }
 
     /// Takes short walks through the first part of a graph, unless that allows a tour or the limits leave no step.

@@ -5,6 +5,7 @@
 //! the group. A failure belongs to each group whose name is among its causes.
 //!
 //! Nearly every failure has an action and a crash. So those are causes only if it [needs no other fault](super::lossless).
+//! A restart is a cause only if the failure needs no interrupted action either.
 //!
 //! Users write these texts into `known_failure`, so they must never be reworded.
 
@@ -26,7 +27,7 @@ pub(super) fn causes_without_tears(failure: &Failure) -> Vec<String> {
     causes_with(failure, &[])
 }
 
-/// Returns the causes that wrong data has if its crashes lose nothing, and it has no other fault.
+/// Returns the causes that wrong data may have if its crashes lose nothing, and it has no other fault.
 pub(super) fn lossless_causes(failure: &Failure) -> Vec<String> {
     let crashes = || failure.crashes.iter().rev();
     after_each(failure, crashes().filter_map(interruption).chain(crashes().flat_map(restarts)).collect())
@@ -65,11 +66,13 @@ fn causes_with(failure: &Failure, tears: &[String]) -> Vec<String> {
         circumstances.extend(crash.losses().iter().map(|loss| kind_of_loss(crash, loss)));
     }
 
-    let mut causes = after_each(failure, circumstances);
-    if failure.is_lossless() {
-        causes.extend(lossless_causes(failure));
+    let crashes = || failure.crashes.iter().rev();
+    if failure.has_only_restarts() {
+        circumstances.extend(crashes().flat_map(restarts));
+    } else if failure.is_lossless() {
+        circumstances.extend(crashes().filter_map(interruption));
     }
-    causes
+    after_each(failure, circumstances)
 }
 
 /// Returns a cause for each distinct circumstance.

@@ -1,7 +1,7 @@
 //! A failure: incarnations that each end in a crash, and a last one that fails.
 
 use super::host::Recording;
-use super::recorder::{Chance, Point};
+use super::recorder::{Chance, Place, Point};
 use crate::kernel::fs::disk::Loss;
 use proofmark_check::AnyAction;
 use proofmark_disk::{CrashStates, FileOutcome, Lost, SECTOR, State};
@@ -97,6 +97,11 @@ impl Failure {
     /// Returns whether its only faults are crashes that lose nothing.
     pub(super) fn is_lossless(&self) -> bool {
         self.has_only_crashes() && self.crashes.iter().all(|crash| crash.losses().is_empty())
+    }
+
+    /// Returns whether its only faults are crashes that lose nothing, and interrupt nothing.
+    pub(super) fn has_only_restarts(&self) -> bool {
+        self.is_lossless() && self.crashes.iter().all(|crash| crash.point().place == Place::Idle)
     }
 
     pub(super) fn has_only_crashes(&self) -> bool {

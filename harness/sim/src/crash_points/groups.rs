@@ -48,7 +48,7 @@ pub(super) struct Rank {
 impl Test<'_> {
     /// Searches for further failures, and returns the text that follows the model's name in a panic.
     pub(super) fn report(&mut self, first: Failure) -> String {
-        if let Err(text) = self.add_group(first) {
+        if let Err(text) = self.outside_timeout(|test| test.add_group(first)) {
             return text;
         }
         let remark = self.find_further_groups();
@@ -261,7 +261,11 @@ impl Rank {
 /// Returns the contents of a pin. It has only the actions, so it survives a change of the code's calls.
 fn divergence(search: &Search<'_>, failure: &Failure) -> Option<Divergence> {
     let path = failure.path();
-    let run = search.record_path(&path).ok()?;
+    let run = match search.record_path(&path) {
+        Ok(run) => run,
+        Err(Stop::Failed(without_faults)) => without_faults.last,
+        Err(Stop::Timeout | Stop::Escape(_)) => return None,
+    };
     let mut divergence = search.link.divergence(&path, &run.ended, failure.symptom(), report::headline(failure));
     divergence.needs = pins::needs(failure);
     Some(divergence)

@@ -6,7 +6,7 @@
 
 use super::causes::generalise;
 use super::host::{Recording, Trial};
-use super::recorder::only_reads;
+use super::recorder::{STAGES_OF_STEP, only_reads};
 use super::schedule::Run;
 use super::search::Stop;
 use super::test::Test;
@@ -26,6 +26,10 @@ impl Test<'_> {
     }
 
     fn walk(&self) -> Result<Vec<Run>, Stop> {
+        let length = self.long_walk_steps.unwrap_or(DEFAULT_STEPS);
+        if length == 0 {
+            return Ok(Vec::new());
+        }
         let Some(initial) = self.paths.last().map(|path| path.initial.clone()) else { return Ok(Vec::new()) };
         let start = Instant::now();
         let mut known = BTreeSet::new();
@@ -43,9 +47,9 @@ impl Test<'_> {
         let empty = Path { initial, actions: Vec::new(), is_pinned: false };
         let mut trial = self.search.trial_of(&empty);
         trial.options.records_points = false;
-        trial.incarnation.random_steps = self.timeout.map_or(STEPS, |time| {
+        trial.incarnation.random_steps = self.timeout.map_or(length as usize, |time| {
             let affordable = (time / SHARES_OF_TIME).as_nanos() * steps as u128 / start.elapsed().as_nanos().max(1);
-            affordable.min(STEPS as u128) as usize
+            affordable.min(length.into()) as usize
         });
 
         let mut runs = self.runs_of_walk(&trial, &empty, &mut known)?;
@@ -100,12 +104,10 @@ fn kinds_of_steps(run: &Recording) -> BTreeMap<usize, BTreeSet<String>> {
     steps
 }
 
-/// The length of the walk, which passes the common thresholds up to 256.
-const STEPS: usize = 300;
+/// The usual length of the walk, which passes the common thresholds up to 256 steps.
+const DEFAULT_STEPS: u64 = 400;
 const MAX_NEW_STEPS: usize = 6;
 /// Number of other runs with which the walk is compared.
 const MAX_COMPARED_RUNS: usize = 32;
 /// With a time limit, the comparison and the walk may each take one of this many shares.
 const SHARES_OF_TIME: u32 = 20;
-/// An action and its comparison.
-const STAGES_OF_STEP: usize = 2;

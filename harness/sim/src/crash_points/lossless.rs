@@ -1,6 +1,7 @@
 //! Finds out whether wrong data needs its losses and other faults, by repeating its actions and crashes without them.
 //!
-//! Otherwise a cause such as "`Put` and a restart" would also accept a missing sync or an ignored error.
+//! Otherwise a cause such as "`Put` and a restart" would also accept a missing sync or an ignored error. The crashes are
+//! also moved between the actions, or else it would accept an action that is not atomic.
 
 use super::causes::{cause_of_error, causes};
 use super::failure::{Crash, Failure};
@@ -10,29 +11,44 @@ use super::search::{Search, Stop, allowed};
 use proofmark_engine::internal::link::{Stage, Start};
 use std::sync::Arc;
 
+/// The time of a repeated crash.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Moment {
+    Unchanged,
+    /// Before the action that the crash or a failed call has hit.
+    Earlier,
+    /// After the action that the crash has interrupted.
+    Later,
+}
+
 impl Search<'_> {
     /// Returns the [`causes`] of a failure, and those of the same wrong value after crashes that lose nothing.
     pub(super) fn all_causes(&self, failure: &Failure) -> Vec<String> {
         let mut all = causes(failure);
-        if all.is_empty() || failure.is_lossless() || cause_of_error(failure).is_some() {
+        if all.is_empty() || failure.has_only_restarts() || cause_of_error(failure).is_some() {
             return all;
         }
 
         // A deadline must not turn a known failure into a new one.
         let search = Self { deadline: None, ..self.restarted() };
-        if let Err(Stop::Failed(lossless)) = search.repeat_without_losses(failure)
-            && lossless.symptom().summary == failure.symptom().summary
-        {
-            all.extend(causes(&lossless));
+        for moment in [Moment::Unchanged, Moment::Earlier, Moment::Later] {
+            if moment == Moment::Unchanged && failure.is_lossless() {
+                continue;
+            }
+            if let Err(Stop::Failed(lossless)) = search.repeat_without_losses(failure, moment)
+                && lossless.symptom().summary == failure.symptom().summary
+            {
+                all.extend(causes(&lossless));
+            }
         }
         all
     }
 
-    fn repeat_without_losses(&self, failure: &Failure) -> Result<(), Stop> {
+    fn repeat_without_losses(&self, failure: &Failure, moment: Moment) -> Result<(), Stop> {
         let mut previous = None;
         for crash in &failure.crashes {
             let recording = self.repeat_incarnation(&crash.recording, crash.point().stage, previous)?;
-            let Some(point) = corresponding_point(crash, &recording) else { return Ok(()) };
+            let Some(point) = point_at(moment, crash, &recording) else { return Ok(()) };
             if allowed(&recording, point).is_none() {
                 return Ok(());
             }
@@ -71,6 +87,23 @@ impl Search<'_> {
         }
         trial.origin = origin;
         self.record(&trial)
+    }
+}
+
+/// Returns the point at which a repeated incarnation crashes. Nothing is earlier than the opening.
+fn point_at(moment: Moment, crash: &Crash, repeated: &Recording) -> Option<usize> {
+    let same = corresponding_point(crash, repeated)?;
+    let points = &repeated.log.points;
+    let is_idle = |&point: &usize| points[point].place == Place::Idle;
+    let later = (same..points.len()).find(is_idle);
+
+    let log = &crash.recording.log;
+    let failed_stage = crash.recording.failed_call().map_or(usize::MAX, |call| log.calls[call].stage);
+    let is_before_failed_call = |&point: &usize| points[point].stage < failed_stage;
+    match moment {
+        Moment::Unchanged => Some(same),
+        Moment::Earlier => (0..=same).filter(is_before_failed_call).rfind(is_idle).or(later),
+        Moment::Later => later,
     }
 }
 

@@ -256,3 +256,5 @@ pub(super) fn only_reads(call: &Call) -> bool {
 
 /// Index of the stage that follows the opening of the code and its comparison.
 pub(super) const FIRST_ACTION: usize = 2;
+/// An action and its comparison.
+pub(super) const STAGES_OF_STEP: usize = 2;

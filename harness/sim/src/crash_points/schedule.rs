@@ -4,6 +4,7 @@
 //! may be cut short works in rounds. A round gives each pass a random share of each run, and the next doubles it.
 
 use super::host::Recording;
+use super::recorder::{FIRST_ACTION, STAGES_OF_STEP};
 use super::search::{Pass, Stop};
 use super::test::Test;
 use proofmark_engine::internal::link::Path;
@@ -38,6 +39,9 @@ impl Test<'_> {
         }
 
         let mut runs = tour;
+        if self.timeout.is_some() {
+            runs.extend(pins.into_iter().filter(|pin| pin.path.actions.len() > LAST_STEPS_OF_PIN));
+        }
         runs.extend(self.late_runs()?);
         self.run_in_rounds(&from_both_ends(runs))
     }
@@ -46,12 +50,25 @@ impl Test<'_> {
         self.deadline.is_some_and(|deadline| Instant::now() >= deadline)
     }
 
-    /// Tries all faults of the pins. Their time does not count, so that none passes untested.
-    fn run_pins(&mut self, pins: &[Run]) -> Result<(), Stop> {
+    /// Does work whose time does not count towards the test's `timeout`.
+    pub(super) fn outside_timeout<T>(&mut self, work: impl FnOnce(&mut Self) -> T) -> T {
         let start = Instant::now();
         self.search.deadline = None;
-        let result = self.run_in_order(pins);
+        let result = work(self);
         self.deadline = self.deadline.and_then(|deadline| deadline.checked_add(start.elapsed()));
+        result
+    }
+
+    /// Tries the faults of the pins, however long that takes, so that none passes untested.
+    fn run_pins(&mut self, pins: &[Run]) -> Result<(), Stop> {
+        let mut pins = pins.to_vec();
+        if self.timeout.is_some() {
+            // A pin ends at its first fault. The earlier steps of a long one can wait for the rounds.
+            for pin in pins.iter_mut().filter(|pin| pin.path.actions.len() > LAST_STEPS_OF_PIN) {
+                pin.first_stage = FIRST_ACTION + STAGES_OF_STEP * (pin.path.actions.len() - LAST_STEPS_OF_PIN);
+            }
+        }
+        let result = self.outside_timeout(|test| test.run_in_order(&pins));
         self.has_failed_pin = result.is_err();
         result
     }
@@ -237,3 +254,5 @@ fn label(pass: Pass) -> &'static str {
 
 /// In the first round, a pass may spend one of this many slices of the time on a run.
 const SLICES: u32 = 24;
+/// Number of the steps of a pin that get all their faults despite a `timeout`.
+const LAST_STEPS_OF_PIN: usize = 8;

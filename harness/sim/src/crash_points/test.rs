@@ -24,7 +24,8 @@ pub(super) fn run(mut link: Link, recovery: Recovery, options: &Options) -> Cove
     assert!(Hosts::are_available(), "{} is incomplete: crash points need Linux with glibc", link.name);
     let hosts = Arc::new(Hosts::new(options, link.options.seed));
     let _fence = hosts.fence();
-    let has_long_walk = link.options.walk_steps.is_none();
+    // The machine replaces a missing value by its own default.
+    let long_walk_steps = link.options.walk_steps;
     link.run_on(hosts.clone());
     // This installs the panic hook, which must not happen during the runs of another driver.
     let mut recovering = in_turn(&link.name, || RecoveringLink::new(&link, recovery));
@@ -72,7 +73,8 @@ pub(super) fn run(mut link: Link, recovery: Recovery, options: &Options) -> Cove
         let test = Test {
             search,
             paths: &outcome.paths,
-            late_runs: if has_long_walk { None } else { Some(Vec::new()) },
+            long_walk_steps,
+            late_runs: None,
             timeout,
             max_targets: None,
             deadline,
@@ -100,6 +102,8 @@ pub(super) struct Test<'a> {
     pub(super) search: Search<'a>,
     /// The driver's runs without faults, the pins first.
     pub(super) paths: &'a [Path],
+    /// The user's `walk_steps`.
+    pub(super) long_walk_steps: Option<u64>,
     /// The parts of the long walk; `None` until that has been taken.
     pub(super) late_runs: Option<Vec<Run>>,
     /// The user's time limit.

@@ -1,12 +1,13 @@
 //! Code with several bugs, and the faults that show them.
 
-use crate::log::{Action, Bug, Log, Register};
+use crate::log::{Action, Bug, Endless, Log, Register};
 use crate::report::{fails, reports};
 use crate::stores::{Byte, Store, load, replace, sync, test_of};
 use crate::warnings::warns;
 use crate::{driver, with_bug, without_perform};
 use proofmark_testing::crash_points::{CrashTest, Reopen};
-use proofmark_testing::driver::Driver;
+use proofmark_testing::drive;
+use proofmark_testing::driver::{Driver, Result};
 use proofmark_testing::sim::{Durability, FaultKind};
 use std::fs::{self, File};
 use std::io::{Error, Write};
@@ -106,6 +107,31 @@ fn a_bug_of_a_clean_restart_hides_no_missing_sync_and_no_ignored_error() {
 fn a_known_bug_of_a_clean_restart_is_accepted_under_all_faults() {
     warns("it accepted wrong data as the known failure", || {
         assert!(forgets_3(None).known_failure(RESTART).all_faults().run().failed_calls > 0);
+    });
+}
+
+#[test]
+fn a_bug_of_a_clean_restart_hides_no_action_that_is_not_atomic() {
+    let driver = without_perform(None).perform(|log, action, _| {
+        if *action == Action::Compact {
+            fs::write("/log", [])?;
+        }
+        Ok(log.perform(action)?)
+    });
+    let test = driver.reopen(|| forgetting(3, None)).known_failure(RESTART);
+    fails(test.without([FaultKind::TornWrite]), &["after a crash in `Compact`", "shows it is a kill."]);
+}
+
+#[test]
+fn a_known_bug_of_a_clean_restart_is_accepted_if_the_next_action_is_lost() {
+    warns("it accepted wrong data as the known failure", || {
+        let driver = drive!(Endless)
+            .create(|_| Ok(Log::open(None)?))
+            .perform(|log, action, _| Ok(log.perform(action)?))
+            .agree(|log, model| model.equals("value", log.value, |value| *value))
+            .walk_steps(0);
+        let test = driver.reopen(|| forgetting(2, None)).known_failure(RESTART);
+        assert!(test.without([FaultKind::TornWrite, FaultKind::FullDisk]).run().failed_calls > 0);
     });
 }
 
@@ -239,12 +265,14 @@ fn with_three_bugs(threads: usize) -> CrashTest<Register, Log> {
 
 /// Returns the test of a log that recovers 0 in place of 3.
 fn forgets_3(bug: Option<Bug>) -> CrashTest<Register, Log> {
-    let test = driver(bug).reopen(move || {
-        let mut log = Log::open(bug)?;
-        log.value %= 3;
-        Ok(log)
-    });
-    test.without([FaultKind::TornWrite, FaultKind::FullDisk])
+    driver(bug).reopen(move || forgetting(3, bug)).without([FaultKind::TornWrite, FaultKind::FullDisk])
+}
+
+/// Opens a log, which recovers 0 in place of the model's largest value.
+fn forgetting(largest: u8, bug: Option<Bug>) -> Result<Log> {
+    let mut log = Log::open(bug)?;
+    log.value %= largest;
+    Ok(log)
 }
 
 fn without_sync_of_3(bug: Option<Bug>) -> Driver<Register, Log> {

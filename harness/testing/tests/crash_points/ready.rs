@@ -103,7 +103,7 @@ fn the_long_walk_takes_each_kind_of_action_about_as_often() {
         })
         .configure(|driver| driver.sample(4).timeout(Duration::from_secs(10_000)))
         .reopen(|| Ok((load()?, 0)));
-    fails(test.without(OTHER_FAULTS), &["the twentieth compaction"]);
+    fails(test.without(OTHER_FAULTS), &["the twentieth compaction", "saved as: "]);
 }
 
 /// Returns the indices of the log's entries.

@@ -18,8 +18,13 @@ fn a_step_that_only_a_long_run_has_gets_faults() {
         driver.reopen(|| Ok((Log::open(None)?, 0))).without([FaultKind::TornWrite, FaultKind::FailingDisk])
     };
     let parts = ["after a crash, `value` disagrees", "truncate /log", "a kill"];
-    fails(test(emptied_in_step_50()), &parts);
+    let report = fails(test(emptied_in_step_50()), &parts);
     fails(test(emptied_in_step_50().sample(8)), &parts);
+    fails(test(emptied_in_step_50().walk_steps(50)), &parts);
+
+    // With a timeout, only the last steps of a pin come first.
+    let pin = report.lines().find_map(|line| line.strip_prefix("saved as: ")).unwrap();
+    fails(test(emptied_in_step_50().pin(pin).walk_steps(0).timeout(Duration::from_secs(3_600))), &parts);
     assert!(test(emptied_in_step_50().walk_steps(0)).run().states > 0);
 
     let sample = test(emptied_in_step_50().sample(8).walk_steps(0)).run();

@@ -10,6 +10,7 @@ use proptest::prelude::*;
 use std::collections::HashMap;
 use std::fs;
 use std::path::PathBuf;
+use std::sync::atomic::{AtomicBool, Ordering::Relaxed};
 
 #[derive(Clone, Debug, PartialEq)]
 enum Action {
@@ -204,6 +205,26 @@ fn invariants_hold_beyond_the_boundary_too() {
         .create(|_| Ok(()))
         .perform(|(), _, step| step.returns(true, |_| true));
     assert_eq!(steps(&fails_with(driver, "Machine violates `invariant`")), ["Push(70); the code returns true"]);
+}
+
+#[test]
+fn an_invariant_that_only_the_early_walks_break_is_reported() {
+    static IS_EARLY: AtomicBool = AtomicBool::new(true);
+    let actions = |&sum: &u64| {
+        // The first part of the graph does not reach this state.
+        IS_EARLY.fetch_and(sum != 1_500, Relaxed);
+        vec![1]
+    };
+    let model = Machine::new(actions, |sum, addend| Some(sum + addend))
+        .within(|&sum| sum <= 2_000)
+        .always(|&sum| sum < 10_000 || !IS_EARLY.load(Relaxed));
+    let driver = drive!(model)
+        .generate(|_| Just(10_000))
+        .create(|_| Ok(()))
+        .perform(|(), _, step| step.returns(true, |_| true))
+        .walk_steps(400);
+    fails_with(driver, "Machine violates `invariant`");
+    assert!(!IS_EARLY.load(Relaxed));
 }
 
 #[test]

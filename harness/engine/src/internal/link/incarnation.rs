@@ -245,9 +245,16 @@ impl Runner<'_> {
         }
 
         let mut rng = Rng::with_seed(self.incarnation.seed);
-        for _ in 0..self.incarnation.random_steps {
-            let drawn =
-                if self.incarnation.generates { self.draw_generated(&mut rng) } else { self.draw_listed(&mut rng) };
+        let Incarnation { random_steps, generates, .. } = *self.incarnation;
+        for step in 0..random_steps {
+            // Writes have the most arguments, so the data grows at first. The last quarter is for the other kinds.
+            let drawn = if generates {
+                self.draw_generated(&mut rng)
+            } else if step < random_steps - random_steps / 4 {
+                rng.choice(self.requests())
+            } else {
+                self.draw_by_kind(&mut rng)
+            };
             let Some(request) = drawn else { break };
             self.step(code, request).await?;
         }
@@ -263,7 +270,7 @@ impl Runner<'_> {
     }
 
     /// Returns a random request. It draws the kind first, so a kind with many arguments is not favoured.
-    fn draw_listed(&mut self, rng: &mut Rng) -> Option<ActionId> {
+    fn draw_by_kind(&mut self, rng: &mut Rng) -> Option<ActionId> {
         let mut requests = self.requests();
         let graph = &self.run.graph;
         let mut kinds: Vec<_> = requests.iter().map(|&request| graph.kind(request)).collect();
