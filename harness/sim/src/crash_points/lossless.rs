@@ -17,7 +17,7 @@ enum Moment {
     Unchanged,
     /// Before the action that the crash or a failed call has hit.
     Earlier,
-    /// After the action that the crash has interrupted.
+    /// After that action.
     Later,
 }
 
@@ -94,15 +94,15 @@ impl Search<'_> {
 fn point_at(moment: Moment, crash: &Crash, repeated: &Recording) -> Option<usize> {
     let same = corresponding_point(crash, repeated)?;
     let points = &repeated.log.points;
-    let is_idle = |&point: &usize| points[point].place == Place::Idle;
-    let later = (same..points.len()).find(is_idle);
+    let failed_stage = crash.recording.failed_call().map(|call| crash.recording.log.calls[call].stage);
+    let in_failed_action = failed_stage.and_then(|stage| points.iter().position(|point| point.stage >= stage));
+    let first_fault = in_failed_action.map_or(same, |point| point.min(same));
 
-    let log = &crash.recording.log;
-    let failed_stage = crash.recording.failed_call().map_or(usize::MAX, |call| log.calls[call].stage);
-    let is_before_failed_call = |&point: &usize| points[point].stage < failed_stage;
+    let is_idle = |&point: &usize| points[point].place == Place::Idle;
+    let later = (first_fault..points.len()).find(is_idle);
     match moment {
         Moment::Unchanged => Some(same),
-        Moment::Earlier => (0..=same).filter(is_before_failed_call).rfind(is_idle).or(later),
+        Moment::Earlier => (0..=first_fault).rfind(is_idle).or(later),
         Moment::Later => later,
     }
 }

@@ -119,7 +119,7 @@ fn a_bug_of_a_clean_restart_hides_no_action_that_is_not_atomic() {
         Ok(log.perform(action)?)
     });
     let test = driver.reopen(|| forgetting(3, None)).known_failure(RESTART);
-    fails(test.without([FaultKind::TornWrite]), &["after a crash in `Compact`", "shows it is a kill."]);
+    fails(test.without([FaultKind::TornWrite]), &["shows it is a kill.", "after a crash in `Compact`"]);
 }
 
 #[test]
