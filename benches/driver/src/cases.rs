@@ -16,7 +16,8 @@ pub const CASES: &[Case] = &[
     Case::new("internal/1m", Shape::Cyclic, CYCLIC_1M, Mode::Internal).slow(),
     Case::new("unobserved/30k", Shape::Cyclic, CYCLIC_30K, Mode::Unobserved),
     Case::new("sample", Shape::Cyclic, &[99; 6], Mode::Sample),
-    Case::new("generated", Shape::Cyclic, &[99; 6], Mode::Generated),
+    Case::new("generated/select", Shape::Cyclic, &[99; 6], Mode::Generated),
+    Case::new("generated/oneof", Shape::Cyclic, &[99; 6], Mode::Generated).with_union(),
     Case::new("chain/400k", Shape::Grid, &[199_999], Mode::Tour).slow(),
     Case::new("grid/1m", Shape::Grid, &[499, 499], Mode::Tour).slow(),
     Case::new("wide/1m", Shape::Complete, &[999], Mode::Tour).slow(),
@@ -31,6 +32,8 @@ pub struct Case {
     pub mode: Mode,
     /// Whether the case needs `--slow`.
     pub is_slow: bool,
+    /// Whether each step builds a `prop_oneof!`, as most users' models do. Otherwise all share one `select`.
+    pub has_union: bool,
 }
 
 /// The behaviour of the code, and the options of its driver.
@@ -52,11 +55,15 @@ pub enum Mode {
 
 impl Case {
     const fn new(name: &'static str, shape: Shape, limits: &'static [u32], mode: Mode) -> Self {
-        Self { name, model: Counters { limits, shape }, mode, is_slow: false }
+        Self { name, model: Counters { limits, shape }, mode, is_slow: false, has_union: false }
     }
 
     const fn slow(self) -> Self {
         Self { is_slow: true, ..self }
+    }
+
+    const fn with_union(self) -> Self {
+        Self { has_union: true, ..self }
     }
 
     pub fn bench(&self) -> String {

@@ -47,7 +47,7 @@ fn main() -> Result<()> {
     let mut cases = options.parts.choose(CASES, Case::bench);
     match options.only {
         Some(Subject::Proofmark) => print_line(&ours::run(cases[0], options.threads[0].get())),
-        Some(Subject::ProptestStateMachine) => print_line(&peer::run(cases[0].model)),
+        Some(Subject::ProptestStateMachine) => print_line(&peer::run(cases[0])),
         None => {
             cases.retain(|case| options.slow || !case.is_slow);
             if cases.is_empty() {

@@ -22,19 +22,19 @@ pub struct Run {
 }
 
 /// Measures a whole test: the graph, the model's check, the planning and the runs. It panics unless the code conforms.
-pub fn run(case: &Case, threads: usize) -> Run {
+pub fn run(case: &'static Case, threads: usize) -> Run {
     let mut coverage = Coverage::default();
     let cost = Cost::of(|| {
         coverage =
-            if case.mode == Mode::Generated { run_generated(case.model, threads) } else { driver(case, threads).run() };
+            if case.mode == Mode::Generated { run_generated(case, threads) } else { driver(case, threads).run() };
         coverage.steps
     });
     let expansions = EXPANSIONS.load(Ordering::Relaxed);
     Run { cost, taken: coverage.taken, model_seconds: model_seconds(case.model, expansions) }
 }
 
-fn run_generated(counters: Counters, threads: usize) -> Coverage {
-    peer::set_model(counters);
+fn run_generated(case: &'static Case, threads: usize) -> Coverage {
+    peer::set_case(case);
     drive_state_machine!(peer::Test, Config::new().threads(threads))
         .create(|initial| Ok(**initial))
         .perform(|values, action, _| {
@@ -42,7 +42,7 @@ fn run_generated(counters: Counters, threads: usize) -> Coverage {
             Ok(())
         })
         .agree(move |values, model| {
-            assert!(counters.is_within_limits(values));
+            assert!(case.model.is_within_limits(values));
             model.equals("values", *values, |state| **state)
         })
         .walk_steps(peer::STEPS.into())

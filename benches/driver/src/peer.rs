@@ -1,7 +1,9 @@
 //! The same test with proptest-state-machine, which takes random walks on one thread.
 
+use crate::cases::Case;
 use crate::cost::Cost;
-use crate::counters::{Action, Counters, Shape, Values};
+use crate::counters::{Action, Shape, Values};
+use proptest::prop_oneof;
 use proptest::sample::select;
 use proptest::strategy::{BoxedStrategy, Just, Strategy};
 use proptest::test_runner::{Config, TestRunner};
@@ -9,26 +11,27 @@ use proptest_state_machine::{ReferenceStateMachine, StateMachineTest};
 use std::hint::black_box;
 use std::sync::OnceLock;
 
-/// The model of this process. The peer's traits have no `self`.
-static MODEL: OnceLock<Counters> = OnceLock::new();
+/// The case of this process. The peer's traits have no `self`.
+static CASE: OnceLock<&Case> = OnceLock::new();
 
 thread_local! {
     /// All actions. The strategy is built once, so that no step pays for that.
     static ACTIONS: BoxedStrategy<Action> = {
         let mut actions = Vec::new();
-        MODEL.wait().list(&mut actions);
+        CASE.wait().model.list(&mut actions);
         select(actions).boxed()
     };
 }
 
-/// Sets the model of [`Test`].
-pub fn set_model(model: Counters) {
-    assert!(MODEL.set(model).is_ok(), "a process runs one case");
+/// Sets the model and the strategy of [`Test`].
+pub fn set_case(case: &'static Case) {
+    assert!(CASE.set(case).is_ok(), "a process runs one case");
 }
 
 /// Measures the walks, including their generation.
-pub fn run(model: Counters) -> Cost {
-    set_model(model);
+pub fn run(case: &'static Case) -> Cost {
+    set_case(case);
+    let model = case.model;
     // The peer cannot end a walk at a state without actions, and rejects ever more draws as it comes near one.
     let length = if model.shape == Shape::Acyclic { model.limits.iter().sum::<u32>() * 3 / 4 } else { WALK_STEPS };
     let cases = STEPS / length;
@@ -57,11 +60,16 @@ impl ReferenceStateMachine for Test {
     }
 
     fn transitions(_: &Values) -> BoxedStrategy<Action> {
-        ACTIONS.with(BoxedStrategy::clone)
+        let case = CASE.wait();
+        if !case.has_union {
+            return ACTIONS.with(BoxedStrategy::clone);
+        }
+        let counters = 0..case.model.limits.len();
+        prop_oneof![counters.clone().prop_map(Action::Increment), counters.prop_map(Action::Reset)].boxed()
     }
 
     fn preconditions(state: &Values, action: &Action) -> bool {
-        MODEL.wait().is_enabled(state, *action)
+        CASE.wait().model.is_enabled(state, *action)
     }
 
     fn apply(state: Values, action: &Action) -> Values {
@@ -82,7 +90,7 @@ impl StateMachineTest for Test {
     }
 
     fn check_invariants(values: &Values, state: &Values) {
-        assert!(MODEL.wait().is_within_limits(state));
+        assert!(CASE.wait().model.is_within_limits(state));
         assert_eq!(values, state);
     }
 }

@@ -10,7 +10,7 @@ pub use state_machine::{State, StateMachine};
 use crate::driver::Driver;
 use proofmark_check::internal::{erase_action, state_of};
 use proofmark_check::{AnyAction, AnyState};
-use proofmark_engine::internal::link::{Generator, Link, Tree};
+use proofmark_engine::internal::link::{Generator, Link, Source, Tree};
 use proofmark_vocabulary::Checkable;
 use proptest::strategy::{Strategy, ValueTree};
 use proptest::test_runner::{Config, RngAlgorithm, TestRng, TestRunner};
@@ -43,11 +43,7 @@ impl<M: Checkable, C> Generate<M> for Driver<M, C> {
     where
         S: Strategy<Value = M::Action, Tree: 'static>,
     {
-        let draw = move |state: &AnyState, runner: &mut TestRunner| {
-            let tree = strategy(state_of::<M>(state)).new_tree(runner).ok()?;
-            Some(Box::new(Erased::<M, _> { tree, model: PhantomData }) as Box<dyn Tree>)
-        };
-        Link::generate(self, Arc::new(Strategies { draw: Box::new(draw), config: config() }))
+        Link::generate(self, Arc::new(Strategies::<M, _> { strategy, config: config(), model: PhantomData }))
     }
 }
 
@@ -57,17 +53,30 @@ mod sealed {
     impl<M, C> Sealed for crate::driver::Driver<M, C> {}
 }
 
-/// The strategies of a driver, without their types.
-struct Strategies {
-    draw: Box<Draw>,
+/// The strategies of a driver of `M`.
+struct Strategies<M, F> {
+    /// Returns the strategy of a state.
+    strategy: F,
     config: Config,
+    model: PhantomData<fn(M)>,
 }
 
-type Draw = dyn Fn(&AnyState, &mut TestRunner) -> Option<Box<dyn Tree>> + Send + Sync;
-
-impl Generator for Strategies {
+impl<M: Checkable, F, S> Generator for Strategies<M, F>
+where
+    F: Fn(&M::State) -> S + Send + Sync,
+    S: Strategy<Value = M::Action, Tree: 'static>,
+{
     fn draw(&self, state: &AnyState, seed: u64) -> Option<Box<dyn Tree>> {
-        (self.draw)(state, &mut runner(&self.config, seed))
+        let tree = (self.strategy)(state_of::<M>(state)).new_tree(&mut runner(&self.config, seed)).ok()?;
+        Some(Box::new(Erased::<M, _> { tree, model: PhantomData }))
+    }
+
+    fn with_source(&self, state: &AnyState, work: &mut dyn FnMut(&Source<'_>)) {
+        let strategy = (self.strategy)(state_of::<M>(state));
+        work(&|seed| {
+            let tree = strategy.new_tree(&mut runner(&self.config, seed)).ok()?;
+            Some(erase_action::<M>(tree.current()))
+        });
     }
 }
 

@@ -67,7 +67,7 @@ mod workers;
 
 pub use catcher::Catcher;
 pub use divergence::{Divergence, KIND};
-pub use generator::{Generator, Tree};
+pub use generator::{Generator, Source, Tree};
 pub use inbox::is_channel_error;
 pub use incarnation::{Ended, Incarnation, RecoveringLink, Start};
 pub use machine::{Machine, Path, Stage};

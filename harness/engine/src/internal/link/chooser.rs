@@ -123,10 +123,14 @@ impl<'a> Chooser<'a> {
             Plan::Generate { length } if step == *length => None,
             Plan::Generate { .. } => {
                 swarm.begin_step();
-                (0..MAX_DRAWS).find_map(|_| {
-                    let (action, kind) = swarm.draw(generator, model, state)?;
-                    request(action, &kind)
-                })
+                let mut found = None;
+                generator.with_source(state, &mut |source| {
+                    found = (0..MAX_DRAWS).find_map(|_| {
+                        let (action, kind) = swarm.draw(source, model)?;
+                        request(action, kind)
+                    });
+                });
+                found
             }
             Plan::Regenerate(script) => {
                 let (text, origin) = script.get(step)?;

@@ -16,7 +16,13 @@ use std::fmt::Write as _;
 pub trait Generator: Send + Sync {
     /// Draws an action for a state, or gives up. The same arguments give the same tree.
     fn draw(&self, state: &AnyState, seed: u64) -> Option<Box<dyn Tree>>;
+
+    /// Lends a source of the same actions. It is cheaper for several draws in one state, and cannot shrink them.
+    fn with_source(&self, state: &AnyState, work: &mut dyn FnMut(&Source<'_>));
 }
+
+/// Returns the action of a seed, or gives up.
+pub type Source<'a> = dyn Fn(u64) -> Option<AnyAction> + 'a;
 
 /// An action and its simpler forms, like a `ValueTree` of proptest.
 pub trait Tree {

@@ -33,21 +33,28 @@ impl Kind {
 
 /// Returns the name of an action's outer kind.
 pub(super) fn kind_name(model: &AnyModel, action: &AnyAction) -> String {
+    let mut name = String::new();
+    read_kind_name(model, action, &mut name);
+    name
+}
+
+/// Like [`kind_name`], but reuses the memory of an earlier name.
+pub(super) fn read_kind_name(model: &AnyModel, action: &AnyAction, name: &mut String) {
     if model.action_kinds().is_empty() {
         // Most texts start with the name, and the rest need not be written.
-        let mut start = FirstWord(String::new());
-        let _ = write!(start, "{action:?}");
-        if start.0.starts_with(char::is_alphabetic) && start.0 != "Deliver" {
-            return start.0;
+        name.clear();
+        let _ = write!(FirstWord(name), "{action:?}");
+        if name.starts_with(char::is_alphabetic) && name != "Deliver" {
+            return;
         }
     }
-    kind_names(model, action).0
+    *name = kind_names(model, action).0;
 }
 
 /// A text that ends its writer with an error after its first word.
-struct FirstWord(String);
+struct FirstWord<'a>(&'a mut String);
 
-impl fmt::Write for FirstWord {
+impl fmt::Write for FirstWord<'_> {
     fn write_str(&mut self, text: &str) -> fmt::Result {
         let end = text.find(|c| !is_in_word(c));
         self.0.push_str(&text[..end.unwrap_or(text.len())]);

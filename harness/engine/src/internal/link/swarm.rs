@@ -3,10 +3,10 @@
 //! With a fixed mix, a structure stays near one size. So each phase rejects most draws of some kinds (Groce et al.,
 //! *Swarm Testing*, 2012): one phase fills the structure, and the next may drain it.
 
-use super::generator::{self, Generator, Origin};
-use super::kinds::kind_name;
+use super::generator::{self, Origin, Source};
+use super::kinds::read_kind_name;
 use fastrand::Rng;
-use proofmark_check::{AnyAction, AnyModel, AnyState};
+use proofmark_check::{AnyAction, AnyModel};
 
 /// The preferences of one walk.
 pub(super) struct Swarm {
@@ -18,6 +18,8 @@ pub(super) struct Swarm {
     kinds: Vec<Preference>,
     /// The liking below which the phase avoids a kind.
     threshold: f32,
+    /// The kind of the last draw.
+    kind: String,
     /// Number of draws that the current step has rejected.
     rejected: usize,
     /// The seeds of the walk's actions, if it tends to repeat them. A wide strategy rarely draws a value twice.
@@ -47,7 +49,7 @@ impl Swarm {
             _ => Mix::Phases,
         };
         let seeds = if rng.f32() < REPEATING_WALKS { Some(Vec::new()) } else { None };
-        Self { rng, mix, steps_left: 0, kinds: Vec::new(), threshold: 0.0, rejected: 0, seeds }
+        Self { rng, mix, steps_left: 0, kinds: Vec::new(), threshold: 0.0, kind: String::new(), rejected: 0, seeds }
     }
 
     /// Notes that a step begins, and with it perhaps a phase.
@@ -65,12 +67,7 @@ impl Swarm {
     }
 
     /// Returns an action with the name of its kind, unless the strategy gives up.
-    pub(super) fn draw(
-        &mut self,
-        generator: &dyn Generator,
-        model: &AnyModel,
-        state: &AnyState,
-    ) -> Option<(AnyAction, String)> {
+    pub(super) fn draw(&mut self, source: &Source<'_>, model: &AnyModel) -> Option<(AnyAction, &str)> {
         loop {
             let seed = match &self.seeds {
                 Some(seeds) if !seeds.is_empty() && self.rng.f32() < REPEATED_DRAWS => {
@@ -78,12 +75,12 @@ impl Swarm {
                 }
                 _ => self.rng.u64(..),
             };
-            let action = generator.draw(state, seed)?.current();
-            let kind = kind_name(model, &action);
+            let action = source(seed)?;
+            read_kind_name(model, &action, &mut self.kind);
             // The state may allow only the avoided kinds.
             if self.mix != Mix::Unchanged
                 && self.rejected < MAX_REJECTED
-                && self.is_avoided(&kind)
+                && self.is_avoided()
                 && self.rng.f32() >= KEPT_DRAWS
             {
                 self.rejected += 1;
@@ -93,16 +90,16 @@ impl Swarm {
             if let Some(seeds) = &mut self.seeds {
                 seeds.push(seed);
             }
-            return Some((generator::with_origin(action, Origin::of_seed(seed)), kind));
+            return Some((generator::with_origin(action, Origin::of_seed(seed)), &self.kind));
         }
     }
 
-    /// Returns whether the phase avoids a kind. It never avoids its favourite, so one is left.
-    fn is_avoided(&mut self, kind: &str) -> bool {
-        let known = self.kinds.iter().find(|known| known.kind == kind).map(|known| known.liking);
+    /// Returns whether the phase avoids the kind of the last draw. It never avoids its favourite, so one is left.
+    fn is_avoided(&mut self) -> bool {
+        let known = self.kinds.iter().find(|known| known.kind == self.kind).map(|known| known.liking);
         let liking = known.unwrap_or_else(|| self.rng.f32());
         if known.is_none() {
-            self.kinds.push(Preference { kind: kind.to_owned(), liking });
+            self.kinds.push(Preference { kind: self.kind.clone(), liking });
         }
         liking < self.threshold && self.kinds.iter().any(|other| other.liking > liking)
     }
