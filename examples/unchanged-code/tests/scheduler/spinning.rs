@@ -3,8 +3,10 @@
 use crate::{SEARCHED, add_in_two_steps, fails, only, passes};
 use proofmark_testing::threads::Threads;
 use std::hint::spin_loop;
+use std::sync::Mutex;
 use std::sync::atomic::Ordering::SeqCst;
 use std::sync::atomic::{AtomicBool, AtomicUsize};
+use std::thread;
 
 #[test]
 fn a_spin_lock_must_test_and_set_in_one_step() {
@@ -66,6 +68,24 @@ fn threads_that_spin_for_each_other_are_a_livelock() {
 
     fails(flags(false), &["is incomplete", "This is a livelock", "spins at [", "`.pin("]);
     passes(flags(true), &[SEARCHED]);
+}
+
+/// One thread polls a flag under a lock that the other needs to set it. Only an unfair scheduler never lets it.
+#[test]
+fn a_loop_that_yields_while_it_holds_a_lock_is_no_livelock() {
+    let test = Threads::scheduled(Mutex::<bool>::default).operation("meet", |is_set, call| {
+        if call.handle() == 1 {
+            *is_set.lock().unwrap() = true;
+        }
+        loop {
+            let is_set = is_set.lock().unwrap();
+            if *is_set {
+                return;
+            }
+            thread::yield_now();
+        }
+    });
+    passes(only("; meet | meet;", test), &[SEARCHED, "a thread spins in 1 scenario"]);
 }
 
 /// Returns a test of a counter that only this lock protects.

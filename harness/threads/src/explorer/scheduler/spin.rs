@@ -11,6 +11,8 @@ pub(super) struct Turn {
     /// The latest distinct atomics.
     atomics: Vec<Atomic>,
     is_overused: bool,
+    /// Number of steps that the thread may still take after it has used up its turn.
+    extra_steps: u32,
 }
 
 struct Atomic {
@@ -22,7 +24,12 @@ struct Atomic {
 }
 
 impl Turn {
-    pub(super) fn restart(&mut self) {
+    /// Begins a turn of a thread that has already had to give way `spins` times.
+    ///
+    /// Each such turn is one step longer than the last, so that it ends at another point of the loop. Otherwise a loop
+    /// that takes a lock could always be stopped while it holds the lock, and starve the thread that it waits for.
+    pub(super) fn restart(&mut self, spins: u32) {
+        self.extra_steps = spins % MAX_ACCESSES_TO_ONE;
         self.accesses = 0;
         self.yields = 0;
         self.atomics.clear();
@@ -65,9 +72,15 @@ impl Turn {
         self.atomics.iter().any(|atomic| atomic.address == address && repeats(atomic) >= MAX_IDLE_ACCESSES)
     }
 
-    /// Returns whether other threads must get a turn.
-    pub(super) fn is_over(&self) -> bool {
-        self.is_overused || self.yields >= MAX_YIELDS || self.accesses >= MAX_ACCESSES
+    /// Returns whether the thread may take another step before other threads get a turn.
+    pub(super) fn grants_step(&mut self) -> bool {
+        let is_used_up = self.is_overused || self.yields >= MAX_YIELDS || self.accesses >= MAX_ACCESSES;
+        if !is_used_up {
+            return true;
+        }
+        let has_extra_step = self.extra_steps > 0;
+        self.extra_steps = self.extra_steps.saturating_sub(1);
+        has_extra_step
     }
 }
 

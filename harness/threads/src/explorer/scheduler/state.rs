@@ -65,6 +65,8 @@ pub(super) struct Thread {
     /// The `pthread_t` of a thread of the object.
     pub id: Option<u64>,
     points: u32,
+    /// Number of times that the thread has had to give way since its call began.
+    pub spins: u32,
     pub has_called: bool,
     /// Whether the current call has made an access.
     pub has_accessed: bool,
@@ -108,6 +110,7 @@ impl Thread {
             has_expired: false,
             id: None,
             points: 0,
+            spins: 0,
             has_called: false,
             has_accessed: false,
             random_draws: 0,
@@ -131,7 +134,7 @@ impl State {
         if let Some(mut previous) = previous {
             let left = previous.threads.drain(previous.first_of_object..);
             for thread in left.filter(|thread| thread.status != Status::Absent) {
-                threads.push(Thread { points: 0, random_draws: 0, ..thread });
+                threads.push(Thread { points: 0, spins: 0, random_draws: 0, ..thread });
             }
         }
 
@@ -218,6 +221,7 @@ impl State {
         let next = ready.without(self.current).after(self.current);
         let earliest = self.earliest(timed);
         self.forced_switches += 1;
+        self.running().spins += 1;
         let prefers_expiry = self.forced_switches.is_multiple_of(SPINS_PER_EXPIRY);
         if prefers_expiry { earliest.or(next) } else { next.or(earliest) }.unwrap_or(self.current)
     }
@@ -225,7 +229,7 @@ impl State {
     /// Gives the turn to a thread. If it is in a timed wait, that expires.
     pub(super) fn resume(&mut self, next: usize) {
         self.current = next;
-        self.turn.restart();
+        self.turn.restart(self.threads[next].spins);
         if let Some(deadline) = self.running().deadline {
             // Code that reads the clock after its wait must find that the deadline has passed.
             self.clock = self.clock.max(deadline.saturating_add(Duration::from_nanos(1)));

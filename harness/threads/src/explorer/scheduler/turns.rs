@@ -59,7 +59,8 @@ pub(super) fn parallel(tasks: Vec<Task>) {
 
 pub(super) fn begin_call() {
     let mut state = Running::new();
-    state.turn.restart();
+    state.running().spins = 0;
+    state.turn.restart(0);
     state.idle_expiries = 0;
     state.running().has_accessed = false;
     // A switch before the first call equals a later start of the thread.
@@ -158,7 +159,7 @@ impl hooks::Scheduler for Hooks {
         if state.ignored.contains(&address) {
             return false;
         }
-        if state.turn.is_over() {
+        if !state.turn.grants_step() {
             state = state.give_way();
         }
         if state.turn.is_repeating(address, kind == AtomicKind::Load) {
@@ -260,7 +261,7 @@ impl hooks::Scheduler for Hooks {
     fn yield_now(&self) {
         let mut state = Running::new();
         state.turn.note_yield();
-        if state.turn.is_over() {
+        if !state.turn.grants_step() {
             state.give_way();
         }
     }
