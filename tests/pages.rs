@@ -31,6 +31,7 @@ fn quoted_code_is_in_its_source() {
         (
             "docs/how-to/generate.md",
             "examples/ordinary-code/published-logic/tests/bugs/queue.rs \
+             examples/ordinary-code/published-logic/tests/bugs/index_map.rs \
              examples/ordinary-code/published-logic/tests/bugs/state_machine.rs",
         ),
         ("docs/how-to/link-code.md", format!("{project} harness/examples/stop_and_wait.rs").as_str()),

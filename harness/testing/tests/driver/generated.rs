@@ -199,6 +199,28 @@ fn a_strategy_without_an_enabled_action_is_vacuous() {
 }
 
 #[test]
+fn a_step_shows_only_its_first_changes() {
+    let fill = |items: &Vec<u64>, count: u64| Some(items.iter().copied().chain(0..count).collect());
+    let driver = drive!(Machine::new(|_| Vec::new(), fill))
+        .generate(|_| Just(1_000))
+        .create(|_| Ok(()))
+        .perform(|(), _, step| step.returns(false, |_| true));
+    let report = fails_with(driver, "Machine diverges");
+    assert!(report.contains("\n       and 976 more\n") && report.lines().count() < 40, "{report}");
+}
+
+#[test]
+fn a_pass_names_the_generated_actions_that_are_excluded() {
+    let with_removals = |items: &Vec<u64>| {
+        let removals = (0..items.len()).map(Action::Remove);
+        proptest::sample::select(removals.chain([Action::Push(2)]).collect::<Vec<_>>())
+    };
+    let driver = listed(model(), never).generate(with_removals).exclude(|action| matches!(action, Action::Remove(_)));
+    let coverage = driver.run().to_string();
+    assert!(coverage.contains("excluded: the generated actions of `Remove`"), "{coverage}");
+}
+
+#[test]
 fn invariants_hold_beyond_the_boundary_too() {
     let driver = drive!(model().always(|items| items.iter().all(|&item| item < 70)))
         .generate(|_| any::<u64>().prop_map(Action::Push))

@@ -5,10 +5,10 @@ use super::generator::{self, Origin};
 use super::record::{Cause, Record};
 use super::run::Context;
 use super::transcript::{self, Failure, Rule, Transcript};
-use crate::internal::failure::behaviour;
 use crate::internal::search::request;
-use crate::internal::steps::{plain, plain_lines};
+use crate::internal::steps::{self, plain, plain_lines};
 use proofmark_check::counterexample_file::{self, Saved};
+use proofmark_check::steps_text::{Format, UNSTYLED};
 use proofmark_check::text::{abridge, count, plural};
 use proofmark_check::{Counterexample, Options, Step};
 use proofmark_vocabulary::Value;
@@ -55,7 +55,7 @@ impl Divergence {
 
     pub(super) fn verdict(self) -> Verdict {
         if self.failure.rule == Rule::Undecided {
-            let steps = behaviour(&self.transcript.behaviour(), None);
+            let steps = self.steps();
             return Verdict::Incomplete(format!("{}\nThe model's steps:\n{steps}", self.explanation()));
         }
         Verdict::Diverges(Box::new(self))
@@ -105,12 +105,31 @@ impl Divergence {
         };
         text += &plain_lines(&self.explanation());
         text += "\nThe model's steps, up to the one that fails:\n";
-        text += &behaviour(&self.transcript.behaviour(), None);
+        text += &self.steps();
         if let Some(backtrace) = &self.failure.backtrace {
             let _ = writeln!(text, "The backtrace of the code:\n{}", plain_lines(backtrace));
         }
         for remark in &self.remarks {
             let _ = writeln!(text, "{remark}");
+        }
+        text
+    }
+
+    /// Returns the model's steps, each with the first of its changes. A generated action can make thousands.
+    fn steps(&self) -> String {
+        let behaviour = self.transcript.behaviour();
+        let lines = steps::lines(&Format { escape: plain, ..UNSTYLED }, &behaviour, None);
+        let indent = " ".repeat((behaviour.len() - 1).to_string().len() + 4);
+
+        let mut text = String::new();
+        for step in lines.chunk_by(|_, next| next.starts_with(&indent)) {
+            let (shown, omitted) = step.split_at(step.len().min(1 + MAX_CHANGES));
+            for line in shown {
+                let _ = writeln!(text, "  {}", abridge(line, MAX_CHARACTERS));
+            }
+            if !omitted.is_empty() {
+                let _ = writeln!(text, "  {indent}and {} more", count(omitted.len() as u64));
+            }
         }
         text
     }
@@ -172,3 +191,5 @@ const OMITTED_VARIABLE: &str = "The model's `==` omits a variable, so choices an
 /// Limits on the text of one state's differences.
 const MAX_DIFFERENCES: usize = 5;
 const MAX_CHARACTERS: usize = 1_000;
+/// Number of the changes that a step shows. The saved file has the whole states.
+const MAX_CHANGES: usize = 24;

@@ -279,7 +279,9 @@ fn backtrace_of_code() -> String {
 /// Returns the frames of a backtrace between the machinery of the panic and that of the run.
 fn frames_of_code(backtrace: &str) -> String {
     let lines: Vec<_> = backtrace.lines().collect();
-    let Some(first) = lines.iter().position(|line| line.contains("core::panicking::")) else {
+    // Before the edition 2021, `panic!` with a literal does not pass through `core`.
+    let first_with = |part| lines.iter().position(|line| line.contains(part));
+    let Some(first) = first_with("core::panicking::").or_else(|| first_with("std::panicking::begin_panic")) else {
         return backtrace.to_owned();
     };
     let length = lines[first..].iter().take_while(|line| !line.contains("proofmark_engine::internal::")).count();

@@ -179,7 +179,11 @@ impl<'a> Tally<'a> {
             lines.push("the code took more transitions than were counted".to_owned());
         }
         if let Some(names) = self.outer_names(|kind, _| kind.has_excluded) {
-            lines.push(format!("excluded: {} of {names}", transitions(coverage.excluded)));
+            if coverage.excluded == 0 && graph.roles.generator.is_some() {
+                lines.push(format!("excluded: the generated actions of {names}"));
+            } else {
+                lines.push(format!("excluded: {} of {names}", transitions(coverage.excluded)));
+            }
         }
         let others = known.saturating_sub(coverage.taken + coverage.excluded);
         if coverage.is_complete && others > 0 {

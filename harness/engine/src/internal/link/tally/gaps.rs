@@ -111,7 +111,8 @@ fn is_always_declined(moves: &Moves) -> bool {
 
 fn untested_actions(tally: &Tally<'_>) -> Option<String> {
     if let Some(names) = tally.outer_names(|kind, moves| !kind.is_enabled && is_missing(kind, moves)) {
-        return Some(format!("the model never enables {names}\nChange its constants, or `exclude` such actions."));
+        let source = if tally.graph.roles.lacks_listed_actions { "strategy" } else { "constants" };
+        return Some(format!("the model never enables {names}\nChange its {source}, or `exclude` such actions."));
     }
     if let Some(names) = tally.outer_names(is_missing) {
         return Some(format!(
