@@ -6,7 +6,7 @@ use std::hint::spin_loop;
 use std::sync::Mutex;
 use std::sync::atomic::Ordering::SeqCst;
 use std::sync::atomic::{AtomicBool, AtomicUsize};
-use std::thread;
+use std::{mem, thread};
 
 #[test]
 fn a_spin_lock_must_test_and_set_in_one_step() {
@@ -70,22 +70,20 @@ fn threads_that_spin_for_each_other_are_a_livelock() {
     passes(flags(true), &[SEARCHED]);
 }
 
-/// One thread polls a flag under a lock that the other needs to set it. Only an unfair scheduler never lets it.
+/// One thread polls a flag under a lock that the other needs to clear it. Only an unfair scheduler never lets it.
 #[test]
 fn a_loop_that_yields_while_it_holds_a_lock_is_no_livelock() {
-    let test = Threads::scheduled(Mutex::<bool>::default).operation("meet", |is_set, call| {
-        if call.handle() == 1 {
-            *is_set.lock().unwrap() = true;
-        }
+    let test = Threads::scheduled(Mutex::<bool>::default).operation("enter", |is_taken, _| {
         loop {
-            let is_set = is_set.lock().unwrap();
-            if *is_set {
-                return;
+            let mut is_taken = is_taken.lock().unwrap();
+            if !mem::replace(&mut *is_taken, true) {
+                break;
             }
             thread::yield_now();
         }
+        *is_taken.lock().unwrap() = false;
     });
-    passes(only("; meet | meet;", test), &[SEARCHED, "a thread spins in 1 scenario"]);
+    passes(only("; enter | enter;", test), &[SEARCHED, "a thread spins in 1 scenario"]);
 }
 
 /// Returns a test of a counter that only this lock protects.
