@@ -1,5 +1,6 @@
 //! Tests with default settings find published bugs, and pass with the fixed versions.
 
+mod delay_queue;
 mod index_map;
 mod queue;
 mod state_machine;
