@@ -10,6 +10,7 @@ mod local;
 mod packed;
 mod parts;
 mod properties;
+pub(crate) mod query;
 mod show;
 mod state;
 mod view;
@@ -44,9 +45,13 @@ pub struct Actors<A: CheckableActor, C = (), H: CheckableHistory = ()> {
     has_boundary: bool,
     /// The properties of [`Describe::trusts_boundary`].
     trusted: Vec<&'static str>,
+    /// The states in which a behaviour may end, if deadlocks are forbidden.
+    may_end: Option<Condition<ActorModelState<A, H>>>,
 }
 
 type Representation<S> = fn(&S) -> S;
+
+type Condition<S> = fn(&S) -> bool;
 
 /// An actor whose model can be searched by several threads. Every actor with such types is one.
 pub trait CheckableActor:
@@ -97,6 +102,7 @@ impl<A: CheckableActor, C, H: CheckableHistory> Actors<A, C, H> {
             remembers_delivery: true,
             has_boundary,
             trusted: Vec::new(),
+            may_end: None,
         }
     }
 
@@ -117,6 +123,13 @@ impl<A: CheckableActor, C, H: CheckableHistory> Actors<A, C, H> {
     pub fn trust_boundary(mut self, property: &'static str) -> Self {
         self.trusted.push(property);
         self
+    }
+
+    /// Reports a state without an enabled action as a deadlock, unless it satisfies this condition. A message that its
+    /// receiver ignores enables no action, except on an ordered network.
+    #[must_use]
+    pub fn ends_only_if(self, condition: fn(&ActorModelState<A, H>) -> bool) -> Self {
+        Self { may_end: Some(condition), ..self }
     }
 
     /// Keeps a duplicating network from remembering the message that it has delivered last, which multiplies the
@@ -264,6 +277,14 @@ impl<A: CheckableActor, C: Send + Sync + 'static, H: CheckableHistory> Describe 
 
     fn trusts_boundary(&self, property: &str) -> bool {
         self.trusted.contains(&property)
+    }
+
+    fn forbids_deadlock(&self) -> bool {
+        self.may_end.is_some()
+    }
+
+    fn may_end(&self, state: &Self::State) -> bool {
+        self.may_end.is_some_and(|condition| condition(state))
     }
 }
 

@@ -7,7 +7,7 @@ use crate::collections::distinct::index::MOST_ALIKE;
 use crate::control::{Engine, Options, Settings, Watch};
 use crate::identity::{Key, Table, WhileUsable};
 use crate::liveness::{Classes, GraphClaim, LEFT};
-use crate::model::{AnyModel, Claims, Order, OrderedModel};
+use crate::model::{AnyModel, Claims, Order, OrderedModel, Query};
 use crate::results::{Collision, Compared, Comparison, Cut, Outcome, Traversal};
 use crate::search::recheck::complete_sample;
 use crate::search::{
@@ -70,7 +70,10 @@ pub fn check_with<D: Describe>(
 }
 
 /// Checks a model that is given with its type and without.
-pub(crate) fn check_as<D: Describe>(
+///
+/// # Errors
+/// The same as for [`check`].
+pub fn check_as<D: Describe>(
     model: &Arc<D>,
     any: &AnyModel,
     selected: &dyn Fn(&str) -> bool,
@@ -79,7 +82,7 @@ pub(crate) fn check_as<D: Describe>(
 ) -> Result<(Outcome, Comparison), String> {
     // The oracle must not depend on the packing.
     let any = if settings.options.engine == Engine::Stateright { any.original() } else { any };
-    check_any(any, selected, settings, watch, &|search| with_stepper(model.as_ref(), selected, search))
+    check_any(any, selected, settings, watch, &|search| with_stepper(model.as_ref(), any.query(), selected, search))
 }
 
 /// Runs one search of our own engine with a new stepper, whose refinements have counted no steps.
@@ -107,8 +110,10 @@ fn check_any(
     }
     symmetry::refuse_unsound(any, &claims)?;
     let (outcome, comparison) = search(settings)?;
-    // A violation is real in any case, so only a search that has ended relies on the symmetry.
-    if outcome.cut.is_some() {
+    // A violation is real in any case, so only a search that may pass relies on the symmetry.
+    let is_at_limit = matches!(outcome.cut, Some(Cut::Depth(_) | Cut::States(_)));
+    let may_pass = outcome.cut.is_none() || is_at_limit && any.query().is_some_and(|query| query.accepts_limit);
+    if !may_pass {
         return Ok((outcome, comparison));
     }
     let asymmetry = symmetry::find_asymmetry(any, &claims, watch);
@@ -273,10 +278,11 @@ fn refuse_omission(omitted: &str, claims: &Claims<AnyModel>) -> Result<(), Strin
 
 fn with_stepper<D: Describe>(
     model: &D,
+    query: Option<&Query>,
     selected: &dyn Fn(&str) -> bool,
     search: &mut Search<'_>,
 ) -> Result<(), String> {
-    let claims = &Claims::new(model, selected);
+    let claims = &Claims::with_query(model, query, selected);
     let classes = claims.needs_graph().then(|| Classes::new(claims)).transpose()?;
     let of_graph = classes.as_ref().map_or(&[][..], |classes| &classes.claims);
     search(&Stepper { model, claims, classes: classes.as_ref() }, of_graph);

@@ -6,10 +6,12 @@ mod erased;
 mod fairness;
 mod faults;
 mod properties;
+mod query;
 
 pub(crate) use actions::{Order, OrderedModel, Unsteady, repeat_step, successors};
 pub(crate) use erased::ErasedState;
-pub use erased::{AnyAction, AnyModel, AnyState, action_of, annotate, annotation, erase_action, state_of};
+pub use erased::{AnyAction, AnyModel, AnyState, action_of, annotate, annotation, erase_action, state_of, with_query};
 pub(crate) use fairness::{Class, Excuse, Obligations, StepClasses};
-pub(crate) use properties::{Claims, DEADLOCK, Evidence, Findings, StateClaim, StepClaim};
-pub use properties::{twin, two_of_one_name};
+pub(crate) use properties::{Claims, Evidence, Findings, StateClaim, StepClaim};
+pub use properties::{DEADLOCK, twin, two_of_one_name};
+pub use query::{FoundPaths, Query, Sought};

@@ -4,8 +4,9 @@ use crate::{ActionFairness, Checkable, ClassIds, Describe, Plain, Strength, Temp
 use stateright::{Model, Path, Representative};
 use std::hash::Hash;
 
-/// An unchanged Stateright model with fairness, symmetry or a partial `Hash`. It is otherwise checked like a [`Plain`]
-/// one. So do not wrap a model that implements [`Describe`]: it would lose the properties that it states there.
+/// An unchanged Stateright model with fairness, symmetry, a check for deadlocks or a partial `Hash`. It is otherwise
+/// checked like a [`Plain`] one. So do not wrap a model that implements [`Describe`]: it would lose the properties that
+/// it states there.
 ///
 /// Fairness applies to the model's `eventually` properties. An action may belong to one weak and one strong class. The
 /// check panics if it meets an action in two classes of the same strength, and gives their names.
@@ -15,6 +16,8 @@ pub struct Adapted<M: Model> {
     representative: Option<Representation<M::State>>,
     hash_omits: Option<&'static str>,
     trusted: Vec<&'static str>,
+    /// The states in which a behaviour may end, if deadlocks are forbidden.
+    may_end: Option<Condition<M::State>>,
 }
 
 /// The fairness classes of one call of a builder method.
@@ -29,10 +32,19 @@ type Classifier<A> = Box<dyn Fn(&A) -> Option<u32> + Send + Sync>;
 
 type Representation<S> = fn(&S) -> S;
 
+type Condition<S> = fn(&S) -> bool;
+
 impl<M: Model> Adapted<M> {
     /// Wraps a model without changing it.
     pub fn new(model: M) -> Self {
-        Self { plain: Plain(model), rules: Vec::new(), representative: None, hash_omits: None, trusted: Vec::new() }
+        Self {
+            plain: Plain(model),
+            rules: Vec::new(),
+            representative: None,
+            hash_omits: None,
+            trusted: Vec::new(),
+            may_end: None,
+        }
     }
 
     /// Assumes weak fairness for one class of actions: if the class stays enabled, one of its actions is taken.
@@ -100,6 +112,12 @@ impl<M: Model> Adapted<M> {
     pub fn trust_boundary(mut self, property: &'static str) -> Self {
         self.trusted.push(property);
         self
+    }
+
+    /// Reports a state without an enabled action as a deadlock, unless it satisfies this condition.
+    #[must_use]
+    pub fn ends_only_if(self, condition: fn(&M::State) -> bool) -> Self {
+        Self { may_end: Some(condition), ..self }
     }
 
     fn rule(mut self, name: &'static str, strength: Strength, class: Classifier<M::Action>) -> Self {
@@ -174,6 +192,14 @@ impl<M: Checkable> Describe for Adapted<M> {
 
     fn trusts_boundary(&self, property: &str) -> bool {
         self.trusted.contains(&property)
+    }
+
+    fn forbids_deadlock(&self) -> bool {
+        self.may_end.is_some()
+    }
+
+    fn may_end(&self, state: &Self::State) -> bool {
+        self.may_end.is_some_and(|condition| condition(state))
     }
 
     fn canonical(&self, state: &Self::State) -> Option<Self::State> {

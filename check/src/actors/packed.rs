@@ -289,6 +289,14 @@ impl<A: CheckableActor, C: Send + Sync + 'static, H: CheckableHistory> Describe 
         self.actors.trusts_boundary(property)
     }
 
+    fn forbids_deadlock(&self) -> bool {
+        self.actors.forbids_deadlock()
+    }
+
+    fn may_end(&self, state: &PackedState) -> bool {
+        self.actors.may_end.is_some_and(|condition| self.read(state, condition))
+    }
+
     fn canonical(&self, state: &PackedState) -> Option<PackedState> {
         let representative = self.actors.representative?;
         Some(PackedState::of(&self.parts, &self.read(state, representative)))

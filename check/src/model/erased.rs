@@ -1,6 +1,7 @@
 //! A model with its type erased. What need not be as fast as the search (replay, the explorer, Stateright's checker) is
 //! compiled once for this type, instead of once for each model.
 
+use super::query::Query;
 use crate::collections::compact;
 use crate::display::state_text::digest;
 use crate::results::Compared;
@@ -21,6 +22,8 @@ pub struct AnyModel {
     erased: Arc<dyn ErasedModel>,
     /// The model that this one packs, if any.
     original: Option<Arc<AnyModel>>,
+    /// The requests of a test, if any. They change the model's properties.
+    query: Option<Arc<Query>>,
 }
 
 /// A state of an [`AnyModel`].
@@ -34,7 +37,7 @@ pub struct AnyAction(Arc<dyn ErasedAction>);
 impl AnyModel {
     /// Erases the type of a model.
     pub fn new<D: Describe>(model: Arc<D>) -> Self {
-        Self { erased: model, original: None }
+        Self { erased: model, original: None, query: None }
     }
 
     /// Declares that this model packs another: it has the same states, properties and lists of actions, and unequal
@@ -46,6 +49,11 @@ impl AnyModel {
     /// Returns the model that this one packs, or else this one.
     pub(crate) fn original(&self) -> &Self {
         self.original.as_deref().unwrap_or(self)
+    }
+
+    /// Returns the requests of a test, if any.
+    pub(crate) fn query(&self) -> Option<&Query> {
+        self.query.as_deref()
     }
 
     /// Returns the states that a search by fingerprints compares with `==`, unless it has few.
@@ -120,6 +128,12 @@ impl AnyAction {
             action.downcast_ref::<Annotated>().expect("a model is asked about its own actions").action.get()
         })
     }
+}
+
+/// Returns the model with the requests of a test.
+pub fn with_query(model: &AnyModel, query: &Arc<Query>) -> AnyModel {
+    let original = model.original.as_ref().map(|original| Arc::new(with_query(original, query)));
+    AnyModel { erased: Arc::clone(&model.erased), original, query: Some(Arc::clone(query)) }
 }
 
 /// Returns an action that carries a note. It equals the plain action, and has the same text.
@@ -237,7 +251,11 @@ impl Describe for AnyModel {
 
     /// All claims of the model: it has no others among [`Model::properties`].
     fn claims(&self) -> Vec<Temporal<Self>> {
-        self.erased.claims()
+        let mut claims = self.erased.claims();
+        if let Some(query) = self.query() {
+            query.amend(&mut claims);
+        }
+        claims
     }
 
     fn fairness(&self, action: &AnyAction) -> ActionFairness {
@@ -253,7 +271,7 @@ impl Describe for AnyModel {
     }
 
     fn forbids_deadlock(&self) -> bool {
-        self.erased.forbids_deadlock()
+        self.erased.forbids_deadlock() || self.query().is_some_and(|query| query.forbids_deadlock)
     }
 
     fn may_end(&self, state: &AnyState) -> bool {

@@ -1,5 +1,6 @@
 //! The selected properties of a model, which [`Describe::claims`] lists, and the first evidence for or against each.
 
+use super::query::Query;
 use crate::collections::compact;
 use crate::control::Options;
 use proofmark_vocabulary::{AnyRefinement, Describe, Formula, StatePredicate, StepPredicate, Temporal};
@@ -7,7 +8,7 @@ use serde::{Deserialize, Serialize};
 use std::collections::BTreeSet;
 
 /// The name and the kind under which freedom from deadlock is reported.
-pub(crate) const DEADLOCK: &str = "deadlock";
+pub const DEADLOCK: &str = "deadlock";
 
 /// The selected claims of a model, sorted by when they are judged.
 pub(crate) struct Claims<D: Describe> {
@@ -42,6 +43,16 @@ impl<D: Describe> Claims<D> {
     pub(crate) fn new(model: &D, selected: &dyn Fn(&str) -> bool) -> Self {
         let list = compact::to_vec(model.claims().into_iter().filter(|claim| selected(claim.name)));
         Self { list, deadlock: model.forbids_deadlock() && selected(DEADLOCK) }
+    }
+
+    /// Returns the claims of a model that has its type, as its `AnyModel` with this query states them.
+    pub(crate) fn with_query(model: &D, query: Option<&Query>, selected: &dyn Fn(&str) -> bool) -> Self {
+        let mut claims = Self::new(model, selected);
+        if let Some(query) = query {
+            query.amend(&mut claims.list);
+            claims.deadlock |= query.forbids_deadlock && selected(DEADLOCK);
+        }
+        claims
     }
 
     /// Refuses two claims of one name: a bound, a counterexample and a verdict know a claim by its name alone.

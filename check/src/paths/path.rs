@@ -97,7 +97,11 @@ impl Path {
             Replay::Reproduced(advice) if back_to.is_some() => explanation.or(advice),
             _ => explanation,
         };
-        Ok(self.describe(model, back_to, explanation))
+        let counterexample = self.describe(model, back_to, explanation);
+        if let Some(query) = model.any.query() {
+            query.paths.add(name, &counterexample, path);
+        }
+        Ok(counterexample)
     }
 
     /// Checks that each action leads to the next state, within the boundary. A path is rebuilt from the indices of its

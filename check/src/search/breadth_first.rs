@@ -74,7 +74,7 @@ impl<'a> BreadthFirst<'a> {
         let explored = threads::within(pool.as_ref(), &mut || self.explore());
         let ended = explored.and_then(|cut| {
             if let Some(Cut::Depth(_) | Cut::States(_)) = cut {
-                self.judge_waiting()?;
+                return Ok(self.judge_waiting()?.or(cut));
             }
             Ok(cut)
         });
@@ -275,8 +275,9 @@ impl<'a> BreadthFirst<'a> {
         }
     }
 
-    /// Judges the states that wait when a limit keeps them from being expanded.
-    fn judge_waiting(&mut self) -> Result<(), Failed> {
+    /// Judges the states that wait when a limit keeps them from being expanded. Returns the reason why some of them were
+    /// not judged, if there is one.
+    fn judge_waiting(&mut self) -> Result<Option<Cut>, Failed> {
         let waiting: Vec<_> = self.frontier.drain(..).chain(self.next.drain(..)).collect();
         let expander = &mut self.expanders[0];
         // It may still have the report of a piece that came after the limit.
@@ -286,10 +287,14 @@ impl<'a> BreadthFirst<'a> {
             expander.judge_states(self.stepper, &self.search.round());
             self.search.take_waiting(&mut expander.work.report)?;
             if expander.work.report.stopped {
-                break;
+                return Ok(Some(match self.search.cut_within_piece() {
+                    // That limit was reached before, and it hides the memory's.
+                    Cut::States(_) => self.search.options.memory.map_or(Cut::Interrupted, Cut::Memory),
+                    cut => cut,
+                }));
             }
         }
-        Ok(())
+        Ok(None)
     }
 
     /// Returns whether the visited set would exceed the memory limit after growing for the waiting batches. A round

@@ -39,7 +39,13 @@ pub(crate) fn outcome(
             search: &search,
         };
         let stopped = judged.judge(&mut properties, cut.is_none(), observed, &mut comparison.undecided)?;
-        cut = cut.or(stopped);
+        cut = match (cut, stopped) {
+            // A limit of depth or states promises that the part within it was judged.
+            (Some(Cut::Depth(_) | Cut::States(_)), Some(unjudged @ (Cut::Memory(_) | Cut::Timeout(_)))) => {
+                Some(unjudged)
+            }
+            (cut, stopped) => cut.or(stopped),
+        };
     }
     let switched_off = search.any.switched_off();
     let kinds = search.any.action_kinds().iter().zip(search.coverage());

@@ -1,0 +1,24 @@
+//! Checks an actor model with the requests of a test.
+
+use super::digest::Scope;
+use super::{Actors, CheckableActor, CheckableHistory, pack};
+use crate::check::check_as;
+use crate::control::{Settings, Watch};
+use crate::model::{Query, with_query};
+use crate::results::{Comparison, Outcome};
+use std::sync::Arc;
+
+/// Checks like [`check_with`](super::check_with), and obeys the query.
+///
+/// # Errors
+/// If the settings do not fit the model.
+pub fn check_actors<A: CheckableActor, C: Send + Sync + 'static, H: CheckableHistory>(
+    actors: &Arc<Actors<A, C, H>>,
+    query: &Arc<Query>,
+    selected: &dyn Fn(&str) -> bool,
+    settings: &Settings,
+    watch: &dyn Watch,
+) -> Result<(Outcome, Comparison), String> {
+    let (packed, any) = pack(actors, Scope::Process);
+    check_as(&packed, &with_query(&any, query), selected, settings, watch)
+}
