@@ -4,17 +4,33 @@ use crate::internal::store::is_valid_name;
 use proofmark_check::Settings;
 use std::time::Duration;
 
-/// Limits and options for [`check!`](crate::check).
+/// Limits and options for [`check!`](crate::check) and [`checker!`](crate::checker).
 ///
 /// By default, the search uses all processors, stops at the first violation, and is limited only by memory. A search
-/// that reaches a limit is *incomplete*, and fails the test. To check a part of a larger state space, give the model a
-/// [boundary](stateright::Model::within_boundary).
+/// that reaches a limit is *incomplete*, and fails the test.
+///
+/// # Bounds
+/// To check a part of a larger state space, give the model a [boundary](stateright::Model::within_boundary), or give
+/// the test a *bound*: [`Self::up_to_depth`], [`Self::up_to_states`] or [`Self::simulate`]. A test that reaches its
+/// bound can pass, but [`Summary::is_exhaustive`](crate::Summary::is_exhaustive) is then false.
+///
+/// Each `sometimes` property needs an example within the bound, and each expected failure must occur there. A liveness
+/// property needs a state there that satisfies its goal, and passes with the warning that it is only partly tested.
 #[derive(Clone, Debug)]
 #[must_use = "pass it to `check!`"]
+#[expect(clippy::struct_excessive_bools, reason = "each is an option of its own")]
 pub struct Config {
     pub(crate) settings: Settings,
     /// Whether the test has ruled out a depth-first search.
     pub(crate) is_breadth_first: bool,
+    /// Whether the limit of depth is the test's bound.
+    pub(crate) accepts_depth: bool,
+    /// Whether the limit of states is the test's bound.
+    pub(crate) accepts_states: bool,
+    /// Number of random walks, if they replace the search.
+    pub(crate) walks: Option<u64>,
+    pub(crate) seed: Option<u64>,
+    pub(crate) forbids_deadlock: bool,
     pub(crate) name: Option<String>,
     pub(crate) expected_failures: Vec<String>,
     /// Whether the crate of the test is optimised. Only `check!` can find out that it is not.
@@ -31,6 +47,11 @@ impl Config {
         Self {
             settings,
             is_breadth_first: false,
+            accepts_depth: false,
+            accepts_states: false,
+            walks: None,
+            seed: None,
+            forbids_deadlock: false,
             name: None,
             expected_failures: Vec::new(),
             is_optimised: true,
@@ -66,12 +87,70 @@ impl Config {
     /// Ends the search once it has this many distinct states. A complete search needs a higher limit than its count.
     pub fn max_states(mut self, states: u64) -> Self {
         self.settings.options.max_states = Some(states);
+        self.accepts_states = false;
         self
     }
 
     /// Ends the search once its paths have this many states. A complete search needs a higher limit than its depth.
     pub fn max_depth(mut self, states: u64) -> Self {
         self.settings.options.max_depth = Some(states);
+        self.accepts_depth = false;
+        self
+    }
+
+    /// Checks only the paths with up to this many states, the initial one included, and accepts that as the test's
+    /// [bound](Self#bounds). The last states of the longest paths are judged, but their steps are not taken, so a
+    /// deadlock there is not seen. This and [`Self::max_depth`] replace each other.
+    ///
+    /// # Panics
+    /// If it is 0.
+    #[track_caller]
+    pub fn up_to_depth(self, states: u64) -> Self {
+        assert!(states > 0, "the depth counts the initial state, so it must be at least 1");
+        Self { accepts_depth: true, ..self.max_depth(states) }
+    }
+
+    /// Checks only this many distinct states, and accepts that as the test's [bound](Self#bounds). They are the first
+    /// ones of a breadth-first search, also with [`Self::depth_first`]. This and [`Self::max_states`] replace each other.
+    ///
+    /// # Panics
+    /// If it is 0.
+    #[track_caller]
+    pub fn up_to_states(self, states: u64) -> Self {
+        assert!(states > 0, "a search needs at least one state");
+        Self { accepts_states: true, ..self.max_states(states) }
+    }
+
+    /// Runs this many random walks instead of a search, and accepts them as the test's [bound](Self#bounds). A walk has
+    /// up to 200 states, unless [`Self::up_to_depth`] sets another length. A counterexample is minimised, but need not
+    /// be a shortest one.
+    ///
+    /// The check refuses the options that only a search has, such as `max_states` and `symmetry`. A [`Self::timeout`]
+    /// that ends the walks makes the test *incomplete*.
+    ///
+    /// # Panics
+    /// If it is 0.
+    #[track_caller]
+    pub fn simulate(mut self, walks: u64) -> Self {
+        assert!(walks > 0, "a simulation needs at least one walk");
+        self.walks = Some(walks);
+        self
+    }
+
+    /// Sets the seed of [`Self::simulate`]. The default is 0. A seed gives the same walks with any number of threads.
+    pub fn seed(mut self, seed: u64) -> Self {
+        self.seed = Some(seed);
+        self
+    }
+
+    /// Reports a state without an enabled action as a violation of the property `deadlock`. An action that changes
+    /// nothing, or that leaves the model's boundary, counts as enabled.
+    ///
+    /// If some behaviours are meant to end, name their last states with
+    /// [`Adapted::ends_only_if`](proofmark_vocabulary::Adapted::ends_only_if) or
+    /// [`Actors::ends_only_if`](proofmark_check::actors::Actors::ends_only_if) instead.
+    pub fn forbid_deadlock(mut self) -> Self {
+        self.forbids_deadlock = true;
         self
     }
 
@@ -128,6 +207,59 @@ impl Config {
     pub fn expect_failure(mut self, property: &str) -> Self {
         self.expected_failures.push(property.to_owned());
         self
+    }
+
+    /// Returns whether the test may pass without an exhaustive search.
+    pub(crate) fn has_bound(&self) -> bool {
+        self.accepts_depth || self.accepts_states || self.walks.is_some()
+    }
+
+    /// Returns the settings for `check!` and `checker!`.
+    pub(crate) fn settings_of_check(&self) -> Settings {
+        let mut settings = self.settings.clone();
+        // A test with a limit may expect a violation within it, which depends on the order of the search.
+        settings.chooses_search = !self.is_breadth_first && settings.options.memory.is_none();
+        if self.accepts_states {
+            // Only this order reaches the same states on every run, and judges all that it counts.
+            settings.chooses_search = false;
+            settings.depth_first = false;
+        }
+        settings
+    }
+
+    /// Panics if an option would have no effect on `check!` or `checker!`.
+    #[track_caller]
+    pub(crate) fn refuse_conflicts(&self) {
+        if self.walks.is_none() {
+            assert!(self.seed.is_none(), "`Config::seed` needs `Config::simulate`, since a search is not random");
+            return;
+        }
+        let options = &self.settings.options;
+        let of_search = [
+            ("max_depth", options.max_depth.is_some() && !self.accepts_depth),
+            (if self.accepts_states { "up_to_states" } else { "max_states" }, options.max_states.is_some()),
+            ("max_memory", options.memory.is_some()),
+            ("breadth_first", self.is_breadth_first),
+            ("depth_first", self.settings.depth_first),
+            ("exact", self.settings.exact),
+            ("symmetry", options.symmetry),
+        ];
+        if let Some((name, _)) = of_search.iter().find(|(_, is_stated)| *is_stated) {
+            panic!(
+                "`Config::{name}` does not apply to random walks: remove it. `simulate` sets their number, and \
+                 `up_to_depth` their length."
+            );
+        }
+    }
+
+    /// Panics if the options ask for a bound or for random walks, which a driver has its own methods for.
+    #[track_caller]
+    pub(crate) fn refuse_bound_of_driver(&self) {
+        assert!(
+            !self.has_bound() && self.seed.is_none(),
+            "`drive!` does not take `up_to_depth`, `up_to_states`, `simulate` or `seed` of `Config`: use \
+             `Driver::sample` and `Driver::seed`"
+        );
     }
 
     /// Returns the names of the stated options that limit or reduce a search of the model's properties.

@@ -1,10 +1,14 @@
 //! Parts for the macros and for the other crates of proofmark. They are not public API.
 
+mod bound;
+pub(crate) mod discovery;
 pub mod explanation;
 pub mod failure;
+mod given_path;
 pub mod isolation;
 pub mod kind;
 pub mod link;
+mod model_test;
 pub mod pool;
 pub mod search;
 pub mod steps;

@@ -1,4 +1,4 @@
-//! The engines of [`check!`] and [`drive!`].
+//! The engines of [`check!`], [`checker!`] and [`drive!`].
 //!
 //! Users depend on `proofmark-testing`, which re-exports them beside the other tools. Those tools and the command line
 //! depend on this crate instead.
@@ -9,10 +9,12 @@ mod config;
 pub mod driver;
 #[doc(hidden)]
 pub mod internal;
+mod model_checker;
 mod slow_build;
 mod summary;
 
 pub use config::Config;
+pub use model_checker::ModelChecker;
 pub use summary::Summary;
 
 /// Searches all states of a model, and fails the test unless its properties hold. Returns a [`Summary`].
@@ -28,14 +30,15 @@ pub use summary::Summary;
 /// In a generic function, only the bounds of the type are known. Write `M: Describe` there for a model that implements
 /// that trait. With just [`M: Checkable`](proofmark_vocabulary::Checkable), the properties that `Describe` adds are not checked.
 ///
-/// Searches of one process take turns, since each uses all processors.
+/// Searches of one process take turns, since each uses all processors. To look at an example or a counterexample, use
+/// [`checker!`].
 ///
 /// # Panics
 /// If a property is violated. The message starts with ``NAME violates `PROPERTY` ``, and shows a counterexample, which
 /// is also saved in `.proofmark/counterexamples`.
 ///
-/// Also if the search is *incomplete* because it has reached a limit, or *vacuous* because something was never tested,
-/// such as a `sometimes` property that no state satisfies.
+/// Also if the search is *incomplete* because it has reached a limit that is not its bound, or *vacuous* because
+/// something was never tested, such as a `sometimes` property that no state satisfies.
 #[macro_export]
 macro_rules! check {
     ($model:expr $(,)?) => {
@@ -46,6 +49,41 @@ macro_rules! check {
         let model = $model;
         let kind = (&&&$crate::internal::kind::Probe(&model)).kind_of_model();
         kind.check(model, $crate::internal::with_build($config, $crate::is_optimised!()))
+    }};
+}
+
+/// Returns a [`ModelChecker`], which finds the examples and counterexamples of a model's properties.
+///
+/// ```
+/// # use proofmark_engine as proofmark_testing;
+/// # use stateright::{Model, Property};
+/// # struct Clock;
+/// # impl Model for Clock {
+/// #     type State = u8;
+/// #     type Action = u8;
+/// #     fn init_states(&self) -> Vec<u8> { vec![0] }
+/// #     fn actions(&self, _: &u8, actions: &mut Vec<u8>) { actions.extend([1, 5]) }
+/// #     fn next_state(&self, hour: &u8, hours: u8) -> Option<u8> { Some((hour + hours) % 24) }
+/// #     fn properties(&self) -> Vec<Property<Self>> { vec![Property::always("early", |_, &hour| hour < 10)] }
+/// # }
+/// // The model `Clock` starts at 0, and advances by 1 or 5 hours. Its invariant `early` says that it is not yet 10.
+/// let checker = proofmark_testing::checker!(Clock);
+/// assert_eq!(checker.assert_any_discovery("early").into_states(), [0, 5, 10]);
+/// checker.assert_discovery("early", [1, 5, 5]);
+/// ```
+///
+/// It takes the same models and the same optional [`Config`] as [`check!`]. Unlike that macro, it checks nothing until
+/// the test calls a method.
+#[macro_export]
+macro_rules! checker {
+    ($model:expr $(,)?) => {
+        $crate::checker!($model, $crate::Config::new())
+    };
+    ($model:expr, $config:expr $(,)?) => {{
+        use $crate::internal::kind::Classify as _;
+        let model = $model;
+        let kind = (&&&$crate::internal::kind::Probe(&model)).kind_of_model();
+        kind.checker(model, $crate::internal::with_build($config, $crate::is_optimised!()))
     }};
 }
 
@@ -87,7 +125,7 @@ macro_rules! check {
 /// ```
 ///
 /// It takes the same models as [`check!`], from any crate, and checks their properties too. The optional second argument
-/// is the [`Config`] of that check.
+/// is the [`Config`] of that check. It cannot have a bound: use [`Driver::sample`](driver::Driver::sample) instead.
 #[macro_export]
 macro_rules! drive {
     ($model:expr $(,)?) => {

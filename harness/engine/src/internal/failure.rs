@@ -73,7 +73,7 @@ fn save(judgement: &Judgement) -> String {
     text
 }
 
-fn incomplete(title: &str, judgement: &Judgement, comparison: &Comparison) -> String {
+pub(super) fn incomplete(title: &str, judgement: &Judgement, comparison: &Comparison) -> String {
     let mut text = format!("{title} is incomplete: {}\n", verdict::incomplete(judgement, verdict::unlabelled));
     if comparison.undecided.is_empty() {
         let _ = writeln!(text, "distinct states so far: {}", count(judgement.distinct));
@@ -87,7 +87,7 @@ fn incomplete(title: &str, judgement: &Judgement, comparison: &Comparison) -> St
     text + verdict::BOUNDARY_ADVICE
 }
 
-fn vacuous(title: &str, judgement: &Judgement) -> String {
+pub(super) fn vacuous(title: &str, judgement: &Judgement) -> String {
     let advice = if judgement.properties.is_empty() {
         "State what must hold in `Model::properties`."
     } else if judgement.distinct == 0 {

@@ -4,18 +4,18 @@
 //! Method resolution in the caller can (*autoref specialisation*): for `(&&&Probe(&model)).kind_of_model()`, it removes
 //! one `&` at a time, and takes the first implementation of [`Classify`] that applies.
 
+use super::discovery::Discoveries;
 use super::link::Link;
-use super::search::{ModelCheck, Search};
+use super::model_test::{ModelTest, TypedSearch};
 use crate::driver::Driver;
-use crate::slow_build::SlowBuild;
-use crate::{Config, Summary};
-use proofmark_check::actors::{self, Actors, CheckableActor, CheckableHistory};
-use proofmark_check::{AnyModel, Outcome, Settings};
+use crate::{Config, ModelChecker, Summary};
+use proofmark_check::AnyModel;
+use proofmark_check::actors::{Actors, CheckableActor, CheckableHistory};
+use proofmark_check::internal::{Query, check_actors, check_as, with_query};
 use proofmark_vocabulary::{Adapted, Checkable, Describe, Plain};
-use stateright::actor::ActorModel;
+use stateright::actor::{ActorModel, ActorModelAction, ActorModelState};
 use std::any::type_name;
 use std::io::{self, Write as _};
-use std::panic::Location;
 use std::sync::Arc;
 
 /// A model whose kind is to be found.
@@ -23,7 +23,7 @@ pub struct Probe<'a, M>(pub &'a M);
 
 /// Finds the kind of a model.
 pub trait Classify {
-    /// One of the types below, which each have the methods `check` and `drive`.
+    /// One of the types below, which each have the methods `check`, `checker` and `drive`.
     type Kind: Default;
 
     /// Returns the kind.
@@ -65,10 +65,23 @@ impl ActorKind {
         model: impl Into<Actors<A, C, H>>,
         config: Config,
     ) -> Summary {
-        let model = Arc::new(model.into());
-        let watch = SlowBuild { is_optimised: config.is_optimised };
-        let search = |settings: &Settings| actors::check_with(&model, &|_| true, settings, &watch);
-        check(type_name::<A>(), None, &search, config)
+        test_of_actors(&Arc::new(model.into()), config).check()
+    }
+
+    /// Returns a checker that searches with packed states.
+    #[track_caller]
+    pub fn checker<A: CheckableActor, C: Send + Sync + 'static, H: CheckableHistory, M>(
+        self,
+        model: M,
+        config: Config,
+    ) -> ModelChecker<M>
+    where
+        M: Into<Actors<A, C, H>>,
+        M: Checkable<State = ActorModelState<A, H>, Action = ActorModelAction<A::Msg, A::Timer, A::Random>>,
+    {
+        let actors: Arc<Actors<A, C, H>> = Arc::new(model.into());
+        let test = test_of_actors(&actors, config);
+        ModelChecker::new(actors, Discoveries::new(test))
     }
 
     /// Returns a driver that shows the model's messages.
@@ -90,7 +103,15 @@ impl DescribedKind {
     /// Checks all properties of the model.
     #[track_caller]
     pub fn check<D: Describe>(self, model: D, config: Config) -> Summary {
-        check_described(model, type_name::<D>(), config)
+        test_of(&Arc::new(model), type_name::<D>(), config).check()
+    }
+
+    /// Returns a checker of all properties of the model.
+    #[track_caller]
+    pub fn checker<D: Describe>(self, model: D, config: Config) -> ModelChecker<D> {
+        let model = Arc::new(model);
+        let test = test_of(&model, type_name::<D>(), config);
+        ModelChecker::new(model, Discoveries::new(test))
     }
 
     /// Returns a driver that checks all properties of the model.
@@ -111,6 +132,15 @@ impl AdaptedDescribedKind {
     /// Always.
     #[track_caller]
     pub fn check<D: Describe>(self, _: Adapted<D>, _: Config) -> Summary {
+        refuse_adapted(type_name::<D>())
+    }
+
+    /// Refuses the model.
+    ///
+    /// # Panics
+    /// Always.
+    #[track_caller]
+    pub fn checker<D: Describe>(self, _: Adapted<D>, _: Config) -> ModelChecker<Adapted<D>> {
         refuse_adapted(type_name::<D>())
     }
 
@@ -141,16 +171,17 @@ impl PlainKind {
     /// Checks the properties that Stateright knows.
     #[track_caller]
     pub fn check<M: Checkable>(self, model: M, config: Config) -> Summary {
-        let name = type_name::<M>();
-        if name.starts_with("stateright::") && short_name(name) == "ActorModel" {
-            // libtest would drop the text of `eprintln!` if the test passes.
-            let _ = writeln!(
-                io::stderr(),
-                "note: this `ActorModel` is checked as a plain model; outside a generic function, \
-                 `proofmark_testing::check!` checks it several times as fast, and shows its messages"
-            );
-        }
-        check_described(Plain(model), name, config)
+        note_hidden_actors(type_name::<M>());
+        test_of(&Arc::new(Plain(model)), type_name::<M>(), config).check()
+    }
+
+    /// Returns a checker of the properties that Stateright knows.
+    #[track_caller]
+    pub fn checker<M: Checkable>(self, model: M, config: Config) -> ModelChecker<M> {
+        note_hidden_actors(type_name::<M>());
+        let model = Arc::new(Plain(model));
+        let test = test_of(&model, type_name::<M>(), config);
+        ModelChecker::new(model, Discoveries::new(test))
     }
 
     /// Returns a driver that checks the properties that Stateright knows.
@@ -160,23 +191,38 @@ impl PlainKind {
     }
 }
 
-#[track_caller]
-fn check_described<D: Describe>(model: D, type_name: &'static str, config: Config) -> Summary {
-    let model = Arc::new(model);
-    let watch = SlowBuild { is_optimised: config.is_optimised };
-    let search = |settings: &Settings| proofmark_check::check_with(&model, &|_| true, settings, &watch);
-    check(type_name, model.file(), &search, config)
+/// Prints a note if a generic function has hidden that its model is an `ActorModel`.
+fn note_hidden_actors(type_name: &str) {
+    if type_name.starts_with("stateright::") && short_name(type_name) == "ActorModel" {
+        // libtest would drop the text of `eprintln!` if the test passes.
+        let _ = writeln!(
+            io::stderr(),
+            "note: this `ActorModel` is checked as a plain model; outside a generic function, \
+             `proofmark_testing::check!` checks it several times as fast, and shows its messages"
+        );
+    }
 }
 
 #[track_caller]
-fn check(type_name: &str, file: Option<&'static str>, search: &Search<'_, Outcome>, config: Config) -> Summary {
-    let name = config.name.as_deref().unwrap_or(short_name(type_name));
-    let file = file.unwrap_or(Location::caller().file());
+fn test_of<D: Describe>(model: &Arc<D>, type_name: &str, config: Config) -> ModelTest {
+    let any = AnyModel::new(Arc::clone(model));
+    let model = Arc::clone(model);
+    let search: Box<TypedSearch> = Box::new(move |query, selected, settings, watch| {
+        check_as(&model, &with_query(&AnyModel::new(Arc::clone(&model)), query), selected, settings, watch)
+    });
+    ModelTest::new(any, search, short_name(type_name), config)
+}
 
-    let mut settings = config.settings;
-    // A test with a limit may expect a violation within it, which depends on the order of the search.
-    settings.chooses_search = !config.is_breadth_first && settings.options.memory.is_none();
-    ModelCheck { name, file, search }.run(settings, &config.expected_failures)
+#[track_caller]
+fn test_of_actors<A: CheckableActor, C: Send + Sync + 'static, H: CheckableHistory>(
+    actors: &Arc<Actors<A, C, H>>,
+    config: Config,
+) -> ModelTest {
+    let any = AnyModel::new(Arc::clone(actors));
+    let actors = Arc::clone(actors);
+    let search: Box<TypedSearch> =
+        Box::new(move |query, selected, settings, watch| check_actors(&actors, query, selected, settings, watch));
+    ModelTest::new(any, search, short_name(type_name::<A>()), config)
 }
 
 /// Returns a driver for a plain model that stands for the user's type with this name.
@@ -188,7 +234,18 @@ pub fn drive_plain<M: Checkable, Code>(model: M, type_name: &str, config: Config
 /// Returns a driver for the user's model `M`. The described model has the same states and actions.
 #[track_caller]
 fn drive<M, Code>(described: impl Describe, type_name: &str, config: Config) -> Driver<M, Code> {
-    Driver::new(Link::new(AnyModel::new(Arc::new(described)), short_name(type_name), config))
+    Driver::new(link(&AnyModel::new(Arc::new(described)), type_name, config))
+}
+
+#[track_caller]
+fn link(model: &AnyModel, type_name: &str, config: Config) -> Link {
+    config.refuse_bound_of_driver();
+    let model = if config.forbids_deadlock {
+        with_query(model, &Arc::new(Query { forbids_deadlock: true, ..Query::default() }))
+    } else {
+        model.clone()
+    };
+    Link::new(model, short_name(type_name), config)
 }
 
 /// Returns the name of a type without its path and parameters. An `Adapted` has the name of the model in it.

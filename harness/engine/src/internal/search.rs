@@ -1,8 +1,7 @@
 //! Runs the searches of tests.
 
 use super::store::is_valid_name;
-use super::{failure, verdict};
-use crate::Summary;
+use super::verdict;
 use proofmark_check::source_location::Place;
 use proofmark_check::verdict::{CheckRequest, Judgement};
 use proofmark_check::{Comparison, Options, Outcome, Settings, Traversal, memory, panics};
@@ -23,14 +22,6 @@ pub(super) struct ModelCheck<'a> {
 pub type Search<'a, T> = dyn Fn(&Settings) -> Result<(T, Comparison), String> + 'a;
 
 impl ModelCheck<'_> {
-    /// Searches the model, and panics unless the verdict is *ok*.
-    #[track_caller]
-    pub(super) fn run(&self, settings: Settings, expected_failures: &[String]) -> Summary {
-        let (judgement, comparison) = judge(self.name, settings, &|settings| self.judge(settings, expected_failures));
-        failure::require_ok(self.name, &judgement, &comparison, &explorer_advice(self.name));
-        Summary { distinct_states: judgement.distinct, generated_states: judgement.generated }
-    }
-
     /// Searches the model, and returns the verdict.
     pub(super) fn judge(&self, settings: &Settings, expected: &[String]) -> Result<(Judgement, Comparison), String> {
         let mut settings = settings.clone();

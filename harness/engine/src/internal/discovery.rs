@@ -1,0 +1,190 @@
+//! Finds the examples and counterexamples that a test asks for, with as few searches as possible.
+
+use super::failure::behaviour;
+use super::given_path;
+use super::model_test::{ModelTest, Run};
+use crate::Summary;
+use proofmark_check::internal::DEADLOCK;
+use proofmark_check::verdict::{JudgedProperty, PropertyVerdict, Verdict};
+use proofmark_check::{AnyAction, AnyState};
+use proofmark_vocabulary::Describe;
+use std::cell::RefCell;
+use std::rc::Rc;
+
+/// A test and its checks so far.
+pub(crate) struct Discoveries {
+    test: ModelTest,
+    /// The first is the check of all properties. Each later one omits those that have a counterexample before it.
+    runs: RefCell<Vec<Rc<Run>>>,
+}
+
+/// The initial state and the actions of a path.
+pub(crate) type Discovery = (AnyState, Vec<AnyAction>);
+
+/// The name and the kind of a property.
+#[derive(Clone, Copy)]
+pub(super) struct Named {
+    pub(super) name: &'static str,
+    pub(super) kind: &'static str,
+}
+
+impl Discoveries {
+    pub(super) fn new(test: ModelTest) -> Self {
+        Self { test, runs: RefCell::default() }
+    }
+
+    /// Returns the names of all properties.
+    pub(crate) fn names(&self) -> Vec<&'static str> {
+        self.properties().iter().map(|property| property.name).collect()
+    }
+
+    #[track_caller]
+    pub(crate) fn assert_properties(&self) {
+        self.test.require_ok(&self.run(0));
+    }
+
+    #[track_caller]
+    pub(crate) fn summary(&self) -> Summary {
+        let run = self.run_until(&|_| false);
+        assert!(run.judgement.complete, "{}", self.test.unanswered(&run, "not all states were counted"));
+        run.summary()
+    }
+
+    #[track_caller]
+    pub(crate) fn discovery(&self, name: &str) -> Option<Discovery> {
+        let property = self.property(name);
+        let run = self.decide(property);
+        let found = path(&run);
+        if found.is_none() {
+            self.require_absence(property, &run);
+        }
+        found
+    }
+
+    #[track_caller]
+    pub(crate) fn assert_any_discovery(&self, name: &str) -> Discovery {
+        let property = self.property(name);
+        let run = self.decide(property);
+        let Some(found) = path(&run) else {
+            let bound = run.bound.map(|bound| format!(" {bound}")).unwrap_or_default();
+            panic!("{} has no {} `{name}`{bound}", self.test.name, property.discovery())
+        };
+        found
+    }
+
+    #[track_caller]
+    pub(crate) fn assert_no_discovery(&self, name: &str) {
+        let property = self.property(name);
+        self.require_absence(property, &self.decide(property));
+    }
+
+    #[track_caller]
+    pub(crate) fn assert_discovery(&self, name: &str, actions: &[AnyAction]) {
+        let property = self.property(name);
+        if let Err(reason) = given_path::judge(&self.test.model(), property, actions) {
+            panic!("{}: the actions are no {} `{name}`: {reason}", self.test.name, property.discovery());
+        }
+    }
+
+    fn properties(&self) -> Vec<Named> {
+        let model = self.test.model();
+        let claims = model.claims().into_iter().map(|claim| Named { name: claim.name, kind: claim.formula.kind() });
+        let deadlock = model.forbids_deadlock().then_some(Named { name: DEADLOCK, kind: DEADLOCK });
+        claims.chain(deadlock).collect()
+    }
+
+    #[track_caller]
+    fn property(&self, name: &str) -> Named {
+        let Some(property) = self.properties().into_iter().find(|property| property.name == name) else {
+            panic!("{} has no property {name:?}; its properties are {:?}", self.test.name, self.names())
+        };
+        property
+    }
+
+    /// Returns a run that has only this property, and the verdict of that property alone.
+    ///
+    /// # Panics
+    /// If the property stays undecided.
+    #[track_caller]
+    fn decide(&self, property: Named) -> Run {
+        let is_it = |judged: &JudgedProperty| judged.name == property.name;
+        let is_decided = |run: &Run| {
+            run.judgement.properties.iter().any(|judged| is_it(judged) && judged.verdict != PropertyVerdict::Unknown)
+        };
+        let mut run = if property.has_examples() {
+            self.test.run_for_example(property.name)
+        } else {
+            Run::clone(&self.run_until(&is_decided))
+        };
+        assert!(is_decided(&run), "{}", self.test.unanswered(&run, &format!("`{}` is undecided", property.name)));
+
+        run.judgement.properties.retain(is_it);
+        let judged = &mut run.judgement.properties[0];
+        if judged.verdict == PropertyVerdict::Expected {
+            judged.verdict = PropertyVerdict::Violated;
+        }
+        run.judgement.verdict = match judged.verdict {
+            PropertyVerdict::Holds => Verdict::Ok,
+            PropertyVerdict::Violated => Verdict::Violated,
+            _ => Verdict::Vacuous,
+        };
+        run
+    }
+
+    /// Fails the test if the result of [`Self::decide`] has a discovery, or has not tested the property.
+    #[track_caller]
+    fn require_absence(&self, property: Named, run: &Run) {
+        if property.has_examples()
+            && let Some(example) = &run.judgement.properties[0].counterexample
+        {
+            let steps = behaviour(&example.behaviour.steps, None);
+            panic!("{} has an example of `{}`:\n{steps}", self.test.name, property.name);
+        }
+        self.test.require_ok(run);
+    }
+
+    /// Returns the first run that is enough, or else the one that no violation has stopped.
+    #[track_caller]
+    fn run_until(&self, is_enough: &dyn Fn(&Run) -> bool) -> Rc<Run> {
+        let mut index = 0;
+        loop {
+            let run = self.run(index);
+            if is_enough(&run) || !run.has_stopped {
+                return run;
+            }
+            index += 1;
+        }
+    }
+
+    /// Returns the run with this index. All earlier ones must exist.
+    #[track_caller]
+    fn run(&self, index: usize) -> Rc<Run> {
+        let mut runs = self.runs.borrow_mut();
+        if index == runs.len() {
+            let judged = runs.iter().flat_map(|run| &run.judgement.properties);
+            let violated: Vec<_> =
+                judged.filter(|judged| judged.counterexample.is_some()).map(|judged| judged.name.clone()).collect();
+            runs.push(Rc::new(self.test.run(&|name| !violated.iter().any(|violated| violated == name))));
+        }
+        Rc::clone(&runs[index])
+    }
+}
+
+impl Named {
+    /// Returns whether this is a `sometimes` property, whose discovery is an example.
+    pub(super) fn has_examples(self) -> bool {
+        self.kind == "can"
+    }
+
+    /// Returns the words for a discovery that come before the property's name.
+    fn discovery(self) -> &'static str {
+        if self.has_examples() { "example of" } else { "counterexample to" }
+    }
+}
+
+/// Returns the discovery in a result of [`Discoveries::decide`], if it has one.
+fn path(run: &Run) -> Option<Discovery> {
+    let judged = &run.judgement.properties[0];
+    let found = run.query.paths.get(&judged.name, &judged.counterexample.as_ref()?.behaviour);
+    Some(found.expect("the check keeps the path of each counterexample"))
+}

@@ -1,0 +1,244 @@
+//! A model with the `Config` of its test: runs its searches or random walks, and fails the test by their verdicts.
+
+use super::bound::{self, Bound, Presence};
+use super::search::{ModelCheck, explorer_advice, judge};
+use super::steps::plain;
+use super::{failure, reservation};
+use crate::slow_build::SlowBuild;
+use crate::{Config, Summary};
+use proofmark_check::internal::{DEADLOCK, Query, Sought, with_query};
+use proofmark_check::simulate::{Walks, simulate};
+use proofmark_check::verdict::{Judgement, PropertyVerdict, Verdict};
+use proofmark_check::{AnyModel, Comparison, Options, Outcome, PropertyOutcome, Settings, Watch};
+use proofmark_vocabulary::Describe;
+use std::cell::Cell;
+use std::panic::Location;
+use std::sync::Arc;
+
+/// The test of one model. Its type is erased, so that an edit of the model compiles little code again.
+pub(super) struct ModelTest {
+    pub(super) name: String,
+    /// The source file that states the properties.
+    file: &'static str,
+    model: AnyModel,
+    search: Box<TypedSearch>,
+    config: Config,
+}
+
+/// The search that was compiled for the model's type.
+pub(super) type TypedSearch = dyn Fn(&Arc<Query>, &Selection<'_>, &Settings, &dyn Watch) -> Searched;
+
+/// Returns whether the property with a name is checked.
+pub(super) type Selection<'a> = dyn Fn(&str) -> bool + 'a;
+
+type Searched = Result<(Outcome, Comparison), String>;
+
+/// Result of one check of some properties.
+#[derive(Clone)]
+pub(super) struct Run {
+    /// If there is a bound, this judges the states within it as if there were no others.
+    pub(super) judgement: Judgement,
+    pub(super) comparison: Comparison,
+    pub(super) query: Arc<Query>,
+    pub(super) bound: Option<Bound>,
+    /// Whether a violation has ended the check, so that other properties may be undecided.
+    pub(super) has_stopped: bool,
+}
+
+impl ModelTest {
+    /// Returns the test. It does not search yet.
+    ///
+    /// # Panics
+    /// If the options contradict each other.
+    #[track_caller]
+    pub(super) fn new(model: AnyModel, search: Box<TypedSearch>, default_name: &str, config: Config) -> Self {
+        config.refuse_conflicts();
+        let name = config.name.clone().unwrap_or_else(|| default_name.to_owned());
+        let file = model.file().unwrap_or(Location::caller().file());
+        Self { name, file, model, search, config }
+    }
+
+    /// Checks all properties, and panics unless the verdict is *ok*.
+    #[track_caller]
+    pub(super) fn check(&self) -> Summary {
+        let run = self.run(&|_| true);
+        self.require_ok(&run);
+        run.summary()
+    }
+
+    /// Returns the model with the properties that the test checks.
+    pub(super) fn model(&self) -> AnyModel {
+        with_query(&self.model, &self.query(None))
+    }
+
+    /// Checks the selected properties.
+    #[track_caller]
+    pub(super) fn run(&self, selected: &Selection<'_>) -> Run {
+        let expected: Vec<_> = self.config.expected_failures.iter().filter(|name| selected(name)).cloned().collect();
+        self.judge(self.query(None), selected, self.config.settings_of_check(), &expected)
+    }
+
+    /// Searches for an example of a `sometimes` property. The result has it as the property's counterexample.
+    #[track_caller]
+    pub(super) fn run_for_example(&self, property: &'static str) -> Run {
+        let settings = until_first_finding(&self.config.settings_of_check());
+        self.judge(self.query(Some(Sought::Goal(property))), &|name| name == property, settings, &[])
+    }
+
+    /// Fails the test unless the verdict is *ok*, and warns of a weak one.
+    #[track_caller]
+    pub(super) fn require_ok(&self, run: &Run) {
+        match run.judgement.verdict {
+            Verdict::Vacuous => panic!("{}", self.vacuous(run)),
+            Verdict::Incomplete => {
+                panic!("{}{}", failure::incomplete(&self.name, &run.judgement, &run.comparison), self.bound_advice(run))
+            }
+            Verdict::Ok | Verdict::Violated => {
+                failure::require_ok(&self.name, &run.judgement, &run.comparison, &self.advice(&run.judgement));
+                self.warn_of_bound(run);
+            }
+        }
+    }
+
+    /// Returns the message about a run that has left something untested.
+    fn vacuous(&self, run: &Run) -> String {
+        let Run { judgement, bound, .. } = run;
+        match bound {
+            Some(bound) if judgement.distinct > 0 && !judgement.properties.is_empty() => format!(
+                "{} is vacuous {bound}: {}\nRaise the bound, or change the model so that this can happen within it.",
+                self.name,
+                plain(&judgement.vacuities.join("; "))
+            ),
+            _ => failure::vacuous(&self.name, judgement),
+        }
+    }
+
+    /// Returns the message about a run that has not answered a question. `lack` is a clause that says what is missing.
+    pub(super) fn unanswered(&self, run: &Run, lack: &str) -> String {
+        match &run.judgement.cut {
+            Some(cut) if !run.judgement.complete => {
+                format!("{} is incomplete: {}; {lack}{}", self.name, plain(cut), self.bound_advice(run))
+            }
+            _ => failure::incomplete(&self.name, &run.judgement, &run.comparison),
+        }
+    }
+
+    /// Returns a further line for a test that has reached a limit and has no bound.
+    fn bound_advice(&self, run: &Run) -> &'static str {
+        if run.judgement.complete || self.config.has_bound() { "" } else { BOUND_ADVICE }
+    }
+
+    /// Returns the sentences that follow a counterexample.
+    fn advice(&self, judgement: &Judgement) -> String {
+        let mut violated = judgement.properties.iter().filter(|property| property.verdict == PropertyVerdict::Violated);
+        let has_deadlock = violated.any(|property| property.kind == DEADLOCK);
+        if has_deadlock && !self.model.forbids_deadlock() {
+            return format!("{DEADLOCK_ADVICE}\n{}", explorer_advice(&self.name));
+        }
+        explorer_advice(&self.name)
+    }
+
+    /// Warns of the liveness properties of a run that passes. A behaviour may violate them beyond its bound.
+    fn warn_of_bound(&self, run: &Run) {
+        let Some(bound) = run.bound else { return };
+        let claims = self.model.claims();
+        let is_liveness = |name: &str| claims.iter().any(|claim| claim.name == name && claim.formula.needs_graph());
+        let holding = run.judgement.properties.iter().filter(|property| property.verdict == PropertyVerdict::Holds);
+        let partly_tested = holding.filter(|property| is_liveness(&property.name));
+        let names: Vec<_> = partly_tested.map(|property| format!("`{}`", property.name)).collect();
+        if !names.is_empty() {
+            reservation::print(&plain(&format!("a check {bound} leaves {} only partly tested", names.join(", "))));
+        }
+    }
+
+    fn query(&self, sought: Option<Sought>) -> Arc<Query> {
+        let forbids_deadlock = self.config.forbids_deadlock;
+        Arc::new(Query { forbids_deadlock, accepts_limit: self.config.has_bound(), sought, ..Query::default() })
+    }
+
+    #[track_caller]
+    fn judge(&self, query: Arc<Query>, selected: &Selection<'_>, settings: Settings, expected: &[String]) -> Run {
+        let fail_fast = settings.options.fail_fast;
+        let accepted = Cell::new(None);
+        let search = |settings: &Settings| -> Searched {
+            let (mut outcome, comparison) = self.explore(&query, selected, settings)?;
+            let reached = Bound::reached(&self.config, &outcome, &comparison);
+            if reached.is_some() && !has_stopped(&outcome, &settings.options) {
+                let claims = with_query(&self.model, &query).claims();
+                bound::settle(&mut outcome, &claims, &|sought| self.seek(sought, settings))?;
+                accepted.set(reached.filter(|_| outcome.cut.is_none()));
+            }
+            Ok((outcome, comparison))
+        };
+        let check = ModelCheck { name: &self.name, file: self.file, search: &search };
+        let (judgement, comparison) = judge(&self.name, settings, &|settings| check.judge(settings, expected));
+
+        let bound = accepted.get();
+        if let Some(bound) = bound {
+            eprintln!("note: {}: checked {bound}, which is not exhaustive", self.name);
+        }
+        let has_stopped = fail_fast && judgement.verdict == Verdict::Violated;
+        Run { judgement, comparison, query, bound, has_stopped }
+    }
+
+    /// Finds out whether a state within the bound satisfies a condition of a property.
+    fn seek(&self, sought: Sought, settings: &Settings) -> Result<Presence, String> {
+        let selected = |name: &str| name == sought.property();
+        let (outcome, comparison) =
+            self.explore(&self.query(Some(sought)), &selected, &until_first_finding(settings))?;
+        if outcome.properties.iter().any(|property| property.counterexample().is_some()) {
+            return Ok(Presence::Found);
+        }
+        let has_reached_bound = Bound::reached(&self.config, &outcome, &comparison).is_some();
+        Ok(match outcome.cut {
+            Some(cut) if !has_reached_bound => Presence::Unknown(cut),
+            _ => Presence::Absent,
+        })
+    }
+
+    /// Searches the model, or runs its random walks.
+    fn explore(&self, query: &Arc<Query>, selected: &Selection<'_>, settings: &Settings) -> Searched {
+        let watch = SlowBuild { is_optimised: self.config.is_optimised };
+        if self.config.walks.is_none() {
+            return (self.search)(query, selected, settings, &watch);
+        }
+
+        let mut walks = Walks::default();
+        walks.count = self.config.walks;
+        walks.seed = self.config.seed.unwrap_or(walks.seed);
+        walks.length = settings.options.max_depth.unwrap_or(walks.length);
+        let simulated = simulate(&with_query(&self.model, query), selected, &settings.options, &walks, &watch)?;
+        Ok((simulated.outcome, simulated.comparison))
+    }
+}
+
+impl Run {
+    /// Returns the counts of a run that has ended by itself or at its bound.
+    pub(super) fn summary(&self) -> Summary {
+        Summary {
+            distinct_states: self.judgement.distinct,
+            generated_states: self.judgement.generated,
+            is_exhaustive: self.bound.is_none(),
+        }
+    }
+}
+
+/// Returns whether an outcome has a violation that ends its check.
+fn has_stopped(outcome: &Outcome, options: &Options) -> bool {
+    let is_unexpected =
+        |property: &PropertyOutcome| property.counterexample().is_some() && !options.tolerated.contains(&property.name);
+    options.fail_fast && outcome.properties.iter().any(is_unexpected)
+}
+
+fn until_first_finding(settings: &Settings) -> Settings {
+    let mut settings = settings.clone();
+    settings.options.fail_fast = true;
+    settings.options.tolerated.clear();
+    settings
+}
+
+const BOUND_ADVICE: &str =
+    "\nTo let the test pass on a part of the states, use `up_to_depth`, `up_to_states` or `simulate` of `Config`.";
+
+const DEADLOCK_ADVICE: &str = "If a behaviour may end in that state, say so with `ends_only_if` of `Adapted` or \
+    `Actors`, or with `Describe::may_end`.";

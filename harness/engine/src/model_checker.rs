@@ -1,0 +1,120 @@
+//! The examples and counterexamples of a model, as its own states and actions.
+
+use crate::Summary;
+use crate::internal::discovery::{Discoveries, Discovery};
+use proofmark_check::internal::{action_of, erase_action, state_of};
+use proofmark_vocabulary::Checkable;
+use stateright::{Model, Path};
+use std::collections::HashMap;
+use std::sync::Arc;
+
+/// A model whose properties a test can ask about one by one. [`checker!`](crate::checker) returns it.
+///
+/// A *discovery* is an example of a `sometimes` property, or a counterexample to any other. The methods have the names
+/// of Stateright's [`Checker`](stateright::Checker). Each searches only as far as its answer needs, and the result of a
+/// search for counterexamples is kept for later calls.
+///
+/// All answers hold within the bound of the [`Config`](crate::Config), if it has one. A method that takes the name of a
+/// property panics if the model has no such property. Freedom from deadlock has the name `deadlock`.
+#[must_use = "nothing is checked until you call a method, such as `assert_properties`"]
+pub struct ModelChecker<M: Model> {
+    discoveries: Discoveries,
+    follow: Box<Follow<M::State, M::Action>>,
+}
+
+/// Returns the path that takes these actions from an initial state.
+type Follow<S, A> = dyn Fn(S, &[A]) -> Option<Path<S, A>>;
+
+impl<M: Checkable> ModelChecker<M> {
+    /// Returns the checker for the user's model `M`. The described model has the same states and actions.
+    pub(crate) fn new<D: Checkable<State = M::State, Action = M::Action>>(
+        described: Arc<D>,
+        discoveries: Discoveries,
+    ) -> Self {
+        let follow = move |initial, actions: &[M::Action]| Path::from_actions(&*described, initial, actions);
+        Self { discoveries, follow: Box::new(follow) }
+    }
+
+    /// Checks all properties, as [`check!`](crate::check) does.
+    ///
+    /// # Panics
+    /// Unless the verdict is *ok*.
+    #[track_caller]
+    pub fn assert_properties(&self) {
+        self.discoveries.assert_properties();
+    }
+
+    /// Returns the discovery of a property, or `None` if it has none.
+    ///
+    /// An example, or a counterexample to an invariant, is a shortest one, unless it comes from random walks or a limit
+    /// ends the search for a shorter one. If a counterexample is a loop, its last state equals an earlier one.
+    ///
+    /// # Panics
+    /// If a limit leaves the property undecided, or if no behaviour has tested it.
+    #[track_caller]
+    pub fn discovery(&self, property: &str) -> Option<Path<M::State, M::Action>> {
+        self.discoveries.discovery(property).map(|found| self.with_types(&found))
+    }
+
+    /// Returns the [discovery](Self::discovery) of each property that has one.
+    ///
+    /// # Panics
+    /// If a limit leaves a property undecided, or if no behaviour has tested one.
+    #[track_caller]
+    pub fn discoveries(&self) -> HashMap<&'static str, Path<M::State, M::Action>> {
+        let mut paths = HashMap::new();
+        for name in self.discoveries.names() {
+            if let Some(path) = self.discovery(name) {
+                paths.insert(name, path);
+            }
+        }
+        paths
+    }
+
+    /// Returns the [discovery](Self::discovery) of a property.
+    ///
+    /// # Panics
+    /// If none is found.
+    #[track_caller]
+    pub fn assert_any_discovery(&self, property: &str) -> Path<M::State, M::Action> {
+        self.with_types(&self.discoveries.assert_any_discovery(property))
+    }
+
+    /// Requires that a property has no discovery.
+    ///
+    /// # Panics
+    /// If it has one, if a limit leaves it undecided, or if no behaviour has tested it.
+    #[track_caller]
+    pub fn assert_no_discovery(&self, property: &str) {
+        self.discoveries.assert_no_discovery(property);
+    }
+
+    /// Requires that these actions, from some initial state, are a discovery of a property. This needs no search, so the
+    /// path may be longer than the bound.
+    ///
+    /// A counterexample to an `eventually` property ends where no action is enabled, or returns to one of its states
+    /// by a fair loop.
+    ///
+    /// # Panics
+    /// If an action is not enabled or leaves the model's boundary, or if the path is no discovery.
+    #[track_caller]
+    pub fn assert_discovery(&self, property: &str, actions: impl IntoIterator<Item = M::Action>) {
+        let actions: Vec<_> = actions.into_iter().map(erase_action::<M>).collect();
+        self.discoveries.assert_discovery(property, &actions);
+    }
+
+    /// Counts all states, whether the properties hold or not.
+    ///
+    /// # Panics
+    /// If the search reaches a limit that is not its bound.
+    #[track_caller]
+    pub fn summary(&self) -> Summary {
+        self.discoveries.summary()
+    }
+
+    fn with_types(&self, (initial, actions): &Discovery) -> Path<M::State, M::Action> {
+        let actions: Vec<_> = actions.iter().map(|action| action_of::<M>(action).clone()).collect();
+        let path = (self.follow)(state_of::<M>(initial).clone(), &actions);
+        path.expect("a path needs a deterministic model whose initial states and actions equal themselves")
+    }
+}
