@@ -1,10 +1,15 @@
 //! The integration tests, in one executable.
 
+mod bounds;
+mod deadlocks;
+mod discoveries;
 mod driver;
 mod failures;
+mod graph;
 mod kinds;
 mod models;
 mod nodes;
 mod options;
 mod oracle;
 mod ready;
+mod simulation;

@@ -99,5 +99,8 @@ impl Model for Counter {
 /// Returns the message with which a check fails.
 pub(crate) fn failure<T: Debug>(check: impl FnOnce() -> T) -> String {
     let panic = panic::catch_unwind(AssertUnwindSafe(check)).expect_err("the check has passed");
-    *panic.downcast().expect("the panic has a message")
+    match panic.downcast_ref::<&str>() {
+        Some(&message) => message.to_owned(),
+        None => *panic.downcast().expect("the panic has a message"),
+    }
 }

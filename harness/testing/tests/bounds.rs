@@ -1,0 +1,180 @@
+//! A test accepts a depth or a number of states as its bound.
+
+use crate::graph::Graph;
+use crate::models::{Lamps, Lit, failure};
+use proofmark_testing::stateright::{Checker, Model, Property, StateRecorder};
+use proofmark_testing::vocabulary::{Formula, Temporal};
+use proofmark_testing::{Adapted, Config, check, drive};
+use std::process::Command;
+use std::time::Duration;
+
+fn harmless_tree() -> Graph {
+    Graph::tree().always("fine", |_, _| true)
+}
+
+#[test]
+fn a_search_that_reaches_its_bound_passes_and_is_not_exhaustive() {
+    for config in [Config::new(), Config::new().threads(3), Config::new().depth_first(), Config::new().exact()] {
+        let by_depth = check!(harmless_tree(), config.clone().up_to_depth(4));
+        assert_eq!((by_depth.distinct_states, by_depth.is_exhaustive), (15, false));
+
+        let by_states = check!(harmless_tree(), config.up_to_states(1_000));
+        assert_eq!((by_states.distinct_states, by_states.is_exhaustive), (1_000, false));
+    }
+}
+
+#[test]
+fn a_search_that_ends_before_its_bound_is_exhaustive() {
+    let whole = check!(Lamps::new());
+    assert!(whole.is_exhaustive);
+    assert_eq!(check!(Lamps::new(), Config::new().up_to_depth(6).up_to_states(17)), whole);
+}
+
+#[test]
+fn exactly_the_states_within_the_bound_are_judged() {
+    let model = || Graph::tree().always("is not 14", |_, &state| state != 14);
+    check!(model(), Config::new().up_to_depth(3));
+    check!(model(), Config::new().up_to_states(14));
+
+    for config in
+        [Config::new().up_to_depth(4), Config::new().up_to_states(15), Config::new().up_to_states(15).depth_first()]
+    {
+        let message = failure(|| check!(model(), config));
+        assert!(message.starts_with("Graph violates `is not 14`"), "{message}");
+    }
+}
+
+/// The table in `docs/how-to/from-stateright.md` relies on this.
+#[test]
+fn the_limits_of_stateright_count_as_the_guide_says() {
+    let (recorder, judged) = StateRecorder::new_with_accessor();
+    let checker = harmless_tree().checker().visitor(recorder).target_max_depth(5).spawn_bfs().join();
+    let same_depth = check!(harmless_tree(), Config::new().up_to_depth(5));
+    assert_eq!(same_depth.distinct_states, checker.unique_state_count() as u64);
+    assert_eq!(same_depth.generated_states, checker.state_count() as u64);
+    assert_eq!(check!(harmless_tree(), Config::new().up_to_depth(4)).distinct_states, judged().len() as u64);
+
+    let (recorder, judged) = StateRecorder::new_with_accessor();
+    harmless_tree().checker().visitor(recorder).target_state_count(10).spawn_bfs().join();
+    assert_eq!(judged().len(), 1_500);
+}
+
+#[test]
+fn any_other_limit_still_fails_the_test() {
+    let limits = [
+        (Config::new().up_to_depth(20).max_states(100), "100 states"),
+        (Config::new().up_to_states(1_000).max_depth(3), "depth limit of 3"),
+        (Config::new().up_to_depth(3).max_depth(3), "depth limit of 3"),
+        (Config::new().up_to_states(5).max_states(5), "5 states"),
+        (Config::new().up_to_depth(30).max_memory(1), "memory"),
+        (Config::new().up_to_depth(30).timeout(Duration::from_millis(1)), "time"),
+    ];
+    for (config, reason) in limits {
+        let message = failure(|| check!(harmless_tree(), config));
+        assert!(message.starts_with("Graph is incomplete: ") && message.contains(reason), "{message}");
+    }
+
+    let unbounded = failure(|| check!(harmless_tree(), Config::new().max_depth(3)));
+    assert!(unbounded.contains("use `up_to_depth`"), "{unbounded}");
+}
+
+#[test]
+fn a_timeout_among_the_last_states_is_not_hidden_by_the_bound() {
+    const TIMEOUT: Duration = Duration::from_millis(300);
+    // The last level has the states below 20,000. The time runs out at its start, and the violation is at its end.
+    let children = |parent| (0..10).map(|child| (parent - 20_000) * 10 + child).collect();
+    let model = Graph { initial: (20_000..22_000).collect(), ..Graph::new(children) }.always("slow", |_, &state| {
+        if state == 0 {
+            std::thread::sleep(TIMEOUT);
+        }
+        state != 19_999
+    });
+    let message = failure(|| check!(model, Config::new().up_to_depth(2).timeout(TIMEOUT)));
+    assert!(message.starts_with("Graph is incomplete: the time limit"), "{message}");
+}
+
+#[test]
+fn a_sometimes_property_needs_an_example_within_the_bound() {
+    let model = || Graph::line().sometimes("reaches 5", |_, &state| state == 5);
+    check!(model(), Config::new().up_to_depth(6));
+
+    let message = failure(|| check!(model(), Config::new().up_to_depth(5)));
+    assert!(message.starts_with("Graph is vacuous up to depth 5: no state satisfies `reaches 5`"), "{message}");
+
+    // The failure of such a property is the absence of an example.
+    assert!(!check!(model(), Config::new().up_to_depth(5).expect_failure("reaches 5")).is_exhaustive);
+}
+
+#[test]
+fn an_expected_failure_must_occur_within_the_bound() {
+    let model = || Graph::line().always("below 5", |_, &state| state < 5).always("below 7", |_, &state| state < 7);
+    let config = Config::new().expect_failure("below 5");
+    check!(model(), config.clone().up_to_states(6));
+
+    let early = failure(|| check!(model(), config.clone().up_to_states(5)));
+    assert!(early.starts_with("Graph is vacuous up to 5 states: `below 5` was expected to fail"), "{early}");
+
+    let other = failure(|| check!(model(), config.up_to_states(8)));
+    assert!(other.starts_with("Graph violates `below 7`"), "{other}");
+}
+
+#[test]
+fn a_dead_end_or_a_loop_within_the_bound_violates_liveness() {
+    let dead_end = Graph::new(|state| if state == 1 { Vec::new() } else { vec![1, state + 2] });
+    let with_loop = Graph::new(|state| vec![0, state + 2]);
+    for model in [dead_end, with_loop] {
+        let model = model.eventually("reaches 4", |_, &state| state == 4);
+        let message = failure(|| check!(model, Config::new().up_to_depth(5)));
+        assert!(message.starts_with("Graph violates `reaches 4` (eventually)"), "{message}");
+    }
+}
+
+#[test]
+fn a_liveness_property_whose_goal_is_beyond_the_bound_is_vacuous() {
+    let model = Graph::line().eventually("reaches 5", |_, &state| state == 5);
+    let message = failure(|| check!(model, Config::new().up_to_depth(5)));
+    assert!(message.starts_with("Graph is vacuous up to depth 5: `reaches 5` was not tested"), "{message}");
+}
+
+#[test]
+fn a_leads_to_needs_its_premise_within_the_bound() {
+    let temporal = || {
+        let premise = Box::new(|_: &Graph, state: &u32| *state == 5);
+        let goal = Box::new(|_: &Graph, state: &u32| *state != 0);
+        vec![Temporal { name: "answered", formula: Formula::LeadsTo(premise, goal, Vec::new()) }]
+    };
+    let model = Graph { temporal, ..Graph::line() };
+    let message = failure(|| check!(model, Config::new().up_to_depth(5)));
+    assert!(message.starts_with("Graph is vacuous up to depth 5: `answered` was not tested"), "{message}");
+}
+
+#[test]
+#[ignore = "the next test runs it, and reads its output"]
+fn partly_tested() {
+    let model = Graph::line().eventually("reaches 5", |_, &state| state == 5);
+    assert!(!check!(model, Config::new().up_to_depth(6)).is_exhaustive);
+}
+
+#[test]
+fn a_liveness_property_passes_within_a_bound_only_with_a_warning() {
+    let mut test = Command::new(std::env::current_exe().unwrap());
+    let output = test.args(["--ignored", "--exact", "bounds::partly_tested"]).output().unwrap();
+    let errors = String::from_utf8_lossy(&output.stderr);
+    assert!(output.status.success(), "{output:?}");
+    assert!(errors.contains("passes, but a check up to depth 6 leaves `reaches 5` only partly tested"), "{errors}");
+}
+
+#[test]
+fn a_wrong_symmetry_hides_no_violation_within_the_bound() {
+    // The reduction keeps only the states in which the first lamps are on.
+    let model =
+        Lamps::new().with(Property::always("not only the last", |_, lit: &Lit| lit.0 != [false, false, false, true]));
+    let message = failure(|| check!(Adapted::new(model).symmetric(), Config::new().symmetry().up_to_depth(3)));
+    assert!(message.starts_with("Lamps violates `not only the last`"), "{message}");
+}
+
+#[test]
+#[should_panic(expected = "`drive!` does not take `up_to_depth`")]
+fn a_driver_refuses_a_bound() {
+    drive!(Lamps::new(), Config::new().up_to_depth(3)).create(|_| Ok(())).run();
+}

@@ -1,0 +1,89 @@
+//! A test asks for deadlocks to be reported.
+
+use crate::graph::{Graph, Player};
+use crate::models::{Lamps, failure};
+use proofmark_testing::stateright::{Model, Property};
+use proofmark_testing::{Actors, Adapted, Config, check, checker, drive};
+
+/// A plain model that ends in 1 or in 3.
+struct Ending;
+
+impl Model for Ending {
+    type State = u8;
+    type Action = u8;
+
+    fn init_states(&self) -> Vec<u8> {
+        vec![0]
+    }
+
+    fn actions(&self, _: &u8, actions: &mut Vec<u8>) {
+        actions.extend(1..=3);
+    }
+
+    fn next_state(&self, &state: &u8, target: u8) -> Option<u8> {
+        matches!((state, target), (0, 1 | 2) | (2, 3)).then_some(target)
+    }
+
+    fn properties(&self) -> Vec<Property<Self>> {
+        vec![Property::always("fine", |_, _| true)]
+    }
+}
+
+#[test]
+fn a_deadlock_is_reported_only_on_request() {
+    check!(Ending);
+
+    let forbidding = Config::new().forbid_deadlock();
+    for config in [forbidding.clone(), forbidding.clone().depth_first(), forbidding.clone().simulate(10)] {
+        let message = failure(|| check!(Ending, config));
+        assert!(message.starts_with("Ending violates `deadlock`") && message.contains("`ends_only_if`"), "{message}");
+    }
+    check!(Ending, forbidding.expect_failure("deadlock"));
+}
+
+#[test]
+fn a_deadlock_is_a_discovery() {
+    let checker = checker!(Ending, Config::new().forbid_deadlock());
+    assert_eq!(checker.assert_any_discovery("deadlock").into_states(), [0, 1]);
+    checker.assert_discovery("deadlock", [2, 3]);
+    assert!(failure(|| checker.assert_discovery("deadlock", [2])).ends_with("the last state is not a deadlock"));
+}
+
+#[test]
+fn a_stutter_the_boundary_and_the_bound_are_no_deadlocks() {
+    let config = Config::new().forbid_deadlock();
+    assert_eq!(check!(Lamps::new(), config.clone()).distinct_states, 16);
+    assert_eq!(check!(Graph { boundary: 3, ..Graph::line() }, config.clone()).distinct_states, 4);
+    assert_eq!(check!(Graph::line(), config.up_to_depth(3)).distinct_states, 3);
+}
+
+#[test]
+fn an_adapted_model_names_the_states_in_which_it_may_end() {
+    check!(Adapted::new(Ending).ends_only_if(|&state| state % 2 == 1), Config::new().forbid_deadlock());
+
+    let checker = checker!(Adapted::new(Ending).ends_only_if(|&state| state == 1));
+    assert_eq!(checker.assert_any_discovery("deadlock").into_states(), [0, 2, 3]);
+}
+
+#[test]
+fn an_actor_model_names_the_states_in_which_it_may_end() {
+    let message = failure(|| check!(Player::rally(), Config::new().forbid_deadlock()));
+    assert!(message.starts_with("Player violates `deadlock`"), "{message}");
+
+    check!(Actors::new(Player::rally()).ends_only_if(|state| *state.actor_states[1] == 3));
+    let checker = checker!(Actors::new(Player::rally()).ends_only_if(|state| *state.actor_states[1] == 5));
+    assert_eq!(checker.assert_any_discovery("deadlock").into_actions().len(), 3);
+}
+
+#[test]
+#[should_panic(expected = "Ending violates `deadlock`")]
+fn a_driver_reports_a_deadlock_of_its_model() {
+    drive!(Ending, Config::new().forbid_deadlock())
+        .create(|_| Ok(0))
+        .perform(|state, &target, _| {
+            *state = target;
+            Ok(())
+        })
+        .agree(|state, model| model.equals("state", *state, |&state| state))
+        .run();
+}
