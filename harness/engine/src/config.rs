@@ -111,7 +111,8 @@ impl Config {
     }
 
     /// Checks only this many distinct states, and accepts that as the test's [bound](Self#bounds). They are the first
-    /// ones of a breadth-first search, also with [`Self::depth_first`]. This and [`Self::max_states`] replace each other.
+    /// ones of a breadth-first search, also with [`Self::depth_first`]. This and [`Self::max_states`] replace each
+    /// other.
     ///
     /// # Panics
     /// If it is 0.

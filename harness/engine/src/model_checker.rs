@@ -89,8 +89,8 @@ impl<M: Checkable> ModelChecker<M> {
         self.discoveries.assert_no_discovery(property);
     }
 
-    /// Requires that these actions, from some initial state, are a discovery of a property. This needs no search, so the
-    /// path may be longer than the bound.
+    /// Requires that these actions, from some initial state, are a discovery of a property. This needs no search, so
+    /// the path may be longer than the bound.
     ///
     /// A counterexample to an `eventually` property ends where no action is enabled, or returns to one of its states
     /// by a fair loop.

@@ -37,6 +37,9 @@
 //! [`check!`] takes any model, and [`Config`] has the limits and options. [`Adapted`] and [`Actors`] add fairness and
 //! symmetry to an unchanged model. The guide is `docs/how-to/own-model.md`.
 //!
+//! [`checker!`] returns the examples and counterexamples of single properties, with the methods of Stateright's
+//! `Checker`. `docs/how-to/from-stateright.md` shows how to move a test.
+//!
 //! [`drive!`] tests ordinary code with the actions of a model. Its guide is `docs/how-to/drive.md`. For a map, a log
 //! or a queue, the module [`ready`] has the model.
 //!
@@ -61,7 +64,7 @@ pub mod ready;
 
 pub use proofmark_check::actors::Actors;
 #[doc(inline)]
-pub use proofmark_engine::{Config, Summary, check, drive, driver};
+pub use proofmark_engine::{Config, ModelChecker, Summary, check, checker, drive, driver};
 #[cfg(feature = "nodes")]
 pub use proofmark_nodes as nodes;
 #[cfg(feature = "sim")]
@@ -78,6 +81,11 @@ pub use stateright;
 #[cfg(doctest)]
 #[doc = include_str!("../../../docs/how-to/drive.md")]
 struct Guide;
+
+/// The example of the guide from Stateright's checker passes too.
+#[cfg(doctest)]
+#[doc = include_str!("../../../docs/how-to/from-stateright.md")]
+struct StaterightGuide;
 
 /// The example of the guide to nodes passes too.
 #[cfg(all(doctest, feature = "nodes"))]
