@@ -275,8 +275,8 @@ impl<'a> BreadthFirst<'a> {
         }
     }
 
-    /// Judges the states that wait when a limit keeps them from being expanded. Returns the reason why some of them were
-    /// not judged, if there is one.
+    /// Judges the states that wait when a limit keeps them from being expanded. Returns the reason why some of them
+    /// were not judged, if there is one.
     fn judge_waiting(&mut self) -> Result<Option<Cut>, Failed> {
         let waiting: Vec<_> = self.frontier.drain(..).chain(self.next.drain(..)).collect();
         let expander = &mut self.expanders[0];
