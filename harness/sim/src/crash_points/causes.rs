@@ -180,8 +180,11 @@ pub(super) fn generalise(text: &str) -> String {
     for piece in words.join(" ").split_inclusive(|it: char| !it.is_ascii_alphanumeric()) {
         let word = piece.trim_end_matches(|it: char| !it.is_ascii_alphanumeric());
         let has_digit = word.contains(|it: char| it.is_ascii_digit());
-        let is_number = word.starts_with(|it: char| it.is_ascii_digit())
-            || has_digit && word.chars().all(|it| it.is_ascii_hexdigit());
+        let is_hexadecimal = !word.is_empty() && word.chars().all(|it| it.is_ascii_hexdigit());
+        // A checksum may happen to have only letters.
+        let is_compared = !piece.ends_with(' ') && BEFORE_VALUES.iter().any(|phrase| general.ends_with(phrase));
+        let is_number =
+            word.starts_with(|it: char| it.is_ascii_digit()) || is_hexadecimal && (has_digit || is_compared);
 
         if is_number {
             general.push('#');
@@ -215,6 +218,7 @@ fn without_directories(word: &str) -> String {
 /// The part of a message that counts. The first line of a thread's panic has only its place.
 const MAX_LINES: usize = 2;
 const MAX_CHARACTERS: usize = 160;
+const BEFORE_VALUES: [&str; 4] = ["expected ", "got ", "found ", "actual "];
 
 #[cfg(test)]
 mod tests {
@@ -225,6 +229,7 @@ mod tests {
         assert_eq!(generalise("bad page 0x1f (/home/me/src/page.rs:231:9)"), "bad page # (page.rs:#)");
         assert_eq!(generalise("I/O error in \"db/segment12.log\": [1, 22, 3]"), "I/O error in \"segment#.log\": [#]");
         assert_eq!(generalise("the rename of /db/.tmpXqzWab to /db/e3b0c442"), "the rename of .tmp# to #");
+        assert_eq!(generalise("expected a page, got af"), "expected a page, got #");
         assert_eq!(generalise("größer als /"), "größer als /");
     }
 }

@@ -192,8 +192,11 @@ impl Test<'_> {
 
     fn passes(&self) -> Vec<Pass> {
         let faults = &self.search.options.faults;
-        let mut passes =
-            vec![Pass::CleanRestarts, Pass::Crashes, Pass::LaterSteps, Pass::SecondCrashes, Pass::Overtaking];
+        let mut passes = vec![Pass::CleanRestarts, Pass::Crashes];
+        if self.search.is_in_rounds && self.timeout.is_some() {
+            passes.push(Pass::StepsAfterRestarts);
+        }
+        passes.extend([Pass::LaterSteps, Pass::SecondCrashes, Pass::Overtaking]);
         if faults.fails_calls() {
             passes.push(Pass::FailedCalls);
         }
@@ -233,6 +236,7 @@ fn from_both_ends(runs: Vec<Run>) -> Vec<Run> {
 /// Returns the number of targets of each run that a pass tries in the first round. Cheap passes get more.
 fn first_share(pass: Pass) -> usize {
     match pass {
+        Pass::StepsAfterRestarts => 32,
         Pass::Crashes => 8,
         Pass::FailedCalls => 4,
         _ => 2,
@@ -243,6 +247,7 @@ fn label(pass: Pass) -> &'static str {
     match pass {
         Pass::CleanRestarts => "clean restarts",
         Pass::Crashes => "crashes",
+        Pass::StepsAfterRestarts => "further steps after each restart",
         Pass::LaterSteps => "further steps after each crash",
         Pass::SecondCrashes => "crashes in the recovery",
         Pass::Overtaking => "overtaken threads",

@@ -60,6 +60,8 @@ pub(super) enum Target {
 pub(super) enum Pass {
     CleanRestarts,
     Crashes,
+    /// The cheapest part of the next pass, so that a search with little time tries it after many actions.
+    StepsAfterRestarts,
     LaterSteps,
     SecondCrashes,
     Overtaking,
@@ -152,6 +154,7 @@ impl Search<'_> {
                 let is_due = |&call: &usize| log.calls[call].stage >= first_stage && !log.calls[call].is_of_comparison;
                 targets.extend((0..log.calls.len()).filter(is_due).map(Target::Call));
             }
+            Pass::StepsAfterRestarts => targets.push(Target::Point(log.points.len() - 1)),
             Pass::Crashes | Pass::LaterSteps | Pass::SecondCrashes | Pass::ClockJumps => {}
         }
 
@@ -167,7 +170,10 @@ impl Search<'_> {
         let try_target = |target| match target {
             Target::Chance(chance) => self.overtake(run, chance, &prefixes),
             Target::Call(call) => self.fail_call(run, call, prefixes[run.log.calls[call].stage]),
-            Target::Point(point) if self.pass == Pass::CleanRestarts => self.restart_cleanly(run, point),
+            Target::Point(point) if self.pass == Pass::CleanRestarts => self.restart(run, point, Next::Compare),
+            Target::Point(point) if self.pass == Pass::StepsAfterRestarts => {
+                self.restart(run, point, Next::KeepWorking(Depth::Brief))
+            }
             Target::Point(point) => self.try_first_point(run, point, prefixes[run.log.points[point].stage]),
             Target::Pause(stage) => self.pause_after(run, stage, prefixes[stage]),
         };
@@ -182,15 +188,16 @@ impl Search<'_> {
                 place != Place::BeforeReturn || self.samples_each_point
             }
             Pass::FailedCalls => place == Place::Idle || place == Place::BeforeSync && self.options.faults.has_rare,
-            Pass::Overtaking | Pass::ClockJumps => place == Place::Idle,
+            Pass::StepsAfterRestarts | Pass::Overtaking | Pass::ClockJumps => place == Place::Idle,
             Pass::CleanRestarts | Pass::Pauses => false,
         }
     }
 
-    fn restart_cleanly(&self, run: &Arc<Recording>, point: usize) -> Result<(), Stop> {
+    /// Tries a crash that loses nothing.
+    fn restart(&self, run: &Arc<Recording>, point: usize, next: Next) -> Result<(), Stop> {
         let space = Arc::new(run.log.points[point].disk.crash_states());
         let state = Some(space.nothing_lost());
-        self.try_crash(&Crash { recording: Arc::clone(run), point, space, state, next: Next::Compare })
+        self.try_crash(&Crash { recording: Arc::clone(run), point, space, state, next })
     }
 
     /// Tries a crash point of the tour, unless an earlier run has begun with the same stages.
@@ -217,7 +224,9 @@ impl Search<'_> {
             Pass::FailedCalls if place == Place::Idle => self.try_point(run, point, Effort::NONE, Next::FailCalls)?,
             Pass::FailedCalls => self.try_point(run, point, self.few_tears(), Next::FailRepair)?,
             Pass::ClockJumps => self.try_point(run, point, Effort::NONE, Next::KeepWorking(Depth::Thorough))?,
-            Pass::CleanRestarts | Pass::Pauses => unreachable!("these passes have targets of their own"),
+            Pass::CleanRestarts | Pass::StepsAfterRestarts | Pass::Pauses => {
+                unreachable!("these passes have targets of their own")
+            }
         };
 
         self.note_passed(key, |tally| {
@@ -456,7 +465,7 @@ impl Search<'_> {
     fn known_error(&self, failure: &Failure) -> Option<&String> {
         let cause = cause_of_error(failure)?;
         let details = &failure.symptom().details;
-        let accepts = |text: &&String| **text == cause || details.iter().any(|line| line.contains(*text));
+        let accepts = |text: &&String| cause.contains(*text) || details.iter().any(|line| line.contains(*text));
         self.options.known_failures.iter().find(accepts)
     }
 

@@ -89,6 +89,17 @@ fn the_texts_of_a_report_accept_its_failures_and_no_others() {
 }
 
 #[test]
+fn a_part_of_the_printed_cause_accepts_a_panic() {
+    let test = driver(None).reopen(|| {
+        assert!(fs::read("/log").unwrap_or_default().len().is_multiple_of(2), "half a record");
+        Ok(Log::open(None)?)
+    });
+    let test = test.without([FaultKind::FailingDisk, FaultKind::FullDisk]).known_failure("record (groups.rs:#)");
+    let coverage = test.states_per_point(8).run().to_string();
+    assert!(coverage.contains("ended with the known failure") && !coverage.contains(" 0 runs ended"), "{coverage}");
+}
+
+#[test]
 fn a_part_of_a_cause_accepts_no_wrong_data() {
     fails(with_bug(Bug::NoSync).known_failure("`value` disagrees"), &["diverges"]);
 }
@@ -188,7 +199,7 @@ fn a_pin_is_tried_although_the_time_is_over() {
 
 #[test]
 fn a_missing_sync_is_labelled_so_whichever_pass_meets_it_first() {
-    // With these seeds, a second crash and a failed call are the first to meet it.
+    // With these seeds, a pass with more faults is the first to meet it.
     for seed in [0, 5] {
         let driver = without_sync_of_3(None).seed(seed).timeout(Duration::from_secs(3_600));
         let test = driver.reopen(|| Ok(Log::open(None)?)).all_faults().without([FaultKind::TornWrite]);

@@ -61,6 +61,31 @@ fn the_last_pass_gets_its_turn_although_the_first_cannot_finish() {
     fails(test.without([FaultKind::TornWrite, FaultKind::FullDisk]), &["after a failed call and a crash, `value`"]);
 }
 
+#[test]
+fn work_after_a_restart_is_tried_after_many_actions_before_the_costly_passes_finish() {
+    let recoveries = AtomicUsize::new(0);
+    let test = drive!(Steps)
+        .create(|_| Ok((Log::open(None)?, true)))
+        .perform(|(log, stores), action, _| {
+            log.perform(action)?;
+            if !*stores {
+                fs::write("/log", [])?;
+            }
+            Ok(())
+        })
+        .agree(|(log, _), model| model.equals("value", log.value, |value| *value))
+        .walk_steps(0)
+        .timeout(Duration::from_secs(3_600))
+        .reopen(move || {
+            assert!(recoveries.fetch_add(1, Ordering::Relaxed) < MAX_RECOVERIES, "too slow");
+            let log = Log::open(None)?;
+            let stores = log.value != 60;
+            Ok((log, stores))
+        });
+    let report = fails(test.without([FaultKind::FailingDisk, FaultKind::FullDisk]), &[]);
+    assert!(report.contains("`value` disagrees"), "{report}");
+}
+
 /// A value that rises by one, a hundred times.
 struct Steps;
 
