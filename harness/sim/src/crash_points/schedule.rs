@@ -192,11 +192,14 @@ impl Test<'_> {
 
     fn passes(&self) -> Vec<Pass> {
         let faults = &self.search.options.faults;
-        let mut passes = vec![Pass::CleanRestarts, Pass::Crashes];
-        if self.search.is_in_rounds && self.timeout.is_some() {
-            passes.push(Pass::StepsAfterRestarts);
-        }
-        passes.extend([Pass::LaterSteps, Pass::SecondCrashes, Pass::Overtaking]);
+        let mut passes = vec![
+            Pass::CleanRestarts,
+            Pass::Crashes,
+            Pass::LaterSteps,
+            Pass::StepsAfterRestarts,
+            Pass::SecondCrashes,
+            Pass::Overtaking,
+        ];
         if faults.fails_calls() {
             passes.push(Pass::FailedCalls);
         }
@@ -247,8 +250,8 @@ fn label(pass: Pass) -> &'static str {
     match pass {
         Pass::CleanRestarts => "clean restarts",
         Pass::Crashes => "crashes",
-        Pass::StepsAfterRestarts => "further steps after each restart",
         Pass::LaterSteps => "further steps after each crash",
+        Pass::StepsAfterRestarts => "further steps after each restart",
         Pass::SecondCrashes => "crashes in the recovery",
         Pass::Overtaking => "overtaken threads",
         Pass::FailedCalls => "failed calls",

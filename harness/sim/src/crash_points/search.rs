@@ -60,9 +60,8 @@ pub(super) enum Target {
 pub(super) enum Pass {
     CleanRestarts,
     Crashes,
-    /// The cheapest part of the next pass, so that a search with little time tries it after many actions.
-    StepsAfterRestarts,
     LaterSteps,
+    StepsAfterRestarts,
     SecondCrashes,
     Overtaking,
     FailedCalls,
@@ -154,8 +153,7 @@ impl Search<'_> {
                 let is_due = |&call: &usize| log.calls[call].stage >= first_stage && !log.calls[call].is_of_comparison;
                 targets.extend((0..log.calls.len()).filter(is_due).map(Target::Call));
             }
-            Pass::StepsAfterRestarts => targets.push(Target::Point(log.points.len() - 1)),
-            Pass::Crashes | Pass::LaterSteps | Pass::SecondCrashes | Pass::ClockJumps => {}
+            Pass::Crashes | Pass::LaterSteps | Pass::StepsAfterRestarts | Pass::SecondCrashes | Pass::ClockJumps => {}
         }
 
         let is_due =
@@ -172,7 +170,7 @@ impl Search<'_> {
             Target::Call(call) => self.fail_call(run, call, prefixes[run.log.calls[call].stage]),
             Target::Point(point) if self.pass == Pass::CleanRestarts => self.restart(run, point, Next::Compare),
             Target::Point(point) if self.pass == Pass::StepsAfterRestarts => {
-                self.restart(run, point, Next::KeepWorking(Depth::Brief))
+                self.restart_after_action(run, point, prefixes[run.log.points[point].stage])
             }
             Target::Point(point) => self.try_first_point(run, point, prefixes[run.log.points[point].stage]),
             Target::Pause(stage) => self.pause_after(run, stage, prefixes[stage]),
@@ -198,6 +196,28 @@ impl Search<'_> {
         let space = Arc::new(run.log.points[point].disk.crash_states());
         let state = Some(space.nothing_lost());
         self.try_crash(&Crash { recording: Arc::clone(run), point, space, state, next })
+    }
+
+    /// Ends the code at an idle point, once by a crash and once by its drop, and lets the next incarnation work.
+    ///
+    /// A drop may do work that no action does. These tests are cheap, so slow code gets them after many actions too.
+    fn restart_after_action(&self, run: &Arc<Recording>, point: usize, prefix: u64) -> Result<(), Stop> {
+        let key = hash(("restart", prefix));
+        if self.has_passed(key) {
+            return Ok(());
+        }
+        let next = Next::KeepWorking(Depth::Brief);
+        self.restart(run, point, next)?;
+
+        let mut trial = run.trial.clone();
+        trial.incarnation.actions = run.actions_until(run.log.points[point].stage);
+        match self.record(&trial) {
+            Ok(dropped) => self.restart(&dropped, dropped.log.points.len() - 1, next)?,
+            Err(stop) if self.skips_as_known(key, &stop) => {}
+            Err(stop) => return Err(stop),
+        }
+        self.note_passed(key, |_| {});
+        Ok(())
     }
 
     /// Tries a crash point of the tour, unless an earlier run has begun with the same stages.

@@ -86,6 +86,35 @@ fn work_after_a_restart_is_tried_after_many_actions_before_the_costly_passes_fin
     assert!(report.contains("`value` disagrees"), "{report}");
 }
 
+#[test]
+fn the_code_is_dropped_after_each_action() {
+    /// Leaves a mark if it is dropped with one value. The next incarnation then loses its writes.
+    struct Marking(Log);
+
+    impl Drop for Marking {
+        fn drop(&mut self) {
+            if self.0.value == 2 {
+                _ = fs::write("/mark", []);
+            }
+        }
+    }
+
+    let test = drive!(Steps)
+        .create(|_| Ok(Marking(Log::open(None)?)))
+        .perform(|Marking(log), action, _| {
+            log.perform(action)?;
+            if fs::exists("/mark")? {
+                fs::write("/log", [])?;
+            }
+            Ok(())
+        })
+        .agree(|Marking(log), model| model.equals("value", log.value, |value| *value))
+        .walk_steps(0)
+        .reopen(|| Ok(Marking(Log::open(None)?)));
+    let others = [FaultKind::TornWrite, FaultKind::FailingDisk, FaultKind::FullDisk, FaultKind::Kill];
+    fails(test.without(others), &["`value` disagrees", "Set(2)", "create /mark"]);
+}
+
 /// A value that rises by one, a hundred times.
 struct Steps;
 
