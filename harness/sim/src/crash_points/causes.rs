@@ -50,9 +50,8 @@ pub(super) fn cause_of_error(failure: &Failure) -> Option<String> {
 
 fn causes_with(failure: &Failure, tears: &[String]) -> Vec<String> {
     let symptom = failure.symptom();
-    let has_fault = !failure.crashes.is_empty() || !failure.has_only_crashes();
     // Each hang takes long, and leaves a thread behind.
-    if !has_fault || matches!(symptom.rule, Rule::NoHang | Rule::Undecided) {
+    if !failure.has_fault() || matches!(symptom.rule, Rule::NoHang | Rule::Undecided) {
         return Vec::new();
     }
     if let Some(cause) = cause_of_error(failure) {

@@ -88,6 +88,11 @@ impl Failure {
         self.last.ended.symptom.as_ref().map_or(0, |(stage, _)| *stage)
     }
 
+    /// Returns whether it has a crash, a restart or any other fault.
+    pub(super) fn has_fault(&self) -> bool {
+        !self.crashes.is_empty() || !self.has_only_crashes()
+    }
+
     /// Returns whether it needs no fault: the code was dropped, and opened again on intact files.
     pub(super) fn is_clean_restart(&self) -> bool {
         let [crash] = &self.crashes[..] else { return false };

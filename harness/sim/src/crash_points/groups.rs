@@ -3,7 +3,7 @@
 //! The search ends at each new failure. That is shrunk and becomes a group, and the search starts again with a filter
 //! that skips the group. It soon gets back to its place, since it remembers the tests that have passed.
 
-use super::causes::causes;
+use super::causes::{cause_of_error, causes};
 use super::failure::Failure;
 use super::search::{Search, Stop};
 use super::severity::{Milder, Severity, find_milder};
@@ -14,6 +14,7 @@ use crate::campaign::statics;
 use crate::kernel::fs::disk::Durability;
 use proofmark_check::text::duration;
 use proofmark_engine::internal::link::{Divergence, Rule, Symptom, test};
+use std::mem;
 use std::time::{Duration, Instant};
 
 /// The failures with one cause, and the report of the mildest.
@@ -53,7 +54,7 @@ impl Test<'_> {
         }
         let remark = self.find_further_groups();
 
-        let mut groups = std::mem::take(&mut self.groups);
+        let mut groups = mem::take(&mut self.groups);
         groups.sort_by_key(Group::urgency);
         let name = &self.search.link.link().name;
         let count = groups.len();
@@ -140,6 +141,12 @@ impl Test<'_> {
         let mut group = self.label(&shrunk);
         // The group may show a run on another disk, which the test's own need not find in its samples.
         group.divergence = divergence(&self.search, &shrunk.failure);
+        if mem::take(&mut self.is_failure_of_long_walk) && shrunk.is_repeatable {
+            group.ends_search = false;
+            // Runs with faults may meet the same error.
+            let cause = cause_of_error(&shrunk.failure);
+            self.search.filter.reported.extend(cause.map(|cause| (cause, group.rank)));
+        }
         if self.keeps_process_id {
             group.lines.push(SAME_PROCESS_ID.to_owned());
             group.ends_search = true;
@@ -238,6 +245,12 @@ impl Group {
 impl Filter {
     pub(super) fn has_group(&self, cause: &str) -> bool {
         self.reported.iter().any(|(name, _)| name == cause)
+    }
+
+    pub(super) fn has_faultless_group(&self, cause: &str) -> bool {
+        self.reported
+            .iter()
+            .any(|(name, rank)| name == cause && *rank == Rank { severity: Severity::NoFault, crashes: 0 })
     }
 
     /// Returns whether a failure with these causes is skipped.

@@ -5,6 +5,7 @@
 //! mix them with listed ones.
 
 use super::causes::generalise;
+use super::failure::Failure;
 use super::host::{Recording, Trial};
 use super::recorder::{STAGES_OF_STEP, only_reads};
 use super::schedule::Run;
@@ -17,15 +18,22 @@ use std::time::Instant;
 
 impl Test<'_> {
     /// Returns the beginnings of the long walk that end shortly after such a step, and the whole walk.
+    ///
+    /// If the walk fails, only the first call returns that failure. Later calls return the steps before it.
     pub(super) fn late_runs(&mut self) -> Result<Vec<Run>, Stop> {
         if self.late_runs.is_none() {
             self.search.is_hurried = false;
-            self.late_runs = Some(self.walk()?);
+            let mut failure = None;
+            self.late_runs = Some(self.walk(&mut failure)?);
+            if let Some(failure) = failure {
+                self.is_failure_of_long_walk = true;
+                return Err(Stop::Failed(failure));
+            }
         }
         Ok(self.late_runs.clone().unwrap_or_default())
     }
 
-    fn walk(&self) -> Result<Vec<Run>, Stop> {
+    fn walk(&self, failure: &mut Option<Failure>) -> Result<Vec<Run>, Stop> {
         let length = self.long_walk_steps.unwrap_or(DEFAULT_STEPS);
         if length == 0 {
             return Ok(Vec::new());
@@ -52,10 +60,10 @@ impl Test<'_> {
             affordable.min(length.into()) as usize
         });
 
-        let mut runs = self.runs_of_walk(&trial, &empty, &mut known)?;
-        if self.search.link.has_generator() {
+        let mut runs = self.runs_of_walk(&trial, &empty, &mut known, failure)?;
+        if self.search.link.has_generator() && failure.is_none() {
             trial.incarnation.generates = true;
-            runs.extend(self.runs_of_walk(&trial, &empty, &mut known)?);
+            runs.extend(self.runs_of_walk(&trial, &empty, &mut known, failure)?);
         }
         Ok(runs)
     }
@@ -66,9 +74,11 @@ impl Test<'_> {
         trial: &Trial,
         empty: &Path,
         known: &mut BTreeSet<BTreeSet<String>>,
+        failure: &mut Option<Failure>,
     ) -> Result<Vec<Run>, Stop> {
         let walk = match self.search.record(trial) {
-            Err(Stop::Failed(failure)) if failure.symptom().rule == Rule::Undecided => Arc::clone(&failure.last),
+            Err(Stop::Failed(end)) if end.symptom().rule == Rule::Undecided => end.last,
+            Err(Stop::Failed(end)) if end.symptom().rule != Rule::NoHang => Arc::clone(&failure.insert(end).last),
             result => result?,
         };
 

@@ -1,6 +1,6 @@
 //! Shrinks a failure: first its actions, and then what each crash loses.
 
-use super::causes::causes;
+use super::causes::{cause_of_error, causes};
 use super::failure::{Crash, Failure};
 use super::recorder::FIRST_ACTION;
 use super::search::{Pass, Search, Stop};
@@ -49,7 +49,7 @@ pub(super) fn shrink(search: &mut Search<'_>, failure: Failure) -> Shrunk {
     }
 
     start_part(search);
-    if matches!(search.pass, Pass::Crashes | Pass::LaterSteps) {
+    if matches!(search.pass, Pass::Crashes | Pass::LaterSteps) && shrunk.failure.has_fault() {
         search.samples_each_point = true;
         let result = search.record_path(&shrunk.failure.path()).and_then(|run| search.try_run(&run, 0));
         if let Err(Stop::Failed(earliest)) = result {
@@ -79,8 +79,15 @@ impl Shrunk {
     fn delete_actions(&mut self, search: &Search<'_>) -> bool {
         let mut actions = self.failure.path().actions;
         shrink::shrink(&mut actions, Schedule::FromHalves, |actions| {
-            match search.try_last_action(&Path { actions, ..self.failure.path() }) {
-                Err(Stop::Failed(failure)) if self.is_like(&failure) => {
+            let path = Path { actions, ..self.failure.path() };
+            // A failure that needs no fault must not be replaced by one that does.
+            let result = if self.failure.has_fault() {
+                search.try_last_action(&path)
+            } else {
+                search.record_path(&path).map(drop)
+            };
+            match result {
+                Err(Stop::Failed(failure)) if self.is_like(&failure) && !is_reported(search, &failure) => {
                     self.failure = failure;
                     Attempt::Fails(self.failure.path().actions)
                 }
@@ -136,6 +143,11 @@ impl Shrunk {
     fn is_like(&self, other: &Failure) -> bool {
         self.failure.symptom().rule == other.symptom().rule
     }
+}
+
+/// Returns whether a failure is the error of the long walk, which has no fault and so passes the search's filter.
+fn is_reported(search: &Search<'_>, failure: &Failure) -> bool {
+    !failure.has_fault() && cause_of_error(failure).is_some_and(|cause| search.filter.has_faultless_group(&cause))
 }
 
 const FLAKY: &str = "It did not fail again on the same files. If instances of the code share a `static`, such as a \

@@ -80,6 +80,7 @@ pub(super) fn run(mut link: Link, recovery: Recovery, options: &Options) -> Cove
             deadline,
             groups: Vec::new(),
             has_failed_pin: false,
+            is_failure_of_long_walk: false,
             keeps_process_id: false,
             start: Instant::now(),
             progress: Progress::default(),
@@ -98,6 +99,7 @@ pub(super) fn run(mut link: Link, recovery: Recovery, options: &Options) -> Cove
     }
 }
 
+#[expect(clippy::struct_excessive_bools, reason = "the facts are independent")]
 pub(super) struct Test<'a> {
     pub(super) search: Search<'a>,
     /// The driver's runs without faults, the pins first.
@@ -116,6 +118,8 @@ pub(super) struct Test<'a> {
     pub(super) groups: Vec<Group>,
     /// Whether the first failure is that of a pin, after which no other run may follow.
     pub(super) has_failed_pin: bool,
+    /// Whether the latest failure is that of the long walk without faults, which later searches do not repeat.
+    pub(super) is_failure_of_long_walk: bool,
     /// Whether the latest failure may come from the process ID, which could not be changed.
     pub(super) keeps_process_id: bool,
     pub(super) start: Instant,

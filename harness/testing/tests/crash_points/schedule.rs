@@ -2,7 +2,7 @@
 
 use crate::driver;
 use crate::log::{Action, Bug, Endless, Log};
-use crate::report::fails;
+use crate::report::{fails, reports};
 use proofmark_testing::crash_points::Reopen;
 use proofmark_testing::drive;
 use proofmark_testing::driver::Driver;
@@ -29,6 +29,25 @@ fn a_step_that_only_a_long_run_has_gets_faults() {
 
     let sample = test(emptied_in_step_50().sample(8).walk_steps(0)).run();
     assert!(sample.states > 0 && !sample.tour.to_string().contains("not used"), "{}", sample.tour);
+}
+
+#[test]
+fn a_failure_of_the_long_walk_hides_no_missing_sync() {
+    let bug = Some(Bug::NoSync);
+    let test = drive!(Endless)
+        .create(move |_| Ok((Log::open(bug)?, 0)))
+        .perform(|(log, steps), action, _| {
+            *steps += 1;
+            assert!(*steps < 30, "worn out");
+            Ok(log.perform(action)?)
+        })
+        .agree(|(log, _), model| model.equals("value", log.value, |value| *value))
+        .sample(8)
+        .walk_steps(40)
+        .timeout(Duration::from_secs(3_600))
+        .reopen(move || Ok((Log::open(bug)?, 0)));
+    let parts = ["The 2 failures", "after the loss of a finished write", "none: without a fault, the code panics"];
+    reports(test.without([FaultKind::TornWrite]).max_failures(2), &parts);
 }
 
 #[test]
