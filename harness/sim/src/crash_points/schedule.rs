@@ -192,8 +192,14 @@ impl Test<'_> {
 
     fn passes(&self) -> Vec<Pass> {
         let faults = &self.search.options.faults;
-        let mut passes =
-            vec![Pass::CleanRestarts, Pass::Crashes, Pass::LaterSteps, Pass::SecondCrashes, Pass::Overtaking];
+        let mut passes = vec![
+            Pass::CleanRestarts,
+            Pass::Crashes,
+            Pass::LaterSteps,
+            Pass::StepsAfterRestarts,
+            Pass::SecondCrashes,
+            Pass::Overtaking,
+        ];
         if faults.fails_calls() {
             passes.push(Pass::FailedCalls);
         }
@@ -233,6 +239,7 @@ fn from_both_ends(runs: Vec<Run>) -> Vec<Run> {
 /// Returns the number of targets of each run that a pass tries in the first round. Cheap passes get more.
 fn first_share(pass: Pass) -> usize {
     match pass {
+        Pass::StepsAfterRestarts => 32,
         Pass::Crashes => 8,
         Pass::FailedCalls => 4,
         _ => 2,
@@ -244,6 +251,7 @@ fn label(pass: Pass) -> &'static str {
         Pass::CleanRestarts => "clean restarts",
         Pass::Crashes => "crashes",
         Pass::LaterSteps => "further steps after each crash",
+        Pass::StepsAfterRestarts => "further steps after each restart",
         Pass::SecondCrashes => "crashes in the recovery",
         Pass::Overtaking => "overtaken threads",
         Pass::FailedCalls => "failed calls",

@@ -2,7 +2,7 @@
 
 use crate::driver;
 use crate::log::{Action, Bug, Endless, Log};
-use crate::report::fails;
+use crate::report::{fails, reports};
 use proofmark_testing::crash_points::Reopen;
 use proofmark_testing::drive;
 use proofmark_testing::driver::Driver;
@@ -29,6 +29,25 @@ fn a_step_that_only_a_long_run_has_gets_faults() {
 
     let sample = test(emptied_in_step_50().sample(8).walk_steps(0)).run();
     assert!(sample.states > 0 && !sample.tour.to_string().contains("not used"), "{}", sample.tour);
+}
+
+#[test]
+fn a_failure_of_the_long_walk_hides_no_missing_sync() {
+    let bug = Some(Bug::NoSync);
+    let test = drive!(Endless)
+        .create(move |_| Ok((Log::open(bug)?, 0)))
+        .perform(|(log, steps), action, _| {
+            *steps += 1;
+            assert!(*steps < 30, "worn out");
+            Ok(log.perform(action)?)
+        })
+        .agree(|(log, _), model| model.equals("value", log.value, |value| *value))
+        .sample(8)
+        .walk_steps(40)
+        .timeout(Duration::from_secs(3_600))
+        .reopen(move || Ok((Log::open(bug)?, 0)));
+    let parts = ["The 2 failures", "after the loss of a finished write", "none: without a fault, the code panics"];
+    reports(test.without([FaultKind::TornWrite]).max_failures(2), &parts);
 }
 
 #[test]
@@ -59,6 +78,60 @@ fn the_last_pass_gets_its_turn_although_the_first_cannot_finish() {
             Ok(Log::open(bug)?)
         });
     fails(test.without([FaultKind::TornWrite, FaultKind::FullDisk]), &["after a failed call and a crash, `value`"]);
+}
+
+#[test]
+fn work_after_a_restart_is_tried_after_many_actions_before_the_costly_passes_finish() {
+    let recoveries = AtomicUsize::new(0);
+    let test = drive!(Steps)
+        .create(|_| Ok((Log::open(None)?, true)))
+        .perform(|(log, stores), action, _| {
+            log.perform(action)?;
+            if !*stores {
+                fs::write("/log", [])?;
+            }
+            Ok(())
+        })
+        .agree(|(log, _), model| model.equals("value", log.value, |value| *value))
+        .walk_steps(0)
+        .timeout(Duration::from_secs(3_600))
+        .reopen(move || {
+            assert!(recoveries.fetch_add(1, Ordering::Relaxed) < MAX_RECOVERIES, "too slow");
+            let log = Log::open(None)?;
+            let stores = log.value != 60;
+            Ok((log, stores))
+        });
+    let report = fails(test.without([FaultKind::FailingDisk, FaultKind::FullDisk]), &[]);
+    assert!(report.contains("`value` disagrees"), "{report}");
+}
+
+#[test]
+fn the_code_is_dropped_after_each_action() {
+    /// Leaves a mark if it is dropped with one value. The next incarnation then loses its writes.
+    struct Marking(Log);
+
+    impl Drop for Marking {
+        fn drop(&mut self) {
+            if self.0.value == 2 {
+                _ = fs::write("/mark", []);
+            }
+        }
+    }
+
+    let test = drive!(Steps)
+        .create(|_| Ok(Marking(Log::open(None)?)))
+        .perform(|Marking(log), action, _| {
+            log.perform(action)?;
+            if fs::exists("/mark")? {
+                fs::write("/log", [])?;
+            }
+            Ok(())
+        })
+        .agree(|Marking(log), model| model.equals("value", log.value, |value| *value))
+        .walk_steps(0)
+        .reopen(|| Ok(Marking(Log::open(None)?)));
+    let others = [FaultKind::TornWrite, FaultKind::FailingDisk, FaultKind::FullDisk, FaultKind::Kill];
+    fails(test.without(others), &["`value` disagrees", "Set(2)", "create /mark"]);
 }
 
 /// A value that rises by one, a hundred times.
