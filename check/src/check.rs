@@ -218,9 +218,28 @@ impl Check<'_> {
             }
         }
         in_any_order(&|order, observed| {
-            self.once(&mut |stepper, of_graph| explore_and_judge(stepper, of_graph, begin(order), observed))
+            self.once(&mut |stepper, of_graph| self.explore_and_judge(stepper, of_graph, begin(order), observed))
                 .map(remember)
         })
+    }
+
+    /// Searches breadth first, and judges the claims.
+    fn explore_and_judge(
+        &self,
+        stepper: &dyn AnyStepper,
+        of_graph: &[GraphClaim],
+        search: SearchState<'_>,
+        observed: &mut Observed,
+    ) -> Result<(Outcome, Comparison), Failed> {
+        let judged_early = if self.settings.is_test && self.settings.options.fail_fast { of_graph } else { &[] };
+        let (mut search, ended) = BreadthFirst::new(stepper, search, judged_early)?.run();
+        *observed = search.observed();
+        let cut = ended?;
+        if matches!(cut, None | Some(Cut::Depth(_) | Cut::States(_))) {
+            let parents = search.explored;
+            complete_sample(&mut search, parents)?;
+        }
+        evaluation::outcome(search, cut, stepper.witnessed(), of_graph, observed)
     }
 
     /// Returns the result of one search of our own engine.
@@ -281,20 +300,4 @@ fn with_stepper<D: Describe>(
     let of_graph = classes.as_ref().map_or(&[][..], |classes| &classes.claims);
     search(&Stepper { model, claims, classes: classes.as_ref() }, of_graph);
     Ok(())
-}
-
-fn explore_and_judge(
-    stepper: &dyn AnyStepper,
-    of_graph: &[GraphClaim],
-    search: SearchState<'_>,
-    observed: &mut Observed,
-) -> Result<(Outcome, Comparison), Failed> {
-    let (mut search, ended) = BreadthFirst::new(stepper, search)?.run();
-    *observed = search.observed();
-    let cut = ended?;
-    if matches!(cut, None | Some(Cut::Depth(_) | Cut::States(_))) {
-        let parents = search.explored;
-        complete_sample(&mut search, parents)?;
-    }
-    evaluation::outcome(search, cut, stepper.witnessed(), of_graph, observed)
 }

@@ -10,4 +10,5 @@ mod heap_states;
 mod imports;
 mod large;
 mod large_states;
+mod prefixes;
 mod symmetry;

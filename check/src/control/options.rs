@@ -44,6 +44,9 @@ pub struct Settings {
     /// Tests set this, since they report no depth.
     #[doc(hidden)]
     pub chooses_search: bool,
+    /// Whether a test runs the search. With [`Options::fail_fast`], it then judges liveness on growing prefixes.
+    #[doc(hidden)]
+    pub is_test: bool,
 }
 
 /// A search engine.
@@ -84,6 +87,6 @@ impl Default for Options {
 
 impl From<Options> for Settings {
     fn from(options: Options) -> Self {
-        Self { options, exact: false, depth_first: false, chooses_search: false }
+        Self { options, exact: false, depth_first: false, chooses_search: false, is_test: false }
     }
 }

@@ -68,6 +68,11 @@ impl<Small: Copy + Into<u64> + TryFrom<u64>> Numbers<Small> {
         self.small.len() + self.large.len()
     }
 
+    pub(super) fn truncate(&mut self, len: usize) {
+        self.large.truncate(len.saturating_sub(self.small.len()));
+        self.small.truncate(len);
+    }
+
     pub(super) fn bytes(&self) -> usize {
         size_of_val(self.small.as_slice()) + size_of_val(self.large.as_slice())
     }
@@ -106,5 +111,10 @@ mod tests {
 
         let stored: Vec<_> = (0..numbers.len()).map(|index| numbers.get(index)).collect();
         assert_eq!(stored, pushed);
+
+        for len in [3, 1] {
+            numbers.truncate(len);
+            assert_eq!((numbers.len(), numbers.get(len - 1)), (len, pushed[len - 1]));
+        }
     }
 }

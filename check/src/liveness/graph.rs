@@ -117,6 +117,14 @@ impl Graph {
         self.levels = vec![0];
     }
 
+    /// Keeps the steps of so many first states, as if the others had not been expanded. The graph cannot grow again.
+    pub(crate) fn truncate(&mut self, states: usize) {
+        self.offsets.truncate(states + 1);
+        self.targets.truncate(self.offsets.get(states) as usize);
+        self.fair_exits.retain(|&(source, _)| (source as usize) < states);
+        self.excuses.retain(|excuse| (excuse.state as usize) < states);
+    }
+
     /// Adds the states whose targets were just appended. `sources` names them as those targets would.
     fn push_sources(&mut self, recording: &Recording, sources: impl Iterator<Item = u32>) -> Result<(), String> {
         let first_step = self.offsets.get(self.expanded()) as usize;

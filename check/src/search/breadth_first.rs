@@ -1,5 +1,6 @@
 //! The search in memory: rounds of expanding, absorbing and collecting, level by level.
 
+use super::evaluation::is_prefix_violating;
 use super::expander::Expander;
 use super::failure::Failed;
 use super::frontier::{Child, FULL, Piece};
@@ -9,7 +10,7 @@ use super::round::{Round, print};
 use super::state::SearchState;
 use super::stepper::AnyStepper;
 use super::visited::{Answer, Batch, Origin, PARTITIONS, Partition, owner};
-use crate::liveness::Position;
+use crate::liveness::{GraphClaim, Position};
 use crate::model::Unsteady;
 use crate::paths::Path;
 use crate::results::Cut;
@@ -40,11 +41,19 @@ pub(crate) struct BreadthFirst<'a> {
     /// The number of states that the frontier keeps, and an estimate of the bytes of one.
     kept: usize,
     state_bytes: usize,
+    /// The liveness properties that are judged on growing prefixes, and the number of expanded states in the next one.
+    judged_early: &'a [GraphClaim],
+    next_prefix: u64,
     search: SearchState<'a>,
 }
 
 impl<'a> BreadthFirst<'a> {
-    pub(crate) fn new(stepper: &'a dyn AnyStepper, search: SearchState<'a>) -> Result<Self, String> {
+    /// Returns a search that also ends once a prefix of its graph violates one of the claims `judged_early`.
+    pub(crate) fn new(
+        stepper: &'a dyn AnyStepper,
+        search: SearchState<'a>,
+        judged_early: &'a [GraphClaim],
+    ) -> Result<Self, String> {
         let threads = search.options.threads.max(1);
         // Successors that several pieces of a round have kept are dropped late, when they have left the cache.
         let expanders = if threads == 1 && search.any.has_heap_states() { 1 } else { threads * PIECES_PER_THREAD };
@@ -62,6 +71,8 @@ impl<'a> BreadthFirst<'a> {
             piece_bytes: 0,
             kept: 0,
             state_bytes: 0,
+            judged_early,
+            next_prefix: if judged_early.is_empty() { u64::MAX } else { FIRST_PREFIX },
             search,
         })
     }
@@ -95,6 +106,12 @@ impl<'a> BreadthFirst<'a> {
             self.verify_path()?;
             self.estimate_state_bytes();
             while !self.frontier.is_empty() {
+                if self.search.explored >= self.next_prefix {
+                    self.next_prefix = self.search.explored * PREFIX_GROWTH;
+                    if is_prefix_violating(&self.search, self.judged_early) {
+                        return Ok(Some(Cut::FirstViolation));
+                    }
+                }
                 if let Some(cut) = self.search.limit_reached().map_or_else(|| self.run_round(), |cut| Ok(Some(cut)))? {
                     return Ok(Some(cut));
                 }
@@ -170,7 +187,8 @@ impl<'a> BreadthFirst<'a> {
     /// Runs one round. If it is stopped half way, only the evidence that it found is kept.
     fn run_round(&mut self) -> Result<Option<Cut>, Failed> {
         let mut expanders = std::mem::take(&mut self.expanders);
-        let taken = self.frontier.len().min(self.pieces);
+        // A prefix ends with the same piece, whatever the number of threads.
+        let taken = self.frontier.partition_point(|piece| piece.first < self.next_prefix).min(self.pieces);
         let used = &mut expanders[..taken];
         let mut states = 0;
         for (expander, piece) in used.iter_mut().zip(self.frontier.drain(..taken)) {
@@ -316,6 +334,12 @@ impl<'a> BreadthFirst<'a> {
 fn is_tested(numbers: Range<u64>) -> bool {
     numbers.start < ALL_TESTED || numbers.start / TESTED_EVERY != numbers.end / TESTED_EVERY
 }
+
+/// Number of expanded states in the first prefix on which liveness is judged. A smaller model is judged only as a whole.
+const FIRST_PREFIX: u64 = 2048;
+
+/// The ratio of one prefix to the one before. All prefixes together then have less than twice the states of the graph.
+const PREFIX_GROWTH: u64 = 2;
 
 /// Average number of pieces per thread in a round. With this many, threads rarely wait long for each other.
 const PIECES_PER_THREAD: usize = 8;

@@ -1,4 +1,8 @@
-//! Judges the claims once a search has ended.
+//! Judges the claims once a search has ended, and the liveness properties on a prefix of its graph.
+//!
+//! A prefix has all steps of each expanded state, so it knows what these states enable. A behaviour that stays among
+//! them is therefore maximal and fair in the prefix exactly if it is so in the whole graph. A state that was not
+//! expanded may lead anywhere, and is part of no counterexample.
 
 use super::failure::Failed;
 use super::sorted_retry::Observed;
@@ -11,6 +15,7 @@ use crate::paths::{Path, Question};
 use crate::results::{ActionCoverage, Compared, Comparison, Cut, Finding, Outcome, PropertyOutcome, Undecided};
 use crate::runtime::memory;
 use proofmark_vocabulary::{Describe, Formula};
+use std::cell::Cell;
 use std::time::{Duration, Instant};
 
 /// Judges every claim once the search has ended. `witnessed` is what `Claims::witnessed` gives, and `of_behaviours` has
@@ -28,18 +33,17 @@ pub(crate) fn outcome(
     let graph = search.graph.take();
     let mut properties = safety(&search, witnessed, cut.is_none())?;
     let mut comparison = Comparison { compared: search.compared(), ..Comparison::default() };
-    if let Some(graph) = graph.filter(|_| cut != Some(Cut::FirstViolation)) {
-        let first_states = || (0..search.log.initial_states().min(graph.expanded()) as u32).collect();
-        let initial = graph.roots.clone().unwrap_or_else(first_states);
-        let judged = Liveness {
-            graph: &graph,
-            initial,
-            has_paths: graph.roots.is_none(),
-            claims: of_behaviours,
-            search: &search,
-        };
-        let stopped = judged.judge(&mut properties, cut.is_none(), observed, &mut comparison.undecided)?;
-        cut = cut.or(stopped);
+    let is_settled = cut == Some(Cut::FirstViolation) && search.first_violation().is_some();
+    if let Some(mut graph) = graph.filter(|_| !is_settled) {
+        let has_paths = graph.roots.is_none();
+        let shortage = shorten_to_memory(&mut graph, &search);
+        cut = cut.or(shortage.clone());
+        if has_paths || shortage.is_none() {
+            let initial = graph.roots.clone().unwrap_or_else(|| first_states(&graph, &search));
+            let judged = Liveness { graph: &graph, initial, has_paths, claims: of_behaviours, search: &search };
+            let stopped = judged.judge(&mut properties, cut.is_none(), observed, &mut comparison.undecided)?;
+            cut = cut.or(stopped);
+        }
     }
     let switched_off = search.any.switched_off();
     let kinds = search.any.action_kinds().iter().zip(search.coverage());
@@ -65,6 +69,53 @@ pub(crate) fn outcome(
         actions: actions.collect(),
     };
     Ok((outcome, comparison))
+}
+
+/// Returns whether the states that a breadth-first search has expanded so far violate a liveness property that is not
+/// tolerated. The answer is false if there is no time or memory to find out.
+pub(super) fn is_prefix_violating(search: &SearchState<'_>, claims: &[GraphClaim]) -> bool {
+    let Some(graph) = search.graph.as_ref().filter(|graph| judging_bytes(graph) <= room(search)) else { return false };
+    let initial = first_states(graph, search);
+    let stop = now_and_then(|| search.stop().now());
+    let mut intolerable = claims.iter().filter(|claim| search.claims.is_intolerable(claim.claim, search.options));
+    intolerable.any(|claim| matches!(counterexample(graph, &claim.form, &initial, &stop), Ok(Some(_))))
+}
+
+/// Returns the expanded initial states of a breadth-first search.
+fn first_states(graph: &Graph, search: &SearchState<'_>) -> Vec<u32> {
+    (0..search.log.initial_states().min(graph.expanded()) as u32).collect()
+}
+
+/// Reduces a graph to a prefix if there is no memory to judge all of it, and then returns the limit.
+fn shorten_to_memory(graph: &mut Graph, search: &SearchState<'_>) -> Option<Cut> {
+    let room = room(search);
+    let limit = search.options.memory.filter(|_| judging_bytes(graph) > room)?;
+    // The visited set was freed, even if the allocator has kept its pages.
+    let room = room.max(search.distinct * VISITED_BYTES_PER_STATE);
+    while judging_bytes(graph) > room {
+        graph.truncate(graph.expanded() * 3 / 4);
+    }
+    Some(Cut::Memory(limit))
+}
+
+/// Returns the bytes by which the process may still grow.
+fn room(search: &SearchState<'_>) -> u64 {
+    search.options.memory.map_or(u64::MAX, |limit| limit.saturating_sub(memory::resident()))
+}
+
+/// Returns the bytes that are needed to judge one liveness property.
+fn judging_bytes(graph: &Graph) -> u64 {
+    let pruning = if graph.has_fair_steps() { PRUNING_BYTES_PER_STEP } else { 0 };
+    graph.expanded() as u64 * JUDGING_BYTES_PER_STATE + graph.step_count() * (REVERSED_BYTES_PER_STEP + pruning)
+}
+
+/// Returns a function that asks `must_stop` in one of 1,024 calls, since reading the clock in each would be slow.
+fn now_and_then(must_stop: impl Fn() -> bool) -> impl Fn() -> bool {
+    let calls = Cell::new(0_u32);
+    move || {
+        calls.set(calls.get().wrapping_add(1));
+        calls.get().is_multiple_of(1024) && must_stop()
+    }
 }
 
 /// Returns the outcome of each claim that the search itself decides, and leaves those of behaviours unknown.
@@ -134,9 +185,6 @@ impl Liveness<'_, '_> {
         observed: &mut Observed,
         undecided: &mut Vec<Undecided>,
     ) -> Result<Option<Cut>, Failed> {
-        if let Some(limit) = self.search.options.memory.filter(|&limit| self.needs_more_than(limit)) {
-            return Ok(Some(Cut::Memory(limit)));
-        }
         let spent = if exhaustive { self.search.elapsed() } else { Duration::ZERO };
         let deadline = self.search.options.timeout.map(|timeout| (timeout, timeout.saturating_sub(spent)));
         let started = Instant::now();
@@ -146,12 +194,7 @@ impl Liveness<'_, '_> {
         if must_stop() {
             return Ok(Some(cut()));
         }
-        let calls = std::cell::Cell::new(0_u32);
-        let stop = || {
-            // Reading the clock on every call would be slow.
-            calls.set(calls.get().wrapping_add(1));
-            calls.get().is_multiple_of(1024) && must_stop()
-        };
+        let stop = now_and_then(must_stop);
         let model = self.search.model().original();
         for claim in self.claims {
             self.search.watch.progress(&self.search.progress_in("liveness"));
@@ -247,15 +290,10 @@ impl Liveness<'_, '_> {
         });
         Details { actions: self.search.coverage().collect(), decided: decided.collect() }
     }
-
-    /// Whether judging would take the process beyond the limit.
-    fn needs_more_than(&self, limit: u64) -> bool {
-        let needed =
-            self.graph.expanded() as u64 * JUDGING_BYTES_PER_STATE + self.graph.step_count() * REVERSED_BYTES_PER_STEP;
-        let pruning = if self.graph.has_fair_steps() { self.graph.step_count() * PRUNING_BYTES_PER_STEP } else { 0 };
-        memory::resident() + needed + pruning > limit
-    }
 }
+
+/// Bytes per state that the visited set of a search with a graph has at least.
+const VISITED_BYTES_PER_STATE: u64 = 12;
 
 /// Bytes per state for distances, paths, components and indices while one liveness property is judged.
 const JUDGING_BYTES_PER_STATE: u64 = 96;

@@ -1,6 +1,7 @@
 //! The integration tests, in one executable.
 
 mod driver;
+mod early;
 mod failures;
 mod kinds;
 mod models;

@@ -78,6 +78,7 @@ pub(crate) fn explorer_advice(name: &str) -> String {
 /// If the search fails or panics.
 #[track_caller]
 pub fn judge(name: &str, mut settings: Settings, search: &Search<'_, Judgement>) -> (Judgement, Comparison) {
+    settings.is_test = true;
     let (judgement, comparison) = in_turn(name, || {
         settings.options.memory = settings.options.memory.or_else(memory::safe_share);
         search(&settings)
