@@ -4,6 +4,7 @@ mod bounds;
 mod deadlocks;
 mod discoveries;
 mod driver;
+mod early;
 mod failures;
 mod graph;
 mod kinds;
