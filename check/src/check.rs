@@ -112,7 +112,8 @@ fn check_any(
     let (outcome, comparison) = search(settings)?;
     // A violation is real in any case, so only a search that may pass relies on the symmetry.
     let is_at_limit = matches!(outcome.cut, Some(Cut::Depth(_) | Cut::States(_)));
-    let may_pass = outcome.cut.is_none() || is_at_limit && any.query().is_some_and(|query| query.accepts_limit);
+    let has_bound = any.query().is_some_and(|query| query.accepts_depth || query.accepts_states);
+    let may_pass = outcome.cut.is_none() || is_at_limit && has_bound;
     if !may_pass {
         return Ok((outcome, comparison));
     }

@@ -30,6 +30,7 @@ pub struct Options {
 /// All settings of a search. Unlike [`Options`], this type may get further fields.
 #[derive(Clone, Debug, Default)]
 #[non_exhaustive]
+#[expect(clippy::struct_excessive_bools, reason = "each is a setting of its own")]
 pub struct Settings {
     /// The engine and the limits.
     pub options: Options,

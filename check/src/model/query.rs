@@ -11,8 +11,12 @@ use std::sync::{Mutex, PoisonError};
 pub struct Query {
     /// Whether a deadlock is a violation even if the model does not say so.
     pub forbids_deadlock: bool,
-    /// Whether the test may pass at a limit of depth or states. Such a search relies on the model's symmetry too.
-    pub accepts_limit: bool,
+    /// Whether the limit of depth is the test's bound. A breadth-first search then also expands the states at that
+    /// depth, and drops their new successors.
+    pub accepts_depth: bool,
+    /// Whether the limit of states is the test's bound. A breadth-first search then expands all states that it has
+    /// counted, and drops the successors beyond the limit.
+    pub accepts_states: bool,
     /// A condition that the search is to find a state for. Its property is replaced by the invariant that no state
     /// satisfies it, so the counterexample is the path to such a state.
     pub sought: Option<Sought>,

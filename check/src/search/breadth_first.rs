@@ -100,7 +100,7 @@ impl<'a> BreadthFirst<'a> {
             if let Some(graph) = &mut self.search.graph {
                 graph.levels.push(self.frontier[0].first);
             }
-            if let Some(cut) = self.search.depth_limit_reached() {
+            if let Some(cut) = self.search.cut_by_depth() {
                 return Ok(Some(cut));
             }
             self.verify_path()?;
@@ -118,7 +118,7 @@ impl<'a> BreadthFirst<'a> {
                 self.search.report_progress();
             }
         }
-        Ok(self.search.first_violation())
+        Ok(self.search.first_violation().or_else(|| self.search.bound_reached()))
     }
 
     /// Makes the path to the last state of some early levels, so that a model that lists its actions in another order
@@ -238,7 +238,7 @@ impl<'a> BreadthFirst<'a> {
         let firsts: Vec<_> = (0..used.len())
             .scan(self.search.distinct, |next, at| Some(std::mem::replace(next, *next + fresh(at))))
             .collect();
-        let limit = self.search.options.max_states.unwrap_or(u64::MAX);
+        let limit = self.search.capacity();
         let log = self.is_full().then_some(&self.search.log);
         each(spread, used, &|at, expander| {
             let answers: Vec<_> = self.answers.iter().map(|answers| &answers[at]).collect();

@@ -112,7 +112,7 @@ impl<'a> SearchState<'a> {
 
     /// Returns the limit that ends the search after a piece, whatever the time and the memory.
     pub(crate) fn cut_after_piece(&self) -> Option<Cut> {
-        self.first_violation().or_else(|| self.state_limit_reached())
+        self.first_violation().or_else(|| self.cut_by_states())
     }
 
     /// Returns the reason why a piece was left before its end.
@@ -147,6 +147,28 @@ impl<'a> SearchState<'a> {
 
     pub(crate) fn depth_limit_reached(&self) -> Option<Cut> {
         self.options.max_depth.filter(|&limit| self.depth >= limit.max(1)).map(Cut::Depth)
+    }
+
+    /// Returns the limit of depth if it keeps the current level from being expanded. A test's bound does not.
+    pub(crate) fn cut_by_depth(&self) -> Option<Cut> {
+        self.depth_limit_reached().filter(|_| !self.any.query().is_some_and(|query| query.accepts_depth))
+    }
+
+    /// Returns the limit of states if it keeps the waiting states from being expanded. A test's bound does not.
+    fn cut_by_states(&self) -> Option<Cut> {
+        self.state_limit_reached().filter(|_| !self.any.query().is_some_and(|query| query.accepts_states))
+    }
+
+    /// Returns the bound of a test that the search has reached, if any.
+    pub(crate) fn bound_reached(&self) -> Option<Cut> {
+        let query = self.any.query()?;
+        let states = self.state_limit_reached().filter(|_| query.accepts_states);
+        states.or_else(|| self.depth_limit_reached().filter(|_| query.accepts_depth))
+    }
+
+    /// Returns the number of distinct states beyond which the successors of the current level are dropped.
+    pub(crate) fn capacity(&self) -> u64 {
+        if self.depth_limit_reached().is_some() { self.distinct } else { self.options.max_states.unwrap_or(u64::MAX) }
     }
 
     /// Reports the progress to the watch.
@@ -202,7 +224,7 @@ impl<'a> SearchState<'a> {
         if let Some(timeout) = options.timeout.filter(|&timeout| self.started.elapsed() >= timeout) {
             return Some(Cut::Timeout(timeout));
         }
-        if let Some(cut) = self.state_limit_reached() {
+        if let Some(cut) = self.cut_by_states() {
             return Some(cut);
         }
         // A list of the graph may double before it is asked again.

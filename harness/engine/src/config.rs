@@ -14,6 +14,10 @@ use std::time::Duration;
 /// the test a *bound*: [`Self::up_to_depth`], [`Self::up_to_states`] or [`Self::simulate`]. A test that reaches its
 /// bound can pass, but [`Summary::is_exhaustive`](crate::Summary::is_exhaustive) is then false.
 ///
+/// A search judges and expands each state within its bound, and no other. So it finds each deadlock and dead end among
+/// these states, and each loop that stays among them. Step properties are judged on all steps from these states, also
+/// on those that leave the bound. A random walk does not expand the state in which it reaches its length.
+///
 /// Each `sometimes` property needs an example within the bound, and each expected failure must occur there. A liveness
 /// property needs a state there that satisfies its goal, and passes with the warning that it is only partly tested.
 #[derive(Clone, Debug)]
@@ -98,9 +102,8 @@ impl Config {
         self
     }
 
-    /// Checks only the paths with up to this many states, the initial one included, and accepts that as the test's
-    /// [bound](Self#bounds). The last states of the longest paths are judged, but their steps are not taken, so a
-    /// deadlock there is not seen. This and [`Self::max_depth`] replace each other.
+    /// Checks only the states up to this depth and the steps from them, and accepts that as the test's
+    /// [bound](Self#bounds). An initial state has depth 1. This and [`Self::max_depth`] replace each other.
     ///
     /// # Panics
     /// If it is 0.
@@ -110,9 +113,9 @@ impl Config {
         Self { accepts_depth: true, ..self.max_depth(states) }
     }
 
-    /// Checks only this many distinct states, and accepts that as the test's [bound](Self#bounds). They are the first
-    /// ones of a breadth-first search, also with [`Self::depth_first`]. This and [`Self::max_states`] replace each
-    /// other.
+    /// Checks only this many distinct states and the steps from them, and accepts that as the test's
+    /// [bound](Self#bounds). They are the first ones of a breadth-first search, also with [`Self::depth_first`]. This
+    /// and [`Self::max_states`] replace each other.
     ///
     /// # Panics
     /// If it is 0.
@@ -123,8 +126,8 @@ impl Config {
     }
 
     /// Runs this many random walks instead of a search, and accepts them as the test's [bound](Self#bounds). A walk has
-    /// up to 200 states, unless [`Self::up_to_depth`] sets another length. A counterexample is minimised, but need not
-    /// be a shortest one.
+    /// up to 200 states, unless [`Self::up_to_depth`] sets another length of at least 2. A counterexample is minimised,
+    /// but need not be a shortest one.
     ///
     /// The check refuses the options that only a search has, such as `max_states` and `symmetry`. A [`Self::timeout`]
     /// that ends the walks makes the test *incomplete*.
@@ -221,14 +224,14 @@ impl Config {
         // A test with a limit may expect a violation within it, which depends on the order of the search.
         settings.chooses_search = !self.is_breadth_first && settings.options.memory.is_none();
         if self.accepts_states {
-            // Only this order reaches the same states on every run, and judges all that it counts.
+            // Only this order reaches the same states on every run, and expands all that it counts.
             settings.chooses_search = false;
             settings.depth_first = false;
         }
         settings
     }
 
-    /// Panics if an option would have no effect on `check!` or `checker!`.
+    /// Panics if an option would have no effect on `check!` or `checker!`, or would keep random walks from starting.
     #[track_caller]
     pub(crate) fn refuse_conflicts(&self) {
         if self.walks.is_none() {
@@ -251,6 +254,11 @@ impl Config {
                  `up_to_depth` their length."
             );
         }
+        assert!(
+            options.max_depth != Some(1),
+            "`Config::up_to_depth(1)` lets a random walk take no step: the depth counts the initial state, so use at \
+             least 2"
+        );
     }
 
     /// Panics if the options ask for a bound or for random walks, which a driver has its own methods for.

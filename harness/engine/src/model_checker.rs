@@ -11,8 +11,13 @@ use std::sync::Arc;
 /// A model whose properties a test can ask about one by one. [`checker!`](crate::checker) returns it.
 ///
 /// A *discovery* is an example of a `sometimes` property, or a counterexample to any other. The methods have the names
-/// of Stateright's [`Checker`](stateright::Checker). Each searches only as far as its answer needs, and the result of a
-/// search for counterexamples is kept for later calls.
+/// of Stateright's [`Checker`](stateright::Checker).
+///
+/// The search for an example concerns only that property, and ends when it finds one. A question about a counterexample
+/// runs the check of all properties, as [`check!`](crate::check) does, and later calls reuse the result. If the
+/// violation of another property ends that check, it is repeated without that property. So the search continues past
+/// the answer with `keep_going`, or if `expect_failure` names the property, and any liveness property rules out
+/// `symmetry`.
 ///
 /// All answers hold within the bound of the [`Config`](crate::Config), if it has one. A method that takes the name of a
 /// property panics if the model has no such property. Freedom from deadlock has the name `deadlock`.
@@ -31,7 +36,8 @@ impl<M: Checkable> ModelChecker<M> {
         described: Arc<D>,
         discoveries: Discoveries,
     ) -> Self {
-        let follow = move |initial, actions: &[M::Action]| Path::from_actions(&*described, initial, actions);
+        let model = ListedOnce(described);
+        let follow = move |initial, actions: &[M::Action]| Path::from_actions(&model, initial, actions);
         Self { discoveries, follow: Box::new(follow) }
     }
 
@@ -116,5 +122,32 @@ impl<M: Checkable> ModelChecker<M> {
         let actions: Vec<_> = actions.iter().map(|action| action_of::<M>(action).clone()).collect();
         let path = (self.follow)(state_of::<M>(initial).clone(), &actions);
         path.expect("a path needs a deterministic model whose initial states and actions equal themselves")
+    }
+}
+
+/// A model for [`Path::from_actions`] that may list its actions in another order each time. Stateright's own
+/// `next_steps` lists them twice, and pairs the actions of one list with the successors of the other.
+struct ListedOnce<D>(Arc<D>);
+
+impl<D: Checkable> Model for ListedOnce<D> {
+    type State = D::State;
+    type Action = D::Action;
+
+    fn init_states(&self) -> Vec<D::State> {
+        self.0.init_states()
+    }
+
+    fn actions(&self, state: &D::State, actions: &mut Vec<D::Action>) {
+        self.0.actions(state, actions);
+    }
+
+    fn next_state(&self, state: &D::State, action: D::Action) -> Option<D::State> {
+        self.0.next_state(state, action)
+    }
+
+    fn next_steps(&self, state: &D::State) -> Vec<(D::Action, D::State)> {
+        let mut actions = Vec::new();
+        self.actions(state, &mut actions);
+        actions.into_iter().filter_map(|action| Some((action.clone(), self.next_state(state, action)?))).collect()
     }
 }

@@ -4,7 +4,7 @@ use crate::graph::Graph;
 use crate::models::{Lamps, Lit, failure};
 use proofmark_testing::stateright::{Checker, Model, Property, StateRecorder};
 use proofmark_testing::vocabulary::{Formula, Temporal};
-use proofmark_testing::{Adapted, Config, check, drive};
+use proofmark_testing::{Adapted, Config, check, checker, drive};
 use std::process::Command;
 use std::time::Duration;
 
@@ -51,12 +51,86 @@ fn the_limits_of_stateright_count_as_the_guide_says() {
     let checker = harmless_tree().checker().visitor(recorder).target_max_depth(5).spawn_bfs().join();
     let same_depth = check!(harmless_tree(), Config::new().up_to_depth(5));
     assert_eq!(same_depth.distinct_states, checker.unique_state_count() as u64);
-    assert_eq!(same_depth.generated_states, checker.state_count() as u64);
-    assert_eq!(check!(harmless_tree(), Config::new().up_to_depth(4)).distinct_states, judged().len() as u64);
+    let moved = check!(harmless_tree(), Config::new().up_to_depth(4));
+    assert_eq!(moved.generated_states, checker.state_count() as u64);
+    assert_eq!(moved.distinct_states, judged().len() as u64);
 
     let (recorder, judged) = StateRecorder::new_with_accessor();
     harmless_tree().checker().visitor(recorder).target_state_count(10).spawn_bfs().join();
     assert_eq!(judged().len(), 1_500);
+}
+
+#[test]
+fn a_moved_limit_of_depth_finds_the_dead_end_that_stateright_finds() {
+    let successors = |state| match state {
+        0 => vec![1, 2],
+        1 => Vec::new(),
+        _ => vec![state + 2],
+    };
+    let model = Graph::new(successors).eventually("is 2", |_, &state| state == 2);
+    let theirs = model.clone().checker().target_max_depth(3).spawn_bfs().join().assert_any_discovery("is 2");
+    assert_eq!(checker!(model, Config::new().up_to_depth(2)).assert_any_discovery("is 2"), theirs);
+}
+
+#[test]
+fn a_moved_limit_of_states_finds_the_dead_end_that_stateright_finds() {
+    // The dead end is the last state that Stateright expands, and lies below 1.
+    let successors = |state| if state == 1_499 { Vec::new() } else { vec![2 * state + 1, 2 * state + 2] };
+    let model = Graph::new(successors).eventually("is 2", |_, &state| state == 2);
+    let theirs = model.clone().checker().target_state_count(10).spawn_bfs().join().assert_any_discovery("is 2");
+    assert_eq!(checker!(model, Config::new().up_to_states(1_510)).assert_any_discovery("is 2"), theirs);
+}
+
+#[test]
+fn exactly_the_states_within_the_bound_are_expanded() {
+    // The deadlock is the first state at depth 13.
+    let model = || Graph::new(|state| if state == 4_095 { Vec::new() } else { vec![2 * state + 1, 2 * state + 2] });
+    for config in [Config::new().threads(1), Config::new().threads(3), Config::new().exact()] {
+        let config = config.forbid_deadlock();
+        for within in [config.clone().up_to_depth(12), config.clone().up_to_states(4_095)] {
+            assert_eq!(check!(model(), within).generated_states, 1 + 2 * 4_095);
+        }
+        for beyond in [config.clone().up_to_depth(13), config.up_to_states(4_096)] {
+            let message = failure(|| check!(model(), beyond));
+            assert!(message.starts_with("Graph violates `deadlock`"), "{message}");
+        }
+    }
+}
+
+#[test]
+fn a_bound_that_has_only_initial_states_judges_their_steps() {
+    let temporal = || {
+        let descends = Box::new(|_: &Graph, before: &u32, _: &u32, after: &u32| after < before);
+        vec![Temporal { name: "descends", formula: Formula::Step(descends) }]
+    };
+    for config in [Config::new().up_to_states(1_000), Config::new().up_to_depth(1)] {
+        let stuck = Graph { initial: (0..1_000).collect(), ..Graph::new(|_| Vec::new()) };
+        let message = failure(|| check!(stuck, config.clone().forbid_deadlock()));
+        assert!(message.starts_with("Graph violates `deadlock`"), "{message}");
+
+        let rising = Graph { initial: (0..1_000).collect(), temporal, ..Graph::new(|state| vec![state + 1_000]) };
+        let message = failure(|| check!(rising, config));
+        assert!(message.starts_with("Graph violates `descends`"), "{message}");
+    }
+}
+
+#[test]
+#[should_panic(expected = "`Config::up_to_depth(1)` lets a random walk take no step")]
+fn walks_without_a_step_are_refused() {
+    check!(Graph::new(|_| Vec::new()), Config::new().forbid_deadlock().simulate(3).up_to_depth(1));
+}
+
+#[test]
+fn a_bound_does_not_hide_a_limit_among_the_initial_states() {
+    let model = || Graph { initial: (0..5).collect(), ..Graph::line() }.always("is not 4", |_, &state| state != 4);
+    let limits = [
+        (Config::new().up_to_depth(1).max_states(2), "2 states"),
+        (Config::new().up_to_states(2).max_depth(1), "depth limit of 1"),
+    ];
+    for (config, reason) in limits {
+        let message = failure(|| check!(model(), config));
+        assert!(message.starts_with("Graph is incomplete: ") && message.contains(reason), "{message}");
+    }
 }
 
 #[test]
@@ -82,14 +156,17 @@ fn any_other_limit_still_fails_the_test() {
 fn a_timeout_among_the_last_states_is_not_hidden_by_the_bound() {
     const TIMEOUT: Duration = Duration::from_millis(300);
     // The last level has the states below 20,000. The time runs out at its start, and the violation is at its end.
-    let children = |parent| (0..10).map(|child| (parent - 20_000) * 10 + child).collect();
+    let children = |parent: u32| match parent.checked_sub(20_000) {
+        Some(index) => (0..10).map(|child| index * 10 + child).collect(),
+        None => Vec::new(),
+    };
     let model = Graph { initial: (20_000..22_000).collect(), ..Graph::new(children) }.always("slow", |_, &state| {
         if state == 0 {
             std::thread::sleep(TIMEOUT);
         }
         state != 19_999
     });
-    let message = failure(|| check!(model, Config::new().up_to_depth(2).timeout(TIMEOUT)));
+    let message = failure(|| check!(model, Config::new().threads(1).up_to_depth(2).timeout(TIMEOUT)));
     assert!(message.starts_with("Graph is incomplete: the time limit"), "{message}");
 }
 

@@ -28,6 +28,21 @@ fn discoveries_are_shortest_paths_of_the_models_types() {
 }
 
 #[test]
+fn a_discovery_has_the_right_states_if_the_order_of_actions_varies() {
+    static CALLS: AtomicU64 = AtomicU64::new(0);
+    let successors = |state| match state {
+        0 if CALLS.fetch_add(1, Relaxed).is_multiple_of(2) => vec![1, 2],
+        0 => vec![2, 1],
+        2 => vec![3],
+        _ => Vec::new(),
+    };
+    let model = Graph::new(successors).always("is not 2", |_, &state| state != 2);
+    let checker = checker!(model.sometimes("is 3", |_, &state| state == 3));
+    assert_eq!(checker.assert_any_discovery("is not 2").into_states(), [0, 2]);
+    assert_eq!(checker.assert_any_discovery("is 3").into_states(), [0, 2, 3]);
+}
+
+#[test]
 fn the_same_properties_have_discoveries_as_in_stateright() {
     let mut ours: Vec<_> = checker!(dim_lamps()).discoveries().into_keys().collect();
     let mut theirs: Vec<_> = dim_lamps().checker().spawn_bfs().join().discoveries().into_keys().collect();

@@ -71,6 +71,7 @@ pub(super) fn settle(
                     }
                 }
             }
+            // A search has expanded each state within its bound, and a walk at least its initial state.
             _ => Finding::Holds,
         };
     }

@@ -152,8 +152,8 @@ impl ModelTest {
     }
 
     fn query(&self, sought: Option<Sought>) -> Arc<Query> {
-        let forbids_deadlock = self.config.forbids_deadlock;
-        Arc::new(Query { forbids_deadlock, accepts_limit: self.config.has_bound(), sought, ..Query::default() })
+        let Config { forbids_deadlock, accepts_depth, accepts_states, .. } = self.config;
+        Arc::new(Query { forbids_deadlock, accepts_depth, accepts_states, sought, ..Query::default() })
     }
 
     #[track_caller]
