@@ -228,14 +228,17 @@ impl Check<'_> {
         &self,
         stepper: &dyn AnyStepper,
         of_graph: &[GraphClaim],
-        search: SearchState<'_>,
+        mut search: SearchState<'_>,
         observed: &mut Observed,
     ) -> Result<(Outcome, Comparison), Failed> {
+        if self.settings.is_test {
+            search.sample.begin_census(self.any);
+        }
         let judged_early = if self.settings.is_test && self.settings.options.fail_fast { of_graph } else { &[] };
         let (mut search, ended) = BreadthFirst::new(stepper, search, judged_early)?.run();
         *observed = search.observed();
         let cut = ended?;
-        if matches!(cut, None | Some(Cut::Depth(_) | Cut::States(_))) {
+        if !self.settings.is_test && matches!(cut, None | Some(Cut::Depth(_) | Cut::States(_))) {
             let parents = search.explored;
             complete_sample(&mut search, parents)?;
         }

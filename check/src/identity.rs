@@ -3,12 +3,15 @@
 //! A `Hash` may omit variables, or feed the same bytes for different values. A search by fingerprints alone then takes
 //! unequal states for one, whatever the width of the fingerprints.
 
+mod by_print;
+mod census;
 mod exact_table;
 mod fingerprint;
 mod key;
 mod sample;
 mod shared_sample;
 
+pub(crate) use census::Census;
 pub(crate) use exact_table::{Table, WhileUsable};
 pub(crate) use fingerprint::{Fingerprinter, Print, collision_probability, fingerprint};
 pub(crate) use key::Key;

@@ -44,11 +44,21 @@ impl Tree {
     }
 
     fn search(self, depth_first: bool) -> Arc<Counts> {
-        let counts = Arc::clone(&self.counts);
-        let Self { size, text, .. } = self;
         let mut settings = Settings::from(Options { threads: 1, ..Options::default() });
         settings.depth_first = depth_first;
-        let (outcome, comparison) = check_with(&Arc::new(Plain(self)), &|_| true, &settings, &()).unwrap();
+        self.search_with(&settings)
+    }
+
+    fn search_as_test(self, threads: usize) -> Arc<Counts> {
+        let mut settings = Settings::from(Options { threads, ..Options::default() });
+        settings.is_test = true;
+        self.search_with(&settings)
+    }
+
+    fn search_with(self, settings: &Settings) -> Arc<Counts> {
+        let counts = Arc::clone(&self.counts);
+        let Self { size, text, .. } = self;
+        let (outcome, comparison) = check_with(&Arc::new(Plain(self)), &|_| true, settings, &()).unwrap();
         assert_eq!((outcome.distinct, outcome.cut), (size, None));
         assert_eq!(comparison.compared == Compared::All, size <= 65_536 && text <= 400);
         counts
@@ -120,6 +130,25 @@ fn a_small_search_compares_all_states() {
         }
         assert!(Tree::new(65_537, 3).search(depth_first).copies.load(Relaxed) < 12_000);
     }
+}
+
+/// The first 2,048 states or so are computed twice, which tests that the model is deterministic.
+#[test]
+fn a_test_compares_all_states_of_a_small_model_in_one_search() {
+    for (size, threads) in [(2_049, 1), (20_000, 3), (65_536, 1)] {
+        let counts = Tree { text: 400, ..Tree::new(size, 2) }.search_as_test(threads);
+        let steps = counts.steps.load(Relaxed);
+        assert!(steps < size + 6_000, "{steps} steps for {size} states");
+        let copies = counts.copies.load(Relaxed);
+        assert!((size..size + 100).contains(&copies), "{copies} copies of {size} states");
+    }
+}
+
+/// Each state may take 100 kB, of which 64 MiB hold 670. The frontier has up to 2,500.
+#[test]
+fn a_test_keeps_only_as_many_large_states_as_fit() {
+    let most = Tree { text: 50_000, ..Tree::new(5_000, 2) }.search_as_test(1).most_states.load(Relaxed);
+    assert!(most < 3_500, "{most}");
 }
 
 #[test]

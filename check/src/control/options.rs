@@ -44,7 +44,8 @@ pub struct Settings {
     /// Tests set this, since they report no depth.
     #[doc(hidden)]
     pub chooses_search: bool,
-    /// Whether a test runs the search. With [`Options::fail_fast`], it then judges liveness on growing prefixes.
+    /// Whether a test runs the search. It then expects a small model, and keeps all its first states to compare them.
+    /// With [`Options::fail_fast`], it also judges liveness on growing prefixes.
     #[doc(hidden)]
     pub is_test: bool,
 }

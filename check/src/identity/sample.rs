@@ -3,17 +3,18 @@
 //! It keeps all of the first states. From then on it keeps those whose fingerprint ends in a number of zeros, so that
 //! colliding states are chosen together. That number is chosen anew for each level.
 
+use super::by_print::ByPrint;
+use super::census::Census;
 use super::fingerprint::Print;
 use crate::model::{AnyModel, AnyState, ErasedState};
 use crate::results::Collision;
 use crate::runtime::panics::isolate;
-use foldhash::fast::FixedState;
-use std::collections::HashMap;
-use std::collections::hash_map::Entry;
 
 /// The sample of a search. Its content depends only on the sequence of the pieces that it has merged.
 pub(crate) struct Sample {
     rate: Rate,
+    /// The first states of a test. The sample itself begins once this is full, and takes it over at the next level.
+    census: Option<Census>,
     /// The states that were first found in the current level.
     level: ByPrint<AnyState>,
     /// The states of earlier levels, each with its rank within its level. The highest ranks are dropped first.
@@ -42,6 +43,11 @@ pub(super) struct Effort {
 impl Effort {
     pub(super) fn of(model: &AnyModel) -> Self {
         if model.has_heap_states() { HEAP_STATES } else { FLAT_STATES }
+    }
+
+    /// Returns the effort with which all states of a small search are compared.
+    fn for_all_of(model: &AnyModel) -> Self {
+        if model.has_heap_states() { ALL_HEAP_STATES } else { FLAT_STATES }
     }
 
     /// Returns the number of states like this one that may be kept in `budget` bytes.
@@ -76,7 +82,9 @@ pub(crate) struct Selected {
     states: ByPrint<(AnyState, Option<AnyState>)>,
 }
 
-type ByPrint<T> = HashMap<Print, T, FixedState>;
+/// The two unequal states of the least fingerprint that has any.
+#[derive(Default)]
+struct LeastCollision(Option<(Print, AnyState, AnyState)>);
 
 impl Sample {
     /// Returns a sample that begins with all states. `memory` is the limit of the process.
@@ -86,7 +94,12 @@ impl Sample {
 
     /// Returns a sample for all states of a search that has turned out to be small.
     pub(crate) fn for_recheck(model: &AnyModel, memory: Option<u64>) -> Self {
-        Self::with_effort(if model.has_heap_states() { RECHECKED_HEAP_STATES } else { FLAT_STATES }, memory)
+        Self::with_effort(Effort::for_all_of(model), memory)
+    }
+
+    /// Makes an empty sample keep as many first states as a recheck would, unless it selects none.
+    pub(crate) fn begin_census(&mut self, model: &AnyModel) {
+        self.census = self.is_active().then(|| Census::new(Effort::for_all_of(model), self.rate.budget));
     }
 
     fn with_effort(effort: Effort, memory: Option<u64>) -> Self {
@@ -104,6 +117,7 @@ impl Sample {
     pub(crate) fn none() -> Self {
         Self {
             rate: Rate::NONE,
+            census: None,
             level: ByPrint::default(),
             earlier: ByPrint::default(),
             levels: 0,
@@ -113,7 +127,15 @@ impl Sample {
     }
 
     pub(crate) fn rate(&self) -> Rate {
-        self.rate
+        match &self.census {
+            Some(census) if self.is_complete() => Rate { effort: census.effort, ..self.rate },
+            _ => self.rate,
+        }
+    }
+
+    /// Returns the states that need not be selected again.
+    pub(crate) fn census(&self) -> Option<&Census> {
+        self.census.as_ref()
     }
 
     /// Returns whether it selects any states.
@@ -138,7 +160,7 @@ impl Sample {
 
     /// Returns whether a state of this fingerprint is kept.
     pub(crate) fn contains(&self, print: Print) -> bool {
-        self.level.contains_key(&print) || self.earlier.contains_key(&print)
+        self.level.get(print).is_some() || self.earlier.get(print).is_some()
     }
 
     /// Prepares for the successors of a level of `width` states.
@@ -146,16 +168,19 @@ impl Sample {
         if !self.is_active() {
             return;
         }
+        if let Some(census) = &mut self.census {
+            census.end_level();
+        }
+        if let Some(census) = self.census.take_if(|_| !self.rate.is_complete) {
+            self.take_over(&census);
+        }
+
         // The level that has just ended stays whole, since a state often collides with its parent.
         if !self.rate.is_complete && self.earlier.len() > self.rate.effort.capacity / 2 {
             self.thin();
         }
-        let mut ended: Vec<_> = std::mem::take(&mut self.level).into_iter().collect();
-        ended.sort_unstable_by_key(|(print, _)| rarity(*print));
-        if self.levels == 0 {
-            self.rate.initial.iter_mut().zip(&ended).for_each(|(initial, (print, _))| *initial = print.low);
-        }
-        self.earlier.extend(ended.into_iter().enumerate().map(|(rank, (print, state))| (print, (state, rank))));
+        let ended = std::mem::take(&mut self.level).into_entries();
+        self.add_earlier(ended, self.levels == 0);
         self.levels += 1;
         self.found += width;
         // The copies may be twice as many as the sustained rate would make.
@@ -165,45 +190,79 @@ impl Sample {
         self.rate.expected = sustained.max(width.div_ceil(PER_LEVEL).next_power_of_two() - 1);
     }
 
+    /// Keeps a sample of each level of a census that is full.
+    fn take_over(&mut self, census: &Census) {
+        for (depth, states) in census.levels().enumerate() {
+            let mask = states.len().div_ceil(self.rate.effort.capacity / 8).next_power_of_two() as u64 - 1;
+            let selected = states.iter().filter(|(print, _)| print.low & mask == 0);
+            self.add_earlier(selected.cloned().collect(), depth == 0);
+        }
+    }
+
+    /// Ranks the states of a level that has ended, and keeps them.
+    fn add_earlier(&mut self, mut states: Vec<(Print, AnyState)>, are_initial: bool) {
+        states.sort_unstable_by_key(|(print, _)| rarity(*print));
+        if are_initial {
+            self.rate.initial.iter_mut().zip(&states).for_each(|(initial, (print, _))| *initial = print.low);
+        }
+        for (rank, (print, state)) in states.into_iter().enumerate() {
+            self.earlier.push(print, (state, rank));
+        }
+    }
+
     /// Reduces the earlier levels to a quarter of the capacity. Wide levels give way first.
     fn thin(&mut self) {
-        let mut order: Vec<_> = self.earlier.iter().map(|(&print, &(_, rank))| (rank, rarity(print))).collect();
+        let mut order: Vec<_> =
+            self.earlier.entries().iter().map(|&(print, (_, rank))| (rank, rarity(print))).collect();
         let (_, &mut first_dropped, _) = order.select_nth_unstable(self.rate.effort.capacity / 4);
         let initial = self.rate.initial;
-        self.earlier.retain(|&print, (_, rank)| (*rank, rarity(print)) < first_dropped || initial.contains(&print.low));
+        self.earlier.retain(|print, (_, rank)| (*rank, rarity(print)) < first_dropped || initial.contains(&print.low));
     }
 
     /// Compares the states of the next piece with each other and with those before them, and keeps the new ones.
-    pub(crate) fn merge(&mut self, mut piece: Selected) -> Option<Collision> {
+    pub(crate) fn merge(&mut self, piece: Selected) -> Option<Collision> {
+        let mut least = LeastCollision::default();
+        let mut piece = self.merge_into_census(piece, &mut least);
         // The piece was expanded before those ahead of it were merged, which may have lowered the rate.
         if self.rate.mask != 0 {
-            piece.states.retain(|&print, _| self.rate.selects(print));
+            piece.states.retain(|print, _| self.rate.selects(print));
         }
         self.weigh(&piece);
         piece.rate = Rate { mask: piece.rate.mask | self.rate.mask, ..self.rate };
         piece.rate.fit(&mut piece.states, 0);
-        let mut least: Option<(Print, AnyState, AnyState)> = None;
-        for (print, (state, second)) in piece.states {
-            let earlier = self.earlier.get(&print).map(|(state, _)| state);
-            let mut is_new = false;
-            let known = earlier.unwrap_or_else(|| {
-                self.level.entry(print).or_insert_with(|| {
-                    is_new = true;
-                    state.clone()
-                })
-            });
-            self.copies += u64::from(is_new);
-            let unequal = if is_new || known.is(state.erased()) { second } else { Some(state) };
-            if let Some(unequal) = unequal.filter(|_| least.as_ref().is_none_or(|least| print < least.0)) {
-                least = Some((print, known.clone(), unequal));
+        for (print, (state, second)) in piece.states.into_entries() {
+            if let Some(known) = self.earlier.get(print).map(|(state, _)| state).or_else(|| self.level.get(print)) {
+                least.compare(print, known, state, second);
+            } else {
+                least.note(print, &state, second);
+                self.level.push(print, state);
+                self.copies += 1;
             }
         }
         if piece.rate.mask != self.rate.mask {
-            self.level.retain(|&print, _| piece.rate.selects(print));
+            self.level.retain(|print, _| piece.rate.selects(print));
         }
         self.rate = piece.rate;
         self.rate.fit(&mut self.level, self.earlier.len());
-        least.map(|(_, one, other)| Collision::of(&one, &other))
+        least.0.map(|(_, one, other)| Collision::of(&one, &other))
+    }
+
+    /// Compares the states of a piece with the census, and adds the new ones. Returns those for which it has no room.
+    fn merge_into_census(&mut self, piece: Selected, least: &mut LeastCollision) -> Selected {
+        let Some(census) = &mut self.census else { return piece };
+        let mut rest = Selected::new(piece.rate);
+        for (print, (state, second)) in piece.states.into_entries() {
+            if let Some(known) = census.get(print) {
+                least.compare(print, known, state, second);
+            } else if self.rate.is_complete && !census.is_full() {
+                least.note(print, &state, second);
+                census.push(print, state);
+            } else {
+                self.rate.is_complete = false;
+                rest.states.push(print, (state, second));
+            }
+        }
+        rest
     }
 
     /// Weighs a state of a piece that may double the level. A long series of narrow levels is weighed now and then.
@@ -213,9 +272,25 @@ impl Sample {
         let is_due = is_wide || self.levels.is_multiple_of(WEIGHED_EVERY);
         if may_double
             && is_due
-            && let Some((_, (state, _))) = piece.states.iter().min_by_key(|(print, _)| **print)
+            && let Some((_, (state, _))) = piece.states.entries().iter().min_by_key(|(print, _)| *print)
         {
             self.rate.weigh(state.erased());
+        }
+    }
+}
+
+impl LeastCollision {
+    /// Compares a kept state with the first one of its fingerprint in a piece. `second` is unequal to that one.
+    fn compare(&mut self, print: Print, known: &AnyState, first: AnyState, second: Option<AnyState>) {
+        let unequal = if known.is(first.erased()) { second } else { Some(first) };
+        self.note(print, known, unequal);
+    }
+
+    fn note(&mut self, print: Print, known: &AnyState, unequal: Option<AnyState>) {
+        if let Some(unequal) = unequal
+            && self.0.as_ref().is_none_or(|least| print < least.0)
+        {
+            self.0 = Some((print, known.clone(), unequal));
         }
     }
 }
@@ -258,7 +333,7 @@ impl Rate {
         self.is_complete &= self.mask == 0 && states.len() + earlier <= self.effort.all.min(self.effort.capacity);
         while !self.is_complete && states.len() > self.room() {
             self.mask = self.mask << 1 | 1;
-            states.retain(|&print, _| self.selects(print));
+            states.retain(|print, _| self.selects(print));
         }
     }
 
@@ -293,22 +368,19 @@ impl Selected {
     }
 
     fn add(&mut self, print: Print, state: &dyn ErasedState) {
-        match self.states.entry(print) {
-            Entry::Vacant(entry) => {
-                entry.insert((AnyState::copy_of(state), None));
-                // Successors may be many, and far larger than any state before them.
-                if self.states.len() > LEAST_STATES && self.states.len().is_power_of_two() {
-                    self.rate.weigh(state);
-                }
-                self.rate.fit(&mut self.states, 0);
+        if let Some((first, second)) = self.states.get_mut(print) {
+            if second.is_none() && !first.is(state) {
+                *second = Some(AnyState::copy_of(state));
             }
-            Entry::Occupied(mut entry) => {
-                let (first, second) = entry.get_mut();
-                if second.is_none() && !first.is(state) {
-                    *second = Some(AnyState::copy_of(state));
-                }
-            }
+            return;
         }
+
+        self.states.push(print, (AnyState::copy_of(state), None));
+        // Successors may be many, and far larger than any state before them.
+        if self.states.len() > LEAST_STATES && self.states.len().is_power_of_two() {
+            self.rate.weigh(state);
+        }
+        self.rate.fit(&mut self.states, 0);
     }
 }
 
@@ -319,8 +391,8 @@ const FLAT_STATES: Effort = Effort { all: 1 << 16, capacity: 1 << 16, sustained:
 /// text says little about the heap: a tree with one entry has room for eleven.
 const HEAP_STATES: Effort = Effort { all: 1 << 11, capacity: 1 << 11, sustained: 63, heap_per_character: 8 };
 
-/// The effort for such states after a small search. They are kept only briefly, so the estimate of the heap is lower.
-const RECHECKED_HEAP_STATES: Effort = Effort { heap_per_character: 2, ..FLAT_STATES };
+/// The effort for all such states of a small search. They are kept only briefly, so the estimate of the heap is lower.
+const ALL_HEAP_STATES: Effort = Effort { heap_per_character: 2, ..FLAT_STATES };
 
 pub(super) const MAX_BYTES: usize = 64 << 20;
 

@@ -91,7 +91,8 @@ impl AnyState {
 
     /// Returns whether a state equals this one, which [`Self::copy_of`] made.
     pub(crate) fn is(&self, state: &dyn ErasedState) -> bool {
-        Self::equal_to(state)(self)
+        let state = innermost(state);
+        state.equals(self) || Self::equal_to(state)(self)
     }
 
     /// Returns a test for copies of a state. States that are not equal to themselves, such as those with a NaN, are

@@ -168,7 +168,8 @@ impl<'a> DepthFirst<'a> {
             }
             partition.count(1);
             stack.waiting.push_copy(state);
-            print_and_visit(self.search.any, &self.search.round(), state, |print, state| work.offer(print, state));
+            let round = self.search.round();
+            print_and_visit(self.search.any, &round, state, |print, state| work.offer(&round, print, state));
         }
         self.roots.clone_from(&stack.ids);
         self.search.distinct = states.len() as u64;

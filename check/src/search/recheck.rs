@@ -1,7 +1,7 @@
 //! Generates the states of a small search again, and compares all of them with `==`.
 //!
-//! A search does not know in advance that it is small, so it soon stops copying states that are costly to copy. And a
-//! worker of a large search sees only the states that it generates, and none from before a checkpoint.
+//! Only a test's breadth-first search expects to be small, and the others soon stop copying states that are costly to
+//! copy. A worker of a large search also sees only the states that it generates, and none from before a checkpoint.
 
 use super::{Failed, SearchState, print_and_offer};
 use crate::collections::distinct::Distinct;

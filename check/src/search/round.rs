@@ -4,7 +4,7 @@ use super::held::{Held, Known, Successor};
 use super::piece_report::PieceReport;
 use super::visited::{Batch, Origin, PARTITIONS, owner};
 use crate::control::{Options, Watch};
-use crate::identity::{Fingerprinter, Key, Print, Rate, Sampler, Selected};
+use crate::identity::{Census, Fingerprinter, Key, Print, Rate, Sampler, Selected};
 use crate::liveness::{ClassSet, Position, Recording};
 use crate::model::{ErasedState, Findings, Order};
 use crate::paths::{Origins, Question};
@@ -19,6 +19,8 @@ pub(crate) struct Round<'a> {
     pub(crate) key: Key<'a>,
     /// The rule that selects successors for the sample.
     pub(crate) rate: Rate,
+    /// The states that the sample has in any case. A successor that equals one of them is not copied.
+    pub(crate) census: Option<&'a Census>,
     pub(crate) symmetry: bool,
     /// Claims that have a finding are not judged again.
     pub(crate) findings: &'a Findings,
@@ -41,7 +43,7 @@ impl<'a> Round<'a> {
     ) -> Self {
         let fingerprinter = Fingerprinter::new(options.fingerprint);
         let symmetry = options.symmetry;
-        Self { order, fingerprinter, key, rate, symmetry, findings, stop, origins: None, known: None }
+        Self { order, fingerprinter, key, rate, census: None, symmetry, findings, stop, origins: None, known: None }
     }
 }
 
@@ -127,10 +129,11 @@ impl Work {
 
     /// Offers a successor to the sample.
     #[inline]
-    pub(crate) fn offer(&mut self, print: Print, state: &dyn ErasedState) {
-        match &mut self.sampler {
-            Some(sampler) => sampler.offer(print, state),
-            None => self.selected.offer(print, state),
+    pub(crate) fn offer(&mut self, round: &Round<'_>, print: Print, state: &dyn ErasedState) {
+        match (&mut self.sampler, round.census) {
+            (Some(sampler), _) => sampler.offer(print, state),
+            (None, Some(census)) if census.has(print, state) => {}
+            (None, _) => self.selected.offer(print, state),
         }
     }
 

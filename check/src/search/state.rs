@@ -182,7 +182,7 @@ impl<'a> SearchState<'a> {
     /// Returns the inputs of the next round.
     pub(crate) fn round(&self) -> Round<'_> {
         let round = Round::new(self.order, self.key, self.sample.rate(), self.options, &self.findings, self.stop());
-        Round { origins: Some(Origins { roots: &self.roots, log: &self.log }), ..round }
+        Round { origins: Some(Origins { roots: &self.roots, log: &self.log }), census: self.sample.census(), ..round }
     }
 
     pub(crate) fn stop(&self) -> Stop<'a> {

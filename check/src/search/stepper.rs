@@ -366,7 +366,7 @@ impl<D: Describe> Stepper<'_, D> {
                 }
                 work.question = Question::Action(index);
             }
-            let print = print_and_visit(model, round, next, |print, state| work.offer(print, state));
+            let print = print_and_visit(model, round, next, |print, state| work.offer(round, print, state));
             let origin = Origin { parent, action: index as u32 };
             if round.known.is_none() {
                 work.push(round, print, origin, label);
