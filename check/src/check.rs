@@ -14,6 +14,7 @@ use crate::search::{
     AnyStepper, BreadthFirst, Failed, Lead, Merged, Observed, SearchState, Steady, Stepper, evaluation, in_any_order,
     oracle, symmetry,
 };
+use automatic::Winner;
 use proofmark_vocabulary::Describe;
 use std::cell::RefCell;
 use std::sync::Arc;
@@ -98,10 +99,7 @@ fn check_any(
     let claims = Arc::new(Claims::new(any, selected));
     claims.refuse_duplicate_names()?;
     let started = Instant::now();
-    let search = |settings: &Settings| {
-        let check = Check { any, claims: &claims, settings, watch, started, native, is_automatic: false };
-        if check.may_choose() { check.run_fastest() } else { check.run() }
-    };
+    let search = |settings: &Settings| Check { any, claims: &claims, settings, watch, started, native }.run();
     if !settings.options.symmetry {
         return search(settings);
     }
@@ -127,8 +125,6 @@ struct Check<'a> {
     watch: &'a dyn Watch,
     started: Instant,
     native: &'a Native<'a>,
-    /// Whether it begins depth first although the settings do not ask for that.
-    is_automatic: bool,
 }
 
 /// Results of the searches so far that their outcomes have no fields for.
@@ -145,8 +141,9 @@ impl Check<'_> {
         let possible = depth_first::choose(self.any, self.settings, self.claims);
         let record = RefCell::new(Record::default());
         let mut result = self.keep_states_apart(&record)?;
-        result.1.traversal =
-            if self.settings.depth_first || self.is_automatic { possible } else { Traversal::BreadthFirst };
+        if self.settings.depth_first {
+            result.1.traversal = possible;
+        }
         let would_gain = self.any.has_heap_states() && result.1.compared == Compared::Sample;
         let may_need_paths =
             result.0.properties.iter().flat_map(|property| &property.witnessed).any(|(name, _)| *name == LEFT);
@@ -154,6 +151,10 @@ impl Check<'_> {
             would_gain && !may_need_paths && possible == Traversal::DepthFirst && !self.settings.depth_first;
         if let Some(lead) = record.into_inner().lead {
             depth_first::complete(self.any, self.claims, lead, &mut result);
+            // Nobody has asked for another search, so the breadth-first one needs no explanation.
+            if !self.settings.depth_first && result.1.traversal != Traversal::DepthFirstCounterexample {
+                result.1.traversal = Traversal::BreadthFirst;
+            }
         }
         Ok(result)
     }
@@ -206,36 +207,46 @@ impl Check<'_> {
             outcome
         };
         let is_possible = depth_first::choose(any, self.settings, claims) == Traversal::DepthFirst;
-        // An exact search keeps all states, so the order saves little.
-        if self.is_automatic && table.is_some() {
-            record.borrow_mut().lead.get_or_insert(Lead::Inconclusive);
-        }
-        if (self.settings.depth_first || self.is_automatic) && is_possible && record.borrow().lead.is_none() {
-            match self.once(&mut |stepper, of_graph| self.descend(stepper, of_graph, begin(Order::Listed))) {
+        if self.settings.depth_first && is_possible && record.borrow().lead.is_none() {
+            match self.once(&mut |stepper, of_graph| depth_first::descend(stepper, of_graph, begin(Order::Listed))) {
                 Ok(Err(lead)) => record.borrow_mut().lead = Some(lead),
                 Ok(Ok(result)) => return Ok(Ok(remember(result))),
                 Err(failed) => return failed.end_search(),
             }
         }
         in_any_order(&|order, observed| {
-            self.once(&mut |stepper, of_graph| self.explore_and_judge(stepper, of_graph, begin(order), observed))
-                .map(remember)
+            self.once(&mut |stepper, of_graph| {
+                self.explore_and_judge(stepper, of_graph, begin(order), observed, record)
+            })
+            .map(remember)
         })
     }
 
-    /// Searches breadth first, and judges the claims.
+    /// Searches breadth first, perhaps together with a depth-first search, and judges the claims.
     fn explore_and_judge(
         &self,
         stepper: &dyn AnyStepper,
         of_graph: &[GraphClaim],
         mut search: SearchState<'_>,
         observed: &mut Observed,
+        record: &RefCell<Record>,
     ) -> Result<(Outcome, Comparison), Failed> {
         if self.settings.is_test {
             search.sample.begin_census(self.any);
         }
         let judged_early = if self.settings.is_test && self.settings.options.fail_fast { of_graph } else { &[] };
-        let (mut search, ended) = BreadthFirst::new(stepper, search, judged_early)?.run();
+        // An exact search keeps all states, so the order saves little.
+        let races = self.may_choose() && matches!(search.key, Key::Hash);
+        let mut breadth = BreadthFirst::new(stepper, search, judged_early)?;
+        let winner =
+            if races { self.race(&mut breadth, stepper, record) } else { breadth.run().map(Winner::BreadthFirst) };
+        let ended = match winner {
+            Ok(Winner::DepthFirst(result)) => return Ok(*result),
+            Ok(Winner::BreadthFirst(cut)) => Ok(cut),
+            Err(failed) => Err(failed),
+        };
+
+        let (mut search, ended) = breadth.finish(ended);
         *observed = search.observed();
         let cut = ended?;
         if !self.settings.is_test && matches!(cut, None | Some(Cut::Depth(_) | Cut::States(_))) {

@@ -6,6 +6,7 @@ pub(crate) mod evaluation;
 mod expander;
 mod failure;
 mod frontier;
+mod handover;
 mod held;
 mod huge_pages;
 mod ids;
@@ -21,7 +22,7 @@ mod stepper;
 pub(crate) mod symmetry;
 mod visited;
 
-pub(crate) use breadth_first::BreadthFirst;
+pub(crate) use breadth_first::{BreadthFirst, Halt};
 pub(crate) use depth_first::{DepthFirst, Descent, Lead};
 pub(crate) use expander::Expander;
 pub(crate) use failure::Failed;

@@ -1,12 +1,14 @@
-//! The search that tests choose has the results of the breadth-first one.
+//! The search of a test has the results of the breadth-first one, and reaches both shallow and deep bugs soon.
 
 use crate::collisions::models::{Graph, Text};
 use crate::depth_first::tree;
 use proofmark_check::{AnyModel, Compared, Comparison, Options, Outcome, Settings, Traversal, check_with};
-use proofmark_vocabulary::{Model, Plain, Property};
+use proofmark_vocabulary::{AnyRefinement, Describe, Divergence, Formula, Model, Plain, Property, Temporal, Value};
+use stateright::Checker;
+use std::collections::HashSet;
 use std::fmt;
 use std::sync::Arc;
-use std::sync::atomic::{AtomicU32, Ordering::Relaxed};
+use std::sync::atomic::{AtomicU32, AtomicU64, Ordering::Relaxed};
 use std::time::Duration;
 
 /// Checks a graph in both ways, requires the same results, and returns the comparison of the automatic search.
@@ -14,50 +16,256 @@ use std::time::Duration;
 fn agrees(graph: Graph, options: Options) -> Comparison {
     // The states of an erased model are on the heap.
     let model = Arc::new(AnyModel::new(Arc::new(graph)));
-    let mut settings = Settings::from(options);
-    let (expected, _) = check_with(&model, &|_| true, &settings, &()).unwrap();
-    settings.chooses_search = true;
+    let mut settings = of_test(options);
     let (found, comparison) = check_with(&model, &|_| true, &settings, &()).unwrap();
+    settings.chooses_search = false;
+    let (expected, _) = check_with(&model, &|_| true, &settings, &()).unwrap();
 
     let result = |outcome| format!("{:?}", Outcome { depth: 0, elapsed: Duration::ZERO, ..outcome });
     assert_eq!(result(found), result(expected));
     comparison
 }
 
+/// Returns the settings of `check!`.
+pub(crate) fn of_test(options: Options) -> Settings {
+    let mut settings = Settings::from(options);
+    settings.is_test = true;
+    settings.chooses_search = true;
+    settings
+}
+
+/// Searches an erased model as a test does.
+fn search(model: impl Describe, count: usize) -> (Outcome, Comparison) {
+    check_with(&Arc::new(AnyModel::new(Arc::new(model))), &|_| true, &of_test(threads(count)), &()).unwrap()
+}
+
 fn threads(threads: usize) -> Options {
     Options { threads, fail_fast: true, ..Options::default() }
 }
 
+/// The side of a square that is too large for the first turn of the breadth-first search.
+const SIDE: u64 = 280;
+
 #[test]
-fn a_larger_model_is_searched_depth_first() {
-    assert_eq!(agrees(Graph::square(40), threads(2)).traversal, Traversal::BreadthFirst);
-    for goal in [None, Some(9_999)] {
-        let comparison = agrees(Graph { goal, ..Graph::square(100) }, threads(2));
-        assert_eq!((comparison.traversal, comparison.compared), (Traversal::DepthFirst, Compared::All));
+fn a_larger_model_is_finished_depth_first() {
+    let comparison = agrees(Graph::square(256), threads(2));
+    assert_eq!((comparison.traversal, comparison.compared), (Traversal::BreadthFirst, Compared::All));
+    for goal in [None, Some(SIDE * SIDE - 1)] {
+        assert_eq!(agrees(Graph { goal, ..Graph::square(SIDE) }, threads(2)).traversal, Traversal::DepthFirst);
     }
 }
 
 #[test]
+fn random_graphs_have_the_same_counts() {
+    for (seed, count) in [(2, 1), (3, 3)] {
+        assert_eq!(agrees(Graph::random(seed, 130_000), threads(count)).traversal, Traversal::DepthFirst);
+    }
+}
+
+/// The breadth-first search expands the end of the first row, and the depth-first one the step back there.
+#[test]
+fn a_loop_through_the_states_of_both_searches_is_found() {
+    let square = Graph::square(SIDE).successors;
+    let back = |at| (at == SIDE * SIDE - 2).then_some(SIDE - 3);
+    let graph = Graph::new(move |at| square(at).into_iter().chain(back(at)).collect());
+    let comparison = agrees(Graph { goal: Some(SIDE * SIDE - 1), ..graph }, threads(2));
+    assert_eq!(comparison.traversal, Traversal::BreadthFirst);
+}
+
+#[test]
 fn the_search_is_breadth_first_where_the_order_matters() {
-    let square = || Graph::square(100);
+    let square = || Graph::square(SIDE);
     for (graph, options) in [
-        (Graph { bad: 7_050, ..square() }, threads(2)),
-        (Graph { goal: Some(7_050), ..square() }, threads(2)),
+        (Graph { bad: SIDE * SIDE - 5, ..square() }, Options { fail_fast: false, ..threads(2) }),
         (Graph { text: Text::NoiseFrom(0), ..square() }, threads(2)),
-        (square(), Options { max_states: Some(5_000), ..threads(2) }),
+        (square(), Options { max_states: Some(70_000), ..threads(2) }),
         (square(), Options { timeout: Some(Duration::from_secs(3_600)), ..threads(2) }),
     ] {
         assert_eq!(agrees(graph, options).traversal, Traversal::BreadthFirst);
     }
 }
 
-/// The depth-first search begins with the other half of the tree, and would never leave it.
-#[test]
-fn a_shallow_violation_in_a_huge_model_is_found() {
-    assert_eq!(agrees(Graph { bad: 4_100, ..tree(1 << 60) }, threads(1)).traversal, Traversal::BreadthFirst);
+/// A binary tree with one bad number. It counts the states that are judged, which each checker does once for a state
+/// that it expands.
+#[derive(Clone)]
+struct Planted {
+    size: u64,
+    bad: u64,
+    judged: Arc<AtomicU64>,
 }
 
-/// An endless tree with 50 branches at each state. It records the greatest depth that was expanded.
+impl Planted {
+    fn new(size: u64, bad: u64) -> Self {
+        Self { size, bad, judged: Arc::default() }
+    }
+
+    /// Returns the results of a test, and the number of states that it has judged.
+    fn test(&self, count: usize) -> (Outcome, Comparison, u64) {
+        let model = Arc::new(Plain(self.clone()));
+        let (outcome, comparison) = check_with(&model, &|_| true, &of_test(threads(count)), &()).unwrap();
+        (outcome, comparison, self.judged.swap(0, Relaxed))
+    }
+
+    /// Returns the number of states that a search of Stateright has judged.
+    fn needed_by(&self, checker: impl Checker<Self>) -> u64 {
+        assert!(checker.join().discovery("is good").is_some());
+        self.judged.swap(0, Relaxed)
+    }
+}
+
+impl Model for Planted {
+    type State = u64;
+    type Action = u64;
+
+    fn init_states(&self) -> Vec<u64> {
+        vec![0]
+    }
+
+    fn actions(&self, state: &u64, actions: &mut Vec<u64>) {
+        actions.extend([2 * state + 1, 2 * state + 2].into_iter().filter(|&child| child < self.size));
+    }
+
+    fn next_state(&self, _: &u64, child: u64) -> Option<u64> {
+        Some(child)
+    }
+
+    fn properties(&self) -> Vec<Property<Self>> {
+        vec![Property::<Self>::always("is good", |tree, &state| {
+            assert!(tree.judged.fetch_add(1, Relaxed) < 10_000_000, "the search would fill the memory");
+            state != tree.bad
+        })]
+    }
+}
+
+/// Number of states of a tree with 40 levels.
+const HUGE: u64 = (1 << 40) - 1;
+
+/// The depth-first search begins with the other half of the tree, and would never leave it.
+#[test]
+fn a_shallow_bug_takes_at_most_three_times_the_states_of_a_breadth_first_search() {
+    for (bad, count) in [(4_100, 1), (67_000, 2), (150_000, 1)] {
+        let tree = Planted::new(HUGE, bad);
+        let needed = tree.needed_by(tree.clone().checker().spawn_bfs());
+        let (outcome, comparison, judged) = tree.test(count);
+        assert!(judged <= 3 * needed, "{judged} states instead of {needed}");
+        let states = outcome.properties[0].counterexample().unwrap().steps.len();
+        assert_eq!((states as u32, comparison.traversal), ((bad + 1).ilog2() + 1, Traversal::BreadthFirst));
+    }
+}
+
+#[test]
+fn a_deep_bug_takes_at_most_three_times_the_states_of_a_depth_first_search() {
+    for leaves_before in [20_000, 100_000] {
+        let tree = Planted::new(HUGE, HUGE - 1 - leaves_before);
+        let needed = tree.needed_by(tree.clone().checker().spawn_dfs());
+        let (outcome, comparison, judged) = tree.test(1);
+        assert!(judged <= 3 * needed, "{judged} states instead of {needed}");
+        let states = outcome.properties[0].counterexample().unwrap().steps.len();
+        assert_eq!((states, comparison.traversal), (40, Traversal::DepthFirstCounterexample));
+    }
+}
+
+#[test]
+fn a_deep_bug_that_shows_soon_is_reached_alike_by_any_number_of_threads() {
+    let tree = Planted::new(HUGE, HUGE - 1_000);
+    let [one, four] = [1, 4].map(|count| {
+        let (outcome, _, judged) = tree.test(count);
+        (outcome.properties[0].counterexample().unwrap().clone(), outcome.distinct, judged)
+    });
+    assert_eq!(one, four);
+}
+
+#[test]
+fn a_model_without_a_bug_costs_few_further_states() {
+    for (size, most) in [(188_000, 188_000), (400_000, 600_000)] {
+        let (outcome, comparison, judged) = Planted::new(size, u64::MAX).test(2);
+        assert_eq!((outcome.distinct, outcome.generated, comparison.traversal), (size, size, Traversal::DepthFirst));
+        // A state is judged again if the visited set must grow before it is expanded.
+        assert!(judged <= most + 100, "{judged} of {size} states");
+    }
+}
+
+/// A binary tree that lists its actions in a random order. It refines a specification that counts its steps.
+struct Shuffled {
+    size: u64,
+}
+
+impl Model for Shuffled {
+    type State = u64;
+    type Action = u64;
+
+    fn init_states(&self) -> Vec<u64> {
+        vec![0]
+    }
+
+    fn actions(&self, state: &u64, actions: &mut Vec<u64>) {
+        let children = [2 * state + 1, 2 * state + 2].into_iter().filter(|&child| child < self.size);
+        actions.extend(children.collect::<HashSet<_>>());
+    }
+
+    fn next_state(&self, _: &u64, child: u64) -> Option<u64> {
+        Some(child)
+    }
+}
+
+impl Describe for Shuffled {
+    fn action_kinds(&self) -> &'static [&'static str] {
+        &[]
+    }
+
+    fn action_kind(&self, _: &u64) -> usize {
+        0
+    }
+
+    fn action_in_words(&self, child: &u64) -> String {
+        format!("to {child}")
+    }
+
+    fn value(&self, state: &u64) -> Value {
+        Value::Text(state.to_string())
+    }
+
+    fn temporal(&self) -> Vec<Temporal<Self>> {
+        vec![
+            Temporal::always("is no leaf of the huge tree", |_, &state| state < HUGE / 2),
+            Temporal { name: "refines", formula: Formula::Refinement(Box::new(StepCounter(AtomicU64::new(0)))) },
+        ]
+    }
+}
+
+struct StepCounter(AtomicU64);
+
+impl AnyRefinement<Shuffled> for StepCounter {
+    fn initial(&self, _: &u64) -> Result<(), Divergence> {
+        Ok(())
+    }
+
+    fn step(&self, _: &u64, _: &u64, _: &u64) -> Result<(), Divergence> {
+        self.0.fetch_add(1, Relaxed);
+        Ok(())
+    }
+
+    fn witnessed(&self) -> Vec<(&'static str, u64)> {
+        vec![("step", self.0.load(Relaxed))]
+    }
+}
+
+/// The tree is so large that the breadth-first search gets a second turn.
+#[test]
+fn a_refinement_counts_each_step_once() {
+    let (outcome, comparison) = search(Shuffled { size: 200_000 }, 2);
+    assert_eq!((outcome.distinct, comparison.traversal), (200_000, Traversal::DepthFirst));
+    assert_eq!(outcome.properties[1].witnessed, [("step", 199_999)]);
+}
+
+#[test]
+fn a_deep_bug_is_found_if_the_order_of_actions_changes() {
+    let (outcome, comparison) = search(Shuffled { size: HUGE }, 1);
+    let states = outcome.properties[0].counterexample().unwrap().steps.len();
+    assert_eq!((states, comparison.traversal), (40, Traversal::DepthFirstCounterexample));
+}
+
+/// An endless tree with 50 branches at each deep state. It records the greatest depth that was expanded.
 struct Wide(AtomicU32);
 
 /// A state that claims to be large if it is deep.
@@ -69,7 +277,7 @@ struct Node {
 
 impl fmt::Debug for Node {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(f, "{}{}", self.number, " ".repeat(if self.depth > 5 { 50_000 } else { 0 }))
+        write!(f, "{}{}", self.number, " ".repeat(if self.depth > 20 { 50_000 } else { 0 }))
     }
 }
 
@@ -83,15 +291,16 @@ impl Model for Wide {
 
     fn actions(&self, node: &Node, actions: &mut Vec<u64>) {
         self.0.fetch_max(node.depth, Relaxed);
-        actions.extend(1..=50);
+        actions.extend(1..=if node.depth > 20 { 50 } else { 2 });
     }
 
     fn next_state(&self, node: &Node, branch: u64) -> Option<Node> {
-        Some(Node { depth: node.depth + 1, number: Box::new(node.number.wrapping_mul(50).wrapping_add(branch)) })
+        let branches = if node.depth > 20 { 51 } else { 2 };
+        Some(Node { depth: node.depth + 1, number: Box::new(node.number.wrapping_mul(branches).wrapping_add(branch)) })
     }
 
     fn properties(&self) -> Vec<Property<Self>> {
-        vec![Property::always("not this one", |_, node: &Node| *node.number != 2_600)]
+        vec![Property::always("not this one", |_, node: &Node| *node.number != 70_000)]
     }
 }
 
@@ -104,12 +313,7 @@ fn the_waiting_states_of_a_wide_model_do_not_fill_the_memory() {
     let (outcome, _) = check_with(&model, &|_| true, &settings, &()).unwrap();
     assert!(outcome.properties[0].counterexample().is_some());
     let depth = model.0.0.load(Relaxed);
-    assert!((6..1_000).contains(&depth), "{depth}");
-}
-
-#[test]
-fn the_depth_first_search_continues_after_a_pause() {
-    assert_eq!(agrees(tree(900_000), threads(2)).traversal, Traversal::DepthFirst);
+    assert!((21..1_000).contains(&depth), "{depth}");
 }
 
 #[test]
@@ -119,7 +323,7 @@ fn a_single_collision_in_a_small_search_is_noticed() {
 }
 
 /// Number of states of a full binary tree that is too large to compare all of them.
-const TREE: u64 = (1 << 17) - 1;
+const TREE: u64 = (1 << 18) - 1;
 
 #[test]
 fn a_single_collision_in_a_narrow_level_after_a_wide_one_is_noticed() {
@@ -129,7 +333,7 @@ fn a_single_collision_in_a_narrow_level_after_a_wide_one_is_noticed() {
             ..TREE if at % 2_000 == 0 => vec![TREE + at],
             _ => Vec::new(),
         });
-        let graph = graph.hashing(|at| if at == TREE + 80_000 { TREE + 100_000 } else { at });
+        let graph = graph.hashing(|at| if at == TREE + 180_000 { TREE + 200_000 } else { at });
         assert!(agrees(graph, threads(count)).collision.is_some());
     }
 }
@@ -137,7 +341,8 @@ fn a_single_collision_in_a_narrow_level_after_a_wide_one_is_noticed() {
 #[test]
 fn a_single_collision_with_an_early_state_is_noticed() {
     for early in [0, 2] {
-        let graph = tree(TREE).hashing(move |at| if at == 100_001 { early } else { at });
-        assert!(agrees(graph, threads(2)).collision.is_some());
+        let graph = tree(TREE).hashing(move |at| if at == 200_001 { early } else { at });
+        let (outcome, comparison) = search(graph, 2);
+        assert!(outcome.distinct == TREE && comparison.collision.is_some());
     }
 }

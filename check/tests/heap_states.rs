@@ -1,5 +1,6 @@
 //! States that own memory on the heap are costly to make and to copy, so a search does little of either.
 
+use crate::automatic::of_test;
 use crate::collisions::models::Graph;
 use proofmark_check::{AnyModel, Compared, Options, Settings, check_with, panics};
 use proofmark_vocabulary::{Model, Plain, Property};
@@ -50,9 +51,7 @@ impl Tree {
     }
 
     fn search_as_test(self, threads: usize) -> Arc<Counts> {
-        let mut settings = Settings::from(Options { threads, ..Options::default() });
-        settings.is_test = true;
-        self.search_with(&settings)
+        self.search_with(&of_test(Options { threads, ..Options::default() }))
     }
 
     fn search_with(self, settings: &Settings) -> Arc<Counts> {

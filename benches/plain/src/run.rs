@@ -72,6 +72,8 @@ fn ours<M: Checkable>(model: M, subject: Subject, threads: usize) -> u64 {
     let mut settings = Settings::from(Options { threads, memory: memory::safe_share(), ..Options::default() });
     settings.depth_first = subject == Subject::DepthFirst;
     settings.chooses_search = subject == Subject::Test;
+    settings.is_test = subject == Subject::Test;
+    settings.options.fail_fast = subject == Subject::Test;
     let checked = check_with(&Arc::new(Plain(model)), &|_| true, &settings, &());
     let (outcome, comparison) = checked.expect("the settings fit");
     assert_eq!(outcome.cut, None);

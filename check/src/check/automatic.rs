@@ -1,87 +1,140 @@
-//! Chooses the faster search for a caller that needs only the verdict, the counts and the counterexample.
+//! Combines both searches for a caller that needs only the verdict, the counts and a counterexample.
 //!
-//! The check begins breadth first, which settles small models and shallow bugs. A larger model is searched depth first,
-//! and that result counts only if it is complete and has no violation.
+//! The check begins breadth first, which settles ordinary models and shallow bugs. In a larger model, a depth-first
+//! search continues from a copy of that search's results. It is faster, and reaches deep bugs. But it may not return to
+//! a shallow bug for a long time, so the breadth-first search goes on in turns with it.
 
-use super::{Check, Checked, depth_first};
-use crate::control::{Details, Progress, Watch};
-use crate::results::{Comparison, Outcome, Traversal};
-use std::sync::atomic::{AtomicBool, Ordering::Relaxed};
+use super::depth_first::judge;
+use super::{Check, Record};
+use crate::liveness::GraphClaim;
+use crate::results::{Comparison, Cut, Outcome, Traversal};
+use crate::search::{AnyStepper, BreadthFirst, DepthFirst, Descent, Failed, Halt, Lead};
+use proofmark_vocabulary::Describe;
+use std::cell::RefCell;
+
+/// The search whose result counts.
+pub(super) enum Winner {
+    /// The breadth-first search has ended at this limit, or is complete.
+    BreadthFirst(Option<Cut>),
+    /// The depth-first search is complete and has found no violation, or it was interrupted.
+    DepthFirst(Box<(Outcome, Comparison)>),
+}
+
+/// The end of the turns that the searches take.
+enum Turns {
+    Won(Winner),
+    /// The depth-first search has found a violation. The other may expand so many states to find a shorter path.
+    Violation(Lead, u64),
+    /// The breadth-first search continues alone.
+    Withdrawn(Option<Lead>),
+}
 
 impl Check<'_> {
-    /// Returns whether a depth-first search may take the place of the breadth-first one, and is likely to be faster.
+    /// Returns whether a depth-first search may join the breadth-first one.
     pub(super) fn may_choose(&self) -> bool {
         let settings = self.settings;
         let options = &settings.options;
         // The order decides which states a limit leaves out, and which of an orbit's representatives are counted.
-        let depends_on_order = options.max_states.is_some() || options.timeout.is_some() || options.symmetry;
-        let would_gain = self.any.has_heap_states() && !settings.exact && options.tolerated.is_empty();
-        let is_possible = depth_first::choose(self.any, settings, self.claims) == Traversal::DepthFirst;
-        settings.chooses_search && !settings.depth_first && is_possible && would_gain && !depends_on_order
+        let is_limited = options.max_states.is_some() || options.max_depth.is_some() || options.timeout.is_some();
+        let depends_on_order = is_limited || options.symmetry || self.any.hash_omits().is_some();
+        let would_gain = !settings.exact && options.tolerated.is_empty();
+        settings.chooses_search && !settings.depth_first && would_gain && !depends_on_order
     }
 
-    pub(super) fn run_fastest(&self) -> Checked {
-        let prefix = Prefix::new(SMALL_STATES, self.watch);
-        let (outcome, comparison) = Check { watch: &prefix, ..*self }.run()?;
-        if !prefix.is_exceeded.load(Relaxed) {
-            return Ok((outcome, comparison));
+    /// Runs a breadth-first search that has this stepper, and lets a depth-first one join it if the model is large.
+    pub(super) fn race(
+        &self,
+        breadth: &mut BreadthFirst<'_>,
+        stepper: &dyn AnyStepper,
+        record: &RefCell<Record>,
+    ) -> Result<Winner, Failed> {
+        if let Halt::Ended(cut) = breadth.run_until(FIRST_TURN)? {
+            return Ok(Winner::BreadthFirst(cut));
         }
 
-        let (outcome, mut comparison) = Check { is_automatic: !has_finding(&outcome, &comparison), ..*self }.run()?;
-        // Nobody has asked for another search, so the breadth-first one needs no explanation.
-        if !matches!(comparison.traversal, Traversal::DepthFirst | Traversal::DepthFirstCounterexample) {
-            comparison.traversal = Traversal::BreadthFirst;
+        // Refinements count the steps of their stepper, so each search needs its own.
+        let witnessed = stepper.witnessed();
+        let mut pause_at = u64::MAX;
+        match self.once(&mut |stepper, of_graph| take_turns(breadth, stepper, of_graph, &witnessed))? {
+            Turns::Won(winner) => return Ok(winner),
+            Turns::Violation(lead, states) => {
+                record.borrow_mut().lead = Some(lead);
+                if self.settings.options.fail_fast {
+                    pause_at = states;
+                }
+            }
+            Turns::Withdrawn(lead) => record.borrow_mut().lead = lead,
         }
-        Ok((outcome, comparison))
-    }
-
-    /// Searches breadth first for a fraction of the states that a depth-first search has found. In a huge model, that
-    /// search alone might never return to a violation near the initial states.
-    pub(super) fn has_shallow_finding(&self, found: u64) -> Result<bool, String> {
-        let prefix = Prefix::new(found / BREADTH_FIRST_SHARE, self.watch);
-        let (outcome, comparison) = Check { watch: &prefix, is_automatic: false, ..*self }.run()?;
-        Ok(has_finding(&outcome, &comparison))
+        Ok(Winner::BreadthFirst(match breadth.run_until(pause_at)? {
+            Halt::Ended(cut) => cut,
+            Halt::Paused => Some(Cut::FirstViolation),
+        }))
     }
 }
 
-fn has_finding(outcome: &Outcome, comparison: &Comparison) -> bool {
-    comparison.collision.is_some() || outcome.properties.iter().any(|property| property.counterexample().is_some())
+/// Runs a depth-first search in turns with a breadth-first one, whose refinements have `witnessed` these steps.
+fn take_turns(
+    breadth: &mut BreadthFirst<'_>,
+    stepper: &dyn AnyStepper,
+    of_graph: &[GraphClaim],
+    witnessed: &[Vec<(&'static str, u64)>],
+) -> Result<Turns, Failed> {
+    let inherited = breadth.search().explored;
+    let Some(mut depth) = breadth.hand_over().map(|handover| DepthFirst::continuing(stepper, handover)).transpose()?
+    else {
+        return Ok(Turns::Withdrawn(None));
+    };
+
+    let mut turn = inherited;
+    let cut = loop {
+        match depth.run(inherited + depth_first_states(turn))? {
+            Descent::Ended(cut) => break cut,
+            Descent::Abandoned(lead) => {
+                return Ok(match depth.with_whole_path(lead, breadth.search()) {
+                    lead @ Lead::Violation { .. } => Turns::Violation(lead, depth.explored() - inherited),
+                    lead => Turns::Withdrawn(Some(lead)),
+                });
+            }
+            Descent::Paused => turn += turn / TURN_SHARE,
+        }
+        // This search must not take the memory that the other needs to finish.
+        if breadth.has_memory_to_spare()
+            && let Halt::Ended(cut) = breadth.run_until(turn)?
+        {
+            return Ok(Turns::Won(Winner::BreadthFirst(cut)));
+        }
+        if breadth.search().has_violation() {
+            return Ok(Turns::Withdrawn(None));
+        }
+    };
+
+    let mut all_witnessed = stepper.witnessed();
+    for ((_, steps), (_, earlier)) in all_witnessed.iter_mut().flatten().zip(witnessed.iter().flatten()) {
+        *steps += earlier;
+    }
+    Ok(match judge(depth, cut, all_witnessed, of_graph)? {
+        Ok((outcome, comparison)) if matches!(outcome.cut, None | Some(Cut::Interrupted)) => {
+            let comparison = Comparison { traversal: Traversal::DepthFirst, ..comparison };
+            Turns::Won(Winner::DepthFirst(Box::new((outcome, comparison))))
+        }
+        Ok(_) => Turns::Withdrawn(None),
+        Err(lead) => Turns::Withdrawn(Some(lead)),
+    })
 }
 
-/// An observer that also stops a search which has found more than a number of states.
-struct Prefix<'a> {
-    states: u64,
-    is_exceeded: AtomicBool,
-    watch: &'a dyn Watch,
+/// Returns how many states the depth-first search may expand once the breadth-first one has expanded so many.
+///
+/// Both together then expand less than three times as many states as the breadth-first search needs for a violation.
+/// That search repeats the work of the other, so its share falls in a very large model.
+fn depth_first_states(breadth_first: u64) -> u64 {
+    breadth_first.min(FULL_SHARE_STATES) * 15 / 8 + breadth_first.saturating_sub(FULL_SHARE_STATES) * 8
 }
 
-impl<'a> Prefix<'a> {
-    fn new(states: u64, watch: &'a dyn Watch) -> Self {
-        Self { states, is_exceeded: AtomicBool::new(false), watch }
-    }
-}
+/// Number of states that the breadth-first search expands alone. A test compares as many with `==`.
+const FIRST_TURN: u64 = 1 << 16;
 
-impl Watch for Prefix<'_> {
-    fn progress(&self, progress: &Progress) {
-        self.is_exceeded.fetch_or(progress.distinct > self.states, Relaxed);
-        self.watch.progress(progress);
-    }
+/// In each later turn, it expands this fraction of the states that it has expanded before.
+const TURN_SHARE: u64 = 8;
 
-    fn details(&self, details: &dyn Fn() -> Details) {
-        self.watch.details(details);
-    }
-
-    fn interrupted(&self) -> bool {
-        self.is_exceeded.load(Relaxed) || self.watch.interrupted()
-    }
-}
-
-/// Number of states that are searched breadth first at the start. That search compares as many with `==`.
-const SMALL_STATES: u64 = 2048;
-
-/// Number of states at which the depth-first search first pauses for a breadth-first one, and its growth.
-pub(super) const FIRST_PAUSE: u64 = 1 << 19;
-pub(super) const PAUSE_FACTOR: u64 = 4;
-
-/// Number of states of the depth-first search for each state of the breadth-first one in a pause.
-const BREADTH_FIRST_SHARE: u64 = 64;
+/// Number of states up to which it gets a third of the work. It gets a ninth of the rest.
+const FULL_SHARE_STATES: u64 = 1 << 20;

@@ -1,7 +1,5 @@
 //! A check that begins depth first, and continues breadth first if that finds something.
 
-use super::Check;
-use super::automatic::{FIRST_PAUSE, PAUSE_FACTOR};
 use crate::collections::distinct::equal;
 use crate::control::{Engine, Settings};
 use crate::liveness::GraphClaim;
@@ -28,46 +26,49 @@ pub(super) fn choose(any: &AnyModel, settings: &Settings, claims: &Claims<AnyMod
     }
 }
 
-impl Check<'_> {
-    /// Searches depth first, and returns the outcome or the reason to search breadth first.
-    pub(super) fn descend(
-        &self,
-        stepper: &dyn AnyStepper,
-        of_graph: &[GraphClaim],
-        search: SearchState<'_>,
-    ) -> Result<Result<(Outcome, Comparison), Lead>, Failed> {
-        let mut descent = DepthFirst::new(stepper, search, self.is_automatic)?;
-        let mut pause_at = if self.is_automatic { FIRST_PAUSE } else { u64::MAX };
-        let cut = loop {
-            match descent.run(pause_at)? {
-                Descent::Ended(cut) => break cut,
-                Descent::Abandoned(lead) => return Ok(Err(lead)),
-                Descent::Paused if self.has_shallow_finding(pause_at)? => return Ok(Err(Lead::Inconclusive)),
-                Descent::Paused => pause_at *= PAUSE_FACTOR,
-            }
-        };
+/// The outcome of a depth-first search, or the reason to search breadth first.
+type Descended = Result<(Outcome, Comparison), Lead>;
 
-        let mut search = descent.finish(cut.is_none());
-        if cut.is_none() {
-            complete_sample(&mut search, u64::MAX)?;
-        }
-        let mut observed = Observed::default();
-        let (mut outcome, comparison) = evaluation::outcome(search, cut, stepper.witnessed(), of_graph, &mut observed)?;
-        if let Some(&claim) = observed.violated.first() {
-            return Ok(Err(Lead::Lasso { claim }));
-        }
-
-        let is_unknown = |claim: &GraphClaim| matches!(outcome.properties[claim.claim].finding, Finding::Unknown);
-        let is_inconclusive = of_graph.iter().any(is_unknown) || self.is_automatic && outcome.cut.is_some();
-        if is_inconclusive && outcome.cut != Some(Cut::Interrupted) {
-            return Ok(Err(Lead::Inconclusive));
-        }
-
-        // These depend on the order of the search.
-        outcome.depth = 0;
-        outcome.actions.iter_mut().for_each(|action| action.distinct = None);
-        Ok(Ok((outcome, comparison)))
+/// Searches depth first from the initial states.
+pub(super) fn descend(
+    stepper: &dyn AnyStepper,
+    of_graph: &[GraphClaim],
+    search: SearchState<'_>,
+) -> Result<Descended, Failed> {
+    let mut descent = DepthFirst::new(stepper, search)?;
+    match descent.run(u64::MAX)? {
+        Descent::Ended(cut) => judge(descent, cut, stepper.witnessed(), of_graph),
+        Descent::Abandoned(lead) => Ok(Err(lead)),
+        Descent::Paused => unreachable!("no search expands so many states"),
     }
+}
+
+/// Judges the claims after a depth-first search has ended without a lead.
+pub(super) fn judge(
+    descent: DepthFirst<'_>,
+    cut: Option<Cut>,
+    witnessed: Vec<Vec<(&'static str, u64)>>,
+    of_graph: &[GraphClaim],
+) -> Result<Descended, Failed> {
+    let mut search = descent.finish(cut.is_none());
+    if cut.is_none() {
+        complete_sample(&mut search, u64::MAX)?;
+    }
+    let mut observed = Observed::default();
+    let (mut outcome, comparison) = evaluation::outcome(search, cut, witnessed, of_graph, &mut observed)?;
+    if let Some(&claim) = observed.violated.first() {
+        return Ok(Err(Lead::Lasso { claim }));
+    }
+
+    let is_unknown = |claim: &GraphClaim| matches!(outcome.properties[claim.claim].finding, Finding::Unknown);
+    if of_graph.iter().any(is_unknown) && outcome.cut != Some(Cut::Interrupted) {
+        return Ok(Err(Lead::Inconclusive));
+    }
+
+    // These depend on the order of the search.
+    outcome.depth = 0;
+    outcome.actions.iter_mut().for_each(|action| action.distinct = None);
+    Ok(Ok((outcome, comparison)))
 }
 
 /// Adds the lead of a depth-first search to the result of the breadth-first search after it, unless that has shown the
@@ -82,7 +83,8 @@ pub(super) fn complete(
     (outcome, comparison): &mut (Outcome, Comparison),
 ) {
     // A search that was to end at the first violation has all that was asked for.
-    let has_enough = outcome.cut == Some(Cut::FirstViolation);
+    let has_enough = outcome.cut == Some(Cut::FirstViolation)
+        && outcome.properties.iter().any(|property| property.counterexample().is_some());
     comparison.traversal = match lead {
         Lead::TooDeep => Traversal::BreadthFirstAfterLongPath,
         Lead::Inconclusive if claims.needs_graph() => Traversal::BreadthFirstForLiveness,

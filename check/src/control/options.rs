@@ -40,8 +40,8 @@ pub struct Settings {
     /// does not find [the depth](crate::Outcome::depth). A violation still gets a shortest counterexample, from a
     /// breadth-first search. [`Comparison::traversal`](crate::Comparison::traversal) says which search has the result.
     pub depth_first: bool,
-    /// Whether the check may search depth first where that is faster, and has the same verdict and counterexample.
-    /// Tests set this, since they report no depth.
+    /// Whether a depth-first search may join the breadth-first one in a large model. The verdict is the same, but a deep
+    /// violation may get a longer counterexample. Tests set this, since they report no depth.
     #[doc(hidden)]
     pub chooses_search: bool,
     /// Whether a test runs the search. It then expects a small model, and keeps all its first states to compare them.

@@ -33,6 +33,10 @@ impl Census {
         self.states.get(print)
     }
 
+    pub(super) fn states(&self) -> &[(Print, AnyState)] {
+        self.states.entries()
+    }
+
     pub(super) fn is_full(&self) -> bool {
         self.states.len() >= self.effort.capacity
     }

@@ -163,6 +163,16 @@ impl Sample {
         self.level.get(print).is_some() || self.earlier.get(print).is_some()
     }
 
+    /// Returns the states that another search should keep: those of narrow and early levels, and some of the newest.
+    pub(crate) fn most_useful(&self) -> Vec<(Print, AnyState)> {
+        let mut earlier: Vec<_> = self.earlier.entries().iter().collect();
+        earlier.sort_by_key(|(_, (_, rank))| *rank);
+        let earlier = earlier.into_iter().map(|(print, (state, _))| (*print, state.clone()));
+        let older = self.census.iter().flat_map(Census::states).cloned().chain(earlier);
+        let newest = self.level.entries().iter().cloned();
+        older.take(HANDED_OVER).chain(newest.take(HANDED_OVER)).collect()
+    }
+
     /// Prepares for the successors of a level of `width` states.
     pub(crate) fn begin_level(&mut self, width: u64) {
         if !self.is_active() {
@@ -401,6 +411,9 @@ const LEAST_STATES: usize = 64;
 
 /// A larger search compares between half this number and this number of states in each level.
 const PER_LEVEL: u64 = 1024;
+
+/// Number of states of earlier levels that another search gets, and likewise of the current level.
+const HANDED_OVER: usize = 512;
 
 /// Bytes of an entry and of its allocation.
 const OVERHEAD: usize = 96;

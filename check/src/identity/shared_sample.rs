@@ -74,15 +74,25 @@ struct Schedule {
 }
 
 impl SharedSample {
-    /// Returns an empty sample. `memory` is the limit of the process. A generous sample may take more of it.
-    pub(crate) fn new(model: &AnyModel, memory: Option<u64>, is_generous: bool) -> Self {
+    /// Returns an empty sample. `memory` is the limit of the process.
+    pub(crate) fn new(model: &AnyModel, memory: Option<u64>) -> Self {
+        Self::with(model, memory, MAX_BYTES, if model.has_heap_states() { FIRST_MASK_OF_ALL } else { 0 })
+    }
+
+    /// Returns the sample of a search that continues a breadth-first one, and pins these states of that one's sample.
+    pub(crate) fn continuing(model: &AnyModel, memory: Option<u64>, states: &[(Print, AnyState)]) -> Self {
+        let sample = Self::with(model, memory, GENEROUS_BYTES, FIRST_MASK_OF_ALL);
+        for (print, state) in states {
+            sample.find_or_keep(*print, state.erased(), group_of(0), true);
+        }
+        sample
+    }
+
+    fn with(model: &AnyModel, memory: Option<u64>, budget: usize, mask_of_all: u64) -> Self {
         let zeros = |count| (0..count).map(|_| AtomicU64::new(0)).collect::<Vec<_>>();
         let masks = zeros(GROUPS);
-        if model.has_heap_states() {
-            masks[ALL].store(FIRST_MASK_OF_ALL, Relaxed);
-        }
+        masks[ALL].store(mask_of_all, Relaxed);
 
-        let budget = if is_generous { GENEROUS_BYTES } else { MAX_BYTES };
         let groups = vec![Vec::new(); GROUPS];
         Self {
             masks,
@@ -255,8 +265,8 @@ const GROUPS_PER_DOUBLING: usize = 8;
 const ALL: usize = SEPARATE_DEPTHS + 10 * GROUPS_PER_DOUBLING;
 const GROUPS: usize = ALL + 1;
 
-/// The first mask of that group for states that are costly to copy. A search that ends with a higher rate is so small
-/// that a second pass compares all its states.
+/// The first mask of that group if states are costly to copy, or the model is known to be large. A search that ends
+/// with a higher rate is so small that a second pass compares all its states.
 const FIRST_MASK_OF_ALL: u64 = 31;
 
 /// A depth keeps [`NARROW_STATES`] until its mask is this one, and then [`WIDE_STATES`]. These are the figures of a

@@ -1,7 +1,7 @@
 //! Compact lists of a value for each state or step of the graph.
 
 /// Values that are stored up to the last one that is not zero. Most models need only some columns.
-#[derive(Default)]
+#[derive(Clone, Default)]
 pub(super) struct Column<T>(Vec<T>);
 
 impl<T: Copy + Default + PartialEq> Column<T> {
@@ -38,7 +38,7 @@ impl<T: Copy + Default + PartialEq> Column<T> {
 }
 
 /// Numbers of 64 bits that take the size of `Small` each, as long as all of them fit into it.
-#[derive(Default)]
+#[derive(Clone, Default)]
 pub(super) struct Numbers<Small> {
     /// The numbers before the first that does not fit.
     small: Vec<Small>,

@@ -11,7 +11,7 @@ use std::collections::HashMap;
 ///
 /// States are numbered in the order of their expansion. A depth-first search therefore names targets by IDs, until
 /// [`Self::resolve_ids`].
-#[derive(Default)]
+#[derive(Clone, Default)]
 pub(crate) struct Graph {
     /// Index of the first step of each expanded state, followed by the total number of steps.
     offsets: Numbers<u32>,
@@ -81,6 +81,20 @@ impl Graph {
             self.numbers[partition as usize].get(index as usize).copied().unwrap_or(u32::MAX)
         }));
         self.push_sources(recording, self.expanded() as u32..)
+    }
+
+    /// Returns the ID that [`Self::with_ids`] gives the state at this position.
+    pub(crate) fn id(&self, Position { partition, index }: Position) -> u32 {
+        self.numbers[partition as usize][index as usize] + 1
+    }
+
+    /// Returns a copy that a depth-first search can extend. The ID of each state so far exceeds its number by one.
+    pub(crate) fn with_ids(&self) -> Self {
+        let mut graph = self.clone();
+        graph.numbers = Vec::new();
+        graph.targets.iter_mut().for_each(|target| *target += 1);
+        graph.numbers_by_id = std::iter::once(u32::MAX).chain(0..self.expanded() as u32).collect();
+        graph
     }
 
     /// Adds the next states of a depth-first search, and their steps.

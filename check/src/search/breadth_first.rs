@@ -4,6 +4,7 @@ use super::evaluation::is_prefix_violating;
 use super::expander::Expander;
 use super::failure::Failed;
 use super::frontier::{Child, FULL, Piece};
+use super::handover::{Handover, Inherited};
 use super::held::Known;
 use super::initial_states::{Initial, initial_states};
 use super::round::{Round, print};
@@ -47,6 +48,14 @@ pub(crate) struct BreadthFirst<'a> {
     search: SearchState<'a>,
 }
 
+/// The reason why a breadth-first search has returned.
+pub(crate) enum Halt {
+    /// All states are explored, or this limit is reached.
+    Ended(Option<Cut>),
+    /// The search has expanded as many states as it was asked to, and can continue.
+    Paused,
+}
+
 impl<'a> BreadthFirst<'a> {
     /// Returns a search that also ends once a prefix of its graph violates one of the claims `judged_early`.
     pub(crate) fn new(
@@ -77,13 +86,56 @@ impl<'a> BreadthFirst<'a> {
         })
     }
 
-    /// Searches until all states are explored or a limit is reached, and returns that limit. Drops everything except
-    /// the result, because judging needs the memory.
-    pub(crate) fn run(mut self) -> (SearchState<'a>, Result<Option<Cut>, Failed>) {
+    /// Searches until all states are explored or a limit is reached, and returns that limit.
+    pub(crate) fn run(&mut self) -> Result<Option<Cut>, Failed> {
+        let Halt::Ended(cut) = self.run_until(u64::MAX)? else { unreachable!("no search expands so many states") };
+        Ok(cut)
+    }
+
+    /// Does the same, but pauses after the piece with which it has expanded `pause_at` states.
+    pub(crate) fn run_until(&mut self, pause_at: u64) -> Result<Halt, Failed> {
         // Within the pool once and for all: entering it anew for each step of a round would wake its threads.
         let pool = self.pool.take();
-        let explored = threads::within(pool.as_ref(), &mut || self.explore());
-        let ended = explored.and_then(|cut| {
+        let halt = threads::within(pool.as_ref(), &mut || self.explore(pause_at));
+        self.pool = pool;
+        halt
+    }
+
+    pub(crate) fn search(&self) -> &SearchState<'a> {
+        &self.search
+    }
+
+    /// Returns whether the process has less than half of the memory that it may occupy.
+    pub(crate) fn has_memory_to_spare(&self) -> bool {
+        self.search.options.memory.is_none_or(|limit| memory::resident() < limit / 2)
+    }
+
+    /// Returns a copy of a paused search, unless it has a violation or its states are too large to copy.
+    pub(crate) fn hand_over(&self) -> Option<Handover<'a>> {
+        if self.search.has_violation() || self.is_full() || !self.has_memory_to_spare() {
+            return None;
+        }
+        // A depth-first search takes the last action first. The parents of the next level precede the rest of this one.
+        let pieces = self.next.iter().chain(&self.frontier).map(Piece::duplicate).collect::<Option<_>>()?;
+        let with_ids = |(at, partition): (usize, &Partition)| {
+            partition
+                .with_ids(&|index| self.search.graph.as_ref().map_or(0, |graph| graph.id(Position::new(at, index))))
+        };
+        Some(Handover {
+            search: self.search.for_depth_first(),
+            partitions: self.partitions.iter().enumerate().map(with_ids).collect(),
+            initial_states: self.search.log.initial_states() as u32,
+            frontier: Inherited { pieces, order: self.search.order, current: 0..0 },
+            sampled: self.search.sample.is_active().then(|| self.search.sample.most_useful()),
+        })
+    }
+
+    /// Ends a search that has returned this result. Drops everything else, because judging needs the memory.
+    pub(crate) fn finish(
+        mut self,
+        ended: Result<Option<Cut>, Failed>,
+    ) -> (SearchState<'a>, Result<Option<Cut>, Failed>) {
+        let ended = ended.and_then(|cut| {
             if let Some(Cut::Depth(_) | Cut::States(_)) = cut {
                 self.judge_waiting()?;
             }
@@ -92,33 +144,53 @@ impl<'a> BreadthFirst<'a> {
         (self.search, ended)
     }
 
-    fn explore(&mut self) -> Result<Option<Cut>, Failed> {
-        self.start()?;
-        while !self.next.is_empty() {
-            std::mem::swap(&mut self.frontier, &mut self.next);
-            self.search.begin_level();
-            if let Some(graph) = &mut self.search.graph {
-                graph.levels.push(self.frontier[0].first);
+    fn explore(&mut self, pause_at: u64) -> Result<Halt, Failed> {
+        if self.search.depth == 0 {
+            self.start()?;
+        }
+        loop {
+            if self.frontier.is_empty() {
+                if self.next.is_empty() {
+                    return Ok(Halt::Ended(self.search.first_violation()));
+                }
+                if let Some(cut) = self.begin_level()? {
+                    return Ok(Halt::Ended(Some(cut)));
+                }
             }
-            if let Some(cut) = self.search.depth_limit_reached() {
-                return Ok(Some(cut));
+            if self.search.explored >= self.next_prefix {
+                self.next_prefix = self.search.explored * PREFIX_GROWTH;
+                if is_prefix_violating(&self.search, self.judged_early) {
+                    return Ok(Halt::Ended(Some(Cut::FirstViolation)));
+                }
             }
+            if self.search.explored >= pause_at {
+                return Ok(Halt::Paused);
+            }
+
+            let cut = match self.search.limit_reached() {
+                None => self.run_round(pause_at.min(self.next_prefix))?,
+                cut => cut,
+            };
+            if cut.is_some() {
+                return Ok(Halt::Ended(cut));
+            }
+            self.search.report_progress();
+        }
+    }
+
+    /// Makes the next level the frontier, and returns the limit on the depth if that is reached.
+    fn begin_level(&mut self) -> Result<Option<Cut>, Unsteady> {
+        std::mem::swap(&mut self.frontier, &mut self.next);
+        self.search.begin_level();
+        if let Some(graph) = &mut self.search.graph {
+            graph.levels.push(self.frontier[0].first);
+        }
+        let cut = self.search.depth_limit_reached();
+        if cut.is_none() {
             self.verify_path()?;
             self.estimate_state_bytes();
-            while !self.frontier.is_empty() {
-                if self.search.explored >= self.next_prefix {
-                    self.next_prefix = self.search.explored * PREFIX_GROWTH;
-                    if is_prefix_violating(&self.search, self.judged_early) {
-                        return Ok(Some(Cut::FirstViolation));
-                    }
-                }
-                if let Some(cut) = self.search.limit_reached().map_or_else(|| self.run_round(), |cut| Ok(Some(cut)))? {
-                    return Ok(Some(cut));
-                }
-                self.search.report_progress();
-            }
         }
-        Ok(self.search.first_violation())
+        Ok(cut)
     }
 
     /// Makes the path to the last state of some early levels, so that a model that lists its actions in another order
@@ -184,11 +256,12 @@ impl<'a> BreadthFirst<'a> {
         Ok(())
     }
 
-    /// Runs one round. If it is stopped half way, only the evidence that it found is kept.
-    fn run_round(&mut self) -> Result<Option<Cut>, Failed> {
+    /// Runs one round, with pieces that begin before the state with the number `end`. If it is stopped half way, only
+    /// the evidence that it found is kept.
+    fn run_round(&mut self, end: u64) -> Result<Option<Cut>, Failed> {
         let mut expanders = std::mem::take(&mut self.expanders);
-        // A prefix ends with the same piece, whatever the number of threads.
-        let taken = self.frontier.partition_point(|piece| piece.first < self.next_prefix).min(self.pieces);
+        // A prefix or a turn ends with the same piece, whatever the number of threads.
+        let taken = self.frontier.partition_point(|piece| piece.first < end).min(self.pieces);
         let used = &mut expanders[..taken];
         let mut states = 0;
         for (expander, piece) in used.iter_mut().zip(self.frontier.drain(..taken)) {

@@ -3,10 +3,12 @@
 //! Threads run freely within a round, which lasts some milliseconds. Between two rounds, one thread merges their
 //! results, checks the limits and lets the visited set grow.
 
+mod continuation;
 mod exchange;
 mod worker;
 
 use super::failure::Failed;
+use super::handover::Inherited;
 use super::held::Known;
 use super::ids::Ids;
 use super::initial_states::{Initial, initial_states};
@@ -23,6 +25,7 @@ use crate::results::Cut;
 use crate::runtime::threads::{self, each};
 use exchange::Exchange;
 use std::sync::Arc;
+use std::sync::atomic::AtomicU64;
 use std::time::{Duration, Instant};
 use worker::{Task, Worker};
 
@@ -35,9 +38,10 @@ pub(crate) struct DepthFirst<'a> {
     pool: Option<rayon::ThreadPool>,
     /// The IDs of the initial states, if the graph of steps is kept.
     roots: Vec<u32>,
-    /// Whether it stands in for a breadth-first search. It then gives up once that may have another result, or will
-    /// probably be needed anyway.
-    is_cautious: bool,
+    /// The frontier of the breadth-first search that it continues, if any.
+    inherited: Option<Inherited>,
+    /// Number of expanded states from which the workers share their work.
+    splits_from: u64,
     search: SearchState<'a>,
 }
 
@@ -47,7 +51,7 @@ pub(crate) enum Descent {
     Ended(Option<Cut>),
     /// The search has met something that a breadth-first search shows better.
     Abandoned(Lead),
-    /// The search has found as many states as it was asked to, and can continue.
+    /// The search has expanded as many states as it was asked to, and can continue.
     Paused,
 }
 
@@ -66,36 +70,54 @@ pub(crate) enum Lead {
 }
 
 impl<'a> DepthFirst<'a> {
-    pub(crate) fn new(stepper: &'a dyn AnyStepper, search: SearchState<'a>, is_cautious: bool) -> Result<Self, String> {
+    /// Returns a search that begins at the initial states.
+    pub(crate) fn new(stepper: &'a dyn AnyStepper, search: SearchState<'a>) -> Result<Self, String> {
+        let is_wide = search.round().fingerprinter.is_wide();
+        let partitions = (0..PARTITIONS).map(|_| Partition::new(is_wide, search.graph.is_some())).collect();
+        let sample = search.sample.is_active().then(|| SharedSample::new(search.any, search.options.memory));
+        Self::with(stepper, search, partitions, sample)
+    }
+
+    /// Returns a search whose partitions have the states that `search` has counted.
+    fn with(
+        stepper: &'a dyn AnyStepper,
+        search: SearchState<'a>,
+        partitions: Vec<Partition>,
+        sample: Option<SharedSample>,
+    ) -> Result<Self, String> {
         let threads = search.options.threads.max(1);
         let mut workers: Vec<_> = (0..threads).map(|_| Worker::new(stepper, search.empty_report())).collect();
-        if search.sample.is_active() {
-            let sample = Arc::new(SharedSample::new(search.any, search.options.memory, is_cautious));
+        if let Some(sample) = sample.map(Arc::new) {
             for worker in &mut workers {
                 worker.work.sampler = Some(Sampler::new(Arc::clone(&sample)));
             }
         }
         if search.graph.is_some() {
-            let taken = Arc::default();
+            let taken = Arc::new(AtomicU64::new(search.distinct));
             for worker in &mut workers {
                 worker.work.held.ids = Some(Ids::new(Arc::clone(&taken)));
             }
         }
 
-        let is_wide = search.round().fingerprinter.is_wide();
         Ok(Self {
             stepper,
-            partitions: (0..PARTITIONS).map(|_| Partition::new(is_wide, search.graph.is_some())).collect(),
+            partitions,
             workers,
             exchange: Exchange::new(threads),
             pool: threads::start(threads)?,
             roots: Vec::new(),
-            is_cautious,
+            inherited: None,
+            splits_from: 0,
             search,
         })
     }
 
-    /// Searches until all states are explored, a limit is reached, there is a lead, or `pause_at` states are found.
+    /// Returns the number of expanded states.
+    pub(crate) fn explored(&self) -> u64 {
+        self.search.explored
+    }
+
+    /// Searches until all states are explored, a limit is reached, there is a lead, or `pause_at` states are expanded.
     pub(crate) fn run(&mut self, pause_at: u64) -> Result<Descent, Failed> {
         let pool = self.pool.take();
         let descent = threads::within(pool.as_ref(), &mut || self.explore(pause_at));
@@ -121,14 +143,22 @@ impl<'a> DepthFirst<'a> {
         {
             return Ok(Descent::Abandoned(lead));
         }
-        while self.has_waiting() {
-            if self.search.distinct >= pause_at {
+        loop {
+            if !self.has_waiting()
+                && let Err(lead) = self.take_inherited_piece()
+            {
+                return Ok(Descent::Abandoned(lead));
+            }
+            if !self.has_waiting() {
+                return Ok(Descent::Ended(self.search.state_limit_reached()));
+            }
+            if self.search.explored >= pause_at {
                 return Ok(Descent::Paused);
             }
             if let Some(cut) = self.search.limit_reached().or_else(|| self.grow()) {
                 return Ok(Descent::Ended(Some(cut)));
             }
-            self.run_round();
+            self.run_round(pause_at);
             let lead = self.merge()?;
             self.search.report_progress();
             if let Some(lead) = lead {
@@ -138,7 +168,6 @@ impl<'a> DepthFirst<'a> {
                 return Ok(Descent::Ended(Some(self.search.cut_within_piece())));
             }
         }
-        Ok(Descent::Ended(self.search.state_limit_reached()))
     }
 
     fn has_waiting(&self) -> bool {
@@ -196,8 +225,10 @@ impl<'a> DepthFirst<'a> {
         None
     }
 
-    fn run_round(&mut self) {
+    fn run_round(&mut self, pause_at: u64) {
         let threads = self.workers.len();
+        let may_split = self.search.explored >= self.splits_from;
+        let left = if may_split { pause_at } else { pause_at.min(self.splits_from) } - self.search.explored;
         let quota = self.search.options.max_states.map(|limit| (limit - self.search.distinct).div_ceil(threads as u64));
         let shared: Vec<_> = self.partitions.iter_mut().map(Partition::share).collect();
         self.exchange.begin_round();
@@ -207,6 +238,8 @@ impl<'a> DepthFirst<'a> {
             round: Round { known: Some(Known::Shared(&shared)), ..self.search.round() },
             exchange: &self.exchange,
             quota,
+            most_expanded: left.div_ceil(threads as u64),
+            may_split,
             end: Instant::now() + ROUND,
         };
         threads::at_once(&mut self.workers, &|worker| worker.run(&task));
@@ -250,13 +283,14 @@ impl<'a> DepthFirst<'a> {
             }
         }
 
-        if self.is_cautious && self.may_depend_on_order() {
+        let is_cautious = self.inherited.is_some();
+        if is_cautious && self.may_depend_on_order() {
             return Ok(Some(Lead::Inconclusive));
         }
 
         let stack_bytes = || self.workers.iter().map(|worker| worker.stack.bytes()).sum::<usize>();
         let is_too_deep = self.workers.iter().any(|worker| worker.is_too_deep);
-        Ok((is_too_deep || self.is_cautious && stack_bytes() > MOST_STACK_BYTES).then_some(Lead::TooDeep))
+        Ok((is_too_deep || is_cautious && stack_bytes() > MOST_STACK_BYTES).then_some(Lead::TooDeep))
     }
 
     /// Returns whether the order decides which of two equal states is explored, or where a liveness property is
@@ -271,7 +305,8 @@ impl<'a> DepthFirst<'a> {
 /// The longest time between two reports of progress, unless a few states take longer.
 const ROUND: Duration = Duration::from_millis(50);
 
-/// Bytes of all stacks at which a cautious search gives up. In a wide model, they hold far more states than the paths.
+/// Bytes of all stacks at which a search that continues a breadth-first one gives up. In a wide model, they hold far
+/// more states than the paths.
 const MOST_STACK_BYTES: usize = 256 << 20;
 
 /// Number of fingerprints that each worker can add to each partition in a round, at least.

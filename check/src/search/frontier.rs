@@ -56,6 +56,9 @@ pub(crate) trait States: Any + Send + Sync {
     /// Removes all states, and returns those of each group. The indices ascend, also from one group to the next.
     fn split(&mut self, groups: &[Vec<u32>]) -> Vec<Box<dyn States>>;
 
+    /// Returns a copy of all states.
+    fn duplicate(&self) -> Box<dyn States>;
+
     /// Removes and returns all states.
     fn take(&mut self) -> Box<dyn States>;
 
@@ -71,6 +74,11 @@ impl Piece {
 
     pub(crate) fn len(&self) -> usize {
         self.children.len()
+    }
+
+    /// Returns a copy, unless the piece needs the trace log for its parents.
+    pub(crate) fn duplicate(&self) -> Option<Self> {
+        self.dropped.is_empty().then(|| Self::new(self.first, self.parents.duplicate(), self.children.clone()))
     }
 
     /// Returns the numbers of the parents that were not kept.
@@ -169,6 +177,10 @@ impl<S: Clone + PartialEq + Hash + Debug + Send + Sync + 'static> States for Vec
             all.push(Box::new(kept));
         }
         all
+    }
+
+    fn duplicate(&self) -> Box<dyn States> {
+        Box::new(self.clone())
     }
 
     fn take(&mut self) -> Box<dyn States> {

@@ -74,6 +74,20 @@ impl<'a> SearchState<'a> {
         }
     }
 
+    /// Returns the counts, the findings and the graph of a breadth-first search, for a depth-first one that continues it.
+    pub(super) fn for_depth_first(&self) -> Self {
+        let model = OrderedModel { any: self.any, order: Order::Listed };
+        Self {
+            sample: Sample::none(),
+            explored: self.explored,
+            tally: self.tally.clone(),
+            graph: self.graph.as_ref().map(Graph::with_ids),
+            findings: self.findings.clone(),
+            distinct: self.distinct,
+            ..Self::new(model, self.key, self.claims, self.options, self.watch, self.started)
+        }
+    }
+
     pub(crate) fn model(&self) -> OrderedModel<'a> {
         OrderedModel { any: self.any, order: self.order }
     }
@@ -213,6 +227,11 @@ impl<'a> SearchState<'a> {
 
     pub(crate) fn state_limit_reached(&self) -> Option<Cut> {
         self.options.max_states.filter(|&limit| self.distinct >= limit).map(Cut::States)
+    }
+
+    /// Returns whether a state or a step has violated a claim.
+    pub(crate) fn has_violation(&self) -> bool {
+        self.findings.iter().any(|(claim, _)| !self.claims.is_can(claim))
     }
 
     pub(crate) fn first_violation(&self) -> Option<Cut> {

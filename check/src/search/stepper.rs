@@ -19,7 +19,10 @@ pub(crate) trait AnyStepper: Sync {
     /// Returns an empty vector for the model's states.
     fn empty_states(&self) -> Box<dyn States>;
 
-    /// Replaces `states` with those of a piece, and judges them.
+    /// Replaces `states` with those of a piece. Some are missing if the report says that the round was stopped.
+    fn compute_states(&self, piece: Piece, states: &mut dyn States, round: &Round<'_>, work: &mut Work);
+
+    /// Does the same, and judges them.
     fn judge_states(&self, piece: Piece, states: &mut dyn States, round: &Round<'_>, work: &mut Work);
 
     /// Generates and judges the steps from some states, of which the first has the number `first`. If the round keeps
@@ -69,7 +72,7 @@ impl<D: Describe> AnyStepper for Stepper<'_, D> {
         Box::new(Vec::<D::State>::new())
     }
 
-    fn judge_states(&self, mut piece: Piece, states: &mut dyn States, round: &Round<'_>, work: &mut Work) {
+    fn compute_states(&self, mut piece: Piece, states: &mut dyn States, round: &Round<'_>, work: &mut Work) {
         let states = states.typed_mut::<D::State>();
         states.clear();
         let restored = self.restore(&mut piece, round);
@@ -81,8 +84,13 @@ impl<D: Describe> AnyStepper for Stepper<'_, D> {
             unsteady.may_be_order |= !piece.dropped.is_empty();
         }
         work.report.stopped |= work.report.unsteady.is_some();
+    }
+
+    fn judge_states(&self, piece: Piece, states: &mut dyn States, round: &Round<'_>, work: &mut Work) {
+        let first = piece.first;
+        self.compute_states(piece, states, round, work);
         let of_states = self.claims.of_states(round.findings);
-        for (state, number) in states.iter().zip(piece.first..) {
+        for (state, number) in states.typed::<D::State>().iter().zip(first..) {
             work.number = number;
             self.judge_state(state, &of_states, work);
             if let Some(classes) = self.classes {

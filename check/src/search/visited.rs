@@ -204,6 +204,18 @@ impl Partition {
         pass_on(&mut cluster)
     }
 
+    /// Returns a copy for a depth-first search. `id` returns the ID of the state with an index.
+    pub(crate) fn with_ids(&self, id: &dyn Fn(u32) -> u32) -> Self {
+        let words = self.low.words();
+        let mut low = Slots::zeroed(words.len());
+        low.words_mut().copy_from_slice(words);
+        // An empty slot has no ID, which tells a reader to wait for one.
+        let ids = |places: &Vec<u32>| {
+            places.iter().zip(words).map(|(&index, &word)| if word == 0 { 0 } else { id(index) }).collect()
+        };
+        Self { low, high: self.high.clone(), places: self.places.as_ref().map(ids), len: self.len }
+    }
+
     /// Returns a view into which several threads can insert.
     pub(crate) fn share(&mut self) -> SharedPartition<'_> {
         SharedPartition {

@@ -2,6 +2,7 @@
 
 mod random;
 
+use crate::automatic::of_test;
 use crate::large::processes::Processes;
 use proofmark_check::actors::{self, Actors, CheckableActor};
 use proofmark_check::large::{Disk, Plan};
@@ -82,6 +83,18 @@ fn a_long_counterexample_is_shrunk_in_the_original_model() {
     let (found, comparison) = actors::check_with(&Arc::new(model.into()), &|_| true, &settings, &()).unwrap();
     assert_eq!(comparison.traversal, Traversal::DepthFirstCounterexample);
     assert_eq!(found.properties[0].counterexample().unwrap().steps.len(), 7);
+}
+
+#[test]
+fn a_test_finds_a_deep_bug_in_a_huge_system() {
+    let greeters = alone((0..3).map(|_| Greeter(vec![1_u8, 2, 3])));
+    let model = greeters.property(Expectation::Always, "one message waits", |_, state| {
+        state.actor_states.iter().map(|received| received.len()).sum::<usize>() < 18
+    });
+    let settings = of_test(Options { fail_fast: true, ..Options::default() });
+    let (found, comparison) = actors::check_with(&Arc::new(model.into()), &|_| true, &settings, &()).unwrap();
+    assert_eq!(comparison.traversal, Traversal::DepthFirstCounterexample);
+    assert_eq!(found.properties[0].counterexample().unwrap().steps.len(), 19);
 }
 
 #[test]

@@ -52,7 +52,8 @@ impl Config {
         self
     }
 
-    /// Sets the number of threads. The result does not depend on it.
+    /// Sets the number of threads. The verdict and the counts do not depend on it. Neither does the counterexample,
+    /// unless the failure says that only the depth-first search has found it.
     ///
     /// # Panics
     /// If it is 0.
@@ -87,17 +88,17 @@ impl Config {
         self
     }
 
-    /// Searches only breadth first. By default, a large model whose states have maps or vectors is searched depth
-    /// first, unless the test sets a limit. Use this if the order matters, because `==` omits a variable that the model
-    /// reads.
+    /// Searches only breadth first, so that even a deep violation gets a shortest counterexample. By default, a
+    /// depth-first search joins in after 65,536 states, unless the test sets a limit. Use this also if the order
+    /// matters, because `==` omits a variable that the model reads.
     pub fn breadth_first(mut self) -> Self {
         self.is_breadth_first = true;
         self.settings.depth_first = false;
         self
     }
 
-    /// Searches depth first also where the default would not, such as under a limit or with symmetry. A violation still
-    /// gets a shortest counterexample.
+    /// Searches depth first from the start, also under a limit or with symmetry. That is the fastest way to a pass for
+    /// most large models, but may take long to reach a shallow bug. A violation still gets a shortest counterexample.
     pub fn depth_first(mut self) -> Self {
         self.settings.depth_first = true;
         self

@@ -55,3 +55,11 @@ fn a_dead_end_after_one_step_in_a_huge_model_is_found() {
         assert!(expansions < 10_000, "{expansions}");
     }
 }
+
+#[test]
+fn a_model_of_ordinary_size_is_searched_once() {
+    let model = Counters::new(20, || Property::always("fine", |_, _| true));
+    let states = check!(model.clone()).distinct_states;
+    let expansions = model.expansions.load(Relaxed);
+    assert!(expansions < states * 3 / 2, "{expansions} expansions of {states} states");
+}

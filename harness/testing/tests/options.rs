@@ -33,7 +33,7 @@ fn only_symmetry_changes_the_counts() {
     assert!(message.contains("the model has no symmetry") && message.contains("`Config::symmetry`"), "{message}");
 }
 
-/// All lists of up to 13 bits. It records the length of each list that is judged.
+/// All lists of up to 16 bits. It records the length of each list that is judged.
 struct Bits(Arc<Mutex<Vec<usize>>>);
 
 impl Model for Bits {
@@ -45,7 +45,7 @@ impl Model for Bits {
     }
 
     fn actions(&self, bits: &Vec<bool>, actions: &mut Vec<bool>) {
-        if bits.len() < 13 {
+        if bits.len() < 16 {
             actions.extend([false, true]);
         }
     }
@@ -57,7 +57,7 @@ impl Model for Bits {
     fn properties(&self) -> Vec<Property<Self>> {
         vec![Property::<Self>::eventually("is full", |model, bits| {
             model.0.lock().unwrap().push(bits.len());
-            bits.len() == 13
+            bits.len() == 16
         })]
     }
 }
@@ -66,7 +66,7 @@ impl Model for Bits {
 fn a_large_model_is_searched_depth_first_by_default() {
     let is_breadth_first = |config: Config| {
         let lengths = Arc::default();
-        assert_eq!(check!(Bits(Arc::clone(&lengths)), config.threads(1)).distinct_states, (1 << 14) - 1);
+        assert_eq!(check!(Bits(Arc::clone(&lengths)), config.threads(1)).distinct_states, (1 << 17) - 1);
         lengths.lock().unwrap().is_sorted()
     };
     assert!(!is_breadth_first(Config::new()));

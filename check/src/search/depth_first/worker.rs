@@ -33,6 +33,10 @@ pub(super) struct Task<'a> {
     pub(super) exchange: &'a Exchange<Stack>,
     /// Number of new states after which a worker ends the round, if the states are limited.
     pub(super) quota: Option<u64>,
+    /// Number of expanded states after which a worker ends the round.
+    pub(super) most_expanded: u64,
+    /// Whether a worker may give a part of its stack to another.
+    pub(super) may_split: bool,
     pub(super) end: Instant,
 }
 
@@ -70,7 +74,7 @@ impl Worker {
         }
         // A split copies the path, which must not take longer than the work since the last one.
         let is_worth_it = self.expanded - self.expanded_at_split >= self.stack.path.len() as u64;
-        if waiting > 1 && is_worth_it && task.exchange.is_wanted() {
+        if task.may_split && waiting > 1 && is_worth_it && task.exchange.is_wanted() {
             task.exchange.offer(self.stack.split(task.stepper));
             self.expanded_at_split = self.expanded;
         }
@@ -101,6 +105,7 @@ impl Worker {
             && !self.is_too_deep
             && self.work.recording.steps < MAX_RECORDED_STEPS
             && task.quota.is_none_or(|quota| self.found() < quota)
+            && self.work.report.taken < task.most_expanded
             && !task.exchange.is_over()
             && Instant::now() < task.end
     }
