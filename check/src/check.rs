@@ -9,6 +9,7 @@ use crate::identity::{Key, Table, WhileUsable};
 use crate::liveness::{Classes, GraphClaim, LEFT};
 use crate::model::{AnyModel, Claims, Order, OrderedModel};
 use crate::results::{Collision, Compared, Comparison, Cut, Outcome, Traversal};
+use crate::runtime::memory::Share;
 use crate::search::recheck::complete_sample;
 use crate::search::{
     AnyStepper, BreadthFirst, Failed, Lead, Merged, Observed, SearchState, Steady, Stepper, evaluation, in_any_order,
@@ -201,7 +202,11 @@ impl Check<'_> {
             return oracle::check(any, table, claims, options, watch);
         }
         let key = table.map_or(Key::Hash, |table| Key::Exact(table));
-        let begin = |order| SearchState::new(OrderedModel { any, order }, key, claims, options, watch, started);
+        let begin = |order| {
+            let mut search = SearchState::new(OrderedModel { any, order }, key, claims, options, watch, started);
+            search.share = self.settings.shares_memory.then(Share::new);
+            search
+        };
         let remember = |(outcome, comparison)| {
             record.borrow_mut().comparison = comparison;
             outcome

@@ -11,4 +11,5 @@ mod imports;
 mod large;
 mod large_states;
 mod prefixes;
+mod shared_memory;
 mod symmetry;

@@ -48,6 +48,10 @@ pub struct Settings {
     /// With [`Options::fail_fast`], it also judges liveness on growing prefixes.
     #[doc(hidden)]
     pub is_test: bool,
+    /// Whether [`Options::memory`] is the [`safe_share`](crate::memory::safe_share) of this moment, which other processes
+    /// may claim too. The search then lowers it as they grow.
+    #[doc(hidden)]
+    pub shares_memory: bool,
 }
 
 /// A search engine.
@@ -88,6 +92,6 @@ impl Default for Options {
 
 impl From<Options> for Settings {
     fn from(options: Options) -> Self {
-        Self { options, exact: false, depth_first: false, chooses_search: false, is_test: false }
+        Self { options, exact: false, depth_first: false, chooses_search: false, is_test: false, shares_memory: false }
     }
 }

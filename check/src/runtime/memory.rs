@@ -2,7 +2,9 @@
 
 #[cfg(target_os = "linux")]
 mod group;
+mod share;
 
+pub(crate) use share::Share;
 use sysinfo::{MemoryRefreshKind, Pid, ProcessRefreshKind, ProcessesToUpdate, RefreshKind, System};
 
 /// Returns the resident memory of the process in bytes, or 0 if the platform does not report it.

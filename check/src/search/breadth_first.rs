@@ -107,7 +107,7 @@ impl<'a> BreadthFirst<'a> {
 
     /// Returns whether the process has less than half of the memory that it may occupy.
     pub(crate) fn has_memory_to_spare(&self) -> bool {
-        self.search.options.memory.is_none_or(|limit| memory::resident() < limit / 2)
+        self.search.memory_limit().is_none_or(|limit| memory::resident() < limit / 2)
     }
 
     /// Returns a copy of a paused search, unless it has a violation or its states are too large to copy.
@@ -386,8 +386,10 @@ impl<'a> BreadthFirst<'a> {
     /// Returns whether the visited set would exceed the memory limit after growing for the waiting batches. A round
     /// uses most memory at this point, so this also sets the size of the next round.
     fn exceeds_memory(&mut self, used: &[Expander]) -> bool {
-        let Some(limit) = self.search.options.memory else { return false };
+        let Some(limit) = self.search.memory_limit() else { return false };
         let before = std::mem::replace(&mut self.search.resident, memory::resident());
+        // A share of the memory grows with the process.
+        let limit = self.search.memory_limit().unwrap_or(limit);
         let growth =
             self.partitions.iter().enumerate().map(|(at, partition)| {
                 partition.growth(used.iter().map(|expander| expander.work.batches[at].len()).sum())

@@ -214,7 +214,7 @@ impl<'a> DepthFirst<'a> {
         // A partition that is nearly full grows too, or it would soon end another round.
         let more = |partition: &Partition| more + partition.len() / 32;
         let growth: u64 = self.partitions.iter().map(|partition| partition.growth(more(partition))).sum();
-        if let Some(limit) = self.search.options.memory.filter(|&limit| self.search.resident + growth > limit) {
+        if let Some(limit) = self.search.memory_limit().filter(|&limit| self.search.resident + growth > limit) {
             return Some(Cut::Memory(limit));
         }
         let spread = growth >= WORTH_THREADS && self.workers.len() > 1;

@@ -89,7 +89,7 @@ fn first_states(graph: &Graph, search: &SearchState<'_>) -> Vec<u32> {
 /// Reduces a graph to a prefix if there is no memory to judge all of it, and then returns the limit.
 fn shorten_to_memory(graph: &mut Graph, search: &SearchState<'_>) -> Option<Cut> {
     let room = room(search);
-    let limit = search.options.memory.filter(|_| judging_bytes(graph) > room)?;
+    let limit = search.memory_limit().filter(|_| judging_bytes(graph) > room)?;
     // The visited set was freed, even if the allocator has kept its pages.
     let room = room.max(search.distinct * VISITED_BYTES_PER_STATE);
     while judging_bytes(graph) > room {
@@ -100,7 +100,7 @@ fn shorten_to_memory(graph: &mut Graph, search: &SearchState<'_>) -> Option<Cut>
 
 /// Returns the bytes by which the process may still grow.
 fn room(search: &SearchState<'_>) -> u64 {
-    search.options.memory.map_or(u64::MAX, |limit| limit.saturating_sub(memory::resident()))
+    search.memory_limit().map_or(u64::MAX, |limit| limit.saturating_sub(memory::resident()))
 }
 
 /// Returns the bytes that are needed to judge one liveness property.

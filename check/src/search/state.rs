@@ -11,7 +11,7 @@ use crate::liveness::Graph;
 use crate::model::{AnyModel, Claims, Findings, Order, OrderedModel, Unsteady};
 use crate::paths::{ModelPanic, Origins, Panicked, Question, Roots, TraceLog};
 use crate::results::{Compared, Counterexample, Cut, Finding};
-use crate::runtime::memory;
+use crate::runtime::memory::{self, Share};
 use crate::runtime::panics::isolate;
 use proofmark_vocabulary::Describe;
 use std::time::{Duration, Instant};
@@ -32,6 +32,8 @@ pub(crate) struct SearchState<'a> {
     pub(crate) tally: Tally,
     /// Memory of the process when it was last measured.
     pub(crate) resident: u64,
+    /// The growth of other processes, if the search shares its limit on memory with them.
+    pub(crate) share: Option<Share>,
     pub(crate) log: TraceLog,
     roots: Roots,
     /// The graph of steps, if a claim needs it.
@@ -64,6 +66,7 @@ impl<'a> SearchState<'a> {
             explored: 0,
             tally: Tally::new(any.action_kinds().len()),
             resident: memory::resident(),
+            share: None,
             log: TraceLog::default(),
             roots: Roots::new(any.clone(), order),
             graph: claims.needs_graph().then(|| Graph::new(PARTITIONS)),
@@ -80,6 +83,7 @@ impl<'a> SearchState<'a> {
         Self {
             sample: Sample::none(),
             explored: self.explored,
+            share: self.share,
             tally: self.tally.clone(),
             graph: self.graph.as_ref().map(Graph::with_ids),
             findings: self.findings.clone(),
@@ -131,7 +135,7 @@ impl<'a> SearchState<'a> {
 
     /// Returns the reason why a piece was left before its end.
     pub(crate) fn cut_within_piece(&mut self) -> Cut {
-        self.limit_reached().or_else(|| self.options.memory.map(Cut::Memory)).unwrap_or(Cut::Interrupted)
+        self.limit_reached().or_else(|| self.memory_limit().map(Cut::Memory)).unwrap_or(Cut::Interrupted)
     }
 
     /// Begins the next level.
@@ -222,7 +226,16 @@ impl<'a> SearchState<'a> {
         // A list of the graph may double before it is asked again.
         let doubled = self.graph.as_ref().map_or(0, Graph::bytes);
         self.resident = memory::resident();
-        options.memory.filter(|&limit| self.resident + doubled > limit).map(Cut::Memory)
+        if let Some((share, limit)) = self.share.as_mut().zip(options.memory) {
+            share.update(limit);
+        }
+        self.memory_limit().filter(|&limit| self.resident + doubled > limit).map(Cut::Memory)
+    }
+
+    /// Returns the bytes to which the process may grow now.
+    pub(crate) fn memory_limit(&self) -> Option<u64> {
+        let limit = self.options.memory?;
+        Some(self.share.map_or(limit, |share| share.of(limit, self.resident)))
     }
 
     pub(crate) fn state_limit_reached(&self) -> Option<Cut> {

@@ -79,6 +79,7 @@ pub(crate) fn explorer_advice(name: &str) -> String {
 #[track_caller]
 pub fn judge(name: &str, mut settings: Settings, search: &Search<'_, Judgement>) -> (Judgement, Comparison) {
     settings.is_test = true;
+    settings.shares_memory = settings.options.memory.is_none();
     let (judgement, comparison) = in_turn(name, || {
         settings.options.memory = settings.options.memory.or_else(memory::safe_share);
         search(&settings)
