@@ -33,41 +33,43 @@ fn only_symmetry_changes_the_counts() {
     assert!(message.contains("the model has no symmetry") && message.contains("`Config::symmetry`"), "{message}");
 }
 
-/// All lists of up to 16 bits. It records the length of each list that is judged.
-struct Bits(Arc<Mutex<Vec<usize>>>);
+/// Two counters below [`SIDE`]. It records the sum of each state that is judged.
+struct Square(Arc<Mutex<Vec<u64>>>);
 
-impl Model for Bits {
-    type State = Vec<bool>;
-    type Action = bool;
+const SIDE: u64 = 260;
 
-    fn init_states(&self) -> Vec<Vec<bool>> {
-        vec![Vec::new()]
+impl Model for Square {
+    type State = [u64; 2];
+    type Action = usize;
+
+    fn init_states(&self) -> Vec<[u64; 2]> {
+        vec![[0, 0]]
     }
 
-    fn actions(&self, bits: &Vec<bool>, actions: &mut Vec<bool>) {
-        if bits.len() < 16 {
-            actions.extend([false, true]);
-        }
+    fn actions(&self, counters: &[u64; 2], actions: &mut Vec<usize>) {
+        actions.extend((0..2).filter(|&at| counters[at] + 1 < SIDE));
     }
 
-    fn next_state(&self, bits: &Vec<bool>, bit: bool) -> Option<Vec<bool>> {
-        Some([bits, &[bit][..]].concat())
+    fn next_state(&self, counters: &[u64; 2], at: usize) -> Option<[u64; 2]> {
+        let mut next = *counters;
+        next[at] += 1;
+        Some(next)
     }
 
     fn properties(&self) -> Vec<Property<Self>> {
-        vec![Property::<Self>::eventually("is full", |model, bits| {
-            model.0.lock().unwrap().push(bits.len());
-            bits.len() == 16
+        vec![Property::<Self>::eventually("is full", |model, counters| {
+            model.0.lock().unwrap().push(counters[0] + counters[1]);
+            *counters == [SIDE - 1; 2]
         })]
     }
 }
 
 #[test]
-fn a_large_model_is_searched_depth_first_by_default() {
+fn a_large_model_is_finished_depth_first_by_default() {
     let is_breadth_first = |config: Config| {
-        let lengths = Arc::default();
-        assert_eq!(check!(Bits(Arc::clone(&lengths)), config.threads(1)).distinct_states, (1 << 17) - 1);
-        lengths.lock().unwrap().is_sorted()
+        let sums = Arc::default();
+        assert_eq!(check!(Square(Arc::clone(&sums)), config.threads(1)).distinct_states, SIDE * SIDE);
+        sums.lock().unwrap().is_sorted()
     };
     assert!(!is_breadth_first(Config::new()));
     assert!(is_breadth_first(Config::new().breadth_first()));
