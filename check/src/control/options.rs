@@ -30,6 +30,7 @@ pub struct Options {
 /// All settings of a search. Unlike [`Options`], this type may get further fields.
 #[derive(Clone, Debug, Default)]
 #[non_exhaustive]
+#[expect(clippy::struct_excessive_bools, reason = "they are independent switches")]
 pub struct Settings {
     /// The engine and the limits.
     pub options: Options,
@@ -40,16 +41,16 @@ pub struct Settings {
     /// does not find [the depth](crate::Outcome::depth). A violation still gets a shortest counterexample, from a
     /// breadth-first search. [`Comparison::traversal`](crate::Comparison::traversal) says which search has the result.
     pub depth_first: bool,
-    /// Whether a depth-first search may join the breadth-first one in a large model. The verdict is the same, but a deep
-    /// violation may get a longer counterexample. Tests set this, since they report no depth.
+    /// Whether a depth-first search may join the breadth-first one in a large model. The verdict is the same, but a
+    /// deep violation may get a longer counterexample. Tests set this, since they report no depth.
     #[doc(hidden)]
     pub chooses_search: bool,
     /// Whether a test runs the search. It then expects a small model, and keeps all its first states to compare them.
     /// With [`Options::fail_fast`], it also judges liveness on growing prefixes.
     #[doc(hidden)]
     pub is_test: bool,
-    /// Whether [`Options::memory`] is the [`safe_share`](crate::memory::safe_share) of this moment, which other processes
-    /// may claim too. The search then lowers it as they grow.
+    /// Whether [`Options::memory`] is the [`safe_share`](crate::memory::safe_share) of this moment, which other
+    /// processes may claim too. The search then lowers it as they grow.
     #[doc(hidden)]
     pub shares_memory: bool,
 }

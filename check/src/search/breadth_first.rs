@@ -410,7 +410,7 @@ fn is_tested(numbers: Range<u64>) -> bool {
     numbers.start < ALL_TESTED || numbers.start / TESTED_EVERY != numbers.end / TESTED_EVERY
 }
 
-/// Number of expanded states in the first prefix on which liveness is judged. A smaller model is judged only as a whole.
+/// Number of expanded states in the first prefix on which liveness is judged. A smaller model is judged as a whole.
 const FIRST_PREFIX: u64 = 2048;
 
 /// The ratio of one prefix to the one before. All prefixes together then have less than twice the states of the graph.

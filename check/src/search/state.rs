@@ -77,7 +77,7 @@ impl<'a> SearchState<'a> {
         }
     }
 
-    /// Returns the counts, the findings and the graph of a breadth-first search, for a depth-first one that continues it.
+    /// Returns the counts, the findings and the graph of a breadth-first search, for a depth-first one to continue.
     pub(super) fn for_depth_first(&self) -> Self {
         let model = OrderedModel { any: self.any, order: Order::Listed };
         Self {
@@ -227,7 +227,7 @@ impl<'a> SearchState<'a> {
         let doubled = self.graph.as_ref().map_or(0, Graph::bytes);
         self.resident = memory::resident();
         if let Some((share, limit)) = self.share.as_mut().zip(options.memory) {
-            share.update(limit);
+            share.update(limit, self.resident);
         }
         self.memory_limit().filter(|&limit| self.resident + doubled > limit).map(Cut::Memory)
     }

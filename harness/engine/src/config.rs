@@ -53,7 +53,7 @@ impl Config {
     }
 
     /// Sets the number of threads. The verdict and the counts do not depend on it. Neither does the counterexample,
-    /// unless the failure says that only the depth-first search has found it.
+    /// unless a note says that only the depth-first search has found it.
     ///
     /// # Panics
     /// If it is 0.

@@ -19,9 +19,9 @@ impl Share {
         Self { taken_by_others: 0, measured: Instant::now() }
     }
 
-    /// Measures the machine's memory again, if that is due.
-    pub(crate) fn update(&mut self, limit: u64) {
-        if self.measured.elapsed() >= MEASURED_EVERY {
+    /// Measures the machine's memory again, if that is due and a process of this size may soon have to give way.
+    pub(crate) fn update(&mut self, limit: u64, resident: u64) {
+        if resident >= least(limit) / 2 && self.measured.elapsed() >= MEASURED_EVERY {
             self.measured = Instant::now();
             if let Some(attainable) = attainable() {
                 self.observe(limit, attainable);
@@ -38,8 +38,13 @@ impl Share {
     pub(crate) fn of(self, limit: u64, resident: u64) -> u64 {
         let in_use = u128::from(resident) + u128::from(self.taken_by_others);
         let fair = (u128::from(limit) * u128::from(resident)).checked_div(in_use).map_or(limit, |fair| fair as u64);
-        fair.max(SMALL_BYTES.min(limit / 100))
+        fair.max(least(limit))
     }
+}
+
+/// Returns the size that a process may always have.
+fn least(limit: u64) -> u64 {
+    SMALL_BYTES.min(limit / 100)
 }
 
 /// Interval between two measurements. Each reads several files, and a short search needs none.
