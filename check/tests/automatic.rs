@@ -85,31 +85,31 @@ fn the_search_is_breadth_first_where_the_order_matters() {
     }
 }
 
-/// A binary tree with one bad number. It counts the states that are judged, which each checker does once for a state
-/// that it expands.
+/// A binary tree with one bad number. It counts the work of a checker: each expanded state, and each of its steps.
+/// Checkers judge a state once when they expand it.
 #[derive(Clone)]
 struct Planted {
     size: u64,
     bad: u64,
-    judged: Arc<AtomicU64>,
+    work: Arc<AtomicU64>,
 }
 
 impl Planted {
     fn new(size: u64, bad: u64) -> Self {
-        Self { size, bad, judged: Arc::default() }
+        Self { size, bad, work: Arc::default() }
     }
 
-    /// Returns the results of a test, and the number of states that it has judged.
+    /// Returns the results of a test, and its work.
     fn test(&self, count: usize) -> (Outcome, Comparison, u64) {
         let model = Arc::new(Plain(self.clone()));
         let (outcome, comparison) = check_with(&model, &|_| true, &of_test(threads(count)), &()).unwrap();
-        (outcome, comparison, self.judged.swap(0, Relaxed))
+        (outcome, comparison, self.work.swap(0, Relaxed))
     }
 
-    /// Returns the number of states that a search of Stateright has judged.
+    /// Returns the work of a search of Stateright.
     fn needed_by(&self, checker: impl Checker<Self>) -> u64 {
         assert!(checker.join().discovery("is good").is_some());
-        self.judged.swap(0, Relaxed)
+        self.work.swap(0, Relaxed)
     }
 }
 
@@ -131,7 +131,8 @@ impl Model for Planted {
 
     fn properties(&self) -> Vec<Property<Self>> {
         vec![Property::<Self>::always("is good", |tree, &state| {
-            assert!(tree.judged.fetch_add(1, Relaxed) < 10_000_000, "the search would fill the memory");
+            let steps = tree.size.saturating_sub(2 * state + 1).min(2);
+            assert!(tree.work.fetch_add(1 + steps, Relaxed) < 30_000_000, "the search would fill the memory");
             state != tree.bad
         })]
     }
@@ -142,24 +143,24 @@ const HUGE: u64 = (1 << 40) - 1;
 
 /// The depth-first search begins with the other half of the tree, and would never leave it.
 #[test]
-fn a_shallow_bug_takes_at_most_three_times_the_states_of_a_breadth_first_search() {
+fn a_shallow_bug_takes_at_most_three_times_the_work_of_a_breadth_first_search() {
     for (bad, count) in [(4_100, 1), (67_000, 2), (150_000, 1)] {
         let tree = Planted::new(HUGE, bad);
         let needed = tree.needed_by(tree.clone().checker().spawn_bfs());
-        let (outcome, comparison, judged) = tree.test(count);
-        assert!(judged <= 3 * needed, "{judged} states instead of {needed}");
+        let (outcome, comparison, work) = tree.test(count);
+        assert!(work <= 3 * needed, "{work} states and steps instead of {needed}");
         let states = outcome.properties[0].counterexample().unwrap().steps.len();
         assert_eq!((states as u32, comparison.traversal), ((bad + 1).ilog2() + 1, Traversal::BreadthFirst));
     }
 }
 
 #[test]
-fn a_deep_bug_takes_at_most_three_times_the_states_of_a_depth_first_search() {
-    for leaves_before in [20_000, 100_000] {
+fn a_deep_bug_takes_at_most_three_times_the_work_of_a_depth_first_search() {
+    for leaves_before in [30_000, 150_000] {
         let tree = Planted::new(HUGE, HUGE - 1 - leaves_before);
         let needed = tree.needed_by(tree.clone().checker().spawn_dfs());
-        let (outcome, comparison, judged) = tree.test(1);
-        assert!(judged <= 3 * needed, "{judged} states instead of {needed}");
+        let (outcome, comparison, work) = tree.test(1);
+        assert!(work <= 3 * needed, "{work} states and steps instead of {needed}");
         let states = outcome.properties[0].counterexample().unwrap().steps.len();
         assert_eq!((states, comparison.traversal), (40, Traversal::DepthFirstCounterexample));
     }
@@ -169,19 +170,19 @@ fn a_deep_bug_takes_at_most_three_times_the_states_of_a_depth_first_search() {
 fn a_deep_bug_that_shows_soon_is_reached_alike_by_any_number_of_threads() {
     let tree = Planted::new(HUGE, HUGE - 1_000);
     let [one, four] = [1, 4].map(|count| {
-        let (outcome, _, judged) = tree.test(count);
-        (outcome.properties[0].counterexample().unwrap().clone(), outcome.distinct, judged)
+        let (outcome, _, work) = tree.test(count);
+        (outcome.properties[0].counterexample().unwrap().clone(), outcome.distinct, work)
     });
     assert_eq!(one, four);
 }
 
 #[test]
-fn a_model_without_a_bug_costs_few_further_states() {
-    for (size, most) in [(188_000, 188_000), (400_000, 600_000)] {
-        let (outcome, comparison, judged) = Planted::new(size, u64::MAX).test(2);
+fn a_model_without_a_bug_costs_little_further_work() {
+    for (size, most) in [(188_000, 2 * 188_000), (400_000, 3 * 400_000)] {
+        let (outcome, comparison, work) = Planted::new(size, u64::MAX).test(2);
         assert_eq!((outcome.distinct, outcome.generated, comparison.traversal), (size, size, Traversal::DepthFirst));
         // A state is judged again if the visited set must grow before it is expanded.
-        assert!(judged <= most + 100, "{judged} of {size} states");
+        assert!(work <= most + 300, "{work} states and steps for {size} states");
     }
 }
 
@@ -253,9 +254,9 @@ impl AnyRefinement<Shuffled> for StepCounter {
 /// The tree is so large that the breadth-first search gets a second turn.
 #[test]
 fn a_refinement_counts_each_step_once() {
-    let (outcome, comparison) = search(Shuffled { size: 200_000 }, 2);
-    assert_eq!((outcome.distinct, comparison.traversal), (200_000, Traversal::DepthFirst));
-    assert_eq!(outcome.properties[1].witnessed, [("step", 199_999)]);
+    let (outcome, comparison) = search(Shuffled { size: 300_000 }, 2);
+    assert_eq!((outcome.distinct, comparison.traversal), (300_000, Traversal::DepthFirst));
+    assert_eq!(outcome.properties[1].witnessed, [("step", 299_999)]);
 }
 
 #[test]

@@ -79,19 +79,22 @@ fn take_turns(
     of_graph: &[GraphClaim],
     witnessed: &[Vec<(&'static str, u64)>],
 ) -> Result<Turns, Failed> {
-    let inherited = breadth.search().explored;
+    let inherited = breadth.search().work();
     let Some(mut depth) = breadth.hand_over().map(|handover| DepthFirst::continuing(stepper, handover)).transpose()?
     else {
         return Ok(Turns::Withdrawn(None));
     };
 
-    let mut turn = inherited;
+    let mut turn = breadth.search().explored;
     let cut = loop {
-        match depth.run(inherited + depth_first_states(turn))? {
+        // Deep states often have fewer steps than shallow ones, so the number of states alone is no measure of time.
+        let work_per_state = WORK_SCALE * breadth.search().work() / breadth.search().explored;
+        match depth.run(inherited + depth_first_share(turn) * work_per_state / WORK_SCALE)? {
             Descent::Ended(cut) => break cut,
             Descent::Abandoned(lead) => {
+                let states = (depth.work() - inherited) * WORK_SCALE / work_per_state;
                 return Ok(match depth.with_whole_path(lead, breadth.search()) {
-                    lead @ Lead::Violation { .. } => Turns::Violation(lead, depth.explored() - inherited),
+                    lead @ Lead::Violation { .. } => Turns::Violation(lead, states),
                     lead => Turns::Withdrawn(Some(lead)),
                 });
             }
@@ -122,11 +125,12 @@ fn take_turns(
     })
 }
 
-/// Returns how many states the depth-first search may expand once the breadth-first one has expanded so many.
+/// Returns the work that the depth-first search may do once the breadth-first one has expanded so many states. Its unit
+/// is the work for one of those states.
 ///
-/// Both together then expand less than three times as many states as the breadth-first search needs for a violation.
+/// Both together then do less than three times the work that the breadth-first search needs for a violation.
 /// That search repeats the work of the other, so its share falls in a very large model.
-fn depth_first_states(breadth_first: u64) -> u64 {
+fn depth_first_share(breadth_first: u64) -> u64 {
     breadth_first.min(FULL_SHARE_STATES) * 15 / 8 + breadth_first.saturating_sub(FULL_SHARE_STATES) * 8
 }
 
@@ -138,3 +142,6 @@ const TURN_SHARE: u64 = 8;
 
 /// Number of states up to which it gets a third of the work. It gets a ninth of the rest.
 const FULL_SHARE_STATES: u64 = 1 << 20;
+
+/// The work for a state is computed in this fraction of a step.
+const WORK_SCALE: u64 = 256;

@@ -40,7 +40,7 @@ pub(crate) struct DepthFirst<'a> {
     roots: Vec<u32>,
     /// The frontier of the breadth-first search that it continues, if any.
     inherited: Option<Inherited>,
-    /// Number of expanded states from which the workers share their work.
+    /// The [work](SearchState::work) after which the workers share their stacks.
     splits_from: u64,
     search: SearchState<'a>,
 }
@@ -51,7 +51,7 @@ pub(crate) enum Descent {
     Ended(Option<Cut>),
     /// The search has met something that a breadth-first search shows better.
     Abandoned(Lead),
-    /// The search has expanded as many states as it was asked to, and can continue.
+    /// The search has done as much work as it was asked to, and can continue.
     Paused,
 }
 
@@ -112,12 +112,12 @@ impl<'a> DepthFirst<'a> {
         })
     }
 
-    /// Returns the number of expanded states.
-    pub(crate) fn explored(&self) -> u64 {
-        self.search.explored
+    /// Returns [`SearchState::work`], including that of a search which this one continues.
+    pub(crate) fn work(&self) -> u64 {
+        self.search.work()
     }
 
-    /// Searches until all states are explored, a limit is reached, there is a lead, or `pause_at` states are expanded.
+    /// Searches until all states are explored, a limit is reached, there is a lead, or its work has reached `pause_at`.
     pub(crate) fn run(&mut self, pause_at: u64) -> Result<Descent, Failed> {
         let pool = self.pool.take();
         let descent = threads::within(pool.as_ref(), &mut || self.explore(pause_at));
@@ -152,7 +152,7 @@ impl<'a> DepthFirst<'a> {
             if !self.has_waiting() {
                 return Ok(Descent::Ended(self.search.state_limit_reached()));
             }
-            if self.search.explored >= pause_at {
+            if self.work() >= pause_at {
                 return Ok(Descent::Paused);
             }
             if let Some(cut) = self.search.limit_reached().or_else(|| self.grow()) {
@@ -227,8 +227,8 @@ impl<'a> DepthFirst<'a> {
 
     fn run_round(&mut self, pause_at: u64) {
         let threads = self.workers.len();
-        let may_split = self.search.explored >= self.splits_from;
-        let left = if may_split { pause_at } else { pause_at.min(self.splits_from) } - self.search.explored;
+        let may_split = self.work() >= self.splits_from;
+        let left = if may_split { pause_at } else { pause_at.min(self.splits_from) } - self.work();
         let quota = self.search.options.max_states.map(|limit| (limit - self.search.distinct).div_ceil(threads as u64));
         let shared: Vec<_> = self.partitions.iter_mut().map(Partition::share).collect();
         self.exchange.begin_round();
@@ -238,7 +238,7 @@ impl<'a> DepthFirst<'a> {
             round: Round { known: Some(Known::Shared(&shared)), ..self.search.round() },
             exchange: &self.exchange,
             quota,
-            most_expanded: left.div_ceil(threads as u64),
+            most_work: left.div_ceil(threads as u64),
             may_split,
             end: Instant::now() + ROUND,
         };

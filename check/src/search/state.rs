@@ -242,6 +242,11 @@ impl<'a> SearchState<'a> {
         self.options.max_states.filter(|&limit| self.distinct >= limit).map(Cut::States)
     }
 
+    /// Returns the number of expanded states plus that of their steps, which measures the work so far.
+    pub(crate) fn work(&self) -> u64 {
+        self.explored + self.tally.generated
+    }
+
     /// Returns whether a state or a step has violated a claim.
     pub(crate) fn has_violation(&self) -> bool {
         self.findings.iter().any(|(claim, _)| !self.claims.is_can(claim))

@@ -21,7 +21,7 @@ impl<'a> DepthFirst<'a> {
         Ok(Self {
             roots: (1..=initial_states).collect(),
             inherited: Some(frontier),
-            splits_from: search.explored + SEQUENTIAL_STATES,
+            splits_from: search.work() + SEQUENTIAL_WORK,
             ..Self::with(stepper, search, partitions, sample)?
         })
     }
@@ -59,6 +59,6 @@ impl<'a> DepthFirst<'a> {
     }
 }
 
-/// Number of states that the first worker expands alone. Most deep bugs show soon, and their counterexamples then do
-/// not depend on the timing of threads.
-const SEQUENTIAL_STATES: u64 = 4096;
+/// Number of states plus steps that the first worker does alone. Many deep bugs show soon, and their counterexamples
+/// then do not depend on the timing of threads.
+const SEQUENTIAL_WORK: u64 = 1 << 14;

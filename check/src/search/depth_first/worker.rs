@@ -33,8 +33,8 @@ pub(super) struct Task<'a> {
     pub(super) exchange: &'a Exchange<Stack>,
     /// Number of new states after which a worker ends the round, if the states are limited.
     pub(super) quota: Option<u64>,
-    /// Number of expanded states after which a worker ends the round.
-    pub(super) most_expanded: u64,
+    /// Number of expanded states plus steps after which a worker ends the round.
+    pub(super) most_work: u64,
     /// Whether a worker may give a part of its stack to another.
     pub(super) may_split: bool,
     pub(super) end: Instant,
@@ -105,7 +105,7 @@ impl Worker {
             && !self.is_too_deep
             && self.work.recording.steps < MAX_RECORDED_STEPS
             && task.quota.is_none_or(|quota| self.found() < quota)
-            && self.work.report.taken < task.most_expanded
+            && self.work.report.taken + self.work.report.tally.generated < task.most_work
             && !task.exchange.is_over()
             && Instant::now() < task.end
     }
