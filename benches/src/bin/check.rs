@@ -1,7 +1,8 @@
-//! The suite `check`: two-phase commit, checked by proofmark and by Stateright.
+//! The suite `check`: two-phase commit and two planted bugs, checked by proofmark and by Stateright.
 
 use anyhow::{Result, bail};
 use clap::{Parser, ValueEnum};
+use proofmark_benches::first_bug::Bug;
 use proofmark_benches::sample::{Measure, Sample};
 use proofmark_benches::subjects::{Checked, Contender, Subject};
 use proofmark_measurement::child::{self, Allocator};
@@ -12,7 +13,7 @@ use std::time::{Duration, Instant};
 #[global_allocator]
 static ALLOCATOR: mimalloc::MiMalloc = mimalloc::MiMalloc;
 
-/// Check two-phase commit with proofmark and Stateright in turn
+/// Check two-phase commit and two planted bugs with proofmark and Stateright in turn
 #[derive(Parser)]
 struct Options {
     #[command(flatten)]
@@ -22,24 +23,58 @@ struct Options {
     /// Number of participants in the models
     #[arg(long, default_value_t = 9, value_parser = clap::value_parser!(u16).range(2..=12))]
     participants: u16,
-    /// Leave out the small searches
+    /// Leave out the small searches of two-phase commit
     #[arg(long)]
     large: bool,
 }
 
+/// A part of the suite.
+#[derive(Clone, Copy)]
+enum Part {
+    Search(Subject),
+    FirstBug(Bug),
+}
+
 fn main() -> Result<()> {
     let options = Options::parse();
-    for &subject in options.parts.choose(Subject::value_variants(), name) {
-        for threads in [1, 2] {
-            measure_large(subject, threads, &options)?;
-        }
-        if !options.large {
-            for participants in [5, 6] {
-                measure_small(subject, participants, options.runs);
-            }
+    let searches = Subject::value_variants().iter().copied().map(Part::Search);
+    let parts: Vec<_> = searches.chain([Bug::Shallow, Bug::Deep].map(Part::FirstBug)).collect();
+    let name_of = |part: &Part| match part {
+        Part::Search(subject) => name(subject),
+        Part::FirstBug(bug) => bug.name().to_owned(),
+    };
+    for &part in options.parts.choose(&parts, name_of) {
+        match part {
+            Part::Search(subject) => measure_search(subject, &options)?,
+            Part::FirstBug(bug) => measure_first_bug(bug, options.runs),
         }
     }
     Ok(())
+}
+
+fn measure_search(subject: Subject, options: &Options) -> Result<()> {
+    for threads in [1, 2] {
+        measure_large(subject, threads, options)?;
+    }
+    if !options.large {
+        for participants in [5, 6] {
+            measure_small(subject, participants, options.runs);
+        }
+    }
+    Ok(())
+}
+
+/// Measures the time to the first counterexample. The checkers take turns in this process, so both use mimalloc.
+fn measure_first_bug(bug: Bug, runs: Runs) {
+    let mut ours = Vec::new();
+    let mut theirs = Vec::new();
+    for _ in 0..runs.get() {
+        ours.push(bug.seconds_of_test());
+        theirs.push(bug.seconds_of_peer());
+    }
+    for (subject, seconds) in [("proofmark", ours), (bug.peer(), theirs)] {
+        Measurement::of(bug.name(), subject, json!({ "threads": 1 }), "seconds to a counterexample", seconds).print();
+    }
 }
 
 /// Measures each search in a new process. The checkers take turns, so that a change in the load affects them alike.
