@@ -11,7 +11,7 @@ use crate::liveness::Graph;
 use crate::model::{AnyModel, Claims, Findings, Order, OrderedModel, Unsteady};
 use crate::paths::{ModelPanic, Origins, Panicked, Question, Roots, TraceLog};
 use crate::results::{Compared, Counterexample, Cut, Finding};
-use crate::runtime::memory;
+use crate::runtime::memory::{self, Share};
 use crate::runtime::panics::isolate;
 use proofmark_vocabulary::Describe;
 use std::time::{Duration, Instant};
@@ -32,6 +32,8 @@ pub(crate) struct SearchState<'a> {
     pub(crate) tally: Tally,
     /// Memory of the process when it was last measured.
     pub(crate) resident: u64,
+    /// The growth of other processes, if the search shares its limit on memory with them.
+    pub(crate) share: Option<Share>,
     pub(crate) log: TraceLog,
     roots: Roots,
     /// The graph of steps, if a claim needs it.
@@ -64,6 +66,7 @@ impl<'a> SearchState<'a> {
             explored: 0,
             tally: Tally::new(any.action_kinds().len()),
             resident: memory::resident(),
+            share: None,
             log: TraceLog::default(),
             roots: Roots::new(any.clone(), order),
             graph: claims.needs_graph().then(|| Graph::new(PARTITIONS)),
@@ -71,6 +74,21 @@ impl<'a> SearchState<'a> {
             distinct: 0,
             depth: 0,
             levels: Levels::default(),
+        }
+    }
+
+    /// Returns the counts, the findings and the graph of a breadth-first search, for a depth-first one to continue.
+    pub(super) fn for_depth_first(&self) -> Self {
+        let model = OrderedModel { any: self.any, order: Order::Listed };
+        Self {
+            sample: Sample::none(),
+            explored: self.explored,
+            share: self.share,
+            tally: self.tally.clone(),
+            graph: self.graph.as_ref().map(Graph::with_ids),
+            findings: self.findings.clone(),
+            distinct: self.distinct,
+            ..Self::new(model, self.key, self.claims, self.options, self.watch, self.started)
         }
     }
 
@@ -117,7 +135,7 @@ impl<'a> SearchState<'a> {
 
     /// Returns the reason why a piece was left before its end.
     pub(crate) fn cut_within_piece(&mut self) -> Cut {
-        self.limit_reached().or_else(|| self.options.memory.map(Cut::Memory)).unwrap_or(Cut::Interrupted)
+        self.limit_reached().or_else(|| self.memory_limit().map(Cut::Memory)).unwrap_or(Cut::Interrupted)
     }
 
     /// Begins the next level.
@@ -204,7 +222,7 @@ impl<'a> SearchState<'a> {
     /// Returns the inputs of the next round.
     pub(crate) fn round(&self) -> Round<'_> {
         let round = Round::new(self.order, self.key, self.sample.rate(), self.options, &self.findings, self.stop());
-        Round { origins: Some(Origins { roots: &self.roots, log: &self.log }), ..round }
+        Round { origins: Some(Origins { roots: &self.roots, log: &self.log }), census: self.sample.census(), ..round }
     }
 
     pub(crate) fn stop(&self) -> Stop<'a> {
@@ -230,11 +248,30 @@ impl<'a> SearchState<'a> {
         // A list of the graph may double before it is asked again.
         let doubled = self.graph.as_ref().map_or(0, Graph::bytes);
         self.resident = memory::resident();
-        options.memory.filter(|&limit| self.resident + doubled > limit).map(Cut::Memory)
+        if let Some((share, limit)) = self.share.as_mut().zip(options.memory) {
+            share.update(limit, self.resident);
+        }
+        self.memory_limit().filter(|&limit| self.resident + doubled > limit).map(Cut::Memory)
+    }
+
+    /// Returns the bytes to which the process may grow now.
+    pub(crate) fn memory_limit(&self) -> Option<u64> {
+        let limit = self.options.memory?;
+        Some(self.share.map_or(limit, |share| share.of(limit, self.resident)))
     }
 
     pub(crate) fn state_limit_reached(&self) -> Option<Cut> {
         self.options.max_states.filter(|&limit| self.distinct >= limit).map(Cut::States)
+    }
+
+    /// Returns the number of expanded states plus that of their steps, which measures the work so far.
+    pub(crate) fn work(&self) -> u64 {
+        self.explored + self.tally.generated
+    }
+
+    /// Returns whether a state or a step has violated a claim.
+    pub(crate) fn has_violation(&self) -> bool {
+        self.findings.iter().any(|(claim, _)| !self.claims.is_can(claim))
     }
 
     pub(crate) fn first_violation(&self) -> Option<Cut> {

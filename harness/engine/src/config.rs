@@ -77,7 +77,8 @@ impl Config {
         self
     }
 
-    /// Sets the number of threads. The result does not depend on it.
+    /// Sets the number of threads. The verdict and the counts do not depend on it. Neither does the counterexample,
+    /// unless a note says that only the depth-first search has found it.
     ///
     /// # Panics
     /// If it is 0.
@@ -158,7 +159,8 @@ impl Config {
         self
     }
 
-    /// Limits the memory of the whole process. The default is 80 % of the memory that is available.
+    /// Limits the memory of the whole process. The default is 80 % of the memory that is available. A search shares
+    /// that with other processes that grow at the same time, such as the other tests of cargo-nextest.
     pub fn max_memory(mut self, bytes: u64) -> Self {
         self.settings.options.memory = Some(bytes);
         self
@@ -170,17 +172,17 @@ impl Config {
         self
     }
 
-    /// Searches only breadth first. By default, a large model whose states have maps or vectors is searched depth
-    /// first, unless the test sets a limit. Use this if the order matters, because `==` omits a variable that the model
-    /// reads.
+    /// Searches only breadth first, so that even a deep violation gets a shortest counterexample. By default, a
+    /// depth-first search joins in after 65,536 states, unless the test sets a limit. Use this also if the order
+    /// matters, because `==` omits a variable that the model reads.
     pub fn breadth_first(mut self) -> Self {
         self.is_breadth_first = true;
         self.settings.depth_first = false;
         self
     }
 
-    /// Searches depth first also where the default would not, such as under a limit or with symmetry. A violation still
-    /// gets a shortest counterexample.
+    /// Searches depth first from the start, also under a limit or with symmetry. That is the fastest way to a pass for
+    /// most large models, but may take long to reach a shallow bug. A violation still gets a shortest counterexample.
     pub fn depth_first(mut self) -> Self {
         self.settings.depth_first = true;
         self
