@@ -14,3 +14,4 @@ mod options;
 mod oracle;
 mod ready;
 mod simulation;
+mod turns;
