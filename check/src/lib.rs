@@ -3,7 +3,8 @@
 //! The search is breadth first, level by level, on several threads, and finds exactly what a sequential
 //! breadth-first search finds, in the same order. So a counterexample is a shortest one, and it is the same on
 //! every run and with any number of threads. With [`Settings::depth_first`], a faster search without an order comes
-//! first. See `docs/internals/search.md` for the invariants.
+//! first. In a test of a model with over 65,536 states, both searches take turns, and a deep violation may get a longer
+//! counterexample. See `docs/internals/search.md` for the invariants.
 //!
 //! Start with [`check()`] or [`check_with`], their [`Settings`] and their [`Outcome`].
 //!
