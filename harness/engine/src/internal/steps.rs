@@ -10,11 +10,16 @@ pub fn lines(format: &Format<'_>, steps: &[Step], back_to: Option<usize>) -> Vec
     if let Some(first) = steps.first()
         && let Some(split) = split_nodes(&first.state)
     {
-        let indent = " ".repeat((steps.len() - 1).to_string().len() + 4);
+        let indent = indent_of_changes(steps);
         let state = format.state(&split).into_iter().map(|line| format!("{indent}{line}"));
         lines.splice(1..=format.state(&first.state).len(), state);
     }
     lines
+}
+
+/// Returns the spaces before those [`lines`] that show a state or its changes.
+pub(super) fn indent_of_changes(steps: &[Step]) -> String {
+    " ".repeat((steps.len() - 1).to_string().len() + 4)
 }
 
 /// Returns the state of a cluster with a field for each part of each node, such as `nodes[0].disk`. Returns `None` for

@@ -247,10 +247,10 @@ impl Filter {
         self.reported.iter().any(|(name, _)| name == cause)
     }
 
-    pub(super) fn has_faultless_group(&self, cause: &str) -> bool {
-        self.reported
-            .iter()
-            .any(|(name, rank)| name == cause && *rank == Rank { severity: Severity::NoFault, crashes: 0 })
+    /// Returns whether a group has one of these causes, and a failure that is no harsher than this one.
+    pub(super) fn has_reported(&self, failure: &Failure, causes: &[String]) -> bool {
+        let rank = Rank::of(failure);
+        self.reported.iter().any(|(name, reported)| causes.contains(name) && *reported <= rank)
     }
 
     /// Returns whether a failure with these causes is skipped.
@@ -258,10 +258,8 @@ impl Filter {
         if causes.is_empty() {
             return false;
         }
-        let rank = Rank::of(failure);
-        let is_unwanted = |wanted| !causes.contains(wanted) || rank.severity > Severity::PowerLoss;
-        self.wanted.as_ref().is_some_and(is_unwanted)
-            || self.reported.iter().any(|(name, reported)| causes.contains(name) && *reported <= rank)
+        let is_unwanted = |wanted| !causes.contains(wanted) || Severity::of(failure) > Severity::PowerLoss;
+        self.wanted.as_ref().is_some_and(is_unwanted) || self.has_reported(failure, causes)
     }
 }
 

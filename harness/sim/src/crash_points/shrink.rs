@@ -147,7 +147,7 @@ impl Shrunk {
 
 /// Returns whether a failure is the error of the long walk, which has no fault and so passes the search's filter.
 fn is_reported(search: &Search<'_>, failure: &Failure) -> bool {
-    !failure.has_fault() && cause_of_error(failure).is_some_and(|cause| search.filter.has_faultless_group(&cause))
+    !failure.has_fault() && search.filter.has_reported(failure, cause_of_error(failure).as_slice())
 }
 
 const FLAKY: &str = "It did not fail again on the same files. If instances of the code share a `static`, such as a \

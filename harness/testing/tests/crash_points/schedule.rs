@@ -101,8 +101,7 @@ fn work_after_a_restart_is_tried_after_many_actions_before_the_costly_passes_fin
             let stores = log.value != 60;
             Ok((log, stores))
         });
-    let report = fails(test.without([FaultKind::FailingDisk, FaultKind::FullDisk]), &[]);
-    assert!(report.contains("`value` disagrees"), "{report}");
+    fails(test.without([FaultKind::FailingDisk, FaultKind::FullDisk]), &["`value` disagrees"]);
 }
 
 #[test]

@@ -119,7 +119,7 @@ impl Divergence {
     fn steps(&self) -> String {
         let behaviour = self.transcript.behaviour();
         let lines = steps::lines(&Format { escape: plain, ..UNSTYLED }, &behaviour, None);
-        let indent = " ".repeat((behaviour.len() - 1).to_string().len() + 4);
+        let indent = steps::indent_of_changes(&behaviour);
 
         let mut text = String::new();
         for step in lines.chunk_by(|_, next| next.starts_with(&indent)) {
