@@ -2,6 +2,7 @@
 
 mod automatic;
 mod depth_first;
+mod probes;
 
 use crate::collections::distinct::index::MOST_ALIKE;
 use crate::control::{Engine, Options, Settings, Watch};

@@ -5,15 +5,18 @@
 
 mod by_print;
 mod census;
+mod comparisons;
 mod exact_table;
 mod fingerprint;
 mod key;
 mod sample;
 mod shared_sample;
 
+pub(crate) use by_print::ByPrint;
 pub(crate) use census::Census;
+pub(crate) use comparisons::Comparisons;
 pub(crate) use exact_table::{Table, WhileUsable};
 pub(crate) use fingerprint::{Fingerprinter, Print, collision_probability, fingerprint};
 pub(crate) use key::Key;
-pub(crate) use sample::{Rate, Sample, Selected, estimate_bytes};
+pub(crate) use sample::{ALL_COMPARED, MAX_BYTES, Rate, Sample, Selected, estimate_bytes};
 pub(crate) use shared_sample::{Sampler, SharedSample};

@@ -1,6 +1,8 @@
 //! The breadth-first and the depth-first search. `docs/internals/search.md` has their invariants.
 
+mod archive;
 mod breadth_first;
+mod dead_ends;
 mod depth_first;
 pub(crate) mod evaluation;
 mod expander;
@@ -22,7 +24,7 @@ mod stepper;
 pub(crate) mod symmetry;
 mod visited;
 
-pub(crate) use breadth_first::{BreadthFirst, Halt};
+pub(crate) use breadth_first::{BreadthFirst, Halt, Pause};
 pub(crate) use depth_first::{DepthFirst, Descent, Lead};
 pub(crate) use expander::Expander;
 pub(crate) use failure::Failed;

@@ -1,16 +1,18 @@
 //! Combines both searches for a caller that needs only the verdict, the counts and a counterexample.
 //!
-//! The check begins breadth first, which settles ordinary models and shallow bugs. In a larger model, a depth-first
-//! search continues from a copy of that search's results. It is faster, and reaches deep bugs. But it may not return to
-//! a shallow bug for a long time, so the breadth-first search goes on in turns with it.
+//! The check begins breadth first, which settles tiny models. A depth-first search then continues from a copy of that
+//! search's results. It is faster, and reaches deep bugs. But it may not return to a shallow bug for a long time, so
+//! the breadth-first search goes on in turns with it, unless the end of the model seems near.
 
 use super::depth_first::judge;
+use super::probes::Probes;
 use super::{Check, Record};
 use crate::liveness::GraphClaim;
 use crate::results::{Comparison, Cut, Outcome, Traversal};
-use crate::search::{AnyStepper, BreadthFirst, DepthFirst, Descent, Failed, Halt, Lead};
+use crate::search::{AnyStepper, BreadthFirst, DepthFirst, Descent, Failed, Halt, Lead, Pause};
 use proofmark_vocabulary::Describe;
 use std::cell::RefCell;
+use std::time::{Duration, Instant};
 
 /// The search whose result counts.
 pub(super) enum Winner {
@@ -23,10 +25,17 @@ pub(super) enum Winner {
 /// The end of the turns that the searches take.
 enum Turns {
     Won(Winner),
-    /// The depth-first search has found a violation. The other may expand so many states to find a shorter path.
-    Violation(Lead, u64),
+    /// The depth-first search has found a violation. The other is owed this time, in which it may find a shorter path.
+    Violation(Lead, Duration),
     /// The breadth-first search continues alone.
     Withdrawn(Option<Lead>),
+}
+
+/// The time that each search has had in its turns.
+#[derive(Default)]
+struct Spent {
+    breadth_first: Duration,
+    depth_first: Duration,
 }
 
 impl Check<'_> {
@@ -48,24 +57,24 @@ impl Check<'_> {
         stepper: &dyn AnyStepper,
         record: &RefCell<Record>,
     ) -> Result<Winner, Failed> {
-        if let Halt::Ended(cut) = breadth.run_until(FIRST_TURN)? {
+        if let Halt::Ended(cut) = breadth.run_until(Pause { states: FIRST_STATES, time: Instant::now() })? {
             return Ok(Winner::BreadthFirst(cut));
         }
 
         // Refinements count the steps of their stepper, so each search needs its own.
         let witnessed = stepper.witnessed();
-        let mut pause_at = u64::MAX;
+        let mut pause = Pause { states: u64::MAX, time: Instant::now() };
         match self.once(&mut |stepper, of_graph| take_turns(breadth, stepper, of_graph, &witnessed))? {
             Turns::Won(winner) => return Ok(winner),
-            Turns::Violation(lead, states) => {
+            Turns::Violation(lead, owed) => {
                 record.borrow_mut().lead = Some(lead);
                 if self.settings.options.fail_fast {
-                    pause_at = states;
+                    pause = Pause { states: SHORTEST_STATES, time: Instant::now() + owed };
                 }
             }
             Turns::Withdrawn(lead) => record.borrow_mut().lead = lead,
         }
-        Ok(Winner::BreadthFirst(match breadth.run_until(pause_at)? {
+        Ok(Winner::BreadthFirst(match breadth.run_until(pause)? {
             Halt::Ended(cut) => cut,
             Halt::Paused => Some(Cut::FirstViolation),
         }))
@@ -79,32 +88,38 @@ fn take_turns(
     of_graph: &[GraphClaim],
     witnessed: &[Vec<(&'static str, u64)>],
 ) -> Result<Turns, Failed> {
-    let inherited = breadth.search().work();
     let Some(mut depth) = breadth.hand_over().map(|handover| DepthFirst::continuing(stepper, handover)).transpose()?
     else {
         return Ok(Turns::Withdrawn(None));
     };
 
-    let mut turn = breadth.search().explored;
+    let mut spent = Spent::default();
+    let mut probes = None;
     let cut = loop {
-        // Deep states often have fewer steps than shallow ones, so the number of states alone is no measure of time.
-        let work_per_state = WORK_SCALE * breadth.search().work() / breadth.search().explored;
-        match depth.run(inherited + depth_first_share(turn) * work_per_state / WORK_SCALE)? {
+        let started = Instant::now();
+        let turn = if spent.depth_first.is_zero() { FIRST_TURN } else { LATER_TURN };
+        let descent = depth.run(Some(started + turn))?;
+        spent.depth_first += started.elapsed();
+        match descent {
             Descent::Ended(cut) => break cut,
             Descent::Abandoned(lead) => {
-                let states = (depth.work() - inherited) * WORK_SCALE / work_per_state;
                 return Ok(match depth.with_whole_path(lead, breadth.search()) {
-                    lead @ Lead::Violation { .. } => Turns::Violation(lead, states),
+                    lead @ Lead::Violation { .. } => Turns::Violation(lead, spent.owed(1)),
                     lead => Turns::Withdrawn(Some(lead)),
                 });
             }
-            Descent::Paused => turn += turn / TURN_SHARE,
+            Descent::Paused => {}
         }
+
+        let visited_share = probes.get_or_insert_with(|| Probes::new(breadth)).visited_by(&depth);
+        let owed = spent.owed(if is_end_near(depth.distinct(), visited_share) { NEAR_END_RATIO } else { 1 });
         // This search must not take the memory that the other needs to finish.
-        if breadth.has_memory_to_spare()
-            && let Halt::Ended(cut) = breadth.run_until(turn)?
-        {
-            return Ok(Turns::Won(Winner::BreadthFirst(cut)));
+        if owed >= LEAST_TURN && breadth.has_memory_to_spare() {
+            let started = Instant::now();
+            if let Halt::Ended(cut) = breadth.run_until(Pause { states: 0, time: started + owed })? {
+                return Ok(Turns::Won(Winner::BreadthFirst(cut)));
+            }
+            spent.breadth_first += started.elapsed();
         }
         if breadth.search().has_violation() {
             return Ok(Turns::Withdrawn(None));
@@ -125,23 +140,47 @@ fn take_turns(
     })
 }
 
-/// Returns the work that the depth-first search may do once the breadth-first one has expanded so many states. Its unit
-/// is the work for one of those states.
-///
-/// Both together then do less than three times the work that the breadth-first search needs for a violation.
-/// That search repeats the work of the other, so its share falls in a very large model.
-fn depth_first_share(breadth_first: u64) -> u64 {
-    breadth_first.min(FULL_SHARE_STATES) * 15 / 8 + breadth_first.saturating_sub(FULL_SHARE_STATES) * 8
+impl Spent {
+    /// Returns the time that the breadth-first search lacks, if the other may have `ratio` times as much.
+    fn owed(&self, ratio: u32) -> Duration {
+        (self.depth_first / ratio).saturating_sub(self.breadth_first)
+    }
 }
 
-/// Number of states that the breadth-first search expands alone. A test compares as many with `==`.
-const FIRST_TURN: u64 = 1 << 16;
+/// Returns whether a search will probably finish soon, if its visited states are this share of all.
+fn is_end_near(visited: u64, share: f64) -> bool {
+    share >= LARGE_SHARE || visited as f64 <= share * FEW_STATES
+}
 
-/// In each later turn, it expands this fraction of the states that it has expanded before.
-const TURN_SHARE: u64 = 8;
+/// Number of states that the breadth-first search expands alone.
+const FIRST_STATES: u64 = 256;
 
-/// Number of states up to which it gets a third of the work. It gets a ninth of the rest.
-const FULL_SHARE_STATES: u64 = 1 << 20;
+/// After a violation, the breadth-first search expands at least so many states to find a shortest counterexample.
+const SHORTEST_STATES: u64 = 1 << 16;
 
-/// The work for a state is computed in this fraction of a step.
-const WORK_SCALE: u64 = 256;
+/// The times of the depth-first search's turns. Most models end within the first.
+const FIRST_TURN: Duration = Duration::from_millis(100);
+const LATER_TURN: Duration = Duration::from_millis(25);
+
+/// The breadth-first search skips a turn that would be shorter than this.
+const LEAST_TURN: Duration = Duration::from_millis(20);
+
+/// The end is near once this share of the states is visited, or if there are no more than [`FEW_STATES`] in all.
+const LARGE_SHARE: f64 = 0.125;
+const FEW_STATES: f64 = 1_500_000.0;
+
+/// The depth-first search then gets this multiple of the other's time. Otherwise both get the same.
+const NEAR_END_RATIO: u32 = 64;
+
+#[cfg(test)]
+mod tests {
+    use super::is_end_near;
+
+    #[test]
+    fn a_share_that_stops_growing_is_no_longer_trusted() {
+        assert!(!is_end_near(1, 0.0));
+        assert!(is_end_near(30_000, 0.05));
+        assert!(!is_end_near(100_000, 0.05));
+        assert!(is_end_near(10_000_000, 0.2));
+    }
+}

@@ -36,10 +36,10 @@ pub(super) fn descend(
     search: SearchState<'_>,
 ) -> Result<Descended, Failed> {
     let mut descent = DepthFirst::new(stepper, search)?;
-    match descent.run(u64::MAX)? {
+    match descent.run(None)? {
         Descent::Ended(cut) => judge(descent, cut, stepper.witnessed(), of_graph),
         Descent::Abandoned(lead) => Ok(Err(lead)),
-        Descent::Paused => unreachable!("no search expands so many states"),
+        Descent::Paused => unreachable!("the search has no time to pause"),
     }
 }
 

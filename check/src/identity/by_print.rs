@@ -5,18 +5,18 @@ use super::fingerprint::Print;
 /// A map that keeps its entries in the order of their insertion.
 ///
 /// A fingerprint needs no further hash. In an unoptimised build, a lookup here is also far cheaper than in a `HashMap`.
-pub(super) struct ByPrint<T> {
+pub(crate) struct ByPrint<T> {
     entries: Vec<(Print, T)>,
     /// The indices of the entries, with linear probing. Its length is a power of two, and over half are [`EMPTY`].
     slots: Vec<u32>,
 }
 
 impl<T> ByPrint<T> {
-    pub(super) fn len(&self) -> usize {
+    pub(crate) fn len(&self) -> usize {
         self.entries.len()
     }
 
-    pub(super) fn entries(&self) -> &[(Print, T)] {
+    pub(crate) fn entries(&self) -> &[(Print, T)] {
         &self.entries
     }
 
@@ -34,7 +34,7 @@ impl<T> ByPrint<T> {
     }
 
     /// Adds an entry for a fingerprint that has none.
-    pub(super) fn push(&mut self, print: Print, value: T) {
+    pub(crate) fn push(&mut self, print: Print, value: T) {
         self.entries.push((print, value));
         if 2 * self.entries.len() < self.slots.len() {
             self.link(self.entries.len() - 1);
@@ -51,7 +51,8 @@ impl<T> ByPrint<T> {
         }
     }
 
-    fn index(&self, print: Print) -> Option<usize> {
+    /// Returns the position of a fingerprint among the entries.
+    pub(crate) fn index(&self, print: Print) -> Option<usize> {
         let slots = self.slots.as_slice();
         if slots.is_empty() {
             return None;

@@ -148,7 +148,7 @@ impl Sample {
         self.rate.is_complete
     }
 
-    /// Records that a second pass has compared all states.
+    /// Records that all states were compared by other means.
     pub(crate) fn mark_complete(&mut self) {
         self.rate.is_complete = true;
     }
@@ -163,14 +163,11 @@ impl Sample {
         self.level.get(print).is_some() || self.earlier.get(print).is_some()
     }
 
-    /// Returns the states that another search should keep: those of narrow and early levels, and some of the newest.
-    pub(crate) fn most_useful(&self) -> Vec<(Print, AnyState)> {
-        let mut earlier: Vec<_> = self.earlier.entries().iter().collect();
-        earlier.sort_by_key(|(_, (_, rank))| *rank);
-        let earlier = earlier.into_iter().map(|(print, (state, _))| (*print, state.clone()));
-        let older = self.census.iter().flat_map(Census::states).cloned().chain(earlier);
-        let newest = self.level.entries().iter().cloned();
-        older.take(HANDED_OVER).chain(newest.take(HANDED_OVER)).collect()
+    /// Returns all states that it keeps, those of early levels first.
+    pub(crate) fn states(&self) -> Vec<(Print, AnyState)> {
+        let census = self.census.iter().flat_map(Census::states).cloned();
+        let earlier = self.earlier.entries().iter().map(|(print, (state, _))| (*print, state.clone()));
+        census.chain(earlier).chain(self.level.entries().iter().cloned()).collect()
     }
 
     /// Prepares for the successors of a level of `width` states.
@@ -395,7 +392,7 @@ impl Selected {
 }
 
 /// The effort for states that own no memory on the heap. Keeping one takes about a microsecond.
-const FLAT_STATES: Effort = Effort { all: 1 << 16, capacity: 1 << 16, sustained: 0, heap_per_character: 0 };
+const FLAT_STATES: Effort = Effort { all: ALL_COMPARED, capacity: ALL_COMPARED, sustained: 0, heap_per_character: 0 };
 
 /// The effort for other states. Each step to a selected state takes about three times as long as another step. A
 /// text says little about the heap: a tree with one entry has room for eleven.
@@ -404,16 +401,17 @@ const HEAP_STATES: Effort = Effort { all: 1 << 11, capacity: 1 << 11, sustained:
 /// The effort for all such states of a small search. They are kept only briefly, so the estimate of the heap is lower.
 const ALL_HEAP_STATES: Effort = Effort { heap_per_character: 2, ..FLAT_STATES };
 
-pub(super) const MAX_BYTES: usize = 64 << 20;
+/// Number of states up to which a search compares all of them.
+pub(crate) const ALL_COMPARED: usize = 1 << 16;
+
+/// Bytes that the kept states may occupy.
+pub(crate) const MAX_BYTES: usize = 64 << 20;
 
 /// The capacity for states of any size. A level gives up a rate that is higher than expected after as many states.
 const LEAST_STATES: usize = 64;
 
 /// A larger search compares between half this number and this number of states in each level.
 const PER_LEVEL: u64 = 1024;
-
-/// Number of states of earlier levels that another search gets, and likewise of the current level.
-const HANDED_OVER: usize = 512;
 
 /// Bytes of an entry and of its allocation.
 const OVERHEAD: usize = 96;

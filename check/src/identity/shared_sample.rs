@@ -7,12 +7,10 @@
 //! - It is pinned, as the target of one of a few steps that are spread over the search. This favours the first states,
 //!   and those at which many paths join, whatever their lengths.
 
+use super::comparisons::{Comparisons, Schedule};
 use super::fingerprint::Print;
 use super::sample::{Effort, MAX_BYTES};
-use crate::display::state_text::digest;
 use crate::model::{AnyModel, AnyState, ErasedState};
-use crate::results::Collision;
-use crate::runtime::panics::isolate;
 use foldhash::fast::FixedState;
 use std::collections::HashMap;
 use std::sync::atomic::{AtomicU64, Ordering::Relaxed};
@@ -60,17 +58,7 @@ pub(crate) struct Sampler {
     /// The laxer of the masks of that group and of [`ALL`].
     mask: u64,
     pins: Schedule,
-    text_comparisons: Schedule,
-    pub(crate) collision: Option<Collision>,
-    /// Whether two equal states had different `Debug` texts, so that `==` omits a variable.
-    pub(crate) is_equality_partial: bool,
-}
-
-/// A choice of the first events, and then of ever fewer: their number grows with the logarithm of all events.
-#[derive(Default)]
-struct Schedule {
-    events: u64,
-    next: u64,
+    pub(crate) comparisons: Comparisons,
 }
 
 impl SharedSample {
@@ -194,15 +182,7 @@ impl SharedSample {
 impl Sampler {
     /// Returns a sampler for the initial states.
     pub(crate) fn new(sample: Arc<SharedSample>) -> Self {
-        Self {
-            sample,
-            group: group_of(0),
-            mask: 0,
-            pins: Schedule::default(),
-            text_comparisons: Schedule::default(),
-            collision: None,
-            is_equality_partial: false,
-        }
+        Self { sample, group: group_of(0), mask: 0, pins: Schedule::default(), comparisons: Comparisons::default() }
     }
 
     /// Prepares for states that are reached in so many steps.
@@ -214,7 +194,7 @@ impl Sampler {
     /// Compares a state with the kept one of its fingerprint, or keeps a copy if it is selected.
     #[inline]
     pub(crate) fn offer(&mut self, print: Print, state: &dyn ErasedState) {
-        let pins = self.pins.is_due();
+        let pins = self.pins.is_due(FIRST_PINS);
         let (word, bits) = self.sample.filter_bits(print);
         if pins || print.low & self.mask == 0 || word.load(Relaxed) & bits == bits {
             self.compare(print, state, pins);
@@ -223,27 +203,9 @@ impl Sampler {
 
     #[inline(never)]
     fn compare(&mut self, print: Print, state: &dyn ErasedState, pins: bool) {
-        let Some(known) = self.sample.find_or_keep(print, state, self.group, pins) else { return };
-        if !known.is(state) {
-            self.collision.get_or_insert_with(|| Collision::of(&known, state));
-        } else if self.text_comparisons.is_due() {
-            // The digest ignores the order of sets and maps, but takes longer.
-            let differ = || format!("{known:?}") != format!("{state:?}") && digest(&known) != digest(state);
-            self.is_equality_partial |= isolate(differ).unwrap_or(false);
+        if let Some(known) = self.sample.find_or_keep(print, state, self.group, pins) {
+            self.comparisons.note(known.erased(), state, known.is(state));
         }
-    }
-}
-
-impl Schedule {
-    /// Counts an event, and returns whether it is chosen.
-    #[inline]
-    fn is_due(&mut self) -> bool {
-        self.events += 1;
-        let is_due = self.events > self.next;
-        if is_due {
-            self.next = self.events + self.events / FIRST_EVENTS;
-        }
-        is_due
     }
 }
 
@@ -275,8 +237,8 @@ const WIDE_MASK: u64 = 63;
 const NARROW_STATES: usize = 64;
 const WIDE_STATES: usize = 256;
 
-/// Number of events at the start of a [`Schedule`] that are all chosen.
-const FIRST_EVENTS: u64 = 32;
+/// Number of first steps whose targets are all pinned.
+const FIRST_PINS: u64 = 32;
 
 const MAX_PINNED: usize = 2048;
 

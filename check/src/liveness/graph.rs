@@ -210,9 +210,14 @@ impl Graph {
         self.offsets.get(state as usize) as usize..self.offsets.get(state as usize + 1) as usize
     }
 
+    /// Returns the predicates that hold in an expanded state.
+    pub(crate) fn marks(&self, state: u32) -> u64 {
+        self.marks.get(state as usize)
+    }
+
     /// Whether one of these predicates holds in an expanded state.
     pub(crate) fn is_marked(&self, state: u32, marks: u64) -> bool {
-        self.marks.get(state as usize) & marks != 0
+        self.marks(state) & marks != 0
     }
 
     /// Whether an action of one of these classes is enabled in an expanded state and does not stutter.

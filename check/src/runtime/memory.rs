@@ -10,8 +10,8 @@ use sysinfo::{MemoryRefreshKind, Pid, ProcessRefreshKind, ProcessesToUpdate, Ref
 /// Returns the resident memory of the process in bytes, or 0 if the platform does not report it.
 pub fn resident() -> u64 {
     #[cfg(target_os = "linux")]
-    if let Some(pages) = resident_pages() {
-        return pages * procfs::page_size();
+    if let Some((pages, page_size)) = resident_pages().zip(page_size()) {
+        return pages * page_size;
     }
     resident_by_sysinfo()
 }
@@ -25,6 +25,14 @@ fn resident_pages() -> Option<u64> {
     let mut line = [0; 256];
     let length = STATM.get_or_init(|| File::open("/proc/self/statm").ok()).as_ref()?.read_at(&mut line, 0).ok()?;
     Some(StatM::from_read(&line[..length]).ok()?.resident)
+}
+
+/// Returns the bytes of a page. `procfs::page_size` would also read the vDSO, which Valgrind unmaps.
+#[cfg(target_os = "linux")]
+fn page_size() -> Option<u64> {
+    const AT_PAGESZ: u64 = 6;
+    static PAGE_SIZE: std::sync::OnceLock<Option<u64>> = std::sync::OnceLock::new();
+    *PAGE_SIZE.get_or_init(|| procfs::process::Process::myself().ok()?.auxv().ok()?.get(&AT_PAGESZ).copied())
 }
 
 /// Returns the peak resident memory of the process in bytes, or the current value if the platform reports no peak.

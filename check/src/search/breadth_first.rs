@@ -1,5 +1,6 @@
 //! The search in memory: rounds of expanding, absorbing and collecting, level by level.
 
+use super::dead_ends::Goals;
 use super::evaluation::is_prefix_violating;
 use super::expander::Expander;
 use super::failure::Failed;
@@ -7,10 +8,11 @@ use super::frontier::{Child, FULL, Piece};
 use super::handover::{Handover, Inherited};
 use super::held::Known;
 use super::initial_states::{Initial, initial_states};
-use super::round::{Round, print};
+use super::round::Round;
 use super::state::SearchState;
 use super::stepper::AnyStepper;
 use super::visited::{Answer, Batch, Origin, PARTITIONS, Partition, owner};
+use crate::identity::Print;
 use crate::liveness::{GraphClaim, Position};
 use crate::model::Unsteady;
 use crate::paths::Path;
@@ -19,6 +21,7 @@ use crate::runtime::memory;
 use crate::runtime::threads::{self, each};
 use std::collections::VecDeque;
 use std::ops::Range;
+use std::time::Instant;
 
 /// A breadth-first search in progress.
 ///
@@ -52,8 +55,16 @@ pub(crate) struct BreadthFirst<'a> {
 pub(crate) enum Halt {
     /// All states are explored, or this limit is reached.
     Ended(Option<Cut>),
-    /// The search has expanded as many states as it was asked to, and can continue.
+    /// The search has reached its [`Pause`], and can continue.
     Paused,
+}
+
+/// The point at which a breadth-first search pauses. It must have reached both parts.
+#[derive(Clone, Copy)]
+pub(crate) struct Pause {
+    /// Number of expanded states. The search finishes the piece with which it reaches this.
+    pub(crate) states: u64,
+    pub(crate) time: Instant,
 }
 
 impl<'a> BreadthFirst<'a> {
@@ -88,21 +99,26 @@ impl<'a> BreadthFirst<'a> {
 
     /// Searches until all states are explored or a limit is reached, and returns that limit.
     pub(crate) fn run(&mut self) -> Result<Option<Cut>, Failed> {
-        let Halt::Ended(cut) = self.run_until(u64::MAX)? else { unreachable!("no search expands so many states") };
+        let never = Pause { states: u64::MAX, time: Instant::now() };
+        let Halt::Ended(cut) = self.run_until(never)? else { unreachable!("no search expands so many states") };
         Ok(cut)
     }
 
-    /// Does the same, but pauses after the piece with which it has expanded `pause_at` states.
-    pub(crate) fn run_until(&mut self, pause_at: u64) -> Result<Halt, Failed> {
+    /// Does the same, but may pause.
+    pub(crate) fn run_until(&mut self, pause: Pause) -> Result<Halt, Failed> {
         // Within the pool once and for all: entering it anew for each step of a round would wake its threads.
         let pool = self.pool.take();
-        let halt = threads::within(pool.as_ref(), &mut || self.explore(pause_at));
+        let halt = threads::within(pool.as_ref(), &mut || self.explore(pause));
         self.pool = pool;
         halt
     }
 
     pub(crate) fn search(&self) -> &SearchState<'a> {
         &self.search
+    }
+
+    pub(crate) fn has_visited(&self, print: Print) -> bool {
+        self.partitions[owner(print)].has(print)
     }
 
     /// Returns whether the process has less than half of the memory that it may occupy.
@@ -121,12 +137,16 @@ impl<'a> BreadthFirst<'a> {
             partition
                 .with_ids(&|index| self.search.graph.as_ref().map_or(0, |graph| graph.id(Position::new(at, index))))
         };
+        let initial_states = self.search.log.initial_states();
+        let graph = self.search.graph.as_ref().filter(|_| !self.judged_early.is_empty());
         Some(Handover {
             search: self.search.for_depth_first(),
             partitions: self.partitions.iter().enumerate().map(with_ids).collect(),
-            initial_states: self.search.log.initial_states() as u32,
+            initial_states: initial_states as u32,
             frontier: Inherited { pieces, order: self.search.order, current: 0..0 },
-            sampled: self.search.sample.is_active().then(|| self.search.sample.most_useful()),
+            sampled: self.search.sample.is_active().then(|| self.search.sample.states()),
+            is_sample_complete: self.search.sample.is_complete(),
+            goals: graph.map(|graph| Goals::new(self.judged_early, graph, initial_states)),
         })
     }
 
@@ -144,7 +164,7 @@ impl<'a> BreadthFirst<'a> {
         (self.search, ended)
     }
 
-    fn explore(&mut self, pause_at: u64) -> Result<Halt, Failed> {
+    fn explore(&mut self, pause: Pause) -> Result<Halt, Failed> {
         if self.search.depth == 0 {
             self.start()?;
         }
@@ -163,12 +183,14 @@ impl<'a> BreadthFirst<'a> {
                     return Ok(Halt::Ended(Some(Cut::FirstViolation)));
                 }
             }
-            if self.search.explored >= pause_at {
+            let has_enough_states = self.search.explored >= pause.states;
+            if has_enough_states && Instant::now() >= pause.time {
                 return Ok(Halt::Paused);
             }
 
+            let end = if has_enough_states { self.next_prefix } else { self.next_prefix.min(pause.states) };
             let cut = match self.search.limit_reached() {
-                None => self.run_round(pause_at.min(self.next_prefix))?,
+                None => self.run_round(end)?,
                 cut => cut,
             };
             if cut.is_some() {
@@ -203,7 +225,7 @@ impl<'a> BreadthFirst<'a> {
             return Ok(());
         };
         let path = Path::to(self.search.model(), &self.search.log, number)?;
-        if print(self.search.any, &self.search.round(), path.last()).short() == expected {
+        if self.search.fingerprint(path.last()).short() == expected {
             return Ok(());
         }
         Err(Unsteady::new("the path to a state leads to another one"))

@@ -3,10 +3,12 @@
 //! Threads run freely within a round, which lasts some milliseconds. Between two rounds, one thread merges their
 //! results, checks the limits and lets the visited set grow.
 
+mod archives;
 mod continuation;
 mod exchange;
 mod worker;
 
+use super::dead_ends::Goals;
 use super::failure::Failed;
 use super::handover::Inherited;
 use super::held::Known;
@@ -17,7 +19,7 @@ use super::stack::Stack;
 use super::state::SearchState;
 use super::stepper::AnyStepper;
 use super::visited::{PARTITIONS, Partition, owner};
-use crate::identity::{Sample, Sampler, SharedSample};
+use crate::identity::{Print, Sample, Sampler, SharedSample};
 use crate::liveness::Graph;
 use crate::model::{AnyState, Evidence};
 use crate::paths::Panicked;
@@ -40,6 +42,10 @@ pub(crate) struct DepthFirst<'a> {
     roots: Vec<u32>,
     /// The frontier of the breadth-first search that it continues, if any.
     inherited: Option<Inherited>,
+    /// The sample of that search, while the workers have archives.
+    inherited_sample: Vec<(Print, AnyState)>,
+    /// The goals that a path must pass before it ends, if a dead end is to end the search.
+    goals: Option<Goals>,
     /// The [work](SearchState::work) after which the workers share their stacks.
     splits_from: u64,
     search: SearchState<'a>,
@@ -51,7 +57,7 @@ pub(crate) enum Descent {
     Ended(Option<Cut>),
     /// The search has met something that a breadth-first search shows better.
     Abandoned(Lead),
-    /// The search has done as much work as it was asked to, and can continue.
+    /// The search has used up its time, and can continue.
     Paused,
 }
 
@@ -75,23 +81,17 @@ impl<'a> DepthFirst<'a> {
         let is_wide = search.round().fingerprinter.is_wide();
         let partitions = (0..PARTITIONS).map(|_| Partition::new(is_wide, search.graph.is_some())).collect();
         let sample = search.sample.is_active().then(|| SharedSample::new(search.any, search.options.memory));
-        Self::with(stepper, search, partitions, sample)
+        let mut new = Self::with(stepper, search, partitions)?;
+        if let Some(sample) = sample {
+            new.share_sample(sample);
+        }
+        Ok(new)
     }
 
     /// Returns a search whose partitions have the states that `search` has counted.
-    fn with(
-        stepper: &'a dyn AnyStepper,
-        search: SearchState<'a>,
-        partitions: Vec<Partition>,
-        sample: Option<SharedSample>,
-    ) -> Result<Self, String> {
+    fn with(stepper: &'a dyn AnyStepper, search: SearchState<'a>, partitions: Vec<Partition>) -> Result<Self, String> {
         let threads = search.options.threads.max(1);
         let mut workers: Vec<_> = (0..threads).map(|_| Worker::new(stepper, search.empty_report())).collect();
-        if let Some(sample) = sample.map(Arc::new) {
-            for worker in &mut workers {
-                worker.work.sampler = Some(Sampler::new(Arc::clone(&sample)));
-            }
-        }
         if search.graph.is_some() {
             let taken = Arc::new(AtomicU64::new(search.distinct));
             for worker in &mut workers {
@@ -107,20 +107,33 @@ impl<'a> DepthFirst<'a> {
             pool: threads::start(threads)?,
             roots: Vec::new(),
             inherited: None,
+            inherited_sample: Vec::new(),
+            goals: None,
             splits_from: 0,
             search,
         })
     }
 
-    /// Returns [`SearchState::work`], including that of a search which this one continues.
-    pub(crate) fn work(&self) -> u64 {
-        self.search.work()
+    fn share_sample(&mut self, sample: SharedSample) {
+        let sample = Arc::new(sample);
+        for worker in &mut self.workers {
+            worker.work.sampler = Some(Sampler::new(Arc::clone(&sample)));
+        }
     }
 
-    /// Searches until all states are explored, a limit is reached, there is a lead, or its work has reached `pause_at`.
-    pub(crate) fn run(&mut self, pause_at: u64) -> Result<Descent, Failed> {
+    /// Returns the number of visited states, including those of a search which this one continues.
+    pub(crate) fn distinct(&self) -> u64 {
+        self.search.distinct
+    }
+
+    pub(crate) fn has_visited(&self, print: Print) -> bool {
+        self.partitions[owner(print)].has(print)
+    }
+
+    /// Searches until all states are explored, a limit is reached, there is a lead, or it is time to pause.
+    pub(crate) fn run(&mut self, pause: Option<Instant>) -> Result<Descent, Failed> {
         let pool = self.pool.take();
-        let descent = threads::within(pool.as_ref(), &mut || self.explore(pause_at));
+        let descent = threads::within(pool.as_ref(), &mut || self.explore(pause));
         self.pool = pool;
         descent
     }
@@ -137,7 +150,7 @@ impl<'a> DepthFirst<'a> {
         self.search
     }
 
-    fn explore(&mut self, pause_at: u64) -> Result<Descent, Failed> {
+    fn explore(&mut self, pause: Option<Instant>) -> Result<Descent, Failed> {
         if self.search.distinct == 0
             && let Some(lead) = self.start()?
         {
@@ -150,15 +163,18 @@ impl<'a> DepthFirst<'a> {
                 return Ok(Descent::Abandoned(lead));
             }
             if !self.has_waiting() {
-                return Ok(Descent::Ended(self.search.state_limit_reached()));
+                return Ok(match self.finish_archives()? {
+                    Some(lead) => Descent::Abandoned(lead),
+                    None => Descent::Ended(self.search.state_limit_reached()),
+                });
             }
-            if self.work() >= pause_at {
+            if pause.is_some_and(|pause| Instant::now() >= pause) {
                 return Ok(Descent::Paused);
             }
             if let Some(cut) = self.search.limit_reached().or_else(|| self.grow()) {
                 return Ok(Descent::Ended(Some(cut)));
             }
-            self.run_round(pause_at);
+            self.run_round(pause);
             let lead = self.merge()?;
             self.search.report_progress();
             if let Some(lead) = lead {
@@ -189,8 +205,9 @@ impl<'a> DepthFirst<'a> {
             partition.reserve(1);
             let shared = partition.share();
             if let Some(ids) = &mut work.held.ids {
-                shared.insert_with_id(*print, shared.home_word(*print), ids.peek());
-                ids.assign();
+                let id = ids.peek();
+                shared.insert_with_id(*print, shared.home_word(*print), id);
+                ids.assign(id);
                 stack.ids.append(&mut ids.found);
             } else {
                 shared.insert(*print, shared.home_word(*print));
@@ -225,22 +242,22 @@ impl<'a> DepthFirst<'a> {
         None
     }
 
-    fn run_round(&mut self, pause_at: u64) {
+    fn run_round(&mut self, pause: Option<Instant>) {
         let threads = self.workers.len();
-        let may_split = self.work() >= self.splits_from;
-        let left = if may_split { pause_at } else { pause_at.min(self.splits_from) } - self.work();
+        let may_split = self.search.work() >= self.splits_from;
+        let end = Instant::now() + ROUND;
         let quota = self.search.options.max_states.map(|limit| (limit - self.search.distinct).div_ceil(threads as u64));
         let shared: Vec<_> = self.partitions.iter_mut().map(Partition::share).collect();
         self.exchange.begin_round();
         let task = Task {
             model: self.search.any,
             stepper: self.stepper,
-            round: Round { known: Some(Known::Shared(&shared)), ..self.search.round() },
+            round: Round { known: Some(Known::Shared(&shared)), goals: self.goals.as_ref(), ..self.search.round() },
             exchange: &self.exchange,
             quota,
-            most_work: left.div_ceil(threads as u64),
+            most_work: if may_split { u64::MAX } else { self.splits_from - self.search.work() },
             may_split,
-            end: Instant::now() + ROUND,
+            end: pause.map_or(end, |pause| pause.min(end)),
         };
         threads::at_once(&mut self.workers, &|worker| worker.run(&task));
     }
@@ -276,7 +293,7 @@ impl<'a> DepthFirst<'a> {
             if let Some(panicked) = worker.work.report.panicked.take() {
                 return Ok(Some(Lead::Panic { panicked, path: worker.stack.copy_path() }));
             }
-            worker.work.report.collision = worker.work.sampler.as_mut().and_then(|sampler| sampler.collision.take());
+            worker.work.report.collision = worker.comparisons().and_then(|found| found.collision.take());
             search.propagate_failure(&mut worker.work.report)?;
             if let Some(graph) = &mut search.graph {
                 graph.push_steps_by_id(&worker.work.recording)?;
@@ -288,6 +305,12 @@ impl<'a> DepthFirst<'a> {
             return Ok(Some(Lead::Inconclusive));
         }
 
+        if self.are_archives_full()
+            && let Some(lead) = self.replace_archives_with_sample()?
+        {
+            return Ok(Some(lead));
+        }
+
         let stack_bytes = || self.workers.iter().map(|worker| worker.stack.bytes()).sum::<usize>();
         let is_too_deep = self.workers.iter().any(|worker| worker.is_too_deep);
         Ok((is_too_deep || is_cautious && stack_bytes() > MOST_STACK_BYTES).then_some(Lead::TooDeep))
@@ -295,9 +318,8 @@ impl<'a> DepthFirst<'a> {
 
     /// Returns whether the order decides which of two equal states is explored, or where a liveness property is
     /// followed beyond the boundary.
-    fn may_depend_on_order(&self) -> bool {
-        let mut samplers = self.workers.iter().filter_map(|worker| worker.work.sampler.as_ref());
-        samplers.any(|sampler| sampler.is_equality_partial)
+    fn may_depend_on_order(&mut self) -> bool {
+        self.workers.iter_mut().filter_map(Worker::comparisons).any(|found| found.is_equality_partial)
             || self.search.graph.as_ref().is_some_and(Graph::leaves_boundary)
     }
 }

@@ -1,5 +1,6 @@
 //! The results of a breadth-first search so far, from which a depth-first search continues.
 
+use super::dead_ends::Goals;
 use super::frontier::Piece;
 use super::state::SearchState;
 use super::visited::Partition;
@@ -16,8 +17,12 @@ pub(crate) struct Handover<'a> {
     /// Number of initial states, which have the lowest numbers.
     pub(super) initial_states: u32,
     pub(super) frontier: Inherited,
-    /// Some states of the sample, if there is one.
+    /// The states of the sample, if there is one.
     pub(super) sampled: Option<Vec<(Print, AnyState)>>,
+    /// Whether those are all states so far.
+    pub(super) is_sample_complete: bool,
+    /// The goals that a path must pass before it ends, if a dead end is to end the search.
+    pub(super) goals: Option<Goals>,
 }
 
 /// The frontier of a breadth-first search, which a depth-first one takes piece by piece.

@@ -126,26 +126,37 @@ impl Held {
             *home = partitions[owner(successor.print)].home_word(successor.print);
         }
         let mut new = 0;
-        for (at, (successor, &home)) in self.waiting.drain(..).zip(&homes).enumerate() {
-            let owner = owner(successor.print);
-            let is_new = if let Some(ids) = &mut self.ids {
-                let unused = ids.peek();
-                let known = partitions[owner].insert_with_id(successor.print, home, unused);
-                targets.push(known.unwrap_or(unused));
-                if known.is_none() {
-                    ids.assign();
-                }
-                known.is_none()
-            } else {
-                partitions[owner].insert(successor.print, home)
-            };
-            if is_new {
-                new |= 1 << at;
-                self.inserted[owner] += 1;
-                self.most_inserted = self.most_inserted.max(self.inserted[owner]);
+        for (at, &home) in homes[..self.waiting.len()].iter().enumerate() {
+            let (is_new, id) = self.insert_one(partitions, self.waiting[at].print, home);
+            if self.ids.is_some() {
+                targets.push(id);
             }
+            new |= u32::from(is_new) << at;
         }
+        self.waiting.clear();
         new
+    }
+
+    /// Inserts a fingerprint with this home word. Returns whether it was new, and its ID or else 0.
+    #[inline]
+    pub(crate) fn insert_one(&mut self, partitions: &[SharedPartition<'_>], print: Print, home: u64) -> (bool, u32) {
+        let owner = owner(print);
+        let mut id = 0;
+        if let Some(ids) = &mut self.ids {
+            id = ids.peek();
+            if let Some(known) = partitions[owner].insert_with_id(print, home, id) {
+                return (false, known);
+            }
+            ids.assign(id);
+        } else if !partitions[owner].insert(print, home) {
+            return (false, id);
+        }
+
+        self.inserted[owner] += 1;
+        if self.inserted[owner] > self.most_inserted {
+            self.most_inserted = self.inserted[owner];
+        }
+        (true, id)
     }
 }
 

@@ -30,8 +30,7 @@ impl Ids {
     }
 
     /// Gives that ID to a new state.
-    pub(crate) fn assign(&mut self) {
-        let id = self.peek();
+    pub(crate) fn assign(&mut self, id: u32) {
         self.found.push(id);
         self.block.start += 1;
     }

@@ -62,6 +62,14 @@ impl Tally {
         Self { generated: 0, left_boundary: 0, taken: vec![0; kinds], led: vec![0; kinds] }
     }
 
+    /// Counts a step by an action of this kind, if the model has kinds.
+    #[inline]
+    pub(crate) fn count_taken(&mut self, kind: usize) {
+        if kind < self.taken.len() {
+            self.taken[kind] += 1;
+        }
+    }
+
     pub(crate) fn add(&mut self, other: &Self) {
         self.generated += other.generated;
         self.left_boundary += other.left_boundary;

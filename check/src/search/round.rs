@@ -1,5 +1,6 @@
 //! The inputs and outputs of the inner loops in one round.
 
+use super::dead_ends::Goals;
 use super::held::{Held, Known, Successor};
 use super::piece_report::PieceReport;
 use super::visited::{Batch, Origin, PARTITIONS, owner};
@@ -30,6 +31,8 @@ pub(crate) struct Round<'a> {
     /// The visited set, if successors that are new to it are kept. Otherwise only their fingerprints are, as
     /// in a breadth-first search that keeps the graph of steps.
     pub(crate) known: Option<Known<'a>>,
+    /// The goals that the paths of a depth-first search must pass before they end.
+    pub(crate) goals: Option<&'a Goals>,
 }
 
 impl<'a> Round<'a> {
@@ -41,9 +44,19 @@ impl<'a> Round<'a> {
         findings: &'a Findings,
         stop: Stop<'a>,
     ) -> Self {
-        let fingerprinter = Fingerprinter::new(options.fingerprint);
-        let symmetry = options.symmetry;
-        Self { order, fingerprinter, key, rate, census: None, symmetry, findings, stop, origins: None, known: None }
+        Self {
+            order,
+            fingerprinter: Fingerprinter::new(options.fingerprint),
+            key,
+            rate,
+            census: None,
+            symmetry: options.symmetry,
+            findings,
+            stop,
+            origins: None,
+            known: None,
+            goals: None,
+        }
     }
 }
 
@@ -150,11 +163,26 @@ impl Work {
         true
     }
 
+    /// Inserts a successor into the visited set of a depth-first search at once, and returns whether it was new.
+    pub(crate) fn insert(&mut self, round: &Round<'_>, print: Print, label: Option<ClassSet>) -> bool {
+        let Some(Known::Shared(partitions)) = round.known else { unreachable!("the search is depth first") };
+        let home = partitions[owner(print)].home_word(print);
+        let (is_new, id) = self.held.insert_one(partitions, print, home);
+        if let Some(label) = label {
+            self.recording.push_step(label);
+            self.recording.target_ids.push(id);
+        }
+        is_new
+    }
+
     /// Ends the record of the state that was taken from a stack, and replaces its ID there with those of its children.
-    pub(crate) fn record_expanded(&mut self, marks: u64, waiting: &mut Vec<u32>) {
+    /// Returns that ID.
+    pub(crate) fn record_expanded(&mut self, marks: u64, waiting: &mut Vec<u32>) -> u32 {
+        let id = waiting.pop().expect("each waiting state has an ID");
         self.recording.marks.push(marks);
-        self.recording.source_ids.push(waiting.pop().expect("each waiting state has an ID"));
+        self.recording.source_ids.push(id);
         waiting.append(&mut self.held.ids.as_mut().expect("the graph of steps is kept").found);
+        id
     }
 
     /// Looks up the successors that are held. Returns a set bit for each that is to be kept, the first one lowest.

@@ -1,7 +1,9 @@
 //! The stack of one thread in a depth-first search.
 
-use super::frontier::States;
+use super::archive::Archive;
+use super::frontier::{States, take_odd};
 use super::stepper::AnyStepper;
+use crate::identity::Print;
 use crate::model::AnyState;
 
 /// States that wait to be expanded, and their ancestors. The ancestors make a counterexample without any log.
@@ -10,8 +12,14 @@ pub(crate) struct Stack {
     pub(crate) waiting: Box<dyn States>,
     /// The ID of each waiting state. Empty unless the graph of steps is kept.
     pub(crate) ids: Vec<u32>,
+    /// The fingerprint of each waiting state. Valid only while there is an archive.
+    pub(crate) prints: Vec<Print>,
     /// The path from an initial state to the state that was taken last.
     pub(crate) path: Box<dyn States>,
+    /// The fingerprint of each state of the path. Valid only while there is an archive.
+    pub(crate) path_prints: Vec<Print>,
+    /// For each state of the path, the goals that were not reached up to it. Empty unless dead ends are sought.
+    pub(crate) pending_goals: Vec<u64>,
     pub(crate) marks: Marks,
 }
 
@@ -22,19 +30,37 @@ pub(crate) struct Marks(Vec<usize>);
 
 impl Stack {
     pub(crate) fn new(stepper: &dyn AnyStepper) -> Self {
-        Self { waiting: stepper.empty_states(), ids: Vec::new(), path: stepper.empty_states(), marks: Marks::default() }
+        Self {
+            waiting: stepper.empty_states(),
+            ids: Vec::new(),
+            prints: Vec::new(),
+            path: stepper.empty_states(),
+            path_prints: Vec::new(),
+            pending_goals: Vec::new(),
+            marks: Marks::default(),
+        }
     }
 
     /// Removes every second waiting state, and returns them as a stack. States at one depth tend to have equally many
     /// descendants, so both stacks have about half of the work.
-    pub(crate) fn split(&mut self, stepper: &dyn AnyStepper) -> Self {
-        let mut other = Self { waiting: self.waiting.take_odd(), ..Self::new(stepper) };
-        other.ids = self.ids.iter().copied().skip(1).step_by(2).collect();
-        self.ids = self.ids.iter().copied().step_by(2).collect();
-        self.copy_path().iter().for_each(|state| other.path.push_copy(state));
-        other.marks.0 = self.marks.0.iter().map(|mark| mark / 2).collect();
+    pub(crate) fn split(&mut self) -> Self {
+        let other = Self {
+            waiting: self.waiting.take_odd(),
+            ids: take_odd(&mut self.ids),
+            prints: take_odd(&mut self.prints),
+            path: self.path.duplicate(),
+            path_prints: self.path_prints.clone(),
+            pending_goals: self.pending_goals.clone(),
+            marks: Marks(self.marks.0.iter().map(|mark| mark / 2).collect()),
+        };
         self.marks.0.iter_mut().for_each(|mark| *mark = mark.div_ceil(2));
         other
+    }
+
+    /// Moves the path of a stack without waiting states to an archive.
+    pub(crate) fn archive_path(&mut self, archive: &mut Archive) {
+        self.path.move_to_archive(&self.path_prints, archive);
+        self.path_prints.clear();
     }
 
     /// Estimates the bytes of all its states from the last one of the path.

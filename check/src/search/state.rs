@@ -2,13 +2,13 @@
 
 use super::failure::Failed;
 use super::piece_report::{PieceReport, Tally};
-use super::round::{Round, Stop};
+use super::round::{Round, Stop, print};
 use super::sorted_retry::{Levels, Observed};
 use super::visited::PARTITIONS;
 use crate::control::{Details, Options, Progress, Watch};
-use crate::identity::{Key, Sample};
+use crate::identity::{Key, Print, Sample};
 use crate::liveness::Graph;
-use crate::model::{AnyModel, Claims, Findings, Order, OrderedModel, Unsteady};
+use crate::model::{AnyModel, AnyState, Claims, Findings, Order, OrderedModel, Unsteady};
 use crate::paths::{ModelPanic, Origins, Panicked, Question, Roots, TraceLog};
 use crate::results::{Compared, Counterexample, Cut, Finding};
 use crate::runtime::memory::{self, Share};
@@ -94,6 +94,10 @@ impl<'a> SearchState<'a> {
 
     pub(crate) fn model(&self) -> OrderedModel<'a> {
         OrderedModel { any: self.any, order: self.order }
+    }
+
+    pub(crate) fn fingerprint(&self, state: &AnyState) -> Print {
+        print(self.any, &self.round(), state)
     }
 
     /// Fails if the search fails in the piece of this report.

@@ -2,13 +2,15 @@
 //!
 //! This is compiled for each model, so everything that does not need the model's type is elsewhere.
 
+use super::archive::{Archive, TypedArchive};
 use super::frontier::{Child, Piece, States};
 use super::held::{Known, Successor};
 use super::round::{Round, Work, print, print_and_visit};
 use super::stack::Stack;
 use super::visited::Origin;
 use crate::collections::compact;
-use crate::liveness::Classes;
+use crate::identity::Print;
+use crate::liveness::{ClassSet, Classes};
 use crate::model::{Claims, Evidence, StateClaim, StepClaim, Unsteady};
 use crate::paths::Question;
 use proofmark_vocabulary::Describe;
@@ -38,7 +40,7 @@ pub(crate) trait AnyStepper: Sync {
 
     /// Judges and expands up to `most` states from the top of a stack, and counts them in the report. Returns earlier
     /// if the last state of the path has evidence, or if the visited set may have no room for the next successors.
-    fn descend(&self, stack: &mut Stack, most: u64, round: &Round<'_>, work: &mut Work);
+    fn descend(&self, stack: &mut Stack, archive: Option<&mut Archive>, most: u64, round: &Round<'_>, work: &mut Work);
 
     /// Returns [`Claims::witnessed`].
     fn witnessed(&self) -> Vec<Vec<(&'static str, u64)>>;
@@ -65,6 +67,16 @@ struct Expansion<'a, D: Describe> {
     actions: Vec<D::Action>,
     /// The successors that are kept, followed by those that are held.
     kept: &'a mut Vec<D::State>,
+    /// The archive of a depth-first search, if it has one, and the fingerprints of `kept`.
+    archive: Option<(TypedArchive<'a, D::State>, &'a mut Vec<Print>)>,
+}
+
+/// The steps of one state that leave the boundary.
+#[derive(Default)]
+struct Exits {
+    classes: ClassSet,
+    /// The result of `Classes::escape` for all of them.
+    escapes: u64,
 }
 
 impl<D: Describe> AnyStepper for Stepper<'_, D> {
@@ -141,16 +153,29 @@ impl<D: Describe> AnyStepper for Stepper<'_, D> {
         }
     }
 
-    fn descend(&self, stack: &mut Stack, most: u64, round: &Round<'_>, work: &mut Work) {
+    fn descend(&self, stack: &mut Stack, archive: Option<&mut Archive>, most: u64, round: &Round<'_>, work: &mut Work) {
         let of_states = self.claims.of_states(round.findings);
         let path = stack.path.typed_mut::<D::State>();
         let mut expansion = self.expansion(stack.waiting.typed_mut(), round);
-        for taken in 1..=most {
-            let must_stop = round.stop.now() || taken.is_multiple_of(FEW_STATES) && work.must_stop(&round.stop);
-            let Some(state) = expansion.kept.pop_if(|_| !must_stop) else { return };
-            path.truncate(stack.marks.enter(expansion.kept.len()));
+        if let Some(archive) = archive {
+            // Inherited states, and one that waits again, have no fingerprint yet.
+            for state in &expansion.kept[stack.prints.len()..] {
+                stack.prints.push(print(self.model, round, state));
+            }
+            expansion.archive = Some((archive.typed(), &mut stack.prints));
+        }
+
+        let mut taken = 0;
+        while taken < most {
+            taken += 1;
+            if round.stop.now() || taken % FEW_STATES == 0 && work.must_stop(&round.stop) {
+                return;
+            }
+            let Some(state) = expansion.kept.pop() else { return };
+            let ancestors = stack.marks.enter(expansion.kept.len());
+            expansion.backtrack(path, &mut stack.path_prints, ancestors);
             path.push(state);
-            let state = &path[path.len() - 1];
+            let state = &path.as_slice()[ancestors];
             self.judge_state(state, &of_states, work);
             work.question = Question::Actions;
             round.order.list(self.model, state, &mut expansion.actions);
@@ -162,13 +187,20 @@ impl<D: Describe> AnyStepper for Stepper<'_, D> {
             }
 
             if let Some(sampler) = &mut work.sampler {
-                sampler.set_depth(path.len());
+                sampler.set_depth(ancestors + 1);
             }
-            let marks = self.classes.map_or(0, |classes| self.marks(classes, state, work));
-            expansion.classes = self.classes.filter(|classes| classes.needs_steps(marks));
-            self.expand_state(0, state, &mut expansion, round, work);
+            let mut marks = 0;
+            if let Some(classes) = self.classes {
+                marks = self.marks(classes, state, work);
+                expansion.classes = if classes.needs_steps(marks) { self.classes } else { None };
+            }
+            let is_final = self.expand_state(0, state, &mut expansion, round, work);
             if self.classes.is_some() {
-                work.record_expanded(marks, &mut stack.ids);
+                let id = work.record_expanded(marks, &mut stack.ids);
+                if let Some(goals) = round.goals {
+                    stack.pending_goals.truncate(ancestors);
+                    goals.follow(&mut stack.pending_goals, id, marks, is_final, &mut work.report.of_steps);
+                }
             }
             work.report.taken += 1;
             if !work.report.of_steps.is_empty() {
@@ -191,6 +223,7 @@ impl<D: Describe> Stepper<'_, D> {
             classes: self.classes,
             actions: Vec::new(),
             kept,
+            archive: None,
         }
     }
 
@@ -310,7 +343,7 @@ impl<D: Describe> Stepper<'_, D> {
         Unsteady { difference: difference.to_owned(), may_be_order: is_constant && is_reordered }
     }
 
-    /// Takes the actions of the state with the index `parent` in its piece.
+    /// Takes the actions of the state with the index `parent` in its piece. Returns whether none is enabled.
     #[inline(never)]
     fn expand_state(
         &self,
@@ -319,14 +352,10 @@ impl<D: Describe> Stepper<'_, D> {
         expansion: &mut Expansion<'_, D>,
         round: &Round<'_>,
         work: &mut Work,
-    ) {
-        let Expansion { of_steps, of_deadlock, needs_actions, classes, actions, kept } = expansion;
-        let model = self.model;
-        let classes = *classes;
-        let number = work.number;
+    ) -> bool {
+        let Expansion { of_steps, of_deadlock, needs_actions, classes, actions, kept, archive } = expansion;
         let mut is_final = true;
-        let mut leaving = 0;
-        let mut escapes = 0;
+        let mut exits = Exits::default();
         for (index, action) in actions.drain(..).enumerate() {
             // A state may have more successors than there is time or memory for.
             if index % MANY_ACTIONS == MANY_ACTIONS - 1 && work.must_stop(&round.stop) {
@@ -335,48 +364,48 @@ impl<D: Describe> Stepper<'_, D> {
                 break;
             }
             work.question = Question::Action(index);
-            let copy = needs_actions.then(|| action.clone());
+            let copy = if *needs_actions { Some(action.clone()) } else { None };
             // By reference: moving the state out of the option costs more than making it.
-            let reached = model.next_state(state, action);
-            let fair = copy.as_ref().filter(|_| classes.is_some_and(|classes| classes.asks_fairness));
+            let reached = self.model.next_state(state, action);
             let Some(next) = &reached else {
-                if let Some(action) = fair {
+                if let (Some(Classes { asks_fairness: true, .. }), Some(action)) = (*classes, &copy) {
                     self.record_excuses(state, action, None, work);
                 }
                 continue;
             };
             is_final = false;
-            let label = classes.map(|classes| copy.as_ref().map_or(0, |action| classes.label(action)));
-            let is_within_boundary = model.within_boundary(next);
-            if let Some(action) = fair {
-                work.recording.push_fairness(&model.fairness(action), is_within_boundary);
-                if is_within_boundary {
-                    self.record_excuses(state, action, Some(next), work);
-                }
+
+            let is_within_boundary = self.model.within_boundary(next);
+            let mut label = None;
+            if let (Some(classes), Some(action)) = (*classes, &copy) {
+                let next = if is_within_boundary { Some(next) } else { None };
+                label = Some(self.classify(classes, state, action, next, &mut exits, work));
             }
             if !is_within_boundary {
                 work.report.tally.left_boundary += 1;
-                leaving |= label.unwrap_or(0);
-                escapes |= classes.zip(label).map_or(0, |(classes, label)| classes.escape(label));
                 continue;
             }
             work.report.tally.generated += 1;
-            let kind = copy.as_ref().map_or(0, |action| model.action_kind(action));
-            if let Some(action) = copy {
-                if let Some(taken) = work.report.tally.taken.get_mut(kind) {
-                    *taken += 1;
+            let mut kind = 0;
+            if let Some(action) = &copy {
+                kind = self.model.action_kind(action);
+                work.report.tally.count_taken(kind);
+                if !of_steps.is_empty() {
+                    self.judge_step(of_steps, (state, action, next), index, work);
                 }
-                for (claim, of_step) in &*of_steps {
-                    work.question = Question::Step { action: index, claim: *claim };
-                    if let Err(explanation) = of_step.judge(model, state, &action, next) {
-                        work.report.of_steps.offer(*claim, || Evidence::Step(number, index, explanation));
-                    }
-                }
-                work.question = Question::Action(index);
             }
-            let print = print_and_visit(model, round, next, |print, state| work.offer(round, print, state));
+
+            let print = print_and_visit(self.model, round, next, |print, state| work.offer(round, print, state));
             let origin = Origin { parent, action: index as u32 };
-            if round.known.is_none() {
+            if let Some((archive, prints)) = archive {
+                let Some(next) = reached else { continue };
+                if work.insert(round, print, label) {
+                    kept.push(next);
+                    prints.push(print);
+                } else {
+                    archive.add(print, next);
+                }
+            } else if round.known.is_none() {
                 work.push(round, print, origin, label);
             } else if work.hold(Successor { print, origin, kind: kind as u32 }, label) {
                 kept.extend(reached);
@@ -385,18 +414,64 @@ impl<D: Describe> Stepper<'_, D> {
                 }
             }
         }
+
         if work.held.len() > 0 {
             drop_known(kept, round, work);
         }
-        if let Some(claim) = of_deadlock.filter(|_| is_final) {
+        if is_final && let Some(claim) = *of_deadlock {
             work.question = Question::End { claim };
-            if !model.may_end(state) {
-                work.report.of_steps.offer(claim, || Evidence::State(number, None));
+            if !self.model.may_end(state) {
+                work.report.of_steps.offer(claim, || Evidence::State(work.number, None));
             }
         }
         if self.classes.is_some() {
-            work.recording.push_parent(leaving, escapes);
+            work.recording.push_parent(exits.classes, exits.escapes);
         }
+        is_final
+    }
+
+    /// Returns the classes of an enabled action, and records its fairness. `after` is `None` beyond the boundary.
+    #[inline]
+    fn classify(
+        &self,
+        classes: &Classes<'_, D>,
+        before: &D::State,
+        action: &D::Action,
+        after: Option<&D::State>,
+        exits: &mut Exits,
+        work: &mut Work,
+    ) -> ClassSet {
+        let label = classes.label(action);
+        let is_within_boundary = after.is_some();
+        if classes.asks_fairness {
+            work.recording.push_fairness(&self.model.fairness(action), is_within_boundary);
+            if is_within_boundary {
+                self.record_excuses(before, action, after, work);
+            }
+        }
+        if !is_within_boundary {
+            exits.classes |= label;
+            exits.escapes |= classes.escape(label);
+        }
+        label
+    }
+
+    /// Judges the step by the action with this index.
+    #[inline]
+    fn judge_step(
+        &self,
+        claims: &[(usize, StepClaim<'_, D>)],
+        (before, action, after): (&D::State, &D::Action, &D::State),
+        index: usize,
+        work: &mut Work,
+    ) {
+        for (claim, of_step) in claims {
+            work.question = Question::Step { action: index, claim: *claim };
+            if let Err(explanation) = of_step.judge(self.model, before, action, after) {
+                work.report.of_steps.offer(*claim, || Evidence::Step(work.number, index, explanation));
+            }
+        }
+        work.question = Question::Action(index);
     }
 
     /// Records the classes that an action excuses, before its step is recorded.
@@ -407,6 +482,20 @@ impl<D: Describe> Stepper<'_, D> {
         for action in &excused {
             work.recording.push_excuse(&self.model.fairness(action), after.is_some());
         }
+    }
+}
+
+impl<D: Describe> Expansion<'_, D> {
+    /// Shortens the path to the ancestors of the state that was just taken from `kept`.
+    #[inline]
+    fn backtrack(&mut self, path: &mut Vec<D::State>, path_prints: &mut Vec<Print>, ancestors: usize) {
+        let Some((archive, prints)) = &mut self.archive else { return path.truncate(ancestors) };
+        while path.len() > ancestors
+            && let (Some(state), Some(print)) = (path.pop(), path_prints.pop())
+        {
+            archive.add(print, state);
+        }
+        path_prints.push(prints.pop().expect("each waiting state has a fingerprint"));
     }
 }
 

@@ -159,6 +159,11 @@ impl Partition {
         false
     }
 
+    /// Returns the same without an earlier load. The partition may have no slots yet.
+    pub(crate) fn has(&self, print: Print) -> bool {
+        self.len > 0 && self.contains(print, self.home_word(print))
+    }
+
     /// Bytes by which the partition would grow to take `more` fingerprints.
     pub(crate) fn growth(&self, more: usize) -> u64 {
         let slots = self.capacity_for(self.len + more);

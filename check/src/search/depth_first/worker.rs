@@ -1,9 +1,11 @@
 //! One thread of a depth-first search.
 
 use super::exchange::Exchange;
+use crate::identity::{ALL_COMPARED, Comparisons};
 use crate::model::{AnyModel, AnyState, Unsteady, successors};
 use crate::paths::{Panicked, Question};
 use crate::runtime::panics::isolate;
+use crate::search::archive::Archive;
 use crate::search::piece_report::PieceReport;
 use crate::search::round::{Round, Work, print};
 use crate::search::stack::Stack;
@@ -15,6 +17,8 @@ use std::time::Instant;
 pub(super) struct Worker {
     pub(super) stack: Stack,
     pub(super) work: Work,
+    /// The states that it would drop, while the search compares all states. It then needs no sample.
+    pub(super) archive: Option<Archive>,
     /// Number of states that it has expanded in all rounds.
     expanded: u64,
     /// `expanded` at the last split or steal.
@@ -42,8 +46,31 @@ pub(super) struct Task<'a> {
 
 impl Worker {
     pub(super) fn new(stepper: &dyn AnyStepper, report: PieceReport) -> Self {
-        let work = Work::new(report, RECENT);
-        Self { stack: Stack::new(stepper), work, expanded: 0, expanded_at_split: 0, next_test: 0, is_too_deep: false }
+        Self {
+            stack: Stack::new(stepper),
+            work: Work::new(report, RECENT),
+            archive: None,
+            expanded: 0,
+            expanded_at_split: 0,
+            next_test: 0,
+            is_too_deep: false,
+        }
+    }
+
+    /// Replaces a stack that has no waiting states.
+    pub(super) fn replace_stack(&mut self, stack: Stack) {
+        if let Some(archive) = &mut self.archive {
+            self.stack.archive_path(archive);
+        }
+        self.stack = stack;
+    }
+
+    /// Returns the findings of its archive or its sample.
+    pub(super) fn comparisons(&mut self) -> Option<&mut Comparisons> {
+        match &mut self.archive {
+            Some(archive) => Some(&mut archive.comparisons),
+            None => self.work.sampler.as_mut().map(|sampler| &mut sampler.comparisons),
+        }
     }
 
     /// Expands states until this worker or another ends the round.
@@ -69,13 +96,13 @@ impl Worker {
         let waiting = self.stack.waiting.len();
         if waiting == 0 {
             let Some(stack) = task.exchange.steal() else { return false };
-            self.stack = stack;
+            self.replace_stack(stack);
             self.expanded_at_split = self.expanded;
         }
         // A split copies the path, which must not take longer than the work since the last one.
         let is_worth_it = self.expanded - self.expanded_at_split >= self.stack.path.len() as u64;
         if task.may_split && waiting > 1 && is_worth_it && task.exchange.is_wanted() {
-            task.exchange.offer(self.stack.split(task.stepper));
+            task.exchange.offer(self.stack.split());
             self.expanded_at_split = self.expanded;
         }
         true
@@ -85,7 +112,7 @@ impl Worker {
     fn descend(&mut self, task: &Task<'_>) -> bool {
         let most = if self.expanded < ALL_TESTED || task.quota.is_some() { 1 } else { BURST };
         let before = self.work.report.taken;
-        task.stepper.descend(&mut self.stack, most, &task.round, &mut self.work);
+        task.stepper.descend(&mut self.stack, self.archive.as_mut(), most, &task.round, &mut self.work);
         self.expanded += self.work.report.taken - before;
         let report = &self.work.report;
         if !report.of_states.is_empty() || !report.of_steps.is_empty() || self.work.held.lacked.is_some() {
@@ -104,6 +131,7 @@ impl Worker {
         self.work.report.unsteady.is_none()
             && !self.is_too_deep
             && self.work.recording.steps < MAX_RECORDED_STEPS
+            && self.archive.as_ref().is_none_or(|archive| archive.len() <= ALL_COMPARED)
             && task.quota.is_none_or(|quota| self.found() < quota)
             && self.work.report.taken + self.work.report.tally.generated < task.most_work
             && !task.exchange.is_over()
