@@ -159,7 +159,7 @@ impl Config {
         self
     }
 
-    /// Limits the memory of the whole process. The default is 80 % of the memory that is available. A search shares
+    /// Limits the memory of the whole process. The default is 80 % of the memory that is available. A test shares
     /// that with other processes that grow at the same time, such as the other tests of cargo-nextest.
     pub fn max_memory(mut self, bytes: u64) -> Self {
         self.settings.options.memory = Some(bytes);

@@ -8,6 +8,8 @@ use crate::story::Line;
 use crate::test::Test;
 use crate::world::{Counts, Journal, Setup, Trace, World};
 use crate::{recovery, report};
+use proofmark_check::internal::MemoryLimit;
+use proofmark_check::memory;
 use proofmark_check::text::all_of;
 use proofmark_engine::internal::link::{Catcher, Fatal};
 use proofmark_engine::internal::pool::{self, Control, Work};
@@ -19,7 +21,7 @@ use std::time::{Duration, Instant};
 pub(crate) struct Context {
     pub(crate) test: Test,
     catcher: Catcher,
-    memory_limit: u64,
+    memory_limit: MemoryLimit,
 }
 
 /// A run that is to be done.
@@ -78,7 +80,8 @@ pub(crate) struct Description {
 
 impl Context {
     pub(crate) fn new(test: Test) -> Arc<Self> {
-        Arc::new(Self { catcher: Catcher::install(), memory_limit: pool::memory_limit(test.max_memory), test })
+        let memory_limit = pool::memory_limit(MemoryLimit::new(test.max_memory));
+        Arc::new(Self { catcher: Catcher::install(), memory_limit, test })
     }
 
     /// Performs runs, and returns those up to the first failure that is not known. None starts after the deadline.
@@ -167,7 +170,7 @@ impl Work for Round {
     }
 
     fn memory_limit(&self) -> u64 {
-        self.context.memory_limit
+        self.context.memory_limit.current(memory::resident())
     }
 
     fn report_growth(&self, journal: &Journal, message: String) {

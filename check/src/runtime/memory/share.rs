@@ -5,25 +5,35 @@
 //! claims the same fraction of its limit that it has of the memory in use. These claims add up to one limit.
 
 use super::{SAFE_PERCENT, attainable};
+use std::sync::{Mutex, PoisonError};
 use std::time::{Duration, Instant};
 
 /// The memory that other processes have taken since a limit was set to [`safe_share`](super::safe_share).
 #[derive(Clone, Copy)]
 pub(crate) struct Share {
     taken_by_others: u64,
-    measured: Instant,
+    measured: Option<Instant>,
 }
 
 impl Share {
+    /// Returns a share whose first update is due at once, since its limit may be old.
     pub(crate) fn new() -> Self {
-        Self { taken_by_others: 0, measured: Instant::now() }
+        Self { taken_by_others: 0, measured: None }
+    }
+
+    /// Returns the [`safe_share`](super::safe_share) of this moment. No later update uses an older measurement.
+    pub(crate) fn new_limit() -> Option<u64> {
+        let measurement = Measurement::now();
+        *LATEST.lock().unwrap_or_else(PoisonError::into_inner) = Some(measurement);
+        Some(measurement.attainable? / 100 * SAFE_PERCENT)
     }
 
     /// Measures the machine's memory again, if that is due and a process of this size may soon have to give way.
     pub(crate) fn update(&mut self, limit: u64, resident: u64) {
-        if resident >= least(limit) / 2 && self.measured.elapsed() >= MEASURED_EVERY {
-            self.measured = Instant::now();
-            if let Some(attainable) = attainable() {
+        if resident >= least(limit) / 2 && self.measured.is_none_or(|time| time.elapsed() >= MEASURED_EVERY) {
+            let Measurement { time, attainable } = Measurement::recent();
+            self.measured = Some(time);
+            if let Some(attainable) = attainable {
                 self.observe(limit, attainable);
             }
         }
@@ -42,10 +52,33 @@ impl Share {
     }
 }
 
+/// The [`attainable`] memory at one time.
+#[derive(Clone, Copy)]
+struct Measurement {
+    time: Instant,
+    attainable: Option<u64>,
+}
+
+impl Measurement {
+    fn now() -> Self {
+        Self { time: Instant::now(), attainable: attainable() }
+    }
+
+    /// Returns the latest measurement of this process, or a new one if that is due. So each thread can update its own
+    /// copy of a [`Share`] as often as it likes.
+    fn recent() -> Self {
+        let mut latest = LATEST.lock().unwrap_or_else(PoisonError::into_inner);
+        latest.take_if(|latest| latest.time.elapsed() >= MEASURED_EVERY);
+        *latest.get_or_insert_with(Self::now)
+    }
+}
+
 /// Returns the size that a process may always have.
 fn least(limit: u64) -> u64 {
     SMALL_BYTES.min(limit / 100)
 }
+
+static LATEST: Mutex<Option<Measurement>> = Mutex::new(None);
 
 /// Interval between two measurements. Each reads several files, and a short search needs none.
 const MEASURED_EVERY: Duration = Duration::from_millis(50);

@@ -61,6 +61,8 @@ mod swarm;
 mod symptom;
 mod tally;
 pub mod test;
+#[cfg(test)]
+mod tests;
 mod thread_tags;
 mod transcript;
 mod workers;
@@ -83,8 +85,9 @@ use crate::Config;
 use crate::driver::{Coverage, Driver};
 use graph::Graph;
 use proofmark_check::counterexample_file::Saved;
+use proofmark_check::internal::MemoryLimit;
 use proofmark_check::verdict::{self, Judgement};
-use proofmark_check::{AnyModel, Comparison, Settings, Watch, memory};
+use proofmark_check::{AnyModel, Comparison, Settings, Watch};
 use proofmark_vocabulary::Describe;
 use run::Context;
 use search::Spent;
@@ -268,7 +271,7 @@ impl Link {
     /// Computes the graph and tests the code. If the graph is large, some short walks come first.
     fn explore_and_test(&self, watch: &dyn Watch) -> Result<Outcome, String> {
         let limit = self.graph_limit();
-        let max_memory = self.max_memory();
+        let max_memory = &self.max_memory();
         let mut spent = Spent::default();
         let mut graph = Graph::new(&self.model, &self.roles)?;
         if self.code.machine.is_some() {
@@ -303,7 +306,7 @@ impl Link {
     }
 
     /// Takes short walks through the first part of a graph, unless that allows a tour or the limits leave no step.
-    fn walk_early(&self, graph: Graph, max_memory: Option<u64>, watch: &dyn Watch) -> Result<Option<Outcome>, String> {
+    fn walk_early(&self, graph: Graph, max_memory: &MemoryLimit, watch: &dyn Watch) -> Result<Option<Outcome>, String> {
         let Options { sample, walk_steps, timeout, .. } = self.options;
         let steps =
             sample.or(walk_steps).map_or(EARLY_STEPS, |steps| EARLY_STEPS.min(steps / u64::from(EARLY_DIVISOR)));
@@ -321,11 +324,17 @@ impl Link {
     }
 
     /// Checks the model, and tests the code.
-    fn test(&self, graph: Graph, max_memory: Option<u64>, spent: &Spent, watch: &dyn Watch) -> Result<Outcome, String> {
+    fn test(
+        &self,
+        graph: Graph,
+        max_memory: &MemoryLimit,
+        spent: &Spent,
+        watch: &dyn Watch,
+    ) -> Result<Outcome, String> {
         determinism::check_states(&self.model, &graph.expanded_states())?;
 
         let mut settings = self.config.settings.clone();
-        settings.options.memory = max_memory;
+        max_memory.apply_to(&mut settings);
         let model = self.check_model(&graph, settings, watch)?;
         let mut model_cut = None;
         if let Some((judgement, comparison)) = &model {
@@ -339,6 +348,7 @@ impl Link {
         }
 
         let context = Context::new(self, graph, model_cut.is_some());
+        context.conditions().inherit_memory_limit(*max_memory);
         let Outcome { mut verdict, mut coverage, mut weaknesses, paths, omits_variables, time, .. } =
             search::search(&context, spent, watch);
         match &model {
@@ -399,8 +409,8 @@ impl Link {
         self.options.max_transitions.min(of_sample)
     }
 
-    fn max_memory(&self) -> Option<u64> {
-        self.config.settings.options.memory.or_else(memory::safe_share)
+    fn max_memory(&self) -> MemoryLimit {
+        MemoryLimit::of(&self.config.settings)
     }
 
     fn check_model(

@@ -3,6 +3,7 @@
 //! The result is that of performing them in order, up to the first failure. The threads are not scoped, since one that
 //! hangs must be left behind.
 
+use proofmark_check::internal::MemoryLimit;
 use proofmark_check::memory;
 use proofmark_check::text::bytes;
 use std::sync::atomic::{AtomicBool, AtomicUsize, Ordering::Relaxed};
@@ -96,9 +97,9 @@ pub fn perform<W: Work>(
     results.map(|result| result.unwrap_or_else(|text| panic!("outside the code under test: {text}"))).collect()
 }
 
-/// Returns the resident memory at which runs must end. `stated` is the user's `max_memory`.
-pub fn memory_limit(stated: Option<u64>) -> u64 {
-    stated.or_else(memory::safe_share).unwrap_or(u64::MAX).max(memory::resident() + MIN_ALLOWANCE)
+/// Returns the limit at which runs must end, given that of their test.
+pub fn memory_limit(of_test: MemoryLimit) -> MemoryLimit {
+    of_test.at_least(memory::resident() + MIN_ALLOWANCE)
 }
 
 /// The place for the result of a job.

@@ -2,9 +2,10 @@
 
 use super::store::is_valid_name;
 use super::verdict;
+use proofmark_check::internal::MemoryLimit;
 use proofmark_check::source_location::Place;
 use proofmark_check::verdict::{CheckRequest, Judgement};
-use proofmark_check::{Comparison, Options, Outcome, Settings, Traversal, memory, panics};
+use proofmark_check::{Comparison, Options, Outcome, Settings, Traversal, panics};
 use proofmark_vocabulary::Constants;
 use std::fmt::{Display, Write as _};
 use std::panic::resume_unwind;
@@ -70,9 +71,8 @@ pub(crate) fn explorer_advice(name: &str) -> String {
 #[track_caller]
 pub fn judge(name: &str, mut settings: Settings, search: &Search<'_, Judgement>) -> (Judgement, Comparison) {
     settings.is_test = true;
-    settings.shares_memory = settings.options.memory.is_none();
     let (judgement, comparison) = in_turn(name, || {
-        settings.options.memory = settings.options.memory.or_else(memory::safe_share);
+        MemoryLimit::of(&settings).apply_to(&mut settings);
         search(&settings)
     });
     print_reservations(name, &judgement, &comparison);

@@ -103,7 +103,7 @@ fn explain(link: &Link, task: &Task) -> String {
     let FatalCall { initial, pace, ref script, ref origins, call, .. } = task.shortest;
     let mut graph = Graph::new(&link.model, &link.roles).unwrap_or_else(|error| panic!("{error}"));
     // The graph serves only for shortcuts, and each child computes it again.
-    graph.explore(link.graph_limit().min(MAX_TRANSITIONS), link.config.settings.options.memory, &());
+    graph.explore(link.graph_limit().min(MAX_TRANSITIONS), &link.max_memory(), &());
     if graph.allows_tour() {
         graph.look_for_omitted_variables(graph.edges.iter().map(|edge| edge.id).collect(), usize::MAX);
     }

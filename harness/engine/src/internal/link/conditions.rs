@@ -2,6 +2,8 @@
 
 use super::thread_tags;
 use crate::internal::pool;
+use proofmark_check::internal::MemoryLimit;
+use proofmark_check::{Settings, memory};
 use std::collections::BTreeSet;
 use std::time::Duration;
 
@@ -17,7 +19,7 @@ pub(super) struct Conditions {
     /// Number of the process's strays that need no further look, and the places of those that have had one.
     pub(super) judged_strays: u64,
     pub(super) investigated: BTreeSet<String>,
-    memory_limit: Option<u64>,
+    memory_limit: Option<MemoryLimit>,
 }
 
 impl Conditions {
@@ -25,9 +27,16 @@ impl Conditions {
         Self { judged_strays: thread_tags::stray_count(), ..Self::default() }
     }
 
-    /// Returns the resident memory at which the runs must end. `stated` is the user's `max_memory`.
-    pub(super) fn memory_limit(&mut self, stated: Option<u64>) -> u64 {
-        *self.memory_limit.get_or_insert_with(|| pool::memory_limit(stated))
+    /// Gives the runs the limit that their test has had so far. A new default would claim most of the reserve that other
+    /// processes have left.
+    pub(super) fn inherit_memory_limit(&mut self, of_test: MemoryLimit) {
+        self.memory_limit = Some(pool::memory_limit(of_test));
+    }
+
+    /// Returns the resident memory at which the runs must end now.
+    pub(super) fn memory_limit(&mut self, settings: &Settings) -> u64 {
+        let limit = self.memory_limit.get_or_insert_with(|| pool::memory_limit(MemoryLimit::of(settings)));
+        limit.current(memory::resident())
     }
 }
 

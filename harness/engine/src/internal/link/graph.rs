@@ -12,6 +12,7 @@ use super::kinds::{Kind, MAX_KINDS, kind_names};
 use super::roles::{Roles, Usage};
 use of_run::Chain;
 use proofmark_check::distinct::Distinct;
+use proofmark_check::internal::MemoryLimit;
 use proofmark_check::internal::debug_line;
 use proofmark_check::{AnyAction, AnyModel, AnyState, Progress, Watch, memory};
 use proofmark_vocabulary::Model;
@@ -164,7 +165,7 @@ impl Graph {
     }
 
     /// Computes the graph breadth first, up to a number of edges and of bytes for the process.
-    pub(super) fn explore(&mut self, max_edges: u64, max_memory: Option<u64>, watch: &dyn Watch) {
+    pub(super) fn explore(&mut self, max_edges: u64, max_memory: &MemoryLimit, watch: &dyn Watch) {
         self.explore_to_depth(u32::MAX, max_edges, max_memory, watch);
     }
 
@@ -173,18 +174,18 @@ impl Graph {
         &mut self,
         max_depth: u32,
         max_edges: u64,
-        max_memory: Option<u64>,
+        max_memory: &MemoryLimit,
         watch: &dyn Watch,
     ) {
         let start = Instant::now();
-        let memory_at_start = max_memory.map_or(0, |_| memory::resident());
+        let memory_at_start = memory::resident();
         let mut next_report = REPORT_EDGES;
         let mut next_reading = MIN_READING_EDGES;
         let mut may_continue = |graph: &Self| {
             let generated = graph.edges.len() as u64;
             if generated >= next_reading {
                 next_reading = generated + (generated / 8).clamp(MIN_READING_EDGES, MAX_READING_EDGES);
-                if max_memory.is_some_and(|bytes| is_out_of_memory(generated, memory_at_start, bytes)) {
+                if is_out_of_memory(generated, memory_at_start, max_memory) {
                     return false;
                 }
             }
@@ -494,12 +495,19 @@ impl Graph {
 }
 
 /// Returns whether a graph with this many edges must stop growing. `at_start` is the memory of the process before it.
-fn is_out_of_memory(edges: u64, at_start: u64, max_memory: u64) -> bool {
+fn is_out_of_memory(edges: u64, at_start: u64, max_memory: &MemoryLimit) -> bool {
     let resident = memory::resident();
+    let whole = max_memory.whole();
+    let share = max_memory.current(resident);
+    // Half of the share would end the tour of a modest model beside one large search that fits into the memory.
+    if share < whole && resident > share {
+        return true;
+    }
+
     // Other tests of the process may hold the memory, and then a small model must keep its tour.
-    let is_large = edges >= REPORT_EDGES || resident.saturating_sub(at_start) > max_memory / 8;
+    let is_large = edges >= REPORT_EDGES || resident.saturating_sub(at_start) > whole / 8;
     // The check of the model and the runs need the other half.
-    is_large && resident > max_memory / 2
+    is_large && resident > whole / 2
 }
 
 /// An action in a [`Distinct`]. Actions need not implement `Hash`, so they are found by their `Debug` text.

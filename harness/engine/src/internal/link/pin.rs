@@ -143,7 +143,7 @@ fn staleness(
 
     // Many models list only the enabled actions, so other states must show whether an action still exists.
     let mut graph = context.graph.starting_at(context.graph.states().to_vec(), Growth::WHOLE);
-    graph.explore(link.graph_limit(), link.max_memory(), watch);
+    graph.explore(link.graph_limit(), &link.max_memory(), watch);
     let actions: HashMap<_, _> = graph.action_ids().map(|id| (debug_line(graph.action(id)), id)).collect();
     if let Some(index) = (done..script.len()).find(|&index| !actions.contains_key(&script[index])) {
         let clause = if graph.is_whole() {

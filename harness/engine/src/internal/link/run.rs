@@ -155,7 +155,7 @@ impl Context {
 
     /// Returns the resident memory at which the runs must end.
     pub(super) fn memory_limit(&self) -> u64 {
-        self.conditions().memory_limit(self.link.config.settings.options.memory)
+        self.conditions().memory_limit(&self.link.config.settings)
     }
 
     /// Returns the journal, if the runs must keep one.

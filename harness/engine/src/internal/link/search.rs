@@ -154,7 +154,8 @@ enum Walk {
 enum Stop {
     Failed(Box<Record>),
     Timeout,
-    Memory,
+    /// The process has exceeded this limit.
+    Memory(u64),
     Interrupted,
 }
 
@@ -453,8 +454,9 @@ impl Search<'_> {
         if self.watch.interrupted() {
             return Some(Stop::Interrupted);
         }
-        if memory > self.context.memory_limit() {
-            return Some(Stop::Memory);
+        let limit = self.context.memory_limit();
+        if memory > limit {
+            return Some(Stop::Memory(limit));
         }
         // A sample that has used up its time still needs the decoys for its verdict.
         if mode != Mode::Decoys && self.options.timeout.is_some_and(|timeout| self.spent.time + elapsed >= timeout) {
@@ -470,8 +472,8 @@ impl Search<'_> {
                 return shrink::explain(self.context, *record, &self.starts, self.watch).verdict();
             }
             Err(Stop::Interrupted) => return Verdict::Incomplete("it was interrupted".to_owned()),
-            Err(Stop::Memory) => {
-                let limit = bytes(self.context.memory_limit());
+            Err(Stop::Memory(limit)) => {
+                let limit = bytes(limit);
                 return Verdict::Incomplete(format!(
                     "the process grew beyond {limit} during the runs\nIf the code leaks nothing, raise `max_memory`."
                 ));
