@@ -10,6 +10,7 @@ mod report;
 mod stateright;
 mod tlc;
 
+use crate::stateright::Order;
 use anyhow::{Result, ensure};
 use clap::{Parser, ValueEnum, value_parser};
 use measurement::{Measurement, Outcome};
@@ -46,6 +47,9 @@ struct Options {
     /// Run Stateright's search in this process
     #[arg(long, value_name = "N", hide = true)]
     stateright_search: Option<u32>,
+    /// The order of that search
+    #[arg(long, value_name = "ORDER", default_value = "breadth-first", hide = true)]
+    stateright_order: Order,
 }
 
 /// A checker with its settings.
@@ -61,6 +65,8 @@ enum Contender {
     Processes,
     /// Stateright's breadth-first search
     Stateright,
+    /// Stateright's depth-first search
+    StaterightDfs,
     /// TLC
     Tlc,
 }
@@ -73,6 +79,7 @@ impl Contender {
             Self::Checkpoint => "proofmark, 1/4 of the memory, --checkpoint",
             Self::Processes => "proofmark, 2 processes",
             Self::Stateright => "Stateright 0.31, breadth first",
+            Self::StaterightDfs => "Stateright 0.31, depth first",
             Self::Tlc => "TLC",
         }
     }
@@ -87,7 +94,11 @@ impl Options {
 
 fn main() -> ExitCode {
     let options = Options::parse();
-    if let Err(error) = options.stateright_search.map_or_else(|| compare(&options), stateright::search) {
+    let result = match options.stateright_search {
+        Some(participants) => stateright::search(participants, options.stateright_order),
+        None => compare(&options),
+    };
+    if let Err(error) = result {
         eprintln!("error: {error:#}");
         return ExitCode::FAILURE;
     }
@@ -139,7 +150,8 @@ fn measure(
         (Contender::Checkpoint, Some(memory_bytes)) => ours(Mode::Checkpoint { memory_bytes })?,
         (Contender::Spill | Contender::Checkpoint, None) => Outcome::Skipped("the search in memory failed"),
         (Contender::Processes, _) => ours(Mode::TwoProcesses)?,
-        (Contender::Stateright, _) => stateright::measure(participants, peer_limit, directory)?,
+        (Contender::Stateright, _) => stateright::measure(participants, Order::BreadthFirst, peer_limit, directory)?,
+        (Contender::StaterightDfs, _) => stateright::measure(participants, Order::DepthFirst, peer_limit, directory)?,
         (Contender::Tlc, _) => tlc::measure(participants, peer_limit, directory)?,
     };
     if let Outcome::Finished(measurement) = &outcome {

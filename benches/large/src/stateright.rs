@@ -1,11 +1,13 @@
-//! Runs Stateright's breadth-first search in a second process of this program.
+//! Runs one of Stateright's searches in a second process of this program.
 
 mod model;
 
 use crate::child;
 use crate::measurement::{Counts, Outcome};
 use anyhow::Result;
+use clap::ValueEnum;
 use model::TwoPhase;
+use proofmark_measurement::options::name;
 use stateright::{Checker, Model};
 use std::path::Path;
 use std::process::Command;
@@ -15,10 +17,17 @@ use std::{env, thread};
 
 const PROGRESS_INTERVAL: Duration = Duration::from_millis(250);
 
+/// The order of a search.
+#[derive(Clone, Copy, ValueEnum)]
+pub enum Order {
+    BreadthFirst,
+    DepthFirst,
+}
+
 /// Runs [`search`] in a child process.
-pub fn measure(participants: u32, limit: Duration, directory: &Path) -> Result<Outcome> {
+pub fn measure(participants: u32, order: Order, limit: Duration, directory: &Path) -> Result<Outcome> {
     let mut command = Command::new(env::current_exe()?);
-    command.args(["--stateright-search", &participants.to_string()]);
+    command.args(["--stateright-search", &participants.to_string(), "--stateright-order", &name(&order)]);
     child::run(&mut command, directory, Some(limit))?.outcome(|line| serde_json::from_str(line).ok())
 }
 
@@ -26,9 +35,16 @@ pub fn measure(participants: u32, limit: Duration, directory: &Path) -> Result<O
 ///
 /// # Panics
 /// If a property does not hold.
-pub fn search(participants: u32) -> Result<()> {
+pub fn search(participants: u32, order: Order) -> Result<()> {
     let threads = thread::available_parallelism()?.get();
-    let mut checker = TwoPhase::new(participants).checker().threads(threads).spawn_bfs();
+    let builder = TwoPhase::new(participants).checker().threads(threads);
+    match order {
+        Order::BreadthFirst => report_until_finished(builder.spawn_bfs()),
+        Order::DepthFirst => report_until_finished(builder.spawn_dfs()),
+    }
+}
+
+fn report_until_finished(mut checker: impl Checker<TwoPhase>) -> Result<()> {
     let workers = checker.handles();
     let (running, finished) = mpsc::channel::<()>();
     let waiter = thread::spawn(move || {
