@@ -43,9 +43,11 @@ impl<'a> Group<'a> {
         self.members.iter().copied().find(|member| name(member) == subject)
     }
 
-    /// Returns the subject to which ratios refer: the plain `proofmark`, or else the first of ours.
+    /// Returns the subject to which ratios refer: the default search of a test, or else the plain `proofmark`, or else
+    /// the first of ours.
     pub fn main(&self) -> Option<&'a Measurement> {
-        self.find(OURS).or_else(|| self.members.iter().copied().find(|member| is_ours(member)))
+        let preferred = self.find(OURS_AS_A_TEST).or_else(|| self.find(OURS));
+        preferred.or_else(|| self.members.iter().copied().find(|member| is_ours(member)))
     }
 
     /// Returns the peers that finished, the best one first.
@@ -142,4 +144,5 @@ pub fn name(measurement: &Measurement) -> &str {
 }
 
 const OURS: &str = "proofmark";
+const OURS_AS_A_TEST: &str = "proofmark, as a test";
 const STOPPED: &str = ", stopped";

@@ -175,6 +175,16 @@ fn a_run_with_one_number_of_threads_is_drawn_as_ratios_to_the_best_peer() {
     }
 }
 
+#[test]
+fn the_chart_shows_the_default_search_of_a_test() {
+    let bench = Bench::new();
+    let rates = lines("states/s", &[("proofmark", &[1.0]), ("proofmark, as a test", &[8.0]), ("peer", &[2.0])]);
+    bench.write("run.jsonl", &rates);
+    assert_eq!(bench.run("--from run.jsonl --svg run.svg").code, 0);
+    let image = bench.read("run.svg");
+    assert!(image.contains("proofmark, as a test against peer") && image.contains(">4.00<"), "{image}");
+}
+
 /// This is one test, because a script cannot start while a process that another thread has forked holds it open.
 #[cfg(unix)]
 #[test]
