@@ -2,8 +2,10 @@
 
 use crate::depth_first::tree;
 use proofmark_check::{AnyModel, Cut, Options, Progress, Settings, Watch, check_with, memory};
+use proofmark_vocabulary::Plain;
+use stateright::{Model, Property};
 use std::sync::Arc;
-use std::sync::atomic::{AtomicBool, Ordering::Relaxed};
+use std::sync::atomic::{AtomicBool, AtomicU32, Ordering::Relaxed};
 use std::time::Duration;
 
 /// Ends a search that has ignored the other processes.
@@ -35,3 +37,46 @@ fn a_search_is_incomplete_once_other_processes_have_taken_its_memory() {
         assert!(matches!(outcome.cut, Some(Cut::Memory(limit)) if limit < attainable), "{:?}", outcome.cut);
     }
 }
+
+/// A state with many large successors. It counts those that were computed.
+struct Star(Arc<AtomicU32>);
+
+impl Model for Star {
+    type State = (u32, Vec<u8>);
+    type Action = u32;
+
+    fn init_states(&self) -> Vec<Self::State> {
+        vec![(0, vec![1; 100_000])]
+    }
+
+    fn actions(&self, state: &Self::State, actions: &mut Vec<u32>) {
+        if state.0 == 0 {
+            actions.extend(1..=SUCCESSORS);
+        }
+    }
+
+    fn next_state(&self, state: &Self::State, action: u32) -> Option<Self::State> {
+        self.0.fetch_add(1, Relaxed);
+        Some((action, state.1.clone()))
+    }
+
+    fn properties(&self) -> Vec<Property<Self>> {
+        vec![Property::always("true", |_, _| true)]
+    }
+}
+
+#[test]
+fn a_search_gives_way_before_its_round_ends() {
+    let Some(attainable) = memory::attainable() else { return };
+    let mut settings = Settings::from(Options { threads: 1, memory: Some(100 * attainable), ..Options::default() });
+    settings.shares_memory = true;
+    // This search keeps all new successors.
+    settings.depth_first = true;
+
+    let computed = Arc::new(AtomicU32::new(0));
+    let (outcome, _) = check_with(&Arc::new(Plain(Star(Arc::clone(&computed)))), &|_| true, &settings, &()).unwrap();
+    assert!(matches!(outcome.cut, Some(Cut::Memory(_))), "{:?}", outcome.cut);
+    assert!(computed.load(Relaxed) < SUCCESSORS, "{computed:?}");
+}
+
+const SUCCESSORS: u32 = 4_000;

@@ -10,6 +10,7 @@ use crate::results::{Collision, Compared};
 use crate::runtime::panics::isolate;
 use proofmark_vocabulary::Model;
 use std::collections::VecDeque;
+use std::time::Instant;
 
 /// The result of generating states again in this process.
 pub(crate) enum Rechecked {
@@ -51,6 +52,7 @@ fn compare(search: &SearchState<'_>, mut sample: Sample, parents: usize) -> Rech
     let mut with_distinct_texts = Distinct::of([]);
     let mut queue = VecDeque::new();
     let mut expanded = 0;
+    let mut measured = Instant::now();
     let mut successors = search.order.initial(model);
     loop {
         for state in successors.drain(..).filter(|state| model.within_boundary(state)) {
@@ -75,6 +77,10 @@ fn compare(search: &SearchState<'_>, mut sample: Sample, parents: usize) -> Rech
 
         if expanded == parents {
             return Rechecked::All;
+        }
+        // The sample's budget does not see the memory that states own on the heap.
+        if round.stop.exceeds_memory(&mut measured) {
+            return Rechecked::Undecided;
         }
         let Some(state) = queue.pop_front() else { return Rechecked::All };
         expanded += 1;

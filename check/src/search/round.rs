@@ -9,7 +9,7 @@ use crate::identity::{Census, Fingerprinter, Key, Print, Rate, Sampler, Selected
 use crate::liveness::{ClassSet, Position, Recording};
 use crate::model::{ErasedState, Findings, Order};
 use crate::paths::{Origins, Question};
-use crate::runtime::memory;
+use crate::runtime::memory::{self, Share};
 use proofmark_vocabulary::Describe;
 use std::time::{Duration, Instant};
 
@@ -67,6 +67,8 @@ pub(crate) struct Stop<'a> {
     pub(crate) deadline: Option<Instant>,
     /// Bytes that the process may occupy.
     pub(crate) memory: Option<u64>,
+    /// Lowers that limit as other processes grow. The successors of one piece can fill the memory.
+    pub(crate) share: Option<Share>,
 }
 
 impl Stop<'_> {
@@ -76,10 +78,13 @@ impl Stop<'_> {
     }
 
     /// Returns whether the process exceeds its memory limit. Measures only if enough time has passed since `measured`.
-    fn exceeds_memory(&self, measured: &mut Instant) -> bool {
+    pub(super) fn exceeds_memory(&self, measured: &mut Instant) -> bool {
         let Some(limit) = self.memory.filter(|_| measured.elapsed() >= MEASURED_EVERY) else { return false };
         *measured = Instant::now();
-        memory::resident() > limit
+        let resident = memory::resident();
+        let Some(mut share) = self.share else { return resident > limit };
+        share.update(limit, resident);
+        resident > share.of(limit, resident)
     }
 }
 

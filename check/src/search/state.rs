@@ -231,7 +231,7 @@ impl<'a> SearchState<'a> {
 
     pub(crate) fn stop(&self) -> Stop<'a> {
         let deadline = self.options.timeout.and_then(|timeout| self.started.checked_add(timeout));
-        Stop { watch: self.watch, deadline, memory: self.options.memory }
+        Stop { watch: self.watch, deadline, memory: self.options.memory, share: self.share }
     }
 
     /// The limit that was reached, if any, while states wait to be expanded.

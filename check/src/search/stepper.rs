@@ -523,4 +523,4 @@ const MANY_STATES: usize = 16;
 const FEW_STATES: u64 = 8;
 
 /// Likewise after this many actions of one state.
-const MANY_ACTIONS: usize = 1024;
+const MANY_ACTIONS: usize = 32;

@@ -43,7 +43,7 @@ impl Worker<'_> {
     /// Moves the sample to the level of the next round. Before the first one, it gets the initial states.
     pub(super) fn enter(&mut self, level: Level, findings: &Findings) {
         if self.depth == 0 {
-            let (stop, kept) = (Stop { watch: &self.grace, deadline: None, memory: None }, &self.kept);
+            let (stop, kept) = (Stop { watch: &self.grace, deadline: None, memory: None, share: None }, &self.kept);
             let (options, key, sample) = (self.options, self.key, &self.sample);
             self.rebuilders[0].sample_initial(&Task { options, key, sample, findings, stop, has_steps: false, kept });
         }
@@ -82,7 +82,7 @@ impl Worker<'_> {
         if let Some((&oldest, _)) = self.kept.range(..=first.first_parent()).next_back() {
             self.kept = self.kept.split_off(&oldest);
         }
-        let stop = Stop { watch: &self.grace, deadline: self.grace.deadline, memory: self.options.memory };
+        let stop = Stop { watch: &self.grace, deadline: self.grace.deadline, memory: self.options.memory, share: None };
         let task = Task {
             options: self.options,
             key: self.key,
