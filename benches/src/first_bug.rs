@@ -1,4 +1,4 @@
-//! The time to the first counterexample, in a model that no search can finish.
+//! The time to the first counterexample.
 
 use proofmark_check::{Options, Settings, check_with, memory};
 use proofmark_vocabulary::Plain;
@@ -6,29 +6,39 @@ use stateright::{Checker, Model, Property};
 use std::sync::Arc;
 use std::time::Instant;
 
-/// The place of the bug. One of Stateright's searches reaches it after about 200,000 states, and the other never does.
+/// The place of the bug. One of Stateright's searches reaches it after about 200,000 states, and the other much later or
+/// never.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Bug {
     /// Seven steps from the initial state.
     Shallow,
     /// At the end of a longest path, near the first one that a depth-first search takes.
     Deep,
+    /// At the same place, where it is a path that ends before the goal of an `eventually`.
+    DeadEnd,
+    /// Seven steps from the initial state, in a model of only two million states.
+    ShallowInSmallModel,
 }
 
 impl Bug {
+    /// All bugs.
+    pub const ALL: [Self; 4] = [Bug::Shallow, Bug::Deep, Bug::DeadEnd, Bug::ShallowInSmallModel];
+
     /// Returns the name of the benchmark.
     pub fn name(self) -> &'static str {
         match self {
             Bug::Shallow => "check/shallow-bug",
             Bug::Deep => "check/deep-bug",
+            Bug::DeadEnd => "check/dead-end",
+            Bug::ShallowInSmallModel => "check/small-model",
         }
     }
 
     /// Returns the name of the search of Stateright that finds the bug.
     pub fn peer(self) -> &'static str {
         match self {
-            Bug::Shallow => "stateright 0.31 bfs",
-            Bug::Deep => "stateright 0.31 dfs",
+            Bug::Shallow | Bug::ShallowInSmallModel => "stateright 0.31 bfs",
+            Bug::Deep | Bug::DeadEnd => "stateright 0.31 dfs",
         }
     }
 
@@ -41,6 +51,7 @@ impl Bug {
         let mut settings = Settings::from(options);
         settings.is_test = true;
         settings.chooses_search = true;
+        settings.is_optimised = true;
 
         let started = Instant::now();
         let checked = check_with(&Arc::new(Plain(self.model())), &|_| true, &settings, &());
@@ -57,8 +68,8 @@ impl Bug {
         let started = Instant::now();
         let checker = self.model().checker();
         let found = match self {
-            Bug::Shallow => checker.spawn_bfs().join().discovery(PROPERTY),
-            Bug::Deep => checker.spawn_dfs().join().discovery(PROPERTY),
+            Bug::Shallow | Bug::ShallowInSmallModel => checker.spawn_bfs().join().discovery(PROPERTY),
+            Bug::Deep | Bug::DeadEnd => checker.spawn_dfs().join().discovery(PROPERTY),
         };
         assert!(found.is_some(), "the peer has missed the bug");
         started.elapsed().as_secs_f64()
@@ -66,19 +77,23 @@ impl Bug {
 
     fn model(self) -> Logs {
         let last_steps = [2, 1, 4, 0, 3, 5, 1];
-        let mut bad = match self {
-            Bug::Shallow => Vec::new(),
-            // A depth-first search takes the last action first.
-            Bug::Deep => vec![COMMANDS - 1; MAX_LENGTH - last_steps.len()],
-        };
-        bad.extend(last_steps);
-        Logs { bad }
+        // A depth-first search takes the last action first.
+        let deep = [&[COMMANDS - 1; LONG - 7][..], &last_steps].concat();
+        match self {
+            Bug::Shallow => Logs { max_length: LONG, bad: last_steps.to_vec(), is_dead_end: false },
+            Bug::Deep => Logs { max_length: LONG, bad: deep, is_dead_end: false },
+            Bug::DeadEnd => Logs { max_length: LONG, bad: deep, is_dead_end: true },
+            Bug::ShallowInSmallModel => Logs { max_length: 8, bad: last_steps.to_vec(), is_dead_end: false },
+        }
     }
 }
 
 /// All logs of a few commands up to a length. One of them violates the property.
 struct Logs {
+    max_length: usize,
     bad: Vec<u8>,
+    /// Whether the property is an `eventually`, whose goal all other full logs reach.
+    is_dead_end: bool,
 }
 
 impl Model for Logs {
@@ -90,7 +105,7 @@ impl Model for Logs {
     }
 
     fn actions(&self, log: &Vec<u8>, actions: &mut Vec<u8>) {
-        if log.len() < MAX_LENGTH {
+        if log.len() < self.max_length {
             actions.extend(0..COMMANDS);
         }
     }
@@ -100,10 +115,16 @@ impl Model for Logs {
     }
 
     fn properties(&self) -> Vec<Property<Self>> {
-        vec![Property::<Self>::always(PROPERTY, |logs, log| *log != logs.bad)]
+        if self.is_dead_end {
+            vec![Property::<Self>::eventually(PROPERTY, |logs, log| log.len() == logs.max_length && *log != logs.bad)]
+        } else {
+            vec![Property::<Self>::always(PROPERTY, |logs, log| *log != logs.bad)]
+        }
     }
 }
 
 const PROPERTY: &str = "the log is good";
 const COMMANDS: u8 = 6;
-const MAX_LENGTH: usize = 30;
+
+/// A length of logs at which no search can finish.
+const LONG: usize = 30;

@@ -3,7 +3,7 @@
 //! The search is breadth first, level by level, on several threads, and finds exactly what a sequential
 //! breadth-first search finds, in the same order. So a counterexample is a shortest one, and it is the same on
 //! every run and with any number of threads. With [`Settings::depth_first`], a faster search without an order comes
-//! first. In a test of a model with over 65,536 states, both searches take turns, and a deep violation may get a longer
+//! first. In a test, both searches take turns, and a violation beyond the first 65,536 states may get a longer
 //! counterexample. See `docs/internals/search.md` for the invariants.
 //!
 //! Start with [`check()`] or [`check_with`], their [`Settings`] and their [`Outcome`].
@@ -70,10 +70,10 @@ pub mod internal {
 
     pub use crate::actors::query::check_actors;
     pub use crate::check::check_as;
+    pub use crate::control::MemoryLimit;
     pub use crate::model::{DEADLOCK, FoundPaths, Query, Sought, with_query};
     pub use crate::model::{action_of, annotate, annotation, erase_action, state_of};
     pub use crate::paths::cover::{Path, cover, cover_lazily};
-    pub use crate::runtime::memory_limit::MemoryLimit;
     pub use crate::runtime::panic_text;
     pub use crate::runtime::write::{WriteError, write_atomically};
     pub use stateright::Path as StaterightPath;

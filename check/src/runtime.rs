@@ -1,7 +1,6 @@
 //! The resources of the process: its memory, its threads and its panics.
 
 pub mod memory;
-pub(crate) mod memory_limit;
 pub mod panics;
 pub(crate) mod sync;
 pub(crate) mod threads;

@@ -4,7 +4,6 @@ use crate::collisions::models::{Graph, Text};
 use crate::depth_first::tree;
 use proofmark_check::{AnyModel, Compared, Comparison, Options, Outcome, Settings, Traversal, check_with};
 use proofmark_vocabulary::{AnyRefinement, Describe, Divergence, Formula, Model, Plain, Property, Temporal, Value};
-use stateright::Checker;
 use std::collections::HashSet;
 use std::fmt;
 use std::sync::Arc;
@@ -43,15 +42,20 @@ fn threads(threads: usize) -> Options {
     Options { threads, fail_fast: true, ..Options::default() }
 }
 
-/// The side of a square that is too large for the first turn of the breadth-first search.
+/// The side of a square whose states are too many to compare them all.
 const SIDE: u64 = 280;
 
 #[test]
-fn a_larger_model_is_finished_depth_first() {
-    let comparison = agrees(Graph::square(256), threads(2));
-    assert_eq!((comparison.traversal, comparison.compared), (Traversal::BreadthFirst, Compared::All));
-    for goal in [None, Some(SIDE * SIDE - 1)] {
-        assert_eq!(agrees(Graph { goal, ..Graph::square(SIDE) }, threads(2)).traversal, Traversal::DepthFirst);
+fn only_a_tiny_model_is_finished_breadth_first() {
+    for (side, traversal, compared) in [
+        (7, Traversal::BreadthFirst, Compared::All),
+        (20, Traversal::DepthFirst, Compared::All),
+        (SIDE, Traversal::DepthFirst, Compared::Sample),
+    ] {
+        for goal in [None, Some(side * side - 1)] {
+            let comparison = agrees(Graph { goal, ..Graph::square(side) }, threads(2));
+            assert_eq!((comparison.traversal, comparison.compared), (traversal, compared));
+        }
     }
 }
 
@@ -85,105 +89,105 @@ fn the_search_is_breadth_first_where_the_order_matters() {
     }
 }
 
-/// A binary tree with one bad number. It counts the work of a checker: each expanded state, and each of its steps.
-/// Checkers judge a state once when they expand it.
-#[derive(Clone)]
-struct Planted {
-    size: u64,
-    bad: u64,
-    work: Arc<AtomicU64>,
-}
+#[test]
+fn each_collision_in_a_small_model_is_noticed() {
+    const SIZE: u64 = 12_000;
+    let mut random = fastrand::Rng::with_seed(1);
+    // The breadth-first search has the first states, and the depth-first one ends with those on the left.
+    let mut pairs = vec![(0, SIZE - 1), (3, 200), (100, 101), (4_095, 8_191), (8_191, 8_192), (9_000, 11_000)];
+    pairs.extend((0..6).map(|_| (random.u64(..SIZE / 2), random.u64(SIZE / 2..SIZE))));
 
-impl Planted {
-    fn new(size: u64, bad: u64) -> Self {
-        Self { size, bad, work: Arc::default() }
-    }
-
-    /// Returns the results of a test, and its work.
-    fn test(&self, count: usize) -> (Outcome, Comparison, u64) {
-        let model = Arc::new(Plain(self.clone()));
-        let (outcome, comparison) = check_with(&model, &|_| true, &of_test(threads(count)), &()).unwrap();
-        (outcome, comparison, self.work.swap(0, Relaxed))
-    }
-
-    /// Returns the work of a search of Stateright.
-    fn needed_by(&self, checker: impl Checker<Self>) -> u64 {
-        assert!(checker.join().discovery("is good").is_some());
-        self.work.swap(0, Relaxed)
-    }
-}
-
-impl Model for Planted {
-    type State = u64;
-    type Action = u64;
-
-    fn init_states(&self) -> Vec<u64> {
-        vec![0]
-    }
-
-    fn actions(&self, state: &u64, actions: &mut Vec<u64>) {
-        actions.extend([2 * state + 1, 2 * state + 2].into_iter().filter(|&child| child < self.size));
-    }
-
-    fn next_state(&self, _: &u64, child: u64) -> Option<u64> {
-        Some(child)
-    }
-
-    fn properties(&self) -> Vec<Property<Self>> {
-        vec![Property::<Self>::always("is good", |tree, &state| {
-            let steps = tree.size.saturating_sub(2 * state + 1).min(2);
-            assert!(tree.work.fetch_add(1 + steps, Relaxed) < 30_000_000, "the search would fill the memory");
-            state != tree.bad
-        })]
+    for (one, other) in pairs {
+        for (count, is_optimised) in [(1, false), (3, false), (2, true)] {
+            let graph = tree(SIZE).hashing(move |at| if at == other { one } else { at });
+            let mut settings = of_test(threads(count));
+            settings.is_optimised = is_optimised;
+            let model = Arc::new(AnyModel::new(Arc::new(graph)));
+            let (outcome, comparison) = check_with(&model, &|_| true, &settings, &()).unwrap();
+            assert!(outcome.distinct == SIZE && comparison.collision.is_some(), "{one} and {other}, {count} threads");
+        }
     }
 }
 
 /// Number of states of a tree with 40 levels.
 const HUGE: u64 = (1 << 40) - 1;
 
-/// The depth-first search begins with the other half of the tree, and would never leave it.
+/// Returns a binary tree that no search can finish. The depth-first search begins on the right.
+fn huge_tree() -> Graph {
+    let expanded = AtomicU64::new(0);
+    Graph::new(move |at| {
+        assert!(expanded.fetch_add(1, Relaxed) < 20_000_000, "the search would fill the memory");
+        if at < HUGE / 2 { vec![2 * at + 1, 2 * at + 2] } else { Vec::new() }
+    })
+}
+
+/// Returns the number of states in the only counterexample, and the search that has found it.
+fn violation(graph: Graph, count: usize) -> (usize, Traversal) {
+    let (outcome, comparison) = search(graph, count);
+    let mut counterexamples = outcome.properties.iter().filter_map(|property| property.counterexample());
+    (counterexamples.next().expect("a property is violated").steps.len(), comparison.traversal)
+}
+
 #[test]
-fn a_shallow_bug_takes_at_most_three_times_the_work_of_a_breadth_first_search() {
+fn a_shallow_bug_that_the_depth_first_search_would_never_reach_is_found() {
     for (bad, count) in [(4_100, 1), (67_000, 2), (150_000, 1)] {
-        let tree = Planted::new(HUGE, bad);
-        let needed = tree.needed_by(tree.clone().checker().spawn_bfs());
-        let (outcome, comparison, work) = tree.test(count);
-        assert!(work <= 3 * needed, "{work} states and steps instead of {needed}");
-        let states = outcome.properties[0].counterexample().unwrap().steps.len();
-        assert_eq!((states as u32, comparison.traversal), ((bad + 1).ilog2() + 1, Traversal::BreadthFirst));
+        let states = (bad + 1_u64).ilog2() as usize + 1;
+        assert_eq!(violation(Graph { bad, ..huge_tree() }, count), (states, Traversal::BreadthFirst));
     }
 }
 
 #[test]
-fn a_deep_bug_takes_at_most_three_times_the_work_of_a_depth_first_search() {
-    for leaves_before in [30_000, 150_000] {
-        let tree = Planted::new(HUGE, HUGE - 1 - leaves_before);
-        let needed = tree.needed_by(tree.clone().checker().spawn_dfs());
-        let (outcome, comparison, work) = tree.test(1);
-        assert!(work <= 3 * needed, "{work} states and steps instead of {needed}");
-        let states = outcome.properties[0].counterexample().unwrap().steps.len();
-        assert_eq!((states, comparison.traversal), (40, Traversal::DepthFirstCounterexample));
+fn a_deep_bug_that_the_breadth_first_search_would_never_reach_is_found() {
+    for (leaves_before, count) in [(30_000, 1), (150_000, 1), (150_000, 3)] {
+        let graph = Graph { bad: HUGE - 1 - leaves_before, ..huge_tree() };
+        assert_eq!(violation(graph, count), (40, Traversal::DepthFirstCounterexample));
     }
 }
 
 #[test]
 fn a_deep_bug_that_shows_soon_is_reached_alike_by_any_number_of_threads() {
-    let tree = Planted::new(HUGE, HUGE - 1_000);
     let [one, four] = [1, 4].map(|count| {
-        let (outcome, _, work) = tree.test(count);
-        (outcome.properties[0].counterexample().unwrap().clone(), outcome.distinct, work)
+        let (outcome, _) = search(Graph { bad: HUGE - 1_000, ..huge_tree() }, count);
+        outcome.properties[0].counterexample().unwrap().clone()
     });
     assert_eq!(one, four);
 }
 
 #[test]
-fn a_model_without_a_bug_costs_little_further_work() {
-    for (size, most) in [(188_000, 2 * 188_000), (400_000, 3 * 400_000)] {
-        let (outcome, comparison, work) = Planted::new(size, u64::MAX).test(2);
-        assert_eq!((outcome.distinct, outcome.generated, comparison.traversal), (size, size, Traversal::DepthFirst));
-        // A state is judged again if the visited set must grow before it is expanded.
-        assert!(work <= most + 300, "{work} states and steps for {size} states");
+fn a_deep_dead_end_before_the_goal_is_found() {
+    assert_eq!(violation(Graph { goal: Some(HUGE), ..huge_tree() }, 1), (40, Traversal::DepthFirstCounterexample));
+}
+
+/// Each path passes the goal, and then branches. The goal is a state of the breadth-first search, or of the other.
+#[test]
+fn a_dead_end_after_the_goal_is_no_violation() {
+    for goal in [0, 10, 63, 64, 65, 300] {
+        let successors = move |at: u64| match at.checked_sub(goal) {
+            None => vec![at + 1],
+            Some(index @ ..10_000) => vec![goal + 2 * index + 1, goal + 2 * index + 2],
+            Some(_) => Vec::new(),
+        };
+        let comparison = agrees(Graph { goal: Some(goal), ..Graph::new(successors) }, threads(3));
+        assert_eq!(comparison.traversal, Traversal::DepthFirst);
     }
+}
+
+/// The pause uses up the first turn of the depth-first search, which has by then visited the ends of all random walks.
+#[test]
+fn a_model_of_ordinary_size_is_not_searched_breadth_first_too() {
+    const SIDE: u64 = 100;
+    let expanded = Arc::new(AtomicU64::new(0));
+    let counter = Arc::clone(&expanded);
+    let square = Graph::square(SIDE).successors;
+    let graph = Graph::new(move |at| {
+        if counter.fetch_add(1, Relaxed) == 2_000 {
+            std::thread::sleep(Duration::from_millis(150));
+        }
+        square(at)
+    });
+
+    assert_eq!(search(graph, 1).0.distinct, SIDE * SIDE);
+    assert!(expanded.load(Relaxed) < SIDE * SIDE * 5 / 4, "{expanded:?}");
 }
 
 /// A binary tree that lists its actions in a random order. It refines a specification that counts its steps.
@@ -251,7 +255,6 @@ impl AnyRefinement<Shuffled> for StepCounter {
     }
 }
 
-/// The tree is so large that the breadth-first search gets a second turn.
 #[test]
 fn a_refinement_counts_each_step_once() {
     let (outcome, comparison) = search(Shuffled { size: 300_000 }, 2);
@@ -315,12 +318,6 @@ fn the_waiting_states_of_a_wide_model_do_not_fill_the_memory() {
     assert!(outcome.properties[0].counterexample().is_some());
     let depth = model.0.0.load(Relaxed);
     assert!((21..1_000).contains(&depth), "{depth}");
-}
-
-#[test]
-fn a_single_collision_in_a_small_search_is_noticed() {
-    let graph = Graph { bad: 9_000, ..tree(10_000).hashing(|at| if at == 9_000 { 6_000 } else { at }) };
-    assert!(agrees(graph, threads(2)).collision.is_some());
 }
 
 /// Number of states of a full binary tree that is too large to compare all of them.

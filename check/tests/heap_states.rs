@@ -131,15 +131,15 @@ fn a_small_search_compares_all_states() {
     }
 }
 
-/// The first 2,048 states or so are computed twice, which tests that the model is deterministic.
+/// Random walks show at once that the search makes progress in a chain, so no other search repeats its work.
 #[test]
 fn a_test_compares_all_states_of_a_small_model_in_one_search() {
     for (size, threads) in [(2_049, 1), (20_000, 3), (65_536, 1)] {
-        let counts = Tree { text: 400, ..Tree::new(size, 2) }.search_as_test(threads);
+        let counts = Tree { text: 400, ..Tree::new(size, 1) }.search_as_test(threads);
         let steps = counts.steps.load(Relaxed);
-        assert!(steps < size + 6_000, "{steps} steps for {size} states");
+        assert!(steps < size + size / 20 + 1_500, "{steps} steps for {size} states");
         let copies = counts.copies.load(Relaxed);
-        assert!((size..size + 100).contains(&copies), "{copies} copies of {size} states");
+        assert!(copies < 1_500, "{copies} copies of {size} states");
     }
 }
 

@@ -190,6 +190,10 @@ impl<M: Checkable> Describe for Adapted<M> {
         fairness
     }
 
+    fn may_have_fairness(&self) -> bool {
+        !self.rules.is_empty()
+    }
+
     fn trusts_boundary(&self, property: &str) -> bool {
         self.trusted.contains(&property)
     }

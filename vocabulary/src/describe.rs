@@ -128,6 +128,12 @@ pub trait Describe: Checkable {
         ActionFairness::NONE.offer(Strength::Strong, "Describe::fairness")
     }
 
+    /// Returns false if [`Self::fairness`] gives no action a class, so that a search need not ask.
+    #[doc(hidden)]
+    fn may_have_fairness(&self) -> bool {
+        true
+    }
+
     /// Adds the actions that need never be taken if `action` occurs in `before` again and again, such as the timeout of
     /// a timer that it restarts. Their classes of [`Self::fairness`] then count as taken.
     ///
@@ -242,5 +248,9 @@ impl<M: Checkable> Describe for Plain<M> {
         ActionFairness::NONE
             .offer(Strength::Weak, "Adapted::weakly_fair")
             .offer(Strength::Strong, "Adapted::strongly_fair")
+    }
+
+    fn may_have_fairness(&self) -> bool {
+        false
     }
 }

@@ -1,6 +1,9 @@
 //! The suite `plain`: checks plain Stateright models with proofmark, with Stateright and with a bare loop. Each search
 //! runs in a process of its own, so that its peak memory is known.
 //!
+//! In Cargo's profile `dev`, the same program is the suite `unoptimised`. It then has the system's allocator, as a plain
+//! `cargo test` does.
+//!
 //! To measure other models in the same way, write a program that passes them to [`main`].
 
 mod bare;
@@ -14,8 +17,12 @@ use proofmark_vocabulary::Checkable;
 use run::{Run, Subject};
 use std::process::Command;
 
+#[cfg(not(debug_assertions))]
 #[global_allocator]
 static ALLOCATOR: mimalloc::MiMalloc = mimalloc::MiMalloc;
+
+/// Whether this is the suite `plain`, and not `unoptimised`.
+pub const IS_OPTIMISED: bool = !cfg!(debug_assertions);
 
 /// A model with its constants.
 pub struct Case {
@@ -45,7 +52,8 @@ impl Case {
     /// Returns a case whose model has no violation, so that all checkers explore all its states. No name may begin with
     /// another.
     pub fn new<M: Checkable>(name: &str, make: fn() -> M) -> Self {
-        Self { name: format!("plain/{name}"), run: Box::new(move |subject, threads| subject.run(make(), threads)) }
+        let suite = if IS_OPTIMISED { "plain" } else { "unoptimised" };
+        Self { name: format!("{suite}/{name}"), run: Box::new(move |subject, threads| subject.run(make(), threads)) }
     }
 }
 

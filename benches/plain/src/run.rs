@@ -1,6 +1,6 @@
 //! One search of one model by one checker.
 
-use crate::bare;
+use crate::{IS_OPTIMISED, bare};
 use clap::ValueEnum;
 use proofmark_check::{Options, Settings, Traversal, check_with, memory};
 use proofmark_vocabulary::{Checkable, Plain};
@@ -73,6 +73,8 @@ fn ours<M: Checkable>(model: M, subject: Subject, threads: usize) -> u64 {
     settings.depth_first = subject == Subject::DepthFirst;
     settings.chooses_search = subject == Subject::Test;
     settings.is_test = subject == Subject::Test;
+    settings.is_optimised = IS_OPTIMISED;
+    settings.shares_memory = subject == Subject::Test;
     settings.options.fail_fast = subject == Subject::Test;
     let checked = check_with(&Arc::new(Plain(model)), &|_| true, &settings, &());
     let (outcome, comparison) = checked.expect("the settings fit");

@@ -12,11 +12,15 @@ use anyhow::{Result, ensure};
 
 /// All suites, in the order in which they run.
 pub const SUITES: &[Suite] = &[
-    Suite::new("check", "two-phase commit, against Stateright", "proofmark-benches")
+    Suite::new("check", "two-phase commit and planted bugs, against Stateright", "proofmark-benches")
         .with_parts()
         .with_helpers(&["with-mimalloc", "with-system-allocator"])
         .taking(&["--runs", "--participants", "--large"]),
     Suite::new("plain", "models with maps and vectors, against Stateright", "proofmark-plain-benches")
+        .with_parts()
+        .taking(&["--runs"]),
+    Suite::new("unoptimised", "smaller such models, built as `cargo test` builds them", "proofmark-plain-benches")
+        .unoptimised()
         .with_parts()
         .taking(&["--runs"]),
     Suite::new("actors", "actor models, against Stateright", "proofmark-actor-benches")
@@ -107,6 +111,8 @@ pub struct Suite {
     pub about: &'static str,
     /// The package whose default program is the suite.
     package: &'static str,
+    /// The Cargo profile in which it is built.
+    profile: &'static str,
     /// The subcommand of a program that has several suites. The package has a feature of the same name.
     pub subcommand: Option<&'static str>,
     /// Whether the program takes the beginnings of names, such as `check/two`, as arguments.
@@ -138,6 +144,7 @@ impl Suite {
             name,
             about,
             package,
+            profile: "release",
             subcommand: None,
             has_parts: false,
             helpers: &[],
@@ -145,6 +152,10 @@ impl Suite {
             needs: &[],
             builds: None,
         }
+    }
+
+    const fn unoptimised(self) -> Self {
+        Self { profile: "dev", ..self }
     }
 
     const fn with_subcommand(self, subcommand: &'static str) -> Self {
@@ -173,7 +184,7 @@ impl Suite {
 
     /// Returns the arguments for `cargo build` and `cargo run`.
     pub fn build_arguments(&self) -> Vec<&'static str> {
-        [vec!["--release"], self.package_arguments()].concat()
+        [vec!["--profile", self.profile], self.package_arguments()].concat()
     }
 
     /// Returns cargo's arguments that select the package, without the features of its other suites.

@@ -1,4 +1,4 @@
-//! The suite `check`: two-phase commit and two planted bugs, checked by proofmark and by Stateright.
+//! The suite `check`: two-phase commit and planted bugs, checked by proofmark and by Stateright.
 
 use anyhow::{Result, bail};
 use clap::{Parser, ValueEnum};
@@ -13,7 +13,7 @@ use std::time::{Duration, Instant};
 #[global_allocator]
 static ALLOCATOR: mimalloc::MiMalloc = mimalloc::MiMalloc;
 
-/// Check two-phase commit and two planted bugs with proofmark and Stateright in turn
+/// Check two-phase commit and planted bugs with proofmark and Stateright in turn
 #[derive(Parser)]
 struct Options {
     #[command(flatten)]
@@ -38,7 +38,7 @@ enum Part {
 fn main() -> Result<()> {
     let options = Options::parse();
     let searches = Subject::value_variants().iter().copied().map(Part::Search);
-    let parts: Vec<_> = searches.chain([Bug::Shallow, Bug::Deep].map(Part::FirstBug)).collect();
+    let parts: Vec<_> = searches.chain(Bug::ALL.map(Part::FirstBug)).collect();
     let name_of = |part: &Part| match part {
         Part::Search(subject) => name(subject),
         Part::FirstBug(bug) => bug.name().to_owned(),

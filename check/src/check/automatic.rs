@@ -7,6 +7,7 @@
 use super::depth_first::judge;
 use super::probes::Probes;
 use super::{Check, Record};
+use crate::identity::ALL_COMPARED;
 use crate::liveness::GraphClaim;
 use crate::results::{Comparison, Cut, Outcome, Traversal};
 use crate::search::{AnyStepper, BreadthFirst, DepthFirst, Descent, Failed, Halt, Lead, Pause};
@@ -64,7 +65,9 @@ impl Check<'_> {
         // Refinements count the steps of their stepper, so each search needs its own.
         let witnessed = stepper.witnessed();
         let mut pause = Pause { states: u64::MAX, time: Instant::now() };
-        match self.once(&mut |stepper, of_graph| take_turns(breadth, stepper, of_graph, &witnessed))? {
+        let is_memory_costly = self.settings.is_optimised && self.any.has_heap_states();
+        let max_archived = if is_memory_costly { OPTIMISED_ARCHIVE } else { ALL_COMPARED as u64 };
+        match self.once(&mut |stepper, of_graph| take_turns(breadth, stepper, of_graph, &witnessed, max_archived))? {
             Turns::Won(winner) => return Ok(winner),
             Turns::Violation(lead, owed) => {
                 record.borrow_mut().lead = Some(lead);
@@ -87,11 +90,10 @@ fn take_turns(
     stepper: &dyn AnyStepper,
     of_graph: &[GraphClaim],
     witnessed: &[Vec<(&'static str, u64)>],
+    max_archived: u64,
 ) -> Result<Turns, Failed> {
-    let Some(mut depth) = breadth.hand_over().map(|handover| DepthFirst::continuing(stepper, handover)).transpose()?
-    else {
-        return Ok(Turns::Withdrawn(None));
-    };
+    let Some(handover) = breadth.hand_over() else { return Ok(Turns::Withdrawn(None)) };
+    let mut depth = DepthFirst::continuing(stepper, handover, max_archived)?;
 
     let mut spent = Spent::default();
     let mut probes = None;
@@ -111,8 +113,8 @@ fn take_turns(
             Descent::Paused => {}
         }
 
-        let visited_share = probes.get_or_insert_with(|| Probes::new(breadth)).visited_by(&depth);
-        let owed = spent.owed(if is_end_near(depth.distinct(), visited_share) { NEAR_END_RATIO } else { 1 });
+        let share = probes.get_or_insert_with(|| Probes::new(breadth, depth.distinct())).visited_by(&depth);
+        let owed = spent.owed(time_ratio(depth.distinct(), share));
         // This search must not take the memory that the other needs to finish.
         if owed >= LEAST_TURN && breadth.has_memory_to_spare() {
             let started = Instant::now();
@@ -147,13 +149,23 @@ impl Spent {
     }
 }
 
-/// Returns whether a search will probably finish soon, if its visited states are this share of all.
-fn is_end_near(visited: u64, share: f64) -> bool {
-    share >= LARGE_SHARE || visited as f64 <= share * FEW_STATES
+/// Returns the multiple of the other's time that the depth-first search gets, if it has visited so many states, and
+/// these seem to be this share of all. The sooner it will end, the less reason there is to repeat its work.
+fn time_ratio(visited: u64, share: f64) -> u32 {
+    if visited as f64 <= share * ORDINARY_STATES {
+        64
+    } else if share >= 1.0 / 8.0 {
+        8
+    } else {
+        1
+    }
 }
 
 /// Number of states that the breadth-first search expands alone.
-const FIRST_STATES: u64 = 256;
+const FIRST_STATES: u64 = 64;
+
+/// Number of states on the heap that an optimised search compares in one pass.
+const OPTIMISED_ARCHIVE: u64 = 1 << 13;
 
 /// After a violation, the breadth-first search expands at least so many states to find a shortest counterexample.
 const SHORTEST_STATES: u64 = 1 << 16;
@@ -165,22 +177,17 @@ const LATER_TURN: Duration = Duration::from_millis(25);
 /// The breadth-first search skips a turn that would be shorter than this.
 const LEAST_TURN: Duration = Duration::from_millis(20);
 
-/// The end is near once this share of the states is visited, or if there are no more than [`FEW_STATES`] in all.
-const LARGE_SHARE: f64 = 0.125;
-const FEW_STATES: f64 = 1_500_000.0;
-
-/// The depth-first search then gets this multiple of the other's time. Otherwise both get the same.
-const NEAR_END_RATIO: u32 = 64;
+/// Number of states that an optimised depth-first search visits in a few seconds.
+const ORDINARY_STATES: f64 = 2_000_000.0;
 
 #[cfg(test)]
 mod tests {
-    use super::is_end_near;
+    use super::time_ratio;
 
     #[test]
-    fn a_share_that_stops_growing_is_no_longer_trusted() {
-        assert!(!is_end_near(1, 0.0));
-        assert!(is_end_near(30_000, 0.05));
-        assert!(!is_end_near(100_000, 0.05));
-        assert!(is_end_near(10_000_000, 0.2));
+    fn a_share_that_stops_growing_loses_its_weight() {
+        assert_eq!(time_ratio(1, 0.0), 1);
+        assert_eq!([30_000, 300_000].map(|visited| time_ratio(visited, 0.05)), [64, 1]);
+        assert_eq!([30_000, 3_000_000].map(|visited| time_ratio(visited, 1.0)), [64, 8]);
     }
 }

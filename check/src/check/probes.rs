@@ -3,21 +3,33 @@
 //! The estimate only decides how two searches divide their time, and never a verdict.
 
 use crate::identity::Print;
-use crate::model::{AnyModel, AnyState};
+use crate::model::AnyState;
 use crate::runtime::panics::tolerate;
-use crate::search::{BreadthFirst, DepthFirst};
+use crate::search::{BreadthFirst, DepthFirst, SearchState};
+use fastrand::Rng;
 use proofmark_vocabulary::Model;
 
 /// The fingerprints of random states that the breadth-first search had not visited when they were chosen.
 pub(super) struct Probes(Vec<Print>);
 
-impl Probes {
-    pub(super) fn new(breadth: &BreadthFirst<'_>) -> Self {
-        let search = breadth.search();
-        let mut prints = Vec::new();
-        // The searches report the panics that count.
-        tolerate(|| walk(search.any, &mut |state| prints.push(search.fingerprint(state))));
+/// Random walks that avoid their own earlier states.
+struct Walks<'a, 'b> {
+    search: &'a SearchState<'b>,
+    random: Rng,
+    /// Number of states that may still be computed.
+    steps: u64,
+    prints: Vec<Print>,
+}
 
+impl Probes {
+    /// Chooses the probes in a small fraction of the time in which a search has visited so many states.
+    pub(super) fn new(breadth: &BreadthFirst<'_>, visited: u64) -> Self {
+        let steps = (visited / STATES_PER_STEP).max(MIN_STEPS);
+        let mut walks = Walks { search: breadth.search(), random: Rng::with_seed(0), steps, prints: Vec::new() };
+        // The searches report the panics that count.
+        tolerate(|| walks.run());
+
+        let mut prints = walks.prints;
         prints.sort_unstable();
         prints.dedup();
         prints.retain(|&print| !breadth.has_visited(print));
@@ -31,37 +43,47 @@ impl Probes {
     }
 }
 
-/// Passes the states of some random walks to `visit`. They are the same in each run.
-fn walk(model: &AnyModel, visit: &mut dyn FnMut(&AnyState)) {
-    let mut random = fastrand::Rng::with_seed(0);
-    let mut initial = model.init_states();
-    initial.retain(|state| model.within_boundary(state));
+impl Walks<'_, '_> {
+    fn run(&mut self) {
+        let model = self.search.any;
+        let mut initial = model.init_states();
+        initial.retain(|state| model.within_boundary(state));
 
-    let mut current = None;
-    for step in 0..STEPS {
-        let continued = current.filter(|_| step % MAX_LENGTH != 0);
-        let next = continued.and_then(|state| random_successor(model, &state, &mut random));
-        current = next.or_else(|| random.choice(&initial).cloned());
-        if let Some(state) = &current {
-            visit(state);
+        while self.steps > 0
+            && let Some(mut state) = self.random.choice(&initial).cloned()
+        {
+            self.steps -= 1;
+            let start = self.prints.len();
+            while self.prints.len() < start + MAX_LENGTH
+                && let Some(next) = self.step(&state, start)
+            {
+                state = next;
+            }
         }
+    }
+
+    /// Returns a random successor that is new to the walk, whose fingerprints begin at the index `start`.
+    fn step(&mut self, state: &AnyState, start: usize) -> Option<AnyState> {
+        let model = self.search.any;
+        let mut actions = Vec::new();
+        model.actions(state, &mut actions);
+        while !actions.is_empty() && self.steps > 0 {
+            let action = actions.swap_remove(self.random.usize(..actions.len()));
+            let Some(next) = model.next_state(state, action) else { continue };
+            self.steps -= 1;
+            let print = self.search.fingerprint(&next);
+            if model.within_boundary(&next) && !self.prints[start..].contains(&print) {
+                self.prints.push(print);
+                return Some(next);
+            }
+        }
+        None
     }
 }
 
-fn random_successor(model: &AnyModel, state: &AnyState, random: &mut fastrand::Rng) -> Option<AnyState> {
-    let mut actions = Vec::new();
-    model.actions(state, &mut actions);
-    while !actions.is_empty() {
-        let action = actions.swap_remove(random.usize(..actions.len()));
-        if let Some(next) = model.next_state(state, action).filter(|next| model.within_boundary(next)) {
-            return Some(next);
-        }
-    }
-    None
-}
-
-/// Number of steps in all walks together.
-const STEPS: usize = 512;
+/// All walks together have one step for so many visited states, but at least [`MIN_STEPS`].
+const STATES_PER_STEP: u64 = 64;
+const MIN_STEPS: u64 = 512;
 
 /// A walk ends after at most so many steps.
 const MAX_LENGTH: usize = 256;

@@ -41,7 +41,7 @@ pub struct Settings {
     /// does not find [the depth](crate::Outcome::depth). A violation still gets a shortest counterexample, from a
     /// breadth-first search. [`Comparison::traversal`](crate::Comparison::traversal) says which search has the result.
     pub depth_first: bool,
-    /// Whether a depth-first search may join the breadth-first one in a large model. The verdict is the same, but a
+    /// Whether a depth-first search may join the breadth-first one after a few states. The verdict is the same, but a
     /// deep violation may get a longer counterexample. Tests set this, since they report no depth.
     #[doc(hidden)]
     pub chooses_search: bool,
@@ -49,6 +49,10 @@ pub struct Settings {
     /// With [`Options::fail_fast`], it also judges liveness on growing prefixes.
     #[doc(hidden)]
     pub is_test: bool,
+    /// Whether the model was compiled with optimisation. A test then keeps fewer of its first states, since their
+    /// memory would cost a large model more time than a second pass costs a small one.
+    #[doc(hidden)]
+    pub is_optimised: bool,
     /// Whether [`Options::memory`] is the [`safe_share`](crate::memory::safe_share) of this moment, which other
     /// processes may claim too. The search then lowers it as they grow.
     #[doc(hidden)]
@@ -93,6 +97,14 @@ impl Default for Options {
 
 impl From<Options> for Settings {
     fn from(options: Options) -> Self {
-        Self { options, exact: false, depth_first: false, chooses_search: false, is_test: false, shares_memory: false }
+        Self {
+            options,
+            exact: false,
+            depth_first: false,
+            chooses_search: false,
+            is_test: false,
+            is_optimised: false,
+            shares_memory: false,
+        }
     }
 }

@@ -1,4 +1,4 @@
-//! All first states of a test's search, so that an ordinary model is compared with `==` in one pass.
+//! All first states of a test's breadth-first search, so that an ordinary model is compared with `==` in one pass.
 //!
 //! The command line expects large models, for which these copies would be wasted. It keeps a sample from the start, and
 //! generates the states of a small model again.

@@ -329,7 +329,9 @@ impl Rate {
 
     #[inline]
     fn selects(&self, print: Print) -> bool {
-        print.low & self.mask == 0 || self.initial.contains(&print.low)
+        let [first, second, third, fourth] = self.initial;
+        let low = print.low;
+        low & self.mask == 0 || low == first || low == second || low == third || low == fourth
     }
 
     /// Halves the rate until the states of a level fit beside `earlier` ones, and drops those that it deselects.

@@ -69,7 +69,7 @@ impl SharedSample {
 
     /// Returns the sample of a search that continues a breadth-first one, and pins these states of that one's sample.
     pub(crate) fn continuing(model: &AnyModel, memory: Option<u64>, states: &[(Print, AnyState)]) -> Self {
-        let sample = Self::with(model, memory, GENEROUS_BYTES, FIRST_MASK_OF_ALL);
+        let sample = Self::with(model, memory, GENEROUS_BYTES, WIDE_MASK);
         for (print, state) in states {
             sample.find_or_keep(*print, state.erased(), group_of(0), true);
         }
@@ -227,8 +227,8 @@ const GROUPS_PER_DOUBLING: usize = 8;
 const ALL: usize = SEPARATE_DEPTHS + 10 * GROUPS_PER_DOUBLING;
 const GROUPS: usize = ALL + 1;
 
-/// The first mask of that group if states are costly to copy, or the model is known to be large. A search that ends
-/// with a higher rate is so small that a second pass compares all its states.
+/// The first mask of that group if states are costly to copy. A search that ends with a higher rate is so small that a
+/// second pass compares all its states.
 const FIRST_MASK_OF_ALL: u64 = 31;
 
 /// A depth keeps [`NARROW_STATES`] until its mask is this one, and then [`WIDE_STATES`]. These are the figures of a

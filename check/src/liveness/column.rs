@@ -20,7 +20,7 @@ impl<T: Copy + Default + PartialEq> Column<T> {
     }
 
     pub(super) fn get(&self, index: usize) -> T {
-        self.0.get(index).copied().unwrap_or_default()
+        if index < self.0.len() { self.0[index] } else { T::default() }
     }
 
     /// Returns whether all values are zero.
@@ -58,10 +58,8 @@ impl<Small: Copy + Into<u64> + TryFrom<u64>> Numbers<Small> {
     }
 
     pub(super) fn get(&self, index: usize) -> u64 {
-        match self.small.get(index) {
-            Some(&small) => small.into(),
-            None => self.large[index - self.small.len()],
-        }
+        let small = self.small.as_slice();
+        if index < small.len() { small[index].into() } else { self.large[index - small.len()] }
     }
 
     pub(super) fn len(&self) -> usize {

@@ -114,16 +114,19 @@ impl Graph {
             self.numbers_by_id[id as usize] = number;
         }
         reserve(&mut self.targets, recording.target_ids.len(), RESERVED_TARGET_BYTES);
-        self.targets.extend(&recording.target_ids);
+        self.targets.extend_from_slice(&recording.target_ids);
         self.push_sources(recording, recording.source_ids.iter().copied())
     }
 
     /// Replaces IDs with numbers after a complete depth-first search. `roots` are the IDs of the initial states.
     pub(crate) fn resolve_ids(&mut self, mut roots: Vec<u32>) {
         let numbers = std::mem::take(&mut self.numbers_by_id);
-        for state in self.targets.iter_mut().chain(&mut roots) {
-            *state = numbers[*state as usize];
-            assert_ne!(*state, u32::MAX, "a complete search has expanded each state");
+        let numbers = numbers.as_slice();
+        for states in [&mut self.targets, &mut roots] {
+            for state in states {
+                *state = numbers[*state as usize];
+                assert!(*state != u32::MAX, "a complete search has expanded each state");
+            }
         }
         roots.sort_unstable();
         self.roots = Some(roots);
@@ -203,7 +206,7 @@ impl Graph {
     /// The targets of an expanded state's steps, in the model's order. One that was not expanded is not less
     /// than [`Self::expanded`].
     pub(crate) fn targets(&self, state: u32) -> &[u32] {
-        &self.targets[self.range(state)]
+        &self.targets.as_slice()[self.range(state)]
     }
 
     fn range(&self, state: u32) -> std::ops::Range<usize> {

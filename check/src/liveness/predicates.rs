@@ -63,13 +63,14 @@ impl<'a, D: Describe> Classes<'a, D> {
     ///
     /// # Errors
     /// If there are more than there are bits.
-    pub(crate) fn new(claims: &'a Claims<D>) -> Result<Self, String> {
+    pub(crate) fn new(model: &D, claims: &'a Claims<D>) -> Result<Self, String> {
+        let has_eventually = claims.list.iter().any(|claim| matches!(claim.formula, Formula::Inevitable(_)));
         let mut classes = Self {
             of_actions: Vec::new(),
             of_states: Vec::new(),
             excluded: Vec::new(),
             claims: Vec::new(),
-            asks_fairness: claims.list.iter().any(|claim| matches!(claim.formula, Formula::Inevitable(_))),
+            asks_fairness: has_eventually && model.may_have_fairness(),
         };
         for (claim, temporal) in claims.list.iter().enumerate() {
             if let Some(form) = classes.form(claim, &temporal.formula) {
@@ -122,7 +123,12 @@ impl<'a, D: Describe> Classes<'a, D> {
 
     /// Returns whether any claim depends on the steps from a state with these marks.
     pub(crate) fn needs_steps(&self, marks: u64) -> bool {
-        self.claims.iter().any(|claim| claim.form.needs_steps(marks))
+        marks == 0 || self.claims.iter().any(|claim| claim.form.needs_steps(marks))
+    }
+
+    /// Returns whether the graph records more of a step than its target.
+    pub(crate) fn depend_on_actions(&self) -> bool {
+        self.asks_fairness || !self.of_actions.is_empty()
     }
 
     /// The classes of an action.
@@ -134,11 +140,13 @@ impl<'a, D: Describe> Classes<'a, D> {
     /// The predicates that hold in a state. Calls `judging` with the index of each claim before its predicate.
     pub(crate) fn marks(&self, model: &D, state: &D::State, mut judging: impl FnMut(usize)) -> u64 {
         let mut marks = 0;
-        for (at, &(claim, holds)) in self.of_states.iter().enumerate() {
+        let mut bit = 1;
+        for &(claim, holds) in self.of_states.as_slice() {
             judging(claim);
             if holds(model, state) {
-                marks |= bit(at) as u64;
+                marks |= bit;
             }
+            bit <<= 1;
         }
         marks
     }

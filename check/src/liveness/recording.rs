@@ -104,14 +104,16 @@ impl Recording {
             return;
         }
 
+        let targets = self.target_ids.as_mut_slice();
         let mut read = 0;
         let mut kept = 0;
         for (degree, &source) in self.degrees.iter_mut().zip(&self.source_ids) {
             let first = kept;
+            let end = read + *degree as usize;
             let mut has_stutter = false;
-            for _ in 0..*degree {
-                let target = self.target_ids[read];
-                self.target_ids[kept] = target;
+            while read < end {
+                let target = targets[read];
+                targets[kept] = target;
                 read += 1;
                 kept += usize::from(target != source || !has_stutter);
                 has_stutter |= target == source;

@@ -37,7 +37,11 @@ impl Evidence {
 
 /// The first evidence for each claim, where there is any.
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
-pub(crate) struct Findings(Vec<Option<Evidence>>);
+pub(crate) struct Findings {
+    evidence: Vec<Option<Evidence>>,
+    /// Whether any claim has evidence. The inner loops ask that for each state.
+    has_any: bool,
+}
 
 impl<D: Describe> Claims<D> {
     pub(crate) fn new(model: &D, selected: &dyn Fn(&str) -> bool) -> Self {
@@ -87,11 +91,6 @@ impl<D: Describe> Claims<D> {
 
     pub(crate) fn needs_graph(&self) -> bool {
         self.list.iter().any(|claim| claim.formula.needs_graph())
-    }
-
-    /// Whether a claim asks which action was taken.
-    pub(crate) fn judges_actions(&self) -> bool {
-        self.needs_graph() || self.of_steps().next().is_some()
     }
 
     /// Returns the refinements whose specification lacks this initial state, each with the divergence.
@@ -196,26 +195,28 @@ impl<D: Describe> StepClaim<'_, D> {
 
 impl Findings {
     pub(crate) fn new(claims: usize) -> Self {
-        Self(vec![None; claims])
+        Self { evidence: vec![None; claims], has_any: false }
     }
 
     pub(crate) fn get(&self, claim: usize) -> Option<&Evidence> {
-        self.0[claim].as_ref()
+        self.evidence[claim].as_ref()
     }
 
     #[inline]
     pub(crate) fn is_empty(&self) -> bool {
-        self.0.iter().all(Option::is_none)
+        !self.has_any
     }
 
     /// Keeps evidence for a claim unless there is earlier evidence.
     pub(crate) fn offer(&mut self, claim: usize, evidence: impl FnOnce() -> Evidence) {
-        self.0[claim].get_or_insert_with(evidence);
+        self.evidence[claim].get_or_insert_with(evidence);
+        self.has_any = true;
     }
 
     /// Takes over the evidence of a later part of the search, for the claims that have none.
     pub(crate) fn absorb(&mut self, later: &mut Self) {
-        for (mine, theirs) in self.0.iter_mut().zip(&mut later.0) {
+        self.has_any |= std::mem::take(&mut later.has_any);
+        for (mine, theirs) in self.evidence.iter_mut().zip(&mut later.evidence) {
             let theirs = theirs.take();
             if mine.is_none() {
                 *mine = theirs;
@@ -224,6 +225,6 @@ impl Findings {
     }
 
     pub(crate) fn iter(&self) -> impl Iterator<Item = (usize, &Evidence)> {
-        self.0.iter().enumerate().filter_map(|(at, evidence)| evidence.as_ref().map(|evidence| (at, evidence)))
+        self.evidence.iter().enumerate().filter_map(|(at, evidence)| evidence.as_ref().map(|evidence| (at, evidence)))
     }
 }

@@ -33,13 +33,9 @@ impl Archive {
         TypedArchive { states: self.states.typed_mut(), prints: &mut self.prints, comparisons: &mut self.comparisons }
     }
 
-    pub(crate) fn len(&self) -> usize {
-        self.prints.len()
-    }
-
     /// Estimates the bytes of its states from the last one.
     pub(crate) fn bytes(&self) -> usize {
-        self.len() * self.states.bytes_of_last()
+        self.prints.len() * self.states.bytes_of_last()
     }
 
     /// Returns each state with its fingerprint.

@@ -128,7 +128,8 @@ impl<'a> BreadthFirst<'a> {
 
     /// Returns a copy of a paused search, unless it has a violation or its states are too large to copy.
     pub(crate) fn hand_over(&self) -> Option<Handover<'a>> {
-        if self.search.has_violation() || self.is_full() || !self.has_memory_to_spare() {
+        let has_violation = self.search.has_violation() || is_prefix_violating(&self.search, self.judged_early);
+        if has_violation || self.is_full() || !self.has_memory_to_spare() {
             return None;
         }
         // A depth-first search takes the last action first. The parents of the next level precede the rest of this one.

@@ -44,6 +44,8 @@ pub(crate) struct DepthFirst<'a> {
     inherited: Option<Inherited>,
     /// The sample of that search, while the workers have archives.
     inherited_sample: Vec<(Print, AnyState)>,
+    /// Number of visited states up to which the workers have archives.
+    max_archived: u64,
     /// The goals that a path must pass before it ends, if a dead end is to end the search.
     goals: Option<Goals>,
     /// The [work](SearchState::work) after which the workers share their stacks.
@@ -108,6 +110,7 @@ impl<'a> DepthFirst<'a> {
             roots: Vec::new(),
             inherited: None,
             inherited_sample: Vec::new(),
+            max_archived: 0,
             goals: None,
             splits_from: 0,
             search,
@@ -247,6 +250,7 @@ impl<'a> DepthFirst<'a> {
         let may_split = self.search.work() >= self.splits_from;
         let end = Instant::now() + ROUND;
         let quota = self.search.options.max_states.map(|limit| (limit - self.search.distinct).div_ceil(threads as u64));
+        let archive_room = self.max_archived.saturating_sub(self.search.distinct);
         let shared: Vec<_> = self.partitions.iter_mut().map(Partition::share).collect();
         self.exchange.begin_round();
         let task = Task {
@@ -255,6 +259,7 @@ impl<'a> DepthFirst<'a> {
             round: Round { known: Some(Known::Shared(&shared)), goals: self.goals.as_ref(), ..self.search.round() },
             exchange: &self.exchange,
             quota,
+            archive_room,
             most_work: if may_split { u64::MAX } else { self.splits_from - self.search.work() },
             may_split,
             end: pause.map_or(end, |pause| pause.min(end)),

@@ -1,7 +1,7 @@
 //! Generates the states of a small search again, and compares all of them with `==`.
 //!
-//! Only a test's breadth-first search expects to be small, and the others soon stop copying states that are costly to
-//! copy. A worker of a large search also sees only the states that it generates, and none from before a checkpoint.
+//! Only the search of a test expects to be small, and the others soon stop keeping states that own heap memory.
+//! A worker of a large search also sees only the states that it generates, and none from before a checkpoint.
 
 use super::{Failed, SearchState, print_and_offer};
 use crate::collections::distinct::Distinct;

@@ -74,7 +74,7 @@ pub(crate) struct Stop<'a> {
 impl Stop<'_> {
     /// Whether the watch or the time stops it.
     pub(crate) fn now(&self) -> bool {
-        self.watch.interrupted() || self.deadline.is_some_and(|deadline| Instant::now() >= deadline)
+        self.watch.interrupted() || matches!(self.deadline, Some(deadline) if Instant::now() >= deadline)
     }
 
     /// Returns whether the process exceeds its memory limit. Measures only if enough time has passed since `measured`.

@@ -77,7 +77,9 @@ impl Marks {
     /// Makes the waiting state with this index the last of the path. Returns the number of its ancestors.
     #[inline]
     pub(crate) fn enter(&mut self, index: usize) -> usize {
-        while self.0.pop_if(|mark| *mark > index).is_some() {}
+        while matches!(self.0.as_slice(), [.., mark] if *mark > index) {
+            self.0.pop();
+        }
         self.0.push(index);
         self.0.len() - 1
     }

@@ -71,14 +71,6 @@ struct Expansion<'a, D: Describe> {
     archive: Option<(TypedArchive<'a, D::State>, &'a mut Vec<Print>)>,
 }
 
-/// The steps of one state that leave the boundary.
-#[derive(Default)]
-struct Exits {
-    classes: ClassSet,
-    /// The result of `Classes::escape` for all of them.
-    escapes: u64,
-}
-
 impl<D: Describe> AnyStepper for Stepper<'_, D> {
     fn empty_states(&self) -> Box<dyn States> {
         Box::new(Vec::<D::State>::new())
@@ -154,7 +146,7 @@ impl<D: Describe> AnyStepper for Stepper<'_, D> {
     }
 
     fn descend(&self, stack: &mut Stack, archive: Option<&mut Archive>, most: u64, round: &Round<'_>, work: &mut Work) {
-        let of_states = self.claims.of_states(round.findings);
+        let of_states = &self.claims.of_states(round.findings)[..];
         let path = stack.path.typed_mut::<D::State>();
         let mut expansion = self.expansion(stack.waiting.typed_mut(), round);
         if let Some(archive) = archive {
@@ -176,7 +168,7 @@ impl<D: Describe> AnyStepper for Stepper<'_, D> {
             expansion.backtrack(path, &mut stack.path_prints, ancestors);
             path.push(state);
             let state = &path.as_slice()[ancestors];
-            self.judge_state(state, &of_states, work);
+            self.judge_state(state, of_states, work);
             work.question = Question::Actions;
             round.order.list(self.model, state, &mut expansion.actions);
             if !work.report.of_states.is_empty() || !work.held.may_insert(expansion.actions.len()) {
@@ -216,10 +208,13 @@ impl<D: Describe> AnyStepper for Stepper<'_, D> {
 
 impl<D: Describe> Stepper<'_, D> {
     fn expansion<'a>(&'a self, kept: &'a mut Vec<D::State>, round: &Round<'_>) -> Expansion<'a, D> {
+        let of_steps = self.claims.of_steps().filter(|&(claim, _)| round.findings.get(claim).is_none());
+        let of_steps = compact::to_vec(of_steps);
+        let has_classes = self.classes.is_some_and(Classes::depend_on_actions);
         Expansion {
-            of_steps: compact::to_vec(self.claims.of_steps().filter(|&(claim, _)| round.findings.get(claim).is_none())),
+            needs_actions: has_classes || !of_steps.is_empty() || !self.model.action_kinds().is_empty(),
+            of_steps,
             of_deadlock: self.claims.of_deadlock(round.findings),
-            needs_actions: !self.model.action_kinds().is_empty() || self.claims.judges_actions(),
             classes: self.classes,
             actions: Vec::new(),
             kept,
@@ -355,7 +350,8 @@ impl<D: Describe> Stepper<'_, D> {
     ) -> bool {
         let Expansion { of_steps, of_deadlock, needs_actions, classes, actions, kept, archive } = expansion;
         let mut is_final = true;
-        let mut exits = Exits::default();
+        let mut leaving = 0;
+        let mut escapes = 0;
         for (index, action) in actions.drain(..).enumerate() {
             // A state may have more successors than there is time or memory for.
             if index % MANY_ACTIONS == MANY_ACTIONS - 1 && work.must_stop(&round.stop) {
@@ -376,13 +372,20 @@ impl<D: Describe> Stepper<'_, D> {
             is_final = false;
 
             let is_within_boundary = self.model.within_boundary(next);
-            let mut label = None;
-            if let (Some(classes), Some(action)) = (*classes, &copy) {
-                let next = if is_within_boundary { Some(next) } else { None };
-                label = Some(self.classify(classes, state, action, next, &mut exits, work));
-            }
+            let label = match (*classes, &copy) {
+                (Some(classes), Some(action)) => {
+                    let next = if is_within_boundary { Some(next) } else { None };
+                    Some(self.classify(classes, state, action, next, work))
+                }
+                (Some(_), None) => Some(0),
+                (None, _) => None,
+            };
             if !is_within_boundary {
                 work.report.tally.left_boundary += 1;
+                if let (Some(classes), Some(label)) = (*classes, label) {
+                    leaving |= label;
+                    escapes |= classes.escape(label);
+                }
                 continue;
             }
             work.report.tally.generated += 1;
@@ -395,9 +398,9 @@ impl<D: Describe> Stepper<'_, D> {
                 }
             }
 
-            let print = print_and_visit(self.model, round, next, |print, state| work.offer(round, print, state));
-            let origin = Origin { parent, action: index as u32 };
             if let Some((archive, prints)) = archive {
+                // A search with an archive has neither symmetry nor another key.
+                let print = round.fingerprinter.print(next);
                 let Some(next) = reached else { continue };
                 if work.insert(round, print, label) {
                     kept.push(next);
@@ -405,10 +408,17 @@ impl<D: Describe> Stepper<'_, D> {
                 } else {
                     archive.add(print, next);
                 }
-            } else if round.known.is_none() {
+                continue;
+            }
+
+            let print = print_and_visit(self.model, round, next, |print, state| work.offer(round, print, state));
+            let origin = Origin { parent, action: index as u32 };
+            if round.known.is_none() {
                 work.push(round, print, origin, label);
             } else if work.hold(Successor { print, origin, kind: kind as u32 }, label) {
-                kept.extend(reached);
+                if let Some(next) = reached {
+                    kept.push(next);
+                }
                 if work.held.is_full() {
                     drop_known(kept, round, work);
                 }
@@ -425,7 +435,7 @@ impl<D: Describe> Stepper<'_, D> {
             }
         }
         if self.classes.is_some() {
-            work.recording.push_parent(exits.classes, exits.escapes);
+            work.recording.push_parent(leaving, escapes);
         }
         is_final
     }
@@ -438,22 +448,15 @@ impl<D: Describe> Stepper<'_, D> {
         before: &D::State,
         action: &D::Action,
         after: Option<&D::State>,
-        exits: &mut Exits,
         work: &mut Work,
     ) -> ClassSet {
-        let label = classes.label(action);
-        let is_within_boundary = after.is_some();
         if classes.asks_fairness {
-            work.recording.push_fairness(&self.model.fairness(action), is_within_boundary);
-            if is_within_boundary {
+            work.recording.push_fairness(&self.model.fairness(action), after.is_some());
+            if after.is_some() {
                 self.record_excuses(before, action, after, work);
             }
         }
-        if !is_within_boundary {
-            exits.classes |= label;
-            exits.escapes |= classes.escape(label);
-        }
-        label
+        classes.label(action)
     }
 
     /// Judges the step by the action with this index.

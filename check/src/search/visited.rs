@@ -289,7 +289,10 @@ impl Partition {
         let words = self.low.words_mut();
         let high = self.high.as_mut().map(|high| std::mem::replace(high, vec![0; slots]));
         let places = self.places.as_mut().map(|places| std::mem::replace(places, vec![0; slots]));
-        for (at, &print) in low.words().iter().enumerate().filter(|(_, low)| **low != 0) {
+        for (at, &print) in low.words().iter().enumerate() {
+            if print == 0 {
+                continue;
+            }
             let mut slot = home_among(slots, print);
             while words[slot] != 0 {
                 slot = (slot + 1) & (slots - 1);

@@ -173,8 +173,8 @@ impl Config {
     }
 
     /// Searches only breadth first, so that even a deep violation gets a shortest counterexample. By default, a
-    /// depth-first search joins in after 65,536 states, unless the test sets a limit. Use this also if the order
-    /// matters, because `==` omits a variable that the model reads.
+    /// depth-first search joins in unless the test sets a limit, and only a violation among the first 65,536 states is
+    /// sure to get one. Use this also if the order matters, because `==` omits a variable that the model reads.
     pub fn breadth_first(mut self) -> Self {
         self.is_breadth_first = true;
         self.settings.depth_first = false;
@@ -224,6 +224,7 @@ impl Config {
     pub(crate) fn settings_of_check(&self) -> Settings {
         let mut settings = self.settings.clone();
         // A test with a limit may expect a violation within it, which depends on the order of the search.
+        settings.is_optimised = self.is_optimised;
         settings.chooses_search = !self.is_breadth_first && settings.options.memory.is_none();
         if self.accepts_states {
             // Only this order reaches the same states on every run, and expands all that it counts.

@@ -1,4 +1,4 @@
-//! Discoveries, deadlocks and bounds in models of over 65,536 states, where a depth-first search may join in.
+//! Discoveries, deadlocks and bounds in large models, where a depth-first search joins in.
 
 use crate::graph::Graph;
 use crate::models::failure;
@@ -10,7 +10,7 @@ const FIRST_LEAF: u32 = (1 << 30) - 1;
 /// Returns a binary tree whose leaves only a depth-first search can reach. That search begins on the right.
 fn deep_tree() -> Graph {
     Graph::new(|state| {
-        assert_ne!(state, (1 << 19) - 1, "the breadth-first search would fill the memory");
+        assert_ne!(state, (1 << 23) - 1, "the breadth-first search would fill the memory");
         if state < FIRST_LEAF { vec![2 * state + 1, 2 * state + 2] } else { Vec::new() }
     })
 }

@@ -27,6 +27,7 @@ const ALLOWED: &[Allowed] = &[
         others: "stateright",
     },
     Allowed { suite: "plain", ours: CHECKER, others: "stateright" },
+    Allowed { suite: "unoptimised", ours: CHECKER, others: "stateright" },
     Allowed { suite: "actors", ours: CHECKER, others: "stateright" },
     Allowed { suite: "large", ours: "input vocabulary", others: "stateright" },
     Allowed {

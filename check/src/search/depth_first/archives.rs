@@ -1,7 +1,7 @@
 //! The [archives](crate::search::archive) of a depth-first search that may turn out to be small.
 
 use super::{DepthFirst, Lead};
-use crate::identity::{ALL_COMPARED, MAX_BYTES, Print};
+use crate::identity::{MAX_BYTES, Print};
 use crate::model::AnyState;
 use crate::search::archive::Archive;
 use crate::search::failure::Failed;
@@ -25,7 +25,7 @@ impl DepthFirst<'_> {
         let budget = MAX_BYTES * self.workers.len();
         let budget = self.search.options.memory.map_or(budget, |limit| budget.min((limit / 16) as usize));
         let archives = self.workers.iter().filter_map(|worker| worker.archive.as_ref());
-        self.search.distinct > ALL_COMPARED as u64 || archives.map(Archive::bytes).sum::<usize>() > budget
+        self.search.distinct > self.max_archived || archives.map(Archive::bytes).sum::<usize>() > budget
     }
 
     /// Continues with a sample, which begins with the inherited one and some states of the archives.

@@ -15,12 +15,17 @@ use crate::search::stepper::AnyStepper;
 
 impl<'a> DepthFirst<'a> {
     /// Returns a search that stands in for the rest of a breadth-first one. It gives up once that may have another
-    /// result, or will probably be needed anyway.
-    pub(crate) fn continuing(stepper: &'a dyn AnyStepper, handover: Handover<'a>) -> Result<Self, String> {
+    /// result, or will probably be needed anyway. It compares all states while there are at most `max_archived`.
+    pub(crate) fn continuing(
+        stepper: &'a dyn AnyStepper,
+        handover: Handover<'a>,
+        max_archived: u64,
+    ) -> Result<Self, String> {
         let Handover { search, partitions, initial_states, frontier, sampled, is_sample_complete, goals } = handover;
         let mut new = Self {
             roots: (1..=initial_states).collect(),
             inherited: Some(frontier),
+            max_archived,
             goals,
             splits_from: search.work() + SEQUENTIAL_WORK,
             ..Self::with(stepper, search, partitions)?

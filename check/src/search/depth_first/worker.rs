@@ -1,7 +1,7 @@
 //! One thread of a depth-first search.
 
 use super::exchange::Exchange;
-use crate::identity::{ALL_COMPARED, Comparisons};
+use crate::identity::Comparisons;
 use crate::model::{AnyModel, AnyState, Unsteady, successors};
 use crate::paths::{Panicked, Question};
 use crate::runtime::panics::isolate;
@@ -37,6 +37,8 @@ pub(super) struct Task<'a> {
     pub(super) exchange: &'a Exchange<Stack>,
     /// Number of new states after which a worker ends the round, if the states are limited.
     pub(super) quota: Option<u64>,
+    /// Number of new states after which a worker ends the round, if it has an archive.
+    pub(super) archive_room: u64,
     /// Number of expanded states plus steps after which a worker ends the round.
     pub(super) most_work: u64,
     /// Whether a worker may give a part of its stack to another.
@@ -122,7 +124,8 @@ impl Worker {
             return false;
         }
         if self.expanded >= self.next_test {
-            self.next_test = self.expanded + if self.expanded < ALL_TESTED { 1 } else { TESTED_EVERY };
+            let interval = if self.expanded < ALL_TESTED { 1 } else { TESTED_EVERY.min(self.expanded / 16) };
+            self.next_test = self.expanded + interval;
             self.work.question = Question::Actions;
             let last = self.stack.path.copy(self.stack.path.len() - 1);
             self.work.report.unsteady = last.and_then(|state| expand_twice(task, &state).err());
@@ -131,7 +134,7 @@ impl Worker {
         self.work.report.unsteady.is_none()
             && !self.is_too_deep
             && self.work.recording.steps < MAX_RECORDED_STEPS
-            && self.archive.as_ref().is_none_or(|archive| archive.len() <= ALL_COMPARED)
+            && (self.archive.is_none() || self.found() <= task.archive_room)
             && task.quota.is_none_or(|quota| self.found() < quota)
             && self.work.report.taken + self.work.report.tally.generated < task.most_work
             && !task.exchange.is_over()
@@ -171,7 +174,8 @@ const BURST: u64 = 32;
 /// Number of fingerprints that a worker remembers, and need not look up.
 const RECENT: usize = 1 << 9;
 
-/// A worker tests that the model is deterministic in so many first states, and then in one of [`TESTED_EVERY`].
+/// A worker tests that the model is deterministic in so many first states, and then ever more rarely, down to one state
+/// in [`TESTED_EVERY`].
 const ALL_TESTED: u64 = 64;
 const TESTED_EVERY: u64 = 1024;
 

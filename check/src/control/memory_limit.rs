@@ -1,14 +1,14 @@
 //! The memory limit of a test, for work that is no search of this crate.
 
-use super::memory::Share;
-use crate::Settings;
+use super::Settings;
+use crate::runtime::memory::Share;
 
 /// The resident memory to which a test may grow its process.
 ///
 /// A limit that the user has stated is fixed. The default is shared with other processes, as that of a search is.
 #[derive(Clone, Copy)]
 pub struct MemoryLimit {
-    /// The stated limit, or the [`safe_share`](super::memory::safe_share) at the start.
+    /// The stated limit, or the [`safe_share`](crate::runtime::memory::safe_share) at the start.
     initial: Option<u64>,
     /// A larger limit, which replaces the initial one.
     raised: u64,
