@@ -6,8 +6,7 @@ use stateright::{Checker, Model, Property};
 use std::sync::Arc;
 use std::time::Instant;
 
-/// The place of the bug. One of Stateright's searches reaches it after about 200,000 states, and the other much later or
-/// never.
+/// The place of the bug. One of Stateright's searches reaches it within a second, and the other much later or never.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Bug {
     /// Seven steps from the initial state.
@@ -78,7 +77,7 @@ impl Bug {
     fn model(self) -> Logs {
         let last_steps = [2, 1, 4, 0, 3, 5, 1];
         // A depth-first search takes the last action first.
-        let deep = [&[COMMANDS - 1; LONG - 7][..], &last_steps].concat();
+        let deep = [&[COMMANDS - 1; LONG - 8][..], &[2], &last_steps].concat();
         match self {
             Bug::Shallow => Logs { max_length: LONG, bad: last_steps.to_vec(), is_dead_end: false },
             Bug::Deep => Logs { max_length: LONG, bad: deep, is_dead_end: false },

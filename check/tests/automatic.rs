@@ -46,10 +46,10 @@ fn threads(threads: usize) -> Options {
 const SIDE: u64 = 280;
 
 #[test]
-fn only_a_tiny_model_is_finished_breadth_first() {
+fn only_a_small_model_is_finished_breadth_first() {
     for (side, traversal, compared) in [
-        (7, Traversal::BreadthFirst, Compared::All),
-        (20, Traversal::DepthFirst, Compared::All),
+        (45, Traversal::BreadthFirst, Compared::All),
+        (50, Traversal::DepthFirst, Compared::All),
         (SIDE, Traversal::DepthFirst, Compared::Sample),
     ] {
         for goal in [None, Some(side * side - 1)] {
@@ -94,7 +94,7 @@ fn each_collision_in_a_small_model_is_noticed() {
     const SIZE: u64 = 12_000;
     let mut random = fastrand::Rng::with_seed(1);
     // The breadth-first search has the first states, and the depth-first one ends with those on the left.
-    let mut pairs = vec![(0, SIZE - 1), (3, 200), (100, 101), (4_095, 8_191), (8_191, 8_192), (9_000, 11_000)];
+    let mut pairs = vec![(0, SIZE - 1), (3, 3_000), (1_900, 1_901), (4_095, 8_191), (8_191, 8_192), (9_000, 11_000)];
     pairs.extend((0..6).map(|_| (random.u64(..SIZE / 2), random.u64(SIZE / 2..SIZE))));
 
     for (one, other) in pairs {
@@ -107,6 +107,18 @@ fn each_collision_in_a_small_model_is_noticed() {
             assert!(outcome.distinct == SIZE && comparison.collision.is_some(), "{one} and {other}, {count} threads");
         }
     }
+}
+
+/// The path of the depth-first search still has the first of the two states when the search stops keeping all states.
+#[test]
+fn a_collision_among_the_first_states_of_a_large_model_is_noticed() {
+    let chain = Graph::new(|at| match at {
+        3_000 => vec![100_000, 3_001],
+        ..70_000 => vec![at + 1],
+        _ => Vec::new(),
+    });
+    let graph = chain.hashing(|at| if at == 100_000 { 2_999 } else { at });
+    assert!(search(graph, 1).1.collision.is_some());
 }
 
 /// Number of states of a tree with 40 levels.
@@ -155,13 +167,16 @@ fn a_deep_bug_that_shows_soon_is_reached_alike_by_any_number_of_threads() {
 
 #[test]
 fn a_deep_dead_end_before_the_goal_is_found() {
-    assert_eq!(violation(Graph { goal: Some(HUGE), ..huge_tree() }, 1), (40, Traversal::DepthFirstCounterexample));
+    let (outcome, comparison) = search(Graph { goal: Some(HUGE), ..huge_tree() }, 1);
+    let counterexample = outcome.properties[1].counterexample().unwrap();
+    assert_eq!((counterexample.steps.len(), counterexample.back_to), (40, Some(39)));
+    assert_eq!(comparison.traversal, Traversal::DepthFirstCounterexample);
 }
 
 /// Each path passes the goal, and then branches. The goal is a state of the breadth-first search, or of the other.
 #[test]
 fn a_dead_end_after_the_goal_is_no_violation() {
-    for goal in [0, 10, 63, 64, 65, 300] {
+    for goal in [0, 10, 2_047, 2_048, 2_049, 3_000] {
         let successors = move |at: u64| match at.checked_sub(goal) {
             None => vec![at + 1],
             Some(index @ ..10_000) => vec![goal + 2 * index + 1, goal + 2 * index + 2],
@@ -180,14 +195,15 @@ fn a_model_of_ordinary_size_is_not_searched_breadth_first_too() {
     let counter = Arc::clone(&expanded);
     let square = Graph::square(SIDE).successors;
     let graph = Graph::new(move |at| {
-        if counter.fetch_add(1, Relaxed) == 2_000 {
+        if counter.fetch_add(1, Relaxed) == 5_000 {
             std::thread::sleep(Duration::from_millis(150));
         }
         square(at)
     });
 
     assert_eq!(search(graph, 1).0.distinct, SIDE * SIDE);
-    assert!(expanded.load(Relaxed) < SIDE * SIDE * 5 / 4, "{expanded:?}");
+    // The first 2,048 states are computed twice.
+    assert!(expanded.load(Relaxed) < SIDE * SIDE + 4_000, "{expanded:?}");
 }
 
 /// A binary tree that lists its actions in a random order. It refines a specification that counts its steps.

@@ -1,6 +1,6 @@
 //! Combines both searches for a caller that needs only the verdict, the counts and a counterexample.
 //!
-//! The check begins breadth first, which settles tiny models. A depth-first search then continues from a copy of that
+//! The check begins breadth first, which settles small models. A depth-first search then continues from a copy of that
 //! search's results. It is faster, and reaches deep bugs. But it may not return to a shallow bug for a long time, so
 //! the breadth-first search goes on in turns with it, unless the end of the model seems near.
 
@@ -58,13 +58,13 @@ impl Check<'_> {
         stepper: &dyn AnyStepper,
         record: &RefCell<Record>,
     ) -> Result<Winner, Failed> {
-        if let Halt::Ended(cut) = breadth.run_until(Pause { states: FIRST_STATES, time: Instant::now() })? {
+        if let Halt::Ended(cut) = breadth.run_until(Pause::Found(FIRST_STATES))? {
             return Ok(Winner::BreadthFirst(cut));
         }
 
         // Refinements count the steps of their stepper, so each search needs its own.
         let witnessed = stepper.witnessed();
-        let mut pause = Pause { states: u64::MAX, time: Instant::now() };
+        let mut pause = Pause::Never;
         let is_memory_costly = self.settings.is_optimised && self.any.has_heap_states();
         let max_archived = if is_memory_costly { OPTIMISED_ARCHIVE } else { ALL_COMPARED as u64 };
         match self.once(&mut |stepper, of_graph| take_turns(breadth, stepper, of_graph, &witnessed, max_archived))? {
@@ -72,7 +72,7 @@ impl Check<'_> {
             Turns::Violation(lead, owed) => {
                 record.borrow_mut().lead = Some(lead);
                 if self.settings.options.fail_fast {
-                    pause = Pause { states: SHORTEST_STATES, time: Instant::now() + owed };
+                    pause = Pause::After { expanded: SHORTEST_STATES, time: Instant::now() + owed };
                 }
             }
             Turns::Withdrawn(lead) => record.borrow_mut().lead = lead,
@@ -116,9 +116,9 @@ fn take_turns(
         let share = probes.get_or_insert_with(|| Probes::new(breadth, depth.distinct())).visited_by(&depth);
         let owed = spent.owed(time_ratio(depth.distinct(), share));
         // This search must not take the memory that the other needs to finish.
-        if owed >= LEAST_TURN && breadth.has_memory_to_spare() {
+        if owed >= MIN_TURN && breadth.has_memory_to_spare() {
             let started = Instant::now();
-            if let Halt::Ended(cut) = breadth.run_until(Pause { states: 0, time: started + owed })? {
+            if let Halt::Ended(cut) = breadth.run_until(Pause::After { expanded: 0, time: started + owed })? {
                 return Ok(Turns::Won(Winner::BreadthFirst(cut)));
             }
             spent.breadth_first += started.elapsed();
@@ -161,8 +161,9 @@ fn time_ratio(visited: u64, share: f64) -> u32 {
     }
 }
 
-/// Number of states that the breadth-first search expands alone.
-const FIRST_STATES: u64 = 64;
+/// A model of up to so many states is searched only breadth first. Each of them is computed twice, which tests that the
+/// model is deterministic.
+const FIRST_STATES: u64 = 2048;
 
 /// Number of states on the heap that an optimised search compares in one pass.
 const OPTIMISED_ARCHIVE: u64 = 1 << 13;
@@ -175,7 +176,7 @@ const FIRST_TURN: Duration = Duration::from_millis(100);
 const LATER_TURN: Duration = Duration::from_millis(25);
 
 /// The breadth-first search skips a turn that would be shorter than this.
-const LEAST_TURN: Duration = Duration::from_millis(20);
+const MIN_TURN: Duration = Duration::from_millis(20);
 
 /// Number of states that an optimised depth-first search visits in a few seconds.
 const ORDINARY_STATES: f64 = 2_000_000.0;

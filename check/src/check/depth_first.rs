@@ -167,10 +167,13 @@ fn rebuild(any: &AnyModel, states: &[AnyState]) -> Result<Trace, Unsteady> {
     Ok(trace)
 }
 
-/// Returns a short counterexample, given a path whose last state violates a property or has a step that does.
+/// Returns a short counterexample, given a path whose last state violates a property or has a step that does. The path
+/// of a liveness property ends in a state without steps.
 fn shrink(model: &AnyModel, property: &str, mut trace: Trace) -> Result<Counterexample, Unsteady> {
     let claims = Claims::new(model, &|name| name == property);
-    if !trace.violates(model, &claims, 0) {
+    if claims.needs_graph() {
+        trace.back_to = Some(trace.actions.len());
+    } else if !trace.violates(model, &claims, 0) {
         let last = trace.current().clone();
         let violating = successors(model, &last).find(|(action, next)| {
             let mut step = Trace::starting_in(last.clone());
@@ -188,7 +191,7 @@ fn shrink(model: &AnyModel, property: &str, mut trace: Trace) -> Result<Countere
         _ => None,
     };
     let model = OrderedModel { any: model, order: Order::Listed };
-    trace.to_path().verified_counterexample(model, &claims, 0, None, explanation)
+    trace.to_path().verified_counterexample(model, &claims, 0, trace.back_to, explanation)
 }
 
 const SHRINKING_TIME: Duration = Duration::from_secs(2);

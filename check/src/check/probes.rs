@@ -17,15 +17,15 @@ struct Walks<'a, 'b> {
     search: &'a SearchState<'b>,
     random: Rng,
     /// Number of states that may still be computed.
-    steps: u64,
+    steps_left: u64,
     prints: Vec<Print>,
 }
 
 impl Probes {
     /// Chooses the probes in a small fraction of the time in which a search has visited so many states.
     pub(super) fn new(breadth: &BreadthFirst<'_>, visited: u64) -> Self {
-        let steps = (visited / STATES_PER_STEP).max(MIN_STEPS);
-        let mut walks = Walks { search: breadth.search(), random: Rng::with_seed(0), steps, prints: Vec::new() };
+        let steps_left = (visited / STATES_PER_STEP).max(MIN_STEPS);
+        let mut walks = Walks { search: breadth.search(), random: Rng::with_seed(0), steps_left, prints: Vec::new() };
         // The searches report the panics that count.
         tolerate(|| walks.run());
 
@@ -49,10 +49,10 @@ impl Walks<'_, '_> {
         let mut initial = model.init_states();
         initial.retain(|state| model.within_boundary(state));
 
-        while self.steps > 0
+        while self.steps_left > 0
             && let Some(mut state) = self.random.choice(&initial).cloned()
         {
-            self.steps -= 1;
+            self.steps_left -= 1;
             let start = self.prints.len();
             while self.prints.len() < start + MAX_LENGTH
                 && let Some(next) = self.step(&state, start)
@@ -67,10 +67,10 @@ impl Walks<'_, '_> {
         let model = self.search.any;
         let mut actions = Vec::new();
         model.actions(state, &mut actions);
-        while !actions.is_empty() && self.steps > 0 {
+        while !actions.is_empty() && self.steps_left > 0 {
             let action = actions.swap_remove(self.random.usize(..actions.len()));
             let Some(next) = model.next_state(state, action) else { continue };
-            self.steps -= 1;
+            self.steps_left -= 1;
             let print = self.search.fingerprint(&next);
             if model.within_boundary(&next) && !self.prints[start..].contains(&print) {
                 self.prints.push(print);

@@ -58,4 +58,4 @@ impl Schedule {
 }
 
 /// Number of first pairs of equal states whose texts are all compared.
-const FIRST_TEXTS: u64 = 8;
+const FIRST_TEXTS: u64 = 16;

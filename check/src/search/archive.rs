@@ -1,8 +1,8 @@
 //! The states that a thread of a depth-first search would drop, kept in order to compare them with `==`.
 //!
 //! Each state that the search computes ends here: at once if its fingerprint is known, and otherwise when it leaves the
-//! path. The first of each fingerprint stays, and all later ones are compared with it. So no state is copied, and none
-//! is computed again.
+//! path. The first of each fingerprint stays, and all later ones are compared with it. So the comparison needs neither a
+//! copy of each state nor a second pass.
 
 use super::frontier::States;
 use crate::identity::{ByPrint, Comparisons, Print};
@@ -49,6 +49,10 @@ impl Archive {
         other.states.move_to_archive(&prints, self);
         self.comparisons.collision = self.comparisons.collision.take().or(other.comparisons.collision);
         self.comparisons.is_equality_partial |= other.comparisons.is_equality_partial;
+    }
+
+    pub(crate) fn has(&self, print: Print) -> bool {
+        self.prints.index(print).is_some()
     }
 
     /// Compares a state with the one of its fingerprint, if there is one.

@@ -59,12 +59,18 @@ pub(crate) enum Halt {
     Paused,
 }
 
-/// The point at which a breadth-first search pauses. It must have reached both parts.
+/// The point at which a breadth-first search pauses. A number of states is reached with the same piece by any number
+/// of threads.
 #[derive(Clone, Copy)]
-pub(crate) struct Pause {
-    /// Number of expanded states. The search finishes the piece with which it reaches this.
-    pub(crate) states: u64,
-    pub(crate) time: Instant,
+pub(crate) enum Pause {
+    Never,
+    /// It has found more than so many states.
+    Found(u64),
+    /// It has expanded so many states, and this time has come.
+    After {
+        expanded: u64,
+        time: Instant,
+    },
 }
 
 impl<'a> BreadthFirst<'a> {
@@ -99,8 +105,7 @@ impl<'a> BreadthFirst<'a> {
 
     /// Searches until all states are explored or a limit is reached, and returns that limit.
     pub(crate) fn run(&mut self) -> Result<Option<Cut>, Failed> {
-        let never = Pause { states: u64::MAX, time: Instant::now() };
-        let Halt::Ended(cut) = self.run_until(never)? else { unreachable!("no search expands so many states") };
+        let Halt::Ended(cut) = self.run_until(Pause::Never)? else { unreachable!("the search never pauses") };
         Ok(cut)
     }
 
@@ -184,20 +189,28 @@ impl<'a> BreadthFirst<'a> {
                     return Ok(Halt::Ended(Some(Cut::FirstViolation)));
                 }
             }
-            let has_enough_states = self.search.explored >= pause.states;
-            if has_enough_states && Instant::now() >= pause.time {
-                return Ok(Halt::Paused);
-            }
+            let Some(end) = self.end_of_round(pause) else { return Ok(Halt::Paused) };
 
-            let end = if has_enough_states { self.next_prefix } else { self.next_prefix.min(pause.states) };
             let cut = match self.search.limit_reached() {
-                None => self.run_round(end)?,
+                None => self.run_round(end.min(self.next_prefix))?,
                 cut => cut,
             };
             if cut.is_some() {
                 return Ok(Halt::Ended(cut));
             }
             self.search.report_progress();
+        }
+    }
+
+    /// Returns the number of the state before which the pieces of the next round begin, or `None` if it is time to pause.
+    fn end_of_round(&self, pause: Pause) -> Option<u64> {
+        let explored = self.search.explored;
+        match pause {
+            Pause::Found(states) if self.search.distinct > states => None,
+            Pause::Found(_) => Some(explored + 1),
+            Pause::After { expanded, .. } if explored < expanded => Some(expanded),
+            Pause::After { time, .. } if Instant::now() >= time => None,
+            Pause::After { .. } | Pause::Never => Some(u64::MAX),
         }
     }
 

@@ -4,7 +4,7 @@ use super::archive::Archive;
 use super::frontier::{States, take_odd};
 use super::stepper::AnyStepper;
 use crate::identity::Print;
-use crate::model::AnyState;
+use crate::model::{AnyState, ErasedState};
 
 /// States that wait to be expanded, and their ancestors. The ancestors make a counterexample without any log.
 pub(crate) struct Stack {
@@ -61,6 +61,12 @@ impl Stack {
     pub(crate) fn archive_path(&mut self, archive: &mut Archive) {
         self.path.move_to_archive(&self.path_prints, archive);
         self.path_prints.clear();
+    }
+
+    /// Returns the states whose fingerprints it has, each with that fingerprint.
+    pub(crate) fn fingerprinted(&self) -> impl Iterator<Item = (Print, &dyn ErasedState)> {
+        let path = self.path_prints.iter().enumerate().map(|(index, &print)| (print, self.path.erased(index)));
+        path.chain(self.prints.iter().enumerate().map(|(index, &print)| (print, self.waiting.erased(index))))
     }
 
     /// Estimates the bytes of all its states from the last one of the path.

@@ -223,8 +223,8 @@ impl Config {
     /// Returns the settings for `check!` and `checker!`.
     pub(crate) fn settings_of_check(&self) -> Settings {
         let mut settings = self.settings.clone();
-        // A test with a limit may expect a violation within it, which depends on the order of the search.
         settings.is_optimised = self.is_optimised;
+        // A test with a limit may expect a violation within it, which depends on the order of the search.
         settings.chooses_search = !self.is_breadth_first && settings.options.memory.is_none();
         if self.accepts_states {
             // Only this order reaches the same states on every run, and expands all that it counts.

@@ -245,7 +245,7 @@ impl<N, S> Nodes<N, S> {
     }
 
     /// Limits the memory to which a closure that does not return may grow the process. The default is 80 % of the memory
-    /// that is available, shared with other processes that grow at the same time.
+    /// that is available.
     pub fn max_memory(mut self, bytes: u64) -> Self {
         self.test.max_memory = Some(bytes);
         self

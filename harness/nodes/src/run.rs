@@ -9,7 +9,6 @@ use crate::test::Test;
 use crate::world::{Counts, Journal, Setup, Trace, World};
 use crate::{recovery, report};
 use proofmark_check::internal::MemoryLimit;
-use proofmark_check::memory;
 use proofmark_check::text::all_of;
 use proofmark_engine::internal::link::{Catcher, Fatal};
 use proofmark_engine::internal::pool::{self, Control, Work};
@@ -21,7 +20,7 @@ use std::time::{Duration, Instant};
 pub(crate) struct Context {
     pub(crate) test: Test,
     catcher: Catcher,
-    memory_limit: MemoryLimit,
+    memory_limit: u64,
 }
 
 /// A run that is to be done.
@@ -80,7 +79,7 @@ pub(crate) struct Description {
 
 impl Context {
     pub(crate) fn new(test: Test) -> Arc<Self> {
-        let memory_limit = pool::memory_limit(MemoryLimit::new(test.max_memory));
+        let memory_limit = pool::memory_limit(MemoryLimit::new(test.max_memory)).whole();
         Arc::new(Self { catcher: Catcher::install(), memory_limit, test })
     }
 
@@ -170,7 +169,7 @@ impl Work for Round {
     }
 
     fn memory_limit(&self) -> u64 {
-        self.context.memory_limit.current(memory::resident())
+        self.context.memory_limit
     }
 
     fn report_growth(&self, journal: &Journal, message: String) {

@@ -8,7 +8,6 @@ use crate::protocol::{Extent, Failure, Kind, Report};
 use crate::schedule::Schedule;
 use crate::test::{Options, Test};
 use crate::{diagnosis, lock, value};
-use proofmark_check::internal::MemoryLimit;
 use proofmark_check::internal::panic_text;
 use proofmark_check::memory;
 use proofmark_check::text::{bytes, duration};
@@ -205,19 +204,12 @@ fn supervise(test: &Test, shared: &Mutex<Exploration>, ended: &Receiver<Result<(
 
 fn memory_limit(options: &Options) -> u64 {
     // A child process runs only one check.
-    static DEFAULT: OnceLock<(u64, MemoryLimit)> = OnceLock::new();
-    if let Some(stated) = options.max_memory {
-        return stated;
-    }
-
-    let resident = memory::resident();
-    let (of_process, shared) = DEFAULT.get_or_init(|| {
-        let shared = MemoryLimit::new(None);
-        let free = shared.whole() / options.processes as u64;
-        (MAX_MEMORY.min(free.saturating_add(resident)), shared)
-    });
-    // The processes of other tests may grow too.
-    shared.current(resident).min(*of_process)
+    static DEFAULT: OnceLock<u64> = OnceLock::new();
+    let default = || {
+        let free = memory::safe_share().unwrap_or(u64::MAX) / options.processes as u64;
+        MAX_MEMORY.min(free.saturating_add(memory::resident()))
+    };
+    options.max_memory.unwrap_or_else(|| *DEFAULT.get_or_init(default))
 }
 
 fn begin_execution(program: &Program, shared: &Mutex<Exploration>, traced: Option<u64>) -> Arc<Log> {

@@ -18,7 +18,8 @@ impl DepthFirst<'_> {
 
     /// Returns whether there are archives, and the search has become too large for them.
     pub(super) fn are_archives_full(&self) -> bool {
-        if self.workers[0].archive.is_none() {
+        // An offered stack has states that are yet to be compared. A worker takes it in the next round.
+        if self.workers[0].archive.is_none() || self.exchange.has_offer() {
             return false;
         }
         // Several threads may keep the same state.
@@ -28,17 +29,19 @@ impl DepthFirst<'_> {
         self.search.distinct > self.max_archived || archives.map(Archive::bytes).sum::<usize>() > budget
     }
 
-    /// Continues with a sample, which begins with the inherited one and some states of the archives.
+    /// Continues with a sample, which begins with the inherited one and some states of the archives and stacks.
     pub(super) fn replace_archives_with_sample(&mut self) -> Result<Option<Lead>, Failed> {
         let Some(archive) = self.merge_archives()? else { return Ok(None) };
         let inherited = std::mem::take(&mut self.inherited_sample);
         self.continue_sample(&inherited);
 
-        if let Some(sampler) = &mut self.workers[0].work.sampler {
-            for (print, state) in archive.states() {
+        if let Some(mut sampler) = self.workers[0].work.sampler.take() {
+            let on_stacks = self.workers.iter().flat_map(|worker| worker.stack.fingerprinted());
+            for (print, state) in archive.states().chain(on_stacks) {
                 sampler.set_depth(0);
                 sampler.offer(print, state);
             }
+            self.workers[0].work.sampler = Some(sampler);
         }
         Ok(archive.comparisons.is_equality_partial.then_some(Lead::Inconclusive))
     }
@@ -53,7 +56,7 @@ impl DepthFirst<'_> {
         Ok(archive.comparisons.is_equality_partial.then_some(Lead::Inconclusive))
     }
 
-    /// Takes the workers' archives, and compares their states with each other and with the inherited ones.
+    /// Takes the workers' archives, and compares their states with each other, the inherited ones and the stacks.
     fn merge_archives(&mut self) -> Result<Option<Archive>, Failed> {
         let mut archives = self.workers.iter_mut().filter_map(|worker| worker.archive.take());
         let Some(mut all) = archives.next() else { return Ok(None) };
@@ -62,6 +65,11 @@ impl DepthFirst<'_> {
         }
         for (print, state) in &self.inherited_sample {
             all.compare(*print, state);
+        }
+        for (print, state) in self.workers.iter().flat_map(|worker| worker.stack.fingerprinted()) {
+            if all.has(print) {
+                all.compare(print, &AnyState::copy_of(state));
+            }
         }
         match all.comparisons.collision.take() {
             Some(collision) => Err(Failed::Collided(collision)),

@@ -124,8 +124,7 @@ impl Worker {
             return false;
         }
         if self.expanded >= self.next_test {
-            let interval = if self.expanded < ALL_TESTED { 1 } else { TESTED_EVERY.min(self.expanded / 16) };
-            self.next_test = self.expanded + interval;
+            self.next_test = self.expanded + if self.expanded < ALL_TESTED { 1 } else { TESTED_EVERY };
             self.work.question = Question::Actions;
             let last = self.stack.path.copy(self.stack.path.len() - 1);
             self.work.report.unsteady = last.and_then(|state| expand_twice(task, &state).err());
@@ -174,8 +173,7 @@ const BURST: u64 = 32;
 /// Number of fingerprints that a worker remembers, and need not look up.
 const RECENT: usize = 1 << 9;
 
-/// A worker tests that the model is deterministic in so many first states, and then ever more rarely, down to one state
-/// in [`TESTED_EVERY`].
+/// A worker tests that the model is deterministic in so many first states, and then in one of [`TESTED_EVERY`].
 const ALL_TESTED: u64 = 64;
 const TESTED_EVERY: u64 = 1024;
 

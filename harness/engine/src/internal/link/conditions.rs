@@ -2,8 +2,8 @@
 
 use super::thread_tags;
 use crate::internal::pool;
+use proofmark_check::Settings;
 use proofmark_check::internal::MemoryLimit;
-use proofmark_check::{Settings, memory};
 use std::collections::BTreeSet;
 use std::time::Duration;
 
@@ -33,10 +33,9 @@ impl Conditions {
         self.memory_limit = Some(pool::memory_limit(of_test));
     }
 
-    /// Returns the resident memory at which the runs must end now.
-    pub(super) fn memory_limit(&mut self, settings: &Settings) -> u64 {
-        let limit = self.memory_limit.get_or_insert_with(|| pool::memory_limit(MemoryLimit::of(settings)));
-        limit.current(memory::resident())
+    /// Returns the limit at which the runs must end.
+    pub(super) fn memory_limit(&mut self, settings: &Settings) -> MemoryLimit {
+        *self.memory_limit.get_or_insert_with(|| pool::memory_limit(MemoryLimit::of(settings)))
     }
 }
 

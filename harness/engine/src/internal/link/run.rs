@@ -18,6 +18,7 @@ use super::thread_tags::{self, Claim};
 use super::{Link, panics};
 use crate::internal::isolation::Journal;
 use fastrand::Rng;
+use proofmark_check::internal::MemoryLimit;
 use proofmark_check::{AnyModel, AnyState};
 use proofmark_vocabulary::{Describe, Formula, StatePredicate};
 use std::any::Any;
@@ -153,8 +154,8 @@ impl Context {
         self.conditions.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
-    /// Returns the resident memory at which the runs must end.
-    pub(super) fn memory_limit(&self) -> u64 {
+    /// Returns the limit at which the runs must end.
+    pub(super) fn memory_limit(&self) -> MemoryLimit {
         self.conditions().memory_limit(&self.link.config.settings)
     }
 

@@ -454,7 +454,7 @@ impl Search<'_> {
         if self.watch.interrupted() {
             return Some(Stop::Interrupted);
         }
-        let limit = self.context.memory_limit();
+        let limit = self.context.memory_limit().current(memory);
         if memory > limit {
             return Some(Stop::Memory(limit));
         }

@@ -80,7 +80,8 @@ impl Work for Runs {
     }
 
     fn memory_limit(&self) -> u64 {
-        self.context.memory_limit()
+        // The code under test is not to blame for the growth of other processes.
+        self.context.memory_limit().whole()
     }
 
     fn report_growth(&self, monitor: &Monitor, message: String) {
