@@ -93,6 +93,11 @@ impl Wrong {
         let start = text[..self.place.start].rfind('\n').map_or(0, |end| end + 1);
         let end = text[self.place.end..].find('\n').map_or(text.len(), |end| self.place.end + end);
         let line = text[..start].matches('\n').count() + first_line;
+        if end - start > LONGEST_EXCERPT {
+            let column = text[start..self.place.start].chars().count() + 1;
+            return self.show_without_excerpt(&format!("{path}:{line}:{column}"));
+        }
+
         let place = self.place.start - start..self.place.end - start;
         let snippet = Snippet::source(&text[start..end])
             .line_start(line)
@@ -102,6 +107,22 @@ impl Wrong {
         let report: &[Group<'_>] = &[Level::ERROR.primary_title(self.what.as_str()).element(snippet)];
         let shown = Renderer::plain().render(report);
         FileError(std::iter::once(shown).chain(self.more.iter().cloned()).collect::<Vec<_>>().join("\n  "))
+    }
+
+    /// Renders the error with its position alone. Its texts are cut, because they may quote the file.
+    fn show_without_excerpt(&self, position: &str) -> FileError {
+        let cut = |text: &String| match text.char_indices().nth(LONGEST_QUOTE) {
+            Some((end, _)) => format!("{}...", &text[..end]),
+            None => text.clone(),
+        };
+        // The renderer replaces the control characters in a title.
+        let title = |text| Renderer::plain().render(&[Group::with_title(Level::ERROR.primary_title(cut(text)))]);
+        let mut lines = vec![format!("{}\n --> {position}", title(&self.what))];
+        if !self.label.is_empty() {
+            lines.push(title(&self.label).trim_start_matches("error: ").to_owned());
+        }
+        lines.extend(self.more.iter().map(cut));
+        FileError(lines.join("\n  "))
     }
 }
 
@@ -113,9 +134,24 @@ impl fmt::Display for FileError {
 
 impl std::error::Error for FileError {}
 
+/// Largest number of bytes that the renderer gets. It needs many times their memory, and half a second for a megabyte.
+const LONGEST_EXCERPT: usize = 1 << 20;
+
+/// Largest number of characters of each text in an error without an excerpt.
+const LONGEST_QUOTE: usize = 500;
+
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn a_huge_line_gets_a_short_error_with_its_position() {
+        let text = format!("one\n{}!", "ä".repeat(LONGEST_EXCERPT));
+        let wrong = Wrong::new("wrong", format!("\u{1b}{}", &text[4..]), text.len() - 1..text.len());
+        let shown = wrong.with(["do so".to_owned()]).show("file", &text).to_string();
+        assert!(shown.starts_with("error: wrong\n --> file:2:1048577\n  "), "{shown}");
+        assert!(shown.ends_with("ää...\n  do so") && shown.len() < 2_000 && !shown.contains('\u{1b}'), "{shown}");
+    }
 
     #[test]
     fn the_excerpt_is_the_line_of_the_error_alone() {

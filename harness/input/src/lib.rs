@@ -8,6 +8,7 @@ mod chunks;
 mod decode;
 pub mod excerpt;
 pub mod names;
+mod parsed_size;
 mod read;
 mod stream;
 pub mod units;

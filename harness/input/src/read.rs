@@ -12,10 +12,12 @@
 //! | lines that end in CR LF or CR | as if they ended in LF |
 //! | a pipe or a device | up to the limit |
 //! | more than [`LARGEST`] bytes | refused, unread if the size is known; [`Input`](crate::Input) reads more |
+//! | JSON whose values would not fit into memory | refused before it is parsed |
 //! | JSON that is nested more than [`DEEPEST`] levels deep | refused by the parser |
 
 use crate::decode::{Decoder, with_line_feeds};
 use crate::excerpt::FileError;
+use crate::parsed_size;
 use serde::Deserialize;
 use serde::de::IgnoredAny;
 use std::fs::{File, Metadata};
@@ -83,6 +85,7 @@ pub(crate) fn whole(mut decoder: Decoder<'_>) -> Result<String, String> {
             return Err(too_large());
         }
         if !has_more {
+            parsed_size::check(&text).map_err(|why| format!("it {why}"))?;
             return Ok(text);
         }
     }

@@ -4,6 +4,7 @@
 
 use crate::decode::Decoder;
 use crate::excerpt::FileError;
+use crate::parsed_size;
 use crate::read::{LARGEST, cannot_read, open, whole};
 use std::fs::File;
 use std::io::{self, Read, Seek, SeekFrom, Write};
@@ -111,7 +112,8 @@ impl Lines<'_> {
     /// Returns the next line without its line ending, and its number, from 1.
     ///
     /// # Errors
-    /// If the input cannot be read or is not text, or the line has more than [`LARGEST`] bytes.
+    /// If the input cannot be read or is not text, or the line has more than [`LARGEST`] bytes or more values than fit
+    /// into memory.
     pub fn next_line(&mut self) -> Result<Option<(usize, &str)>, FileError> {
         let mut searched = self.start;
         let end = loop {
@@ -134,7 +136,9 @@ impl Lines<'_> {
         };
         let start = std::mem::replace(&mut self.start, end + 1);
         self.number += 1;
-        Ok(Some((self.number, &self.text[start..end])))
+        let line = &self.text[start..end];
+        parsed_size::check(line).map_err(|why| cannot_read(self.name, &format!("line {} {why}", self.number)))?;
+        Ok(Some((self.number, line)))
     }
 }
 
