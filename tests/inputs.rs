@@ -134,6 +134,36 @@ fn no_file_is_lost() {
     assert_eq!(std::fs::read_to_string(at("corpus/kept.json")).unwrap(), other);
 }
 
+/// These files are below the limit of 64 MiB. An allocation beyond `ulimit -v` would abort the process.
+#[cfg(target_os = "linux")]
+#[test]
+fn large_files_are_refused_with_the_name_of_the_limit() {
+    let (here, _) = samples();
+    let write = |name: &str, text: String| std::fs::write(here.path().join(name), text).unwrap();
+    let objects = |count| format!("[{}0]", r#"{"a":0},"#.repeat(count));
+    write("huge.json", format!(r#"{{"schema":1,"steps":[{{"state":{}}}]}}"#, objects(3_000_000)));
+    write("large.json", format!(r#"{{"states":{}}}"#, objects(2_000_000)));
+    write("line.jsonl", format!(r#"{{"node":"a","action":"RMPrepare","x":{}}}"#, objects(3_000_000)));
+    write("long.behaviour", format!("model: consensus\n{}", "a\n".repeat(100_000)));
+    write("test.toml", format!("a = [{}]", "0,".repeat(1_000_000)));
+
+    for (arguments, limit) in [
+        ("replay huge.json", "the limit is 3 GiB"),
+        ("pin huge.json", "the limit is 3 GiB"),
+        ("conform --trace huge.json", "the limit is 3 GiB"),
+        ("replay large.json", "the memory limit of this process"),
+        ("trace two-phase-commit line.jsonl", "line 1 has too many values"),
+        ("replay long.behaviour", "the limit of 100000 lines"),
+        ("faults test.toml", "the limit of 1 MiB"),
+    ] {
+        let mut command = Command::new("sh");
+        command.args(["-c", r#"ulimit -v 2000000 && exec "$0" "$@""#, env!("CARGO_BIN_EXE_proofmark")]);
+        let output = command.args(arguments.split(' ')).current_dir(here.path()).output().unwrap();
+        let error = String::from_utf8_lossy(&output.stderr);
+        assert!(output.status.code() == Some(2) && error.contains(limit), "{arguments}: {}: {error}", output.status);
+    }
+}
+
 proptest! {
     #![proptest_config(ProptestConfig::with_cases(100))]
 

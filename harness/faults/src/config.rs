@@ -117,8 +117,12 @@ impl Test {
     /// Like [`read`](Self::read), for the text of a file at this path.
     ///
     /// # Errors
-    /// If the text has a mistake.
+    /// If the text has a mistake, or more than 1 MiB.
     pub fn parse(text: &str, path: &Path, variables: &[(String, String)]) -> Result<Self, Error> {
+        if text.len() > MAX_FILE_BYTES {
+            let limit = MAX_FILE_BYTES >> 20;
+            return Err(Error::new(format!("{} is larger than the limit of {limit} MiB for a test", path.display())));
+        }
         let show = |wrong: Wrong| Error::of_file(wrong.show(&path.display().to_string(), text));
         let document = DeTable::parse(text).map_err(|error| {
             let place = error.span().unwrap_or_default();
@@ -532,6 +536,8 @@ const SIGNALS: [(&str, Signal); 6] = [
 const SHORTEST_DURATION: Duration = Duration::from_millis(100);
 const LONGEST_DURATION: Duration = Duration::from_hours(24);
 const LAZY_STORE_TIMEOUTS: u64 = 20;
+/// Largest size of a test file. The parser of TOML needs hundreds of times as much memory.
+const MAX_FILE_BYTES: usize = 1 << 20;
 const MOST_NODES: usize = 16;
 const MOST_PORTS: usize = 8;
 const MOST_CLIENTS: usize = 64;

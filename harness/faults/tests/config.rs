@@ -58,6 +58,14 @@ fn a_mistake_is_shown_with_its_line_and_its_cause() {
 }
 
 #[test]
+fn a_file_above_the_limit_is_refused_before_it_is_parsed() {
+    let padded = |length: usize| format!("{FILE}{}", "#".repeat(length - FILE.len()));
+    assert!(parse(&padded(1 << 20)).is_ok());
+    let error = parse(&padded((1 << 20) + 1)).map(drop).unwrap_err();
+    assert!(error.contains("set.toml is larger than the limit of 1 MiB"), "{error}");
+}
+
+#[test]
 fn placeholders_that_would_fill_the_memory_are_refused() {
     let file = |table: &str, line: &str| {
         let rest = "[client]\ncommand = ['true']\n[workload]\nname = 'set'";

@@ -163,6 +163,10 @@ fn wrong(text: &str, what: String, label: &str, part: &str) -> Wrong {
 pub(super) fn split(text: &str) -> Result<(Header<'_>, Vec<Line>), Wrong> {
     let (mut header, mut lines) = (Header::new(), Vec::new());
     for line in text.lines().map(trim).filter(|line| !line.is_empty() && !line.starts_with('#')) {
+        if header.len() + lines.len() == MAX_LINES {
+            let what = format!("this script is longer than the limit of {MAX_LINES} lines");
+            return Err(wrong(text, what, "end it before this line", line));
+        }
         let parts = line.split_once(':').map(|(key, value)| (key, value.trim()));
         match parts.filter(|(key, _)| KEYS.contains(key)) {
             Some((key, _)) if !lines.is_empty() => {
@@ -277,6 +281,9 @@ const FORMS: [(&str, &str); 4] = [
     ("violated", "violated: PROPERTY"),
     ("for ever", "for ever:"),
 ];
+
+/// Largest number of lines, without comments. A replay keeps the state after each of them.
+const MAX_LINES: usize = 100_000;
 
 /// The keys of the header.
 const KEYS: [&str; 4] = ["model", "bound", "set", "mutant"];
