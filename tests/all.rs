@@ -9,6 +9,7 @@ mod cli_explore;
 #[cfg(target_os = "linux")]
 mod cli_faults;
 mod cli_hostile;
+mod cli_junit;
 mod cli_large;
 mod cli_replay;
 mod corpus;

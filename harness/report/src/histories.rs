@@ -5,7 +5,7 @@ use crate::junit::{self, Failure};
 use crate::{Run, WriteError, format};
 use askama::Template;
 use proofmark_conform::history::{Anomaly, CheckResult, RecordedHistory, Validity};
-use quick_junit::TestSuite;
+use quick_junit::{TestCase, TestSuite};
 use std::path::Path;
 
 /// Results of one run of `history`.
@@ -87,6 +87,17 @@ impl CheckedHistory {
         self.validity != Validity::Valid
     }
 
+    fn junit_case(&self) -> TestCase {
+        let (kind, description) = (self.verdict(), self.explanation.join("\n"));
+        let failure = Failure { kind, message: format!("{kind}: {}", self.title()), description };
+        let mut case = junit::case(&self.model, &self.file, self.has_failed().then_some(failure));
+        if !self.has_failed() && !self.explanation.is_empty() {
+            case.set_system_out(junit::printable(&self.explanation.join("\n")));
+        }
+        case.set_time(junit::seconds(self.seconds));
+        case
+    }
+
     fn duration(&self) -> String {
         format::duration(self.seconds)
     }
@@ -117,21 +128,17 @@ impl HistoryReport {
         self.to_string()
     }
 
-    /// Returns `JUnit` XML with a case for each history. One that is undecided or was refused fails, and a valid
-    /// one has its notes as its output.
+    /// Returns `JUnit` XML with a suite for each file and a case for each history. One that is undecided or was refused
+    /// fails, and a valid one has its notes as its output.
     pub fn junit(&self) -> String {
-        let mut suite = TestSuite::new("histories");
-        for history in &self.histories {
-            let (kind, description) = (history.verdict(), history.explanation.join("\n"));
-            let failure = Failure { kind, message: format!("{kind}: {}", history.title()), description };
-            let mut case = junit::case(&history.model, &history.file, history.has_failed().then_some(failure));
-            if !history.has_failed() && !history.explanation.is_empty() {
-                case.set_system_out(junit::printable(&history.explanation.join("\n")));
-            }
-            case.set_time(junit::seconds(history.seconds));
-            suite.add_test_case(case);
-        }
-        junit::document(&self.run, [suite])
+        let suites = self.histories.chunk_by(|one, next| one.file == next.file).map(|histories| {
+            let file = &histories[0].file;
+            let mut suite = TestSuite::new(junit::printable(&format!("histories of {file}")));
+            junit::set_file(&mut suite, file);
+            suite.add_test_cases(histories.iter().map(CheckedHistory::junit_case));
+            suite
+        });
+        junit::document(&self.run, suites)
     }
 
     /// Returns GitHub's `::error` command for each history that is not valid, violations first.

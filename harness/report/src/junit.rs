@@ -9,7 +9,11 @@
 //! | run | only if the run was not completed: a failure that says so |
 //!
 //! A case passes if its result is the expected one: an expected failure of a property passes, an incomplete search fails.
+//! After a search has stopped at its first violation, the cases that it has not decided are skipped.
 //! The reason of a failure is in the attribute `message` and in the content, because GitLab shows the content alone.
+//!
+//! The XML fits `junit-10.xsd` of Jenkins's xUnit plugin, which rejects unknown attributes. That schema allows `file` on a
+//! suite but not on a case, so only the content of a violated property names its place.
 
 use super::view::{BehaviourView, LinkView, SystemView, expectation};
 use super::{Checked, Report, Reservations, Run, WriteError, format, write_atomically};
@@ -31,7 +35,7 @@ pub fn xml(report: &Report) -> String {
 #[doc(hidden)]
 pub fn xml_with_reservations(report: &Report, reservations: &Reservations) -> String {
     let mut suites: Vec<_> = report.checks.iter().map(|check| suite(report, check)).collect();
-    suites.extend(SystemView::all(report, reservations).iter().map(system_suite));
+    suites.extend(SystemView::all(report, reservations).iter().map(|system| system_suite(system, reservations)));
     if !report.mutants.is_empty() {
         let mut suite = TestSuite::new("mutants");
         suite.set_time(seconds(report.mutants.iter().map(|mutant| mutant.seconds).sum()));
@@ -46,12 +50,8 @@ fn reservations_suite(reservations: &Reservations) -> Option<TestSuite> {
     const NAME: &str = "reservations";
     let mut suite = TestSuite::new(NAME);
     if !reservations.left_out.is_empty() {
-        let message = printable(&format!("left out: {}", reservations.left_out.join("; ")));
-        let mut status = TestCaseStatus::skipped();
-        status.set_message(message.as_str()).set_description(message);
-        let mut case = TestCase::new("checks that were left out", status);
-        case.set_classname(NAME);
-        suite.add_test_case(case);
+        let message = format!("left out: {}", reservations.left_out.join("; "));
+        suite.add_test_case(skipped_case(NAME, "checks that were left out", &message));
     }
 
     let clauses: Vec<_> = reservations.clauses().collect();
@@ -74,7 +74,23 @@ pub(crate) fn document(run: &Run, suites: impl IntoIterator<Item = TestSuite>) -
         suite.add_test_case(case("run", "came to its end", Some(failure)));
         document.add_test_suite(suite);
     }
-    document.to_string().expect("a document in memory can be written")
+    document.test_suites.iter_mut().for_each(complete_times);
+
+    // `quick_junit` always counts the skipped cases on the root element, where the schema has no such attribute.
+    let xml = document.to_string().expect("a document in memory can be written");
+    xml.replacen(&format!(" skipped=\"{}\"", document.skipped), "", 1)
+}
+
+/// Gives zero to each case without a time of its own, and the sum of its cases to such a suite.
+fn complete_times(suite: &mut TestSuite) {
+    let times = suite.test_cases.iter_mut().map(|case| *case.time.get_or_insert_default());
+    let total = times.fold(Duration::ZERO, Duration::saturating_add);
+    suite.time.get_or_insert(total);
+}
+
+/// Names the file that a suite tests.
+pub(crate) fn set_file(suite: &mut TestSuite, file: &str) {
+    suite.extra.insert("file".into(), printable(file).into());
 }
 
 /// Writes the XML to a file.
@@ -89,6 +105,10 @@ fn suite(report: &Report, check: &Checked) -> TestSuite {
     let judgement = &check.judgement;
     let mut suite = TestSuite::new(printable(&check.title()));
     suite.set_time(seconds(judgement.seconds));
+    let violated = judgement.properties.iter().filter(|property| property.verdict == PropertyVerdict::Violated);
+    if let Some(place) = violated.chain(&judgement.properties).find_map(|property| property.stated.as_ref()) {
+        set_file(&mut suite, &place.file);
+    }
     suite.add_property(Property::new("command", printable(&report.command(check))));
     if !check.purpose.is_empty() {
         suite.add_property(Property::new("purpose", printable(&check.purpose)));
@@ -109,15 +129,7 @@ fn suite(report: &Report, check: &Checked) -> TestSuite {
         case.set_classname(printable(&check.title()));
         suite.add_test_case(case);
     }
-    suite.add_test_case(case(
-        &check.title(),
-        "explored exhaustively",
-        judgement
-            .cut
-            .as_ref()
-            .filter(|_| !judgement.complete)
-            .map(|cut| Failure::new("incomplete", format!("incomplete: {cut}"))),
-    ));
+    suite.add_test_case(search_case(check));
     let vacuities = judgement.vacuities.join("; ");
     let vacuous = (!vacuities.is_empty()).then(|| Failure::new("vacuous", format!("vacuous: {vacuities}")));
     let mut not_vacuous = case(&check.title(), "not vacuous", vacuous);
@@ -129,8 +141,24 @@ fn suite(report: &Report, check: &Checked) -> TestSuite {
     suite
 }
 
-fn system_suite(system: &SystemView) -> TestSuite {
+/// Returns the case for the search itself. It has the whole time, since one search judges all properties.
+fn search_case(check: &Checked) -> TestCase {
+    const NAME: &str = "explored exhaustively";
+    let judgement = &check.judgement;
+    let mut case = match judgement.cut.as_ref().filter(|_| !judgement.complete) {
+        Some(cut) if check.has_failed_fast() => skipped_case(&check.title(), NAME, cut),
+        Some(cut) => case(&check.title(), NAME, Some(Failure::new("incomplete", format!("incomplete: {cut}")))),
+        None => case(&check.title(), NAME, None),
+    };
+    case.set_time(seconds(judgement.seconds));
+    case
+}
+
+fn system_suite(system: &SystemView, reservations: &Reservations) -> TestSuite {
     let mut suite = TestSuite::new(printable(&format!("code of {}", system.title)));
+    if let Some(driver) = reservations.drivers.get(&system.title) {
+        set_file(&mut suite, &driver.place.file);
+    }
     suite.add_test_cases(system.links.iter().map(|link| link_case(system, link)));
     suite
 }
@@ -173,6 +201,14 @@ pub(crate) fn case(class: &str, name: &str, failure: Option<Failure>) -> TestCas
     case
 }
 
+fn skipped_case(class: &str, name: &str, reason: &str) -> TestCase {
+    let mut status = TestCaseStatus::skipped();
+    status.set_message(printable(reason)).set_description(printable(reason));
+    let mut case = TestCase::new(printable(name), status);
+    case.set_classname(printable(class));
+    case
+}
+
 /// Escapes characters that XML 1.0 forbids as in Rust, such as `\u{0}`, and other control characters: `quick_junit`
 /// takes these for terminal escapes and removes them, some with the text that follows.
 pub(crate) fn printable(text: &str) -> String {
@@ -201,6 +237,9 @@ fn property_case(report: &Report, check: &Checked, property: &JudgedProperty) ->
         PropertyVerdict::Holds | PropertyVerdict::Expected => None,
         PropertyVerdict::Violated => failed("violated"),
         PropertyVerdict::Unmet => failed("vacuous"),
+        PropertyVerdict::Unknown if check.has_failed_fast() => {
+            return skipped_case(&check.title(), &property.name, &check.doubt().unwrap_or_default());
+        }
         PropertyVerdict::Unknown => {
             failed("incomplete").map(|failure| Failure { description: check.doubt().unwrap_or_default(), ..failure })
         }

@@ -25,6 +25,7 @@ pub mod internal {
     pub use crate::reservations::DriverDetails;
 }
 
+use proofmark_check::Cut;
 use proofmark_check::verdict::{JudgedProperty, Judgement, PropertyVerdict, Verdict};
 use proofmark_conform::links::Link;
 use proofmark_conform::outcome::{ConformVerdict, Conformance};
@@ -244,6 +245,13 @@ impl Checked {
         let differs =
             |recorded: &Counts| *recorded != Counts { generated, distinct, depth: depth.unwrap_or(recorded.depth) };
         self.comparable().filter(differs)
+    }
+
+    /// Returns whether the search stopped at a violation, as it was asked to. Its early end is then no further failure.
+    fn has_failed_fast(&self) -> bool {
+        // Random walks append their number to the reason.
+        let is_first_violation = |cut: &String| cut.starts_with(&Cut::FirstViolation.to_string());
+        self.judgement.verdict == Verdict::Violated && self.judgement.cut.as_ref().is_some_and(is_first_violation)
     }
 
     /// Returns the reason why the check is incomplete, as a clause; `None` if it is not.

@@ -471,11 +471,11 @@ impl<'a> Session<'a> {
                 Err(error) => note(format_args!("warning: no report was written: {error}")),
             }
         }
-        if let Some(file) = &self.global.junit
-            && let Err(error) =
-                report::write_atomically(file, report::junit::xml_with_reservations(&report, &self.reservations))
-        {
-            self.lose(&error);
+        if let Some(file) = &self.global.junit {
+            let xml = report::junit::xml_with_reservations(&within_repository(report.clone()), &self.reservations);
+            if let Err(error) = report::write_atomically(file, xml) {
+                self.lose(&error);
+            }
         }
         if self.global.github {
             self.annotate(&report);
@@ -594,7 +594,7 @@ pub(super) fn warn_about_comparison(judgement: &Judgement, comparison: &Comparis
     }
 }
 
-/// Names the files of properties as GitHub does.
+/// Names the files of properties from the root of the repository, as CI systems do.
 fn within_repository(mut report: Report) -> Report {
     let properties = report.checks.iter_mut().flat_map(|check| &mut check.judgement.properties);
     for place in properties.filter_map(|property| property.stated.as_mut()) {

@@ -1,5 +1,5 @@
 <?xml version="1.0" encoding="UTF-8"?>
-<testsuites name="proofmark" tests="54" skipped="0" failures="21" errors="0" time="4.200">
+<testsuites name="proofmark" tests="54" failures="21" errors="0" time="4.200">
     <testsuite name="transaction-commit at ci" tests="4" skipped="0" errors="0" failures="0" time="0.000">
         <properties>
             <property name="command" value="proofmark check transaction-commit --bound ci --threads 2 --timeout 60s"/>
@@ -9,10 +9,10 @@
             <property name="generated" value="94"/>
             <property name="depth" value="7"/>
         </properties>
-        <testcase name="AC1 agreement" classname="transaction-commit at ci"/>
-        <testcase name="can commit" classname="transaction-commit at ci"/>
-        <testcase name="explored exhaustively" classname="transaction-commit at ci"/>
-        <testcase name="not vacuous" classname="transaction-commit at ci"/>
+        <testcase name="AC1 agreement" classname="transaction-commit at ci" time="0.000"/>
+        <testcase name="can commit" classname="transaction-commit at ci" time="0.000"/>
+        <testcase name="explored exhaustively" classname="transaction-commit at ci" time="0.000"/>
+        <testcase name="not vacuous" classname="transaction-commit at ci" time="0.000"/>
     </testsuite>
     <testsuite name="two-phase-commit at textbook" tests="6" skipped="0" errors="0" failures="0" time="3.100">
         <properties>
@@ -23,14 +23,14 @@
             <property name="generated" value="123558402"/>
             <property name="depth" value="11"/>
         </properties>
-        <testcase name="AC1 agreement" classname="two-phase-commit at textbook"/>
-        <testcase name="AC2 stability" classname="two-phase-commit at textbook"/>
-        <testcase name="every vote is decided upon" classname="two-phase-commit at textbook"/>
-        <testcase name="implements transaction commit" classname="two-phase-commit at textbook"/>
-        <testcase name="explored exhaustively" classname="two-phase-commit at textbook"/>
-        <testcase name="not vacuous" classname="two-phase-commit at textbook"/>
+        <testcase name="AC1 agreement" classname="two-phase-commit at textbook" time="0.000"/>
+        <testcase name="AC2 stability" classname="two-phase-commit at textbook" time="0.000"/>
+        <testcase name="every vote is decided upon" classname="two-phase-commit at textbook" time="0.000"/>
+        <testcase name="implements transaction commit" classname="two-phase-commit at textbook" time="0.000"/>
+        <testcase name="explored exhaustively" classname="two-phase-commit at textbook" time="3.100"/>
+        <testcase name="not vacuous" classname="two-phase-commit at textbook" time="0.000"/>
     </testsuite>
-    <testsuite name="two-phase-commit at textbook, with the bug commit-on-majority planted" tests="4" skipped="0" errors="0" failures="2" time="0.001">
+    <testsuite name="two-phase-commit at textbook, with the bug commit-on-majority planted" tests="4" skipped="0" errors="0" failures="2" time="0.001" file="models/two-phase-commit/src/lib.rs">
         <properties>
             <property name="command" value="proofmark check two-phase-commit --bound textbook --mutant commit-on-majority --engine stateright --threads 2 --timeout 60s"/>
             <property name="purpose" value="The count that TLC publishes for this specification."/>
@@ -39,7 +39,7 @@
             <property name="generated" value="1146"/>
             <property name="depth" value="11"/>
         </properties>
-        <testcase name="AC1 agreement" classname="two-phase-commit at textbook, with the bug commit-on-majority planted">
+        <testcase name="AC1 agreement" classname="two-phase-commit at textbook, with the bug commit-on-majority planted" time="0.000">
             <failure message="AC1 agreement (always): violated" type="violated">AC1 agreement (always): violated
 Counterexample to “AC1 agreement”: 4 steps
 participant 0 aborted and the decision is commit
@@ -61,12 +61,12 @@ Reproduce: proofmark check two-phase-commit --bound textbook --mutant commit-on-
 Replay: proofmark replay two-phase-commit-0f3a
 </failure>
         </testcase>
-        <testcase name="AC2 stability" classname="two-phase-commit at textbook, with the bug commit-on-majority planted">
+        <testcase name="AC2 stability" classname="two-phase-commit at textbook, with the bug commit-on-majority planted" time="0.000">
             <failure message="AC2 stability (step): unknown" type="incomplete">AC2 stability (step): unknown
 the stateright engine does not check “AC2 stability”</failure>
         </testcase>
-        <testcase name="explored exhaustively" classname="two-phase-commit at textbook, with the bug commit-on-majority planted"/>
-        <testcase name="not vacuous" classname="two-phase-commit at textbook, with the bug commit-on-majority planted"/>
+        <testcase name="explored exhaustively" classname="two-phase-commit at textbook, with the bug commit-on-majority planted" time="0.001"/>
+        <testcase name="not vacuous" classname="two-phase-commit at textbook, with the bug commit-on-majority planted" time="0.000"/>
     </testsuite>
     <testsuite name="naive-lock at ci" tests="4" skipped="0" errors="0" failures="0" time="0.000">
         <properties>
@@ -76,8 +76,8 @@ the stateright engine does not check “AC2 stability”</failure>
             <property name="generated" value="22"/>
             <property name="depth" value="4"/>
         </properties>
-        <testcase name="mutual exclusion" classname="naive-lock at ci"/>
-        <testcase name="no starvation" classname="naive-lock at ci">
+        <testcase name="mutual exclusion" classname="naive-lock at ci" time="0.000"/>
+        <testcase name="no starvation" classname="naive-lock at ci" time="0.000">
             <system-out>Expected failure at this bound.
 Counterexample to “no starvation” (expected): 3 steps
   0. Initial state
@@ -94,8 +94,8 @@ Reproduce: proofmark check naive-lock --bound ci --threads 2 --timeout 60s
 Replay: proofmark replay naive-lock-77b1
 </system-out>
         </testcase>
-        <testcase name="explored exhaustively" classname="naive-lock at ci"/>
-        <testcase name="not vacuous" classname="naive-lock at ci">
+        <testcase name="explored exhaustively" classname="naive-lock at ci" time="0.000"/>
+        <testcase name="not vacuous" classname="naive-lock at ci" time="0.000">
             <system-out>6 steps leave the model&apos;s boundary; nothing beyond it was checked</system-out>
         </testcase>
     </testsuite>
@@ -107,15 +107,15 @@ Replay: proofmark replay naive-lock-77b1
             <property name="generated" value="1800000000"/>
             <property name="depth" value="23"/>
         </properties>
-        <testcase name="only one value is chosen" classname="paxos at deep">
+        <testcase name="only one value is chosen" classname="paxos at deep" time="0.000">
             <failure message="only one value is chosen (always): unknown" type="incomplete">only one value is chosen (always): unknown
 the time limit of 60s was reached</failure>
         </testcase>
-        <testcase name="can choose" classname="paxos at deep"/>
-        <testcase name="explored exhaustively" classname="paxos at deep">
+        <testcase name="can choose" classname="paxos at deep" time="0.000"/>
+        <testcase name="explored exhaustively" classname="paxos at deep" time="60.000">
             <failure message="incomplete: the time limit of 60s was reached" type="incomplete">incomplete: the time limit of 60s was reached</failure>
         </testcase>
-        <testcase name="not vacuous" classname="paxos at deep"/>
+        <testcase name="not vacuous" classname="paxos at deep" time="0.000"/>
     </testsuite>
     <testsuite name="voting at ci" tests="3" skipped="0" errors="0" failures="2" time="0.000">
         <properties>
@@ -124,11 +124,11 @@ the time limit of 60s was reached</failure>
             <property name="generated" value="94"/>
             <property name="depth" value="7"/>
         </properties>
-        <testcase name="can choose" classname="voting at ci">
+        <testcase name="can choose" classname="voting at ci" time="0.000">
             <failure message="can choose (can): unmet" type="vacuous">can choose (can): unmet</failure>
         </testcase>
-        <testcase name="explored exhaustively" classname="voting at ci"/>
-        <testcase name="not vacuous" classname="voting at ci">
+        <testcase name="explored exhaustively" classname="voting at ci" time="0.000"/>
+        <testcase name="not vacuous" classname="voting at ci" time="0.000">
             <failure message="vacuous: no state satisfies `can choose`; the action `Choose` never fired" type="vacuous">vacuous: no state satisfies `can choose`; the action `Choose` never fired</failure>
         </testcase>
     </testsuite>
@@ -140,7 +140,7 @@ the time limit of 60s was reached</failure>
             <property name="generated" value="94"/>
             <property name="depth" value="7"/>
         </properties>
-        <testcase name="decides" classname="mine at ci">
+        <testcase name="decides" classname="mine at ci" time="0.000">
             <failure message="decides (eventually): violated" type="violated">decides (eventually): violated
 Counterexample to “decides”: 1 step
   0. Initial state
@@ -155,10 +155,10 @@ Reproduce: proofmark check mine --bound ci --threads 2 --timeout 60s
 Replay: proofmark replay mine-a1
 </failure>
         </testcase>
-        <testcase name="explored exhaustively" classname="mine at ci"/>
-        <testcase name="not vacuous" classname="mine at ci"/>
+        <testcase name="explored exhaustively" classname="mine at ci" time="0.000"/>
+        <testcase name="not vacuous" classname="mine at ci" time="0.000"/>
     </testsuite>
-    <testsuite name="code of two-phase-commit" tests="4" skipped="0" errors="0" failures="4">
+    <testsuite name="code of two-phase-commit" tests="4" skipped="0" errors="0" failures="4" time="60.960">
         <testcase name="L1" classname="links of two-phase-commit" time="0.360">
             <failure message="incomplete: a limit was reached" type="incomplete">incomplete: a limit was reached</failure>
         </testcase>
@@ -213,7 +213,7 @@ Keep as a test: proofmark pin two-phase-commit.cluster-3cb23cbe6d
 </failure>
         </testcase>
     </testsuite>
-    <testsuite name="code of lock-table" tests="1" skipped="0" errors="0" failures="1">
+    <testsuite name="code of lock-table" tests="1" skipped="0" errors="0" failures="1" time="4.200">
         <testcase name="L6" classname="links of lock-table" time="4.200">
             <failure message="diverges: “no thread blocks for ever” fails in the case cancel; the case upgrade is incomplete: it had not ended after 3m" type="diverges">diverges: “no thread blocks for ever” fails in the case cancel; the case upgrade is incomplete: it had not ended after 3m
 lock-table diverges in interleavings (L6), in the case cancel
@@ -227,12 +227,12 @@ Reproduce: proofmark conform lock-table --link L6
 </failure>
         </testcase>
     </testsuite>
-    <testsuite name="code of lock-service" tests="1" skipped="0" errors="0" failures="1">
+    <testsuite name="code of lock-service" tests="1" skipped="0" errors="0" failures="1" time="2.400">
         <testcase name="L2" classname="links of lock-service" time="2.400">
             <failure message="vacuous: action never witnessed: Expire; fault never injected: torn write" type="vacuous">vacuous: action never witnessed: Expire; fault never injected: torn write</failure>
         </testcase>
     </testsuite>
-    <testsuite name="code of two-phase-commit, with the bug vote-before-sync planted" tests="1" skipped="0" errors="0" failures="1">
+    <testsuite name="code of two-phase-commit, with the bug vote-before-sync planted" tests="1" skipped="0" errors="0" failures="1" time="0.120">
         <testcase name="L1" classname="links of two-phase-commit, with the bug vote-before-sync planted" time="0.120">
             <failure message="diverges: the code takes a step that the model does not allow, at ci: “refines two-phase-commit”" type="diverges">diverges: the code takes a step that the model does not allow, at ci: “refines two-phase-commit”
 two-phase-commit with vote-before-sync planted diverges in refinement (L1), at ci
