@@ -8,6 +8,7 @@ mod cli;
 mod cli_explore;
 #[cfg(target_os = "linux")]
 mod cli_faults;
+mod cli_help;
 mod cli_hostile;
 mod cli_junit;
 mod cli_large;

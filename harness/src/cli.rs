@@ -15,6 +15,7 @@ mod explore;
 #[cfg(all(feature = "faults", unix))]
 mod faults;
 mod guided;
+mod help;
 mod history;
 pub(crate) mod human;
 mod interrupt;
@@ -134,6 +135,10 @@ fn run(registry: &Arc<Registry>, added: &Added, arguments: &[OsString]) -> u8 {
     let parsed = parser.try_get_matches_from_mut(arguments).and_then(|matches| match matches.subcommand_name() {
         Some(name) if added.contains(name) => {
             Err(parser.error(ErrorKind::ArgumentConflict, format!("`{name}` must be the first argument")))
+        }
+        Some(help::NAME) => {
+            let asked = matches.subcommand_matches(help::NAME).expect("this is the name of the command");
+            Err(help::requested(&mut parser, asked))
         }
         _ => Cli::from_arg_matches(&matches),
     });

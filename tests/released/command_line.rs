@@ -50,6 +50,7 @@ impl CommandLine {
             };
             for (option, values) in options {
                 match today.get(option) {
+                    None if was_always_refused(command, option) => {}
                     None => lost.push(format!("{command} {option}")),
                     Some(today) => {
                         lost.extend(values.difference(today).map(|value| format!("{command} {option} {value}")));
@@ -58,6 +59,17 @@ impl CommandLine {
             }
         }
         lost
+    }
+}
+
+/// Returns whether the releases listed an option in the help of a command, but refused it with exit code 2.
+fn was_always_refused(command: &str, option: &str) -> bool {
+    match command {
+        "list" | "replay" | "pin" | "explore" | "bench" | "completions" | "man" => {
+            ["--report", "--junit", "--itf", "--github"].contains(&option)
+        }
+        "history" | "faults" | "mutants" => option == "--itf",
+        _ => false,
     }
 }
 

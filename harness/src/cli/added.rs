@@ -1,6 +1,7 @@
 //! Commands that a program adds to those of the harness, and the groups of commands in the help.
 
 use super::args::Cli;
+use super::help;
 use clap::{Command, CommandFactory};
 use std::ffi::OsStr;
 
@@ -38,13 +39,23 @@ impl Added {
         names.any(|name| argument.as_ref() == name)
     }
 
-    /// Returns the definition of the whole command line.
+    /// Returns the definition of the whole command line, for completions and the man page.
     pub(super) fn command_line(&self, program: &str) -> Command {
-        let mut own = Cli::command().name(program.to_owned()).bin_name(program.to_owned());
+        self.add_to(help::omit_refused(Cli::command()), program)
+    }
+
+    /// Adds the commands to those of the harness, and `help` unless the program has its own.
+    fn add_to(&self, own: Command, program: &str) -> Command {
+        let mut own = own.name(program.to_owned()).bin_name(program.to_owned());
         // This makes clap pass the global options on now, so that the added commands do not get them.
         own.render_usage();
         let first = own.get_subcommands().count();
-        own.subcommands(self.commands.iter().zip(first..).map(|(command, place)| command.clone().display_order(place)))
+        let mut added = self.commands.clone();
+        if !self.contains(help::NAME) {
+            added.push(help::command());
+        }
+        let own = own.mut_subcommands(help::hide_refused);
+        own.subcommands(added.into_iter().zip(first..).map(|(command, place)| command.display_order(place)))
     }
 
     /// Returns the command line with its commands in groups.
@@ -52,7 +63,7 @@ impl Added {
     /// clap has only one list of commands. So each group is part of the template of the help, and its commands are
     /// hidden from that list. Completions and the man page would omit them, and use [`Added::command_line`].
     pub(super) fn parser(&self, program: &str) -> Command {
-        let mut parser = self.command_line(program);
+        let mut parser = self.add_to(Cli::command(), program);
         let checking = parser
             .get_subcommands()
             .filter(|command| !self.contains(command.get_name()) && !NOT_CHECKING.contains(&command.get_name()));
@@ -89,4 +100,4 @@ impl Group {
 }
 
 /// The commands of the harness that the help lists among the other commands.
-const NOT_CHECKING: [&str; 3] = ["bench", "completions", "man"];
+const NOT_CHECKING: [&str; 4] = ["bench", "completions", "man", help::NAME];

@@ -68,7 +68,7 @@ pub(super) enum Command {
         #[arg(value_name = "MODEL|SYSTEM")]
         targets: Vec<String>,
         /// Instead, compare the median number of simulated steps to kill each mutant with and without guidance
-        #[arg(long, conflicts_with_all = ["report", "junit", "itf", "github"])]
+        #[arg(long, conflicts_with_all = ["report", "junit", "github"])]
         guided: bool,
     },
     /// Replay a counterexample, a recorded trace or a script step by step

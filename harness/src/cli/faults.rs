@@ -88,9 +88,7 @@ struct Files {
 }
 
 pub(super) fn run(session: &mut Session<'_>, args: &Faults) -> CommandResult {
-    if session.global.itf.is_some() {
-        return Err(Failure::Usage("`faults` does not take --itf; `verify`, `check` and `conform` do".to_owned()));
-    }
+    session.refuse_outputs("faults")?;
     session.refuse_unwritable()?;
     let inputs: Vec<_> = [&args.file].into_iter().chain(&args.plan).cloned().collect();
     session.refuse_overwriting(&[], &inputs, "an input")?;

@@ -43,6 +43,8 @@ pub(super) fn simulate_both_ways(
 }
 
 pub(super) fn run(session: &mut Session<'_>, names: &[String]) -> CommandResult {
+    session.refuse_outputs("mutants")?;
+
     // Only systems that are linked step by step have a guided search, and their traces have a later version.
     let guided = session.registry.systems().iter().filter(|system| system.links.trace_version() > 1);
     let known = guided.clone().map(|system| system.name);

@@ -133,9 +133,8 @@ pub(super) fn run(session: &mut Session<'_>, args: &History) -> CommandResult {
 fn refuse_misuse(session: &Session<'_>, args: &History) -> Result<(), Failure> {
     args.model.refuse_other_rules(&args.rules).map_err(Failure::Usage)?;
     rename::refuse_repeated(&args.rename).map_err(Failure::Usage)?;
-    let problem = if session.global.itf.is_some() {
-        "`history` does not take --itf; `verify`, `check` and `conform` do"
-    } else if args.page.is_some() && args.files.len() > 1 {
+    session.refuse_outputs("history")?;
+    let problem = if args.page.is_some() && args.files.len() > 1 {
         "--page takes one history; use --report DIR for a page of each"
     } else if args.files.iter().filter(|file| is_stdin(file)).count() > 1 {
         "`-` is named twice, but standard input can be read only once"

@@ -19,11 +19,9 @@ use std::collections::BTreeSet;
 use std::fmt::Write as _;
 
 pub(super) fn run(session: &mut Session<'_>, targets: &[String]) -> CommandResult {
+    session.refuse_outputs("mutants")?;
     let registry = session.registry;
     let plan = Plan::new(registry, targets, Effort::Measure)?;
-    if session.global.itf.is_some() {
-        return Err(Failure::Usage("--itf: `mutants` keeps no counterexamples; `check --mutant` does".to_owned()));
-    }
     session.refuse_unwritable()?;
     let (code, all) = plant(session, &plan, &defaults(), Shown::Each)?;
     if !all {

@@ -4,7 +4,7 @@ use super::args::{Format, GlobalArgs};
 use super::human::Extra;
 use super::output::{BAD, DOUBT, Output, note, plain};
 use super::watch::Watcher;
-use super::{Failure, exit, human, interrupt, panics, report_failure};
+use super::{Failure, exit, help, human, interrupt, panics, report_failure};
 use proofmark_check::state_text::is_of_actors;
 use proofmark_check::verdict::{Judgement, Verdict};
 use proofmark_check::{Compared, Comparison, Options, Settings, Traversal, Undecided};
@@ -429,7 +429,7 @@ impl<'a> Session<'a> {
         Ok(())
     }
 
-    /// Refuses the options for reports, in a command that checks nothing.
+    /// Refuses the options for reports that a command does not write.
     pub(super) fn refuse_outputs(&self, command: &str) -> Result<(), Failure> {
         let GlobalArgs { report, junit, itf, github, .. } = &self.global;
         let given = [
@@ -438,7 +438,7 @@ impl<'a> Session<'a> {
             ("--itf", itf.is_some()),
             ("--github", *github),
         ];
-        match given.iter().find(|(_, given)| *given) {
+        match given.iter().find(|(option, given)| *given && help::refuses(command, option.trim_start_matches('-'))) {
             Some((option, _)) => {
                 let takes = if *option == "--itf" { "`verify`, `check` and `conform`" } else { WITH_REPORTS };
                 Err(Failure::Usage(format!("`{command}` does not take {option}; {takes} do")))

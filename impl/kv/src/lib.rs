@@ -31,7 +31,7 @@ use std::process::ExitCode;
 
 /// A replicated key-value store and lock service
 #[derive(Parser)]
-#[command(version, disable_help_subcommand = true)]
+#[command(version)]
 enum Cli {
     Serve(Box<serve::Serve>),
     Kv(args::Kv),

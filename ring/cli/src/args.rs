@@ -5,14 +5,14 @@ use std::path::PathBuf;
 
 /// Consistent hashing
 #[derive(Parser)]
-#[command(version, disable_help_subcommand = true)]
+#[command(version)]
 pub(crate) enum Cli {
     Ring(Ring),
 }
 
 /// Show which server owns which keys, and what moves when servers change
 #[derive(Args)]
-#[command(disable_help_subcommand = true, after_help = LISTS)]
+#[command(after_help = LISTS)]
 pub(crate) struct Ring {
     #[command(subcommand)]
     pub(crate) command: Command,
