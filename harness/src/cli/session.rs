@@ -4,7 +4,7 @@ use super::args::{Format, GlobalArgs};
 use super::human::Extra;
 use super::output::{BAD, DOUBT, Output, note, plain};
 use super::watch::Watcher;
-use super::{Failure, exit, human, interrupt, panics, report_failure};
+use super::{Failure, exit, help, human, interrupt, panics, report_failure};
 use proofmark_check::state_text::is_of_actors;
 use proofmark_check::verdict::{Judgement, Verdict};
 use proofmark_check::{Compared, Comparison, Options, Settings, Traversal, Undecided};
@@ -429,7 +429,7 @@ impl<'a> Session<'a> {
         Ok(())
     }
 
-    /// Refuses the options for reports, in a command that checks nothing.
+    /// Refuses the options for reports that a command does not write.
     pub(super) fn refuse_outputs(&self, command: &str) -> Result<(), Failure> {
         let GlobalArgs { report, junit, itf, github, .. } = &self.global;
         let given = [
@@ -438,7 +438,7 @@ impl<'a> Session<'a> {
             ("--itf", itf.is_some()),
             ("--github", *github),
         ];
-        match given.iter().find(|(_, given)| *given) {
+        match given.iter().find(|(option, given)| *given && help::refuses(command, option.trim_start_matches('-'))) {
             Some((option, _)) => {
                 let takes = if *option == "--itf" { "`verify`, `check` and `conform`" } else { WITH_REPORTS };
                 Err(Failure::Usage(format!("`{command}` does not take {option}; {takes} do")))
@@ -471,11 +471,11 @@ impl<'a> Session<'a> {
                 Err(error) => note(format_args!("warning: no report was written: {error}")),
             }
         }
-        if let Some(file) = &self.global.junit
-            && let Err(error) =
-                report::write_atomically(file, report::junit::xml_with_reservations(&report, &self.reservations))
-        {
-            self.lose(&error);
+        if let Some(file) = &self.global.junit {
+            let xml = report::junit::xml_with_reservations(&within_repository(report.clone()), &self.reservations);
+            if let Err(error) = report::write_atomically(file, xml) {
+                self.lose(&error);
+            }
         }
         if self.global.github {
             self.annotate(&report);
@@ -594,7 +594,7 @@ pub(super) fn warn_about_comparison(judgement: &Judgement, comparison: &Comparis
     }
 }
 
-/// Names the files of properties as GitHub does.
+/// Names the files of properties from the root of the repository, as CI systems do.
 fn within_repository(mut report: Report) -> Report {
     let properties = report.checks.iter_mut().flat_map(|check| &mut check.judgement.properties);
     for place in properties.filter_map(|property| property.stated.as_mut()) {
