@@ -225,8 +225,8 @@ fn a_leads_to_needs_its_premise_within_the_bound() {
     assert!(message.starts_with("Graph is vacuous up to depth 5: `answered` was not tested"), "{message}");
 }
 
+/// The next test also runs this one, and reads its output.
 #[test]
-#[ignore = "the next test runs it, and reads its output"]
 fn partly_tested() {
     let model = Graph::line().eventually("reaches 5", |_, &state| state == 5);
     assert!(!check!(model, Config::new().up_to_depth(6)).is_exhaustive);
@@ -235,7 +235,7 @@ fn partly_tested() {
 #[test]
 fn a_liveness_property_passes_within_a_bound_only_with_a_warning() {
     let mut test = Command::new(std::env::current_exe().unwrap());
-    let output = test.args(["--ignored", "--exact", "bounds::partly_tested"]).output().unwrap();
+    let output = test.args(["--exact", "bounds::partly_tested"]).output().unwrap();
     let errors = String::from_utf8_lossy(&output.stderr);
     assert!(output.status.success(), "{output:?}");
     assert!(errors.contains("passes, but a check up to depth 6 leaves `reaches 5` only partly tested"), "{errors}");
