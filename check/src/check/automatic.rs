@@ -179,7 +179,7 @@ const LATER_TURN: Duration = Duration::from_millis(25);
 const MIN_TURN: Duration = Duration::from_millis(20);
 
 /// Number of states that an optimised depth-first search visits in a few seconds.
-const ORDINARY_STATES: f64 = 2_000_000.0;
+const ORDINARY_STATES: f64 = 5_000_000.0;
 
 #[cfg(test)]
 mod tests {
@@ -189,6 +189,6 @@ mod tests {
     fn a_share_that_stops_growing_loses_its_weight() {
         assert_eq!(time_ratio(1, 0.0), 1);
         assert_eq!([30_000, 300_000].map(|visited| time_ratio(visited, 0.05)), [64, 1]);
-        assert_eq!([30_000, 3_000_000].map(|visited| time_ratio(visited, 1.0)), [64, 8]);
+        assert_eq!([30_000, 6_000_000].map(|visited| time_ratio(visited, 1.0)), [64, 8]);
     }
 }
