@@ -25,6 +25,7 @@ impl Census {
     }
 
     /// Returns whether it has a state with this fingerprint, which equals this one.
+    #[inline(never)]
     pub(crate) fn has(&self, print: Print, state: &dyn ErasedState) -> bool {
         matches!(self.states.get(print), Some(known) if known.is(state))
     }

@@ -91,6 +91,7 @@ impl SharedSample {
         }
     }
 
+    #[inline]
     fn mask(&self, group: usize) -> u64 {
         self.masks[group].load(Relaxed)
     }
@@ -186,6 +187,7 @@ impl Sampler {
     }
 
     /// Prepares for states that are reached in so many steps.
+    #[inline]
     pub(crate) fn set_depth(&mut self, steps: usize) {
         self.group = group_of(steps);
         self.mask = self.sample.mask(self.group) & self.sample.mask(ALL);
@@ -210,6 +212,7 @@ impl Sampler {
 }
 
 /// Returns the group of a depth. Long paths are mostly detours, so great depths share their groups.
+#[inline]
 fn group_of(steps: usize) -> usize {
     if steps < SEPARATE_DEPTHS {
         return steps;

@@ -73,6 +73,7 @@ pub(crate) struct Stop<'a> {
 
 impl Stop<'_> {
     /// Whether the watch or the time stops it.
+    #[inline]
     pub(crate) fn now(&self) -> bool {
         self.watch.interrupted() || matches!(self.deadline, Some(deadline) if Instant::now() >= deadline)
     }
@@ -146,7 +147,8 @@ impl Work {
     }
 
     /// Offers a successor to the sample.
-    #[inline]
+    #[expect(clippy::inline_always, reason = "the compiler would call it for each step")]
+    #[inline(always)]
     pub(crate) fn offer(&mut self, round: &Round<'_>, print: Print, state: &dyn ErasedState) {
         match (&mut self.sampler, round.census) {
             (Some(sampler), _) => sampler.offer(print, state),

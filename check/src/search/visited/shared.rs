@@ -49,7 +49,8 @@ impl SharedPartition<'_> {
     }
 
     /// Returns the slot of a fingerprint, and whether this call has taken it.
-    #[inline]
+    #[expect(clippy::inline_always, reason = "the compiler would call it for each step")]
+    #[inline(always)]
     fn find_or_take(&self, print: Print, mut seen: u64) -> (usize, bool) {
         let high = print.high.max(1);
         let mut slot = home_among(self.low.len(), print.low);
