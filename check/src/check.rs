@@ -250,8 +250,14 @@ impl Check<'_> {
         // An exact search keeps all states, so the order saves little.
         let races = self.may_choose() && matches!(search.key, Key::Hash);
         let mut breadth = BreadthFirst::new(stepper, search, judged_early)?;
-        let winner =
-            if races { self.race(&mut breadth, stepper, record) } else { breadth.run().map(Winner::BreadthFirst) };
+        let has_violation = matches!(record.borrow().lead, Some(Lead::Violation { .. }));
+        let winner = if races {
+            self.race(&mut breadth, stepper, record)
+        } else if has_violation && self.settings.is_test && self.settings.options.tolerated.is_empty() {
+            self.seek_shortest(&mut breadth, self.started.elapsed())
+        } else {
+            breadth.run().map(Winner::BreadthFirst)
+        };
         let ended = match winner {
             Ok(Winner::DepthFirst(result)) => return Ok(*result),
             Ok(Winner::BreadthFirst(cut)) => Ok(cut),

@@ -25,12 +25,20 @@ fn agrees(graph: Graph, options: Options) -> Comparison {
     comparison
 }
 
-/// Returns the settings of `check!`.
+/// Returns the settings of `check!`, without the turns that depend on time.
 pub(crate) fn of_test(options: Options) -> Settings {
     let mut settings = Settings::from(options);
     settings.is_test = true;
     settings.chooses_search = true;
+    settings.skips_turns = true;
     settings
+}
+
+/// Searches a graph exactly as a test does.
+fn search_in_turns(graph: Graph, count: usize) -> (Outcome, Comparison) {
+    let mut settings = of_test(threads(count));
+    settings.skips_turns = false;
+    check_with(&Arc::new(AnyModel::new(Arc::new(graph))), &|_| true, &settings, &()).unwrap()
 }
 
 /// Searches an erased model as a test does.
@@ -135,7 +143,7 @@ fn huge_tree() -> Graph {
 
 /// Returns the number of states in the only counterexample, and the search that has found it.
 fn violation(graph: Graph, count: usize) -> (usize, Traversal) {
-    let (outcome, comparison) = search(graph, count);
+    let (outcome, comparison) = search_in_turns(graph, count);
     let mut counterexamples = outcome.properties.iter().filter_map(|property| property.counterexample());
     (counterexamples.next().expect("a property is violated").steps.len(), comparison.traversal)
 }
@@ -154,6 +162,25 @@ fn a_deep_bug_that_the_breadth_first_search_would_never_reach_is_found() {
         let graph = Graph { bad: HUGE - 1 - leaves_before, ..huge_tree() };
         assert_eq!(violation(graph, count), (40, Traversal::DepthFirstCounterexample));
     }
+}
+
+#[test]
+fn a_test_that_asks_for_a_depth_first_search_does_not_wait_for_a_shortest_counterexample() {
+    let mut settings = of_test(threads(1));
+    settings.depth_first = true;
+    let model = Arc::new(AnyModel::new(Arc::new(Graph { bad: HUGE - 1, ..huge_tree() })));
+    let (outcome, comparison) = check_with(&model, &|_| true, &settings, &()).unwrap();
+    assert_eq!(outcome.properties[0].counterexample().unwrap().steps.len(), 40);
+    assert_eq!(comparison.traversal, Traversal::DepthFirstCounterexample);
+}
+
+#[test]
+fn the_search_for_a_shortest_counterexample_ends_early_if_states_have_many_steps() {
+    let tree = huge_tree().successors;
+    let graph = Graph::new(move |at| [vec![at; 300], tree(at)].concat());
+    let (outcome, comparison) = search(Graph { bad: HUGE - 1, ..graph }, 1);
+    assert_eq!(comparison.traversal, Traversal::DepthFirstCounterexample);
+    assert!(outcome.generated < 65_536 * 300, "{}", outcome.generated);
 }
 
 #[test]
@@ -190,18 +217,18 @@ fn a_dead_end_after_the_goal_is_no_violation() {
 /// The pause uses up the first turn of the depth-first search, which has by then visited the ends of all random walks.
 #[test]
 fn a_model_of_ordinary_size_is_not_searched_breadth_first_too() {
-    const SIDE: u64 = 100;
+    const SIDE: u64 = 120;
     let expanded = Arc::new(AtomicU64::new(0));
     let counter = Arc::clone(&expanded);
     let square = Graph::square(SIDE).successors;
     let graph = Graph::new(move |at| {
-        if counter.fetch_add(1, Relaxed) == 5_000 {
+        if counter.fetch_add(1, Relaxed) == 12_000 {
             std::thread::sleep(Duration::from_millis(150));
         }
         square(at)
     });
 
-    assert_eq!(search(graph, 1).0.distinct, SIDE * SIDE);
+    assert_eq!(search_in_turns(graph, 1).0.distinct, SIDE * SIDE);
     // The first 2,048 states are computed twice.
     assert!(expanded.load(Relaxed) < SIDE * SIDE + 4_000, "{expanded:?}");
 }

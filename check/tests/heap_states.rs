@@ -131,16 +131,15 @@ fn a_small_search_compares_all_states() {
     }
 }
 
-/// Random walks show at once that the search makes progress in a chain, so no other search repeats its work. Only the
-/// first 2,048 states are copied and computed twice.
+/// Only the first 2,048 states or so are copied, and computed twice.
 #[test]
 fn a_test_compares_all_states_of_a_small_model_in_one_search() {
     for (size, threads) in [(8_000, 1), (20_000, 3), (65_536, 1)] {
-        let counts = Tree { text: 400, ..Tree::new(size, 1) }.search_as_test(threads);
+        let counts = Tree { text: 400, ..Tree::new(size, 2) }.search_as_test(threads);
         let steps = counts.steps.load(Relaxed);
-        assert!(steps < size + size / 20 + 3_500, "{steps} steps for {size} states");
+        assert!(steps < size + size / 20 + 4_000, "{steps} steps for {size} states");
         let copies = counts.copies.load(Relaxed);
-        assert!(copies < 4_000, "{copies} copies of {size} states");
+        assert!(copies < 6_000, "{copies} copies of {size} states");
     }
 }
 

@@ -32,6 +32,16 @@ enum Turns {
     Withdrawn(Option<Lead>),
 }
 
+/// The limits of the depth-first search, which depend on the speed of the build.
+#[derive(Clone, Copy)]
+struct Budget {
+    /// Number of states that the depth-first search compares in one pass.
+    max_archived: u64,
+    /// Number of states that it visits in a few seconds.
+    ordinary_states: u64,
+    skips_turns: bool,
+}
+
 /// The time that each search has had in its turns.
 #[derive(Default)]
 struct Spent {
@@ -64,23 +74,45 @@ impl Check<'_> {
 
         // Refinements count the steps of their stepper, so each search needs its own.
         let witnessed = stepper.witnessed();
-        let mut pause = Pause::Never;
-        let is_memory_costly = self.settings.is_optimised && self.any.has_heap_states();
-        let max_archived = if is_memory_costly { OPTIMISED_ARCHIVE } else { ALL_COMPARED as u64 };
-        match self.once(&mut |stepper, of_graph| take_turns(breadth, stepper, of_graph, &witnessed, max_archived))? {
-            Turns::Won(winner) => return Ok(winner),
+        let budget = self.budget();
+        match self.once(&mut |stepper, of_graph| take_turns(breadth, stepper, of_graph, &witnessed, budget))? {
+            Turns::Won(winner) => Ok(winner),
             Turns::Violation(lead, owed) => {
                 record.borrow_mut().lead = Some(lead);
-                if self.settings.options.fail_fast {
-                    pause = Pause::After { expanded: SHORTEST_STATES, time: Instant::now() + owed };
-                }
+                self.seek_shortest(breadth, owed)
             }
-            Turns::Withdrawn(lead) => record.borrow_mut().lead = lead,
+            Turns::Withdrawn(lead) => {
+                record.borrow_mut().lead = lead;
+                breadth.run().map(Winner::BreadthFirst)
+            }
         }
-        Ok(Winner::BreadthFirst(match breadth.run_until(pause)? {
-            Halt::Ended(cut) => cut,
-            Halt::Paused => Some(Cut::FirstViolation),
-        }))
+    }
+
+    /// Continues a breadth-first search after a depth-first one has found a violation. If one violation suffices, the
+    /// search gives up once it has made a fixed effort and has had the time that it is `owed`.
+    pub(super) fn seek_shortest(&self, breadth: &mut BreadthFirst<'_>, owed: Duration) -> Result<Winner, Failed> {
+        if !self.settings.options.fail_fast {
+            return breadth.run().map(Winner::BreadthFirst);
+        }
+
+        let now = Instant::now();
+        let effort =
+            Pause::Expanded { states: SHORTEST_STATES, generated: SHORTEST_STEPS, deadline: now + SHORTEST_TIME };
+        for pause in [effort, Pause::At(now + owed)] {
+            if let Halt::Ended(cut) = breadth.run_until(pause)? {
+                return Ok(Winner::BreadthFirst(cut));
+            }
+        }
+        Ok(Winner::BreadthFirst(Some(Cut::FirstViolation)))
+    }
+
+    fn budget(&self) -> Budget {
+        let is_memory_costly = self.settings.is_optimised && self.any.has_heap_states();
+        Budget {
+            max_archived: if is_memory_costly { 8_192 } else { ALL_COMPARED as u64 },
+            ordinary_states: if self.settings.is_optimised { 5_000_000 } else { 500_000 },
+            skips_turns: self.settings.skips_turns,
+        }
     }
 }
 
@@ -90,10 +122,10 @@ fn take_turns(
     stepper: &dyn AnyStepper,
     of_graph: &[GraphClaim],
     witnessed: &[Vec<(&'static str, u64)>],
-    max_archived: u64,
+    budget: Budget,
 ) -> Result<Turns, Failed> {
     let Some(handover) = breadth.hand_over() else { return Ok(Turns::Withdrawn(None)) };
-    let mut depth = DepthFirst::continuing(stepper, handover, max_archived)?;
+    let mut depth = DepthFirst::continuing(stepper, handover, budget.max_archived)?;
 
     let mut spent = Spent::default();
     let mut probes = None;
@@ -112,13 +144,17 @@ fn take_turns(
             }
             Descent::Paused => {}
         }
+        // The estimate needs some states, and a busy machine may have used up the first turn.
+        if budget.skips_turns || depth.distinct() < MIN_VISITED && spent.depth_first < MAX_TIME_ALONE {
+            continue;
+        }
 
         let share = probes.get_or_insert_with(|| Probes::new(breadth, depth.distinct())).visited_by(&depth);
-        let owed = spent.owed(time_ratio(depth.distinct(), share));
+        let owed = spent.owed(time_ratio(depth.distinct(), share, budget.ordinary_states));
         // This search must not take the memory that the other needs to finish.
         if owed >= MIN_TURN && breadth.has_memory_to_spare() {
             let started = Instant::now();
-            if let Halt::Ended(cut) = breadth.run_until(Pause::After { expanded: 0, time: started + owed })? {
+            if let Halt::Ended(cut) = breadth.run_until(Pause::At(started + owed))? {
                 return Ok(Turns::Won(Winner::BreadthFirst(cut)));
             }
             spent.breadth_first += started.elapsed();
@@ -151,8 +187,8 @@ impl Spent {
 
 /// Returns the multiple of the other's time that the depth-first search gets, if it has visited so many states, and
 /// these seem to be this share of all. The sooner it will end, the less reason there is to repeat its work.
-fn time_ratio(visited: u64, share: f64) -> u32 {
-    if visited as f64 <= share * ORDINARY_STATES {
+fn time_ratio(visited: u64, share: f64, ordinary_states: u64) -> u32 {
+    if visited as f64 <= share * ordinary_states as f64 {
         64
     } else if share >= 1.0 / 8.0 {
         8
@@ -165,21 +201,21 @@ fn time_ratio(visited: u64, share: f64) -> u32 {
 /// model is deterministic.
 const FIRST_STATES: u64 = 2048;
 
-/// Number of states on the heap that an optimised search compares in one pass.
-const OPTIMISED_ARCHIVE: u64 = 1 << 13;
-
-/// After a violation, the breadth-first search expands at least so many states to find a shortest counterexample.
+/// After a violation, the breadth-first search looks for a shortest counterexample until it reaches one of these.
 const SHORTEST_STATES: u64 = 1 << 16;
+const SHORTEST_STEPS: u64 = 2_000_000;
+const SHORTEST_TIME: Duration = Duration::from_secs(30);
 
 /// The times of the depth-first search's turns. Most models end within the first.
 const FIRST_TURN: Duration = Duration::from_millis(100);
 const LATER_TURN: Duration = Duration::from_millis(25);
 
+/// The depth-first search runs alone until it has visited so many states, or has had this time.
+const MIN_VISITED: u64 = 8_192;
+const MAX_TIME_ALONE: Duration = Duration::from_secs(1);
+
 /// The breadth-first search skips a turn that would be shorter than this.
 const MIN_TURN: Duration = Duration::from_millis(20);
-
-/// Number of states that an optimised depth-first search visits in a few seconds.
-const ORDINARY_STATES: f64 = 5_000_000.0;
 
 #[cfg(test)]
 mod tests {
@@ -187,8 +223,8 @@ mod tests {
 
     #[test]
     fn a_share_that_stops_growing_loses_its_weight() {
-        assert_eq!(time_ratio(1, 0.0), 1);
-        assert_eq!([30_000, 300_000].map(|visited| time_ratio(visited, 0.05)), [64, 1]);
-        assert_eq!([30_000, 6_000_000].map(|visited| time_ratio(visited, 1.0)), [64, 8]);
+        assert_eq!(time_ratio(1, 0.0, 5_000_000), 1);
+        assert_eq!([30_000, 300_000].map(|visited| time_ratio(visited, 0.05, 5_000_000)), [64, 1]);
+        assert_eq!([30_000, 6_000_000].map(|visited| time_ratio(visited, 1.0, 5_000_000)), [64, 8]);
     }
 }

@@ -45,6 +45,9 @@ pub struct Settings {
     /// deep violation may get a longer counterexample. Tests set this, since they report no depth.
     #[doc(hidden)]
     pub chooses_search: bool,
+    /// Whether that depth-first search then runs alone until it ends. The work then does not depend on the machine's load.
+    #[doc(hidden)]
+    pub skips_turns: bool,
     /// Whether a test runs the search. It then expects a small model, and keeps all its first states to compare them.
     /// With [`Options::fail_fast`], it also judges liveness on growing prefixes.
     #[doc(hidden)]
@@ -102,6 +105,7 @@ impl From<Options> for Settings {
             exact: false,
             depth_first: false,
             chooses_search: false,
+            skips_turns: false,
             is_test: false,
             is_optimised: false,
             shares_memory: false,

@@ -59,17 +59,20 @@ pub(crate) enum Halt {
     Paused,
 }
 
-/// The point at which a breadth-first search pauses. A number of states is reached with the same piece by any number
-/// of threads.
+/// The point at which a breadth-first search pauses. A number of found or expanded states is reached with the same
+/// piece by any number of threads.
 #[derive(Clone, Copy)]
 pub(crate) enum Pause {
     Never,
     /// It has found more than so many states.
     Found(u64),
-    /// It has expanded so many states, and this time has come.
-    After {
-        expanded: u64,
-        time: Instant,
+    /// This time has come.
+    At(Instant),
+    /// It has expanded so many states or generated so many successors, or the deadline has come.
+    Expanded {
+        states: u64,
+        generated: u64,
+        deadline: Instant,
     },
 }
 
@@ -204,13 +207,14 @@ impl<'a> BreadthFirst<'a> {
 
     /// Returns the number of the state before which the pieces of the next round begin, or `None` if it is time to pause.
     fn end_of_round(&self, pause: Pause) -> Option<u64> {
-        let explored = self.search.explored;
+        let SearchState { explored, distinct, ref tally, .. } = self.search;
         match pause {
-            Pause::Found(states) if self.search.distinct > states => None,
+            Pause::Found(states) if distinct > states => None,
             Pause::Found(_) => Some(explored + 1),
-            Pause::After { expanded, .. } if explored < expanded => Some(expanded),
-            Pause::After { time, .. } if Instant::now() >= time => None,
-            Pause::After { .. } | Pause::Never => Some(u64::MAX),
+            Pause::At(time) | Pause::Expanded { deadline: time, .. } if Instant::now() >= time => None,
+            Pause::Expanded { states, generated, .. } if explored >= states || tally.generated >= generated => None,
+            Pause::Expanded { states, .. } => Some(states),
+            Pause::At(_) | Pause::Never => Some(u64::MAX),
         }
     }
 

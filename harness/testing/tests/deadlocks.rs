@@ -87,3 +87,12 @@ fn a_driver_reports_a_deadlock_of_its_model() {
         .agree(|state, model| model.equals("state", *state, |&state| state))
         .run();
 }
+
+#[test]
+fn a_question_about_deadlocks_names_the_missing_option() {
+    let expected = failure(|| check!(Lamps::new(), Config::new().expect_failure("deadlock")));
+    let asked = failure(|| checker!(Lamps::new()).discovery("deadlock"));
+    for message in [expected, asked] {
+        assert!(message.ends_with("Add `Config::forbid_deadlock` to check for deadlocks."), "{message}");
+    }
+}

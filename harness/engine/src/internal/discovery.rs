@@ -96,7 +96,8 @@ impl Discoveries {
     #[track_caller]
     fn property(&self, name: &str) -> Named {
         let Some(property) = self.properties().into_iter().find(|property| property.name == name) else {
-            panic!("{} has no property {name:?}; its properties are {:?}", self.test.name, self.names())
+            let advice = super::search::advice_on_unknown(name);
+            panic!("{} has no property {name:?}; its properties are {:?}{advice}", self.test.name, self.names())
         };
         property
     }

@@ -2,6 +2,7 @@
 
 use super::store::is_valid_name;
 use super::verdict;
+use proofmark_check::internal::DEADLOCK;
 use proofmark_check::internal::MemoryLimit;
 use proofmark_check::source_location::Place;
 use proofmark_check::verdict::{CheckRequest, Judgement};
@@ -125,9 +126,17 @@ fn with_method_names(mut message: String) -> String {
 fn refuse_unknown_properties(expected: &[String], outcome: &Outcome) -> Result<(), String> {
     let names: Vec<_> = outcome.properties.iter().map(|property| property.name.as_str()).collect();
     match expected.iter().find(|name| !names.contains(&name.as_str())) {
-        Some(name) => Err(format!("`expect_failure` names {name:?}, but the model's properties are {names:?}")),
+        Some(name) => {
+            let advice = advice_on_unknown(name);
+            Err(format!("`expect_failure` names {name:?}, but the model's properties are {names:?}{advice}"))
+        }
         None => Ok(()),
     }
+}
+
+/// Returns a further line for the name of a property that the model lacks, if an option would add it.
+pub(super) fn advice_on_unknown(property: &str) -> &'static str {
+    if property == DEADLOCK { "\nAdd `Config::forbid_deadlock` to check for deadlocks." } else { "" }
 }
 
 /// Held while a search is under way.
