@@ -208,7 +208,7 @@ fn suites_are_chosen_skipped_saved_and_compared() {
     measuring(4.0);
     let (output, calls) = run("--json lock-table/uni kv --runs 2 --participants 3 --large");
     let (build, suite) = calls.split_once('\n').unwrap();
-    let package = "--release -p proofmark-lock-table-benches";
+    let package = "--profile release -p proofmark-lock-table-benches";
     assert!(build.starts_with(&format!("build {package} --bin held-locks --bin busy ")), "{calls}");
     assert_eq!(suite, format!("run {package} -- lock-table/uni --runs 2 --large\n"));
     assert_eq!((output.code, output.out.lines().count()), (0, 2), "{}", output.err);
