@@ -329,7 +329,7 @@ fn with_stepper<D: Describe>(
     search: &mut Search<'_>,
 ) -> Result<(), String> {
     let claims = &Claims::with_query(model, query, selected);
-    let classes = claims.needs_graph().then(|| Classes::new(model, claims)).transpose()?;
+    let classes = if claims.needs_graph() { Some(Classes::new(model, claims)?) } else { None };
     let of_graph = classes.as_ref().map_or(&[][..], |classes| &classes.claims);
     search(&Stepper { model, claims, classes: classes.as_ref() }, of_graph);
     Ok(())

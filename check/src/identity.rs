@@ -18,5 +18,5 @@ pub(crate) use comparisons::Comparisons;
 pub(crate) use exact_table::{Table, WhileUsable};
 pub(crate) use fingerprint::{Fingerprinter, Print, collision_probability, fingerprint};
 pub(crate) use key::Key;
-pub(crate) use sample::{ALL_COMPARED, MAX_BYTES, Rate, Sample, Selected, estimate_bytes};
+pub(crate) use sample::{ALL_COMPARED, MAX_BYTES, Rate, Sample, Selected, budget_within, estimate_bytes};
 pub(crate) use shared_sample::{Sampler, SharedSample};

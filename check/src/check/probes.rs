@@ -5,7 +5,7 @@
 use crate::identity::Print;
 use crate::model::AnyState;
 use crate::runtime::panics::tolerate;
-use crate::search::{BreadthFirst, DepthFirst, SearchState};
+use crate::search::{BreadthFirst, DepthFirst, SearchState, initial_within_boundary};
 use fastrand::Rng;
 use proofmark_vocabulary::Model;
 
@@ -45,12 +45,9 @@ impl Probes {
 
 impl Walks<'_, '_> {
     fn run(&mut self) {
-        let model = self.search.any;
-        let mut initial = model.init_states();
-        initial.retain(|state| model.within_boundary(state));
-
+        let Ok(initial) = initial_within_boundary(self.search.model()) else { return };
         while self.steps_left > 0
-            && let Some(mut state) = self.random.choice(&initial).cloned()
+            && let Some((_, mut state)) = self.random.choice(&initial).cloned()
         {
             self.steps_left -= 1;
             let start = self.prints.len();

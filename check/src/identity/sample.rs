@@ -103,7 +103,7 @@ impl Sample {
     }
 
     fn with_effort(effort: Effort, memory: Option<u64>) -> Self {
-        let budget = memory.map_or(MAX_BYTES, |limit| MAX_BYTES.min((limit / 16) as usize));
+        let budget = budget_within(MAX_BYTES, memory);
         Self { rate: Rate { mask: 0, budget, effort, is_complete: true, ..Rate::NONE }, ..Self::none() }
     }
 
@@ -300,6 +300,11 @@ impl LeastCollision {
             self.0 = Some((print, known.clone(), unequal));
         }
     }
+}
+
+/// Returns the bytes that kept states may occupy: `wanted`, but at most a sixteenth of the process's limit.
+pub(crate) fn budget_within(wanted: usize, memory: Option<u64>) -> usize {
+    memory.map_or(wanted, |limit| wanted.min((limit / 16) as usize))
 }
 
 /// Estimates the bytes of a state. Twice the length of its text stands for what it has on the heap.

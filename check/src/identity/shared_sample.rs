@@ -9,7 +9,7 @@
 
 use super::comparisons::{Comparisons, Schedule};
 use super::fingerprint::Print;
-use super::sample::{Effort, MAX_BYTES};
+use super::sample::{Effort, MAX_BYTES, budget_within};
 use crate::model::{AnyModel, AnyState, ErasedState};
 use foldhash::fast::FixedState;
 use std::collections::HashMap;
@@ -86,7 +86,7 @@ impl SharedSample {
             masks,
             filter: zeros(FILTER_WORDS),
             effort: Effort::of(model),
-            budget: memory.map_or(budget, |limit| budget.min((limit / 16) as usize)),
+            budget: budget_within(budget, memory),
             store: Mutex::new(Store { states: HashMap::default(), groups, capacity: usize::MAX, copies: 0, pinned: 0 }),
         }
     }

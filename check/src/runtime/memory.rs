@@ -71,7 +71,11 @@ fn available_in_groups() -> Option<u64> {
 /// The default of `--memory`: so much that the kernel's killer never acts before the search ends as
 /// *incomplete*.
 pub fn safe_share() -> Option<u64> {
-    Some(attainable()? / 100 * SAFE_PERCENT)
+    attainable().map(safe_share_of)
+}
+
+fn safe_share_of(attainable: u64) -> u64 {
+    attainable / 100 * SAFE_PERCENT
 }
 
 fn resident_by_sysinfo() -> u64 {

@@ -64,11 +64,11 @@ pub(crate) enum Halt {
 #[derive(Clone, Copy)]
 pub(crate) enum Pause {
     Never,
-    /// It has found more than so many states.
+    /// Pauses once more than this number of states are found.
     Found(u64),
-    /// This time has come.
+    /// Pauses at this time.
     At(Instant),
-    /// It has expanded so many states or generated so many successors, or the deadline has come.
+    /// Pauses after this number of expanded states or of generated successors, or at the deadline.
     Expanded {
         states: u64,
         generated: u64,
@@ -147,7 +147,10 @@ impl<'a> BreadthFirst<'a> {
                 .with_ids(&|index| self.search.graph.as_ref().map_or(0, |graph| graph.id(Position::new(at, index))))
         };
         let initial_states = self.search.log.initial_states();
-        let graph = self.search.graph.as_ref().filter(|_| !self.judged_early.is_empty());
+        let goals = match &self.search.graph {
+            Some(graph) if !self.judged_early.is_empty() => Some(Goals::new(self.judged_early, graph, initial_states)),
+            _ => None,
+        };
         Some(Handover {
             search: self.search.for_depth_first(),
             partitions: self.partitions.iter().enumerate().map(with_ids).collect(),
@@ -155,7 +158,7 @@ impl<'a> BreadthFirst<'a> {
             frontier: Inherited { pieces, order: self.search.order, current: 0..0 },
             sampled: self.search.sample.is_active().then(|| self.search.sample.states()),
             is_sample_complete: self.search.sample.is_complete(),
-            goals: graph.map(|graph| Goals::new(self.judged_early, graph, initial_states)),
+            goals,
         })
     }
 

@@ -98,7 +98,11 @@ fn first_states(graph: &Graph, search: &SearchState<'_>) -> Vec<u32> {
 /// Reduces a graph to a prefix if there is no memory to judge all of it, and then returns the limit.
 fn shorten_to_memory(graph: &mut Graph, search: &SearchState<'_>) -> Option<Cut> {
     let room = room(search);
-    let limit = search.memory_limit().filter(|_| judging_bytes(graph) > room)?;
+    if judging_bytes(graph) <= room {
+        return None;
+    }
+
+    let limit = search.memory_limit()?;
     // The visited set was freed, even if the allocator has kept its pages.
     let room = room.max(search.distinct * VISITED_BYTES_PER_STATE);
     while judging_bytes(graph) > room {

@@ -4,7 +4,7 @@
 //! but each sees how much the others have taken since. It assumes that they go on to grow as fast as it does, so it
 //! claims the same fraction of its limit that it has of the memory in use. These claims add up to one limit.
 
-use super::{SAFE_PERCENT, attainable};
+use super::{SAFE_PERCENT, attainable, safe_share_of};
 use std::sync::{Mutex, PoisonError};
 use std::time::{Duration, Instant};
 
@@ -25,7 +25,7 @@ impl Share {
     pub(crate) fn new_limit() -> Option<u64> {
         let measurement = Measurement::now();
         *LATEST.lock().unwrap_or_else(PoisonError::into_inner) = Some(measurement);
-        Some(measurement.attainable? / 100 * SAFE_PERCENT)
+        measurement.attainable.map(safe_share_of)
     }
 
     /// Measures the machine's memory again, if that is due and a process of this size may soon have to give way.

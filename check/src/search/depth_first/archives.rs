@@ -1,7 +1,7 @@
 //! The [archives](crate::search::archive) of a depth-first search that may turn out to be small.
 
 use super::{DepthFirst, Lead};
-use crate::identity::{MAX_BYTES, Print};
+use crate::identity::{MAX_BYTES, Print, budget_within};
 use crate::model::AnyState;
 use crate::search::archive::Archive;
 use crate::search::failure::Failed;
@@ -23,8 +23,7 @@ impl DepthFirst<'_> {
             return false;
         }
         // Several threads may keep the same state.
-        let budget = MAX_BYTES * self.workers.len();
-        let budget = self.search.options.memory.map_or(budget, |limit| budget.min((limit / 16) as usize));
+        let budget = budget_within(MAX_BYTES * self.workers.len(), self.search.options.memory);
         let archives = self.workers.iter().filter_map(|worker| worker.archive.as_ref());
         self.search.distinct > self.max_archived || archives.map(Archive::bytes).sum::<usize>() > budget
     }
