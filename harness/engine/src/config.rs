@@ -173,8 +173,9 @@ impl Config {
     }
 
     /// Searches only breadth first, so that even a deep violation gets a shortest counterexample. By default, a
-    /// depth-first search joins in unless the test sets a limit, and only a violation among the first 65,536 states is
-    /// sure to get one. Use this also if the order matters, because `==` omits a variable that the model reads.
+    /// depth-first search joins in unless the test sets a limit, and the search for a shortest one ends after 65,536
+    /// states, two million steps or 30 seconds. Use this also if the order matters, because `==` omits a variable that
+    /// the model reads.
     pub fn breadth_first(mut self) -> Self {
         self.is_breadth_first = true;
         self.settings.depth_first = false;
@@ -182,7 +183,8 @@ impl Config {
     }
 
     /// Searches depth first from the start, also under a limit or with symmetry. That is the fastest way to a pass for
-    /// most large models, but may take long to reach a shallow bug. A violation still gets a shortest counterexample.
+    /// most large models, but may take long to reach a shallow bug. As by default, a deep violation may get a shrunk
+    /// counterexample instead of a shortest one.
     pub fn depth_first(mut self) -> Self {
         self.settings.depth_first = true;
         self

@@ -53,8 +53,8 @@ impl<M: Checkable> ModelChecker<M> {
     /// Returns the discovery of a property, or `None` if it has none.
     ///
     /// With [`Config::breadth_first`](crate::Config::breadth_first), an example or a counterexample to an invariant is
-    /// a shortest one. By default, that holds in a model of up to 65,536 states. In a larger one, a deep discovery may
-    /// come from the depth-first search. It is then shrunk, but may be longer, like one from random walks.
+    /// a shortest one. By default, that holds within the limits named there. Beyond them, a deep discovery may come
+    /// from the depth-first search. It is then shrunk, but may be longer, like one from random walks.
     ///
     /// If a counterexample is a loop, its last state equals an earlier one.
     ///
