@@ -71,6 +71,7 @@ pub mod internal {
     pub use crate::actors::query::check_actors;
     pub use crate::check::check_as;
     pub use crate::control::MemoryLimit;
+    pub use crate::liveness::NO_GOAL;
     pub use crate::model::{DEADLOCK, FoundPaths, Query, Sought, with_query};
     pub use crate::model::{action_of, annotate, annotation, erase_action, state_of};
     pub use crate::paths::cover::{Path, cover, cover_lazily};

@@ -24,7 +24,7 @@ mod stepper;
 pub(crate) mod symmetry;
 mod visited;
 
-pub(crate) use breadth_first::{BreadthFirst, Halt, Pause};
+pub(crate) use breadth_first::{ALL_TESTED, BreadthFirst, Halt, Pause};
 pub(crate) use depth_first::{DepthFirst, Descent, Lead};
 pub(crate) use expander::Expander;
 pub(crate) use failure::Failed;

@@ -365,7 +365,9 @@ fn a_model_that_is_no_function_gets_no_verdict() {
         let panic = std::panic::catch_unwind(|| check(&model, |_| true, &one_thread(), &())).expect_err("no verdict");
         let told = panic.downcast_ref::<String>().expect("a text");
         let expected = "the model gives different results for the same state, or its Hash and Eq disagree: ";
-        assert_eq!(told.strip_prefix(expected), Some(said), "{how:?}");
+        assert!(told.starts_with(&format!("{expected}{said}\n")), "{how:?}: {told}");
+        assert!(told.contains("\n  state: "), "{how:?}: {told}");
+        assert_eq!(told.contains("\n  action: "), !matches!(how, Fickle::Actions), "{how:?}: {told}");
     }
 }
 

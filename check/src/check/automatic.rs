@@ -10,7 +10,7 @@ use super::{Check, Record};
 use crate::identity::ALL_COMPARED;
 use crate::liveness::GraphClaim;
 use crate::results::{Comparison, Cut, Outcome, Traversal};
-use crate::search::{AnyStepper, BreadthFirst, DepthFirst, Descent, Failed, Halt, Lead, Pause};
+use crate::search::{ALL_TESTED, AnyStepper, BreadthFirst, DepthFirst, Descent, Failed, Halt, Lead, Pause};
 use proofmark_vocabulary::Describe;
 use std::cell::RefCell;
 use std::time::{Duration, Instant};
@@ -199,7 +199,7 @@ fn time_ratio(visited: u64, share: f64, ordinary_states: u64) -> u32 {
 
 /// A model of up to so many states is searched only breadth first. Each of them is computed twice, which tests that the
 /// model is deterministic.
-const FIRST_STATES: u64 = 2048;
+const FIRST_STATES: u64 = ALL_TESTED;
 
 /// After a violation, the breadth-first search looks for a shortest counterexample until it reaches one of these.
 const SHORTEST_STATES: u64 = 1 << 16;

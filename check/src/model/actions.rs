@@ -6,6 +6,7 @@ use crate::display::state_text;
 use foldhash::quality::FixedState;
 use proofmark_vocabulary::{Describe, Model, Value};
 use serde::{Deserialize, Serialize};
+use std::fmt::Write as _;
 use std::hash::BuildHasher;
 
 /// Order of a state's actions, and of the initial states.
@@ -39,6 +40,25 @@ pub(crate) struct Unsteady {
 impl Unsteady {
     pub(crate) fn new(difference: impl Into<String>) -> Self {
         Self { difference: difference.into(), may_be_order: true }
+    }
+
+    /// Adds the state in which the answers differ, and the action if it is known.
+    pub(crate) fn at<D: Describe>(self, model: &D, state: &D::State, action: Option<&D::Action>) -> Self {
+        self.with_place(&model.value(state), action.map(|action| model.action_in_words(action)))
+    }
+
+    fn with_place(mut self, state: &Value, action: Option<String>) -> Self {
+        if let Some(action) = action {
+            self.add_line("action", &action);
+        }
+        self.add_line("state", &state.to_string());
+        self
+    }
+
+    fn add_line(&mut self, label: &str, text: &str) {
+        let shown: String = text.chars().take(MAX_SHOWN_CHARACTERS).collect();
+        let omission = if shown.len() < text.len() { "..." } else { "" };
+        let _ = write!(self.difference, "\n  {label}: {}{omission}", shown.replace(char::is_control, " "));
     }
 
     /// Ends the check as an internal error: nothing that was found of such a model is a verdict.
@@ -103,14 +123,15 @@ pub(crate) fn successors<D: Describe>(model: &D, state: &D::State) -> impl Itera
 }
 
 /// Takes the action with this index again, which was enabled when the search took it.
-pub(crate) fn repeat_step<M: Model<Action: Clone>>(
-    model: &M,
-    state: &M::State,
-    actions: &[M::Action],
+pub(crate) fn repeat_step<D: Describe>(
+    model: &D,
+    state: &D::State,
+    actions: &[D::Action],
     index: usize,
-) -> Result<M::State, Unsteady> {
-    let action = actions.get(index).ok_or_else(|| Unsteady::new("an action is missing"))?;
-    model.next_state(state, action.clone()).ok_or_else(|| Unsteady::new("an action is no longer enabled"))
+) -> Result<D::State, Unsteady> {
+    let action = actions.get(index).ok_or_else(|| Unsteady::new("an action is missing").at(model, state, None))?;
+    let next = model.next_state(state, action.clone());
+    next.ok_or_else(|| Unsteady::new("an action is no longer enabled").at(model, state, Some(action)))
 }
 
 #[cold]
@@ -131,3 +152,6 @@ fn sorted(count: usize, reached: &dyn Fn(usize) -> Option<u64>, words: &dyn Fn(u
 fn hash<S: std::hash::Hash>(state: &S) -> u64 {
     FixedState::with_seed(0).hash_one(state)
 }
+
+/// Maximum length of a state or an action in the message about a nondeterministic model.
+const MAX_SHOWN_CHARACTERS: usize = 2000;

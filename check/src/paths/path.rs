@@ -109,9 +109,10 @@ impl Path {
     fn check_steps(&self, model: &AnyModel) -> Result<(), Unsteady> {
         for ((_, before), (action, after)) in self.0.iter().zip(&self.0[1..]) {
             let next = action.clone().and_then(|action| model.next_state(before, action));
-            let next = next.ok_or_else(|| Unsteady::new("an action is no longer enabled"))?;
+            let unsteady = |difference| Unsteady::new(difference).at(model, before, action.as_ref());
+            let next = next.ok_or_else(|| unsteady("an action is no longer enabled"))?;
             if fingerprint(&next) != fingerprint(after) {
-                return Err(Unsteady::new("an action leads to another state"));
+                return Err(unsteady("an action leads to another state"));
             }
         }
         if self.0.iter().any(|(_, state)| !model.within_boundary(state)) {

@@ -5,6 +5,7 @@ use super::source_location::Place;
 use super::{Comparison, counterexample_file};
 use crate::collections::compact;
 use crate::control::Engine;
+use crate::liveness::NO_GOAL;
 use crate::runtime::memory;
 use proofmark_vocabulary::{Constants, Value};
 use serde::Serialize;
@@ -301,6 +302,8 @@ impl Judgement {
 fn untested(name: &str, kind: &str, witnessed: &[(&'static str, u64)]) -> String {
     if kind == "can" {
         format!("no state satisfies `{name}`")
+    } else if witnessed.contains(&NO_GOAL) {
+        format!("`{name}` was not tested: no state satisfies its goal")
     } else if witnessed.is_empty() {
         format!("`{name}` was not tested: its condition never holds")
     } else {

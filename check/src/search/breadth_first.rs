@@ -474,7 +474,7 @@ const RECENT: usize = 1 << 9;
 const MOST_WHOLE: usize = 2;
 
 /// The pieces of so many first states are tested, and later one piece in [`TESTED_EVERY`] states.
-const ALL_TESTED: u64 = 2048;
+pub(crate) const ALL_TESTED: u64 = 2048;
 const TESTED_EVERY: u64 = 1 << 14;
 
 /// Bytes from which a state is large. Smaller ones are kept, since that is faster than computing them again.

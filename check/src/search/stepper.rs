@@ -331,11 +331,12 @@ impl<D: Describe> Stepper<'_, D> {
         };
         let reach: &dyn Fn(D::Action) -> Option<u32> =
             &|action| self.model.next_state(parent, action).map(|state| print(self.model, round, &state).short());
+        let unsteady = Unsteady::new(difference).at(self.model, parent, led.as_ref().map(|(action, _)| action));
         let is_constant = led.is_none_or(|(action, found)| reach(action) == found);
         let mut actions = Vec::new();
         round.order.list(self.model, parent, &mut actions);
         let is_reordered = actions.into_iter().any(|action| reach(action) == Some(expected));
-        Unsteady { difference: difference.to_owned(), may_be_order: is_constant && is_reordered }
+        Unsteady { may_be_order: is_constant && is_reordered, ..unsteady }
     }
 
     /// Takes the actions of the state with the index `parent` in its piece. Returns whether none is enabled.
@@ -352,9 +353,10 @@ impl<D: Describe> Stepper<'_, D> {
         let mut is_final = true;
         let mut leaving = 0;
         let mut escapes = 0;
+        let interval = const { actions_between_polls::<D::State>() };
         for (index, action) in actions.drain(..).enumerate() {
             // A state may have more successors than there is time or memory for.
-            if index % MANY_ACTIONS == MANY_ACTIONS - 1 && work.must_stop(&round.stop) {
+            if index % interval == interval - 1 && work.must_stop(&round.stop) {
                 // One of the other actions may be enabled.
                 is_final = false;
                 break;
@@ -502,6 +504,12 @@ impl<D: Describe> Expansion<'_, D> {
     }
 }
 
+/// Returns the number of actions of one state after which its expansion asks whether to stop. Asking reads the clock, so
+/// it is rare for small states without a heap, which cannot fill the memory in between.
+const fn actions_between_polls<S>() -> usize {
+    if needs_drop::<S>() || size_of::<S>() > 1024 { 32 } else { 1024 }
+}
+
 /// Drops those of the held successors that are known, while they are still in the cache. They are the last of `kept`.
 #[inline(never)]
 fn drop_known<S>(kept: &mut Vec<S>, round: &Round<'_>, work: &mut Work) {
@@ -524,6 +532,3 @@ const MANY_STATES: usize = 16;
 
 /// The same in a depth-first search, which keeps all new successors.
 const FEW_STATES: u64 = 8;
-
-/// Likewise after this many actions of one state.
-const MANY_ACTIONS: usize = 32;

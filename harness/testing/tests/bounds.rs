@@ -210,7 +210,8 @@ fn a_dead_end_or_a_loop_within_the_bound_violates_liveness() {
 fn a_liveness_property_whose_goal_is_beyond_the_bound_is_vacuous() {
     let model = Graph::line().eventually("reaches 5", |_, &state| state == 5);
     let message = failure(|| check!(model, Config::new().up_to_depth(5)));
-    assert!(message.starts_with("Graph is vacuous up to depth 5: `reaches 5` was not tested"), "{message}");
+    let reason = "`reaches 5` was not tested: no state satisfies its goal";
+    assert!(message.starts_with(&format!("Graph is vacuous up to depth 5: {reason}")), "{message}");
 }
 
 #[test]
@@ -222,7 +223,8 @@ fn a_leads_to_needs_its_premise_within_the_bound() {
     };
     let model = Graph { temporal, ..Graph::line() };
     let message = failure(|| check!(model, Config::new().up_to_depth(5)));
-    assert!(message.starts_with("Graph is vacuous up to depth 5: `answered` was not tested"), "{message}");
+    let reason = "`answered` was not tested: its condition never holds";
+    assert!(message.starts_with(&format!("Graph is vacuous up to depth 5: {reason}")), "{message}");
 }
 
 /// The next test also runs this one, and reads its output.

@@ -138,6 +138,14 @@ fn a_property_that_was_not_tested_has_no_answer() {
 }
 
 #[test]
+fn a_vacuous_answer_names_only_the_property_in_question() {
+    let model =
+        Graph::line().eventually("reaches 8", |_, &state| state == 8).eventually("reaches 9", |_, &state| state == 9);
+    let message = failure(|| checker!(model, Config::new().up_to_depth(5)).assert_no_discovery("reaches 9"));
+    assert!(message.contains("`reaches 9` was not tested") && !message.contains("reaches 8"), "{message}");
+}
+
+#[test]
 fn a_violation_at_the_bound_does_not_let_another_property_pass() {
     let model = Graph::new(|state| vec![0, state + 1])
         .eventually("reaches 1", |_, &state| state == 1)

@@ -156,7 +156,10 @@ fn expand_twice(Task { model, round, .. }: &Task<'_>, state: &AnyState) -> Resul
         prints.dedup();
         prints
     };
-    if prints() == prints() { Ok(()) } else { Err(Unsteady::new("a state has other successors than before")) }
+    if prints() == prints() {
+        return Ok(());
+    }
+    Err(Unsteady::new("a state has other successors than before").at(*model, state, None))
 }
 
 /// The length of a path from which the model may well be infinite. A depth-first search could then miss a violation

@@ -1,7 +1,7 @@
 //! The part of a state space that a test accepts as its bound, and the findings for that part.
 
 use crate::Config;
-use proofmark_check::internal::Sought;
+use proofmark_check::internal::{NO_GOAL, Sought};
 use proofmark_check::text::{count, plural};
 use proofmark_check::{AnyModel, Comparison, Cut, Finding, Outcome};
 use proofmark_vocabulary::{Formula, Temporal};
@@ -59,8 +59,10 @@ pub(super) fn settle(
             Some((_, Formula::Run(..))) => Finding::Unknown,
             Some((name, formula)) if formula.needs_graph() => {
                 let mut presence = seek(Sought::Goal(name))?;
-                if matches!((&presence, formula), (Presence::Found, Formula::LeadsTo(..))) {
-                    presence = seek(Sought::Premise(name))?;
+                match (&presence, formula) {
+                    (Presence::Found, Formula::LeadsTo(..)) => presence = seek(Sought::Premise(name))?,
+                    (Presence::Absent, _) => property.witnessed.push(NO_GOAL),
+                    _ => {}
                 }
                 match presence {
                     Presence::Found => Finding::Holds,

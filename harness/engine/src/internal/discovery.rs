@@ -120,6 +120,11 @@ impl Discoveries {
         assert!(is_decided(&run), "{}", self.test.unanswered(&run, &format!("`{}` is undecided", property.name)));
 
         run.judgement.properties.retain(is_it);
+        if run.judgement.distinct > 0 {
+            let quoted = format!("`{}`", property.name);
+            run.judgement.vacuities.retain(|reason| reason.contains(&quoted));
+        }
+
         let judged = &mut run.judgement.properties[0];
         if judged.verdict == PropertyVerdict::Expected {
             judged.verdict = PropertyVerdict::Violated;

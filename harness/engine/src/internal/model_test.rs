@@ -123,9 +123,17 @@ impl ModelTest {
         }
     }
 
-    /// Returns a further line for a test that has reached a limit and has no bound.
+    /// Returns a further line for a test that has reached a limit, if a bound or a smaller one would help.
     fn bound_advice(&self, run: &Run) -> &'static str {
-        if run.judgement.complete || self.config.has_bound() { "" } else { BOUND_ADVICE }
+        if run.judgement.complete {
+            ""
+        } else if self.config.walks.is_some() {
+            WALKS_ADVICE
+        } else if self.config.has_bound() {
+            ""
+        } else {
+            BOUND_ADVICE
+        }
     }
 
     /// Returns the sentences that follow a counterexample.
@@ -239,6 +247,8 @@ fn until_first_finding(settings: &Settings) -> Settings {
 
 const BOUND_ADVICE: &str =
     "\nTo let the test pass on a part of the states, use `up_to_depth`, `up_to_states` or `simulate` of `Config`.";
+
+const WALKS_ADVICE: &str = "\nTo save time, ask `simulate` for fewer walks, or `up_to_depth` for shorter ones.";
 
 const DEADLOCK_ADVICE: &str = "If a behaviour may end in that state, say so with `ends_only_if` of `Adapted` or \
     `Actors`, or with `Describe::may_end`.";
