@@ -20,7 +20,7 @@ inputs:
 
 outputs:
   report:
-    description: The directory with index.html and junit.xml
+    description: The directory with index.html, junit.xml and, in counterexamples/, the file of each failure for replay
     value: ${{ steps.run.outputs.report }}
 
 # Inputs reach the script only through the environment, so no shell interprets them.

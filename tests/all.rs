@@ -6,6 +6,7 @@ mod builds;
 mod claims;
 mod cli;
 mod cli_explore;
+mod cli_failure_file;
 #[cfg(target_os = "linux")]
 mod cli_faults;
 mod cli_help;

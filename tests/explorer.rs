@@ -327,6 +327,17 @@ fn a_violation_is_found_opened_exported_and_compared() {
     let truth = list(&truths["truths"]).iter().find(|truth| truth["claim"] == shown["property"]);
     assert_eq!(truth.expect("it is told")["holds"], false);
 
+    // The download is the stored file.
+    let store = site.directory.path().join(".proofmark/counterexamples");
+    for (format, name) in [("json", format!("{id}.json")), ("itf", format!("{id}.itf.json"))] {
+        let file = site.ask(&format!("/files?format={format}"), &json!({ "kind": "counterexample", "id": id }));
+        assert_eq!(file, json!({ "text": std::fs::read_to_string(store.join(&name)).unwrap(), "name": name }));
+    }
+    for seed in [1, u64::MAX] {
+        let passes = json!({ "kind": "seed", "system": "two-phase-commit", "seed": seed });
+        assert_eq!(site.post("/files?format=json", &passes).0, 400);
+    }
+
     // As a file, and back.
     let steps: Vec<_> = list(&shown["path"]["steps"])
         .iter()
@@ -601,7 +612,7 @@ fn the_description_is_of_what_answers() {
             assert!(status != 404 && status != 405, "{path}: {answer}");
         }
     }
-    assert_eq!(paths.len(), 25);
+    assert_eq!(paths.len(), 26);
 }
 
 /// The whole graph is summarised without losing a state, and says what it leaves out.

@@ -260,7 +260,7 @@ fn a_failure_of_a_command_or_of_a_test_is_replayed_on_the_code() {
         assert!(judge("excluded").is_err());
 
         let error = if command == "test" { "several drivers have the model `Counter`" } else { "no driver is named" };
-        assert_contains(&project.run("all", &format!("replay {id}"), 2), &[error]);
+        assert_contains(&project.run("all", &format!("replay {id}"), 2), &[error, "3  Reset", "not checked again"]);
     }
 }
 
@@ -272,6 +272,12 @@ fn the_explorer_shows_a_failure_as_a_run_and_as_a_path() {
     project.run("broken", &format!("replay {id}.itf.json"), 30);
     project.run("broken", &format!("explore --at {id} --export ."), 0);
     assert_eq!(project.read(&format!("{id}.html")), project.read(&format!("counterexample-{id}.html")));
+
+    // The report and its page have the stored file.
+    let file = project.read(&format!("counterexamples/{id}.json"));
+    assert_eq!(file, fs::read_to_string(project.store().path(id)).unwrap());
+    assert_contains(&project.read("index.html"), &[&format!("href=\"counterexamples/{id}.json\"")]);
+    assert_contains(&project.read(&format!("{id}.html")), &[&json!(file).to_string().replace('<', "\\u003c")]);
 
     let registry = Arc::new(registry("broken"));
     let (saved, _) = replay::load(&registry, &project.store().path(id)).unwrap();

@@ -3,11 +3,14 @@
 use super::loaded::LoadedModel;
 use super::view::{
     AskedPath, AskedStep, CaseView, CounterexampleView, DisabledView, InitialMessagesView, ModelsView, PathView,
-    PicturedState, StateName, fingerprint_in, name_of,
+    PicturedState, RunView, StateName, fingerprint_in, name_of,
 };
 use proofmark_check::panics;
 use proofmark_check::state_space::{Breadth, StateId, Walk};
+use proofmark_registry::internal::file_text;
+use proofmark_registry::internal::unchecked::Unchecked;
 use proofmark_registry::labels::{self, label};
+use proofmark_registry::store::Saved;
 use serde::Serialize;
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -25,6 +28,31 @@ struct Recorded {
     counterexample: Option<CounterexampleView>,
     #[serde(rename = "loop")]
     back_to: Option<usize>,
+    /// The failure whose steps are the path.
+    file: Option<FailureFile>,
+}
+
+/// The data of a page that shows a run.
+#[derive(Serialize)]
+struct RecordedRun<'a> {
+    run: &'a RunView,
+    file: FailureFile,
+}
+
+/// A saved failure, for the reader of a page to download.
+#[derive(Serialize)]
+#[cfg_attr(feature = "server", derive(utoipa::ToSchema))]
+pub(crate) struct FailureFile {
+    /// The name of the file.
+    pub(crate) name: String,
+    /// Its content.
+    pub(crate) text: String,
+}
+
+impl FailureFile {
+    pub(crate) fn new(id: &str, saved: &Saved) -> Self {
+        Self { name: format!("{id}.json"), text: file_text(saved) }
+    }
 }
 
 /// Content of an exported page.
@@ -49,14 +77,42 @@ pub enum PageContent {
 /// # Errors
 /// If it cannot be written as JSON.
 pub fn page(models: ModelsView, open: &LoadedModel, shown: PageContent) -> Result<String, String> {
+    page_with_file(models, open, shown, None)
+}
+
+/// Returns a page like [`page`], which also holds the file of its failure.
+pub(crate) fn page_with_file(
+    models: ModelsView,
+    open: &LoadedModel,
+    shown: PageContent,
+    file: Option<FailureFile>,
+) -> Result<String, String> {
     let title = match &shown {
         PageContent::Counterexample(shown) => format!("{}: {}", shown.case.model, label(&shown.property)),
         PageContent::Path { property: Some(property), .. } => format!("{}: {}", open.view.model, label(property)),
         PageContent::Start | PageContent::Path { .. } => format!("{} at {}", open.view.model, open.view.bound),
     };
-    let recorded = record(models, open, shown);
+    let recorded = Recorded { file, ..record(models, open, shown) };
     let page = proofmark_export::page(&title, &recorded).map_err(|error| format!("cannot write the page: {error}"))?;
     Ok(with_labels(&page))
+}
+
+/// Returns the page of a failed run, which also holds the failure's file.
+///
+/// # Errors
+/// If it cannot be written as JSON.
+#[doc(hidden)]
+pub fn failed_run_page(run: &RunView, id: &str, saved: &Saved) -> Result<String, String> {
+    let recorded = RecordedRun { run, file: FailureFile::new(id, saved) };
+    proofmark_export::page(&format!("{}: {id}", run.system), &recorded)
+        .map_err(|error| format!("cannot write the page: {error}"))
+}
+
+/// Returns the steps of a file that this program cannot check. `name` is that of the file.
+#[doc(hidden)]
+pub fn unchecked_run(name: &str, unchecked: &Unchecked) -> RunView {
+    let model = &unchecked.saved.model;
+    RunView { verdict: "unchecked", ..RunView::new(model, model, name.to_owned(), None, unchecked.run()) }
 }
 
 /// Writes the labels of properties into a page, where `page/src/labels.ts` reads them.
@@ -94,7 +150,7 @@ fn record(models: ModelsView, open: &LoadedModel, shown: PageContent) -> Recorde
     let initial_messages = open.initial_messages();
     let drawings = drawings(open, &path);
     let case = open.view.clone();
-    Recorded { models, case, initial_messages, states, drawings, disabled, path, counterexample, back_to }
+    Recorded { models, case, initial_messages, states, drawings, disabled, path, counterexample, back_to, file: None }
 }
 
 /// Returns the drawings of a path's last positions, back to the first that has none.

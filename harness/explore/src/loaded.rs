@@ -16,7 +16,6 @@ use super::{RequestError, WalkGuard, known};
 use proofmark_check as check;
 use proofmark_check::state_space::{Edge, StateId, Walk};
 use proofmark_registry::internal::driver;
-use proofmark_registry::itf;
 use proofmark_registry::labels;
 use proofmark_registry::store::{self, Saved};
 use proofmark_registry::{Case, InputError};
@@ -225,8 +224,8 @@ impl LoadedModel {
         }
     }
 
-    /// A path as the text of a file: see [`ExplorerState::export`](super::ExplorerState::export).
-    pub(super) fn export(&self, request: &AskedExport, path: PathView, format: &str) -> Result<String, RequestError> {
+    /// Returns a path in the form of a saved failure.
+    pub(super) fn saved(&self, request: &AskedExport, path: PathView) -> Result<Saved, RequestError> {
         let claims = self.case.subject.claims();
         let claim = request.property.as_ref().map(|name| {
             let meant = labels::resolve(name, claims.iter().map(|claim| claim.name));
@@ -247,7 +246,7 @@ impl LoadedModel {
             action: step.map(|step| step.action),
             state,
         });
-        let saved = Saved {
+        Ok(Saved {
             schema: store::SCHEMA,
             model: self.case.model.to_owned(),
             bound: self.case.bound.name.to_owned(),
@@ -259,13 +258,7 @@ impl LoadedModel {
             steps: steps.collect(),
             back_to: request.back_to,
             explanation: None,
-        };
-        let text = match format {
-            "itf" => serde_json::to_string_pretty(&itf::trace(&saved)),
-            "json" => serde_json::to_string_pretty(&saved),
-            other => return Err(RequestError::Wrong(format!("unknown format `{other}`: use html, itf or json"))),
-        };
-        Ok(text.unwrap_or_default() + "\n")
+        })
     }
 }
 

@@ -4,6 +4,8 @@
 mod checks;
 mod counterexamples;
 mod drivers;
+#[cfg(feature = "server")]
+mod files;
 mod mutants;
 #[cfg(feature = "server")]
 mod ruled_out;
@@ -12,7 +14,7 @@ mod runs;
 mod stories;
 
 use super::compare::compare;
-use super::export::{self, PageContent};
+use super::export::{self, FailureFile, PageContent};
 use super::loaded::{LoadedModel, path_view, step_view};
 use super::view::{
     AskedCase, AskedCompare, AskedExport, CaseView, ClaimView, CommandsView, ComparedView, DifferView, ModelView,
@@ -24,7 +26,7 @@ use proofmark_check::counterexample_file;
 use proofmark_check::memory;
 use proofmark_check::state_space::Walk;
 use proofmark_conform::interleave::Runner;
-use proofmark_registry::internal::driver;
+use proofmark_registry::internal::{driver, file_text, itf_text};
 use proofmark_registry::store::{Saved, Store};
 use proofmark_registry::{Case, InputError, ModelEntry, Registry};
 use proofmark_report::format::changes;
@@ -157,35 +159,41 @@ impl ExplorerState {
     /// # Errors
     /// If there is no such case or counterexample, or this build has no page.
     pub fn page(&self, request: &AskedCase, counterexample: Option<&str>) -> Result<String, RequestError> {
-        if let Some(id) = counterexample
-            && let (saved, _) = self.saved(id)?
-            && saved.kind == driver::KIND
-        {
+        let Some(id) = counterexample else {
+            let open = self.open(request)?;
+            return export::page(self.models(), &open, PageContent::Start).map_err(RequestError::Broken);
+        };
+
+        let (saved, case) = self.saved(id)?;
+        if saved.kind == driver::KIND {
             let run = self.driver_run(id, &saved, &AtomicBool::new(false))?;
-            return proofmark_export::run_page(&run, id).map_err(|error| RequestError::Broken(error.to_string()));
+            return export::failed_run_page(&run, id, &saved).map_err(RequestError::Broken);
         }
 
-        let shown = counterexample.map(|id| self.counterexample(id)).transpose()?;
-        let open = match &shown {
-            Some(shown) => self.case(&shown.case.case)?,
-            None => self.open(request)?,
-        };
-        let shown = shown.map_or(PageContent::Start, |shown| PageContent::Counterexample(Box::new(shown)));
-        export::page(self.models(), &open, shown).map_err(RequestError::Broken)
+        let file = FailureFile::new(id, &saved);
+        let shown = self.show(saved, &case)?;
+        let open = self.case(&shown.case.case)?;
+        let shown = PageContent::Counterexample(Box::new(shown));
+        export::page_with_file(self.models(), &open, shown, Some(file)).map_err(RequestError::Broken)
     }
 
-    /// A path of an open case as the text of a file: `html`, `itf`, or `json`, which `replay` reads where a property is
-    /// named.
+    /// A path of an open case as the text of a file: `html`, or `itf` or `json`, which `replay` reads.
     ///
     /// # Errors
     /// If the model does not allow the path, or the format or property is unknown.
     pub fn export(&self, open: &LoadedModel, request: &AskedExport, format: &str) -> Result<String, RequestError> {
         let path = open.whole_path(request)?;
         if format != "html" {
-            return open.export(request, path, format);
+            return text_in(format, &open.saved(request, path)?);
+        }
+
+        // The page cannot tell by itself that a lasso violates its property.
+        let mut file = None;
+        if request.back_to.is_some() && request.property.is_some() {
+            file = Some(FailureFile::new(&open.view.model, &open.saved(request, path.clone())?));
         }
         let shown = PageContent::Path { path, back_to: request.back_to, property: request.property.clone() };
-        export::page(self.models(), open, shown).map_err(RequestError::Broken)
+        export::page_with_file(self.models(), open, shown, file).map_err(RequestError::Broken)
     }
 
     /// Compares a loaded model with another variant of it.
@@ -235,6 +243,15 @@ impl From<InputError> for RequestError {
 /// Returns the options for a check that a page starts.
 pub fn options() -> Options {
     Options { memory: memory::safe_share(), ..Options::default() }
+}
+
+/// Returns the text of a file in the format `itf` or `json`.
+fn text_in(format: &str, saved: &Saved) -> Result<String, RequestError> {
+    match format {
+        "itf" => Ok(itf_text(saved)),
+        "json" => Ok(file_text(saved)),
+        other => Err(RequestError::Wrong(format!("unknown format `{other}`: use itf or json, or html for a path"))),
+    }
 }
 
 /// Returns the loaded model with this name, and marks it as most recently used.

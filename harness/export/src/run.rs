@@ -27,7 +27,7 @@ pub struct RunView {
     pub events: Vec<RunEventView>,
     /// `explained`: the model allows every event; `diverges`: it does not allow one; `undecided`: the check reached a
     /// limit; `ordered`: the history is linearizable, and was not aligned with a model; `wrong`: the run fails for a
-    /// reason that belongs to no single event.
+    /// reason that belongs to no single event; `unchecked`: the events are those of a file whose model is missing.
     pub verdict: &'static str,
     /// The index of the event that is not explained, if it is one.
     pub diverges_at: Option<usize>,

@@ -1,10 +1,13 @@
 //! Parts for the other crates of proofmark. They are not public API.
 
 pub mod driver;
+pub mod mutant;
 pub mod pin;
+pub mod unchecked;
 
 pub use proofmark_row::internal::{Recheck, Status, Story};
 
+use crate::store::Saved;
 use crate::{Case, Registry};
 use proofmark_conform::external_trace::{FileError, Input, TraceOptions, TraceResult};
 
@@ -19,6 +22,16 @@ pub fn follow_within_bound(
     options: &TraceOptions,
 ) -> Result<TraceResult, FileError> {
     crate::trace::follow_and_excuse(registry, case, inputs, options, false)
+}
+
+/// Returns the text of a failure's file.
+pub fn file_text(saved: &Saved) -> String {
+    serde_json::to_string_pretty(saved).unwrap_or_default() + "\n"
+}
+
+/// Returns the text of a failure's file in ITF.
+pub fn itf_text(saved: &Saved) -> String {
+    serde_json::to_string_pretty(&crate::itf::trace(saved)).unwrap_or_default() + "\n"
 }
 
 /// Returns the scripted stories of a model.

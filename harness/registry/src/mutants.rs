@@ -413,7 +413,7 @@ pub(crate) fn of_link(mutant: &MutantEntry, found: &Conformance, place: String) 
 }
 
 /// Maximum number of seeds in a repetition.
-const SEEDS: u64 = 200;
+pub(crate) const SEEDS: u64 = 200;
 /// Distance between the first seeds of consecutive repetitions.
 const SEED_STRIDE: u64 = 1_000_000;
 

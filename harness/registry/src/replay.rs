@@ -2,7 +2,7 @@
 
 mod load;
 
-pub(crate) use load::Spans;
+pub(crate) use load::{Spans, model_of, read};
 pub use load::{load, parse_named};
 pub use proofmark_row::replay::{
     Departure, Replay, ReplayedScript, Script, ScriptMismatch, ScriptOutcome, ScriptVerdict, Violation, departed,

@@ -4,7 +4,8 @@
 
 pub use proofmark_check::counterexample_file::{SCHEMA, Saved, counterexamples, id};
 
-use crate::{WriteError, itf, write_atomically};
+use crate::internal::itf_text;
+use crate::{WriteError, write_atomically};
 use proofmark_check::verdict::Judgement;
 use proofmark_engine::internal::store;
 use std::path::{Path, PathBuf};
@@ -69,6 +70,5 @@ pub fn write_itfs(directory: &Path, judgement: &Judgement) -> Result<(), WriteEr
 /// # Errors
 /// If the file could not be written.
 pub fn write_itf(directory: &Path, id: &str, saved: &Saved) -> Result<(), WriteError> {
-    let text = serde_json::to_string_pretty(&itf::trace(saved)).unwrap_or_default() + "\n";
-    write_atomically(&directory.join(format!("{id}.itf.json")), text.as_bytes())
+    write_atomically(&directory.join(format!("{id}.itf.json")), itf_text(saved))
 }

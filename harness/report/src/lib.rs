@@ -3,6 +3,7 @@
 //! Each format is a pure function of a [`Report`], so the same run gives the same bytes. The command line reads the
 //! clock, the environment and the machine.
 
+mod files;
 pub mod format;
 pub mod github;
 pub mod histories;
@@ -22,6 +23,7 @@ pub use reservations::Reservations;
 /// Parts for the other crates of proofmark. They are not public API.
 #[doc(hidden)]
 pub mod internal {
+    pub use crate::files::{Files, file_in_report};
     pub use crate::reservations::DriverDetails;
 }
 

@@ -1,5 +1,6 @@
 //! Remarks that qualify the result of a run, for which a [`Report`](crate::Report) has no fields.
 
+use crate::files::Files;
 use crate::format;
 use proofmark_check::source_location::Place;
 use proofmark_conform::links::Link;
@@ -13,6 +14,8 @@ pub struct Reservations {
     others: Vec<Reservation>,
     /// The details of each driver that ran, by its name.
     pub(crate) drivers: BTreeMap<String, DriverDetails>,
+    /// The saved failures in the report's directory.
+    pub files: Files,
 }
 
 /// The parts of a driver's result that other links lack.

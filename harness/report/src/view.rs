@@ -4,6 +4,7 @@ mod behaviour;
 mod code;
 mod diagram;
 mod divergence;
+mod files;
 mod index;
 mod matrix;
 mod summary;
@@ -15,6 +16,7 @@ pub(super) use index::Part;
 pub(super) use matrix::{expectation, outcome};
 pub(super) use summary::{Section, Summary};
 
+use super::files::MutantKey;
 use super::{Checked, Conclusion, Report, Reservations, format};
 use matrix::{MatrixView, reported};
 use proofmark_check::verdict::{JudgedAction, JudgedProperty, Judgement, PropertyVerdict, Verdict};
@@ -116,6 +118,9 @@ pub(super) struct MutantView {
     pub(super) seconds: String,
     pub(super) lesson: String,
     pub(super) command: String,
+    key: MutantKey,
+    /// Path of its counterexample below the report's directory.
+    pub(super) file: Option<String>,
 }
 
 impl PageView {
@@ -148,6 +153,7 @@ impl PageView {
             run: run_facts(report),
         }
         .with_reservations(reservations)
+        .with_files(&reservations.files)
     }
 
     /// Adds reservations to the remarks. A run that left out checks does not claim that all have passed.
@@ -271,6 +277,8 @@ impl MutantView {
             seconds: format::duration(mutant.seconds),
             lesson: mutant.lesson.clone(),
             command: report.mutant_command(mutant),
+            key: MutantKey::of(mutant),
+            file: None,
         }
     }
 }

@@ -9,6 +9,7 @@ use proofmark_check::Options;
 use proofmark_conform::interleave::{self, Explorer};
 use proofmark_conform::links::{GuardMutation, Link};
 use proofmark_conform::steps::REFINES;
+use proofmark_registry::internal::mutant::counterexample;
 use proofmark_registry::labels;
 use proofmark_registry::mutants::{self, MutantResult, MutantVerdict, StressResult};
 use proofmark_registry::service::Suite;
@@ -214,6 +215,9 @@ fn plant_in_system(
         let Some(results) = plant_in_code(session, system, (row, mutant, case), plan.effort, options)? else {
             return Ok(code);
         };
+        for result in &results {
+            keep_wrong_evidence(session, case, result, options);
+        }
         code = exit::worse(code, row_of(session, shown, width, &results)?);
         if results.iter().all(|result| result.verdict == MutantVerdict::Survived) {
             code = exit::worse(code, exit::SURVIVED);
@@ -284,6 +288,7 @@ fn plant_in_models(session: &mut Session<'_>, plan: &Plan<'_>, options: &Options
         let tried = planted(session, row, mutant, case, options);
         let Some(tried) = session.attempt(tried) else { continue };
         let Some(result) = tried else { break };
+        keep_wrong_evidence(session, case, &result, options);
         code = exit::worse(code, code_of(&result));
         if session.json() {
             session.json_line(&result)?;
@@ -317,6 +322,22 @@ fn planted(
     let watcher = session.watcher(label.clone());
     let judged = panics::catch(|| mutants::judge(row, mutant, case, options, &watcher));
     outcome(&label, judged.map(|judged| judged.map_err(InputError::new)))
+}
+
+/// Stores the counterexample of a mutant that has failed in another way than it names, for the report.
+fn keep_wrong_evidence(session: &mut Session<'_>, case: &Case, result: &MutantResult, options: &Options) {
+    if result.verdict != MutantVerdict::WrongEvidence {
+        return;
+    }
+
+    let label = format!("{} with {} planted", result.target, result.mutant);
+    let watcher = session.watcher(label.clone());
+    let found = panics::catch(|| counterexample(session.registry, case, result, options, &watcher));
+    drop(watcher);
+    if let Some(Some((id, saved))) = session.attempt(outcome(&label, found)) {
+        session.keep_one(&id, &saved);
+        session.reservations.files.add_mutant(result, id);
+    }
 }
 
 /// Makes every guard of a system's model wrong, both ways, and asks the links.

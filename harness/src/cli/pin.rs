@@ -3,7 +3,11 @@
 use super::session::Session;
 use super::{CommandResult, Failure, exit, replay};
 use proofmark_registry::corpus::CORPUS;
-use proofmark_registry::replay::load;
+use proofmark_registry::internal::file_text;
+use proofmark_registry::internal::pin::NO_VIOLATION;
+use proofmark_registry::internal::unchecked::{failure_of_test, needs_test};
+use proofmark_registry::replay::parse_named;
+use proofmark_registry::store::Saved;
 use proofmark_report::write_atomically;
 use serde_json::json;
 use std::ffi::{OsStr, OsString};
@@ -12,20 +16,28 @@ use std::path::Path;
 pub(super) fn run(session: &mut Session<'_>, named: &OsStr, corpus: Option<&Path>) -> CommandResult {
     session.refuse_outputs("pin")?;
     let path = replay::find(session, named)?;
-    // What cannot be read again would be no test.
-    let (saved, _) = load(session.registry, &path).map_err(|error| Failure::Usage(error.to_string()))?;
+    let saved = read(session, &path)?;
+    if saved.property.is_empty() {
+        return Err(Failure::Usage(format!("{}: {NO_VIOLATION}", path.display())));
+    }
+
     let pinned = corpus.unwrap_or(Path::new(CORPUS)).join(file_name(&path));
-    if pinned.exists() && !load(session.registry, &pinned).is_ok_and(|(there, _)| there == saved) {
+    if pinned.exists() && !read(session, &pinned).is_ok_and(|there| there == saved) {
         return Err(Failure::Usage(format!(
             "{} exists and is another counterexample; rename {} to keep both, or remove the pinned one first",
             pinned.display(),
             path.display()
         )));
     }
-    let text = serde_json::to_string_pretty(&saved).unwrap_or_default() + "\n";
-    write_atomically(&pinned, text).map_err(|error| Failure::Usage(error.to_string()))?;
+    write_atomically(&pinned, file_text(&saved)).map_err(|error| Failure::Usage(error.to_string()))?;
+
     if session.json() {
         session.json_line(&json!({ "pinned": pinned.display().to_string() }))?;
+    } else if needs_test(&saved) {
+        session.out.line(format_args!(
+            "pinned: {}; add it to its test as a pin, since only that can run it",
+            pinned.display()
+        ));
     } else {
         let option = if corpus.is_some() { " --corpus DIR" } else { "" };
         session.out.line(format_args!(
@@ -35,6 +47,15 @@ pub(super) fn run(session: &mut Session<'_>, named: &OsStr, corpus: Option<&Path
         ));
     }
     Ok(exit::OK)
+}
+
+/// Reads a file that `verify` or a test can run. Any other would be no regression test.
+fn read(session: &Session<'_>, path: &Path) -> Result<Saved, Failure> {
+    let text = proofmark_input::read(path)?;
+    match parse_named(session.registry, &path.display().to_string(), &text) {
+        Ok((saved, _)) => Ok(saved),
+        Err(error) => failure_of_test(&text).ok_or_else(|| error.into()),
+    }
 }
 
 /// Returns the name of a pinned counterexample: the corpus has `.json` files alone, in the form in which they are kept.

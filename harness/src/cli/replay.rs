@@ -1,5 +1,7 @@
 //! `replay`: a counterexample, a recorded trace or a script, step by step.
 
+mod unchecked;
+
 use super::output::{BAD, DOUBT, FAINT, GOOD, STRONG, plain, plain_lines};
 use super::session::Session;
 use super::{CommandResult, Failure, behaviour, conform, drivers, exit, panics, trace};
@@ -16,6 +18,7 @@ use proofmark_registry::store::Saved;
 use proofmark_registry::trace::{case_of, system_of};
 use proofmark_registry::{Case, InputError};
 use proofmark_report::format;
+use proofmark_report::internal::file_in_report;
 use serde_json::json;
 use std::ffi::OsStr;
 use std::path::{Path, PathBuf};
@@ -37,8 +40,13 @@ pub(super) fn run(session: &mut Session<'_>, named: &OsStr) -> CommandResult {
 /// Steps a counterexample and judges whether it still is one.
 fn kept(session: &mut Session<'_>, path: &Path, text: &str) -> CommandResult {
     let shown = path.display().to_string();
-    let (saved, case) =
-        parse_named(session.registry, &shown, text).map_err(|error| Failure::Usage(error.to_string()))?;
+    let (saved, case) = match parse_named(session.registry, &shown, text) {
+        Ok(parsed) => parsed,
+        Err(error) => {
+            unchecked::show(session, text)?;
+            return Err(error.into());
+        }
+    };
     if saved.kind == driver::KIND {
         return drivers::replay::run(session, path, &saved);
     }
@@ -47,6 +55,9 @@ fn kept(session: &mut Session<'_>, path: &Path, text: &str) -> CommandResult {
         let mut recheck = Recheck::of(&*case.subject, &saved);
         if recheck.exact == Replay::Reproduced(None) {
             recheck.status = Status::Fails(system.and_then(|system| system.links.missing_step(&saved)));
+        }
+        if saved.property.is_empty() {
+            recheck.status = status_of_harmless(&recheck.exact);
         }
         recheck
     };
@@ -66,6 +77,15 @@ fn kept(session: &mut Session<'_>, path: &Path, text: &str) -> CommandResult {
         show(session, &saved, &replayed, &case);
     }
     Ok(code)
+}
+
+/// Judges a trace that violates nothing. A step that the model no longer allows is then no sign of a fix.
+fn status_of_harmless(exact: &Replay) -> Status {
+    match exact {
+        Replay::Changed { .. } => Status::Stale("the model no longer allows this trace".to_owned()),
+        Replay::Undecided(why) => Status::Undecided(why.clone()),
+        Replay::Harmless(_) | Replay::Reproduced(_) => Status::Passes { reservation: None },
+    }
 }
 
 fn is_code(session: &Session<'_>, model: &str) -> bool {
@@ -192,7 +212,8 @@ fn script_object(case: &Case, stepped: &ReplayedScript) -> serde_json::Value {
     })
 }
 
-/// Returns the file of that name, or the stored counterexample with that ID.
+/// Returns the file of that name, or the counterexample with that ID: a stored one, or one of a report in the working
+/// directory.
 pub(super) fn find(session: &Session<'_>, named: &OsStr) -> Result<PathBuf, Failure> {
     let path = Path::new(named);
     if path.exists() {
@@ -201,6 +222,7 @@ pub(super) fn find(session: &Session<'_>, named: &OsStr) -> Result<PathBuf, Fail
     let ids = session.store.ids();
     match named.to_str() {
         Some(id) if ids.iter().any(|kept| kept == id) => Ok(session.store.path(id)),
+        Some(id) if Path::new(&file_in_report(id)).is_file() => Ok(file_in_report(id).into()),
         Some(id) if path.components().count() == 1 && path.extension().is_none() => {
             Err(InputError::unknown("kept counterexample", id, ids.iter().map(String::as_str)).into())
         }
@@ -214,7 +236,8 @@ fn show(session: &mut Session<'_>, saved: &Saved, replayed: &Recheck, case: &Cas
     let out = &mut session.out;
     if !session.global.quiet {
         let planted = saved.mutant.as_ref().map_or_else(String::new, |mutant| format!(" with {mutant} planted"));
-        out.line(format_args!("{STRONG}{model} at {bound}{planted}{STRONG:#}: {property} ({kind})"));
+        let about = if property.is_empty() { String::new() } else { format!(": {property} ({kind})") };
+        out.line(format_args!("{STRONG}{model} at {bound}{planted}{STRONG:#}{about}"));
         let changed = changed_constants(case);
         if !changed.is_empty() {
             out.line(format_args!("the file's constants differ from the bound's: {}", changed.join(", ")));
@@ -240,6 +263,7 @@ fn show(session: &mut Session<'_>, saved: &Saved, replayed: &Recheck, case: &Cas
         }
         (Status::Undecided(why), _) => out.line(format_args!("{DOUBT}incomplete{DOUBT:#}: {why}; run `check`")),
         (Status::Stale(why), _) => out.line(format_args!("{DOUBT}vacuous{DOUBT:#}: {}", plain_lines(why))),
+        (Status::Passes { .. }, _) if property.is_empty() => out.line(format_args!("{GOOD}{ALLOWED}{GOOD:#}")),
         (Status::Passes { .. }, Replay::Harmless(why)) => {
             out.line(format_args!("{GOOD}no longer fails{GOOD:#}: the model still allows these steps, but {why}"));
         }
@@ -278,6 +302,7 @@ fn object(saved: &Saved, replayed: &Recheck) -> serde_json::Value {
     let Saved { model, bound, mutant, property, kind, .. } = saved;
     let (verdict, step, why) = match &replayed.exact {
         Replay::Reproduced(why) => ("reproduced", None, why.clone()),
+        Replay::Harmless(_) if property.is_empty() => ("allowed", None, Some(ALLOWED.to_owned())),
         Replay::Harmless(why) => ("harmless", None, Some(why.clone())),
         Replay::Undecided(why) => ("undecided", None, Some(why.clone())),
         Replay::Changed { step, departure } => {
@@ -295,3 +320,6 @@ fn object(saved: &Saved, replayed: &Recheck) -> serde_json::Value {
         "verdict": verdict, "step": step, "why": why,
     })
 }
+
+/// The verdict on a trace that names no property and violates none.
+const ALLOWED: &str = "allowed, and no safety property is violated";

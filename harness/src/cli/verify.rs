@@ -15,6 +15,7 @@ use proofmark_check::verdict::{Verdict, violation_code};
 use proofmark_conform::links::{Link, Plan};
 use proofmark_registry::corpus::{self, CORPUS};
 use proofmark_registry::internal::pin::{self, Pin};
+use proofmark_registry::internal::unchecked::failure_of_test;
 use proofmark_registry::internal::{Status, driver};
 use proofmark_registry::labels::label;
 use proofmark_registry::replay::load;
@@ -240,7 +241,13 @@ fn replay_corpus(session: &mut Session<'_>, files: &[PathBuf]) -> CommandResult 
 
 /// Replays a pinned counterexample. Returns the exit code and the reason, unless it passes without a reservation.
 fn judge_pin(session: &Session<'_>, file: &Path) -> Result<Option<(u8, String)>, Failure> {
-    let (saved, case) = load(session.registry, file)?;
+    let (saved, case) = match load(session.registry, file) {
+        Ok(loaded) => loaded,
+        Err(_) if proofmark_input::read(file).is_ok_and(|text| failure_of_test(&text).is_some()) => {
+            return Ok(Some((exit::OK, "not run, since only its test can repeat it".to_owned())));
+        }
+        Err(error) => return Err(error.into()),
+    };
     if saved.kind == driver::KIND {
         return drivers::replay::judge_pin(session, file, &saved);
     }

@@ -5,6 +5,7 @@ use super::requests::{
     run_blocking, too_slow,
 };
 use super::{ServerState, refuse};
+use crate::export::FailureFile;
 use crate::loaded::LoadedModel;
 use crate::state;
 use crate::view::stepping::{DrawingView, RuledOutView, StoriesView, StoryView};
@@ -64,6 +65,7 @@ use utoipa::{IntoParams, OpenApi, PartialSchema};
         run,
         counterexamples,
         counterexample,
+        failure_file,
         read_counterexample,
         compare,
         export
@@ -112,6 +114,7 @@ pub(super) fn api() -> Router<Arc<ServerState>> {
         .route("/runs", post(run))
         .route("/counterexamples", get(counterexamples).post(read_counterexample))
         .route("/counterexamples/{id}", get(counterexample))
+        .route("/files", post(failure_file))
         .fallback(async || refuse(StatusCode::NOT_FOUND, "the API has no such path; see /api/v1/openapi.json"))
         .method_not_allowed_fallback(async || {
             refuse(StatusCode::METHOD_NOT_ALLOWED, "method not allowed for this path; see /api/v1/openapi.json")
@@ -431,6 +434,17 @@ async fn counterexample(State(site): State<Arc<ServerState>>, Path(id): Path<Str
     respond(site, Queue::Look, move |explorer, _| explorer.counterexample(&id)).await
 }
 
+/// Returns the file of a stored counterexample or of a simulated run that fails, which `replay` and `pin` read.
+#[utoipa::path(post, path = "/api/v1/files", params(Format), request_body = AskedRun,
+    responses((status = 200, body = FailureFile), (status = 400, body = RefusalView)))]
+async fn failure_file(
+    State(site): State<Arc<ServerState>>,
+    QueryParameters(Format { format }): QueryParameters<Format>,
+    JsonBody(request): JsonBody<AskedRun>,
+) -> Response {
+    respond(site, Queue::Search, move |explorer, cancelled| explorer.failure_file(&request, &format, &cancelled)).await
+}
+
 /// Reads a counterexample or a script from the text of a file, which is the request's body.
 #[utoipa::path(post, path = "/api/v1/counterexamples", request_body(content = String, content_type = "application/json"),
     responses((status = 200, body = CounterexampleView), (status = 400, body = RefusalView)))]
@@ -474,7 +488,7 @@ async fn run(State(site): State<Arc<ServerState>>, JsonBody(request): JsonBody<A
 #[derive(Deserialize, IntoParams)]
 #[serde(deny_unknown_fields)]
 struct Format {
-    /// `itf`; `json`, which `replay` reads where a property is named; or `html`, a page that needs no server.
+    /// `itf` or `json`, which `replay` reads; or, for a path, `html`, a page that needs no server.
     format: String,
 }
 

@@ -1,10 +1,11 @@
 //! Lists and opens counterexamples, both stored ones and those that the explorer's checks found.
 
 use super::ExplorerState;
-use crate::RequestError;
-use crate::view::{CounterexampleView, KeptRow, KeptView, StartView};
+use crate::view::{CounterexampleView, KeptRow, KeptView, RunView, StartView};
+use crate::{RequestError, export};
 use proofmark_input::{self as input, Kind};
 use proofmark_registry::Case;
+use proofmark_registry::internal::unchecked::Unchecked;
 use proofmark_registry::internal::{Recheck, Status, driver};
 use proofmark_registry::labels::label;
 use proofmark_registry::replay::{self, Replay, ReplayedScript, ScriptVerdict};
@@ -51,18 +52,26 @@ impl ExplorerState {
         self.show(saved, &case)
     }
 
+    /// Returns the steps in the text of a file, if this program lacks its model, driver or test.
+    pub(super) fn unchecked_run(&self, name: &str, text: &str) -> Option<RunView> {
+        Some(export::unchecked_run(name, &Unchecked::of(&self.registry, text)?))
+    }
+
     /// Returns the counterexample with this ID, and its model.
     pub(super) fn saved(&self, id: &str) -> Result<(Saved, Case), RequestError> {
+        self.parse(id, &self.stored_text(id)?)
+    }
+
+    pub(super) fn stored_text(&self, id: &str) -> Result<String, RequestError> {
         let found = self.found.lock().unwrap_or_else(PoisonError::into_inner).get(id).cloned();
-        let text = match found {
-            Some(saved) => serde_json::to_string(&saved).unwrap_or_default(),
+        match found {
+            Some(saved) => Ok(serde_json::to_string(&saved).unwrap_or_default()),
             // Only what the store lists is read: an ID is no path.
             None if self.store.ids().iter().any(|known| known == id) => {
-                input::read(&self.store.path(id)).map_err(|error| RequestError::Missing(error.to_string()))?
+                input::read(&self.store.path(id)).map_err(|error| RequestError::Missing(error.to_string()))
             }
-            None => return Err(RequestError::Missing(format!("no counterexample has the ID `{id}`"))),
-        };
-        self.parse(id, &text)
+            None => Err(RequestError::Missing(format!("no counterexample has the ID `{id}`"))),
+        }
     }
 
     fn parse(&self, shown: &str, text: &str) -> Result<(Saved, Case), RequestError> {
@@ -89,6 +98,9 @@ impl ExplorerState {
         let Recheck { exact: replayed, status } = Recheck::of(&*case.subject, &saved);
         let (verdict, words) = match &replayed {
             Replay::Reproduced(_) => ("reproduced", format!("`{}` is violated", label(&saved.property))),
+            Replay::Harmless(_) if saved.property.is_empty() => {
+                ("allowed", "the steps violate no safety property".to_owned())
+            }
             Replay::Harmless(why) => ("harmless", format!("no longer fails: {why}")),
             Replay::Undecided(why) => ("undecided", format!("incomplete: {why}")),
             Replay::Changed { step, departure } => (

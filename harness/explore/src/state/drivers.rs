@@ -36,8 +36,8 @@ impl ExplorerState {
     }
 }
 
-/// Stops a replay when the page no longer waits for it.
-struct Cancelled<'a>(&'a AtomicBool);
+/// Stops a replay or a simulation when the page no longer waits for it.
+pub(super) struct Cancelled<'a>(pub(super) &'a AtomicBool);
 
 impl Watch for Cancelled<'_> {
     fn progress(&self, _: &Progress) {}

@@ -39,6 +39,9 @@ impl ExplorerState {
             }
             AskedRun::Trace { text } => {
                 let text = uploaded(text)?;
+                if let Some(run) = self.unchecked_run("saved failure", &text) {
+                    return Ok(run);
+                }
                 if let Some(case) = trace::case_of(&self.registry, &text)? {
                     return self.external_trace(&case, &text);
                 }
@@ -54,6 +57,9 @@ impl ExplorerState {
                 self.run_case(system, case, mutant.as_deref(), *history, cancelled)
             }
             AskedRun::Counterexample { id } => {
+                if let Some(run) = self.unchecked_run(id, &self.stored_text(id)?) {
+                    return Ok(run);
+                }
                 let (saved, _) = self.saved(id)?;
                 if saved.kind == driver::KIND {
                     return self.driver_run(id, &saved, cancelled);

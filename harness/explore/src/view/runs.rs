@@ -26,7 +26,7 @@ pub enum AskedRun {
         #[serde(default)]
         mutant: Option<String>,
     },
-    /// A recorded trace.
+    /// A recorded trace, or a saved failure whose model this program lacks.
     Trace {
         /// The text of its file, or its bytes as a URL that starts with `data:application/octet-stream;base64,`.
         text: String,
@@ -45,7 +45,7 @@ pub enum AskedRun {
         #[serde(default)]
         history: Option<u64>,
     },
-    /// A stored counterexample of a system's cluster.
+    /// A stored counterexample of a system's cluster, of a driver, or of a model that this program lacks.
     Counterexample {
         /// Its ID.
         id: String,

@@ -5,6 +5,9 @@ use crate::replay::{Replay, departed};
 use crate::store::Saved;
 use crate::{Case, InputError, Registry};
 
+/// The reason why a harmless trace cannot be a pin.
+pub const NO_VIOLATION: &str = "this trace violates no safety property, so it would test nothing as a pin";
+
 /// The result of a pin.
 pub enum Pin {
     /// The verdict on its actions.
@@ -18,6 +21,9 @@ pub enum Pin {
 /// # Errors
 /// If no behaviour can violate its property, or the model cannot be built without the planted bug.
 pub fn judge(registry: &Registry, saved: &Saved, case: &Case) -> Result<Pin, InputError> {
+    if saved.property.is_empty() {
+        return Err(InputError::new(NO_VIOLATION));
+    }
     if !case.subject.claims().iter().any(|claim| claim.name == saved.property && claim.kind != "can") {
         return Err(InputError::new(format!(
             "with this file's constants, {} no longer requires `{}` of each behaviour, so the file tests nothing; \

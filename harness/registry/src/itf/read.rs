@@ -37,8 +37,10 @@ type Meta<'a> = BTreeMap<String, &'a RawValue>;
 pub(crate) fn read(text: &str) -> Result<(Saved, Spans), Wrong> {
     let document: Document<'_> = parse(text, text)?;
     let meta: Meta<'_> = document.meta.map(|meta| parse(text, meta.get())).transpose()?.unwrap_or_default();
+    // The explorer saves harmless traces too, which have no property.
+    let needed = if meta.contains_key("property") { &NEEDED[..] } else { &NEEDED[..2] };
     let missing: Vec<_> =
-        NEEDED.iter().filter(|name| !meta.contains_key(**name)).map(|name| format!("`{name}`")).collect();
+        needed.iter().filter(|name| !meta.contains_key(**name)).map(|name| format!("`{name}`")).collect();
     if !missing.is_empty() {
         return Err(foreign(text, document.meta, &missing));
     }
@@ -174,7 +176,7 @@ fn parse<'a, T: Deserialize<'a>>(text: &str, part: &'a str) -> Result<T, Wrong> 
 fn foreign(text: &str, meta: Option<&RawValue>, missing: &[String]) -> Wrong {
     let place = meta.map_or(0..0, |meta| offset(text, meta.get()));
     let label = format!("`#meta` has no {}", missing.join(", "));
-    let what = "this ITF trace does not name its model and property";
+    let what = "this ITF trace does not name its model";
     Wrong::new(what, label, first_of(text, place.start)).with(
         [
             "`replay` reads only ITF traces that this program wrote: those of Apalache, Quint and other tools do",
@@ -187,7 +189,7 @@ fn foreign(text: &str, meta: Option<&RawValue>, missing: &[String]) -> Wrong {
     )
 }
 
-/// The required fields of `#meta`.
-const NEEDED: [&str; 4] = ["model", "bound", "property", "kind"];
+/// The required fields of `#meta`. Only a trace with a property needs the last.
+const NEEDED: [&str; 3] = ["model", "bound", "kind"];
 const NOT_ITF: &str = "invalid ITF trace";
 const NO_INTEGER: &str = "is not a 64-bit integer";

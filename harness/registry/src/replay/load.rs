@@ -1,6 +1,7 @@
 //! Reads a counterexample, as it is kept or in ITF. Whatever the file holds, it is read or refused at the line that is wrong.
 
-use crate::internal::driver;
+use crate::internal::unchecked::needs_test;
+use crate::internal::{Recheck, Status, driver};
 use crate::itf;
 use crate::{Case, InputError, ModelEntry, Registry};
 use proofmark_check::counterexample_file::{SCHEMA, Saved};
@@ -14,7 +15,8 @@ use std::path::Path;
 /// Reads the file and makes the model that it names, with its constants and its mutant.
 ///
 /// The property may have changed since the file was stored. It gets the kind that it has now, and it may be one that
-/// the model states only with other constants.
+/// the model states only with other constants. A file that names no property gets a safety property that its steps
+/// violate, if there is one.
 ///
 /// A file of the kind `driver` has requests to the code as its steps, so the model alone cannot replay it.
 ///
@@ -45,7 +47,37 @@ pub(crate) struct Spans {
 }
 
 fn parse(registry: &Registry, text: &str) -> Result<(Saved, Case), Wrong> {
-    let (mut saved, spans) = match Kind::of(text) {
+    let (mut saved, spans) = read(text)?;
+    let entry = model_of(registry, &saved).map_err(|error| Wrong::from_input_error(&error, spans.model))?;
+    entry.name.clone_into(&mut saved.model);
+
+    entry.bound(Some(&saved.bound)).map_err(|error| Wrong::from_input_error(&error, spans.bound))?;
+    if let Some(mutant) = &saved.mutant {
+        entry.mutant(mutant).map_err(|error| Wrong::from_input_error(&error, spans.mutant))?;
+    }
+    let set = saved.settings();
+    let case = entry
+        .case(Some(&saved.bound), &set, saved.mutant.as_deref())
+        .map_err(|error| Wrong::from_input_error(&error, spans.constants))?;
+
+    let claims = case.subject.claims();
+    if saved.kind == driver::KIND {
+        // Its property is a rule for runs, which the model does not state.
+    } else if saved.property.is_empty() {
+        name_violation(&mut saved, &case);
+    } else if let Some(claim) = claims.iter().find(|claim| claim.name == saved.property) {
+        claim.kind.clone_into(&mut saved.kind);
+    } else if !is_stated_at_some_bound(entry, &saved.property) {
+        let what = format!("{} property of {}", saved.kind, saved.model);
+        let names = claims.iter().map(|claim| claim.name);
+        return Err(Wrong::from_input_error(&InputError::unknown(&what, &saved.property, names), spans.property));
+    }
+    Ok((saved, case))
+}
+
+/// Reads the text of a file in either format, without a look at its model.
+pub(crate) fn read(text: &str) -> Result<(Saved, Spans), Wrong> {
+    let (saved, spans) = match Kind::of(text) {
         Kind::Counterexample => parse_saved(text)?,
         Kind::Itf => itf::read(text)?,
         other => {
@@ -57,34 +89,6 @@ fn parse(registry: &Registry, text: &str) -> Result<(Saved, Case), Wrong> {
             ));
         }
     };
-    let is_of_driver = saved.kind == driver::KIND;
-    if is_of_driver || registry.find(&saved.model).is_err() {
-        match driver::of_file(registry, &saved) {
-            Ok(entry) => entry.name.clone_into(&mut saved.model),
-            Err(error) if is_of_driver => return Err(Wrong::from_input_error(&error, spans.model)),
-            Err(_) => {}
-        }
-    }
-
-    let entry = registry.find(&saved.model).map_err(|error| Wrong::from_input_error(&error, spans.model))?;
-    entry.bound(Some(&saved.bound)).map_err(|error| Wrong::from_input_error(&error, spans.bound))?;
-    if let Some(mutant) = &saved.mutant {
-        entry.mutant(mutant).map_err(|error| Wrong::from_input_error(&error, spans.mutant))?;
-    }
-    let set = saved.settings();
-    let case = entry
-        .case(Some(&saved.bound), &set, saved.mutant.as_deref())
-        .map_err(|error| Wrong::from_input_error(&error, spans.constants))?;
-    let claims = case.subject.claims();
-    if is_of_driver {
-        // Its property is a rule for runs, which the model does not state.
-    } else if let Some(claim) = claims.iter().find(|claim| claim.name == saved.property) {
-        claim.kind.clone_into(&mut saved.kind);
-    } else if !is_stated_at_some_bound(entry, &saved.property) {
-        let what = format!("{} property of {}", saved.kind, saved.model);
-        let names = claims.iter().map(|claim| claim.name);
-        return Err(Wrong::from_input_error(&InputError::unknown(&what, &saved.property, names), spans.property));
-    }
     if saved.steps.is_empty() {
         return Err(Wrong::new("this counterexample has no steps", "add at least the initial state", spans.steps));
     }
@@ -92,7 +96,37 @@ fn parse(registry: &Registry, text: &str) -> Result<(Saved, Case), Wrong> {
         let what = format!("the behaviour cannot return to step {back_to}");
         return Err(Wrong::new(what, format!("the last step is {}", saved.steps.len() - 1), spans.back_to));
     }
-    Ok((saved, case))
+    Ok((saved, spans))
+}
+
+/// Returns the model that a file names, or that of its driver.
+pub(crate) fn model_of<'a>(registry: &'a Registry, saved: &Saved) -> Result<&'a ModelEntry, InputError> {
+    if needs_test(saved) {
+        return Err(InputError::new(format!(
+            "only its test can repeat a failure of the kind `{}`\n  add this file to that test as a pin",
+            saved.kind
+        )));
+    }
+    if saved.kind == driver::KIND {
+        return registry.find(driver::of_file(registry, saved)?.name);
+    }
+    registry.find(&saved.model).or_else(|error| match driver::of_file(registry, saved) {
+        Ok(entry) => registry.find(entry.name),
+        Err(_) => Err(error),
+    })
+}
+
+/// Gives a trace the first safety property that its steps violate. Its property and kind stay empty if there is none.
+fn name_violation(saved: &mut Saved, case: &Case) {
+    for claim in case.claims().into_iter().filter(|claim| !claim.needs_graph && claim.kind != "can") {
+        claim.name.clone_into(&mut saved.property);
+        claim.kind.clone_into(&mut saved.kind);
+        if matches!(Recheck::with_known_actions(&*case.subject, saved).status, Status::Fails(_)) {
+            return;
+        }
+    }
+    saved.property.clear();
+    saved.kind.clear();
 }
 
 fn is_stated_at_some_bound(entry: &ModelEntry, property: &str) -> bool {

@@ -28,6 +28,8 @@ pub(crate) struct BehaviourView {
     pub(crate) commands: Vec<Entry>,
     /// Page that shows it step by step; empty if there is none.
     pub(crate) page: String,
+    /// Path of its file below the report's directory.
+    pub(crate) file: Option<String>,
 }
 
 /// One step of a behaviour.
@@ -78,6 +80,7 @@ impl BehaviourView {
                 Entry::new("Replay", format!("{} replay {}", report.run.program, kept.id)),
             ],
             page: report.page_of(&kept.id),
+            file: None,
         })
     }
 }

@@ -11,6 +11,7 @@ use std::fmt;
 
 /// One divergence or violation that a link found.
 pub(crate) struct DivergenceView {
+    pub(super) id: String,
     pub(crate) anchor: String,
     pub(crate) title: String,
     pub(crate) property: String,
@@ -28,6 +29,8 @@ pub(crate) struct DivergenceView {
     pub(crate) commands: Vec<Entry>,
     /// Page that shows it step by step; empty if there is none.
     pub(crate) page: String,
+    /// Path of its file below the report's directory.
+    pub(crate) file: Option<String>,
 }
 
 /// One side of a divergence.
@@ -54,6 +57,7 @@ impl DivergenceView {
         let at = if found.link == Link::L6 { "in" } else { "at" };
         let planted = found.mutant.as_ref().map_or_else(String::new, |mutant| format!(" with {mutant} planted"));
         Some(Self {
+            id: divergence.id.clone(),
             anchor: anchor.to_owned(),
             title: format!("{}{planted} {verb} in {}, {at} {}", found.system, format::link(found.link), divergence.at),
             property: label(&divergence.property).to_owned(),
@@ -64,6 +68,7 @@ impl DivergenceView {
             drawing: drawings(found).next().map(|(file, drawing)| (drawing.inline(&format!("{anchor}-history")), file)),
             commands: commands(report, found, divergence),
             page: report.page_of(&divergence.id),
+            file: None,
         })
     }
 

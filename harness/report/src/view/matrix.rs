@@ -1,6 +1,7 @@
 //! Kill matrix: the result of each link for each mutant of a system.
 
 use super::{Mark, worst};
+use crate::files::MutantKey;
 use crate::{Report, format, is_in_guard};
 use proofmark_conform::links::Link;
 use proofmark_registry::labels::{self, label};
@@ -47,6 +48,10 @@ pub(crate) struct CellView {
     pub(crate) mark: Mark,
     /// Evidence and effort.
     pub(crate) details: Vec<String>,
+    /// `None` if the link was not run.
+    pub(super) key: Option<MutantKey>,
+    /// Path of the counterexample below the report's directory.
+    pub(crate) file: Option<String>,
 }
 
 impl MatrixView {
@@ -142,7 +147,8 @@ impl RowView {
 impl CellView {
     fn new(link: Link, result: Option<&MutantResult>) -> Self {
         let Some(result) = result else {
-            return Self { link: link.name(), mark: Mark::new("plain", "not run"), details: Vec::new() };
+            let mark = Mark::new("plain", "not run");
+            return Self { link: link.name(), mark, details: Vec::new(), key: None, file: None };
         };
         let mut details = vec![evidence(result)];
         details
@@ -158,7 +164,7 @@ impl CellView {
             None => "stress tests alone: not caught".to_owned(),
         }));
         details.retain(|detail| !detail.is_empty());
-        Self { link: link.name(), mark: outcome(result), details }
+        Self { link: link.name(), mark: outcome(result), details, key: Some(MutantKey::of(result)), file: None }
     }
 }
 
