@@ -3,10 +3,11 @@
   import type { Run } from "./api";
   import Beside from "./code/Beside.svelte";
   import ThemeMenu from "./panels/ThemeMenu.svelte";
+  import type { FailureFile } from "./server";
   import Icon from "./ui/Icon.svelte";
   import { provideUi, Ui } from "./ui.svelte";
 
-  let { run }: { run: Run } = $props();
+  let { run, file }: { run: Run; file?: FailureFile } = $props();
 
   const ui = provideUi(new Ui());
   $effect(() => {
@@ -22,7 +23,7 @@
     <span class="grow"></span>
     <ThemeMenu />
   </header>
-  <main><Beside recorded={run} /></main>
+  <main><Beside recorded={run} {file} /></main>
 </div>
 
 <style>

@@ -396,8 +396,9 @@ export interface Run {
   instances: { name: string; begins: Value }[];
   events: RunEvent[];
   /** `undecided`: not all that is possible was looked at; `ordered`: no model steps through it, but its calls have an order;
-   *  `wrong`: something is that no one event tells, such as a thread that sleeps for ever. */
-  verdict: "explained" | "diverges" | "undecided" | "ordered" | "wrong";
+   *  `wrong`: something is that no one event tells, such as a thread that sleeps for ever; `unchecked`: the
+   *  events are those of a file whose model is missing. */
+  verdict: "explained" | "diverges" | "undecided" | "ordered" | "wrong" | "unchecked";
   /** Null also where it is no single event that diverges, or is wrong: then `why` tells. */
   diverges_at: number | null;
   why: string | null;

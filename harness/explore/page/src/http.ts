@@ -77,6 +77,8 @@ export function httpServer(token: string | null): Server {
 
     kept: () => ask("counterexamples"),
     counterexample: (id) => ask(`counterexamples/${encodeURIComponent(id)}`),
+    file: (asked, format) => ask(`files?format=${format}`, { body: asked }),
+    recordedFile: () => null,
     readCounterexample: async (text) => readJson(await (await respond(token, "counterexamples", { text })).text()),
     compare: (model, asked) => within(model, "compare", { body: asked }),
     run: (asked, signal) => ask("runs", { body: asked, signal }),

@@ -13,11 +13,12 @@ import type {
   Step,
 } from "./api";
 import { readJson } from "./json";
-import type { Server } from "./server";
+import type { FailureFile, Server } from "./server";
 
 /** A run of the code beside its model. */
 export interface RecordedRun {
   run: Run;
+  file?: FailureFile;
 }
 
 /** A part of a state graph. */
@@ -34,6 +35,8 @@ export interface Recorded {
   counterexample: Counterexample | null;
   /** The index of the state to which a lasso returns. */
   loop: number | null;
+  /** The failure whose steps are the path. */
+  file?: FailureFile | null;
 }
 
 /** The data in the page's `<script type="application/json" id="recorded">`, if there is one. */
@@ -82,6 +85,13 @@ export function recordedServer(recorded: Recorded): Server {
     watchCheck: refuse,
     kept: async () => ({ counterexamples: [] }),
     counterexample: async () => recorded.counterexample ?? refuse(),
+    file: refuse,
+    recordedFile: ({ states, steps }) => {
+      const { path, file = null } = recorded;
+      const isSame =
+        states.join() === path.states.join() && steps.every(({ action }, at) => action === path.steps[at]?.action);
+      return isSame ? file : null;
+    },
     readCounterexample: refuse,
     compare: refuse,
     run: refuse,

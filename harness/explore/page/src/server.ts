@@ -34,6 +34,12 @@ import type {
 export type Steering = "pause" | "resume" | "stop";
 export type ExportFormat = "itf" | "json" | "html";
 
+/** The file of a failure, which `replay` and `pin` read. */
+export interface FailureFile {
+  name: string;
+  text: string;
+}
+
 /** Where a check stops; without one it goes on to the end of the bound. */
 export interface Limits {
   max_states?: number;
@@ -79,6 +85,10 @@ export interface Server {
 
   kept(): Promise<Kept>;
   counterexample(id: string): Promise<Counterexample>;
+  /** Returns the file of a stored counterexample, or of a simulated run that fails. */
+  file(asked: AskedRun, format: "itf" | "json"): Promise<FailureFile>;
+  /** Returns the file that an exported page holds, if this is the path of its failure. */
+  recordedFile(path: Path): FailureFile | null;
   /** Of the text of a file. */
   readCounterexample(text: string): Promise<Counterexample>;
 

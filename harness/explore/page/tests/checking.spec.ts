@@ -207,7 +207,6 @@ test("a hostile file is refused in words, and nothing of it is carried out", asy
   const image = "<img src=x onerror=alert(1)>";
   const hostile = [
     JSON.stringify({ [image]: image }),
-    JSON.stringify({ ...(JSON.parse(good) as object), model: image }),
     JSON.stringify({ ...(JSON.parse(good) as object), property: image }),
     good.slice(0, 300),
     "[".repeat(1_000_000),

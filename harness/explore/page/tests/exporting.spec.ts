@@ -1,21 +1,9 @@
 import { spawnSync } from "node:child_process";
 import { readFileSync, writeFileSync } from "node:fs";
 import { fileURLToPath, pathToFileURL } from "node:url";
-import { counterexampleOf, expect, offered, open, standsAt, stateTree, tab, test, type Page } from "./page";
+import { counterexampleOf, expect, offered, open, standsAt, stateTree, tab, taken, test } from "./page";
 
 const program = process.env["PROOFMARK"] ?? "proofmark";
-
-/** Takes a file out of the menu: its name, and where it is. */
-async function taken(page: Page, words: string, at: string): Promise<{ name: string; path: string; text: string }> {
-  if (!(await page.locator("details[open] [data-choice]").count()))
-    await page.getByRole("banner").locator("summary").click();
-  const arrives = page.waitForEvent("download");
-  await page.getByRole("banner").getByRole("button", { name: words, exact: true }).click();
-  const download = await arrives;
-  const path = `${at}/${download.suggestedFilename()}`;
-  await download.saveAs(path);
-  return { name: download.suggestedFilename(), path, text: readFileSync(path, "utf8") };
-}
 
 test("the trail is taken away in every form", async ({ page }, { outputDir }) => {
   await open(page);
@@ -27,8 +15,9 @@ test("the trail is taken away in every form", async ({ page }, { outputDir }) =>
   expect(markdown.text).toContain("1. ballot 0 begins: its proposer asks for promises");
   expect(markdown.text).toContain("explore single-decree-paxos --bound ci");
 
-  const json = JSON.parse((await taken(page, "JSON", outputDir)).text) as { steps: unknown[]; states: unknown[] };
-  expect([json.steps.length, json.states.length]).toEqual([3, 4]);
+  const json = await taken(page, "JSON, for replay and pin", outputDir);
+  expect(json.name).toBe("single-decree-paxos-ci-3-steps.json");
+  expect((JSON.parse(json.text) as { steps: unknown[] }).steps).toHaveLength(4);
 
   const itf = await taken(page, "ITF, for TLA+ tools", outputDir);
   expect(itf.name).toBe("single-decree-paxos-ci-3-steps.itf.json");

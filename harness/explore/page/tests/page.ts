@@ -1,6 +1,7 @@
 /** What the tests share: a page that refuses to be wrong in silence. */
 
 import { test as base, expect, type APIRequestContext, type BrowserContext, type Page } from "@playwright/test";
+import { readFileSync } from "node:fs";
 import type { Case, CheckStatus, Counterexample } from "../src/api";
 
 export { expect };
@@ -88,6 +89,22 @@ export async function linkOf(page: Page, holding: string | RegExp): Promise<stri
 
 export async function tab(page: Page, name: "diagram" | "steps" | "graph" | "branches" | "code"): Promise<void> {
   await page.getByRole("tab", { name }).click();
+}
+
+/** Takes a file out of the menu: its name, and where it is. */
+export async function taken(
+  page: Page,
+  words: string,
+  at: string,
+): Promise<{ name: string; path: string; text: string }> {
+  if (!(await page.locator("details[open] [data-choice]").count()))
+    await page.getByRole("banner").locator("summary").click();
+  const arrives = page.waitForEvent("download");
+  await page.getByRole("banner").getByRole("button", { name: words, exact: true }).click();
+  const download = await arrives;
+  const path = `${at}/${download.suggestedFilename()}`;
+  await download.saveAs(path);
+  return { name: download.suggestedFilename(), path, text: readFileSync(path, "utf8") };
 }
 
 /** What the banner says of an open counterexample. */

@@ -17,3 +17,8 @@ export function run(command: string, file: string): string {
   expect(existsSync(path), `${command}: ${error ?? stderr}`).toBe(true);
   return pathToFileURL(path).href;
 }
+
+/** Runs a command in the test's own directory, and returns its exit code. */
+export function exitCode(...words: string[]): number | null {
+  return spawnSync(program, words, { cwd: test.info().outputDir, timeout: test.info().timeout }).status;
+}

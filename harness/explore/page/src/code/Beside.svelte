@@ -4,7 +4,8 @@
   import type { Asked, AskedRun, Run, SystemRow } from "../api";
   import { copy } from "../copy";
   import SpaceTime from "../diagram/SpaceTime.svelte";
-  import { wordsOf, type Server } from "../server";
+  import { download } from "../export/download";
+  import { wordsOf, type FailureFile, type Server } from "../server";
   import Icon from "../ui/Icon.svelte";
   import Ask from "./Ask.svelte";
   import Event from "./Event.svelte";
@@ -16,12 +17,14 @@
     server?: Server;
     systems?: readonly SystemRow[];
     recorded?: Run;
+    /** The file of the failure that `recorded` shows. */
+    file?: FailureFile | undefined;
     /** The ID of a driver's failure that the page has opened. Its run is shown at once. */
     failure?: string | null;
     /** The reader wants to see the model of the run by itself. */
     onopen?: (asked: Asked) => void;
   }
-  let { server, systems = [], recorded, failure = null, onopen }: Props = $props();
+  let { server, systems = [], recorded, file, failure = null, onopen }: Props = $props();
 
   // svelte-ignore state_referenced_locally
   let run = $state.raw<Run | null>(recorded ?? null);
@@ -42,6 +45,11 @@
   const steps = $derived(asSteps(shown));
   const marks = $derived(run === null ? {} : explanations(run, shown, instance));
   const divergence = $derived(shown.findIndex(({ index }) => index === run?.diverges_at) + 1);
+  const hasFile = $derived.by(() => {
+    if (answers?.kind === "seed") return run?.verdict === "diverges" || run?.verdict === "wrong";
+    return file !== undefined || answers?.kind === "counterexample";
+  });
+  const isOpen = $derived(run?.verdict === "undecided" || run?.verdict === "unchecked");
   const verdict = $derived(run === null ? "" : words(run));
 
   $effect(() => {
@@ -94,12 +102,13 @@
   /** To the divergence, to the end where the whole is wrong, or else to where the model first has something to say. */
   function begin({ diverges_at, verdict, events }: Run): number {
     if (diverges_at !== null) return diverges_at + 1;
-    if (verdict === "wrong" || verdict === "diverges") return events.length;
+    if (verdict === "wrong" || verdict === "diverges" || verdict === "unchecked") return events.length;
     return events.findIndex(({ instances }) => instances.length > 0) + 1;
   }
 
   function words({ verdict, diverges_at, events }: Run): string {
     if (verdict === "explained") return `the model explains all ${events.length.toLocaleString("en")} events`;
+    if (verdict === "unchecked") return "not checked again";
     if (verdict === "ordered") return "linearizable; not compared with a model";
     const where = diverges_at === null ? "" : ` at event ${diverges_at + 1} of ${events.length.toLocaleString("en")}`;
     if (verdict === "wrong") return "violated";
@@ -117,6 +126,15 @@
 
   async function copyCommand(command: string) {
     copied = await copy(command, "the command");
+  }
+
+  async function saveFailure() {
+    try {
+      const saved = answers === null ? file : await server?.file(answers, "json");
+      if (saved) download(saved.name, saved.text);
+    } catch (error) {
+      failed = `cannot save the file: ${wordsOf(error)}`;
+    }
   }
 
   async function drop(event: DragEvent) {
@@ -200,14 +218,17 @@
           >{copied ?? "copy the command"}</button
         >
       {/if}
-      {#if onopen !== undefined}
+      {#if hasFile}
+        <button class="button quiet" type="button" onclick={saveFailure}>save the file for replay</button>
+      {/if}
+      {#if onopen !== undefined && run.verdict !== "unchecked"}
         <button class="button quiet" type="button" onclick={() => onopen({ model })}>open the model</button>
       {/if}
       <span class="soft count">
         {at}/{shown.length}{shown.length < run.events.length ? `, of ${run.events.length} events` : ""}
       </span>
     </div>
-    {#if run.why !== null && run.diverges_at === null}<p class="why" class:bad={run.verdict !== "undecided"}>
+    {#if run.why !== null && run.diverges_at === null}<p class="why" class:bad={!isOpen}>
         {run.why}
       </p>{/if}
     <div class="columns">
@@ -276,7 +297,8 @@
     background: var(--bad-wash);
     color: var(--bad);
   }
-  .tag.undecided {
+  .tag.undecided,
+  .tag.unchecked {
     background: var(--open-wash);
     color: var(--open);
   }

@@ -40,6 +40,8 @@
       <p class="explained">
         {#if one.model === null}
           <span class="bad">no action of the model explains this</span>
+        {:else if run.verdict === "unchecked"}
+          <span class="soft">as the file records it</span>
         {:else if one.explained_by.length === 0}
           <span class="soft">stuttering step</span>
         {:else}
@@ -119,7 +121,9 @@
       {/if}
     </section>
   {:else}
-    <p class="soft">this event concerns no instance of the model</p>
+    <p class="soft">
+      {run.verdict === "unchecked" ? "the file records no states" : "this event concerns no instance of the model"}
+    </p>
   {/each}
   {#if concerned.length > room}
     <button class="button quiet" type="button" onclick={() => (room += CHUNK)}

@@ -31,6 +31,7 @@ export function asSteps(shown: Shown[]): Step[] {
 /** What the model makes of each event, for the rows of the diagram. */
 export function explanations(run: Run, shown: Shown[], instance: number | null): { [at: number]: string } {
   const marks: { [at: number]: string } = {};
+  if (run.verdict === "unchecked") return marks;
   shown.forEach(({ index, event }, row) => {
     const concerned = event.instances.filter((one) => instance === null || one.instance === instance);
     if (index === run.diverges_at) marks[row + 1] = "diverges";

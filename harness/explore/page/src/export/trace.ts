@@ -1,4 +1,4 @@
-/** A behaviour as text: for people in Markdown, for programs in JSON. */
+/** A behaviour as Markdown. */
 
 import { labelOf } from "../labels";
 import type { Case, Path, State, Value } from "../api";
@@ -74,28 +74,4 @@ function fenced(text: string, language = "sh"): string[] {
 
 function count(n: number, one: string): string {
   return `${n} ${n === 1 ? one : `${one}s`}`;
-}
-
-export function json(
-  model: Case,
-  { states, steps, changed }: Path,
-  known: Known,
-  { loop = null, property = null }: About = {},
-): string {
-  const { model: name, bound, constants, mutant, processes, commands } = model;
-  const values = states.map((id, index) => ({ id, value: known[index]?.value ?? null }));
-  const all = {
-    model: name,
-    bound,
-    constants,
-    mutant,
-    processes,
-    command: commands.explore,
-    property,
-    loop,
-    changed,
-    states: values,
-    steps,
-  };
-  return `${writeJson(all, 2)}\n`;
 }

@@ -1,7 +1,7 @@
 <!-- Counterexamples: stored ones by their ID, and files. -->
 <script lang="ts">
   import { labelOf } from "../labels";
-  import type { Kept } from "../api";
+  import type { AskedRun, Kept, Run } from "../api";
   import { useSession } from "../session.svelte";
   import { wordsOf } from "../server";
   import { useUi } from "../ui.svelte";
@@ -13,6 +13,8 @@
 
   let kept = $state.raw<Kept["counterexamples"] | null>(null);
   let problem = $state<string | null>(null);
+  /** The steps of a file whose model this program lacks. */
+  let unchecked = $state.raw<Run | null>(null);
   let id = $state("");
   let over = $state(false);
 
@@ -28,14 +30,23 @@
 
   async function open(name: string) {
     if (await session.openCounterexample(() => session.server.counterexample(name), name)) ui.show(null);
-    else problem = session.notice?.text ?? null;
+    else await showUnchecked({ kind: "counterexample", id: name });
   }
   async function read(files: FileList | null | undefined) {
     const file = files?.[0];
     if (!file) return;
     const ask = async () => session.server.readCounterexample(await file.text());
     if (await session.openCounterexample(ask, null)) ui.show(null);
-    else problem = session.notice?.text ?? null;
+    else await showUnchecked({ kind: "trace", text: await file.text() });
+  }
+
+  /** Shows the recorded steps of a file that did not open, or else the reason why it did not. */
+  async function showUnchecked(asked: AskedRun) {
+    const refusal = session.notice?.text ?? null;
+    const run = await session.server.run(asked).catch(() => null);
+    unchecked = run?.verdict === "unchecked" ? run : null;
+    problem = unchecked ? null : refusal;
+    if (unchecked) session.notice = null;
   }
 </script>
 
@@ -69,6 +80,13 @@
     <input type="file" class="unseen" onchange={(event) => read(event.currentTarget.files)} />
   </label>
   {#if problem}<p class="bad" class:excerpt={problem.includes("\n")} role="alert">{problem}</p>{/if}
+  {#if unchecked}
+    <section class="unchecked" aria-label="the file's steps">
+      {#await import("../code/Beside.svelte") then { default: Beside }}
+        {#key unchecked}<Beside recorded={unchecked} />{/key}
+      {/await}
+    </section>
+  {/if}
 
   <h3>stored</h3>
   <ul>
@@ -108,6 +126,11 @@
     border-color: var(--accent);
     background: var(--accent-wash);
     color: var(--accent);
+  }
+  .unchecked {
+    height: min(30rem, 60dvh);
+    margin-bottom: var(--s3);
+    border: 1px solid var(--line);
   }
   .open-it {
     display: flex;

@@ -1,8 +1,9 @@
 <!-- What can be taken away: the link, the command, files. -->
 <script lang="ts">
+  import type { Case } from "../api";
   import { copy } from "../copy";
   import { useSession } from "../session.svelte";
-  import { wordsOf } from "../server";
+  import { wordsOf, type FailureFile } from "../server";
   import { asPath } from "../tree";
   import { useUi } from "../ui.svelte";
   import Icon from "../ui/Icon.svelte";
@@ -17,6 +18,34 @@
   }
   async function copyCommand(command: string) {
     session.say(await copy(command, "the command"));
+  }
+
+  /** Returns the stored file of the open counterexample, unless the reader has left its steps. */
+  async function storedFile(format: "itf" | "json"): Promise<FailureFile | null> {
+    const { counterexample, server, trail } = session;
+    if (server.recorded) return server.recordedFile(asPath(trail));
+    if (!counterexample?.id) return null;
+
+    const { id, nodes } = counterexample;
+    const isSame = nodes.length === trail.length && nodes.every((key, at) => trail[at]?.key === key);
+    return isSame ? server.file({ kind: "counterexample", id }, format) : null;
+  }
+
+  /** Returns the trail as a file for `replay`. */
+  async function replayable(model: Case, format: "itf" | "json"): Promise<FailureFile> {
+    const { trail, failure, server } = session;
+    const stored = await storedFile(format);
+    if (stored) return stored;
+
+    const files = await import("../export");
+    const states = await Promise.all(trail.map(({ state }) => session.load(state)));
+    const behaviour = files.upToViolation(model, asPath(trail), states, failure);
+    const steps = `${behaviour.path.steps.length} steps`;
+    if (format === "json")
+      return { name: files.fileName(model, steps, "json"), text: files.savedFile(model, behaviour) };
+
+    const text = await files.written(server, model, "itf", behaviour.path, behaviour);
+    return { name: files.fileName(model, steps, "itf.json"), text };
   }
 
   type Form = "itf" | "json" | "html" | "markdown" | "svg" | "png" | "graph svg" | "graph png";
@@ -47,11 +76,12 @@
         files.download(files.fileName(model, what, extension), content);
       switch (form) {
         case "itf":
-          return save(steps, "itf.json", await files.written(session.server, model, "itf", path, about));
+        case "json": {
+          const { name, text } = await replayable(model, form);
+          return files.download(name, text);
+        }
         case "html":
           return save(steps, "html", await files.written(session.server, model, "html", path, about));
-        case "json":
-          return save(steps, "json", files.json(model, path, await known(), about));
         case "markdown":
           return save(steps, "md", files.markdown(model, path, await known(), about));
         case "svg":
@@ -88,7 +118,7 @@
   {/if}
   <h2 class="group">save the trace</h2>
   {@render choice("markdown", "Markdown")}
-  {@render choice("json", "JSON")}
+  {@render choice("json", "JSON, for replay and pin")}
   {#if !session.server.recorded}
     {@render choice("itf", "ITF, for TLA+ tools")}
     {@render choice("html", "HTML page, needs no server")}
