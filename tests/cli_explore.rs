@@ -77,6 +77,23 @@ fn it_serves_until_it_is_told_to_stop_also_during_a_check() {
     assert_eq!(ended.expect("it ends within a minute").code(), Some(0));
 }
 
+#[test]
+fn the_start_page_is_the_default_unless_a_model_is_chosen() {
+    let directory = tempfile::tempdir().unwrap();
+    for (choice, is_default) in [(&[][..], true), (&["voting"], false), (&["--bound", "ci"], false)] {
+        let mut command = proofmark(directory.path());
+        command.args(["explore", "--listen", "127.0.0.1:0", "--format", "json"]).args(choice);
+        let mut child = Running(command.stdout(Stdio::piped()).spawn().unwrap());
+        let mut line = String::new();
+        BufReader::new(child.0.stdout.take().unwrap()).read_line(&mut line).unwrap();
+        let started: Value = serde_json::from_str(&line).unwrap();
+
+        let url = format!("{}api/v1/start-page", started["url"].as_str().unwrap());
+        let page: Value = ureq::get(url).call().unwrap().body_mut().read_json().unwrap();
+        assert_eq!(page["is_default"], is_default, "{choice:?}");
+    }
+}
+
 /// The page holds all that it shows, and no text of a model or a file can become part of it.
 #[test]
 fn an_exported_page_needs_nothing_else() {

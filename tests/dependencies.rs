@@ -138,6 +138,7 @@ const RULE: &[Row] = &[
             "proofmark-conform",
             "proofmark-registry",
             "proofmark-report",
+            "proofmark-shrink",
             "proofmark-export",
         ],
         stateright: false,

@@ -1,5 +1,6 @@
 //! The explorer's server shows the same states as the checker and Stateright's explorer, and refuses foreign requests.
 
+mod finding;
 mod stepping;
 
 use proofmark::registry;
@@ -601,7 +602,7 @@ fn the_description_is_of_what_answers() {
             assert!(status != 404 && status != 405, "{path}: {answer}");
         }
     }
-    assert_eq!(paths.len(), 25);
+    assert_eq!(paths.len(), 26);
 }
 
 /// The whole graph is summarised without losing a state, and says what it leaves out.

@@ -1,10 +1,17 @@
-//! Finds shortest paths through the states of a model.
+//! Finds paths through the states of a model.
+//!
+//! A breadth-first search finds a shortest path, but in a large model it reaches only a few steps deep. So the server
+//! alternates it with random walks, whose paths may be longer than necessary.
 
-use super::predicate::Predicate;
+mod matcher;
+mod walks;
+
 use super::view::Goal;
+use super::view::stepping::SearchDetailsView;
 use super::{Budget, RequestError, WalkGuard};
+use matcher::Matcher;
 use proofmark_check::state_space::{Breadth, Edge, StateId, Walk};
-use proofmark_registry::labels;
+use walks::Walker;
 
 /// Result of a search.
 pub struct SearchResult {
@@ -20,16 +27,6 @@ pub struct SearchResult {
     pub why: Option<String>,
 }
 
-/// A compiled goal.
-enum Target {
-    Predicate(Predicate),
-    /// The claim, the predicate of it and its truth.
-    Claim(String, String, bool),
-    Violation(String),
-    Deadlock,
-    State(StateId),
-}
-
 /// The shortest path from a state to a goal.
 ///
 /// # Errors
@@ -40,124 +37,170 @@ pub fn find(
     goal: &Goal,
     budget: &Budget,
 ) -> Result<SearchResult, RequestError> {
-    let target = target(&***walk, from, goal)?;
-    if let Target::Predicate(predicate) = &target {
-        predicate.refuse_unknown(&mut ***walk)?;
+    let mut search = Search::new(&mut ***walk, from, goal)?;
+    while search.expand(walk, budget) {}
+    match search.error() {
+        Some(why) => Err(RequestError::wrong(why)),
+        None => Ok(search.result()),
     }
-    let mut search = Search {
-        target,
-        evaluations: 0,
-        found: SearchResult { path: None, looked_at: 0, exhaustive: false, failed: 0, why: None },
-    };
-    let mut breadth = Breadth::from(&***walk, &[from]);
-    if search.is_state(&***walk, from, None) {
-        search.found.path = Some((from, Vec::new()));
+}
+
+/// The edges of a path, each with the state that it leaves.
+type Way = Vec<(StateId, Edge)>;
+
+/// A search that can be continued after it has reached a limit.
+pub(crate) struct Search {
+    from: StateId,
+    goal: Goal,
+    matcher: Matcher,
+    breadth: Breadth,
+    /// Number of states of `breadth` whose steps all miss the goal. They are the first in its order.
+    expanded: usize,
+    /// Number of states that earlier requests have found, which do not count against the current budget.
+    found_earlier: usize,
+    walker: Walker,
+    /// The shortest path so far.
+    path: Option<Way>,
+}
+
+impl Search {
+    /// Returns a search that has examined only its start state. Fails if the goal does not fit the model.
+    pub(crate) fn new(walk: &mut dyn Walk, from: StateId, goal: &Goal) -> Result<Self, RequestError> {
+        let mut matcher = Matcher::new(walk, from, goal)?;
+        let path = if matcher.matches_state(walk, from, None) { Some(Vec::new()) } else { None };
+        Ok(Self {
+            from,
+            goal: goal.clone(),
+            matcher,
+            breadth: Breadth::from(walk, &[from]),
+            expanded: 0,
+            found_earlier: 0,
+            walker: Walker::default(),
+            path,
+        })
     }
-    while search.found.path.is_none() {
-        let Some((place, id)) = breadth.take() else {
-            search.found.exhaustive = true;
-            break;
-        };
-        if budget.is_spent(breadth.len(), &***walk) {
-            break;
+
+    pub(crate) fn is_for(&self, from: StateId, goal: &Goal) -> bool {
+        self.from == from && self.goal == *goal
+    }
+
+    /// Alternates between breadth-first search and random walks, until the answer is final or the budget is spent.
+    ///
+    /// A quick search also ends at any path, and when the predicate seems to have a mistake, unless that was reported
+    /// before. `new_space` returns the same model without explored states.
+    pub(crate) fn run(
+        &mut self,
+        walk: &mut WalkGuard<'_>,
+        new_space: &dyn Fn() -> Box<dyn Walk>,
+        budget: &Budget,
+        is_quick: bool,
+    ) {
+        let is_first_request = self.expanded == 0;
+        if !is_first_request {
+            self.found_earlier = self.breadth.len();
         }
-        WalkGuard::bump(walk);
-        let edges = walk.edges(id);
-        if matches!(search.target, Target::Deadlock) && edges.is_empty() && !walk.may_end(id) {
-            search.found.path = Some(way(&breadth, place, None));
-            break;
-        }
-        for &edge in edges.iter() {
-            let Some(to) = edge.to() else { continue };
-            let is_new = breadth.offer(to, Some((place, edge)));
-            if search.is_step(&***walk, id, edge)
-                || (search.asks_step() || is_new) && search.is_state(&***walk, to, Some((id, edge)))
-            {
-                search.found.path = Some(way(&breadth, place, Some((id, edge))));
+
+        while self.expand(walk, budget) {
+            if self.path.is_none() && self.matcher.suits_walks() {
+                self.path = self.walker.search(walk, new_space(), self.from, &mut self.matcher, budget);
+            }
+
+            let seems_mistaken = is_first_request && self.matcher.seems_mistaken();
+            if is_quick && (self.path.is_some() || seems_mistaken) {
                 break;
             }
         }
     }
-    search.found.looked_at = breadth.len();
-    let SearchResult { path, failed, .. } = &search.found;
-    match &search.found.why {
-        Some(why) if path.is_none() && *failed == search.evaluations => Err(RequestError::wrong(why.clone())),
-        _ => Ok(search.found),
-    }
-}
 
-fn way(breadth: &Breadth, place: usize, last: Option<(StateId, Edge)>) -> (StateId, Vec<(StateId, Edge)>) {
-    let (start, way) = breadth.way(place);
-    (start, way.into_iter().chain(last).collect())
-}
-
-fn target(walk: &dyn Walk, from: StateId, goal: &Goal) -> Result<Target, RequestError> {
-    let truth = |claim: &str, predicate: &str| {
-        walk.holds(from, claim, predicate).ok_or_else(|| {
-            RequestError::wrong(format!("no property of single states is named `{claim}` ({predicate})"))
-        })
-    };
-    let name_of = |given: &str| {
-        let has_property = |name: &&str| walk.judges_steps(name) || walk.truths(from).iter().any(|t| t.claim == *name);
-        let labelled = labels::all().into_iter().filter(|(_, label)| *label == given).map(|(name, _)| name);
-        let mut names: Vec<&str> = vec![given];
-        names.extend(labelled.map(|name| -> &str { name }));
-        names.into_iter().find(has_property).unwrap_or(given).to_owned()
-    };
-    Ok(match goal {
-        Goal::Predicate { text } => Target::Predicate(Predicate::compile(text).map_err(RequestError::wrong)?),
-        Goal::Claim { claim, predicate, holds } => {
-            truth(&name_of(claim), predicate)?;
-            Target::Claim(name_of(claim), predicate.clone(), *holds)
-        }
-        Goal::Change { claim, predicate } => {
-            Target::Claim(name_of(claim), predicate.clone(), !truth(&name_of(claim), predicate)?)
-        }
-        Goal::Violation { claim } if walk.judges_steps(&name_of(claim)) => Target::Violation(name_of(claim)),
-        Goal::Violation { claim } => {
-            return Err(RequestError::wrong(format!("no property of single steps is named `{claim}`")));
-        }
-        Goal::Deadlock => Target::Deadlock,
-        Goal::State { id } => Target::State(super::known(walk, id)?),
-    })
-}
-
-struct Search {
-    target: Target,
-    /// Number of evaluations of the predicate.
-    evaluations: usize,
-    found: SearchResult,
-}
-
-impl Search {
-    /// Returns whether the goal depends on the step that reaches a state.
-    fn asks_step(&self) -> bool {
-        matches!(&self.target, Target::Predicate(predicate) if predicate.asks_action())
-    }
-
-    fn is_step(&self, walk: &dyn Walk, id: StateId, edge: Edge) -> bool {
-        match &self.target {
-            Target::Violation(claim) => walk.violated(id, edge).iter().any(|(violated, _)| violated == claim),
-            _ => false,
-        }
-    }
-
-    fn is_state(&mut self, walk: &dyn Walk, id: StateId, by: Option<(StateId, Edge)>) -> bool {
-        match &self.target {
-            Target::Predicate(predicate) => {
-                self.evaluations += 1;
-                predicate.holds(walk, id, by).unwrap_or_else(|why| {
-                    self.found.failed += 1;
-                    self.found.why.get_or_insert(why);
-                    false
-                })
+    /// Runs one round of the breadth-first search. Returns whether another round is needed and within the budget.
+    fn expand(&mut self, walk: &mut WalkGuard<'_>, budget: &Budget) -> bool {
+        let end_of_round = self.breadth.len() + STATES_PER_ROUND;
+        loop {
+            if self.is_final() || budget.is_spent(self.breadth.len() - self.found_earlier, &***walk) {
+                return false;
             }
-            Target::Claim(claim, predicate, truth) => walk.holds(id, claim, predicate) == Some(*truth),
-            Target::State(target) => *target == id,
-            Target::Violation(_) | Target::Deadlock => false,
+            if self.breadth.len() >= end_of_round {
+                return true;
+            }
+
+            WalkGuard::bump(walk);
+            match self.expand_next(&mut ***walk) {
+                Some(path) => self.path = Some(path),
+                None => self.expanded += 1,
+            }
+        }
+    }
+
+    /// Examines the steps of the next state, and returns the path if one of them reaches the goal.
+    fn expand_next(&mut self, walk: &mut dyn Walk) -> Option<Way> {
+        let place = self.expanded;
+        let (state, _) = self.breadth.at(place);
+        if self.matcher.matches_deadlock(walk, state) {
+            return Some(self.breadth.way(place).1.into());
+        }
+
+        for &edge in walk.edges(state).iter() {
+            let Some(to) = edge.to() else { continue };
+            let is_new = self.breadth.offer(to, Some((place, edge)));
+            if (is_new || self.matcher.depends_on_step()) && self.matcher.matches_state(walk, to, Some((state, edge))) {
+                let mut path = Way::from(self.breadth.way(place).1);
+                path.push((state, edge));
+                return Some(path);
+            }
+        }
+        None
+    }
+
+    /// Returns whether no further search could change the answer.
+    pub(crate) fn is_final(&self) -> bool {
+        self.is_exhausted() || self.has_shortest_path()
+    }
+
+    fn is_exhausted(&self) -> bool {
+        self.expanded == self.breadth.len()
+    }
+
+    fn has_shortest_path(&self) -> bool {
+        self.path.as_ref().is_some_and(|path| path.len() <= self.min_steps())
+    }
+
+    /// Returns the number of steps below which the breadth-first search has ruled out all paths.
+    fn min_steps(&self) -> usize {
+        let depth = self.breadth.depth(self.expanded.min(self.breadth.len() - 1)) as usize;
+        // A deadlock is noticed when its state is expanded, and any other goal one step earlier.
+        let unexplored = if self.goal == Goal::Deadlock { depth } else { depth + 1 };
+        self.path.as_ref().map_or(unexplored, |path| path.len().min(unexplored))
+    }
+
+    /// Returns the error of the predicate, if it could not be evaluated in any state.
+    pub(crate) fn error(&self) -> Option<&str> {
+        self.matcher.constant_error()
+    }
+
+    pub(crate) fn result(&self) -> SearchResult {
+        SearchResult {
+            path: self.path.clone().map(|path| (self.from, path)),
+            looked_at: self.breadth.len(),
+            exhaustive: self.is_exhausted(),
+            failed: self.matcher.failures,
+            why: self.matcher.first_error.clone(),
+        }
+    }
+
+    /// Returns the limits of the result, and remarks on the predicate.
+    pub(crate) fn details(&mut self, walk: &mut dyn Walk, budget: &Budget) -> SearchDetailsView {
+        SearchDetailsView {
+            remarks: self.matcher.remarks(walk, self.path.is_some(), budget),
+            shortest: self.has_shortest_path(),
+            min_steps: self.min_steps(),
+            walks: self.walker.walks,
+            resumable: !self.is_final() && budget.has_room(walk),
         }
     }
 }
+
+/// Number of states that the breadth-first search finds before random walks get a turn.
+const STATES_PER_ROUND: usize = 5_000;
 
 // Former names, which released programs use.
 #[doc(hidden)]

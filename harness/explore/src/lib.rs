@@ -104,8 +104,13 @@ impl Budget {
     pub(crate) fn is_spent(&self, met: usize, walk: &dyn Walk) -> bool {
         // The memory is asked now and then only.
         let polls = self.polls.replace(self.polls.get().wrapping_add(1));
-        let is_full = polls.is_multiple_of(4096) && self.memory.is_some_and(|most| memory::resident() > most);
+        let is_full = polls.is_multiple_of(4096) && !self.has_room(walk);
         met >= self.states || walk.met() >= MAX_STATES || is_full || self.is_expired()
+    }
+
+    /// Returns whether there is memory for more states.
+    pub(crate) fn has_room(&self, walk: &dyn Walk) -> bool {
+        walk.met() < MAX_STATES && self.memory.is_none_or(|most| memory::resident() <= most)
     }
 }
 

@@ -7,6 +7,9 @@ mod search;
 mod walks;
 
 #[cfg(feature = "server")]
+pub(crate) use progress::Past;
+
+#[cfg(feature = "server")]
 use super::live::LiveCheck;
 use super::view::{
     AskedExport, AskedPath, AskedWalk, CaseView, ChangedView, DisabledView, InitialMessagesView, PathView, PictureView,
@@ -32,6 +35,9 @@ pub struct LoadedModel {
     #[cfg(feature = "server")]
     pub live: LiveCheck,
     walk: parking_lot::Mutex<Box<dyn Walk>>,
+    /// The last search that ended without a final answer.
+    #[cfg(feature = "server")]
+    unfinished: parking_lot::Mutex<Option<crate::find::Search>>,
 }
 
 impl LoadedModel {
@@ -42,6 +48,8 @@ impl LoadedModel {
             #[cfg(feature = "server")]
             live: LiveCheck::of(&case),
             walk: parking_lot::Mutex::new(walk),
+            #[cfg(feature = "server")]
+            unfinished: parking_lot::Mutex::default(),
             case,
         }
     }

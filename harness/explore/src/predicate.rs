@@ -4,7 +4,11 @@
 //! `state` for a state that is not a record. `properties["agreement"]` is the value of that property in the state.
 //! `action` and `kind` describe the step that led to the state. A set is the sorted list of its members.
 
+mod comparisons;
 mod expression;
+mod observations;
+
+pub(crate) use observations::Observations;
 
 use super::RequestError;
 use cel::objects::{Key, Map};
@@ -15,7 +19,7 @@ use proofmark_check::state_text::{is_of_actors, with_names};
 use proofmark_registry::InputError;
 use proofmark_registry::labels::label;
 use proofmark_vocabulary::Value;
-use std::collections::{BTreeSet, HashMap};
+use std::collections::{BTreeMap, BTreeSet, HashMap};
 use std::sync::Arc;
 
 /// A predicate, or any other expression over a state.
@@ -27,6 +31,9 @@ pub struct Predicate {
     /// The names that the expression uses.
     names: Box<Expression>,
 }
+
+/// The values of an expression's variables in one state.
+type Variables = BTreeMap<String, cel::Value>;
 
 // The environment holds boxed functions, but is never changed, so a panic cannot leave it inconsistent.
 impl std::panic::UnwindSafe for Predicate {}
@@ -102,24 +109,21 @@ impl Predicate {
         }
     }
 
-    /// Evaluates the expression in a state. `by` is the step that reached it, if any.
-    ///
-    /// # Errors
-    /// If it cannot be evaluated there, as where it asks for a field that the state has not.
-    fn evaluate(&self, walk: &dyn Walk, id: StateId, by: Option<(StateId, Edge)>) -> Result<cel::Value, String> {
-        let mut context = Context::with_env(Arc::clone(&self.environment));
+    /// Returns the variables that the expression uses, in a state. `by` is the step that reached it, if any.
+    pub(crate) fn variables(&self, walk: &dyn Walk, id: StateId, by: Option<(StateId, Edge)>) -> Variables {
+        let mut variables = Variables::new();
         let value = walk.value(id);
         let parsed = with_fields(&value);
         let named = parsed.as_ref().unwrap_or(&value);
         if let Value::Record(fields) = named {
             for (name, field) in fields.iter().filter(|(name, _)| self.uses(name)) {
-                context.add_variable_from_value(name.as_str(), converted(field));
+                variables.insert(name.clone(), converted(field));
             }
         }
         if self.uses("state") {
             // The state of a plain model stays a text, unless the expression asks for its fields.
             let is_text = matches!(value, Value::Text(_)) && self.names.fields.is_empty() && !self.names.tests_fields;
-            context.add_variable_from_value("state", converted(if is_text { &value } else { named }));
+            variables.insert("state".to_owned(), converted(if is_text { &value } else { named }));
         }
         if self.uses("properties") {
             let truths = walk.truths(id);
@@ -127,14 +131,30 @@ impl Predicate {
             let by_label = truths.iter().map(|truth| (label(truth.claim), truth));
             let entries = by_label.chain(truths.iter().map(|truth| (truth.claim, truth)));
             let entries = entries.map(|(name, truth)| (Key::from(key_of(name, truth)), cel::Value::Bool(truth.holds)));
-            context.add_variable_from_value("properties", map(entries.collect()));
+            variables.insert("properties".to_owned(), map(entries.collect()));
         }
         if self.asks_action() {
             let (action, kind) = by.map_or_else(Default::default, |(before, edge)| walk.action(before, edge));
-            context.add_variable_from_value("action", action);
-            context.add_variable_from_value("kind", kind.unwrap_or_default().to_owned());
+            variables.insert("action".to_owned(), action.into());
+            variables.insert("kind".to_owned(), kind.unwrap_or_default().into());
+        }
+        variables
+    }
+
+    /// Evaluates the expression. Fails if, for example, it asks for a field that the state lacks.
+    fn evaluate(&self, variables: Variables) -> Result<cel::Value, String> {
+        let mut context = Context::with_env(Arc::clone(&self.environment));
+        for (name, value) in variables {
+            context.add_variable_from_value(name, value);
         }
         self.program.execute(&context).map_err(|wrong| wrong.to_string())
+    }
+
+    fn evaluate_truth(&self, variables: Variables) -> Result<bool, String> {
+        match self.evaluate(variables)? {
+            cel::Value::Bool(holds) => Ok(holds),
+            other => Err(format!("`{}` must be true or false, but is {}", self.text, shown(&other))),
+        }
     }
 
     /// Returns whether the predicate holds in a state.
@@ -142,15 +162,26 @@ impl Predicate {
     /// # Errors
     /// If it cannot be evaluated there, or is neither true nor false.
     pub fn holds(&self, walk: &dyn Walk, id: StateId, by: Option<(StateId, Edge)>) -> Result<bool, String> {
-        match self.evaluate(walk, id, by)? {
-            cel::Value::Bool(holds) => Ok(holds),
-            other => Err(format!("`{}` must be true or false, but is {}", self.text, shown(&other))),
-        }
+        self.evaluate_truth(self.variables(walk, id, by))
+    }
+
+    /// Like [`Self::holds`], and adds the state to the observations.
+    pub(crate) fn holds_observed(
+        &self,
+        walk: &dyn Walk,
+        id: StateId,
+        by: Option<(StateId, Edge)>,
+        observations: &mut Observations,
+    ) -> Result<bool, String> {
+        let variables = self.variables(walk, id, by);
+        observations.add(&variables);
+        self.evaluate_truth(variables)
     }
 
     /// Returns the value in a state as text, or `not defined` if the evaluation fails.
     pub fn key(&self, walk: &dyn Walk, id: StateId) -> String {
-        self.evaluate(walk, id, None).map_or_else(|_| "not defined".to_owned(), |value| shown(&value))
+        let value = self.evaluate(self.variables(walk, id, None));
+        value.map_or_else(|_| "not defined".to_owned(), |value| shown(&value))
     }
 }
 

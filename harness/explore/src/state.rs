@@ -39,6 +39,9 @@ pub struct ExplorerState {
     store: Store,
     program: String,
     start: StartView,
+    /// Whether a page without a link shows the start page instead of `start`.
+    #[cfg(feature = "server")]
+    opens_start_page: bool,
     /// The loaded models, least recently used first.
     open: Mutex<Vec<Arc<LoadedModel>>>,
     /// Runs the cases of concurrent code, if this program can.
@@ -50,7 +53,17 @@ pub struct ExplorerState {
 impl ExplorerState {
     /// Returns a state without loaded models. `start` is the model that a page without a link shows.
     pub fn new(registry: Arc<Registry>, store: Store, program: String, start: StartView) -> Self {
-        Self { registry, store, program, start, runner: None, open: Mutex::default(), found: Mutex::default() }
+        Self {
+            registry,
+            store,
+            program,
+            start,
+            #[cfg(feature = "server")]
+            opens_start_page: false,
+            runner: None,
+            open: Mutex::default(),
+            found: Mutex::default(),
+        }
     }
 
     /// Adds a runner for the cases of concurrent code.

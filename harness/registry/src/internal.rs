@@ -21,6 +21,11 @@ pub fn follow_within_bound(
     crate::trace::follow_and_excuse(registry, case, inputs, options, false)
 }
 
+/// Returns the scripted stories of all models, in the order in which they were added.
+pub fn all_stories(registry: &Registry) -> &[Story] {
+    &registry.stories
+}
+
 /// Returns the scripted stories of a model.
 pub fn stories<'a>(registry: &'a Registry, model: &str) -> Vec<&'a Story> {
     registry.stories.iter().filter(|story| story.model().is_ok_and(|name| name == model)).collect()

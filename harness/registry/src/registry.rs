@@ -107,6 +107,8 @@ impl Registry {
 
     /// Adds the text of a script, which the explorer offers as a story of the model that the script names. Its opening
     /// comment describes the story, and each later comment is a caption for the steps after it.
+    ///
+    /// The explorer's start page offers the first story of each model, and lists the models in the order of these.
     #[must_use]
     pub fn story(mut self, title: &'static str, script: &'static str) -> Self {
         self.stories.push(Story { title, script });

@@ -236,7 +236,7 @@ impl From<LinkArg> for Link {
 /// Arguments of `explore`.
 #[derive(Debug, Args)]
 pub(super) struct Explore {
-    /// Model, or cluster of a system (default: the first model)
+    /// Model, or cluster of a system (default: a start page with all models)
     #[arg(value_name = "MODEL")]
     pub(super) model: Option<String>,
     #[command(flatten)]

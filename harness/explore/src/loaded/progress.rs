@@ -20,7 +20,7 @@ impl LoadedModel {
             if has_ended {
                 return None;
             }
-            let edge = past.choose(walk, state, rng)?;
+            let edge = past.choose(walk, state, rng, &mut |_, _| 1)?;
 
             let broken_before = walk.broken(state);
             let mut broken = walk.broken(edge.to()?);
@@ -33,24 +33,33 @@ impl LoadedModel {
 
 /// The earlier part of a walk.
 #[derive(Default)]
-struct Past {
+pub(crate) struct Past {
     visited: HashSet<StateId>,
     /// Number of times that each action was enabled, by its words.
     offers: HashMap<String, u64>,
 }
 
 impl Past {
-    fn choose(&mut self, walk: &mut dyn Walk, state: StateId, rng: &mut SimRng) -> Option<Edge> {
+    /// Chooses a step that changes the state. `divisor` lowers the weight of a step, given its kind and scene.
+    pub(crate) fn choose(
+        &mut self,
+        walk: &mut dyn Walk,
+        state: StateId,
+        rng: &mut SimRng,
+        divisor: &mut dyn FnMut(Option<&'static str>, &Scene) -> u64,
+    ) -> Option<Edge> {
         self.visited.insert(state);
 
         let mut chosen = None;
         let mut total = 0;
         for &edge in walk.edges(state).iter() {
             let Some(next) = edge.to().filter(|&next| next != state) else { continue };
-            let offers = self.offers.entry(walk.action(state, edge).0).or_default();
+            let (action, kind) = walk.action(state, edge);
+            let offers = self.offers.entry(action).or_default();
             *offers += 1;
 
-            let mut weight = initial_weight(&walk.scene(state, edge)) / offers.pow(2);
+            let scene = walk.scene(state, edge);
+            let mut weight = initial_weight(&scene) / offers.pow(2) / divisor(kind, &scene);
             if self.visited.contains(&next) {
                 weight /= REVISIT_DIVISOR;
             }

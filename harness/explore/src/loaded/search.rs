@@ -1,10 +1,11 @@
 //! Searches in the state graph of a loaded model.
 
 use super::{LoadedModel, path_view};
-use crate::find::find;
+use crate::find::{Search, SearchResult, find};
 use crate::graph::{self, Abstraction};
+use crate::view::stepping::{SearchOptions, SearchView};
 use crate::view::{AskedFind, ClustersView, FoundView, NeighbourhoodView, PointsView};
-use crate::{Budget, RequestError, known};
+use crate::{Budget, RequestError, Walk, known};
 use std::time::Instant;
 
 impl LoadedModel {
@@ -17,14 +18,41 @@ impl LoadedModel {
         let mut walk = self.walk();
         let from = known(&**walk, &request.from)?;
         let found = find(&mut walk, from, &request.goal, budget)?;
-        Ok(FoundView {
-            path: found.path.map(|(start, way)| path_view(&mut **walk, start, &way)),
-            looked_at: found.looked_at,
-            exhaustive: found.exhaustive,
-            failed: found.failed,
-            why: found.why,
-            seconds: begun.elapsed().as_secs_f64(),
-        })
+        Ok(found_view(&mut **walk, found, begun))
+    }
+
+    /// Searches for a goal breadth first and by random walks. Keeps a search without a final answer for a later request.
+    pub(crate) fn search(
+        &self,
+        request: &AskedFind,
+        options: SearchOptions,
+        budget: &Budget,
+    ) -> Result<SearchView, RequestError> {
+        let begun = Instant::now();
+        let mut walk = self.walk();
+        let from = known(&**walk, &request.from)?;
+        let earlier = self.unfinished.lock().take_if(|search| options.resume && search.is_for(from, &request.goal));
+        let mut search = match earlier {
+            Some(search) => search,
+            None => Search::new(&mut **walk, from, &request.goal)?,
+        };
+
+        search.run(&mut walk, &|| self.case.subject.walk(), budget, options.quick);
+        let details = search.details(&mut **walk, budget);
+
+        // A quick search may have stopped before the first state in which the predicate is defined.
+        if let Some(why) = search.error()
+            && !(options.quick && details.resumable)
+        {
+            let lines: Vec<_> = std::iter::once(why).chain(details.remarks.iter().map(String::as_str)).collect();
+            return Err(RequestError::wrong(lines.join("\n")));
+        }
+
+        let found = found_view(&mut **walk, search.result(), begun);
+        if details.resumable {
+            *self.unfinished.lock() = Some(search);
+        }
+        Ok(SearchView { details, found })
     }
 
     /// Returns the neighbourhood of a state.
@@ -53,6 +81,17 @@ impl LoadedModel {
     /// States as points.
     pub fn points(&self, budget: &Budget) -> PointsView {
         graph::points(&mut self.walk(), budget)
+    }
+}
+
+fn found_view(walk: &mut dyn Walk, found: SearchResult, begun: Instant) -> FoundView {
+    FoundView {
+        path: found.path.map(|(start, way)| path_view(walk, start, &way)),
+        looked_at: found.looked_at,
+        exhaustive: found.exhaustive,
+        failed: found.failed,
+        why: found.why,
+        seconds: begun.elapsed().as_secs_f64(),
     }
 }
 

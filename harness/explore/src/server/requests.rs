@@ -4,6 +4,7 @@ use super::{SEARCH_STATES, SEARCH_TIME, ServerState, has_room, refuse};
 use crate::loaded::LoadedModel;
 use crate::{Budget, ExplorerState, RequestError};
 use axum::Json;
+use axum::body::Bytes;
 use axum::extract::{FromRequest, Query, Request};
 use axum::http::{StatusCode, header};
 use axum::response::{IntoResponse, Response};
@@ -113,22 +114,34 @@ impl<T: DeserializeOwned, S: Send + Sync> FromRequest<S> for JsonBody<T> {
     type Rejection = Response;
 
     async fn from_request(request: Request, state: &S) -> Result<Self, Response> {
-        match tokio::time::timeout(BODY_TIMEOUT, Json::<T>::from_request(request, state)).await {
-            Ok(Ok(Json(request))) => Ok(Self(request)),
-            Ok(Err(wrong)) => Err(refuse_body(wrong.status(), wrong.body_text())),
-            Err(_) => Err(too_slow()),
+        let (head, body) = request.into_parts();
+        let body = read_body(Request::from_parts(head.clone(), body)).await?;
+
+        // The parser of a tagged enum builds all values first, so they must fit into memory like those of a file.
+        if let Err(why) = input::decode(body.to_vec()) {
+            return Err(refuse(StatusCode::BAD_REQUEST, format!("cannot read the request: {why}")));
+        }
+
+        match Json::<T>::from_request(Request::from_parts(head, body.into()), state).await {
+            Ok(Json(request)) => Ok(Self(request)),
+            Err(wrong) => Err(refuse_body(wrong.status(), wrong.body_text())),
         }
     }
 }
 
-/// Rejects a body. If it is too large, the message names the limit.
-pub(super) fn refuse_body(status: StatusCode, why: String) -> Response {
-    let is_too_large = status == StatusCode::PAYLOAD_TOO_LARGE;
-    refuse(status, if is_too_large { format!("cannot read the request: {}", input::too_large()) } else { why })
+/// Reads the body of a request, within the limits of size and time.
+pub(super) async fn read_body(request: Request) -> Result<Bytes, Response> {
+    match tokio::time::timeout(BODY_TIMEOUT, Bytes::from_request(request, &())).await {
+        Ok(Ok(body)) => Ok(body),
+        Ok(Err(wrong)) => Err(refuse_body(wrong.status(), wrong.body_text())),
+        Err(_) => Err(refuse(StatusCode::REQUEST_TIMEOUT, "timeout while reading the request")),
+    }
 }
 
-pub(super) fn too_slow() -> Response {
-    refuse(StatusCode::REQUEST_TIMEOUT, "timeout while reading the request")
+/// Rejects a body. If it is too large, the message names the limit.
+fn refuse_body(status: StatusCode, why: String) -> Response {
+    let is_too_large = status == StatusCode::PAYLOAD_TOO_LARGE;
+    refuse(status, if is_too_large { format!("cannot read the request: {}", input::too_large()) } else { why })
 }
 
 /// Extracts query parameters, and reports errors in the API's format.
@@ -146,7 +159,7 @@ impl<T: DeserializeOwned, S: Send + Sync> axum::extract::FromRequestParts<S> for
 }
 
 /// Time limit for reading a body.
-pub(super) const BODY_TIMEOUT: Duration = Duration::from_secs(30);
+const BODY_TIMEOUT: Duration = Duration::from_secs(30);
 /// Bytes of a request: as large as a counterexample's file may be.
 pub(super) const MAX_BODY_BYTES: usize = input::LARGEST as usize;
 /// Maximum time that a request waits for its turn.

@@ -1,20 +1,20 @@
 //! Routes and handlers of the HTTP API, version 1.
 
 use super::requests::{
-    BODY_TIMEOUT, JsonBody, MAX_BODY_BYTES, QueryParameters, Queue, budget, refuse_body, respond, respond_for_case,
-    run_blocking, too_slow,
+    JsonBody, MAX_BODY_BYTES, QueryParameters, Queue, budget, read_body, respond, respond_for_case, run_blocking,
 };
 use super::{ServerState, refuse};
 use crate::loaded::LoadedModel;
 use crate::state;
-use crate::view::stepping::{DrawingView, RuledOutView, StoriesView, StoryView};
+use crate::view::stepping::{
+    DrawingView, RuledOutView, SearchDetailsView, SearchOptions, StartPageView, StoriesView, StoryView,
+};
 use crate::view::{
     AskedCase, AskedCheck, AskedCompare, AskedExport, AskedFind, AskedPath, AskedRun, AskedWalk, CaseView, CheckView,
     ClustersView, ComparedView, CounterexampleView, DisabledView, FoundView, InitialMessagesView, KeptView, ModelsView,
     NeighbourhoodView, PathView, PictureView, PointsView, RefusalView, RunView, StateView,
 };
-use axum::body::Bytes;
-use axum::extract::{DefaultBodyLimit, FromRequest, Path, Request, State};
+use axum::extract::{DefaultBodyLimit, Path, Request, State};
 use axum::http::{StatusCode, header};
 use axum::response::sse::{Event, KeepAlive, Sse};
 use axum::response::{IntoResponse, Response};
@@ -41,6 +41,7 @@ use utoipa::{IntoParams, OpenApi, PartialSchema};
     ),
     paths(
         models,
+        start_page,
         stories,
         story,
         open,
@@ -74,12 +75,14 @@ struct Document;
 /// The description of the API, as JSON.
 pub fn document() -> String {
     let mut document = Document::openapi();
-    // Clients that were generated from an earlier description expect all fields of a state in `StateView`.
-    if let Some(components) = &mut document.components
-        && let Some(RefOr::T(Schema::Object(state))) = components.schemas.get_mut("StateView")
-        && let RefOr::T(Schema::Object(picture)) = PictureView::schema()
-    {
-        state.properties.extend(picture.properties);
+    // Clients that were generated from an earlier description expect all fields in the schemas of these names.
+    for (name, additions) in [("StateView", PictureView::schema()), ("FoundView", SearchDetailsView::schema())] {
+        if let Some(components) = &mut document.components
+            && let Some(RefOr::T(Schema::Object(released))) = components.schemas.get_mut(name)
+            && let RefOr::T(Schema::Object(additions)) = additions
+        {
+            released.properties.extend(additions.properties);
+        }
     }
     document.to_pretty_json().unwrap_or_default() + "\n"
 }
@@ -88,6 +91,7 @@ pub(super) fn api() -> Router<Arc<ServerState>> {
     Router::new()
         .route("/openapi.json", get(async || ([(header::CONTENT_TYPE, "application/json")], document())))
         .route("/models", get(models))
+        .route("/start-page", get(start_page))
         .route("/models/{model}/stories", get(stories))
         .route("/models/{model}/stories/{id}", get(story))
         .route("/cases", post(open))
@@ -139,6 +143,12 @@ async fn models(
         models = models.only(&name);
     }
     Json(models).into_response()
+}
+
+/// Lists the models, each with its first story.
+#[utoipa::path(get, path = "/api/v1/start-page", responses((status = 200, body = StartPageView)))]
+async fn start_page(State(site): State<Arc<ServerState>>) -> Response {
+    respond(site, Queue::Look, |explorer, _| Ok(explorer.start_page())).await
 }
 
 /// Lists the stories of a model, and its constants for stepping.
@@ -243,17 +253,18 @@ async fn wander(
     .await
 }
 
-/// Finds the shortest path to a goal.
-#[utoipa::path(post, path = "/api/v1/cases/{case}/find", request_body = AskedFind,
+/// Finds a shortest path to a goal. If that is beyond the limits, random walks may find a path that is not a shortest one.
+#[utoipa::path(post, path = "/api/v1/cases/{case}/find", params(SearchOptions), request_body = AskedFind,
     responses((status = 200, body = FoundView), (status = 400, body = RefusalView)))]
 async fn find(
     State(site): State<Arc<ServerState>>,
     Path(case): Path<String>,
+    QueryParameters(options): QueryParameters<SearchOptions>,
     JsonBody(request): JsonBody<AskedFind>,
 ) -> Response {
     let states = request.states;
     respond_for_case(site, Queue::Search, case, move |_, open, cancelled| {
-        open.find(&request, &budget(states, cancelled))
+        open.search(&request, options, &budget(states, cancelled))
     })
     .await
 }
@@ -435,10 +446,9 @@ async fn counterexample(State(site): State<Arc<ServerState>>, Path(id): Path<Str
 #[utoipa::path(post, path = "/api/v1/counterexamples", request_body(content = String, content_type = "application/json"),
     responses((status = 200, body = CounterexampleView), (status = 400, body = RefusalView)))]
 async fn read_counterexample(State(site): State<Arc<ServerState>>, request: Request) -> Response {
-    let body = match tokio::time::timeout(BODY_TIMEOUT, Bytes::from_request(request, &())).await {
-        Ok(Ok(body)) => body,
-        Ok(Err(wrong)) => return refuse_body(wrong.status(), wrong.body_text()),
-        Err(_) => return too_slow(),
+    let body = match read_body(request).await {
+        Ok(body) => body,
+        Err(refusal) => return refusal,
     };
     let text = match input::decode(body.into()) {
         Ok(text) => text,

@@ -167,10 +167,10 @@ fn planted(mutant: Option<&str>) -> String {
 
 /// Returns the text of a file that the page has sent. It sends gzip and UTF-16 as a data URL, to be decoded here.
 fn uploaded(text: &str) -> Result<String, RequestError> {
-    let Some(encoded) = text.strip_prefix("data:application/octet-stream;base64,") else {
-        return Ok(input::clean(text.to_owned()));
+    let bytes = match text.strip_prefix("data:application/octet-stream;base64,") {
+        Some(encoded) => BASE64_STANDARD.decode(encoded).map_err(|error| error.to_string()),
+        None => Ok(text.into()),
     };
-    let bytes = BASE64_STANDARD.decode(encoded).map_err(|error| error.to_string());
     bytes.and_then(input::decode).map_err(|why| RequestError::Wrong(format!("cannot read the file: {why}")))
 }
 

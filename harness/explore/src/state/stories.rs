@@ -1,11 +1,12 @@
 //! Stories: behaviours that are worth watching. Scripts are replayed, and the others are searched for on demand.
 
 use super::{ExplorerState, options};
-use crate::view::stepping::{StoriesView, StoryRow, StoryView};
+use crate::view::stepping::{StartPageRow, StartPageView, StoriesView, StoryRow, StoryView};
 use crate::view::{AskedCase, AskedFind, CounterexampleView, Goal};
 use crate::{Budget, RequestError};
+use proofmark_check::panics::catch;
 use proofmark_check::{Options, Progress, Watch};
-use proofmark_registry::internal::{Story, stories};
+use proofmark_registry::internal::{Story, all_stories, stories};
 use proofmark_registry::labels::label;
 use proofmark_registry::{Case, ModelEntry, MutantEntry, store};
 use proofmark_vocabulary::{Bound, Profile};
@@ -24,6 +25,35 @@ enum Source<'a> {
 }
 
 impl ExplorerState {
+    /// Makes a page without a link show the start page, which lists all models with their first stories.
+    #[must_use]
+    pub fn with_start_page(self) -> Self {
+        Self { opens_start_page: true, ..self }
+    }
+
+    /// Lists the models, each with its first story. The order of the scripts says which models matter most.
+    pub(crate) fn start_page(&self) -> StartPageView {
+        let scripts = all_stories(&self.registry);
+        let scripted: Vec<_> = scripts.iter().map(|story| story.model().unwrap_or_default()).collect();
+        let first_script = |entry: &ModelEntry| scripted.iter().position(|&model| model == entry.name);
+
+        let mut entries: Vec<_> = self.registry.models_and_clusters().collect();
+        entries.sort_by_key(|entry| first_script(entry).unwrap_or(usize::MAX));
+
+        let rows = entries.into_iter().map(|entry| {
+            let cluster = entry.target.0 != entry.name;
+            let story = match first_script(entry) {
+                Some(index) => Some(Source::Script(&scripts[index]).row()),
+                None if cluster => None,
+                // A model that cannot be built reports its error when it is opened.
+                None => catch(|| self.sources(entry).ok()?.first().map(Source::row)).unwrap_or_default(),
+            };
+            let stepping = entry.stepping().into_iter().collect();
+            StartPageRow { name: entry.name, about: entry.about, cluster, stepping, story }
+        });
+        StartPageView { is_default: self.opens_start_page, models: rows.collect() }
+    }
+
     /// Lists the stories of a model.
     pub(crate) fn stories(&self, model: &str) -> Result<StoriesView, RequestError> {
         let entry = self.registry.find(model)?;

@@ -71,13 +71,13 @@ pub struct AskedFind {
     pub from: StateName,
     /// The goal.
     pub goal: Goal,
-    /// Maximum number of states to explore.
+    /// Maximum number of states to explore breadth first.
     #[serde(default)]
     pub states: Option<usize>,
 }
 
 /// The goal of a search.
-#[derive(Clone, Debug, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Deserialize)]
 #[cfg_attr(feature = "server", derive(utoipa::ToSchema))]
 #[serde(tag = "kind", rename_all = "kebab-case", deny_unknown_fields)]
 pub enum Goal {
@@ -126,7 +126,7 @@ fn of_state() -> String {
 #[derive(Clone, Debug, Serialize)]
 #[cfg_attr(feature = "server", derive(utoipa::ToSchema))]
 pub struct FoundView {
-    /// The shortest path; null if the explored states have none.
+    /// The path; null if none was found. Unless the server's answer has `shortest: false`, no path is shorter.
     pub path: Option<PathView>,
     /// Number of explored states.
     pub looked_at: usize,

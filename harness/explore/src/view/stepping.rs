@@ -1,9 +1,33 @@
-//! Views that help with stepping through a model: stories, drawings, and the constants that rule actions out.
+//! Views that help with stepping through a model: stories, searches, drawings, and the constants that rule actions out.
 
-use super::CounterexampleView;
-use serde::Serialize;
+use super::{CounterexampleView, FoundView};
+use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
-use utoipa::ToSchema;
+use utoipa::{IntoParams, ToSchema};
+
+/// The start page, which introduces all models.
+#[derive(Serialize, ToSchema)]
+pub(crate) struct StartPageView {
+    /// Whether a page without a link shows the start page, instead of the model in `start` of the list of models.
+    pub(crate) is_default: bool,
+    /// The models with scripts in the order of their first scripts, then the other models, then the clusters.
+    pub(crate) models: Vec<StartPageRow>,
+}
+
+/// A model on the start page.
+#[derive(Serialize, ToSchema)]
+pub(crate) struct StartPageRow {
+    /// The name of the model.
+    pub(crate) name: &'static str,
+    /// Description of the model.
+    pub(crate) about: &'static str,
+    /// Whether it is the cluster of a system: real code, explored as a model.
+    pub(crate) cluster: bool,
+    /// Changes to the first bound that suit stepping by hand, as `--set KEY=VALUE` takes them.
+    pub(crate) stepping: BTreeMap<String, String>,
+    /// The first story; null for a cluster, and for a model without stories.
+    pub(crate) story: Option<StoryRow>,
+}
 
 /// The offers on the first screen of a model.
 #[derive(Serialize, ToSchema)]
@@ -34,6 +58,44 @@ pub(crate) struct StoryView {
     pub(crate) behaviour: CounterexampleView,
     /// The comments of a script, each by the number of the first step that it describes.
     pub(crate) captions: BTreeMap<usize, String>,
+}
+
+/// Query parameters for a search.
+#[derive(Clone, Copy, Deserialize, IntoParams)]
+#[into_params(parameter_in = Query)]
+pub(crate) struct SearchOptions {
+    /// Whether to answer at the first path, even if a shorter one may exist, and when the predicate seems to have a
+    /// mistake. By default, the search for a shortest path goes on up to its limits.
+    #[serde(default)]
+    pub(crate) quick: bool,
+    /// Whether to continue the case's last unfinished search, with new limits. If that had another start or goal, a new
+    /// search begins.
+    #[serde(default)]
+    pub(crate) resume: bool,
+}
+
+/// The response to a search.
+#[derive(Serialize)]
+pub(crate) struct SearchView {
+    #[serde(flatten)]
+    pub(crate) details: SearchDetailsView,
+    #[serde(flatten)]
+    pub(crate) found: FoundView,
+}
+
+/// The fields that the server adds to the result of a search.
+#[derive(Serialize, ToSchema)]
+pub(crate) struct SearchDetailsView {
+    /// Remarks on values in the predicate that never occurred, such as misspelt ones. Backticks quote code.
+    pub(crate) remarks: Vec<String>,
+    /// Whether there is a path, and it is known to be a shortest one.
+    pub(crate) shortest: bool,
+    /// No path to the goal has fewer steps than this.
+    pub(crate) min_steps: usize,
+    /// Number of random walks. Their states are not counted in `looked_at`.
+    pub(crate) walks: u64,
+    /// Whether the answer is not final, and there is memory to continue with `resume`.
+    pub(crate) resumable: bool,
 }
 
 /// The drawing of a path by Stateright's `Model::as_svg`.

@@ -1,6 +1,6 @@
 //! Runs the explorer's server until Ctrl-C.
 
-use crate::cli::args::Explore;
+use crate::cli::args::{Explore, Variant};
 use crate::cli::output::note;
 use crate::cli::session::Session;
 use crate::cli::{CommandResult, Failure, exit, interrupt};
@@ -15,11 +15,16 @@ use std::time::Duration;
 pub(super) fn run(
     session: &mut Session<'_>,
     args: &Explore,
-    explorer: ExplorerState,
+    mut explorer: ExplorerState,
     opened: &AskedCase,
 ) -> CommandResult {
-    let shown =
+    let mut shown =
         format!("{}{}", opened.model, opened.bound.as_ref().map_or_else(String::new, |bound| format!(" at {bound}")));
+    if opens_start_page(session, args) {
+        explorer = explorer.with_start_page();
+        "all models".clone_into(&mut shown);
+    }
+
     let server = listen(args.listen)?;
     let access = Access::to(server.address()).map_err(Failure::Internal)?;
     let url = access.url();
@@ -43,6 +48,13 @@ pub(super) fn run(
         .run(explorer, access, stop)
         .map_err(|cause| Failure::Internal(format!("the explorer's server failed: {cause}")))?;
     Ok(exit::OK)
+}
+
+/// Returns whether the arguments say nothing about a model, and the program has several.
+fn opens_start_page(session: &Session<'_>, args: &Explore) -> bool {
+    let Variant { bound, set, mutant } = &args.variant;
+    let is_chosen = args.model.is_some() || args.at.is_some() || bound.is_some() || !set.is_empty() || mutant.is_some();
+    !is_chosen && (session.registry.models().len() > 1 || session.registry.systems().len() > 1)
 }
 
 /// Listens on the given address, or else on the default port or, if that is taken, on any.
