@@ -102,7 +102,7 @@ pub(super) const MUTANTS: &[Mutant<Bug>] = &[
         .lesson("a probe that is given up for the next finds nobody"),
     Mutant::new("drop-held-alive", Bug::Drop(Guard::HeldAlive))
         .killed_by(PROBES_ALIVE)
-        .lesson("the dead are not probed"),
+        .lesson("a node probes only members that it considers alive, and not one that it already suspects"),
     Mutant::new("drop-target-up", Bug::Drop(Guard::TargetUp))
         .killed_by(COMPLETENESS)
         .lesson("who is down answers nobody, nor through helpers"),
