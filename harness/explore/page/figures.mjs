@@ -172,6 +172,7 @@ function answer(url, body) {
     const start = { model: "made-up", bound: null, set: {}, mutant: null, counterexample: null };
     return { program: "proofmark", version: "0", models: [row], systems: [], start };
   }
+  if (place === "start-page") return { is_default: false, models: [] };
   if (place.endsWith("/stories")) return { stepping: {}, stories: [] };
   if (place.endsWith("/drawing")) return { svg: null };
   if (place.endsWith("/ruled-out")) return { constants: [] };

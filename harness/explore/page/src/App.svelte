@@ -20,6 +20,7 @@
   import type { Recorded } from "./recorded";
   import type { Server } from "./server";
   import { provideSession, Session } from "./session.svelte";
+  import StartPage from "./StartPage.svelte";
   import Stories from "./stories/Stories.svelte";
   import { provideUi, Ui } from "./ui.svelte";
   import Sheet from "./ui/Sheet.svelte";
@@ -35,7 +36,7 @@
 
   // svelte-ignore state_referenced_locally
   void begin(session, ui, recorded);
-  $effect(() => keepLink(session));
+  $effect(() => keepLink(session, ui));
   $effect(() => {
     if (session.model) void check.of(session.model.case);
   });
@@ -55,33 +56,37 @@
   });
   $effect(() => {
     const { model } = session;
-    document.title = model ? `${model.model} at ${model.bound} · proofmark` : "proofmark";
+    document.title = model && !ui.startPage ? `${model.model} at ${model.bound} · proofmark` : "proofmark";
   });
 </script>
 
 <svelte:window onkeydown={(event) => press(event, { session, ui, offer })} />
 
-<a
-  class="skip"
-  href="#actions-title"
-  onclick={(event) => {
-    event.preventDefault();
-    ui.panel = "actions";
-    document.getElementById("filter")?.focus();
-  }}>to the actions</a
->
-<div class="page" data-panel={ui.panel}>
-  <TopBar />
-  <main aria-busy={session.busy}>
-    <div class="place actions"><Actions /></div>
-    <div class="place trace"><Trace /></div>
-    <div class="place state"><State /></div>
-    <div class="place properties"><Properties /></div>
-    <div class="place more"><MorePanel /></div>
-  </main>
-  <PanelBar />
-</div>
-<p class="unseen" aria-live="polite">{session.said}</p>
+{#if !EXPORTED && ui.startPage}
+  <StartPage models={ui.startPage} />
+{:else}
+  <a
+    class="skip"
+    href="#actions-title"
+    onclick={(event) => {
+      event.preventDefault();
+      ui.panel = "actions";
+      document.getElementById("filter")?.focus();
+    }}>to the actions</a
+  >
+  <div class="page" data-panel={ui.panel}>
+    <TopBar />
+    <main aria-busy={session.busy}>
+      <div class="place actions"><Actions /></div>
+      <div class="place trace"><Trace /></div>
+      <div class="place state"><State /></div>
+      <div class="place properties"><Properties /></div>
+      <div class="place more"><MorePanel /></div>
+    </main>
+    <PanelBar />
+  </div>
+  <p class="unseen" aria-live="polite">{session.said}</p>
+{/if}
 
 {#if ui.sheet === "open" && ui.hasAllModels}
   <OpenSheet />

@@ -28,6 +28,22 @@ export interface Models {
   start: Asked & { counterexample: string | null };
 }
 
+/** `GET /api/v1/start-page`: the models, with the main ones first. */
+export interface StartPage {
+  /** Whether a page without a link shows the start page, instead of `Models.start`. */
+  is_default: boolean;
+  models: StartPageRow[];
+}
+
+export interface StartPageRow {
+  name: string;
+  about: string;
+  cluster: boolean;
+  stepping: Stories["stepping"];
+  /** The model's first story. */
+  story: Story | null;
+}
+
 export interface ModelRow {
   name: string;
   about: string;
@@ -214,7 +230,7 @@ export interface AskedWalk {
   seed: number;
 }
 
-/** `POST /api/v1/cases/{case}/find`: the shortest path from a state. */
+/** `POST /api/v1/cases/{case}/find`: a path from a state, if possible a shortest one. */
 export interface AskedFind {
   from: StateId;
   goal:
@@ -232,6 +248,14 @@ export interface AskedFind {
   states?: number;
 }
 
+/** The query parameters of `POST …/find`. */
+export interface SearchOptions {
+  /** Whether to answer at the first path, and when the predicate seems to have a mistake. */
+  quick?: boolean;
+  /** Whether to continue the last unfinished search, if it has the same start and goal. */
+  resume?: boolean;
+}
+
 export interface Found {
   /** Null where there is none among those looked at. */
   path: Path | null;
@@ -242,6 +266,15 @@ export interface Found {
   failed: number;
   why: string | null;
   seconds: number;
+  /** Remarks on values in the predicate that never occurred; backticks quote code. */
+  remarks: string[];
+  /** Whether the path is known to be a shortest one. No path has fewer steps than `min_steps`. */
+  shortest: boolean;
+  min_steps: number;
+  /** Number of random walks, whose states are not counted in `looked_at`. */
+  walks: number;
+  /** Whether the answer is not final, and the search can be continued. */
+  resumable: boolean;
 }
 
 /** `GET /api/v1/cases/{case}/neighbourhood?around=STATE&layers=N&nodes=N`. */

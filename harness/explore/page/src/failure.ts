@@ -51,7 +51,7 @@ function quoted(property: string): string {
   return `“${labelOf(property)}”`;
 }
 
-function loopWords({ at, loop }: Failure): string {
+export function loopWords({ at, loop }: Failure): string {
   if (loop === null) return "";
   return loop === at ? "staying here for ever " : `repeating from step ${loop + 1} for ever `;
 }

@@ -40,6 +40,7 @@ export function httpServer(token: string | null): Server {
     shows: () => true,
 
     models: (only) => ask(only === undefined ? "models" : `models?${new URLSearchParams({ only })}`),
+    startPage: () => ask("start-page"),
     stories: (model) => ask(`models/${encodeURIComponent(model)}/stories`),
     story: (model, id, signal) =>
       ask(`models/${encodeURIComponent(model)}/stories/${encodeURIComponent(id)}`, { signal }),
@@ -56,7 +57,8 @@ export function httpServer(token: string | null): Server {
       return (await Promise.allSettled(walks)).flatMap((walk) => (walk.status === "fulfilled" ? walk.value.steps : []));
     },
     walk: (model, asked) => within(model, "walk?progress=true", { body: asked }),
-    find: (model, asked, signal) => within(model, "find", { body: asked, signal }),
+    find: (model, asked, { quick = false, resume = false } = {}, signal) =>
+      within(model, `find?quick=${quick}&resume=${resume}`, { body: asked, signal }),
 
     neighbourhood: (model, around, layers, nodes) =>
       within(model, `neighbourhood?${new URLSearchParams({ around, layers: `${layers}`, nodes: `${nodes}` })}`),

@@ -89,6 +89,7 @@ const all = keys.flatMap((part) => part.keys);
 /** Does what a key asks for, unless it is being typed or belongs to a control. */
 export function press(event: KeyboardEvent, reach: Reach): void {
   if (event.defaultPrevented || event.ctrlKey || event.metaKey || event.altKey || reach.ui.sheet !== null) return;
+  if (reach.ui.startPage !== null) return;
   const target = event.target instanceof HTMLElement ? event.target : null;
   if (target?.matches("input:not([type=checkbox], [type=radio]), textarea, select, [contenteditable]")) {
     if (event.key === "Escape") target.blur();

@@ -28,7 +28,8 @@ export class Offer {
   /** What can happen and what cannot, searched together: the best match of all is what was meant. */
   #searched: Searched<Item> = $derived.by(() => {
     const { session, ui } = this;
-    const items = [...(session.here?.steps ?? []), ...(this.#known?.disabled ?? []), ...(this.allRuledOut ?? [])];
+    const enabled = (session.here?.steps ?? []).filter((step) => !session.isWithheld(step));
+    const items = [...enabled, ...(this.#known?.disabled ?? []), ...(this.allRuledOut ?? [])];
     const some = ui.faults ? items.filter((i) => faultOf(i) !== null) : items;
     const names = session.model?.processes ?? [];
     return search(

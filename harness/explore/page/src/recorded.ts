@@ -54,6 +54,7 @@ export function recordedServer(recorded: Recorded): Server {
     models: async () => recorded.models,
     stories: async () => ({ stepping: {}, stories: [] }),
     story: refuse,
+    startPage: refuse,
     open: async () => recorded.case,
     initialMessages: async () => recorded.initial_messages,
     state,

@@ -24,6 +24,8 @@ import type {
   Points,
   RuledOut,
   Run,
+  SearchOptions,
+  StartPage,
   State,
   StateId,
   Step,
@@ -52,6 +54,7 @@ export interface Server {
 
   /** With `only`, lists no system and one model: that one, or the one to start with if the name is empty. */
   models(only?: string): Promise<Models>;
+  startPage(): Promise<StartPage>;
   stories(model: string): Promise<Stories>;
   story(model: string, id: string, signal: AbortSignal): Promise<StoryPath>;
   open(asked: Asked): Promise<Case>;
@@ -64,7 +67,7 @@ export interface Server {
   /** Returns some steps that are reachable from a state, the same each time. Never fails, but may return none. */
   sample(model: string, from: StateId): Promise<Step[]>;
   walk(model: string, asked: AskedWalk): Promise<Path>;
-  find(model: string, asked: AskedFind, signal?: AbortSignal): Promise<Found>;
+  find(model: string, asked: AskedFind, options?: SearchOptions, signal?: AbortSignal): Promise<Found>;
 
   neighbourhood(model: string, around: StateId, layers: number, nodes: number): Promise<Neighbourhood>;
   /** `by` is `depth`, `field:PATH` or `predicate:CEL`. */

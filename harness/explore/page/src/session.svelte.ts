@@ -10,6 +10,7 @@ import type {
   InitialMessages,
   Message,
   Path,
+  SearchOptions,
   State,
   StateId,
   Step,
@@ -21,6 +22,7 @@ import type {
 import { settings } from "./constants";
 import { brokenInvariant, type Failure } from "./failure";
 import { decode, encode, linkedTree, type Link } from "./link";
+import { messageKey } from "./picture/compare";
 import { resolve } from "./resolve";
 import { wordsOf, type Server } from "./server";
 import { StorySearch } from "./stories/search.svelte";
@@ -54,6 +56,8 @@ export interface OpenCounterexample extends Omit<StoryPath, "case" | "path"> {
 
 /** States kept in memory: more than a trail usually has, and not all of a long walk through large states. */
 const KEPT_STATES = 256;
+/** The number of times that a random walk is begun anew because it would deliver a withheld message. */
+const WALK_ATTEMPTS = 50;
 
 export const [useSession, provideSession] = createContext<Session>();
 
@@ -80,6 +84,8 @@ export class Session {
   /** The claim whose truth is shown at each step. */
   watched = $state<string | null>(null);
   truths = $state.raw<ReadonlyMap<StateId, readonly Truth[]>>(new Map());
+  /** The messages whose delivery is left out of the list of actions and of random walks. */
+  withheld = $state.raw<readonly Message[]>([]);
   tab = $state<Tab>("diagram");
   notice = $state.raw<Notice | null>(null);
   /** What a screen reader says after a step. */
@@ -338,20 +344,39 @@ export class Session {
   async walk(steps: number): Promise<boolean> {
     const { model, here } = this;
     if (!model || !here) return false;
-    const seed = Math.floor(Math.random() * 2 ** 31);
     return this.#guarded(async () => {
-      const path = await this.server.walk(model.case, { from: here.id, steps, seed });
-      if (path.steps.length === 0) this.notice = { kind: "open", text: "no enabled action changes the state" };
-      else await this.append(path);
+      const taken: Step[] = [];
+      for (let attempt = 0; attempt < WALK_ATTEMPTS; attempt += 1) {
+        const seed = Math.floor(Math.random() * 2 ** 31);
+        const from = taken.at(-1)?.to ?? here.id;
+        const path = await this.server.walk(model.case, { from, steps: steps - taken.length, seed });
+        const delivery = path.steps.findIndex((step) => this.isWithheld(step));
+        taken.push(...(delivery < 0 ? path.steps : path.steps.slice(0, delivery)));
+        if (delivery < 0) break;
+      }
+
+      const except = this.withheld.length > 0 ? ", except by a withheld message" : "";
+      if (taken.length === 0) this.notice = { kind: "open", text: `no enabled action changes the state${except}` };
+      else await this.append({ states: [], steps: taken, changed: null });
     });
   }
 
-  /** Finds a shortest path and goes along it. */
-  async find(goal: AskedFind["goal"], states?: number, signal?: AbortSignal): Promise<Found> {
+  /** Withholds a message, or releases it. */
+  withhold(message: Message, isWithheld: boolean): void {
+    const others = this.withheld.filter((one) => messageKey(one) !== messageKey(message));
+    this.withheld = isWithheld ? [...others, message] : others;
+  }
+
+  /** Whether a step receives a withheld message. */
+  isWithheld({ scene }: Step): boolean {
+    return this.withheld.some((one) => scene.received.some((message) => messageKey(message) === messageKey(one)));
+  }
+
+  /** Finds a path and goes along it. */
+  async find(asked: Omit<AskedFind, "from">, options: SearchOptions, signal?: AbortSignal): Promise<Found> {
     const { model, here, cursor } = this;
     if (!model || !here) throw new Error("no model is open");
-    const asked = { from: here.id, goal, ...(states === undefined ? {} : { states }) };
-    const found = await this.server.find(model.case, asked, signal);
+    const found = await this.server.find(model.case, { from: here.id, ...asked }, options, signal);
     if (found.path) await this.append(found.path, cursor);
     return found;
   }
@@ -483,6 +508,7 @@ export class Session {
     this.asked = { ...asked, model: model.model, bound: model.bound, mutant: model.mutant };
     this.counterexample = null;
     this.watched = null;
+    this.withheld = [];
     this.pin = null;
     this.pinned = null;
     this.bookmarks = [];

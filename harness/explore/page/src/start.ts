@@ -5,6 +5,9 @@ import { wordsOf } from "./server";
 import type { Session } from "./session.svelte";
 import type { Ui } from "./ui.svelte";
 
+/** The link to the start page, which works with any server. */
+export const START_PAGE = "start";
+
 /** What this page last wrote into its address, to tell it from a link that is opened. */
 let written = "";
 /** What had been opened when the address was last written: what is opened afterwards gets an entry of its own. */
@@ -74,7 +77,17 @@ async function open(session: Session, ui: Ui): Promise<void> {
 }
 
 async function followOrStart(session: Session, ui: Ui, hash: string): Promise<void> {
-  if (await session.followHash(hash)) return;
+  if (await showStartPage(session, ui, hash)) return;
+
+  const isFromStartPage = ui.startPage !== null;
+  ui.startPage = null;
+  if (await session.followHash(hash)) {
+    // A link to a story opens it paused, but a click on the start page means "play".
+    if (isFromStartPage && session.counterexample?.story && !new URLSearchParams(hash).has("tree"))
+      session.playing = true;
+    return;
+  }
+
   const refusal = session.notice;
   const start = ui.models?.start;
   if (!start) return;
@@ -88,13 +101,30 @@ async function followOrStart(session: Session, ui: Ui, hash: string): Promise<vo
   if (refusal) session.notice = refusal;
 }
 
+/** Shows the start page if the link names it, or if there is no link and the program was given no model. */
+async function showStartPage(session: Session, ui: Ui, hash: string): Promise<boolean> {
+  if (hash !== "" && hash !== START_PAGE) return false;
+  try {
+    const { is_default, models } = await session.server.startPage();
+    if (hash === "" && !is_default) return false;
+
+    session.playing = false;
+    ui.show(null);
+    ui.startPage = models;
+    return true;
+  } catch (error) {
+    session.notice = { kind: "bad", text: wordsOf(error) };
+    return hash === START_PAGE;
+  }
+}
+
 /**
  * Writes the link into the address once the reader has come to rest: browsers refuse many writes in a row. Steps change
  * the entry of the history, and what is opened gets a new one.
  */
-export function keepLink(session: Session): (() => void) | undefined {
+export function keepLink(session: Session, ui: Ui): (() => void) | undefined {
   void [shownBy(session), session.opened];
-  if (!session.model || session.server.recorded) return;
+  if (!session.model || session.server.recorded || ui.startPage) return;
   const timer = setTimeout(async () => {
     const shown = shownBy(session);
     if (following > 0) return;

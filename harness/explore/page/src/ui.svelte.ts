@@ -1,7 +1,7 @@
 /** What the page remembers of itself: nothing that a link needs. */
 
 import { createContext } from "svelte";
-import type { Models } from "./api";
+import type { Models, StartPageRow } from "./api";
 
 export type Theme = "auto" | "light" | "dark";
 export type SheetName = "open" | "stories" | "find" | "check" | "counterexamples" | "compare" | "help" | "more";
@@ -15,6 +15,8 @@ export class Ui {
   /** At first only one model, since the list of all would be a third of the first load. */
   models = $state.raw<Models | null>(null);
   hasAllModels = $state(false);
+  /** The models of the start page, while it is shown. */
+  startPage = $state.raw<StartPageRow[] | null>(null);
   sheet = $state<SheetName | null>(null);
   panel = $state<Panel>("trace");
   /** What to look for among the actions, and whether those that cannot happen are listed too. */
@@ -28,6 +30,8 @@ export class Ui {
   changesOnly = $state(false);
   /** The predicate that was looked for last. */
   predicate = $state("");
+  /** Whether a search goes on after random walks have found a path. */
+  shortest = $state(false);
   /** How many steps a random walk has. */
   walk = $state(10);
   /** The drawing of the graph, to export it. */

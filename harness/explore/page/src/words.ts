@@ -18,6 +18,15 @@ export function bytesInWords(bytes: number): string {
   return bytes < 1e9 ? `${(bytes / 1e6).toFixed(1)} MB` : `${(bytes / 1e9).toFixed(2)} GB`;
 }
 
+/** Returns the first sentence of a description, without the citations in parentheses. */
+export function summaryOf(about: string): string {
+  return firstSentence(about.replace(/\s\([^()]*\)/g, ""));
+}
+
+export function firstSentence(text: string): string {
+  return text.split(/(?<=[.?!])\s+(?=[A-Z])/)[0] ?? text;
+}
+
 /** Whether a claim of this kind fails in each state where it is false; of any other, a state may well be false. */
 export function isStrict(kind: string): boolean {
   return kind === "always" || kind === "deadlock";

@@ -1,4 +1,4 @@
-import { expect, offered, open, standsAt, test } from "./page";
+import { expect, offered, open, picture, standsAt, test } from "./page";
 
 test("a predicate leads to the nearest state where it is true, and its errors are told", async ({ page }) => {
   await open(page);
@@ -26,6 +26,48 @@ test("what is nowhere true is said to be so only after all was looked at", async
   await page.getByRole("radio", { name: /a deadlock/ }).check();
   await page.getByRole("button", { name: "find", exact: true }).last().click();
   await expect(page.getByRole("dialog").getByRole("status")).toContainText("there is none: searched 348 states");
+});
+
+test("two leaders are found in Raft with its constants for stepping, with a note on the length", async ({ page }) => {
+  await open(page, "model=raft&set=terms=4&set=requests=4&set=messages=5&set=duplicates=2&set=crashes=3");
+  await page.keyboard.press("f");
+  await page.getByRole("textbox", { name: "predicate" }).fill('size(servers.filter(s, s.role == "leader")) == 2');
+  await page.keyboard.press("Enter");
+  await expect(page.locator(".banner")).toContainText(
+    "found after 10 steps by random walks; a shorter path may exist",
+    {
+      timeout: 50_000,
+    },
+  );
+  await expect(picture(page).locator(".role", { hasText: "leader" })).toHaveCount(2);
+});
+
+test("a search that ended at a limit can be continued", async ({ page }) => {
+  await open(page, "model=two-phase-commit&bound=ci");
+  await page.keyboard.press("f");
+  await page.getByRole("textbox", { name: "predicate" }).fill("size(down) > 3");
+  await page.getByRole("spinbutton", { name: /search at most/ }).fill("200");
+  await page.keyboard.press("Enter");
+  const status = page.getByRole("dialog").getByRole("status");
+  await expect(status).toContainText("none found yet");
+  await page.getByRole("button", { name: "continue the search" }).click();
+  await expect(status).toContainText("there is none: searched 348 states");
+  await expect(page.getByRole("button", { name: "continue the search" })).toHaveCount(0);
+});
+
+test("a misspelt value gets a remark, whether or not a path is found", async ({ page }) => {
+  await page.setViewportSize({ width: 1366, height: 650 });
+  await open(page, "model=two-phase-commit&bound=ci");
+  await page.keyboard.press("f");
+  const predicate = page.getByRole("textbox", { name: "predicate" });
+  await predicate.fill('tm_state == "Committed"');
+  await page.keyboard.press("Enter");
+  await expect(page.getByText('Did you mean "committed"?')).toBeInViewport();
+
+  await predicate.fill('tm_state != "<img src=x>"');
+  await page.keyboard.press("Enter");
+  await expect(page.locator(".banner.open")).toContainText('tm_state is never "<img src=x>"');
+  await expect(page.locator("img")).toHaveCount(0);
 });
 
 test("a predicate speaks of fields, of the action and of properties", async ({ page }) => {

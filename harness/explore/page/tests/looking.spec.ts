@@ -134,6 +134,15 @@ test("the neighbourhood of a state is drawn by layers, and gone into", async ({ 
   await standsAt(page, /^[2-9]/);
 });
 
+test("the current state of the graph is labelled with the action that led to it", async ({ page }) => {
+  await open(page, "model=two-phase-commit&bound=ci");
+  await take(page, "participant 0 votes yes");
+  await standsAt(page, "1/1");
+  await tab(page, "graph");
+  await expect(page.locator("text.label.here").first()).toContainText("participant 0 votes yes");
+  await expect(page.locator("text.label", { hasText: /[0-9a-f]{16}/ })).toHaveCount(0);
+});
+
 test("the whole graph is summarised by depth, by a field and by a predicate", async ({ page }) => {
   await open(page, "model=two-phase-commit&bound=ci");
   await tab(page, "graph");

@@ -107,6 +107,23 @@ test("the search for a mutant's story can be cancelled, and its failure is shown
   await expect(picture(page).getByRole("list", { name: "violation" })).toBeInViewport();
 });
 
+test("a property that a run violates for ever is marked as violated", async ({ page }) => {
+  await open(page, "model=lock-service&story=mutant:failover-forgets-checkpoints");
+  await expect(story(page)).toBeVisible({ timeout: 40_000 });
+  await toEnd(page);
+  const property = page.getByRole("region", { name: "properties" }).locator("summary").first();
+  await expect(property).toContainText("violated by this run");
+  await expect(property.locator(".verdict")).toHaveText("violated");
+  await expect(property.locator(".good")).toHaveCount(0);
+});
+
+test("the lesson of drop-held-alive speaks of the suspect that its run probes", async ({ page }) => {
+  await open(page, "model=failure-detector&story=mutant:drop-held-alive");
+  await expect(story(page)).toContainText("already suspects");
+  await toEnd(page);
+  await expect(picture(page)).toContainText(/suspect/i);
+});
+
 test("a link names a story by its ID", async ({ page }) => {
   await open(page, "model=single-decree-paxos&story=can:a value is chosen");
   await standsAt(page, "0/6");

@@ -84,8 +84,19 @@
         told = await server.neighbourhood(model.case, around, layers, most);
       }
       signal.throwIfAborted();
-      return draw(around, layers, told);
+      const nodes = told.nodes.map((node) => ({ ...node, label: labelOf(node, told) }));
+      return draw(around, layers, { ...told, nodes });
     });
+  }
+
+  /** The server labels only the states after the centre. The others are named after a step to or from them. */
+  function labelOf({ id, label, initial }: Neighbourhood["nodes"][number], { edges }: Neighbourhood): string {
+    if (label || initial) return label;
+
+    const moves = edges.filter(({ from, to }) => from !== to);
+    const arrivals = moves.filter(({ to }) => to === id);
+    const arrival = arrivals.find(({ from }) => steps.has(`${from} ${id}`)) ?? arrivals[0];
+    return arrival?.action ?? `before: ${moves.find(({ from }) => from === id)?.action ?? "no step"}`;
   }
 
   async function draw(around: StateId, layers: number, told: Neighbourhood): Promise<Shown> {
@@ -106,9 +117,7 @@
       levels,
       lines.map(({ from, to }) => [from, to]),
     );
-    const labels = told.nodes.map(({ id, label, initial }) =>
-      wrap(label || (initial ? "initial state" : id), WIDTH - 24, measure),
-    );
+    const labels = told.nodes.map(({ label }) => wrap(label || "initial state", WIDTH - 24, measure));
     const heightOf = (index: number) => (labels[index]?.length ?? 1) * LINE + 9;
     const placed = await work.place({
       nodes: levels.map((layer, index) => ({ layer, across: heightOf(index), along: WIDTH })),
@@ -154,8 +163,8 @@
     });
   }
 
-  function words({ id, label, layer, initial, deadlock, violates }: Neighbourhood["nodes"][number]): string {
-    const parts = [label || (initial ? "initial state" : id), layer === 0 ? "centre" : `layer ${layer}`];
+  function words({ label, layer, initial, deadlock, violates }: Neighbourhood["nodes"][number]): string {
+    const parts = [label || "initial state", layer === 0 ? "centre" : `layer ${layer}`];
     if (initial && label) parts.push("initial");
     if (deadlock) parts.push("deadlock");
     if (violates.length > 0) parts.push(`violates ${violates.join(", ")}`);

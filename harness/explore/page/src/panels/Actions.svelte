@@ -11,6 +11,7 @@
   import Cannot from "./Cannot.svelte";
   import RuledOut from "./RuledOut.svelte";
   import Walk from "./Walk.svelte";
+  import Withheld from "./Withheld.svelte";
 
   const session = useSession();
   const ui = useUi();
@@ -89,6 +90,7 @@
   </header>
 
   <div class="list" bind:this={list} onscroll={() => (scrolled = list.scrollTop > 0)}>
+    <Withheld />
     {#if starts.length > 1 && session.tree[session.cursor]?.parent === null}
       <label class="note row"
         >initial state

@@ -1,13 +1,14 @@
-<!-- The shortest path to whatever is asked for. -->
+<!-- Finds a path to a state or a step. -->
 <script lang="ts">
   import { labelOf } from "../labels";
-  import type { AskedFind } from "../api";
+  import type { AskedFind, Found } from "../api";
   import { examplesOf } from "../examples";
+  import { answerWords } from "../found";
   import { useSession } from "../session.svelte";
   import { wordsOf } from "../server";
-  import { count, timeInWords } from "../words";
   import { useUi } from "../ui.svelte";
   import Sheet from "../ui/Sheet.svelte";
+  import Words from "../ui/Words.svelte";
 
   const session = useSession();
   const ui = useUi();
@@ -18,7 +19,7 @@
   let most = $state<number | null>(null);
   let looking = $state<AbortController | null>(null);
   let problem = $state<string | null>(null);
-  let answer = $state<string | null>(null);
+  let found = $state.raw<Found | null>(null);
 
   const truths = $derived(session.here?.truths ?? []);
   const examples = $derived(session.model ? examplesOf(session.here, session.model) : []);
@@ -41,33 +42,26 @@
   $effect(() => {
     void kind;
     claim = "";
+  });
+  // An answer belongs to its goal.
+  $effect(() => {
+    void goal;
     problem = null;
-    answer = null;
+    found = null;
   });
 
-  async function find(event: SubmitEvent) {
-    event.preventDefault();
-    if (!goal) return;
+  async function find(resume: boolean) {
+    if (!goal || looking) return;
     looking = new AbortController();
     problem = null;
-    answer = null;
+    found = null;
     try {
-      const { path, looked_at, exhaustive, seconds, failed, why } = await session.find(
-        goal,
-        most ?? undefined,
-        looking.signal,
-      );
-      const looked = `searched ${count(looked_at, "state")} in ${timeInWords(seconds)}`;
-      answer = path
-        ? `found after ${count(path.steps.length, "step")}; ${looked}`
-        : exhaustive
-          ? `there is none: ${looked}, all that are reachable from here`
-          : `none found yet: ${looked}, and there are more`;
-      if (failed > 0) {
-        answer += `; the predicate could not be evaluated ${failed === 1 ? "once" : `${failed.toLocaleString("en")} times`}, and counted as false then${why ? `: ${why}` : ""}`;
-      }
-      if (!path) return;
-      session.notice = { kind: "good", text: answer };
+      const asked = { goal, ...(most === null ? {} : { states: most }) };
+      found = await session.find(asked, { quick: !ui.shortest, resume }, looking.signal);
+      if (!found.path) return;
+
+      const text = [`${answerWords(found)}${found.remarks.length > 0 ? "." : ""}`, ...found.remarks].join(" ");
+      session.notice = { kind: found.remarks.length > 0 ? "open" : "good", text };
       ui.show(null);
     } catch (error) {
       problem = looking.signal.aborted ? "stopped" : wordsOf(error);
@@ -75,11 +69,16 @@
       looking = null;
     }
   }
+
+  function submit(event: SubmitEvent) {
+    event.preventDefault();
+    void find(false);
+  }
 </script>
 
 <Sheet title="find" onclose={() => ui.show(null)}>
-  <form onsubmit={find}>
-    <p class="soft">find the shortest path from this state to one where</p>
+  <form onsubmit={submit}>
+    <p class="soft">find a path from this state to one where</p>
     <div class="row wrap" role="radiogroup" aria-label="what to find">
       <label class="row"><input type="radio" bind:group={kind} value="predicate" /> a predicate is true</label>
       <label class="row"><input type="radio" bind:group={kind} value="claim" /> a property is true or false</label>
@@ -156,8 +155,21 @@
       <label class="row soft"
         >search at most <input class="field most" type="number" min="1" bind:value={most} placeholder="the default" /> states</label
       >
-      {#if answer}<p class="grow" role="status">{answer}</p>{/if}
+      <label class="row soft" title="Otherwise the search ends at the first path, which random walks may find."
+        ><input type="checkbox" bind:checked={ui.shortest} /> keep looking for a shortest path</label
+      >
     </div>
+    {#if found}
+      <div class="answer" {@attach (answer) => answer.scrollIntoView({ block: "nearest" })}>
+        <div role="status">
+          {#each found.remarks as remark}<p class="remark"><Words text={remark} /></p>{/each}
+          <p>{answerWords(found)}</p>
+        </div>
+        {#if found.resumable}
+          <button type="button" class="button" onclick={() => find(true)}>continue the search</button>
+        {/if}
+      </div>
+    {/if}
   </form>
 </Sheet>
 
@@ -177,6 +189,18 @@
   .button code {
     white-space: normal;
     text-align: start;
+  }
+  .answer {
+    display: grid;
+    justify-items: start;
+    gap: var(--s2);
+    scroll-margin: var(--s4);
+  }
+  .remark {
+    margin-bottom: var(--s2);
+    padding: var(--s2);
+    border-radius: var(--radius);
+    background: var(--open-wash);
   }
   .most {
     width: 7rem;

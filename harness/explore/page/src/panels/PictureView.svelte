@@ -9,6 +9,7 @@
   import { useSession } from "../session.svelte";
   import { useUi } from "../ui.svelte";
   import Icon from "../ui/Icon.svelte";
+  import Withhold from "./Withhold.svelte";
 
   let { model, here, start }: { model: Case; here: State; start: State } = $props();
   const session = useSession();
@@ -17,6 +18,7 @@
   let region: HTMLElement;
   let whole = $state(false);
   let picked = $state.raw<{ title: string; steps: Step[]; process: number | null; button: HTMLElement } | null>(null);
+  let pickedMessage = $state.raw<Message | null>(null);
 
   // Steps only add to the height, so that the rows below do not jump up and down.
   let tallest = $state(0);
@@ -36,8 +38,9 @@
 
   function pick(what: number | Message, button: HTMLElement) {
     session.playing = false;
+    pickedMessage = typeof what === "number" ? null : what;
     if (typeof what === "number") {
-      const steps = here.steps.filter(({ scene }) => scene.process === what);
+      const steps = here.steps.filter((step) => step.scene.process === what && !session.isWithheld(step));
       picked = { title: processName(model.processes, what), steps, process: what, button };
       return;
     }
@@ -82,7 +85,13 @@
       </div>
     </div>
   {/if}
-  {#key picked}{#if picked}<Choices {...picked} onclose={close} />{/if}{/key}
+  {#key picked}
+    {#if picked}
+      <Choices {...picked} onclose={close}>
+        {#if pickedMessage}<Withhold message={pickedMessage} steps={picked.steps} onclose={close} />{/if}
+      </Choices>
+    {/if}
+  {/key}
 </div>
 
 <style>

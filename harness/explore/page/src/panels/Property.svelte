@@ -2,47 +2,60 @@
 <script lang="ts">
   import { labelOf } from "../labels";
   import type { AskedFind, CheckStatus, Claim } from "../api";
+  import { loopWords } from "../failure";
+  import { effortWords, pathWords } from "../found";
   import { useSession } from "../session.svelte";
   import { wordsOf } from "../server";
   import Truth from "../ui/Truth.svelte";
   import Verdict from "../ui/Verdict.svelte";
-  import { count, isStrict } from "../words";
+  import { isStrict } from "../words";
 
   let { claim, found }: { claim: Claim; found: CheckStatus["properties"][number] | undefined } = $props();
   const session = useSession();
 
   let looking = $state(false);
   let answer = $state<string | null>(null);
+  let continueSearch = $state<(() => void) | null>(null);
   const truths = $derived(session.here?.truths.filter((t) => t.claim === claim.name) ?? []);
   const violated = $derived(session.trail[session.at]?.step?.violates.find((v) => v.claim === claim.name));
+  /** The violation by the trail, from its step on or, for a lasso, from the start of its loop. */
+  const failure = $derived.by(() => {
+    const { failure, at } = session;
+    return failure?.property === claim.name && (failure.loop ?? failure.at) <= at ? failure : null;
+  });
+  /** A run that violates the property is a verdict too, even before a check. */
+  const verdict = $derived(failure ? "violated" : (found?.verdict ?? "not-yet"));
   const strict = $derived(isStrict(claim.kind));
+  /** Whether the violation is one of the whole behaviour, which the truths of this state do not show. */
+  const isViolatedByRun = $derived(failure !== null && !strict && (truths.length > 0 || failure.loop !== null));
   /** The false ones come first. */
   const clauses = $derived(truths.flatMap((t) => t.clauses).sort((a, b) => Number(a.holds) - Number(b.holds)));
-  const failing = $derived(violated !== undefined || (strict && truths.some((t) => !t.holds)));
+  const failing = $derived(violated !== undefined || isViolatedByRun || (strict && truths.some((t) => !t.holds)));
   const watched = $derived(session.watched === claim.name);
 
   $effect(() => {
     void session.cursor;
     answer = null;
+    continueSearch = null;
   });
 
   const wordsFor = (predicate: string, holds: boolean) =>
     `${predicate === "state" ? "" : `${predicate}: `}${holds ? "true here" : "false here"}`;
 
-  async function find(goal: AskedFind["goal"], none: string) {
+  async function find(goal: AskedFind["goal"], none: string, resume = false) {
     looking = true;
     answer = null;
+    continueSearch = null;
     try {
-      const { path, looked_at, exhaustive } = await session.find(goal);
-      if (path)
-        session.notice = {
-          kind: "good",
-          text: `${labelOf(claim.name)}: found after ${count(path.steps.length, "step")}`,
-        };
-      else
-        answer = exhaustive
-          ? `${none}: searched all states reachable from here`
-          : `not found: searched ${count(looked_at, "state")}, and there are more`;
+      const result = await session.find({ goal }, { quick: true, resume });
+      if (result.path) {
+        session.notice = { kind: "good", text: `${labelOf(claim.name)}: ${pathWords(result)}` };
+      } else if (result.exhaustive) {
+        answer = `${none}: searched all states reachable from here`;
+      } else {
+        answer = `not found: ${effortWords(result)}, and there are more`;
+        if (result.resumable) continueSearch = () => void find(goal, none, true);
+      }
     } catch (error) {
       answer = wordsOf(error);
     } finally {
@@ -57,6 +70,8 @@
       <span class="truths">
         {#if violated}
           <Truth holds={false} quiet words="violated by this step" />
+        {:else if isViolatedByRun}
+          <Truth holds={false} quiet words="violated by this run" />
         {:else}
           {#each truths as { predicate, holds } (predicate)}
             <Truth {holds} quiet mild={!strict} words={wordsFor(predicate, holds)} />
@@ -67,19 +82,17 @@
       <span class="tag">{claim.kind}</span>
       {#if !session.server.recorded}
         <span class="small row">
-          <Verdict
-            verdict={found?.verdict ?? "not-yet"}
-            expected={found?.expected ?? claim.expected_to_fail}
-            checked={claim.checked}
-          />
+          <Verdict {verdict} expected={found?.expected ?? claim.expected_to_fail} checked={claim.checked} />
         </span>
       {/if}
     </summary>
     <div class="more small">
       {#if violated}<p class="bad">violated by this step{violated.why ? `: ${violated.why}` : ""}</p>{/if}
+      {#if failure && isViolatedByRun}<p class="bad">{loopWords(failure) || "this run "}violates it</p>{/if}
       <p class="row wrap">
         {#each truths as { predicate, holds } (predicate)}
-          <Truth {holds} mild={!strict} words={wordsFor(predicate, holds)} />
+          {#if isViolatedByRun}<span class="soft">{wordsFor(predicate, holds)}</span>
+          {:else}<Truth {holds} mild={!strict} words={wordsFor(predicate, holds)} />{/if}
         {:else}
           <span class="soft">a property of steps or behaviours, not of single states</span>
         {/each}
@@ -135,6 +148,7 @@
       </p>
       {#if looking}<p class="soft">searching</p>{/if}
       {#if answer}<p class="open" role="status">{answer}</p>{/if}
+      {#if continueSearch}<p><button class="button small" onclick={continueSearch}>continue the search</button></p>{/if}
     </div>
   </details>
 </li>

@@ -3,6 +3,7 @@
   import { useCheck } from "../check.svelte";
   import { changedSettings, isForStepping, settings, settingsInWords } from "../constants";
   import { useSession } from "../session.svelte";
+  import { START_PAGE } from "../start";
   import { useUi } from "../ui.svelte";
   import Icon from "../ui/Icon.svelte";
   import CheckChip from "./CheckChip.svelte";
@@ -35,7 +36,12 @@
 
 <header class="bar">
   <h1 class="row" aria-label="proofmark">
-    <span class="logo"><Icon name="logo" /></span><span class="wordmark">proofmark</span>
+    {#if session.server.recorded}
+      <span class="logo"><Icon name="logo" /></span>
+    {:else}
+      <a class="logo" href="#{START_PAGE}" title="start page"><Icon name="logo" label="start page" /></a>
+    {/if}
+    <span class="wordmark">proofmark</span>
   </h1>
   {#if session.server.recorded}
     <span class="row what" title={settingsInWords(all)}
@@ -120,6 +126,7 @@
   }
   .logo {
     display: inline-flex;
+    padding: var(--s1);
     color: var(--accent);
   }
   .row {

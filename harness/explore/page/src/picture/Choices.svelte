@@ -1,5 +1,6 @@
 <!-- The actions of a process or a message, below the button that was clicked. -->
 <script lang="ts">
+  import type { Snippet } from "svelte";
   import type { Step } from "../api";
   import { useOffer } from "../offer.svelte";
   import ActionRow from "../panels/ActionRow.svelte";
@@ -12,8 +13,9 @@
     process: number | null;
     button: HTMLElement;
     onclose: () => void;
+    children?: Snippet;
   }
-  let { title, steps, process, button, onclose }: Props = $props();
+  let { title, steps, process, button, onclose, children }: Props = $props();
   const offer = useOffer();
 
   const MARGIN = 8;
@@ -69,6 +71,7 @@
     {/each}
   </ul>
   {#if process !== null}<RuledOut actions={ruledOut} />{/if}
+  {@render children?.()}
 </div>
 
 <style>

@@ -6,6 +6,7 @@
   import { useUi } from "../ui.svelte";
   import Icon from "../ui/Icon.svelte";
   import Words from "../ui/Words.svelte";
+  import { firstSentence } from "../words";
 
   const session = useSession();
   const ui = useUi();
@@ -32,10 +33,6 @@
     session.playing = true;
     await tick();
     document.getElementById("play")?.focus();
-  }
-
-  function firstSentence(text: string): string {
-    return text.split(/(?<=[.?!])\s+(?=[A-Z])/)[0] ?? text;
   }
 </script>
 
