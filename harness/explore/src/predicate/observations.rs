@@ -153,11 +153,11 @@ impl Observation {
             format!("In the searched states, `{subject}` {verb} `{constant_text}`.")
         } else {
             let subject = if *is_membership { format!("each member of `{subject}`") } else { format!("`{subject}`") };
-            let types = Vec::from_iter(self.types.iter().copied()).join(" or ");
+            let types = self.types.iter().copied().collect::<Vec<_>>().join(" or ");
             format!("`{constant_text}` is {}, but in the searched states {subject} is {types}.", type_name(constant))
         };
 
-        let mut sorted = Vec::from_iter(&self.values);
+        let mut sorted: Vec<_> = self.values.iter().collect();
         sorted.sort_by_key(|(_, value)| integer(value));
         let texts = sorted.into_iter().map(|(text, _)| text.as_str()).collect();
         Some(problem + &advice(self.nearest(), "values", texts))
