@@ -1,5 +1,6 @@
 //! The explorer's server shows the same states as the checker and Stateright's explorer, and refuses foreign requests.
 
+mod finding;
 mod stepping;
 
 use proofmark::registry;

@@ -34,6 +34,11 @@ pub fn itf_text(saved: &Saved) -> String {
     serde_json::to_string_pretty(&crate::itf::trace(saved)).unwrap_or_default() + "\n"
 }
 
+/// Returns the scripted stories of all models, in the order in which they were added.
+pub fn all_stories(registry: &Registry) -> &[Story] {
+    &registry.stories
+}
+
 /// Returns the scripted stories of a model.
 pub fn stories<'a>(registry: &'a Registry, model: &str) -> Vec<&'a Story> {
     registry.stories.iter().filter(|story| story.model().is_ok_and(|name| name == model)).collect()
