@@ -613,7 +613,7 @@ fn the_description_is_of_what_answers() {
             assert!(status != 404 && status != 405, "{path}: {answer}");
         }
     }
-    assert_eq!(paths.len(), 26);
+    assert_eq!(paths.len(), 27);
 }
 
 /// The whole graph is summarised without losing a state, and says what it leaves out.
