@@ -6,19 +6,22 @@
 //! The default feature `server` enables the server and the parts that only it needs: predicates, path searches, graph
 //! views, live checks and the `OpenAPI` schemas of the views. Without it, an [`ExplorerState`] still writes pages that
 //! open from a file.
+//!
+//! The feature `light-server` enables the same, but builds faster: it omits the schemas, and CEL's functions for times
+//! and regular expressions.
 
 pub mod compare;
 pub mod export;
-#[cfg(feature = "server")]
+#[cfg(feature = "light-server")]
 pub mod find;
-#[cfg(feature = "server")]
+#[cfg(feature = "light-server")]
 pub mod graph;
-#[cfg(feature = "server")]
+#[cfg(feature = "light-server")]
 pub mod live;
 pub mod loaded;
-#[cfg(feature = "server")]
+#[cfg(feature = "light-server")]
 pub mod predicate;
-#[cfg(feature = "server")]
+#[cfg(feature = "light-server")]
 pub mod server;
 pub mod state;
 #[cfg(all(test, feature = "server"))]

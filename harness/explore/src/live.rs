@@ -1,11 +1,11 @@
 //! A check that a page watches. It reports its progress many times a second, and can be paused.
 
 use super::view::{CheckView, CoverageView, ProgressView, PropertyView};
+use proofmark_check::text::count;
 use proofmark_check::verdict::{Judgement, PropertyVerdict, Verdict};
 use proofmark_check::{Details, Progress, Watch};
 use proofmark_registry::Case;
 use proofmark_registry::labels::{self, label};
-use proofmark_report::format::{count, verdict};
 use std::sync::{Condvar, Mutex, PoisonError};
 use std::time::Duration;
 use tokio::sync::watch;
@@ -201,7 +201,7 @@ fn show(status: &mut CheckView, case: &Case, judgement: &Judgement) {
         counterexample: property.counterexample.as_ref().map(|kept| kept.id.clone()),
     };
     status.properties = judgement.properties.iter().map(property).collect();
-    status.verdict = Some(verdict(judgement.verdict).to_owned());
+    status.verdict = serde_json::json!(judgement.verdict).as_str().map(ToOwned::to_owned);
 }
 
 /// Describes a verdict, with its bound.

@@ -1,12 +1,12 @@
 //! A loaded model: its explored states, and the paths through them.
 
-#[cfg(feature = "server")]
+#[cfg(feature = "light-server")]
 mod progress;
-#[cfg(feature = "server")]
+#[cfg(feature = "light-server")]
 mod search;
 mod walks;
 
-#[cfg(feature = "server")]
+#[cfg(feature = "light-server")]
 use super::live::LiveCheck;
 use super::view::{
     AskedExport, AskedPath, AskedWalk, CaseView, ChangedView, DisabledView, InitialMessagesView, PathView, PictureView,
@@ -29,7 +29,7 @@ pub struct LoadedModel {
     /// The case.
     pub case: Case,
     /// Its check.
-    #[cfg(feature = "server")]
+    #[cfg(feature = "light-server")]
     pub live: LiveCheck,
     walk: parking_lot::Mutex<Box<dyn Walk>>,
 }
@@ -39,7 +39,7 @@ impl LoadedModel {
     pub(super) fn new(view: CaseView, case: Case, walk: Box<dyn Walk>) -> Self {
         Self {
             view,
-            #[cfg(feature = "server")]
+            #[cfg(feature = "light-server")]
             live: LiveCheck::of(&case),
             walk: parking_lot::Mutex::new(walk),
             case,

@@ -7,10 +7,13 @@
 mod access;
 mod assets;
 mod compression;
+#[doc(hidden)]
+pub mod internal;
 mod requests;
 mod routes;
 
 pub use access::Access;
+#[cfg(feature = "server")]
 pub use routes::document;
 
 use super::ExplorerState;
@@ -25,6 +28,7 @@ use std::future::Future;
 use std::io;
 use std::net::SocketAddr;
 use std::sync::Arc;
+use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
 use tokio::net::TcpListener;
 use tokio::sync::Semaphore;
@@ -44,6 +48,8 @@ pub struct Server {
     runtime: tokio::runtime::Runtime,
     listener: TcpListener,
     address: SocketAddr,
+    /// Whether a client has connected.
+    is_visited: Arc<AtomicBool>,
 }
 
 impl Server {
@@ -61,7 +67,7 @@ impl Server {
             .build()?;
         let listener = runtime.block_on(TcpListener::bind(address))?;
         let address = listener.local_addr()?;
-        Ok(Self { runtime, listener, address })
+        Ok(Self { runtime, listener, address, is_visited: Arc::default() })
     }
 
     /// The address that it listens on, with the port that it was given.
@@ -82,10 +88,10 @@ impl Server {
         let turns = [MAX_LOOKS, MAX_SEARCHES, MAX_CASES];
         let [looks, searches, cases] = turns.map(|most| Arc::new(Semaphore::new(most)));
         let site = Arc::new(ServerState { explorer, access, looks, searches, cases });
-        let Self { runtime, listener, .. } = self;
+        let Self { runtime, listener, is_visited, .. } = self;
         let ended = runtime.block_on(async move {
             tokio::select! {
-                ended = serve(listener, router(Arc::clone(&site))) => ended,
+                ended = serve(listener, router(Arc::clone(&site)), &is_visited) => ended,
                 () = stop => {
                     // A check that waits would wait for ever.
                     site.explorer.stop_checks();
@@ -99,7 +105,7 @@ impl Server {
 }
 
 /// Accepts a limited number of connections at a time, and closes silent ones.
-async fn serve(listener: TcpListener, router: Router) -> io::Result<()> {
+async fn serve(listener: TcpListener, router: Router, is_visited: &AtomicBool) -> io::Result<()> {
     let connections = Arc::new(Semaphore::new(MAX_CONNECTIONS));
     loop {
         let Ok(turn) = Arc::clone(&connections).acquire_owned().await else { return Ok(()) };
@@ -108,6 +114,7 @@ async fn serve(listener: TcpListener, router: Router) -> io::Result<()> {
             tokio::time::sleep(Duration::from_millis(100)).await;
             continue;
         };
+        is_visited.store(true, Ordering::Relaxed);
         let service = TowerToHyperService::new(router.clone());
         tokio::spawn(async move {
             let mut http = http1::Builder::new();

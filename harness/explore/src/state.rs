@@ -1,14 +1,14 @@
 //! State of the explorer: the loaded models, and the requests that concern them.
 
-#[cfg(feature = "server")]
+#[cfg(feature = "light-server")]
 mod checks;
 mod counterexamples;
 mod drivers;
 mod mutants;
-#[cfg(feature = "server")]
+#[cfg(feature = "light-server")]
 mod ruled_out;
 mod runs;
-#[cfg(feature = "server")]
+#[cfg(feature = "light-server")]
 mod stories;
 
 use super::compare::compare;
@@ -23,11 +23,11 @@ use proofmark_check::Options;
 use proofmark_check::counterexample_file;
 use proofmark_check::memory;
 use proofmark_check::state_space::Walk;
+use proofmark_check::text::changes;
 use proofmark_conform::interleave::Runner;
 use proofmark_registry::internal::driver;
 use proofmark_registry::store::{Saved, Store};
 use proofmark_registry::{Case, InputError, ModelEntry, Registry};
-use proofmark_report::format::changes;
 use sha2::{Digest, Sha256};
 use std::collections::BTreeMap;
 use std::sync::atomic::AtomicBool;
@@ -38,6 +38,8 @@ pub struct ExplorerState {
     registry: Arc<Registry>,
     store: Store,
     program: String,
+    /// Replaces the commands of each case, if the program has no command line.
+    pub(crate) commands: Option<CommandsView>,
     start: StartView,
     /// The loaded models, least recently used first.
     open: Mutex<Vec<Arc<LoadedModel>>>,
@@ -50,7 +52,16 @@ pub struct ExplorerState {
 impl ExplorerState {
     /// Returns a state without loaded models. `start` is the model that a page without a link shows.
     pub fn new(registry: Arc<Registry>, store: Store, program: String, start: StartView) -> Self {
-        Self { registry, store, program, start, runner: None, open: Mutex::default(), found: Mutex::default() }
+        Self {
+            registry,
+            store,
+            program,
+            commands: None,
+            start,
+            runner: None,
+            open: Mutex::default(),
+            found: Mutex::default(),
+        }
     }
 
     /// Adds a runner for the cases of concurrent code.
@@ -92,9 +103,9 @@ impl ExplorerState {
         let view = self.case_view(name, entry, &case, &*walk);
         let opened = Arc::new(LoadedModel::new(view, case, walk));
         // A case whose check is running is not put away.
-        #[cfg(feature = "server")]
+        #[cfg(feature = "light-server")]
         let idle = |open: &Arc<LoadedModel>| !matches!(open.live.subscribe().borrow().state, "running" | "paused");
-        #[cfg(not(feature = "server"))]
+        #[cfg(not(feature = "light-server"))]
         let idle = |_: &Arc<LoadedModel>| true;
         while open.len() >= MAX_OPEN
             && let Some(at) = open.iter().position(idle)
@@ -145,10 +156,10 @@ impl ExplorerState {
             guards,
             claims: claims.collect(),
             initial: walk.initial().iter().map(|&id| name_of(walk.fingerprint(id))).collect(),
-            commands: CommandsView {
+            commands: self.commands.clone().unwrap_or_else(|| CommandsView {
                 check: format!("{} check {words}", self.program),
                 explore: format!("{} explore {words}", self.program),
-            },
+            }),
         }
     }
 

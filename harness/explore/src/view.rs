@@ -4,17 +4,17 @@
 //! Unequal states with the same hash get different names too; links to them work on every run.
 
 mod check;
-#[cfg(feature = "server")]
+#[cfg(feature = "light-server")]
 mod graph;
 mod models;
 mod paths;
 mod runs;
 mod states;
-#[cfg(feature = "server")]
+#[cfg(feature = "light-server")]
 pub(crate) mod stepping;
 
 pub use check::*;
-#[cfg(feature = "server")]
+#[cfg(feature = "light-server")]
 pub use graph::*;
 pub use models::*;
 pub use paths::*;

@@ -191,10 +191,19 @@ impl Library<'_> {
         let names =
             FUNCTIONS.map(|usage| usage.split('(').next().and_then(|call| call.rsplit('.').next()).unwrap_or(usage));
         match names.iter().position(|known| *known == name) {
+            Some(_) if is_omitted(name) => {
+                Err(format!("`explore!` omits `{name}` to build faster; a program with `proofmark-harness` has it"))
+            }
             Some(at) => Err(format!("call `{name}` as in `{}`", FUNCTIONS[at])),
             None => Err(InputError::unknown("CEL function", name, names.into_iter()).to_string()),
         }
     }
+}
+
+/// Returns whether this build lacks one of the [`FUNCTIONS`], because it concerns times or regular expressions.
+fn is_omitted(function: &str) -> bool {
+    !cfg!(feature = "server")
+        && (["matches", "duration", "timestamp"].contains(&function) || function.starts_with("get"))
 }
 
 /// The macros and functions of CEL's language definition.

@@ -3,12 +3,10 @@
 use super::refuse;
 use axum::http::{HeaderValue, Method, StatusCode, Uri, header};
 use axum::response::{IntoResponse, Response};
-use rust_embed::RustEmbed;
+use include_dir::{Dir, include_dir};
 
 /// The output of `npm run build`.
-#[derive(RustEmbed)]
-#[folder = "page/dist"]
-struct Page;
+static PAGE: Dir<'_> = include_dir!("$CARGO_MANIFEST_DIR/page/dist");
 
 /// The file of that name among those of the page; nothing else can be named.
 pub(super) async fn file(method: Method, uri: Uri) -> Response {
@@ -19,7 +17,7 @@ pub(super) async fn file(method: Method, uri: Uri) -> Response {
         "" => "index.html",
         name => name,
     };
-    let Some(file) = Page::get(name) else {
+    let Some(file) = PAGE.get_file(name) else {
         return refuse(StatusCode::NOT_FOUND, format!("no file is named `{name}`"));
     };
     // Names of built files hold a hash of what is in them.
@@ -29,9 +27,9 @@ pub(super) async fn file(method: Method, uri: Uri) -> Response {
         (header::CACHE_CONTROL, HeaderValue::from_static(kept)),
     ];
     if name == "index.html" {
-        return (headers, crate::export::with_labels(&String::from_utf8_lossy(&file.data))).into_response();
+        return (headers, crate::export::with_labels(&String::from_utf8_lossy(file.contents()))).into_response();
     }
-    (headers, file.data.into_owned()).into_response()
+    (headers, file.contents()).into_response()
 }
 
 fn kind(name: &str) -> &'static str {

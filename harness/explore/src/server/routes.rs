@@ -1,5 +1,8 @@
 //! Routes and handlers of the HTTP API, version 1.
 
+// Many types appear only in the description of the API.
+#![cfg_attr(not(feature = "server"), allow(unused_imports))]
+
 use super::requests::{
     BODY_TIMEOUT, JsonBody, MAX_BODY_BYTES, QueryParameters, Queue, budget, refuse_body, respond, respond_for_case,
     run_blocking, too_slow,
@@ -26,10 +29,13 @@ use serde::Deserialize;
 use std::convert::Infallible;
 use std::sync::Arc;
 use std::time::Duration;
+#[cfg(feature = "server")]
 use utoipa::openapi::{RefOr, Schema};
-use utoipa::{IntoParams, OpenApi, PartialSchema};
+#[cfg(feature = "server")]
+use utoipa::{OpenApi, PartialSchema};
 
 /// The `OpenAPI` 3.1 description of the API.
+#[cfg(feature = "server")]
 #[derive(OpenApi)]
 #[openapi(
     info(
@@ -72,6 +78,7 @@ use utoipa::{IntoParams, OpenApi, PartialSchema};
 struct Document;
 
 /// The description of the API, as JSON.
+#[cfg(feature = "server")]
 pub fn document() -> String {
     let mut document = Document::openapi();
     // Clients that were generated from an earlier description expect all fields of a state in `StateView`.
@@ -86,7 +93,7 @@ pub fn document() -> String {
 
 pub(super) fn api() -> Router<Arc<ServerState>> {
     Router::new()
-        .route("/openapi.json", get(async || ([(header::CONTENT_TYPE, "application/json")], document())))
+        .route("/openapi.json", get(async || description()))
         .route("/models", get(models))
         .route("/models/{model}/stories", get(stories))
         .route("/models/{model}/stories/{id}", get(story))
@@ -119,16 +126,28 @@ pub(super) fn api() -> Router<Arc<ServerState>> {
         .layer(DefaultBodyLimit::max(MAX_BODY_BYTES))
 }
 
+#[cfg(feature = "server")]
+fn description() -> Response {
+    ([(header::CONTENT_TYPE, "application/json")], document()).into_response()
+}
+
+#[cfg(not(feature = "server"))]
+fn description() -> Response {
+    refuse(StatusCode::NOT_FOUND, "this build omits the description of the API; `proofmark explore` serves it")
+}
+
 /// Query parameters for the list of models.
-#[derive(Deserialize, IntoParams)]
-#[into_params(parameter_in = Query)]
+#[derive(Deserialize)]
+#[cfg_attr(feature = "server", derive(utoipa::IntoParams))]
+#[cfg_attr(feature = "server", into_params(parameter_in = Query))]
 struct Selection {
     /// Lists only the model of this name, and no systems. An empty name stands for the model of `start`.
     only: Option<String>,
 }
 
 /// Lists the models and systems.
-#[utoipa::path(get, path = "/api/v1/models", params(Selection), responses((status = 200, body = ModelsView)))]
+#[cfg_attr(feature = "server", utoipa::path(get, path = "/api/v1/models", params(Selection),
+    responses((status = 200, body = ModelsView))))]
 async fn models(
     State(site): State<Arc<ServerState>>,
     QueryParameters(selection): QueryParameters<Selection>,
@@ -142,50 +161,50 @@ async fn models(
 }
 
 /// Lists the stories of a model, and its constants for stepping.
-#[utoipa::path(get, path = "/api/v1/models/{model}/stories",
-    responses((status = 200, body = StoriesView), (status = 400, body = RefusalView)))]
+#[cfg_attr(feature = "server", utoipa::path(get, path = "/api/v1/models/{model}/stories",
+    responses((status = 200, body = StoriesView), (status = 400, body = RefusalView))))]
 async fn stories(State(site): State<Arc<ServerState>>, Path(model): Path<String>) -> Response {
     respond(site, Queue::Look, move |explorer, _| explorer.stories(&model)).await
 }
 
 /// Returns a story as a path through its model. Unless it is a script, this takes a search.
-#[utoipa::path(get, path = "/api/v1/models/{model}/stories/{id}",
-    responses((status = 200, body = StoryView), (status = 404, body = RefusalView)))]
+#[cfg_attr(feature = "server", utoipa::path(get, path = "/api/v1/models/{model}/stories/{id}",
+    responses((status = 200, body = StoryView), (status = 404, body = RefusalView))))]
 async fn story(State(site): State<Arc<ServerState>>, Path((model, id)): Path<(String, String)>) -> Response {
     respond(site, Queue::Search, move |explorer, cancelled| explorer.story(&model, &id, &budget(None, cancelled))).await
 }
 
 /// Opens a model at a bound, perhaps with changed constants or a bug planted.
-#[utoipa::path(post, path = "/api/v1/cases", request_body = AskedCase,
-    responses((status = 200, body = CaseView), (status = 400, body = RefusalView)))]
+#[cfg_attr(feature = "server", utoipa::path(post, path = "/api/v1/cases", request_body = AskedCase,
+    responses((status = 200, body = CaseView), (status = 400, body = RefusalView))))]
 async fn open(State(site): State<Arc<ServerState>>, JsonBody(request): JsonBody<AskedCase>) -> Response {
     respond(site, Queue::Look, move |explorer, _| Ok(explorer.open(&request)?.view.clone())).await
 }
 
 /// Lists the messages that are in flight in the initial states.
-#[utoipa::path(get, path = "/api/v1/cases/{case}/initial-messages",
-    responses((status = 200, body = InitialMessagesView), (status = 404, body = RefusalView)))]
+#[cfg_attr(feature = "server", utoipa::path(get, path = "/api/v1/cases/{case}/initial-messages",
+    responses((status = 200, body = InitialMessagesView), (status = 404, body = RefusalView))))]
 async fn initial_messages(State(site): State<Arc<ServerState>>, Path(case): Path<String>) -> Response {
     respond_for_case(site, Queue::Look, case, move |_, open, _| Ok(open.initial_messages())).await
 }
 
 /// Returns a state that was visited.
-#[utoipa::path(get, path = "/api/v1/cases/{case}/states/{state}",
-    responses((status = 200, body = StateView), (status = 404, body = RefusalView)))]
+#[cfg_attr(feature = "server", utoipa::path(get, path = "/api/v1/cases/{case}/states/{state}",
+    responses((status = 200, body = StateView), (status = 404, body = RefusalView))))]
 async fn state(State(site): State<Arc<ServerState>>, Path((case, state)): Path<(String, String)>) -> Response {
     respond_for_case(site, Queue::Look, case, move |_, open, _| open.pictured_state(&state)).await
 }
 
 /// Lists the actions that are enabled in other states but not in this one, each with the guard that is false.
-#[utoipa::path(get, path = "/api/v1/cases/{case}/states/{state}/disabled",
-    responses((status = 200, body = DisabledView), (status = 404, body = RefusalView)))]
+#[cfg_attr(feature = "server", utoipa::path(get, path = "/api/v1/cases/{case}/states/{state}/disabled",
+    responses((status = 200, body = DisabledView), (status = 404, body = RefusalView))))]
 async fn disabled(State(site): State<Arc<ServerState>>, Path((case, state)): Path<(String, String)>) -> Response {
     respond_for_case(site, Queue::Look, case, move |_, open, _| open.disabled(&state)).await
 }
 
 /// Follows a path by its actions, as far as the model allows it.
-#[utoipa::path(post, path = "/api/v1/cases/{case}/path", request_body = AskedPath,
-    responses((status = 200, body = PathView), (status = 400, body = RefusalView)))]
+#[cfg_attr(feature = "server", utoipa::path(post, path = "/api/v1/cases/{case}/path", request_body = AskedPath,
+    responses((status = 200, body = PathView), (status = 400, body = RefusalView))))]
 async fn path(
     State(site): State<Arc<ServerState>>,
     Path(case): Path<String>,
@@ -195,8 +214,8 @@ async fn path(
 }
 
 /// Returns the drawing of a path by Stateright's `Model::as_svg`.
-#[utoipa::path(post, path = "/api/v1/cases/{case}/drawing", request_body = AskedPath,
-    responses((status = 200, body = DrawingView), (status = 400, body = RefusalView)))]
+#[cfg_attr(feature = "server", utoipa::path(post, path = "/api/v1/cases/{case}/drawing", request_body = AskedPath,
+    responses((status = 200, body = DrawingView), (status = 400, body = RefusalView))))]
 async fn drawing(
     State(site): State<Arc<ServerState>>,
     Path(case): Path<String>,
@@ -206,8 +225,8 @@ async fn drawing(
 }
 
 /// Lists the changes of a single constant that enable further actions at the end of a path.
-#[utoipa::path(post, path = "/api/v1/cases/{case}/ruled-out", request_body = AskedPath,
-    responses((status = 200, body = RuledOutView), (status = 400, body = RefusalView)))]
+#[cfg_attr(feature = "server", utoipa::path(post, path = "/api/v1/cases/{case}/ruled-out", request_body = AskedPath,
+    responses((status = 200, body = RuledOutView), (status = 400, body = RefusalView))))]
 async fn ruled_out(
     State(site): State<Arc<ServerState>>,
     Path(case): Path<String>,
@@ -220,8 +239,9 @@ async fn ruled_out(
 }
 
 /// Query parameters for a walk.
-#[derive(Deserialize, IntoParams)]
-#[into_params(parameter_in = Query)]
+#[derive(Deserialize)]
+#[cfg_attr(feature = "server", derive(utoipa::IntoParams))]
+#[cfg_attr(feature = "server", into_params(parameter_in = Query))]
 struct Choice {
     /// Whether to skip steps that change nothing, and to prefer progress. By default, all steps are equally likely.
     #[serde(default)]
@@ -229,8 +249,9 @@ struct Choice {
 }
 
 /// Takes a random walk.
-#[utoipa::path(post, path = "/api/v1/cases/{case}/walk", params(Choice), request_body = AskedWalk,
-    responses((status = 200, body = PathView), (status = 400, body = RefusalView)))]
+#[cfg_attr(feature = "server", utoipa::path(post, path = "/api/v1/cases/{case}/walk",
+    params(Choice), request_body = AskedWalk,
+    responses((status = 200, body = PathView), (status = 400, body = RefusalView))))]
 async fn wander(
     State(site): State<Arc<ServerState>>,
     Path(case): Path<String>,
@@ -244,8 +265,8 @@ async fn wander(
 }
 
 /// Finds the shortest path to a goal.
-#[utoipa::path(post, path = "/api/v1/cases/{case}/find", request_body = AskedFind,
-    responses((status = 200, body = FoundView), (status = 400, body = RefusalView)))]
+#[cfg_attr(feature = "server", utoipa::path(post, path = "/api/v1/cases/{case}/find", request_body = AskedFind,
+    responses((status = 200, body = FoundView), (status = 400, body = RefusalView))))]
 async fn find(
     State(site): State<Arc<ServerState>>,
     Path(case): Path<String>,
@@ -259,7 +280,8 @@ async fn find(
 }
 
 /// Query parameters for a neighbourhood.
-#[derive(Deserialize, IntoParams)]
+#[derive(Deserialize)]
+#[cfg_attr(feature = "server", derive(utoipa::IntoParams))]
 #[serde(deny_unknown_fields)]
 struct Near {
     /// The state.
@@ -281,8 +303,8 @@ const fn two_hundred() -> usize {
 }
 
 /// Returns the states near a state.
-#[utoipa::path(get, path = "/api/v1/cases/{case}/neighbourhood", params(Near),
-    responses((status = 200, body = NeighbourhoodView), (status = 404, body = RefusalView)))]
+#[cfg_attr(feature = "server", utoipa::path(get, path = "/api/v1/cases/{case}/neighbourhood", params(Near),
+    responses((status = 200, body = NeighbourhoodView), (status = 404, body = RefusalView))))]
 async fn neighbourhood(
     State(site): State<Arc<ServerState>>,
     Path(case): Path<String>,
@@ -295,7 +317,8 @@ async fn neighbourhood(
 }
 
 /// Query parameters for clusters.
-#[derive(Deserialize, IntoParams)]
+#[derive(Deserialize)]
+#[cfg_attr(feature = "server", derive(utoipa::IntoParams))]
 #[serde(deny_unknown_fields)]
 struct Whole {
     /// `depth`, or an expression in CEL after `field:` or `predicate:`.
@@ -310,8 +333,8 @@ fn depth() -> String {
 }
 
 /// Returns the whole graph, with similar states merged.
-#[utoipa::path(get, path = "/api/v1/cases/{case}/clusters", params(Whole),
-    responses((status = 200, body = ClustersView), (status = 400, body = RefusalView)))]
+#[cfg_attr(feature = "server", utoipa::path(get, path = "/api/v1/cases/{case}/clusters", params(Whole),
+    responses((status = 200, body = ClustersView), (status = 400, body = RefusalView))))]
 async fn clusters(
     State(site): State<Arc<ServerState>>,
     Path(case): Path<String>,
@@ -324,7 +347,8 @@ async fn clusters(
 }
 
 /// Query parameters for points.
-#[derive(Deserialize, IntoParams)]
+#[derive(Deserialize)]
+#[cfg_attr(feature = "server", derive(utoipa::IntoParams))]
 #[serde(deny_unknown_fields)]
 struct Many {
     /// Maximum number of states (default and limit: 100,000).
@@ -332,8 +356,8 @@ struct Many {
 }
 
 /// Returns states as points, laid out by depth.
-#[utoipa::path(get, path = "/api/v1/cases/{case}/points", params(Many),
-    responses((status = 200, body = PointsView), (status = 404, body = RefusalView)))]
+#[cfg_attr(feature = "server", utoipa::path(get, path = "/api/v1/cases/{case}/points", params(Many),
+    responses((status = 200, body = PointsView), (status = 404, body = RefusalView))))]
 async fn points(
     State(site): State<Arc<ServerState>>,
     Path(case): Path<String>,
@@ -347,15 +371,15 @@ async fn points(
 }
 
 /// Returns the progress of a case's check.
-#[utoipa::path(get, path = "/api/v1/cases/{case}/check",
-    responses((status = 200, body = CheckView), (status = 404, body = RefusalView)))]
+#[cfg_attr(feature = "server", utoipa::path(get, path = "/api/v1/cases/{case}/check",
+    responses((status = 200, body = CheckView), (status = 404, body = RefusalView))))]
 async fn check(State(site): State<Arc<ServerState>>, Path(case): Path<String>) -> Response {
     control_check(&site, &case, |_| {})
 }
 
 /// Starts the check of a case.
-#[utoipa::path(post, path = "/api/v1/cases/{case}/check", request_body = AskedCheck,
-    responses((status = 200, body = CheckView), (status = 409, body = RefusalView)))]
+#[cfg_attr(feature = "server", utoipa::path(post, path = "/api/v1/cases/{case}/check", request_body = AskedCheck,
+    responses((status = 200, body = CheckView), (status = 409, body = RefusalView))))]
 async fn begin_check(
     State(site): State<Arc<ServerState>>,
     Path(case): Path<String>,
@@ -378,29 +402,30 @@ async fn begin_check(
 }
 
 /// Pauses a check.
-#[utoipa::path(post, path = "/api/v1/cases/{case}/check/pause",
-    responses((status = 200, body = CheckView), (status = 404, body = RefusalView)))]
+#[cfg_attr(feature = "server", utoipa::path(post, path = "/api/v1/cases/{case}/check/pause",
+    responses((status = 200, body = CheckView), (status = 404, body = RefusalView))))]
 async fn pause(State(site): State<Arc<ServerState>>, Path(case): Path<String>) -> Response {
     control_check(&site, &case, |open| open.live.pause(true))
 }
 
 /// Resumes a check.
-#[utoipa::path(post, path = "/api/v1/cases/{case}/check/resume",
-    responses((status = 200, body = CheckView), (status = 404, body = RefusalView)))]
+#[cfg_attr(feature = "server", utoipa::path(post, path = "/api/v1/cases/{case}/check/resume",
+    responses((status = 200, body = CheckView), (status = 404, body = RefusalView))))]
 async fn resume(State(site): State<Arc<ServerState>>, Path(case): Path<String>) -> Response {
     control_check(&site, &case, |open| open.live.pause(false))
 }
 
 /// Stops a check. Its verdict covers the states that it has explored.
-#[utoipa::path(post, path = "/api/v1/cases/{case}/check/stop",
-    responses((status = 200, body = CheckView), (status = 404, body = RefusalView)))]
+#[cfg_attr(feature = "server", utoipa::path(post, path = "/api/v1/cases/{case}/check/stop",
+    responses((status = 200, body = CheckView), (status = 404, body = RefusalView))))]
 async fn stop(State(site): State<Arc<ServerState>>, Path(case): Path<String>) -> Response {
     control_check(&site, &case, |open| open.live.stop())
 }
 
 /// Streams the progress of a check: server-sent events named `status`, each with a `CheckView`.
-#[utoipa::path(get, path = "/api/v1/cases/{case}/check/events",
-    responses((status = 200, content_type = "text/event-stream", body = CheckView), (status = 404, body = RefusalView)))]
+#[cfg_attr(feature = "server", utoipa::path(get, path = "/api/v1/cases/{case}/check/events",
+    responses((status = 200, content_type = "text/event-stream", body = CheckView),
+        (status = 404, body = RefusalView))))]
 async fn events(State(site): State<Arc<ServerState>>, Path(case): Path<String>) -> Response {
     let open = match site.explorer.case(&case) {
         Ok(open) => open,
@@ -419,21 +444,23 @@ async fn events(State(site): State<Arc<ServerState>>, Path(case): Path<String>) 
 }
 
 /// Lists the stored counterexamples.
-#[utoipa::path(get, path = "/api/v1/counterexamples", responses((status = 200, body = KeptView)))]
+#[cfg_attr(feature = "server", utoipa::path(get, path = "/api/v1/counterexamples",
+    responses((status = 200, body = KeptView))))]
 async fn counterexamples(State(site): State<Arc<ServerState>>) -> Response {
     respond(site, Queue::Look, |explorer, _| Ok(explorer.stored_counterexamples())).await
 }
 
 /// Returns a stored counterexample as a path through its model.
-#[utoipa::path(get, path = "/api/v1/counterexamples/{id}",
-    responses((status = 200, body = CounterexampleView), (status = 404, body = RefusalView)))]
+#[cfg_attr(feature = "server", utoipa::path(get, path = "/api/v1/counterexamples/{id}",
+    responses((status = 200, body = CounterexampleView), (status = 404, body = RefusalView))))]
 async fn counterexample(State(site): State<Arc<ServerState>>, Path(id): Path<String>) -> Response {
     respond(site, Queue::Look, move |explorer, _| explorer.counterexample(&id)).await
 }
 
 /// Reads a counterexample or a script from the text of a file, which is the request's body.
-#[utoipa::path(post, path = "/api/v1/counterexamples", request_body(content = String, content_type = "application/json"),
-    responses((status = 200, body = CounterexampleView), (status = 400, body = RefusalView)))]
+#[cfg_attr(feature = "server", utoipa::path(post, path = "/api/v1/counterexamples",
+    request_body(content = String, content_type = "application/json"),
+    responses((status = 200, body = CounterexampleView), (status = 400, body = RefusalView))))]
 async fn read_counterexample(State(site): State<Arc<ServerState>>, request: Request) -> Response {
     let body = match tokio::time::timeout(BODY_TIMEOUT, Bytes::from_request(request, &())).await {
         Ok(Ok(body)) => body,
@@ -448,8 +475,8 @@ async fn read_counterexample(State(site): State<Arc<ServerState>>, request: Requ
 }
 
 /// Compares a mutant with the model: returns the first state in which they differ.
-#[utoipa::path(post, path = "/api/v1/cases/{case}/compare", request_body = AskedCompare,
-    responses((status = 200, body = ComparedView), (status = 400, body = RefusalView)))]
+#[cfg_attr(feature = "server", utoipa::path(post, path = "/api/v1/cases/{case}/compare", request_body = AskedCompare,
+    responses((status = 200, body = ComparedView), (status = 400, body = RefusalView))))]
 async fn compare(
     State(site): State<Arc<ServerState>>,
     Path(case): Path<String>,
@@ -462,8 +489,8 @@ async fn compare(
 }
 
 /// Runs the code and compares each event with its model.
-#[utoipa::path(post, path = "/api/v1/runs", request_body = AskedRun,
-    responses((status = 200, body = RunView), (status = 400, body = RefusalView)))]
+#[cfg_attr(feature = "server", utoipa::path(post, path = "/api/v1/runs", request_body = AskedRun,
+    responses((status = 200, body = RunView), (status = 400, body = RefusalView))))]
 async fn run(State(site): State<Arc<ServerState>>, JsonBody(request): JsonBody<AskedRun>) -> Response {
     // A case may take minutes, and keeps nobody who searches waiting.
     let turn = if matches!(request, AskedRun::Case { .. }) { Queue::Case } else { Queue::Search };
@@ -471,7 +498,8 @@ async fn run(State(site): State<Arc<ServerState>>, JsonBody(request): JsonBody<A
 }
 
 /// Query parameters for an export.
-#[derive(Deserialize, IntoParams)]
+#[derive(Deserialize)]
+#[cfg_attr(feature = "server", derive(utoipa::IntoParams))]
 #[serde(deny_unknown_fields)]
 struct Format {
     /// `itf`; `json`, which `replay` reads where a property is named; or `html`, a page that needs no server.
@@ -479,8 +507,9 @@ struct Format {
 }
 
 /// Returns a path as the text of a file.
-#[utoipa::path(post, path = "/api/v1/cases/{case}/export", params(Format), request_body = AskedExport,
-    responses((status = 200, body = String, content_type = "text/plain"), (status = 400, body = RefusalView)))]
+#[cfg_attr(feature = "server", utoipa::path(post, path = "/api/v1/cases/{case}/export",
+    params(Format), request_body = AskedExport,
+    responses((status = 200, body = String, content_type = "text/plain"), (status = 400, body = RefusalView))))]
 async fn export(
     State(site): State<Arc<ServerState>>,
     Path(case): Path<String>,

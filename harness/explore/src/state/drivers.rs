@@ -16,8 +16,8 @@ impl ExplorerState {
             Replay::Fails(divergence) => driver::align(&divergence.transcript, Some(&divergence.failure)),
             other => return Err(RequestError::Wrong(ReplaySummary::of(&other).reason)),
         };
-        let command = format!("{} replay {id}", self.program);
-        Ok(RunView::new(&saved.model, &saved.model, id.to_owned(), Some(command), aligned))
+        let command = if self.commands.is_none() { Some(format!("{} replay {id}", self.program)) } else { None };
+        Ok(RunView::new(&saved.model, &saved.model, id.to_owned(), command, aligned))
     }
 
     /// Returns the behaviour of the model that explains the run, or that the code should have followed.

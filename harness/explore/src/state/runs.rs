@@ -4,6 +4,7 @@ use super::ExplorerState;
 use crate::RequestError;
 use crate::view::{AskedRun, HistoryView, RunView};
 use base64::prelude::{BASE64_STANDARD, Engine};
+use proofmark_check::text::changes;
 use proofmark_conform::alignment::AlignmentVerdict;
 use proofmark_conform::external_trace::Source;
 use proofmark_conform::interleave::{Explorer, HistoryError, HistorySelector};
@@ -12,7 +13,6 @@ use proofmark_input as input;
 use proofmark_registry::internal::driver;
 use proofmark_registry::labels::label;
 use proofmark_registry::{Case, InputError, trace};
-use proofmark_report::format::changes;
 use proofmark_vocabulary::Profile;
 use std::sync::atomic::{AtomicBool, Ordering};
 

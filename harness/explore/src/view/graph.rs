@@ -2,10 +2,10 @@
 
 use super::StateName;
 use serde::Serialize;
-use utoipa::ToSchema;
 
 /// The neighbourhood of a state.
-#[derive(Clone, Debug, Serialize, ToSchema)]
+#[derive(Clone, Debug, Serialize)]
+#[cfg_attr(feature = "server", derive(utoipa::ToSchema))]
 pub struct NeighbourhoodView {
     /// The states.
     pub nodes: Vec<NodeView>,
@@ -16,7 +16,8 @@ pub struct NeighbourhoodView {
 }
 
 /// A state of a graph.
-#[derive(Clone, Debug, Serialize, ToSchema)]
+#[derive(Clone, Debug, Serialize)]
+#[cfg_attr(feature = "server", derive(utoipa::ToSchema))]
 pub struct NodeView {
     /// Its name.
     pub id: StateName,
@@ -33,7 +34,8 @@ pub struct NodeView {
 }
 
 /// A step of a graph.
-#[derive(Clone, Debug, Serialize, ToSchema)]
+#[derive(Clone, Debug, Serialize)]
+#[cfg_attr(feature = "server", derive(utoipa::ToSchema))]
 pub struct EdgeView {
     /// The source state.
     pub from: StateName,
@@ -48,7 +50,8 @@ pub struct EdgeView {
 }
 
 /// The whole graph, summarised.
-#[derive(Clone, Debug, Serialize, ToSchema)]
+#[derive(Clone, Debug, Serialize)]
+#[cfg_attr(feature = "server", derive(utoipa::ToSchema))]
 pub struct ClustersView {
     /// The clusters, the largest that are shown, in the order of their keys.
     pub clusters: Vec<ClusterView>,
@@ -63,7 +66,8 @@ pub struct ClustersView {
 }
 
 /// States that are alike.
-#[derive(Clone, Debug, Serialize, ToSchema)]
+#[derive(Clone, Debug, Serialize)]
+#[cfg_attr(feature = "server", derive(utoipa::ToSchema))]
 pub struct ClusterView {
     /// The value that the states have in common.
     pub key: String,
@@ -80,7 +84,8 @@ pub struct ClusterView {
 }
 
 /// The steps between two clusters.
-#[derive(Clone, Debug, Serialize, ToSchema)]
+#[derive(Clone, Debug, Serialize)]
+#[cfg_attr(feature = "server", derive(utoipa::ToSchema))]
 pub struct ClusterEdgeView {
     /// The index of the cluster that they leave.
     pub from: usize,
@@ -91,7 +96,8 @@ pub struct ClusterEdgeView {
 }
 
 /// States as points, laid out by depth. All arrays of points are parallel.
-#[derive(Clone, Debug, Default, Serialize, ToSchema)]
+#[derive(Clone, Debug, Default, Serialize)]
+#[cfg_attr(feature = "server", derive(utoipa::ToSchema))]
 pub struct PointsView {
     /// The names of the states.
     pub ids: Vec<StateName>,

@@ -3,10 +3,10 @@
 use super::CounterexampleView;
 use serde::Serialize;
 use std::collections::BTreeMap;
-use utoipa::ToSchema;
 
 /// The offers on the first screen of a model.
-#[derive(Serialize, ToSchema)]
+#[derive(Serialize)]
+#[cfg_attr(feature = "server", derive(utoipa::ToSchema))]
 pub(crate) struct StoriesView {
     /// Changes to the first bound that suit stepping by hand, as `--set KEY=VALUE` takes them.
     pub(crate) stepping: BTreeMap<String, String>,
@@ -15,7 +15,8 @@ pub(crate) struct StoriesView {
 }
 
 /// A behaviour that is worth watching.
-#[derive(Serialize, ToSchema)]
+#[derive(Serialize)]
+#[cfg_attr(feature = "server", derive(utoipa::ToSchema))]
 pub(crate) struct StoryRow {
     /// Identifies the story among those of its model.
     pub(crate) id: String,
@@ -28,7 +29,8 @@ pub(crate) struct StoryRow {
 }
 
 /// A story as a path through its model.
-#[derive(Serialize, ToSchema)]
+#[derive(Serialize)]
+#[cfg_attr(feature = "server", derive(utoipa::ToSchema))]
 pub(crate) struct StoryView {
     #[serde(flatten)]
     pub(crate) behaviour: CounterexampleView,
@@ -37,21 +39,24 @@ pub(crate) struct StoryView {
 }
 
 /// The drawing of a path by Stateright's `Model::as_svg`.
-#[derive(Serialize, ToSchema)]
+#[derive(Serialize)]
+#[cfg_attr(feature = "server", derive(utoipa::ToSchema))]
 pub(crate) struct DrawingView {
     /// The model's SVG, unchanged; null if it has none. It may contain scripts, so show it only as an image.
     pub(crate) svg: Option<String>,
 }
 
 /// The actions that a single constant rules out at the end of a path.
-#[derive(Serialize, ToSchema)]
+#[derive(Serialize)]
+#[cfg_attr(feature = "server", derive(utoipa::ToSchema))]
 pub(crate) struct RuledOutView {
     /// The changes with which the path remains possible, and further actions are enabled.
     pub(crate) constants: Vec<ConstantChangeView>,
 }
 
 /// Another value of a constant.
-#[derive(Serialize, ToSchema)]
+#[derive(Serialize)]
+#[cfg_attr(feature = "server", derive(utoipa::ToSchema))]
 pub(crate) struct ConstantChangeView {
     /// The constant.
     pub(crate) name: &'static str,
@@ -62,7 +67,8 @@ pub(crate) struct ConstantChangeView {
 }
 
 /// An action that another value of a constant enables.
-#[derive(Serialize, ToSchema)]
+#[derive(Serialize)]
+#[cfg_attr(feature = "server", derive(utoipa::ToSchema))]
 pub(crate) struct RuledOutActionView {
     /// The action in words.
     pub(crate) action: String,

@@ -5,10 +5,10 @@ use crate::cli::output::note;
 use crate::cli::session::Session;
 use crate::cli::{CommandResult, Failure, exit, interrupt};
 use proofmark_explore::ExplorerState;
+use proofmark_explore::server::internal::bind_to_loopback;
 use proofmark_explore::server::{Access, Server};
 use proofmark_explore::view::AskedCase;
 use serde_json::json;
-use std::io;
 use std::net::SocketAddr;
 use std::time::Duration;
 
@@ -47,17 +47,12 @@ pub(super) fn run(
 
 /// Listens on the given address, or else on the default port or, if that is taken, on any.
 fn listen(address: Option<SocketAddr>) -> Result<Server, Failure> {
-    let usual = SocketAddr::from(([127, 0, 0, 1], PORT));
-    let server = match Server::bind(address.unwrap_or(usual)) {
-        Err(cause) if address.is_none() && cause.kind() == io::ErrorKind::AddrInUse => {
-            Server::bind(SocketAddr::from(([127, 0, 0, 1], 0)))
-        }
-        server => server,
-    };
-    server.map_err(|cause| Failure::Usage(format!("cannot listen on {}: {cause}", address.unwrap_or(usual))))
+    let refuse = |place: String, cause| Failure::Usage(format!("cannot listen on {place}: {cause}"));
+    match address {
+        Some(address) => Server::bind(address).map_err(|cause| refuse(address.to_string(), cause)),
+        None => bind_to_loopback().map_err(|cause| refuse("loopback".to_owned(), cause)),
+    }
 }
 
-/// Default port of the server.
-const PORT: u16 = 7070;
 /// Interval between checks for a request to stop.
 const LOOK: Duration = Duration::from_millis(50);
