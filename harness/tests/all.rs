@@ -6,6 +6,7 @@ mod boundary;
 mod common;
 mod drivers;
 mod engines_agree;
+mod explore_macro;
 mod fairness;
 mod partial_hash;
 mod protocol;

@@ -26,6 +26,11 @@ pub fn config(options: &Options) -> Config {
     Config { settings: options.clone().into(), ..Config::new() }
 }
 
+/// Keeps the options that name or change the model, and drops those of its search.
+pub fn without_search(config: Config) -> Config {
+    Config { name: config.name, forbids_deadlock: config.forbids_deadlock, ..Config::new() }
+}
+
 /// Adds whether the test is optimised.
 pub fn with_build(config: Config, is_optimised: bool) -> Config {
     Config { is_optimised, ..config }

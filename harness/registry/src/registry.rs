@@ -93,7 +93,7 @@ impl Registry {
     /// happens only in programs that have one.
     #[inline]
     #[track_caller]
-    fn erased_driver(mut self, name: &'static str, about: &'static str, build: driver::Build) -> Self {
+    pub(crate) fn erased_driver(mut self, name: &'static str, about: &'static str, build: driver::Build) -> Self {
         self.drivers.push(DriverEntry::new(name, Arc::clone(&build)));
         self.described(name, about, move || build().model)
     }

@@ -49,6 +49,7 @@
 //! | --- | --- | --- |
 //! | `crash-points` | the module `crash_points`, which tests the recovery of a driver's code on a simulated disk | `docs/how-to/crash-points.md` |
 //! | `scheduler`, `loom`, `shuttle`, `threads` | the module `threads`, which checks a concurrent object under our scheduler, under loom, under shuttle or on real threads | `docs/how-to/threads.md` |
+//! | `explorer` | the macro `explore!`, which opens a model or a driver in a browser; it needs Rust 1.95 | `docs/how-to/own-model.md` |
 //! | `nodes` | the module `nodes`, which tests the nodes of a protocol against a specification, without a model | `docs/how-to/nodes.md` |
 //! | `proptest` | the module `generated`, with which a driver walks beyond its model's bounds, or takes a model of proptest-state-machine | `docs/how-to/generate.md` |
 //! | `sim` | the module `sim`, which runs a tokio service under faults; `crash-points` includes it | `docs/how-to/tokio.md` |
@@ -60,6 +61,9 @@
 
 #[cfg(feature = "proptest")]
 pub mod generated;
+#[cfg(feature = "explorer")]
+#[doc(hidden)]
+pub mod internal;
 pub mod ready;
 
 pub use proofmark_check::actors::Actors;

@@ -52,14 +52,14 @@ pub fn request(name: &str, options: &Options) -> CheckRequest {
 }
 
 /// Returns the name of a model in its files. Rust allows more names of types than a registry does.
-fn name_in_files(name: &str) -> &str {
+pub fn name_in_files(name: &str) -> &str {
     if is_valid_name(name) { name } else { "model" }
 }
 
 /// Returns the sentence that follows a counterexample.
 pub(crate) fn explorer_advice(name: &str) -> String {
     format!(
-        "To step through it in a browser, add the explorer with a model named `{}`:\n\
+        "To step through it in a browser, enable the feature `explorer`, and call `explore!` with the model `{}`:\n\
          see docs/how-to/own-model.md#add-the-explorer in proofmark's repository.",
         name_in_files(name)
     )

@@ -36,6 +36,13 @@ impl DriverEntry {
     }
 }
 
+/// Adds a driver that was already built, like [`Registry::driver`].
+#[inline]
+#[track_caller]
+pub fn add(registry: Registry, name: &'static str, about: &'static str, link: Link) -> Registry {
+    registry.erased_driver(name, about, Arc::new(move || link.clone()))
+}
+
 /// Returns the drivers, in the order in which they were added.
 pub fn all(registry: &Registry) -> &[DriverEntry] {
     &registry.drivers
