@@ -13,6 +13,19 @@ fn the_tests_reuse_the_build_of_the_first_command() {
     assert_reused(&optimised, &crates("--workspace"));
 }
 
+/// Only the command line and the crates that it adds may be compiled again. They are not optimised.
+#[test]
+fn the_explorer_reuses_the_build_of_the_first_command() {
+    let (_, alias) = include_str!("../.cargo/config.toml").split_once("explore = \"run ").unwrap();
+    let (selection, _) = alias.split_once(" -- ").unwrap();
+    let with_explorer = crates(&format!("{selection} --edges normal,build"));
+    assert!(with_explorer.iter().any(|line| name(line) == "axum"), "{with_explorer:#?}");
+
+    let mut shared = crates("-p quickstart --edges normal,build --prune proofmark-harness");
+    shared.retain(|line| name(line) != "quickstart");
+    assert_reused(&shared, &with_explorer);
+}
+
 #[test]
 fn the_first_command_builds_neither_the_store_nor_a_server() {
     let built = crates("-p quickstart --edges normal,build");
@@ -59,6 +72,14 @@ fn loom_adds_few_crates() {
     let built = crates("-p proofmark-testing --features loom --edges normal,build");
     assert!(count(&built) <= MAX_CRATES + 25, "{built:#?}");
     assert_lacks(&built, HEAVY);
+}
+
+#[test]
+fn the_explorer_of_a_test_builds_only_what_it_needs() {
+    let built = crates("-p proofmark-testing --features explorer --edges normal,build");
+    assert!(count(&built) <= MAX_CRATES + 60, "{built:#?}");
+    assert_lacks(&built, &["proofmark-harness", "proofmark-faults", "proofmark-history", "proofmark-report"]);
+    assert_lacks(&built, &["askama", "cc", "chrono", "clap", "regex", "utoipa"]);
 }
 
 #[track_caller]

@@ -1,8 +1,17 @@
 //! The README's first command: a short run of `verify` on Paxos, Raft, a lock table and two-phase commit.
 //!
-//! With arguments, this program is the whole command line for those models, without the explorer's server.
+//! With arguments, this program is the whole command line for those models. Only the feature `explorer` adds the
+//! explorer's server, which the alias `cargo explore` runs.
+
+// These are shared with the full program, whose crates take much longer to build.
+#[path = "../../../src/labels.rs"]
+mod labels;
+#[path = "../../../models/src/stories.rs"]
+#[expect(unreachable_pub, reason = "`proofmark-models` exports them")]
+mod stories;
 
 use proofmark_harness::cli;
+use proofmark_harness::registry::{self, Registry};
 use quickstart::registry;
 use std::process::ExitCode;
 
@@ -10,15 +19,31 @@ use std::process::ExitCode;
 static ALLOCATOR: mimalloc::MiMalloc = mimalloc::MiMalloc;
 
 fn main() -> ExitCode {
-    if std::env::args_os().len() > 1 {
-        return cli::main(registry());
+    if let Some(command) = std::env::args_os().nth(1) {
+        let code = cli::main(with_stories_and_labels(registry()));
+        if !cfg!(feature = "explorer") && command == "explore" && code != ExitCode::SUCCESS {
+            eprintln!("To build this program with the explorer and open it, run `cargo explore --open`.");
+        }
+        return code;
     }
+
     println!("Checking models, then our code against them, then whether the checks catch bugs of real systems.\n");
     let mut arguments = vec!["proofmark", "verify", "--profile", "quick"];
     arguments.extend(REAL_BUGS.iter().flat_map(|bug| ["--mutant", bug]));
     let code = cli::main_with_arguments(registry(), &arguments);
     println!("{NEXT}");
     code
+}
+
+fn with_stories_and_labels(mut registry: Registry) -> Registry {
+    registry::labels::add(labels::LABELS);
+    for (title, script) in stories::STORIES {
+        let model = script.lines().find_map(|line| line.strip_prefix("model: "));
+        if model.is_some_and(|model| registry.find(model).is_ok()) {
+            registry = registry.story(title, script);
+        }
+    }
+    registry
 }
 
 /// Mutants that repeat bugs of real systems. `list` shows their sources.
@@ -30,6 +55,6 @@ const REAL_BUGS: [&str; 4] = [
 ];
 
 const NEXT: &str = "
-The full program also has leases, the lock service, sharding, failure detection and the store:
-  cargo run --release -- verify                 checks all models, and the code linked to them
-  cargo run --release -- explore raft --open    shows a model's states in a browser";
+Next:
+  cargo explore --open            shows these models in a browser, after a short build
+  cargo run --release -- verify   builds the full program, and adds leases, sharding, the store and more";
