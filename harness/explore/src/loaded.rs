@@ -1,15 +1,15 @@
 //! A loaded model: its explored states, and the paths through them.
 
-#[cfg(feature = "server")]
+#[cfg(feature = "light-server")]
 mod progress;
-#[cfg(feature = "server")]
+#[cfg(feature = "light-server")]
 mod search;
 mod walks;
 
-#[cfg(feature = "server")]
+#[cfg(feature = "light-server")]
 pub(crate) use progress::Past;
 
-#[cfg(feature = "server")]
+#[cfg(feature = "light-server")]
 use super::live::LiveCheck;
 use super::view::{
     AskedExport, AskedPath, AskedWalk, CaseView, ChangedView, DisabledView, InitialMessagesView, PathView, PictureView,
@@ -31,11 +31,11 @@ pub struct LoadedModel {
     /// The case.
     pub case: Case,
     /// Its check.
-    #[cfg(feature = "server")]
+    #[cfg(feature = "light-server")]
     pub live: LiveCheck,
     walk: parking_lot::Mutex<Box<dyn Walk>>,
     /// The last search that ended without a final answer.
-    #[cfg(feature = "server")]
+    #[cfg(feature = "light-server")]
     unfinished: parking_lot::Mutex<Option<crate::find::Search>>,
 }
 
@@ -44,10 +44,10 @@ impl LoadedModel {
     pub(super) fn new(view: CaseView, case: Case, walk: Box<dyn Walk>) -> Self {
         Self {
             view,
-            #[cfg(feature = "server")]
+            #[cfg(feature = "light-server")]
             live: LiveCheck::of(&case),
             walk: parking_lot::Mutex::new(walk),
-            #[cfg(feature = "server")]
+            #[cfg(feature = "light-server")]
             unfinished: parking_lot::Mutex::default(),
             case,
         }

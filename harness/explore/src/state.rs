@@ -1,16 +1,16 @@
 //! State of the explorer: the loaded models, and the requests that concern them.
 
-#[cfg(feature = "server")]
+#[cfg(feature = "light-server")]
 mod checks;
 mod counterexamples;
 mod drivers;
-#[cfg(feature = "server")]
+#[cfg(feature = "light-server")]
 mod files;
 mod mutants;
-#[cfg(feature = "server")]
+#[cfg(feature = "light-server")]
 mod ruled_out;
 mod runs;
-#[cfg(feature = "server")]
+#[cfg(feature = "light-server")]
 mod stories;
 
 use super::compare::compare;
@@ -25,11 +25,11 @@ use proofmark_check::Options;
 use proofmark_check::counterexample_file;
 use proofmark_check::memory;
 use proofmark_check::state_space::Walk;
+use proofmark_check::text::changes;
 use proofmark_conform::interleave::Runner;
 use proofmark_registry::internal::{driver, file_text, itf_text};
 use proofmark_registry::store::{Saved, Store};
 use proofmark_registry::{Case, InputError, ModelEntry, Registry};
-use proofmark_report::format::changes;
 use sha2::{Digest, Sha256};
 use std::collections::BTreeMap;
 use std::sync::atomic::AtomicBool;
@@ -40,9 +40,11 @@ pub struct ExplorerState {
     registry: Arc<Registry>,
     store: Store,
     program: String,
+    /// Replaces the commands of each case, if the program has no command line.
+    pub(crate) commands: Option<CommandsView>,
     start: StartView,
     /// Whether a page without a link shows the start page instead of `start`.
-    #[cfg(feature = "server")]
+    #[cfg(feature = "light-server")]
     opens_start_page: bool,
     /// The loaded models, least recently used first.
     open: Mutex<Vec<Arc<LoadedModel>>>,
@@ -59,8 +61,9 @@ impl ExplorerState {
             registry,
             store,
             program,
+            commands: None,
             start,
-            #[cfg(feature = "server")]
+            #[cfg(feature = "light-server")]
             opens_start_page: false,
             runner: None,
             open: Mutex::default(),
@@ -107,9 +110,9 @@ impl ExplorerState {
         let view = self.case_view(name, entry, &case, &*walk);
         let opened = Arc::new(LoadedModel::new(view, case, walk));
         // A case whose check is running is not put away.
-        #[cfg(feature = "server")]
+        #[cfg(feature = "light-server")]
         let idle = |open: &Arc<LoadedModel>| !matches!(open.live.subscribe().borrow().state, "running" | "paused");
-        #[cfg(not(feature = "server"))]
+        #[cfg(not(feature = "light-server"))]
         let idle = |_: &Arc<LoadedModel>| true;
         while open.len() >= MAX_OPEN
             && let Some(at) = open.iter().position(idle)
@@ -160,10 +163,10 @@ impl ExplorerState {
             guards,
             claims: claims.collect(),
             initial: walk.initial().iter().map(|&id| name_of(walk.fingerprint(id))).collect(),
-            commands: CommandsView {
+            commands: self.commands.clone().unwrap_or_else(|| CommandsView {
                 check: format!("{} check {words}", self.program),
                 explore: format!("{} explore {words}", self.program),
-            },
+            }),
         }
     }
 

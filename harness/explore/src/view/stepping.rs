@@ -3,10 +3,10 @@
 use super::{CounterexampleView, FoundView};
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
-use utoipa::{IntoParams, ToSchema};
 
 /// The start page, which introduces all models.
-#[derive(Serialize, ToSchema)]
+#[derive(Serialize)]
+#[cfg_attr(feature = "server", derive(utoipa::ToSchema))]
 pub(crate) struct StartPageView {
     /// Whether a page without a link shows the start page, instead of the model in `start` of the list of models.
     pub(crate) is_default: bool,
@@ -15,7 +15,8 @@ pub(crate) struct StartPageView {
 }
 
 /// A model on the start page.
-#[derive(Serialize, ToSchema)]
+#[derive(Serialize)]
+#[cfg_attr(feature = "server", derive(utoipa::ToSchema))]
 pub(crate) struct StartPageRow {
     /// The name of the model.
     pub(crate) name: &'static str,
@@ -30,7 +31,8 @@ pub(crate) struct StartPageRow {
 }
 
 /// The offers on the first screen of a model.
-#[derive(Serialize, ToSchema)]
+#[derive(Serialize)]
+#[cfg_attr(feature = "server", derive(utoipa::ToSchema))]
 pub(crate) struct StoriesView {
     /// Changes to the first bound that suit stepping by hand, as `--set KEY=VALUE` takes them.
     pub(crate) stepping: BTreeMap<String, String>,
@@ -39,7 +41,8 @@ pub(crate) struct StoriesView {
 }
 
 /// A behaviour that is worth watching.
-#[derive(Serialize, ToSchema)]
+#[derive(Serialize)]
+#[cfg_attr(feature = "server", derive(utoipa::ToSchema))]
 pub(crate) struct StoryRow {
     /// Identifies the story among those of its model.
     pub(crate) id: String,
@@ -52,7 +55,8 @@ pub(crate) struct StoryRow {
 }
 
 /// A story as a path through its model.
-#[derive(Serialize, ToSchema)]
+#[derive(Serialize)]
+#[cfg_attr(feature = "server", derive(utoipa::ToSchema))]
 pub(crate) struct StoryView {
     #[serde(flatten)]
     pub(crate) behaviour: CounterexampleView,
@@ -61,8 +65,9 @@ pub(crate) struct StoryView {
 }
 
 /// Query parameters for a search.
-#[derive(Clone, Copy, Deserialize, IntoParams)]
-#[into_params(parameter_in = Query)]
+#[derive(Clone, Copy, Deserialize)]
+#[cfg_attr(feature = "server", derive(utoipa::IntoParams))]
+#[cfg_attr(feature = "server", into_params(parameter_in = Query))]
 pub(crate) struct SearchOptions {
     /// Whether to answer at the first path, even if a shorter one may exist, and when the predicate seems to have a
     /// mistake. By default, the search for a shortest path goes on up to its limits.
@@ -84,7 +89,8 @@ pub(crate) struct SearchView {
 }
 
 /// The fields that the server adds to the result of a search.
-#[derive(Serialize, ToSchema)]
+#[derive(Serialize)]
+#[cfg_attr(feature = "server", derive(utoipa::ToSchema))]
 pub(crate) struct SearchDetailsView {
     /// Remarks on values in the predicate that never occurred, such as misspelt ones. Backticks quote code.
     pub(crate) remarks: Vec<String>,
@@ -99,21 +105,24 @@ pub(crate) struct SearchDetailsView {
 }
 
 /// The drawing of a path by Stateright's `Model::as_svg`.
-#[derive(Serialize, ToSchema)]
+#[derive(Serialize)]
+#[cfg_attr(feature = "server", derive(utoipa::ToSchema))]
 pub(crate) struct DrawingView {
     /// The model's SVG, unchanged; null if it has none. It may contain scripts, so show it only as an image.
     pub(crate) svg: Option<String>,
 }
 
 /// The actions that a single constant rules out at the end of a path.
-#[derive(Serialize, ToSchema)]
+#[derive(Serialize)]
+#[cfg_attr(feature = "server", derive(utoipa::ToSchema))]
 pub(crate) struct RuledOutView {
     /// The changes with which the path remains possible, and further actions are enabled.
     pub(crate) constants: Vec<ConstantChangeView>,
 }
 
 /// Another value of a constant.
-#[derive(Serialize, ToSchema)]
+#[derive(Serialize)]
+#[cfg_attr(feature = "server", derive(utoipa::ToSchema))]
 pub(crate) struct ConstantChangeView {
     /// The constant.
     pub(crate) name: &'static str,
@@ -124,7 +133,8 @@ pub(crate) struct ConstantChangeView {
 }
 
 /// An action that another value of a constant enables.
-#[derive(Serialize, ToSchema)]
+#[derive(Serialize)]
+#[cfg_attr(feature = "server", derive(utoipa::ToSchema))]
 pub(crate) struct RuledOutActionView {
     /// The action in words.
     pub(crate) action: String,
