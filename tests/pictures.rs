@@ -14,16 +14,29 @@ const DRAWN: &[&str] = &[
     "paxos",
     "multi-paxos",
     "two-phase-commit",
+    "two-phase-resources",
+    "distributed-transactions",
+    "serializable-transactions",
+    "paxos-commit",
     "lock-table",
     "naive-lock",
     "lease-lock",
     "lock-service",
     "sharding",
+    "failover",
 ];
+
+/// The specifications that have a picture. They need no constants for stepping.
+const SPECIFICATIONS: &[&str] = &["consensus", "voting", "transaction-commit", "mutual-exclusion"];
 
 /// The first note in the last state of a script. The other scripts end without a note.
 const ENDINGS: &[(&str, &str)] = &[
+    (
+        "distributed-transactions-in-doubt",
+        "The coordinator is down and has sent no decision on transaction 0. That blocks participants 0 and 1.",
+    ),
     ("etcd-confchange-unapplied-campaign", "Term 2 has had more than one leader: servers 1 and 2."),
+    ("failover-fenced", "The resource has served a client whose sequencer was not above that of the previous holder."),
     ("lease-lock-paused", "The resource has served client 0 (grant 1) after client 1 (grant 2)."),
     ("lease-lock-redlock-jump", "Clients 0 and 1 hold the lock at once, each with a lease that is valid by its clock."),
     ("lock-service-late-request", "The resource has served an earlier holder of the lock after a later one."),
@@ -38,7 +51,7 @@ const ENDINGS: &[(&str, &str)] = &[
 ];
 
 /// Parts of the notes that a correct protocol can have.
-const NOTICES: &[&str] = &["Deadlock", "The coordinator is down", "is paused"];
+const NOTICES: &[&str] = &["Deadlock", "That blocks", "No majority of the acceptors is up", "is paused"];
 
 /// Number of states of a random walk.
 const STEPS: u64 = 40;
@@ -66,7 +79,7 @@ fn the_picture_of_figure_8_has_the_logs_of_the_paper() {
 #[test]
 fn pictures_are_well_formed_and_agree_with_the_invariants() {
     let registry = proofmark::registry();
-    DRAWN.par_iter().for_each(|model| {
+    DRAWN.par_iter().chain(SPECIFICATIONS).for_each(|model| {
         let entry = registry.find(model).unwrap();
         check_random_walk(&entry.case(None, &entry.stepping(), None).unwrap());
         for bound in &entry.bounds {

@@ -29,6 +29,7 @@ mod catalogue;
 mod coordinator;
 mod mutants;
 mod participants;
+mod picture;
 mod properties;
 mod refinement;
 mod scene;

@@ -1,9 +1,11 @@
 //! Properties of distributed transactions.
 
 use super::refinement::{CommitsTransaction, LogIsReplicated, REFINES};
-use super::{Action, Entry, Guard, Kind, Phase, Report, State, Transactions, has, node_of, place, reigns, scene};
+use super::{
+    Action, Entry, Guard, Kind, Phase, Report, State, Transactions, has, node_of, picture, place, reigns, scene,
+};
 use proofmark_model_parts::{drawn, guarded, worded};
-use proofmark_vocabulary::{Describe, Fairness, Property, Temporal};
+use proofmark_vocabulary::{Describe, Fairness, Picture, Property, Temporal};
 
 /// The properties of whole behaviours, whose check keeps the graph of all steps.
 pub(super) const LIVENESS: &[&str] = &["AC4", "AC5 termination", NON_BLOCKING, FREED, ANSWERED];
@@ -375,6 +377,10 @@ impl Describe for Transactions {
     worded!();
     drawn!();
     guarded!();
+
+    fn picture(&self, s: &State) -> Option<Picture> {
+        Some(picture::of(self, s))
+    }
 
     fn temporal(&self) -> Vec<Temporal<Self>> {
         of_behaviours(self)

@@ -22,7 +22,7 @@ fn replica(r: usize) -> String {
     format!("coordinator {r}")
 }
 
-fn line(m: &Transactions, node: usize) -> usize {
+pub(super) fn line(m: &Transactions, node: usize) -> usize {
     node.checked_sub(MOST).map_or(node, |r| m.participants + usize::from(m.coordinators > 1) + r)
 }
 

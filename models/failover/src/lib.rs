@@ -24,6 +24,7 @@
 mod catalogue;
 mod clients;
 mod nodes;
+mod picture;
 mod properties;
 mod refinement;
 mod scene;

@@ -1,9 +1,9 @@
 //! Safety and liveness properties of failover.
 
-use super::{Action, Decision, Doing, Entry, Failover, Guard, State, Who, of_holding, scene};
+use super::{Action, Decision, Doing, Entry, Failover, Guard, State, Who, of_holding, picture, scene};
 use proofmark_model_parts::{Few, drawn, guarded, worded};
 use proofmark_model_problems::transaction_commit::Phase;
-use proofmark_vocabulary::{Describe, Fairness, Property, Temporal};
+use proofmark_vocabulary::{Describe, Fairness, Picture, Property, Temporal};
 
 pub(super) const AT_SERVER: &str = "mutual exclusion at the server";
 pub(super) const BELIEVES: &str = "a client believes what the log says";
@@ -481,6 +481,10 @@ impl Describe for Failover {
     guarded!();
     drawn!();
     worded!();
+
+    fn picture(&self, s: &State) -> Option<Picture> {
+        Some(picture::of(self, s))
+    }
 
     fn temporal(&self) -> Vec<Temporal<Self>> {
         let mut claims = self.step_properties();

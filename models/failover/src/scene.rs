@@ -18,15 +18,15 @@ pub(super) fn processes(m: &Failover) -> Vec<String> {
     (0..m.nodes).map(|n| format!("node {n}")).chain(["log".to_owned()]).chain(clients).chain(participants).collect()
 }
 
-fn log(m: &Failover) -> usize {
+pub(super) fn log(m: &Failover) -> usize {
     m.nodes
 }
 
-fn resource(m: &Failover) -> usize {
+pub(super) fn resource(m: &Failover) -> usize {
     m.nodes + 1 + m.clients
 }
 
-fn line(m: &Failover, who: Who) -> usize {
+pub(super) fn line(m: &Failover, who: Who) -> usize {
     match who {
         Who::Node(n) => n,
         Who::Client(c) => m.nodes + 1 + c,
@@ -113,7 +113,7 @@ fn gives_back(sequencer: u8) -> String {
     format!("gives back sequencer {sequencer}")
 }
 
-fn words_of(entry: Entry) -> String {
+pub(super) fn words_of(entry: Entry) -> String {
     match entry {
         Entry::Grant(c, sequencer) => format!("client {c} is granted the lock, sequencer {sequencer}"),
         Entry::Release(c) => format!("client {c} has given the lock back"),

@@ -22,6 +22,7 @@
 
 mod catalogue;
 mod message;
+mod picture;
 mod properties;
 mod refinement;
 mod scene;

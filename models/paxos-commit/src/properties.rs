@@ -1,11 +1,11 @@
 //! Safety and liveness properties of Paxos Commit.
 
 use super::refinement::CommitsTransactions;
-use super::{Action, Guard, Message, Node, PaxosCommit, State, Vote, scene};
+use super::{Action, Guard, Message, Node, PaxosCommit, State, Vote, picture, scene};
 use proofmark_model_parts::{Few, drawn, guarded, worded};
 use proofmark_model_problems::transaction_commit::{Phase, TransactionCommit};
 use proofmark_model_problems::voting::{self, Voting};
-use proofmark_vocabulary::{Describe, Fairness, Property, Temporal};
+use proofmark_vocabulary::{Describe, Fairness, Picture, Property, Temporal};
 
 /// The properties of whole behaviours, whose check keeps the graph of all steps.
 pub(super) const LIVENESS: &[&str] = &["AC4", TERMINATION, NON_BLOCKING, MANAGER_CRASH, STILL];
@@ -392,6 +392,10 @@ impl Describe for PaxosCommit {
     guarded!();
     drawn!();
     worded!();
+
+    fn picture(&self, s: &State) -> Option<Picture> {
+        Some(picture::of(self, s))
+    }
 
     fn temporal(&self) -> Vec<Temporal<Self>> {
         let problem = TransactionCommit { participants: self.managers, bug: None };

@@ -13,7 +13,7 @@ pub(super) fn processes(m: &PaxosCommit) -> Vec<String> {
     managers.chain(acceptors).chain((0..m.ballots).map(|b| format!("leader of ballot {b}"))).collect()
 }
 
-fn line(m: &PaxosCommit, node: Node) -> usize {
+pub(super) fn line(m: &PaxosCommit, node: Node) -> usize {
     match node {
         Node::Manager(rm) => rm,
         Node::Acceptor(a) => m.managers + a,

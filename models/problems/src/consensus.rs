@@ -3,11 +3,13 @@
 //! The values are those that were proposed: who proposes, and how a value is learned, is left to the
 //! algorithms, since no algorithm that chooses one of them could be told apart by it.
 
+mod picture;
+
 use proofmark_model_parts::{each_two, guarded, guards};
 use proofmark_row::ModelEntry;
 use proofmark_vocabulary::{
     BitSet, Bound, BoundRow, Catalogued, Clause, Constant, ConstantError, Constants, Counts, Describe, Domain,
-    Fairness, Model, Mutant, Property, Temporal, Value,
+    Fairness, Model, Mutant, Picture, Property, Temporal, Value,
 };
 
 /// The constants, and the bug planted in the model, if any.
@@ -120,6 +122,10 @@ impl Describe for Consensus {
     }
 
     guarded!();
+
+    fn picture(&self, s: &State) -> Option<Picture> {
+        Some(picture::of(self, s))
+    }
 
     fn temporal(&self) -> Vec<Temporal<Self>> {
         vec![

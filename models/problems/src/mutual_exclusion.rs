@@ -6,11 +6,13 @@
 //! algorithm's affair. The generations are a budget: when they are used up, no free lock is taken any more. Without
 //! sequencers they are not counted, and the lock is taken without end.
 
+mod picture;
+
 use proofmark_model_parts::{Map, each_two, guarded, guards};
 use proofmark_row::ModelEntry;
 use proofmark_vocabulary::{
     BitSet, Bound, BoundRow, Catalogued, Clause, Constant, ConstantError, Constants, Counts, Describe, Domain, Model,
-    Mutant, Property, Scene, Temporal, Value,
+    Mutant, Picture, Property, Scene, Temporal, Value,
 };
 
 /// The constants, and the bug planted in the model, if any.
@@ -274,6 +276,10 @@ impl Describe for MutualExclusion {
     }
 
     guarded!();
+
+    fn picture(&self, s: &State) -> Option<Picture> {
+        Some(picture::of(self, s))
+    }
 
     fn temporal(&self) -> Vec<Temporal<Self>> {
         let mut claims = vec![

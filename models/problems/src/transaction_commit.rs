@@ -3,11 +3,13 @@
 //! Left out: how participants come to know of one another, which is the algorithm's affair. A participant may
 //! be undecided for ever, and may abort for no reason: the problem forbids neither.
 
+mod picture;
+
 use proofmark_model_parts::{Map, each, guarded, guards, small};
 use proofmark_row::ModelEntry;
 use proofmark_vocabulary::{
     Bound, BoundRow, Catalogued, Clause, Constant, ConstantError, Constants, Counts, Describe, Domain, Model, Mutant,
-    Property, Scene, Temporal, Value,
+    Picture, Property, Scene, Temporal, Value,
 };
 
 /// The constants, and the bug planted in the model, if any.
@@ -235,6 +237,10 @@ impl Describe for TransactionCommit {
     }
 
     guarded!();
+
+    fn picture(&self, s: &State) -> Option<Picture> {
+        Some(picture::of(self, s))
+    }
 
     fn temporal(&self) -> Vec<Temporal<Self>> {
         vec![Temporal::step("AC2 stability", stability)]

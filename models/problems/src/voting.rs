@@ -4,12 +4,14 @@
 //! Left out: how an acceptor knows what others have voted, which is the algorithm's affair, and liveness,
 //! which Lamport gives to a ballot above all others. It refines [`super::consensus`].
 
+mod picture;
+
 use super::consensus::{self, Consensus};
 use proofmark_model_parts::{Map, QUORUM, guarded, guards, quorum_of};
 use proofmark_row::ModelEntry;
 use proofmark_vocabulary::{
     BitSet, Bound, BoundRow, Catalogued, Clause, Constant, ConstantError, Constants, Counts, Describe, Domain, Model,
-    Mutant, Property, Refinement, Scene, Temporal, Value,
+    Mutant, Picture, Property, Refinement, Scene, Temporal, Value,
 };
 
 /// The constants, and the bug planted in the model, if any.
@@ -285,6 +287,10 @@ impl Describe for Voting {
     }
 
     guarded!();
+
+    fn picture(&self, s: &State) -> Option<Picture> {
+        Some(picture::of(self, s))
+    }
 
     fn temporal(&self) -> Vec<Temporal<Self>> {
         vec![

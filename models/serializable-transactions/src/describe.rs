@@ -2,10 +2,10 @@
 
 use super::{
     Action, Attempt, AttemptId, Body, Branch, Budget, Coordinator, Guard, Message, Outcome, Phase, Request,
-    SerializableTransactions, Shard, State, Step, Work, actions, properties,
+    SerializableTransactions, Shard, State, Step, Work, actions, picture, properties,
 };
 use proofmark_model_parts::Few;
-use proofmark_vocabulary::{Describe, Fault, Message as Arrow, Scene, Temporal, Value as Shown};
+use proofmark_vocabulary::{Describe, Fault, Message as Arrow, Picture, Scene, Temporal, Value as Shown};
 use std::fmt;
 
 impl Describe for SerializableTransactions {
@@ -151,6 +151,10 @@ impl Describe for SerializableTransactions {
         let sent = after.network.iter().filter(|message| !before.network.contains(*message)).chain(requests);
         let fault = (step == Step::Crash).then_some(Fault::Crash);
         Scene { fault, received: received().map(arrow).collect(), sent: sent.map(arrow).collect(), ..Scene::at(i) }
+    }
+
+    fn picture(&self, s: &State) -> Option<Picture> {
+        Some(picture::of(self, s))
     }
 
     fn temporal(&self) -> Vec<Temporal<Self>> {

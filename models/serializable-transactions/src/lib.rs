@@ -19,6 +19,7 @@ mod catalogue;
 mod describe;
 mod messages;
 mod mutants;
+mod picture;
 mod properties;
 mod requests;
 mod shard;

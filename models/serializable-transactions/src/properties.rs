@@ -88,7 +88,7 @@ pub(super) fn note_unrecorded(before: &State, Action(i, step): Action, after: &m
 ///
 /// The order has every request that was answered as committed, and may have those that have begun and have no answer.
 /// A request follows all that had an answer when it began. If no write is prepared, the keys have the order's values.
-fn has_serial_order(m: &Model, s: &State, done: Few, values: [Value; MOST_SHARDS]) -> bool {
+pub(super) fn has_serial_order(m: &Model, s: &State, done: Few, values: [Value; MOST_SHARDS]) -> bool {
     let said = |position: usize| answer(s, &m.requests[position]);
     let is_placed = |position| done.contains(position) || said(position).and_then(Outcome::branch).is_none();
     let is_writing = s.shards.iter().flat_map(|shard| &shard.prepared).any(|(_, work)| work.is_exclusive());
@@ -106,7 +106,7 @@ fn has_serial_order(m: &Model, s: &State, done: Few, values: [Value; MOST_SHARDS
 }
 
 /// Only the writers of the logged outcome have written. Each of the others is still prepared for its write.
-fn is_atomic(m: &Model, s: &State, position: usize) -> bool {
+pub(super) fn is_atomic(m: &Model, s: &State, position: usize) -> bool {
     let (request, written) = (&m.requests[position], s.history.written[position]);
     let writers = logged(s, request).map_or(Few::NONE, |outcome| request.writers(outcome));
     let is_prepared = |i: usize| s.shards[i].prepared.iter().any(|(_, work)| *work == request.work(i));
@@ -114,7 +114,7 @@ fn is_atomic(m: &Model, s: &State, position: usize) -> bool {
 }
 
 /// Returns whether some attempts wait for each other's locks in a cycle.
-fn has_deadlock(s: &State) -> bool {
+pub(super) fn has_deadlock(s: &State) -> bool {
     let attempts = s.shards.iter().flat_map(|shard| &shard.coordinators).flat_map(|of| &of.attempts);
     let mut waits: Vec<(AttemptId, AttemptId)> = Vec::new();
     for attempt in attempts.filter(|attempt| attempt.phase == Phase::Voting) {
@@ -135,10 +135,10 @@ fn is_clean(s: &State) -> bool {
     s.shards.iter().all(|shard| shard.prepared.is_empty() && shard.decisions.is_empty())
 }
 
-fn answer(s: &State, request: &Request) -> Option<Outcome> {
+pub(super) fn answer(s: &State, request: &Request) -> Option<Outcome> {
     s.network.answers(request.id).next()
 }
 
-fn logged(s: &State, request: &Request) -> Option<Outcome> {
+pub(super) fn logged(s: &State, request: &Request) -> Option<Outcome> {
     find(&s.shards[usize::from(request.coordinator)].sessions, &request.id)
 }

@@ -27,6 +27,7 @@ impl Catalogued for TwoPhaseResources {
     const NAME: &'static str = "two-phase-resources";
     const ABOUT: &'static str = "Two-phase commit across resources that never ask, such as PostgreSQL: listings of \
                                  prepared transactions, late prepares, group commit and checkpoints.";
+    const STEPPING: &'static str = "transactions=2 crashes=2";
     const MUTANTS: &'static [Mutant<Bug>] = &[
         Mutant::new("no-counts-as-yes", Bug::NoCountsAsYes)
             .killed_by(VALIDITY)

@@ -16,6 +16,7 @@
 #![forbid(unsafe_code)]
 
 mod catalogue;
+mod picture;
 mod properties;
 mod scene;
 
@@ -24,7 +25,7 @@ pub use catalogue::Bug;
 use proofmark_model_parts::{guarded, guards};
 use proofmark_model_problems::transaction_commit::Phase;
 use proofmark_row::ModelEntry;
-use proofmark_vocabulary::{BitSet, Clause, Describe, Model, Property, Scene, Temporal, Value};
+use proofmark_vocabulary::{BitSet, Clause, Describe, Model, Picture, Property, Scene, Temporal, Value};
 use std::collections::{BTreeMap, BTreeSet};
 
 /// The constants, and the bug planted in the model, if any.
@@ -438,6 +439,10 @@ impl Describe for TwoPhaseResources {
 
     fn clauses(&self, claim: &str, s: &State) -> Vec<Clause> {
         properties::clauses(self, claim, s)
+    }
+
+    fn picture(&self, s: &State) -> Option<Picture> {
+        Some(picture::of(self, s))
     }
 
     fn temporal(&self) -> Vec<Temporal<Self>> {
