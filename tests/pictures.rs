@@ -50,6 +50,19 @@ const ENDINGS: &[(&str, &str)] = &[
     ("two-phase-commit-blocked", "The coordinator is down and has sent no decision. That blocks participants 0 and 1."),
 ];
 
+/// Mutants of models that have few scripts or none, each with a part of the first note at its nearest violation.
+const VIOLATIONS: &[(&str, &str, &str)] = &[
+    ("consensus", "drop-nothing-chosen", "More than one value is chosen: values 0 and 1."),
+    ("voting", "drop-same-value", "has votes for values 0 and 1."),
+    ("transaction-commit", "drop-can-commit", "without a yes from participant"),
+    ("mutual-exclusion", "drop-compatible", "Clients 0 and 1 hold the lock at once, in conflicting modes."),
+    ("paxos-commit", "presumes-abort", "although no majority rules out the other value in an earlier ballot."),
+    ("two-phase-resources", "drop-commit-durable", "was announced as committed, but a crash would lose that"),
+    ("distributed-transactions", "recovery-forgets-locks", "Transaction 0 is prepared, but holds no lock at"),
+    ("serializable-transactions", "drop-unlocked", "No serial order of the requests"),
+    ("failover", "tells-before-the-log", "but the log has no such decision."),
+];
+
 /// Parts of the notes that a correct protocol can have.
 const NOTICES: &[&str] = &["Deadlock", "That blocks", "No majority of the acceptors is up", "is paused"];
 
@@ -74,6 +87,26 @@ fn the_picture_of_figure_8_has_the_logs_of_the_paper() {
     assert_eq!(terms, [Some("1"), Some("1"), Some("1"), None, Some("2")]);
     assert_eq!(picture["processes"][0]["down"], true);
     assert_eq!(picture["processes"][4]["role"], "leader");
+}
+
+#[test]
+fn the_picture_of_a_violation_says_what_went_wrong() {
+    let registry = proofmark::registry();
+    VIOLATIONS.par_iter().for_each(|&(model, mutant, expected)| {
+        let case = registry.find(model).unwrap().case(None, &[], Some(mutant)).unwrap();
+        let mut walk = case.subject.walk();
+
+        // States are numbered as they are reached, so this search is breadth-first.
+        let mut state = walk.initial()[0];
+        while walk.broken(state).is_empty() {
+            walk.edges(state);
+            state += 1;
+        }
+
+        let picture = json!(walk.picture(state));
+        assert!(picture["notes"][0].as_str().is_some_and(|note| note.contains(expected)), "{model}: {picture}");
+        assert!(has_highlight(&picture), "{model}: {picture}");
+    });
 }
 
 #[test]
