@@ -63,6 +63,50 @@ test("a step that violates a property of steps marks its process", async ({ page
   await expect(picture(page).locator(".processes .highlighted")).toHaveText([/server 1/]);
 });
 
+test.describe("on a laptop's screen", () => {
+  test.use({ viewport: { width: 1366, height: 650 } });
+
+  async function openEnd(page: Page, model: string, story: string): Promise<void> {
+    await open(page, `model=${model}&story=${story}`);
+    await standsAt(page, /^0\/[1-9]/);
+    await page.keyboard.press("End");
+    await standsAt(page, /^(\d+)\/\1$/);
+  }
+
+  test("Figure 8 has its note and the offending log in view", async ({ page }) => {
+    await openEnd(page, "raft", "script:Figure 8: a committed entry is lost");
+    const log = picture(page).getByRole("row", { name: /log of server 4/ });
+    await expect(log.locator(".highlighted")).toBeInViewport({ ratio: 0.99 });
+    await expect(picture(page).getByRole("list", { name: "violation" })).toBeInViewport({ ratio: 0.99 });
+  });
+
+  test("Paxos Commit has values on every card, and its crashed process is down", async ({ page }) => {
+    await openEnd(page, "paxos-commit", "mutant:drop-up");
+    await expect(picture(page).locator(".processes > li:has(dd)")).toHaveCount(6);
+    await expect(picture(page).locator(".processes .down")).toHaveText([/resource manager 0/]);
+  });
+
+  test("a guessed picture has the deciding values in view, calls them a guess, and has no empty card", async ({
+    page,
+  }) => {
+    await openEnd(page, "ownership", "mutant:drop-nobody-serves");
+    const deciding = page.getByRole("region", { name: "deciding variables" });
+    await expect(deciding).toContainText("This is a guess: step 1 changed serving[0]");
+    await expect(deciding.getByRole("row", { name: /node 1 begins to serve key 0/ })).toContainText("{0, 1}");
+    await expect(deciding.getByRole("row", { name: /at the violation/ })).toBeInViewport({ ratio: 0.99 });
+    await expect(picture(page).locator(".processes .bare")).toHaveText([/node 0/, /node 1/]);
+
+    await page.keyboard.press("Home");
+    await expect(deciding).toHaveCount(0);
+  });
+
+  test("in a guessed picture, a process that can restart is down even if it takes steps", async ({ page }) => {
+    await changeStates(page, { picture: undefined });
+    await openEnd(page, "paxos-commit", "mutant:drop-up");
+    await expect(picture(page).locator(".processes .down")).toHaveText([/resource manager 0/]);
+  });
+});
+
 const markup = "<i>a</i>";
 
 test("markup in the fields of a plain model stays text", async ({ page }) => {
@@ -70,6 +114,18 @@ test("markup in the fields of a plain model stays text", async ({ page }) => {
   await changeStates(page, { picture: undefined, value: markup, fields });
   await page.goto("./#model=two-phase-commit");
   await expect(picture(page).getByText(markup)).toHaveCount(6);
+  await expect(page.locator("i")).toHaveCount(0);
+});
+
+test("markup in the deciding variables stays text", async ({ page }) => {
+  await page.route(/\/states\/\w+$/, async (route) => {
+    const state = (await (await route.fetch()).json()) as State;
+    await route.fulfill({ json: { ...state, fields: { [markup]: `${markup}${state.initial}` } } });
+  });
+  await open(page, "model=ownership&story=mutant:drop-nobody-serves");
+  await standsAt(page, "0/1");
+  await page.keyboard.press("End");
+  await expect(page.getByRole("region", { name: "deciding variables" }).getByText(markup)).toHaveCount(5);
   await expect(page.locator("i")).toHaveCount(0);
 });
 

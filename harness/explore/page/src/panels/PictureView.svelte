@@ -1,6 +1,6 @@
 <!-- The picture of the current state, in which processes and messages offer their actions. -->
 <script lang="ts">
-  import { untrack } from "svelte";
+  import { tick, untrack } from "svelte";
   import type { Case, Message, State, Step } from "../api";
   import { messageWords, processName } from "../diagram/words";
   import Choices from "../picture/Choices.svelte";
@@ -14,6 +14,9 @@
   const session = useSession();
   const ui = useUi();
 
+  /** The room below a revealed part, in pixels. */
+  const MARGIN = 4;
+
   let region: HTMLElement;
   let whole = $state(false);
   let picked = $state.raw<{ title: string; steps: Step[]; process: number | null; button: HTMLElement } | null>(null);
@@ -22,6 +25,23 @@
   let tallest = $state(0);
   function grow(height: number) {
     if (!whole) tallest = Math.max(tallest, height);
+    void tick().then(reveal);
+  }
+
+  const isFailing = $derived(session.failure?.at === session.at);
+  let isRevealing = false;
+
+  /** Scrolls to the last part that a model's picture blames, and back once the violation is left. */
+  function reveal() {
+    if (!region) return;
+    const last = here.picture ? [...region.querySelectorAll(".violated .highlighted")].at(-1) : undefined;
+    if (last) {
+      const hidden = last.getBoundingClientRect().bottom - region.getBoundingClientRect().bottom;
+      region.scrollTop += hidden + MARGIN;
+    } else if (isRevealing) {
+      region.scrollTop = 0;
+    }
+    isRevealing = last !== undefined;
   }
 
   $effect(() => {
@@ -32,6 +52,7 @@
   $effect(() => {
     void session.cursor;
     untrack(close);
+    untrack(reveal);
   });
 
   function pick(what: number | Message, button: HTMLElement) {
@@ -61,7 +82,7 @@
 
 <!-- It scrolls by itself, so that the keyboard must reach it. -->
 <!-- svelte-ignore a11y_no_noninteractive_tabindex -->
-<div class="frame" role="region" aria-label="picture" tabindex="0" bind:this={region}>
+<div class="frame" class:failing={isFailing} role="region" aria-label="picture" tabindex="0" bind:this={region}>
   <div class="row small">
     <button class="button quiet" aria-expanded={ui.picture} onclick={() => (ui.picture = !ui.picture)}>
       <Icon name={ui.picture ? "down" : "right"} />picture
@@ -95,6 +116,14 @@
     background: var(--paper);
     outline-offset: -2px;
     overflow: auto;
+  }
+  /* At a violation, the picture matters more than the diagram below it, which keeps room for one step. */
+  .failing {
+    --deciding-height: max(9rem, 100dvh - 26rem);
+    max-height: 74%;
+  }
+  .frame.failing ~ :global(.views) {
+    min-height: 6.5rem;
   }
   .button {
     padding-inline-start: 0;

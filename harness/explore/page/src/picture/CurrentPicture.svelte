@@ -7,6 +7,7 @@
   import { isStrict } from "../words";
   import { actorsOf } from "./actors";
   import { countMessages, messageKey, messagesTaken } from "./compare";
+  import CurrentDeciding from "./CurrentDeciding.svelte";
   import { derive, schemaOf } from "./derive";
   import Picture from "./Picture.svelte";
 
@@ -75,7 +76,10 @@
     if (actors) return derive(schema, actors.variables, actors.crashed);
 
     // In some models a process is back at once after a crash, without a step that restarts it.
+    const canRestart = (line: number) =>
+      state.steps.some(({ scene }) => scene.process === line && scene.fault === "restart");
     const goesOn = ({ line, since }: Outage) =>
+      !canRestart(line) &&
       [...session.steps.slice(since, at), ...state.steps].some(({ scene }) => scene.process === line && !scene.fault);
     const outages = plan.outages.filter((outage) => outage.since <= at && at < outage.until && !goesOn(outage));
     const down = outages.map(({ line }) => line);
@@ -91,6 +95,7 @@
   }
 </script>
 
+{#if !here.picture && session.failure?.at === session.at}<CurrentDeciding failure={session.failure} />{/if}
 <Picture
   {names}
   {picture}

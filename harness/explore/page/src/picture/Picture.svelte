@@ -111,7 +111,8 @@
           {@const fields = compareFields(values, old?.values ?? [], first?.values ?? [])}
           {@const colour =
             role === null || role === first?.role || down ? undefined : roleColour(role.replace(/[,(].*/, ""))}
-          <li class:down class:coloured={colour} class:highlighted={marked} style:--colour={colour}>
+          {@const bare = role === null && !old?.role && !down && !old?.down && !marked && fields.length === 0}
+          <li class:bare class:down class:coloured={colour} class:highlighted={marked} style:--colour={colour}>
             <button aria-haspopup="dialog" disabled={!onpick} onclick={(event) => onpick?.(index, event.currentTarget)}>
               <strong>{name}</strong>{#if marked}<span class="signed grow"></span>{/if}{#if onpick}<Icon
                   name="down"
@@ -182,7 +183,11 @@
     background: var(--card);
     font-size: var(--text);
   }
+  /* The explanation stays in view while the picture scrolls to the highlighted parts. */
   .violated .notes {
+    position: sticky;
+    z-index: 2;
+    top: 0;
     background: var(--bad-wash);
   }
   .violated .notes li:first-child {
@@ -207,6 +212,16 @@
     border: 2px solid var(--line);
     border-radius: var(--radius);
     background: var(--card);
+  }
+  /* A process of which nothing is known gets no card. Its name still offers its actions, and anchors its messages. */
+  .processes .bare {
+    align-self: end;
+    padding-block: 0;
+    border-color: transparent;
+    background: none;
+  }
+  .bare button {
+    justify-content: center;
   }
   .processes li:has(:enabled):hover {
     background: var(--tint);

@@ -8,7 +8,7 @@ import type { Cell, Picture, Process, Table } from "./picture";
 /** Names of the field that holds a process's role, the best first. */
 const ROLES = [/(^|[._])role$/, /(^|[._])(state|status|phase)$/];
 const LOG = /(^|[._])(log|entries|wal|journal)$/;
-const NETWORK = /^(network|msgs|messages|last_delivered)$/;
+export const NETWORK = /^(network|msgs|messages|last_delivered)$/;
 const TERM = /\b(?:term|ballot|epoch|view):? (\d+)/;
 /** Longer values are shortened. The tree of the state has them whole. */
 const MAX_LETTERS = 160;
@@ -208,7 +208,7 @@ function flatten([name, value]: Named): Named[] {
 }
 
 /** Returns a value in one line, without quotes around texts. A shortened one ends with a hash, so that a change shows. */
-function plain(value: Value): string {
+export function plain(value: Value): string {
   const tokens = tokensOf(value, value, MAX_LETTERS);
   const line = tokens.map(({ text, kind }) => (kind === "text" ? text.replace(/^"|"$/g, "") : text)).join("");
   if (fits(value, MAX_LETTERS)) return line;
