@@ -1,4 +1,5 @@
 import type { State } from "../src/api";
+import { wrong } from "./accessibility";
 import { expect, open, openTwoLeaders, picture, standsAt, take, test, type Page } from "./page";
 
 test.use({ viewport: { width: 1440, height: 900 } });
@@ -95,6 +96,7 @@ test.describe("on a laptop's screen", () => {
     await expect(deciding.getByRole("row", { name: /node 1 begins to serve key 0/ })).toContainText("{0, 1}");
     await expect(deciding.getByRole("row", { name: /at the violation/ })).toBeInViewport({ ratio: 0.99 });
     await expect(picture(page).locator(".processes .bare")).toHaveText([/node 0/, /node 1/]);
+    expect(await wrong(page, "the guessed picture")).toEqual([]);
 
     await page.keyboard.press("Home");
     await expect(deciding).toHaveCount(0);

@@ -31,10 +31,10 @@
   const isFailing = $derived(session.failure?.at === session.at);
   let isRevealing = false;
 
-  /** Scrolls to the last part that a model's picture blames, and back once the violation is left. */
+  /** Scrolls to the last highlighted part or to the deciding values, and back once the violation is left. */
   function reveal() {
     if (!region) return;
-    const last = here.picture ? [...region.querySelectorAll(".violated .highlighted")].at(-1) : undefined;
+    const last = [...region.querySelectorAll(here.picture ? ".violated .highlighted" : "tfoot")].at(-1);
     if (last) {
       const hidden = last.getBoundingClientRect().bottom - region.getBoundingClientRect().bottom;
       region.scrollTop += hidden + MARGIN;

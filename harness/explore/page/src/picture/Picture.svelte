@@ -135,7 +135,7 @@
   {/if}
   {@render relations("list")}
   {#if addressed.length > 0 || arrowsHeight > 0}
-    <div style:min-height="{arrowsHeight}px" bind:clientHeight={null, keepRoom}>
+    <div class="arrows" style:min-height="{arrowsHeight}px" bind:clientHeight={null, keepRoom}>
       {@render inFlight(addressed, true)}
     </div>
   {/if}
@@ -272,6 +272,13 @@
     background: var(--colour);
     color: var(--card);
     font-weight: 600;
+  }
+  button .signed {
+    min-width: 1em;
+  }
+  /* Messages must not push the highlighted rows out of view. */
+  .violated .arrows {
+    order: 1;
   }
   .parts {
     display: flex;
