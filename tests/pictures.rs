@@ -14,16 +14,29 @@ const DRAWN: &[&str] = &[
     "paxos",
     "multi-paxos",
     "two-phase-commit",
+    "two-phase-resources",
+    "distributed-transactions",
+    "serializable-transactions",
+    "paxos-commit",
     "lock-table",
     "naive-lock",
     "lease-lock",
     "lock-service",
     "sharding",
+    "failover",
 ];
+
+/// The specifications that have a picture. They need no constants for stepping.
+const SPECIFICATIONS: &[&str] = &["consensus", "voting", "transaction-commit", "mutual-exclusion"];
 
 /// The first note in the last state of a script. The other scripts end without a note.
 const ENDINGS: &[(&str, &str)] = &[
+    (
+        "distributed-transactions-in-doubt",
+        "The coordinator is down and has sent no decision on transaction 0. That blocks participants 0 and 1.",
+    ),
     ("etcd-confchange-unapplied-campaign", "Term 2 has had more than one leader: servers 1 and 2."),
+    ("failover-fenced", "The resource has served a client whose sequencer was not above that of the previous holder."),
     ("lease-lock-paused", "The resource has served client 0 (grant 1) after client 1 (grant 2)."),
     ("lease-lock-redlock-jump", "Clients 0 and 1 hold the lock at once, each with a lease that is valid by its clock."),
     ("lock-service-late-request", "The resource has served an earlier holder of the lock after a later one."),
@@ -37,8 +50,21 @@ const ENDINGS: &[(&str, &str)] = &[
     ("two-phase-commit-blocked", "The coordinator is down and has sent no decision. That blocks participants 0 and 1."),
 ];
 
+/// Mutants of models that have few scripts or none, each with a part of the first note at its nearest violation.
+const VIOLATIONS: &[(&str, &str, &str)] = &[
+    ("consensus", "drop-nothing-chosen", "More than one value is chosen: values 0 and 1."),
+    ("voting", "drop-same-value", "has votes for values 0 and 1."),
+    ("transaction-commit", "drop-can-commit", "without a yes from participant"),
+    ("mutual-exclusion", "drop-compatible", "Clients 0 and 1 hold the lock at once, in conflicting modes."),
+    ("paxos-commit", "presumes-abort", "although no majority rules out the other value in an earlier ballot."),
+    ("two-phase-resources", "drop-commit-durable", "was announced as committed, but a crash would lose that"),
+    ("distributed-transactions", "recovery-forgets-locks", "Transaction 0 is prepared, but holds no lock at"),
+    ("serializable-transactions", "drop-unlocked", "No serial order of the requests"),
+    ("failover", "tells-before-the-log", "but the log has no such decision."),
+];
+
 /// Parts of the notes that a correct protocol can have.
-const NOTICES: &[&str] = &["Deadlock", "The coordinator is down", "is paused"];
+const NOTICES: &[&str] = &["Deadlock", "That blocks", "No majority of the acceptors is up", "is paused"];
 
 /// Number of states of a random walk.
 const STEPS: u64 = 40;
@@ -64,9 +90,29 @@ fn the_picture_of_figure_8_has_the_logs_of_the_paper() {
 }
 
 #[test]
+fn the_picture_of_a_violation_says_what_went_wrong() {
+    let registry = proofmark::registry();
+    VIOLATIONS.par_iter().for_each(|&(model, mutant, expected)| {
+        let case = registry.find(model).unwrap().case(None, &[], Some(mutant)).unwrap();
+        let mut walk = case.subject.walk();
+
+        // States are numbered as they are reached, so this search is breadth-first.
+        let mut state = walk.initial()[0];
+        while walk.broken(state).is_empty() {
+            walk.edges(state);
+            state += 1;
+        }
+
+        let picture = json!(walk.picture(state));
+        assert!(picture["notes"][0].as_str().is_some_and(|note| note.contains(expected)), "{model}: {picture}");
+        assert!(has_highlight(&picture), "{model}: {picture}");
+    });
+}
+
+#[test]
 fn pictures_are_well_formed_and_agree_with_the_invariants() {
     let registry = proofmark::registry();
-    DRAWN.par_iter().for_each(|model| {
+    DRAWN.par_iter().chain(SPECIFICATIONS).for_each(|model| {
         let entry = registry.find(model).unwrap();
         check_random_walk(&entry.case(None, &entry.stepping(), None).unwrap());
         for bound in &entry.bounds {
