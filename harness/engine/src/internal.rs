@@ -2,6 +2,7 @@
 
 mod bound;
 pub(crate) mod discovery;
+pub mod environment;
 pub mod explanation;
 pub mod failure;
 mod given_path;
@@ -9,7 +10,10 @@ pub mod isolation;
 pub mod kind;
 pub mod link;
 mod model_test;
+pub mod output;
+pub mod page;
 pub mod pool;
+pub mod repeat;
 pub mod search;
 pub mod steps;
 pub mod store;

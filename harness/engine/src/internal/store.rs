@@ -2,6 +2,8 @@
 
 use proofmark_check::counterexample_file::Saved;
 use proofmark_check::internal::{WriteError, write_atomically};
+use serde::de::IgnoredAny;
+use std::collections::BTreeMap;
 use std::fs::File;
 use std::io::Read as _;
 use std::path::{Path, PathBuf};
@@ -30,6 +32,23 @@ pub fn write(directory: &Path, id: &str, saved: &Saved) -> Result<(), WriteError
 /// # Errors
 /// With a clause that says why it cannot be read.
 pub fn read_pin(file: &Path) -> Result<Saved, String> {
+    parse(&read_text(file)?)
+}
+
+/// Like [`read_pin`], but returns `None` for a fault plan of the simulator.
+pub(super) fn read_pin_or_plan(file: &Path) -> Result<Option<Saved>, String> {
+    let text = read_text(file)?;
+    parse(&text).map(Some).or_else(|error| {
+        let fields: BTreeMap<String, IgnoredAny> = serde_json::from_str(&text).unwrap_or_default();
+        if fields.contains_key("seed") { Ok(None) } else { Err(error) }
+    })
+}
+
+fn parse(text: &str) -> Result<Saved, String> {
+    serde_json::from_str(text).map_err(|error| format!("it is no saved failure: {error}"))
+}
+
+fn read_text(file: &Path) -> Result<String, String> {
     let mut bytes = Vec::new();
     File::open(file)
         .and_then(|file| file.take(MAX_PIN_BYTES + 1).read_to_end(&mut bytes))
@@ -40,8 +59,7 @@ pub fn read_pin(file: &Path) -> Result<Saved, String> {
 
     // UTF-16 without a byte order mark can be valid UTF-8, with zeros between the letters.
     let text = str::from_utf8(&bytes).ok().filter(|text| !text.contains('\0')).ok_or("it is not encoded in UTF-8")?;
-    serde_json::from_str(text.trim_start_matches('\u{feff}'))
-        .map_err(|error| format!("it is no saved failure: {error}"))
+    Ok(text.trim_start_matches('\u{feff}').to_owned())
 }
 
 /// Saves a failure that can be pinned, and returns the lines about its file. An error is only reported, so that it does
@@ -55,19 +73,25 @@ pub fn save_pin(id: &str, saved: &Saved) -> String {
 
 /// Saves the counterexample of a test, and returns its path.
 pub(crate) fn save_for_test(id: &str, saved: &Saved) -> Result<PathBuf, WriteError> {
+    let directory = directory_for_test()?;
+    write(&directory, id, saved)?;
+    Ok(path(&directory, id))
+}
+
+/// Creates the directory in which a test saves its failures, and returns it.
+pub(super) fn directory_for_test() -> Result<PathBuf, WriteError> {
     // Cargo runs a test in its package's directory, which need not be the user's. So the path is absolute.
     let directory = directory(&std::env::current_dir().unwrap_or_default());
     // A test that is meant to fail must leave a clean checkout.
     if !directory.exists() {
         ensure_content(&directory.join(".gitignore"), "*\n")?;
     }
-    write(&directory, id, saved)?;
-    Ok(path(&directory, id))
+    Ok(directory)
 }
 
 /// Writes a file unless it already has this text. Several tests may save the same failure at once, and Windows cannot
 /// replace a file while it is open.
-fn ensure_content(path: &Path, text: &str) -> Result<(), WriteError> {
+pub(super) fn ensure_content(path: &Path, text: &str) -> Result<(), WriteError> {
     let has_text = || path.is_file() && std::fs::read(path).is_ok_and(|bytes| bytes == text.as_bytes());
     if has_text() {
         return Ok(());

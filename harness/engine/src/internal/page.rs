@@ -1,0 +1,181 @@
+//! The page of a failed test: one HTML file that needs neither a server nor a network.
+//!
+//! A tool describes each of its findings as a [`Page`], saves it, and ends the finding's report with the returned lines:
+//!
+//! ```text
+//! page: /project/.proofmark/counterexamples/Queue-f0989035d5.html
+//! repeat: PROOFMARK_PIN=/project/.proofmark/counterexamples/Queue-f0989035d5.json cargo test -p queue --lib -- --exact conforms
+//! saved as: /project/.proofmark/counterexamples/Queue-f0989035d5.json
+//! ```
+//!
+//! All texts may come from users, and need no escaping. In the rule and the notes, backticks enclose code. Build the
+//! structs with `..Default::default()`. The front end is in `harness/explore/page/src/failure_page`.
+//!
+//! # Browser tests
+//! The browser tests open the pages of tests that have really failed. For each tool, one test of `proofmark-testing`
+//! has `for_the_browser` in its name, puts [`MARKUP`] into an action or a value, and passes its report to
+//! [`keep_for_browser`]. `cargo test --workspace --test all --test crash_points for_the_browser` runs them all.
+
+mod html;
+mod source;
+
+pub use proofmark_check::source_location::Place;
+pub use proofmark_vocabulary::{Fault, Message, Scene, Value};
+
+use super::repeat::Repeat;
+use super::steps::plain;
+use super::store;
+use proofmark_check::counterexample_file::Saved;
+use proofmark_check::state_text;
+use std::fs;
+use std::path::Path;
+
+/// A failure, as its page shows it.
+#[derive(Clone, Debug, Default)]
+pub struct Page {
+    /// The tool, as users write it, such as `drive!` or `Threads`.
+    pub tool: &'static str,
+    /// The name of the model or the object under test.
+    pub title: String,
+    /// One line that says which rule is broken. It is the page's heading.
+    pub rule: String,
+    /// A few lines that say why, such as the message of a panic. Their indentation is kept.
+    pub explanation: String,
+    /// The place where the rule is stated, or where the code has panicked. The page quotes the statement that starts
+    /// there, and shows first those variables of the state that it names.
+    pub stated: Option<Place>,
+    /// The names of the nodes or threads. Scenes refer to them by index. Without lanes, the steps form a plain list.
+    pub lanes: Vec<String>,
+    /// The start of the run, and then each step. Messages that are in flight at the start count as sent by it.
+    pub steps: Vec<Step>,
+    /// The index of the step at which the page opens. The default is the last.
+    pub failing: Option<usize>,
+    /// The index of the step to whose state the last one returns, if the behaviour is a lasso.
+    pub back_to: Option<usize>,
+    /// Further evidence, such as the files after a crash. The page shows it beside the steps, in this order.
+    pub sections: Vec<Section>,
+    /// Sentences about the run, such as how far it was shrunk.
+    pub notes: Vec<String>,
+    /// The output of the run, if the tool can capture it.
+    pub output: String,
+    /// The way to run the test again.
+    pub repeat: Repeat,
+}
+
+/// A step of a failed run.
+#[derive(Clone, Debug, Default)]
+pub struct Step {
+    /// The action in words. The first step may leave it empty.
+    pub action: String,
+    /// The state afterwards, if the tool knows it. The page finds the changes since the last step that has a state.
+    pub state: Option<Value>,
+    /// The step's lane, its messages and its fault. An arrow joins the sending and the receipt of equal messages, and a
+    /// lane is down from a crash until its restart.
+    pub scene: Scene,
+    /// The index of the step that has invoked the operation which returns here. A bar in the lane joins the two.
+    pub invoked_at: Option<usize>,
+    /// A few words that stand out beside the action, such as `not synced` or `stale read`.
+    pub mark: Option<String>,
+    /// The values of the code that were compared after this step.
+    pub compared: Vec<Compared>,
+}
+
+/// A value of the code, beside the model's.
+#[derive(Clone, Debug)]
+pub struct Compared {
+    /// The name of the comparison, such as `result`.
+    pub name: String,
+    /// The code's value.
+    pub code: Value,
+    /// The values that the model allows instead. It is empty if the code's value is right.
+    pub expected: Vec<Value>,
+}
+
+/// Lines of text under a heading, in a font of fixed width.
+#[derive(Clone, Debug, Default)]
+pub struct Section {
+    /// The heading.
+    pub title: String,
+    /// The lines.
+    pub text: String,
+}
+
+impl Page {
+    /// Writes the saved failure and its page, as `ID.json` and `ID.html`, and returns the closing lines of the report.
+    /// The last has no line break. An error is only reported, so that it does not hide the failure.
+    ///
+    /// Call it on the test's own thread, once for each finding.
+    pub fn save(&self, id: &str, saved: &Saved) -> String {
+        match store::save_for_test(id, saved) {
+            Ok(file) => {
+                let lines = self.save_beside(&file, &self.repeat.pin(&file));
+                format!("{lines}\nsaved as: {}", shown(&file))
+            }
+            Err(error) => format!("not saved: {error}"),
+        }
+    }
+
+    /// Like [`Self::save`], for the failure of a pin. It writes only the page, and not into the pin's directory.
+    pub fn save_for_pin(&self, pin: &Path) -> String {
+        let file = std::path::absolute(pin).unwrap_or_else(|_| pin.to_owned());
+        let name = file.with_extension("html");
+        let lines = match store::directory_for_test() {
+            Ok(directory) => {
+                self.write(&directory.join(name.file_name().unwrap_or_default()), &file, &self.repeat.pin(&file))
+            }
+            Err(error) => format!("no page: {error}"),
+        };
+        format!("{lines}\npinned in: {}", shown(pin))
+    }
+
+    /// Writes the page beside a file that the tool has saved in a format of its own, such as a fault plan. Returns the
+    /// lines `page:` and `repeat:`.
+    pub fn save_beside(&self, file: &Path, command: &str) -> String {
+        self.write(&file.with_extension("html"), file, command)
+    }
+
+    fn write(&self, page: &Path, saved: &Path, command: &str) -> String {
+        let line = match store::ensure_content(page, &html::render(self, saved, command)) {
+            Ok(()) => format!("page: {}", shown(page)),
+            Err(error) => format!("no page: {error}"),
+        };
+        format!("{line}\nrepeat: {}", plain(command))
+    }
+}
+
+impl From<&proofmark_check::Step> for Step {
+    fn from(step: &proofmark_check::Step) -> Self {
+        Self { action: step.action.clone().unwrap_or_default(), state: Some(step.state.clone()), ..Self::default() }
+    }
+}
+
+/// Returns the value for a `Debug` text, with its fields and elements where they can be told.
+pub fn value_of(debug_text: &str) -> Value {
+    state_text::structured(debug_text)
+}
+
+/// Copies the first page of a report to where the browser tests look for it. The directory is
+/// `env!("CARGO_TARGET_TMPDIR")`, and the kind is `check`, `drive`, `crash-points`, `nodes` or `threads`.
+///
+/// # Panics
+/// If the report names no page, or that cannot be copied.
+#[track_caller]
+pub fn keep_for_browser(report: &str, directory: &str, kind: &str) {
+    let Some(page) = report.lines().find_map(|line| line.strip_prefix("page: ")) else {
+        panic!("the report names no page:\n{report}")
+    };
+    let directory = Path::new(directory).join("failure-pages");
+    fs::create_dir_all(&directory).expect("cannot create the directory of the pages");
+    fs::copy(page, directory.join(format!("{kind}.html"))).expect("cannot copy the page");
+}
+
+fn shown(path: &Path) -> String {
+    plain(&path.display().to_string())
+}
+
+/// A text that would run a script if a page took it for markup. Its `Debug` text has no escapes.
+pub const MARKUP: &str = "</script><img src=x onerror=alert(1)><!--";
+
+/// The sentence that follows the closing lines, for a tool that has the method `pin_file`.
+pub const PIN_ADVICE: &str =
+    "Open the page to step through the run. To keep it as a test, copy the saved file and add `.pin_file(FILE)`.";
