@@ -8,7 +8,6 @@ mod chunks;
 mod decode;
 pub mod excerpt;
 pub mod names;
-mod parsed_size;
 mod read;
 mod stream;
 pub mod units;

@@ -17,7 +17,7 @@
 
 use crate::decode::{Decoder, with_line_feeds};
 use crate::excerpt::FileError;
-use crate::parsed_size;
+use proofmark_vocabulary::internal::check_parsed_size;
 use serde::Deserialize;
 use serde::de::IgnoredAny;
 use std::fs::{File, Metadata};
@@ -85,7 +85,7 @@ pub(crate) fn whole(mut decoder: Decoder<'_>) -> Result<String, String> {
             return Err(too_large());
         }
         if !has_more {
-            parsed_size::check(&text).map_err(|why| format!("it {why}"))?;
+            check_parsed_size(&text).map_err(|why| format!("it {why}"))?;
             return Ok(text);
         }
     }

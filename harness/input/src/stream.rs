@@ -4,8 +4,8 @@
 
 use crate::decode::Decoder;
 use crate::excerpt::FileError;
-use crate::parsed_size;
 use crate::read::{LARGEST, cannot_read, open, whole};
+use proofmark_vocabulary::internal::check_parsed_size;
 use std::fs::File;
 use std::io::{self, Read, Seek, SeekFrom, Write};
 use std::path::Path;
@@ -137,7 +137,7 @@ impl Lines<'_> {
         let start = std::mem::replace(&mut self.start, end + 1);
         self.number += 1;
         let line = &self.text[start..end];
-        parsed_size::check(line).map_err(|why| cannot_read(self.name, &format!("line {} {why}", self.number)))?;
+        check_parsed_size(line).map_err(|why| cannot_read(self.name, &format!("line {} {why}", self.number)))?;
         Ok(Some((self.number, line)))
     }
 }

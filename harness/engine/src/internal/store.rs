@@ -2,6 +2,7 @@
 
 use proofmark_check::counterexample_file::Saved;
 use proofmark_check::internal::{WriteError, write_atomically};
+use proofmark_vocabulary::internal::check_parsed_size;
 use serde::de::IgnoredAny;
 use std::collections::BTreeMap;
 use std::fs::File;
@@ -59,6 +60,7 @@ fn read_text(file: &Path) -> Result<String, String> {
 
     // UTF-16 without a byte order mark can be valid UTF-8, with zeros between the letters.
     let text = str::from_utf8(&bytes).ok().filter(|text| !text.contains('\0')).ok_or("it is not encoded in UTF-8")?;
+    check_parsed_size(text).map_err(|reason| format!("it {reason}"))?;
     Ok(text.trim_start_matches('\u{feff}').to_owned())
 }
 

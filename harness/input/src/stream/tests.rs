@@ -105,3 +105,14 @@ fn endless_input_without_lines_is_refused() {
         assert!(refused.contains(cause), "{refused}");
     }
 }
+
+#[test]
+fn every_reader_refuses_too_many_values() {
+    let text = format!("{{}}\n[{}0]\n", r#"{"":0},"#.repeat(2_500_000));
+    let input = Input::text("file", &text);
+    let mut lines = input.lines().unwrap();
+    assert_eq!(lines.next_line().unwrap(), Some((1, "{}")));
+    let error = lines.next_line().unwrap_err().to_string();
+    assert!(error.contains("cannot read file: line 2 has too many values"), "{error}");
+    assert!(crate::decode(text.clone().into_bytes()).unwrap_err().starts_with("it has too many values"));
+}

@@ -1,5 +1,4 @@
 use super::*;
-use crate::{Input, LARGEST};
 
 #[test]
 fn only_the_structure_counts() {
@@ -26,20 +25,11 @@ fn a_refusal_names_the_limit() {
 
 #[test]
 fn a_stored_counterexample_of_the_largest_size_is_within_the_limit() {
+    // The largest file that `proofmark-input` reads.
+    const LARGEST: u64 = 64 << 20;
     for value in [serde_json::json!({ "a": 0 }), serde_json::json!([0]), serde_json::json!(0)] {
         let file = serde_json::json!({ "steps": [{ "state": vec![value; 10_000] }] });
         let text = serde_json::to_string_pretty(&file).unwrap();
         assert!(estimate(&text) * LARGEST / text.len() as u64 <= MAX_BYTES, "{}", &text[..100]);
     }
-}
-
-#[test]
-fn every_reader_refuses_too_many_values() {
-    let text = format!("{{}}\n[{}0]\n", r#"{"":0},"#.repeat((MAX_BYTES / OBJECT_BYTES) as usize));
-    let input = Input::text("file", &text);
-    let mut lines = input.lines().unwrap();
-    assert_eq!(lines.next_line().unwrap(), Some((1, "{}")));
-    let error = lines.next_line().unwrap_err().to_string();
-    assert!(error.contains("cannot read file: line 2 has too many values"), "{error}");
-    assert!(crate::decode(text.clone().into_bytes()).unwrap_err().starts_with("it has too many values"));
 }

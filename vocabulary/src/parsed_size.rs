@@ -7,7 +7,7 @@
 ///
 /// # Errors
 /// If the value needs too much memory. The reason is a clause without its subject.
-pub(crate) fn check(text: &str) -> Result<(), String> {
+pub fn check(text: &str) -> Result<(), String> {
     if text.len() < SHORT_TEXT {
         return Ok(());
     }
@@ -53,7 +53,7 @@ fn estimate(text: &str) -> u64 {
 
 /// Returns what follows the string whose content starts here. No string of JSON continues in the next line.
 fn after_string(mut rest: &[u8]) -> &[u8] {
-    while let Some(at) = memchr::memchr3(b'"', b'\\', b'\n', rest) {
+    while let Some(at) = rest.iter().position(|byte| matches!(byte, b'"' | b'\\' | b'\n')) {
         if rest[at] != b'\\' {
             return &rest[at + 1..];
         }
