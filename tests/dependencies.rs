@@ -42,7 +42,7 @@ const RULE: &[Row] = &[
     Row { name: "proofmark-shrink", ours: &[], stateright: false },
     Row {
         name: "proofmark-check",
-        ours: &["proofmark-vocabulary", "proofmark-shrink", "proofmark-threads"],
+        ours: &["proofmark-vocabulary", "proofmark-child", "proofmark-shrink", "proofmark-threads"],
         stateright: true,
     },
     Row {

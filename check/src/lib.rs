@@ -74,8 +74,8 @@ pub mod internal {
     pub use crate::model::{DEADLOCK, FoundPaths, Query, Sought, with_query};
     pub use crate::model::{action_of, annotate, annotation, erase_action, state_of};
     pub use crate::paths::cover::{Path, cover, cover_lazily};
-    pub use crate::runtime::panic_text;
     pub use crate::runtime::write::{WriteError, write_atomically};
+    pub use proofmark_child::internal::panic_text::panic_text;
     pub use stateright::Path as StaterightPath;
 
     /// Returns the `Debug` text of a value on one line, with the members of sets and maps sorted.

@@ -3,12 +3,13 @@
 use crate::collections::intern::Pool;
 use crate::display::state_text;
 use foldhash::quality::FixedState;
+use proofmark_child::internal::lock;
 use std::collections::HashSet;
 use std::fmt::{self, Debug};
 use std::hash::{BuildHasher, Hash, Hasher};
 use std::ops::{Add, Sub};
 use std::sync::atomic::{AtomicUsize, Ordering::Relaxed};
-use std::sync::{Mutex, OnceLock, PoisonError};
+use std::sync::{Mutex, OnceLock};
 
 /// A hash of 128 bits. That of a state is the sum over its parts, so a step changes only a few terms.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash)]
@@ -117,7 +118,7 @@ impl<T: PartialEq + Hash + Debug> Digested<T> {
             return Digest::of(&(self.kind, identity));
         }
         let digest = Digest::of(&(self.kind, hash, state_text::digest(value)));
-        let is_new = self.taken.lock().unwrap_or_else(PoisonError::into_inner).insert(digest);
+        let is_new = lock(&self.taken).insert(digest);
         assert!(is_new, "{NEEDS_TEXT}, but two unequal values have the same hash and this text: {value:?}");
         digest
     }

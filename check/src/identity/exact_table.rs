@@ -7,8 +7,9 @@ use crate::control::{Details, Progress, Watch};
 use crate::display::state_text::digest;
 use crate::model::{AnyState, ErasedState};
 use crate::results::Collision;
+use proofmark_child::internal::lock;
+use std::sync::Mutex;
 use std::sync::atomic::{AtomicBool, Ordering::Relaxed};
-use std::sync::{Mutex, MutexGuard, PoisonError};
 
 /// All states of a search. Their numbers depend on the timing of threads, which is harmless: no result of a search
 /// depends on the values of fingerprints.
@@ -101,8 +102,5 @@ impl Watch for WhileUsable<'_> {
 }
 
 /// A panic of the model's `==` ends the search anyway, and its report needs the table.
-fn lock(shard: &Mutex<Shard>) -> MutexGuard<'_, Shard> {
-    shard.lock().unwrap_or_else(PoisonError::into_inner)
-}
 
 const SHARDS: usize = 64;

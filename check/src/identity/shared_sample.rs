@@ -12,9 +12,10 @@ use super::fingerprint::Print;
 use super::sample::{Effort, MAX_BYTES, budget_within};
 use crate::model::{AnyModel, AnyState, ErasedState};
 use foldhash::fast::FixedState;
+use proofmark_child::internal::lock;
 use std::collections::HashMap;
 use std::sync::atomic::{AtomicU64, Ordering::Relaxed};
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::{Arc, Mutex};
 
 /// The kept states. Its atomics let most steps avoid the lock, and are written under it.
 pub(crate) struct SharedSample {
@@ -106,7 +107,7 @@ impl SharedSample {
     /// Returns the state that was kept for a fingerprint. If there is none, keeps this one if there is a reason.
     fn find_or_keep(&self, print: Print, state: &dyn ErasedState, group: usize, pins: bool) -> Option<AnyState> {
         // A panic of the model's `Clone` ends the search.
-        let store = &mut *self.store.lock().unwrap_or_else(PoisonError::into_inner);
+        let store = &mut *lock(&self.store);
         let known = store.states.get(&print).map(|kept| kept.state.clone());
         let pins = pins && store.pinned < (store.capacity / 8).min(MAX_PINNED);
         let is_in_all = print.low & self.mask(ALL) == 0;

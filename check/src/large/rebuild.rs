@@ -8,9 +8,10 @@ use crate::model::{AnyModel, Claims, Findings, Order, Unsteady, repeat_step};
 use crate::paths::{Panicked, Question, Roots, take};
 use crate::runtime::panics::isolate;
 use crate::search::{AnyStepper, Child, Expander, Piece, PieceReport, Round, States, Stepper, Stop, print_and_offer};
+use proofmark_child::internal::lock;
 use proofmark_vocabulary::{Describe, Model};
 use std::collections::BTreeMap;
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::{Arc, Mutex};
 
 /// Makes a number of rebuilders.
 pub(super) type MakeRebuilders<'a> = dyn Fn(Order, usize) -> Vec<Rebuilder> + 'a;
@@ -107,7 +108,7 @@ impl Rebuilder {
 
     /// Judges the states of a piece, and generates their successors if the task says so.
     pub(super) fn expand(&mut self, paths: &PathPiece, task: &Task<'_>) -> PieceReport {
-        let sample = || task.sample.lock().unwrap_or_else(PoisonError::into_inner);
+        let sample = || lock(&task.sample);
         let round =
             Round::new(self.common.roots.order, task.key, sample().rate(), task.options, task.findings, task.stop);
         let (piece, unsteady, panic) = match isolate(|| self.trail.piece(&self.common, paths, task.kept)) {
@@ -138,7 +139,7 @@ impl Rebuilder {
 
     /// Adds the initial states to the sample. The coordinator reports their collisions and panics.
     pub(super) fn sample_initial(&self, task: &Task<'_>) {
-        let mut sample = task.sample.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut sample = lock(&task.sample);
         let round =
             Round::new(self.common.roots.order, task.key, sample.rate(), task.options, task.findings, task.stop);
         let (model, mut selected) = (&self.common.roots.model, Selected::new(round.rate));

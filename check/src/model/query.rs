@@ -3,8 +3,9 @@
 use super::behaviour::Path;
 use super::erased::{AnyAction, AnyModel, AnyState};
 use crate::results::{Counterexample, Step};
+use proofmark_child::internal::lock;
 use proofmark_vocabulary::{Describe, Formula, Temporal};
-use std::sync::{Mutex, PoisonError};
+use std::sync::Mutex;
 
 /// The requests of a test for one check. They travel with the [`AnyModel`], so every kind of search obeys them.
 #[derive(Default)]
@@ -79,7 +80,7 @@ impl Sought {
 impl FoundPaths {
     /// Returns the initial state and the actions of the counterexample that the check has returned for a property.
     pub fn get(&self, property: &str, counterexample: &Counterexample) -> Option<(AnyState, Vec<AnyAction>)> {
-        let paths = self.0.lock().unwrap_or_else(PoisonError::into_inner);
+        let paths = lock(&self.0);
         // A check may search several times, and the last search has the result.
         let found = paths.iter().rfind(|found| found.property == property && found.steps == counterexample.steps)?;
         Some((found.initial.clone(), found.actions.clone()))
@@ -88,6 +89,6 @@ impl FoundPaths {
     pub(crate) fn add(&self, property: &'static str, counterexample: &Counterexample, path: Path<AnyModel>) {
         let steps = counterexample.steps.clone();
         let found = FoundPath { property, steps, initial: path.states[0].clone(), actions: path.actions };
-        self.0.lock().unwrap_or_else(PoisonError::into_inner).push(found);
+        lock(&self.0).push(found);
     }
 }

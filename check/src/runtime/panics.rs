@@ -1,29 +1,33 @@
 //! Catches panics. They are reported as internal errors, and never mistaken for a verdict.
 
-use super::panic_text;
+use proofmark_child::internal::lock;
+use proofmark_child::internal::panic_hook::{Hook, Recorder, catch_with};
+use proofmark_child::internal::panic_text::{message_of, panic_text, place_of};
 use serde::{Deserialize, Serialize};
 use std::cell::{Cell, RefCell};
-use std::panic::{self, AssertUnwindSafe};
-use std::sync::{Mutex, PoisonError};
+use std::panic::{self, AssertUnwindSafe, PanicHookInfo};
+use std::sync::Mutex;
 
 /// Installs a hook that records the messages of panics instead of printing them amid other output. With
 /// `RUST_BACKTRACE` set, they are printed as well, with the backtrace.
 pub fn install() {
-    let print = panic::take_hook();
+    static RECORDER: Recorder = Recorder::new(record);
+    RECORDER.install();
+}
+
+fn record(panic: &PanicHookInfo<'_>, print: &Hook) {
     let is_verbose = std::env::var_os("RUST_BACKTRACE").is_some_and(|value| value != "0");
-    panic::set_hook(Box::new(move |panic| {
-        if is_verbose && !EXPECTED.get() {
-            print(panic);
-        }
-        let place = panic.location().map_or_else(String::new, |place| format!(" ({place})"));
-        if ISOLATED.get() {
-            PLACE.set(Some(place));
-            return;
-        }
-        let message = panic_text(panic.payload()).unwrap_or(WITHOUT_TEXT).to_owned();
-        // The first panic is the cause; later ones come from threads that depend on it.
-        FIRST_PANIC.lock().unwrap_or_else(PoisonError::into_inner).get_or_insert((message, place));
-    }));
+    if is_verbose && !EXPECTED.get() {
+        print(panic);
+    }
+
+    let place = format!(" ({})", place_of(panic));
+    if ISOLATED.get() {
+        PLACE.set(Some(place));
+        return;
+    }
+    // The first panic is the cause; later ones come from threads that depend on it.
+    lock(&FIRST_PANIC).get_or_insert((message_of(panic.payload()).to_owned(), place));
 }
 
 /// Runs `work`.
@@ -32,13 +36,13 @@ pub fn install() {
 /// If `work` panics: the message of the panic, and its place.
 pub fn catch<T>(work: impl FnOnce() -> T) -> Result<T, String> {
     panic::catch_unwind(AssertUnwindSafe(work)).map_err(|payload| {
-        let message = FIRST_PANIC.lock().unwrap_or_else(PoisonError::into_inner).take();
+        let message = lock(&FIRST_PANIC).take();
         let text = panic_text(payload.as_ref()).map(str::to_owned);
         match (message, text) {
             // The panic was passed on with its context in front of the message.
             (Some((message, place)), Some(text)) if text.ends_with(&message) => text + &place,
             (Some((message, place)), _) => message + &place,
-            (None, text) => text.unwrap_or_else(|| WITHOUT_TEXT.to_owned()),
+            (None, _) => message_of(payload.as_ref()).to_owned(),
         }
     })
 }
@@ -56,13 +60,8 @@ pub struct Caught {
 /// # Errors
 /// If `work` panics.
 pub fn isolate<T>(work: impl FnOnce() -> T) -> Result<T, Caught> {
-    let outer = ISOLATED.replace(true);
-    let done = panic::catch_unwind(AssertUnwindSafe(work));
-    ISOLATED.set(outer);
-    done.map_err(|payload| {
-        let message = panic_text(payload.as_ref()).unwrap_or(WITHOUT_TEXT).to_owned();
-        Caught { message, place: PLACE.take() }
-    })
+    catch_with(&ISOLATED, true, work)
+        .map_err(|payload| Caught { message: message_of(payload.as_ref()).to_owned(), place: PLACE.take() })
 }
 
 /// Runs `work`, or returns `None` if it panics. That is no error, so the hook of [`install`] never prints it.
@@ -82,13 +81,11 @@ impl Caught {
         let Self { message, place } = self;
         let text = format!("{context}{message}");
         if let Some(place) = place {
-            *FIRST_PANIC.lock().unwrap_or_else(PoisonError::into_inner) = Some((message, place));
+            *lock(&FIRST_PANIC) = Some((message, place));
         }
         panic!("{text}")
     }
 }
-
-const WITHOUT_TEXT: &str = "a panic without a text";
 
 /// Message and place of the first panic.
 static FIRST_PANIC: Mutex<Option<(String, String)>> = Mutex::new(None);

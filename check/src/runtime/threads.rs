@@ -2,9 +2,10 @@
 //!
 //! The types of closures are erased, so that rayon's code is compiled once.
 
+use proofmark_child::internal::lock;
 use rayon::prelude::*;
 use rayon::{ThreadPool, ThreadPoolBuilder};
-use std::sync::{Mutex, PoisonError};
+use std::sync::Mutex;
 
 /// Starts the threads of a search, if it has more than one.
 pub(crate) fn start(threads: usize) -> Result<Option<ThreadPool>, String> {
@@ -30,7 +31,7 @@ pub(crate) fn within<R: Send>(pool: Option<&ThreadPool>, work: &mut (dyn FnMut()
 pub(crate) fn each<T: Send>(spread: bool, items: &mut [T], work: &(dyn Fn(usize, &mut T) + Sync)) {
     if spread {
         let items: Vec<_> = items.iter_mut().map(Mutex::new).collect();
-        each_index(items.len(), &|at| work(at, &mut items[at].lock().unwrap_or_else(PoisonError::into_inner)));
+        each_index(items.len(), &|at| work(at, &mut lock(&items[at])));
     } else {
         items.iter_mut().enumerate().for_each(|(at, item)| work(at, item));
     }
@@ -43,7 +44,7 @@ pub(crate) fn at_once<T: Send>(items: &mut [T], work: &(dyn Fn(&mut T) + Sync)) 
         return work(only);
     }
     let items: Vec<_> = items.iter_mut().map(Mutex::new).collect();
-    rayon::broadcast(|thread| work(&mut items[thread.index()].lock().unwrap_or_else(PoisonError::into_inner)));
+    rayon::broadcast(|thread| work(&mut lock(&items[thread.index()])));
 }
 
 /// Returns the results of `work` in the order of the items. It runs on the pool if there is one.

@@ -1,6 +1,19 @@
 //! Parts for the other crates of proofmark. They are not public API.
 
 pub mod panic_hook;
+pub mod panic_text;
 pub mod panics;
 pub mod process;
+pub mod progress;
+mod reminder;
 pub mod reservation;
+
+pub use reminder::Reminder;
+
+use std::sync::{Mutex, MutexGuard, PoisonError};
+
+/// Locks a mutex, even if a thread has panicked with it. The tools catch panics, and must still report them.
+#[inline]
+pub fn lock<T: ?Sized>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
+    mutex.lock().unwrap_or_else(PoisonError::into_inner)
+}

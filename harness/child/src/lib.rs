@@ -1,6 +1,6 @@
-//! Runs tests in child processes, since a failure may abort them.
+//! What the tools share about the process that they run in: its panics, its notes to the user, and its child processes.
 //!
-//! This crate is shared by `proofmark-conform`, `proofmark-engine` and `proofmark-threads`, and is no public API.
+//! This crate is below the checker and every tool, and is no public API.
 
 #![forbid(unsafe_code)]
 

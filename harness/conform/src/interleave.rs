@@ -26,11 +26,12 @@ pub use runner::{CaseResult, CaseResults, HistoryError, RecordedHistory, Runner}
 use crate::alignment::AlignedRun;
 use foldhash::quality::FixedState;
 use proofmark_check::internal::compact;
+use proofmark_child::internal::lock;
 use proofmark_vocabulary::Profile;
 use std::collections::{BTreeSet, HashSet};
 use std::hash::{BuildHasher, Hash};
 use std::sync::atomic::{AtomicU64, Ordering};
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
 /// The concurrent code of a system, as cases.
@@ -206,13 +207,13 @@ impl Counter {
     /// [`Interleavings::beside`] takes. Any thread may call it at any time.
     pub fn watch(&self, history: impl Fn() -> serde_json::Value + Send + 'static) {
         if self.0.wanted.is_some() {
-            *self.0.now.lock().unwrap_or_else(PoisonError::into_inner) = Some(Box::new(history));
+            *lock(&self.0.now) = Some(Box::new(history));
         }
     }
 
     /// The history of the interleaving that runs, if it can be read.
     fn now(&self) -> Option<serde_json::Value> {
-        self.0.now.lock().unwrap_or_else(PoisonError::into_inner).as_ref().map(|read| read())
+        lock(&self.0.now).as_ref().map(|read| read())
     }
 
     /// An interleaving begins.
@@ -224,7 +225,7 @@ impl Counter {
     /// 128 bits of their hash, so their `Hash` must cover everything that the check reads.
     pub fn history(&self, history: &impl Hash) -> bool {
         let print = SEEDS.map(|seed| FixedState::with_seed(seed).hash_one(history));
-        let mut histories = self.0.histories.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut histories = lock(&self.0.histories);
         let is_new = histories.insert(print);
         if is_new
             && let Some((wanted, on_history)) = &self.0.wanted
@@ -238,7 +239,7 @@ impl Counter {
 
     /// Records that the case calls one of [`Interleavings::functions`].
     pub fn called(&self, function: &str) {
-        let mut called = self.0.called.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut called = lock(&self.0.called);
         if !called.contains(function) {
             called.insert(function.to_owned());
         }
@@ -246,7 +247,7 @@ impl Counter {
 
     /// The functions that were called so far.
     fn functions(&self) -> BTreeSet<String> {
-        self.0.called.lock().unwrap_or_else(PoisonError::into_inner).clone()
+        lock(&self.0.called).clone()
     }
 
     /// Returns the number of interleavings that have begun.
@@ -256,7 +257,7 @@ impl Counter {
 
     /// Returns the number of distinct histories.
     pub fn histories(&self) -> u64 {
-        self.0.histories.lock().unwrap_or_else(PoisonError::into_inner).len() as u64
+        lock(&self.0.histories).len() as u64
     }
 }
 

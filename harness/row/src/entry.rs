@@ -172,8 +172,7 @@ impl ModelEntry {
     /// Resumes a panic that occurred while a model was built or listed its properties. Adds the model's name to the
     /// message.
     fn pass_on(&self, panic: &(dyn Any + Send)) -> ! {
-        let text = panic.downcast_ref::<&str>().copied().or(panic.downcast_ref::<String>().map(String::as_str));
-        let text = text.unwrap_or("panic without a message");
+        let text = proofmark_check::internal::panic_text(panic).unwrap_or("a panic without a text");
         std::panic::resume_unwind(Box::new(format!("while constructing {}: {text}", self.name)))
     }
 }

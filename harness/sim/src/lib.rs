@@ -48,7 +48,7 @@
 //!
 //! | Group | Contents |
 //! | --- | --- |
-//! | `util` | locks, hashes and the pace of progress lines |
+//! | `util` | a hash that is the same in every run |
 //! | `faults` | the plan of a run, its active faults, and their aiming |
 //! | `kernel` | the simulated clocks, disks, sockets, threads and processes |
 //! | `api` | the functions and types that a program can use during a run |

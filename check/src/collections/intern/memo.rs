@@ -2,10 +2,11 @@
 
 use super::AppendOnlyVec;
 use foldhash::fast::FixedState;
+use proofmark_child::internal::lock;
 use std::hash::{BuildHasher, Hash};
 use std::sync::atomic::Ordering::{Acquire, Relaxed, Release};
 use std::sync::atomic::{AtomicU64, AtomicUsize};
-use std::sync::{Mutex, OnceLock, PoisonError};
+use std::sync::{Mutex, OnceLock};
 
 /// The results of a function of two arguments, which are compared with `==`.
 ///
@@ -58,7 +59,7 @@ impl<A: Clone + Eq + Hash, B: Clone + Eq + Hash, V> Memo<A, B, V> {
     #[cold]
     fn add(&self, hash: u32, a: &A, b: &B, compute: impl FnOnce() -> V) -> &V {
         let entry = (a.clone(), b.clone(), compute());
-        let mut len = self.index.len.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut len = lock(&self.index.len);
         if let Some(known) = self.find(hash, a, b) {
             return known;
         }
@@ -72,7 +73,7 @@ impl<A: Clone + Eq + Hash, B: Clone + Eq + Hash, V> Memo<A, B, V> {
 impl<A, B, V> Memo<A, B, V> {
     /// Returns all results, in an order that depends on the timing of threads.
     pub fn values(&self) -> impl Iterator<Item = &V> {
-        let len = *self.index.len.lock().unwrap_or_else(PoisonError::into_inner);
+        let len = *lock(&self.index.len);
         (0..len).map(|number| &self.entries[number].2)
     }
 }

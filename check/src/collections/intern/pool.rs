@@ -5,10 +5,11 @@ use crate::collections::distinct::equal;
 use crate::collections::distinct::index::{Index, MOST_ALIKE};
 use crate::display::state_text::digest;
 use foldhash::quality::FixedState;
+use proofmark_child::internal::lock;
 use std::fmt::Debug;
 use std::hash::{BuildHasher, Hash};
+use std::sync::Mutex;
 use std::sync::atomic::{AtomicBool, Ordering::Relaxed};
-use std::sync::{Mutex, PoisonError};
 
 /// One copy of each value, by number. Values are compared with `==`, whatever their `Hash` omits.
 ///
@@ -49,7 +50,7 @@ impl<T: PartialEq + Hash + Debug> Pool<T> {
     pub(crate) fn find_or_add(&self, value: T) -> (u32, Option<T>) {
         let hash = FixedState::default().hash_one(&value);
         // A panic in the value's methods leaves the shard usable.
-        let mut shard = self.shards[hash as usize % SHARDS].lock().unwrap_or_else(PoisonError::into_inner);
+        let mut shard = lock(&self.shards[hash as usize % SHARDS]);
         let Shard { index, numbers } = &mut *shard;
         let text = |place: Option<usize>| digest(place.map_or(&value, |place| self.get(numbers[place])));
         let is_equal = |place: usize| equal(&value, self.get(numbers[place]));

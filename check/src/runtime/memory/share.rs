@@ -5,7 +5,8 @@
 //! claims the same fraction of its limit that it has of the memory in use. These claims add up to one limit.
 
 use super::{SAFE_PERCENT, attainable, safe_share_of};
-use std::sync::{Mutex, PoisonError};
+use proofmark_child::internal::lock;
+use std::sync::Mutex;
 use std::time::{Duration, Instant};
 
 /// The memory that other processes have taken since a limit was set to [`safe_share`](super::safe_share).
@@ -24,7 +25,7 @@ impl Share {
     /// Returns the [`safe_share`](super::safe_share) of this moment. No later update uses an older measurement.
     pub(crate) fn new_limit() -> Option<u64> {
         let measurement = Measurement::now();
-        *LATEST.lock().unwrap_or_else(PoisonError::into_inner) = Some(measurement);
+        *lock(&LATEST) = Some(measurement);
         measurement.attainable.map(safe_share_of)
     }
 
@@ -67,7 +68,7 @@ impl Measurement {
     /// Returns the latest measurement of this process, or a new one if that is due. So each thread can update its own
     /// copy of a [`Share`] as often as it likes.
     fn recent() -> Self {
-        let mut latest = LATEST.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut latest = lock(&LATEST);
         latest.take_if(|latest| latest.time.elapsed() >= MEASURED_EVERY);
         *latest.get_or_insert_with(Self::now)
     }

@@ -1,5 +1,6 @@
 //! Starts, watches and stops a child process.
 
+use super::panic_text;
 use std::io::{self, Read};
 use std::panic::PanicHookInfo;
 use std::process::{Child, Command, ExitStatus, Stdio};
@@ -102,9 +103,7 @@ pub fn park_forever() -> ! {
 
 /// Returns the message of a panic, shortened for a report.
 pub fn message_of(panic: &PanicHookInfo<'_>) -> String {
-    let payload = panic.payload();
-    let text = payload.downcast_ref::<&str>().copied().or_else(|| payload.downcast_ref().map(String::as_str));
-    let message = text.unwrap_or("panic without a message").trim();
+    let message = panic_text::message_of(panic.payload()).trim();
     // Shuttle says behind it how to replay the schedule with shuttle itself.
     let message = message.split("\nfailing schedule:").next().unwrap_or(message);
     message.chars().take(MAX_PANIC_CHARS).collect()

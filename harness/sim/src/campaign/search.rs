@@ -7,9 +7,9 @@ use crate::campaign::report::{ShownRun, Tally};
 use crate::campaign::run::Run;
 use crate::campaign::simulation::Simulation;
 use crate::campaign::windows;
-use crate::util::{Progress, lock};
+use proofmark_child::internal::lock;
+use proofmark_child::internal::progress::{self, Pace};
 use proofmark_scenario::run::Coverage;
-use proofmark_scenario::saved;
 use proofmark_scenario::search::{Corpus, Distinct, Observation, Signature, Variation, find_first, processors};
 use std::collections::BTreeMap;
 use std::mem::take;
@@ -40,7 +40,7 @@ pub(crate) fn run(simulation: &Simulation, budget: Budget, tally: &Mutex<Tally>)
         corpus: Corpus::default(),
         failures: Distinct::default(),
         start: Instant::now(),
-        progress: Mutex::default(),
+        pace: Pace::default(),
     };
     let last = search.run_batches();
     lock(tally).situations = search.corpus.situations();
@@ -56,7 +56,7 @@ struct Search<'a> {
     corpus: Corpus,
     failures: Distinct<ShownRun>,
     start: Instant,
-    progress: Mutex<Progress>,
+    pace: Pace,
 }
 
 enum Job {
@@ -128,8 +128,8 @@ impl Search<'_> {
         let simulation = self.simulation;
         match *job {
             Job::Seed(seed) => {
-                if lock(&self.progress).is_due(self.start.elapsed()) {
-                    saved::note(&format!("starting seed {seed} of {}", self.budget.seeds));
+                if self.pace.is_due(self.start.elapsed()) {
+                    progress::note("simulation", &format!("starting seed {seed} of {}", self.budget.seeds));
                 }
                 let first_run = if seed == 0 { lock(&self.first_run).take() } else { None };
                 let (run, coverage) = first_run.unwrap_or_else(|| simulation.run_seed(seed));

@@ -8,7 +8,8 @@ use crate::campaign::statics;
 use crate::kernel::fence::TestFence;
 use crate::kernel::fs::disk::{DEFAULT_SETTINGS, Durability};
 use crate::kernel::world::Options;
-use crate::util::{Progress, lock};
+use proofmark_child::internal::lock;
+use proofmark_child::internal::progress::{self, Pace};
 use proofmark_child::internal::reservation;
 use proofmark_scenario::run::{Coverage, Rule};
 use proofmark_scenario::saved::{self, Requested};
@@ -439,10 +440,10 @@ impl Simulation {
         }
 
         let start = Instant::now();
-        let progress = Mutex::new(Progress::default());
+        let pace = Pace::default();
         let shown = find_first(processors(), self.pin_seeds, |index| {
-            if lock(&progress).is_due(start.elapsed()) {
-                saved::note(&format!("starting a pin's further seed {index} of {}", self.pin_seeds));
+            if pace.is_due(start.elapsed()) {
+                progress::note("simulation", &format!("starting a pin's further seed {index} of {}", self.pin_seeds));
             }
             let plan = saved::variation(pin, index, self.timeout_ms);
             let shown = run_plan(&plan, false)?;

@@ -7,8 +7,9 @@ use super::host::Recording;
 use super::recorder::{FIRST_ACTION, STAGES_OF_STEP};
 use super::search::{Pass, Stop};
 use super::test::Test;
+use proofmark_child::internal::progress;
 use proofmark_engine::internal::link::Path;
-use proofmark_scenario::{FaultKind, Rng, saved};
+use proofmark_scenario::{FaultKind, Rng};
 use std::sync::Arc;
 use std::time::Instant;
 
@@ -212,16 +213,17 @@ impl Test<'_> {
         passes
     }
 
-    fn note_progress(&mut self, index: usize, runs: usize) {
-        if !self.progress.is_due(self.start.elapsed()) {
+    fn note_progress(&self, index: usize, runs: usize) {
+        if !self.pace.is_due(self.start.elapsed()) {
             return;
         }
         let name = &self.search.link.link().name;
         let activity = format!("trying {} in run {} of {runs}", label(self.search.pass), index + 1);
-        saved::note(&match self.groups.first() {
-            Some(group) => format!("{name} diverges: {}; {activity} for further failures", group.headline),
-            None => format!("{name}: {activity}"),
-        });
+        let text = match self.groups.first() {
+            Some(group) => format!("diverges: {}; {activity} for further failures", group.headline),
+            None => activity,
+        };
+        progress::note(name, &text);
     }
 }
 

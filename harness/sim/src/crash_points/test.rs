@@ -6,8 +6,9 @@ use super::schedule::Run;
 use super::search::{Pass, Search, Stop};
 use super::{Coverage, Options, pins, process_ids};
 use crate::campaign::statics;
-use crate::util::{Progress, lock};
 use proofmark_check::text::{count, duration, plural};
+use proofmark_child::internal::lock;
+use proofmark_child::internal::progress::Pace;
 use proofmark_engine::internal::link::{Link, Path, RecoveringLink, Recovery, Rule, Verdict, test};
 use proofmark_engine::internal::search::in_turn;
 use proofmark_engine::internal::steps::plain_lines;
@@ -83,7 +84,7 @@ pub(super) fn run(mut link: Link, recovery: Recovery, options: &Options) -> Cove
             is_failure_of_long_walk: false,
             keeps_process_id: false,
             start: Instant::now(),
-            progress: Progress::default(),
+            pace: Pace::default(),
             notices_loss: false,
             changed_runs: 0,
             passed: None,
@@ -123,7 +124,7 @@ pub(super) struct Test<'a> {
     /// Whether the latest failure may come from the process ID, which could not be changed.
     pub(super) keeps_process_id: bool,
     pub(super) start: Instant,
-    pub(super) progress: Progress,
+    pub(super) pace: Pace,
     /// Whether a comparison has rejected a disk without the data.
     pub(super) notices_loss: bool,
     /// Number of runs of the tour in which the code made other choices when they were repeated.

@@ -1,6 +1,6 @@
 //! Keeps track of the faults of a plan while it runs.
 
-use crate::util::lock;
+use proofmark_child::internal::lock;
 use proofmark_disk::Space;
 use proofmark_scenario::{Fault, FaultKind, Plan};
 use std::collections::BTreeMap;

@@ -3,11 +3,12 @@
 use crate::kernel::failure::{Failure, Moment};
 use crate::kernel::shared::Shared;
 use crate::kernel::world;
-use proofmark_child::internal::panic_hook::{self, Reliance};
+use proofmark_child::internal::panic_hook::{Hook, Recorder, Reliance, catch_with};
+use proofmark_child::internal::panic_text::{message_of, place_of};
 use proofmark_scenario::run::Rule;
 use std::backtrace::Backtrace;
 use std::cell::{Cell, RefCell};
-use std::panic::{self, AssertUnwindSafe};
+use std::panic::{self, AssertUnwindSafe, PanicHookInfo};
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 use std::sync::mpsc::channel;
 use std::sync::{Once, RwLock};
@@ -156,9 +157,8 @@ pub(crate) fn catch(hosts: &[String], function: impl FnOnce() -> Result<(), Fail
 
 /// Runs a function, and neither prints nor reports its panics.
 pub(crate) fn ignore_panics(function: impl FnOnce()) {
-    let (was_catching, earlier) = (IS_CATCHING.replace(true), FIRST_PANIC.take());
-    _ = panic::catch_unwind(AssertUnwindSafe(function));
-    IS_CATCHING.set(was_catching);
+    let earlier = FIRST_PANIC.take();
+    _ = catch_with(&IS_CATCHING, true, function);
     FIRST_PANIC.set(earlier);
 }
 
@@ -185,28 +185,25 @@ fn may_be_of_turmoil(panic: &Failure) -> bool {
 
 /// Makes sure that the panics of hosts are recorded.
 pub(crate) fn install_hook() {
-    static HOOK: Once = Once::new();
-    HOOK.call_once(|| proofmark_hooks::outside(|| panic_hook::change(|_| replace_hook())));
+    static RECORDER: Recorder = Recorder::new(record);
+    // With crash points, the driver's recorder must stay in front of this one.
+    static ONCE: Once = Once::new();
+    ONCE.call_once(|| proofmark_hooks::outside(|| RECORDER.install()));
 }
 
-fn replace_hook() {
-    let previous = panic::take_hook();
-    panic::set_hook(Box::new(move |panic| {
-        if !IS_CATCHING.get() {
-            previous(panic);
-        } else if !has_panicked() {
-            let location = panic.location().map(ToString::to_string).unwrap_or_default();
-            let payload = panic.payload();
-            let message = payload.downcast_ref::<&str>().copied().or(payload.downcast_ref().map(String::as_str));
-            let text = format!(" panicked at {location}: {}", message.unwrap_or("no message"));
-            let failure = Failure {
-                origin: location.into(),
-                backtrace: Some(Backtrace::capture().into()),
-                ..Failure::new(Rule::Panic, text)
-            };
-            FIRST_PANIC.set(Some((world::current_host(), failure)));
-        }
-    }));
+fn record(panic: &PanicHookInfo<'_>, previous: &Hook) {
+    if !IS_CATCHING.get() {
+        previous(panic);
+    } else if !has_panicked() {
+        let place = place_of(panic);
+        let text = format!(" panicked at {place}: {}", message_of(panic.payload()));
+        let failure = Failure {
+            origin: place.into(),
+            backtrace: Some(Backtrace::capture().into()),
+            ..Failure::new(Rule::Panic, text)
+        };
+        FIRST_PANIC.set(Some((world::current_host(), failure)));
+    }
 }
 
 /// The number of times that a disturbed run is repeated.

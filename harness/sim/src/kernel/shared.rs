@@ -2,7 +2,7 @@
 
 use crate::kernel::event::{Event, EventKind};
 use crate::kernel::guard::Heartbeat;
-use crate::util::lock;
+use proofmark_child::internal::lock;
 use proofmark_scenario::Plan;
 use std::sync::atomic::{AtomicBool, AtomicUsize, Ordering};
 use std::sync::{Arc, Mutex, MutexGuard, OnceLock};

@@ -4,8 +4,8 @@
 
 use super::record::{Cause, Fatal};
 use crate::internal::steps::plain_lines;
-use proofmark_check::internal::panic_text;
 use proofmark_check::text::abridge;
+use proofmark_child::internal::panic_text::{message_of, place_of, text_of};
 use std::any::Any;
 use std::backtrace::{Backtrace, BacktraceStatus};
 use std::collections::{BTreeMap, BTreeSet};
@@ -239,22 +239,9 @@ impl Inbox {
     }
 }
 
-/// Returns the message of a panic with its place.
-pub(super) fn text_of(panic: &PanicHookInfo<'_>) -> String {
-    format!("{} ({})", message_of(panic.payload()), place_of(panic))
-}
-
-pub(super) fn place_of(panic: &PanicHookInfo<'_>) -> String {
-    panic.location().map(ToString::to_string).unwrap_or_default()
-}
-
 /// Returns whether a message is that of `recv().unwrap()`, with which many workers end once their owner is dropped.
 pub(super) fn is_at_closed_channel(message: &str) -> bool {
     message.ends_with(": RecvError")
-}
-
-pub(super) fn message_of(payload: &(dyn Any + Send)) -> &str {
-    panic_text(payload).unwrap_or("a panic without a text")
 }
 
 /// Returns whether a panic's message has the error of a closed channel. Many workers end so when their owner is dropped.

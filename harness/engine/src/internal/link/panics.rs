@@ -4,32 +4,15 @@ use super::code::Pending;
 use super::inbox::{Inbox, Origin};
 use super::record::Cause;
 use super::thread_tags;
-use proofmark_child::internal::panic_hook;
+use proofmark_child::internal::panic_hook::{Hook, Recorder, catch_with};
 use std::cell::{Cell, RefCell};
 use std::panic::{self, AssertUnwindSafe, PanicHookInfo};
 use std::sync::Arc;
-use std::sync::atomic::{AtomicUsize, Ordering::Relaxed};
 use std::task::Poll;
 
 /// Puts our hook in front of the current one, unless it is there already. A test may replace it at any time.
 pub(super) fn install_hook() {
-    panic_hook::change(|is_relied_on| {
-        // Even a look at the hook removes it for a moment. Drivers take turns, but simulations run at any time.
-        if !is_relied_on || NEWEST_HOOK.load(Relaxed) == 0 {
-            put_hook_first();
-        }
-    });
-}
-
-fn put_hook_first() {
-    let previous = panic::take_hook();
-    if address(&*previous) == NEWEST_HOOK.load(Relaxed) {
-        return panic::set_hook(previous);
-    }
-    let state = HookState { previous };
-    let hook: Box<Hook> = Box::new(move |panic| state.handle(panic));
-    NEWEST_HOOK.store(address(&*hook), Relaxed);
-    panic::set_hook(hook);
+    RECORDER.install();
 }
 
 /// Performs a run. Returns the message of a panic that [`call`] has not caught.
@@ -44,11 +27,11 @@ pub(super) fn record<T>(inbox: &Arc<Inbox>, run: impl FnOnce() -> T) -> Result<T
 /// second panic would abort the process.
 pub(super) async fn call<T>(inbox: &Inbox, mut pending: Pending<'_, T>) -> Result<T, Cause> {
     std::future::poll_fn(|context| {
-        restore_hook();
+        RECORDER.restore();
         ORIGIN.set(Some(Origin::Call));
         let polled = panic::catch_unwind(AssertUnwindSafe(|| pending.as_mut().poll(context)));
         ORIGIN.set(Some(Origin::Task));
-        restore_hook();
+        RECORDER.restore();
 
         match polled {
             // The call may wait for the task that has died.
@@ -64,48 +47,20 @@ pub(super) async fn call<T>(inbox: &Inbox, mut pending: Pending<'_, T>) -> Resul
 
 /// Calls a function whose panic is no fault, and returns `None` if it panics.
 pub(super) fn tolerate<T>(function: impl FnOnce() -> T) -> Option<T> {
-    let outer = ORIGIN.replace(None);
-    let result = panic::catch_unwind(AssertUnwindSafe(function));
-    ORIGIN.set(outer);
-    result.ok()
+    catch_with(&ORIGIN, None, function).ok()
 }
 
-/// Installs our hook again if `set_hook` has dropped it.
-fn restore_hook() {
-    if NEWEST_HOOK.load(Relaxed) == 0 {
-        install_hook();
+fn handle(panic: &PanicHookInfo<'_>, previous: &Hook) {
+    let inbox = RUN.try_with(|current| current.borrow().0.clone()).ok().flatten();
+    match (inbox, ORIGIN.get()) {
+        (Some(inbox), Some(origin)) => inbox.add(panic, origin),
+        (Some(inbox), None) if !inbox.always_aborts() => {}
+        (Some(_), None) => previous(panic),
+        (None, _) => match thread_tags::owner_of(panic) {
+            Some(inbox) => inbox.add(panic, Origin::Thread),
+            None => previous(panic),
+        },
     }
-}
-
-type Hook = dyn Fn(&PanicHookInfo<'_>) + Send + Sync;
-
-struct HookState {
-    previous: Box<Hook>,
-}
-
-impl HookState {
-    fn handle(&self, panic: &PanicHookInfo<'_>) {
-        let inbox = RUN.try_with(|current| current.borrow().0.clone()).ok().flatten();
-        match (inbox, ORIGIN.get()) {
-            (Some(inbox), Some(origin)) => inbox.add(panic, origin),
-            (Some(inbox), None) if !inbox.always_aborts() => {}
-            (Some(_), None) => (self.previous)(panic),
-            (None, _) => match thread_tags::owner_of(panic) {
-                Some(inbox) => inbox.add(panic, Origin::Thread),
-                None => (self.previous)(panic),
-            },
-        }
-    }
-}
-
-impl Drop for HookState {
-    fn drop(&mut self) {
-        NEWEST_HOOK.store(0, Relaxed);
-    }
-}
-
-fn address(hook: &Hook) -> usize {
-    std::ptr::from_ref(hook).addr()
 }
 
 /// The inbox of a thread's run.
@@ -120,8 +75,7 @@ impl Drop for CurrentRun {
     }
 }
 
-/// The address of our newest hook; 0 if it may have been dropped.
-static NEWEST_HOOK: AtomicUsize = AtomicUsize::new(0);
+static RECORDER: Recorder = Recorder::new(handle);
 
 thread_local! {
     static RUN: RefCell<CurrentRun> = const { RefCell::new(CurrentRun(None)) };

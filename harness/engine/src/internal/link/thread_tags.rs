@@ -7,7 +7,8 @@
 //! A panic is a *stray* if its thread is that of an earlier run, or of a pool. Only an experiment can show whether a
 //! run has caused it.
 
-use super::inbox::{Inbox, is_at_closed_channel, message_of, place_of, text_of};
+use super::inbox::{Inbox, is_at_closed_channel};
+use proofmark_child::internal::panic_text::{message_of, place_of, text_of};
 use std::collections::BTreeMap;
 use std::ops::Range;
 use std::panic::PanicHookInfo;
