@@ -185,11 +185,16 @@ built_page() {
     on_page npm run build
     local changed
     # Only the second column counts: a page that was built and staged is as good as a committed one.
-    changed=$(git status --porcelain -- "$page/dist" harness/{export,history}/dist | grep -v '^. ' || true)
+    changed=$(git status --porcelain -- "$page/dist" harness/{engine,export,history}/dist | grep -v '^. ' || true)
     if [ -n "$changed" ]; then
         printf 'the built page is not the committed one:\n%s\n' "$changed" >&2
         return 1
     fi
+}
+
+# Runs the tests that leave their pages for the browser tests. With the features of the workspace, it builds only them.
+failure_pages() {
+    cargo test --workspace --test all --test crash_points --quiet for_the_browser
 }
 
 # Checks the sources of the page, and tests the page that is built into the program.

@@ -154,7 +154,7 @@ Counter violates `no increment is lost` (always):
   4  Write(1)
        clients[1]  HasRead(0) -> Done
 stated in: harness/tests/testing.rs:74
-saved as: ";
+page: ";
     assert!(message.starts_with(expected), "{message}");
 }
 

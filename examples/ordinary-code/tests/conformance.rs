@@ -30,5 +30,5 @@ fn the_outbox_follows_its_model() {
             model.allows("stored", outbox.stored().await?, |ids, state| state.pending.keys().all(|id| ids.contains(id)))
         })
         .walk_steps(2_000)
-        .run();
+        .assert_ok();
 }

@@ -130,8 +130,8 @@ impl Config {
     /// up to 200 states, unless [`Self::up_to_depth`] sets another length of at least 2. A counterexample is minimised,
     /// but need not be a shortest one.
     ///
-    /// The check refuses the options that only a search has, such as `max_states` and `symmetry`. A [`Self::timeout`]
-    /// that ends the walks makes the test *incomplete*.
+    /// The check refuses the options that only a search has, such as `max_states` and `symmetry`. A
+    /// [`Self::time_limit`] that ends the walks makes the test *incomplete*.
     ///
     /// # Panics
     /// If it is 0.
@@ -143,6 +143,7 @@ impl Config {
     }
 
     /// Sets the seed of [`Self::simulate`]. The default is 0. A seed gives the same walks with any number of threads.
+    /// `PROOFMARK_SEED` overrides it.
     pub fn seed(mut self, seed: u64) -> Self {
         self.seed = Some(seed);
         self
@@ -167,9 +168,15 @@ impl Config {
     }
 
     /// Limits the time of the search. Waiting for the searches of other tests does not count.
-    pub fn timeout(mut self, timeout: Duration) -> Self {
-        self.settings.options.timeout = Some(timeout);
+    /// `PROOFMARK_TIME_LIMIT` overrides it.
+    pub fn time_limit(mut self, limit: Duration) -> Self {
+        self.settings.options.timeout = Some(limit);
         self
+    }
+
+    /// The former name of [`Self::time_limit`].
+    pub fn timeout(self, timeout: Duration) -> Self {
+        self.time_limit(timeout)
     }
 
     /// Searches only breadth first, so that even a deep violation gets a shortest counterexample. By default, a
@@ -282,7 +289,7 @@ impl Config {
         let all = [
             ("max_states", options.max_states.is_some()),
             ("max_depth", options.max_depth.is_some()),
-            ("timeout", options.timeout.is_some()),
+            ("time_limit", options.timeout.is_some()),
             ("symmetry", options.symmetry),
         ];
         all.into_iter().filter(|(_, is_stated)| *is_stated).map(|(name, _)| name)

@@ -11,8 +11,8 @@ pub use error::{Error, Result};
 use crate::internal::isolation::Journal;
 use crate::internal::link::roles::{Predicate, Role};
 use crate::internal::link::{Link, child, test};
-use crate::internal::steps::plain_lines;
 use proofmark_check::internal::{action_of, erase_action, state_of};
+use proofmark_child::internal::Reminder;
 use proofmark_vocabulary::Checkable;
 use std::any::Any;
 use std::marker::PhantomData;
@@ -26,9 +26,9 @@ use std::time::Duration;
 /// It needs [`create`](Self::create) and [`perform`](Self::perform), and usually [`agree`](Self::agree). An error or a
 /// panic in one of these fails the test. Each run has code of its own, which stays on one thread.
 ///
-/// Several calls of `agree`, `accept_panic`, `pin` or a method that selects actions add up. A later `create`, `perform`
+/// Several calls of `agree`, `accept_panic`, `pin_file` or a method that selects actions add up. A later `create`, `perform`
 /// or `runtime` replaces the earlier one, and the result says so.
-#[must_use = "call `run`"]
+#[must_use = "call `assert_ok`"]
 pub struct Driver<M, C> {
     link: Link,
     reminder: Reminder,
@@ -129,8 +129,8 @@ impl<M: Checkable, C: 'static> Driver<M, C> {
     /// Performs the runs in a child process, one at a time. Code that aborts, exits, overflows its stack or allocates
     /// without limit then fails only this test, with the shrunk steps.
     ///
-    /// The child repeats the test from its start, so call [`run`](Self::run) on the test's own thread. Changes that the
-    /// closures make to captured variables stay in the child.
+    /// The child repeats the test from its start, so call [`assert_ok`](Self::assert_ok) on the test's own thread.
+    /// Changes that the closures make to captured variables stay in the child.
     pub fn child_process(mut self) -> Self {
         self.link.options.child_process = true;
         self
@@ -208,7 +208,7 @@ impl<M: Checkable, C: 'static> Driver<M, C> {
 /// # The search
 impl<M, C> Driver<M, C> {
     pub(crate) fn new(link: Link) -> Self {
-        Self { link, reminder: Reminder, types: PhantomData }
+        Self { link, reminder: Reminder::new("this driver"), types: PhantomData }
     }
 
     /// Sets the number of runs at a time. The default is one for each processor, and the result does not depend on it.
@@ -223,7 +223,7 @@ impl<M, C> Driver<M, C> {
         self
     }
 
-    /// Sets the seed of the tour's order and of the random walks. The default is 0.
+    /// Sets the seed of the tour's order and of the random walks. The default is 0. `PROOFMARK_SEED` overrides it.
     pub fn seed(mut self, seed: u64) -> Self {
         self.link.options.seed = seed;
         self
@@ -254,10 +254,15 @@ impl<M, C> Driver<M, C> {
     }
 
     /// Limits the time of the runs. The result is then *incomplete*, unless you ask for a [`sample`](Self::sample).
-    /// Searching the model and shrinking a failure do not count.
-    pub fn timeout(mut self, timeout: Duration) -> Self {
-        self.link.options.timeout = Some(timeout);
+    /// Searching the model and shrinking a failure do not count. `PROOFMARK_TIME_LIMIT` overrides it.
+    pub fn time_limit(mut self, limit: Duration) -> Self {
+        self.link.options.timeout = Some(limit);
         self
+    }
+
+    /// The former name of [`time_limit`](Self::time_limit).
+    pub fn timeout(self, timeout: Duration) -> Self {
+        self.time_limit(timeout)
     }
 
     /// Sets the real time after which a call of the code counts as a hang. The default is 20 seconds. A thread that
@@ -269,14 +274,20 @@ impl<M, C> Driver<M, C> {
 
     /// Repeats a saved failure before the search, as a regression test. If it still fails, no other run follows. Cargo
     /// runs tests in the directory of their package, so a relative path starts there.
-    pub fn pin(mut self, file: impl Into<PathBuf>) -> Self {
+    pub fn pin_file(mut self, file: impl Into<PathBuf>) -> Self {
         self.link.options.pins.push(file.into());
         self
     }
 
+    /// The former name of [`pin_file`](Self::pin_file).
+    pub fn pin(self, file: impl Into<PathBuf>) -> Self {
+        self.pin_file(file)
+    }
+
     /// Checks the model's properties, and tests the code: first in a tour of all transitions, then in random walks.
     ///
-    /// If a pass is much weaker than it looks, it prints a warning that `cargo test` does not hide.
+    /// If a pass is much weaker than it looks, it prints a warning that `cargo test` does not hide. A failure names a
+    /// page that shows its steps, and a command that repeats only them with `PROOFMARK_PIN`.
     ///
     /// # Panics
     /// Unless the code conforms. The message starts with the model's name and one of these:
@@ -288,32 +299,27 @@ impl<M, C> Driver<M, C> {
     /// | `is incomplete` | The tour or the check of the model was cut short. |
     /// | `is vacuous` | A kind of action never ran, the code refused everything, or the comparisons accept everything. |
     #[track_caller]
-    pub fn run(self) -> Coverage {
+    pub fn assert_ok(self) -> Coverage {
         let link = self.into_link();
         // The child gets here a second time, and then has a journal.
         if link.options.child_process && Journal::get().is_none() {
-            return child::run(&link, &|| Self::new(link.clone()).run());
+            return child::run(&link, &|| Self::new(link.clone()).assert_ok());
         }
+        test::assert_ok(link)
+    }
 
-        let outcome = test::run(&link);
-        test::require_conformance(&link.name, &outcome);
-        println!("{} conforms: {}", link.name, plain_lines(&outcome.coverage.to_string()));
-        test::warn(&outcome.weaknesses);
-        outcome.coverage
+    /// The former name of [`assert_ok`](Self::assert_ok).
+    ///
+    /// # Panics
+    /// Unless the code conforms.
+    #[track_caller]
+    pub fn run(self) -> Coverage {
+        self.assert_ok()
     }
 
     pub(crate) fn into_link(self) -> Link {
-        std::mem::forget(self.reminder);
+        self.reminder.dismiss();
         self.link
-    }
-}
-
-/// Fails a test that forgets to run its driver, and would so pass without testing anything.
-struct Reminder;
-
-impl Drop for Reminder {
-    fn drop(&mut self) {
-        assert!(std::thread::panicking(), "this driver has tested nothing: end it with `.run()`");
     }
 }
 

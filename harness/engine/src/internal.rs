@@ -9,6 +9,7 @@ mod given_path;
 pub mod isolation;
 pub mod kind;
 pub mod link;
+pub(crate) mod model_failure;
 mod model_test;
 pub mod output;
 pub mod page;

@@ -35,7 +35,8 @@ pub use summary::Summary;
 ///
 /// # Panics
 /// If a property is violated. The message starts with ``NAME violates `PROPERTY` ``, and shows a counterexample, which
-/// is also saved in `.proofmark/counterexamples`.
+/// is also saved in `.proofmark/counterexamples`. It ends with the path of a page that shows the steps, and with a
+/// command that repeats only them.
 ///
 /// Also if the search is *incomplete* because it has reached a limit that is not its bound, or *vacuous* because
 /// something was never tested, such as a `sometimes` property that no state satisfies.
@@ -120,7 +121,7 @@ macro_rules! checker {
 ///         Action::Pop => step.returns(queue.pop_front(), |model| model.before.first().copied()),
 ///     })
 ///     .agree(|queue, model| model.equals("length", queue.len(), |items| items.len()))
-///     .run();
+///     .assert_ok();
 /// assert_eq!(coverage.taken, 29);
 /// ```
 ///

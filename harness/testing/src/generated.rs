@@ -32,7 +32,7 @@ pub trait Generate<M: Checkable>: sealed::Sealed {
     /// unless `next_state` returns `None`. A failure is shrunk to fewer steps and to simpler arguments.
     ///
     /// A later call replaces the earlier one, and the result says so.
-    #[must_use = "call `run`"]
+    #[must_use = "call `assert_ok`"]
     fn generate<S>(self, strategy: impl Fn(&M::State) -> S + Send + Sync + 'static) -> Self
     where
         S: Strategy<Value = M::Action, Tree: 'static>;

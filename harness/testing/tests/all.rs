@@ -12,6 +12,7 @@ mod models;
 mod nodes;
 mod options;
 mod oracle;
+mod pages;
 mod ready;
 mod simulation;
 mod turns;

@@ -6,7 +6,7 @@ mod failures;
 mod gaps;
 mod generated;
 mod large_models;
-mod log;
+pub(crate) mod log;
 mod machine;
 mod pins;
 mod process;

@@ -23,7 +23,7 @@ fn violation_in(directory: &Path) -> String {
 }
 
 #[test]
-fn a_violation_has_its_steps_its_file_and_the_guide() {
+fn a_violation_has_its_steps_its_file_and_its_page() {
     let directory = tempfile::tempdir().unwrap();
     let message = violation_in(directory.path());
     assert!(message.contains(concat!("panicked at ", file!())), "{message}");
@@ -35,8 +35,8 @@ fn a_violation_has_its_steps_its_file_and_the_guide() {
     assert_eq!(saved.steps.len(), 3);
     assert_eq!(fs::read_to_string(path.with_file_name(".gitignore")).unwrap(), "*\n");
 
-    assert!(message.contains("docs/how-to/own-model.md#add-the-explorer"), "{message}");
-    assert!(include_str!("../../../docs/how-to/own-model.md").lines().any(|line| line == "## Add the explorer"));
+    let page = path.with_extension("html");
+    assert!(page.is_file() && message.contains(&format!("\npage: {}\nrepeat: ", page.display())), "{message}");
 }
 
 /// Windows cannot replace an open file.

@@ -20,6 +20,11 @@ fn the_tutorial_shows_the_real_output() {
     let coverage = correct::run();
     let directory = env::current_dir().unwrap();
     let report = failure(faulty::run).replace(directory.to_str().unwrap(), "...");
+    // The rest of the command selects this test, not the tutorial's.
+    let command = report.lines().find(|line| line.starts_with("repeat: ")).unwrap();
+    let file = report.lines().find_map(|line| line.strip_prefix("saved as: ")).unwrap();
+    assert!(command.contains(file), "{report}");
+    let report = report.replace(command, &format!("repeat: PROOFMARK_PIN={file} cargo test ..."));
 
     assert_eq!(faulty_with_production_size::run(), coverage);
 

@@ -86,7 +86,16 @@ pub fn test_command(thread: &str) -> io::Result<Command> {
     } else {
         command.args([thread, "--exact", "--include-ignored", "--nocapture"]);
     }
+    command.env(ARGUMENTS_VARIABLE, given_arguments().join(ARGUMENT_SEPARATOR));
     Ok(command)
+}
+
+/// Returns the arguments with which the user has started this test program. A child has those of its parent.
+pub fn given_arguments() -> Vec<String> {
+    match std::env::var(ARGUMENTS_VARIABLE) {
+        Ok(joined) => joined.split_terminator(ARGUMENT_SEPARATOR).map(str::to_owned).collect(),
+        Err(_) => std::env::args_os().skip(1).map(|word| word.to_string_lossy().into_owned()).collect(),
+    }
 }
 
 /// Blocks a thread of a child process until the parent has stopped the child or has died.
@@ -188,6 +197,9 @@ fn read_tail(stream: Option<impl Read + Send + 'static>) -> Receiver<String> {
     });
     receiver
 }
+
+const ARGUMENTS_VARIABLE: &str = "PROOFMARK_ARGUMENTS_OF_PARENT";
+const ARGUMENT_SEPARATOR: &str = "\u{1f}";
 
 /// Maximum number of characters of a panic message in a report. The report must fit into the output that the parent
 /// keeps.

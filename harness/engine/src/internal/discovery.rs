@@ -40,7 +40,9 @@ impl Discoveries {
 
     #[track_caller]
     pub(crate) fn assert_properties(&self) {
-        self.test.require_ok(&self.run(0));
+        if self.test.replay_pin(&|_| true).is_none() {
+            self.test.require_ok(&self.run(0));
+        }
     }
 
     #[track_caller]
@@ -75,7 +77,9 @@ impl Discoveries {
     #[track_caller]
     pub(crate) fn assert_no_discovery(&self, name: &str) {
         let property = self.property(name);
-        self.require_absence(property, &self.decide(property));
+        if self.test.replay_pin(&|other| other == name).is_none() {
+            self.require_absence(property, &self.decide(property));
+        }
     }
 
     #[track_caller]

@@ -18,6 +18,7 @@ use super::repeat::test_name;
 use super::steps::plain;
 use super::{reservation, store};
 use proofmark_check::counterexample_file::Saved;
+use proofmark_child::internal::process::given_arguments;
 use std::env;
 use std::ffi::OsString;
 use std::io::{self, Write as _};
@@ -55,6 +56,18 @@ impl Environment {
         Self::from_variables(&|name| env::var_os(name))
     }
 
+    /// Like [`Self::read`], for a test that is about to run.
+    ///
+    /// # Panics
+    /// If a variable has a wrong value.
+    #[track_caller]
+    pub fn of_test() -> Self {
+        match Self::read() {
+            Ok(environment) => environment,
+            Err(error) => panic!("{error}"),
+        }
+    }
+
     fn from_variables(lookup: &dyn Fn(&str) -> Option<OsString>) -> Result<Self, String> {
         let variable = |name: &str| lookup(name).filter(|value| !value.is_empty());
         let text = |name: &str| variable(name).map(|value| plain(value.to_string_lossy().trim()));
@@ -81,7 +94,7 @@ impl Environment {
     pub fn pin_if(&self, is_own: impl FnOnce(&Saved) -> bool) -> Option<Pin> {
         let file = self.pin_file.as_ref()?;
         let Some(saved) = self.saved.as_ref().filter(|saved| is_own(saved)) else {
-            note_unused(file, "it belongs to another model or tool");
+            note_unused(file, "it belongs to another model, property or tool");
             return None;
         };
         Some(Pin { file: file.clone(), saved: saved.clone() })
@@ -110,7 +123,8 @@ impl Pin {
 /// Returns whether the command asks for this test and no other. cargo-nextest starts every test in that way.
 pub fn is_selected_alone() -> bool {
     let Some(test) = test_name() else { return false };
-    let has = |word: &str| env::args_os().any(|given| given == word);
+    let given = given_arguments();
+    let has = |word: &str| given.iter().any(|other| other == word);
     env::var_os("NEXTEST").is_none() && has("--exact") && has(&test)
 }
 

@@ -2,12 +2,13 @@
 
 use super::explanation::explanation;
 use super::steps::{self, plain, plain_lines};
-use super::{reservation, store, verdict};
-use proofmark_check::counterexample_file::counterexamples;
+use super::{model_failure, reservation, verdict};
+use proofmark_check::counterexample_file::{Saved, counterexamples};
+use proofmark_check::source_location::Place;
 use proofmark_check::steps_text::{Format, UNSTYLED};
 use proofmark_check::text::count;
 use proofmark_check::verdict::{Judgement, PropertyVerdict, Verdict};
-use proofmark_check::{Comparison, Step};
+use proofmark_check::{AnyModel, Comparison, Step};
 use std::fmt::Write as _;
 
 /// Fails the test unless the verdict is *ok*, and warns of a weak one. `next` says what to do about a violation.
@@ -16,13 +17,25 @@ use std::fmt::Write as _;
 /// Unless the verdict is *ok*.
 #[track_caller]
 pub fn require_ok(title: &str, judgement: &Judgement, comparison: &Comparison, next: &str) {
+    require_ok_of(None, title, judgement, comparison, next);
+}
+
+/// Like [`require_ok`]. With the model, the page of a violation can show its processes and messages.
+#[track_caller]
+pub(crate) fn require_ok_of(
+    model: Option<&AnyModel>,
+    title: &str,
+    judgement: &Judgement,
+    comparison: &Comparison,
+    next: &str,
+) {
     match judgement.verdict {
         Verdict::Ok => {
             if let Some(clause) = verdict::weakness(judgement) {
                 reservation::print(&plain(&clause));
             }
         }
-        Verdict::Violated => panic!("{}{}{next}", violation(title, judgement), save(judgement)),
+        Verdict::Violated => panic!("{}{next}", violation(title, judgement, model)),
         Verdict::Incomplete => panic!("{}", incomplete(title, judgement, comparison)),
         Verdict::Vacuous => panic!("{}", vacuous(title, judgement)),
     }
@@ -34,43 +47,40 @@ pub fn behaviour(steps: &[Step], back_to: Option<usize>) -> String {
     lines.iter().flat_map(|line| ["  ", line, "\n"]).collect()
 }
 
-/// Returns the first violated property with its counterexample, and the names of the others.
-fn violation(title: &str, judgement: &Judgement) -> String {
-    let mut text = String::new();
-    let mut violated = judgement.properties.iter().filter(|property| property.verdict == PropertyVerdict::Violated);
-    if let Some(property) = violated.next() {
-        let _ = writeln!(text, "{title} violates `{}` ({}):", plain(&property.name), property.kind);
-        if let Some(kept) = &property.counterexample {
-            if let Some(reason) = &kept.behaviour.explanation {
-                let _ = writeln!(text, "{}", plain_lines(&explanation(reason)));
-            }
-            text += &behaviour(&kept.behaviour.steps, kept.behaviour.back_to);
-        }
-        if let Some(place) = &property.stated {
-            let _ = writeln!(text, "stated in: {place}");
-        }
+/// Returns the report of a counterexample, without the lines about its files.
+pub(super) fn counterexample(title: &str, saved: &Saved, stated: Option<&Place>) -> String {
+    let mut text = format!("{title} violates `{}` ({}):\n", plain(&saved.property), plain(&saved.kind));
+    if let Some(reason) = &saved.explanation {
+        let _ = writeln!(text, "{}", plain_lines(&explanation(reason)));
     }
-
-    for property in violated {
-        let _ = writeln!(text, "also violated: `{}` ({})", plain(&property.name), property.kind);
+    text += &behaviour(&saved.steps, saved.back_to);
+    if let Some(place) = stated {
+        let _ = writeln!(text, "stated in: {place}");
     }
     text
 }
 
-/// Saves the counterexample of each violated property, and returns a line for each file. An error is only reported,
-/// so that it does not hide the violation.
-fn save(judgement: &Judgement) -> String {
-    let violated = judgement.properties.iter().filter(|property| property.verdict == PropertyVerdict::Violated);
-    let names: Vec<_> = violated.map(|property| &property.name).collect();
-
+/// Saves the counterexample of each violated property. Returns the first one, the names of the others, and the lines
+/// about all their files.
+fn violation(title: &str, judgement: &Judgement, model: Option<&AnyModel>) -> String {
+    let mut found: Vec<_> = counterexamples(judgement).collect();
     let mut text = String::new();
-    for (id, saved) in counterexamples(judgement).filter(|(_, saved)| names.contains(&&saved.property)) {
-        let _ = match store::save_for_test(&id, &saved) {
-            Ok(file) => writeln!(text, "saved as: {}", file.display()),
-            Err(error) => writeln!(text, "not saved: {error}"),
+    let mut files = String::new();
+    for property in judgement.properties.iter().filter(|property| property.verdict == PropertyVerdict::Violated) {
+        let index = found.iter().position(|(_, saved)| saved.property == property.name);
+        let kept = index.map(|index| found.swap_remove(index));
+        let stated = property.stated.as_ref();
+        let name = plain(&property.name);
+        text += &match &kept {
+            _ if !text.is_empty() => format!("also violated: `{name}` ({})\n", property.kind),
+            Some((_, saved)) => counterexample(title, saved, stated),
+            None => format!("{title} violates `{name}` ({}):\n", property.kind),
         };
+        if let Some((id, saved)) = &kept {
+            let _ = writeln!(files, "{}", model_failure::page(title, saved, stated, model).save(id, saved));
+        }
     }
-    text
+    text + &files
 }
 
 pub(super) fn incomplete(title: &str, judgement: &Judgement, comparison: &Comparison) -> String {
@@ -97,3 +107,6 @@ pub(super) fn vacuous(title: &str, judgement: &Judgement) -> String {
     };
     format!("{title} is vacuous: {}\n{advice}", plain(&judgement.vacuities.join("; ")))
 }
+
+/// The sentence that follows a counterexample.
+pub(crate) const ADVICE: &str = "Open the page to step through the counterexample.";

@@ -1,6 +1,7 @@
 //! Judges whether the actions that a test lists are an example or a counterexample of a property.
 
 use super::discovery::Named;
+use super::model_failure::MAX_SEARCHED;
 use super::steps::plain;
 use proofmark_check::behaviour::{self, Path, Replay};
 use proofmark_check::{AnyAction, AnyModel, AnyState};
@@ -75,6 +76,3 @@ fn judge_path(model: &AnyModel, property: Named, path: &mut Path<AnyModel>) -> R
     }
     Err(reason)
 }
-
-/// Maximum number of states that are searched to judge an `always-can` property in the last state.
-const MAX_SEARCHED: usize = 1_000_000;

@@ -206,7 +206,7 @@ const ANSWER_FILE: &str = "proofmark-answer.json";
 const JOURNAL_FILE: &str = "proofmark-journal";
 
 const START: &str = "proofmark: the child process begins its work\n";
-const ADVICE: &str = "Call `run` on the test's own thread, and make the code before it repeatable.";
+const ADVICE: &str = "Call `assert_ok` on the test's own thread, and make the code before it repeatable.";
 const LAST_LINES: usize = 5;
 /// The starts of our lines that libtest must show although the test passes.
 const UNCAPTURED: [&str; 2] = ["warning: test ", "warning: a thread has panicked"];

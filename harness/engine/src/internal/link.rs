@@ -19,7 +19,7 @@
 //! | `workers`, `experiments` | many runs on several threads, hangs, and whether a run is to blame |
 //! | `starts` | the first steps that have passed, which show if a run fails because of an earlier one |
 //! | `liveness`, `tally`, `search` | the tour and the walks, and what they have covered or missed |
-//! | `transcript`, `divergence`, `shrink`, `pin` | a failure, for people and for files |
+//! | `transcript`, `divergence`, `shrink`, `pin`, `page` | a failure, for people and for files |
 //! | `recovery`, `symptom`, `incarnation` | the runs before and after a crash, which `proofmark-sim` arranges |
 //! | `test` | the verdict of a `#[test]` function |
 //! | `last_words`, `child` | code that ends the test's own process, or a child process |
@@ -46,6 +46,7 @@ mod liveness;
 mod machine;
 mod map;
 mod moves;
+mod page;
 mod panics;
 mod pin;
 mod plan;
@@ -109,6 +110,8 @@ pub struct Link {
     pub options: Options,
     /// The options of the model's own check.
     pub config: Config,
+    /// The name of the test that has made the driver.
+    test: Option<String>,
     pub(crate) code: code::Code,
     pub(crate) roles: roles::Roles,
 }
@@ -126,14 +129,16 @@ pub struct Options {
     pub max_transitions: u64,
     /// See [`Driver::sample`].
     pub sample: Option<u64>,
-    /// See [`Driver::timeout`].
+    /// See [`Driver::time_limit`].
     pub timeout: Option<Duration>,
     /// See [`Driver::step_timeout`].
     pub step_timeout: Duration,
-    /// See [`Driver::pin`].
+    /// See [`Driver::pin_file`].
     pub pins: Vec<PathBuf>,
     /// See [`Driver::child_process`].
     pub child_process: bool,
+    /// Whether a shrunk run is repeated between lines that mark its output. Only a test may print those.
+    pub marks_output: bool,
     /// Number of steps that a run of the tour may take besides those for the model's depth.
     tour_slack: usize,
 }
@@ -159,7 +164,7 @@ pub struct Outcome {
     pub paths: Vec<Path>,
     /// Whether the model's `==` is known to omit a variable.
     pub omits_variables: bool,
-    /// The time of the runs, which counts towards the `timeout`.
+    /// The time of the runs, which counts towards the `time_limit`.
     time: Duration,
 }
 
@@ -210,9 +215,11 @@ impl Link {
                 step_timeout: Duration::from_secs(20),
                 pins: Vec::new(),
                 child_process: false,
+                marks_output: false,
                 tour_slack: 200,
             },
             config,
+            test: super::repeat::test_name(),
             code,
             roles: roles::Roles::default(),
         }
@@ -393,7 +400,7 @@ impl Link {
             unused.push("`walk_steps`, which `sample` overrides".to_owned());
         }
         if self.options.child_process && Journal::get().is_none() {
-            unused.push("`child_process`, since the runs were not started by `Driver::run`".to_owned());
+            unused.push("`child_process`, since the runs were not started by `Driver::assert_ok`".to_owned());
         }
         if !has_checked_model {
             let options = self.config.options_of_search();

@@ -1,9 +1,10 @@
 //! A model with the `Config` of its test: runs its searches or random walks, and fails the test by their verdicts.
 
 use super::bound::{self, Bound, Presence};
-use super::search::{ModelCheck, explorer_advice, judge};
+use super::environment::{Environment, is_selected_alone};
+use super::search::{ModelCheck, judge};
 use super::steps::plain;
-use super::{failure, reservation};
+use super::{failure, model_failure, reservation};
 use crate::slow_build::SlowBuild;
 use crate::{Config, Summary};
 use proofmark_check::internal::{DEADLOCK, Query, Sought, with_query};
@@ -23,6 +24,7 @@ pub(super) struct ModelTest {
     model: AnyModel,
     search: Box<TypedSearch>,
     config: Config,
+    environment: Environment,
 }
 
 /// The search that was compiled for the model's type.
@@ -49,21 +51,51 @@ impl ModelTest {
     /// Returns the test. It does not search yet.
     ///
     /// # Panics
-    /// If the options contradict each other.
+    /// If the options contradict each other, or an environment variable has a wrong value.
     #[track_caller]
-    pub(super) fn new(model: AnyModel, search: Box<TypedSearch>, default_name: &str, config: Config) -> Self {
+    pub(super) fn new(model: AnyModel, search: Box<TypedSearch>, default_name: &str, mut config: Config) -> Self {
         config.refuse_conflicts();
+        let environment = Environment::of_test();
+        config.seed = environment.seed.or(config.seed);
+        config.settings.options.timeout = environment.time_limit.or(config.settings.options.timeout);
+
         let name = config.name.clone().unwrap_or_else(|| default_name.to_owned());
         let file = model.file().unwrap_or(Location::caller().file());
-        Self { name, file, model, search, config }
+        Self { name, file, model, search, config, environment }
     }
 
     /// Checks all properties, and panics unless the verdict is *ok*.
     #[track_caller]
     pub(super) fn check(&self) -> Summary {
+        if let Some(summary) = self.replay_pin(&|_| true) {
+            return summary;
+        }
         let run = self.run(&|_| true);
         self.require_ok(&run);
         run.summary()
+    }
+
+    /// Replays `PROOFMARK_PIN` if it concerns a selected property that must hold. Returns its counts if that replaces
+    /// the search.
+    ///
+    /// # Panics
+    /// If the pin still violates the property.
+    #[track_caller]
+    pub(super) fn replay_pin(&self, selected: &Selection<'_>) -> Option<Summary> {
+        // The pin of another test may lie beyond the bound of this one.
+        if self.config.has_bound() && !is_selected_alone() {
+            return None;
+        }
+        let pin = self.environment.pin_if(|saved| {
+            selected(&saved.property)
+                && !self.config.expected_failures.contains(&saved.property)
+                && model_failure::belongs_to(saved, &self.name, &self.model())
+        })?;
+        if !model_failure::replay(&pin, &self.name, &self.model(), self.file) {
+            return None;
+        }
+        let states = pin.saved.steps.len() as u64;
+        Some(Summary { distinct_states: states, generated_states: states, is_exhaustive: false })
     }
 
     /// Returns the model with the properties that the test checks.
@@ -94,7 +126,8 @@ impl ModelTest {
                 panic!("{}{}", failure::incomplete(&self.name, &run.judgement, &run.comparison), self.bound_advice(run))
             }
             Verdict::Ok | Verdict::Violated => {
-                failure::require_ok(&self.name, &run.judgement, &run.comparison, &self.advice(&run.judgement));
+                let advice = self.advice(&run.judgement);
+                failure::require_ok_of(Some(&self.model()), &self.name, &run.judgement, &run.comparison, &advice);
                 self.warn_of_bound(run);
             }
         }
@@ -133,9 +166,9 @@ impl ModelTest {
         let mut violated = judgement.properties.iter().filter(|property| property.verdict == PropertyVerdict::Violated);
         let has_deadlock = violated.any(|property| property.kind == DEADLOCK);
         if has_deadlock && !self.model.forbids_deadlock() {
-            return format!("{DEADLOCK_ADVICE}\n{}", explorer_advice(&self.name));
+            return format!("{}\n{DEADLOCK_ADVICE}", failure::ADVICE);
         }
-        explorer_advice(&self.name)
+        failure::ADVICE.to_owned()
     }
 
     /// Warns of the liveness properties of a run that passes. A behaviour may violate them beyond its bound.

@@ -85,7 +85,7 @@ pub struct Step {
 pub struct Compared {
     /// The name of the comparison, such as `result`.
     pub name: String,
-    /// The code's value.
+    /// The code's value. A text is shown without quotes, so it can be a `Debug` text.
     pub code: Value,
     /// The values that the model allows instead. It is empty if the code's value is right.
     pub expected: Vec<Value>,
@@ -145,13 +145,18 @@ impl Page {
 
 impl From<&proofmark_check::Step> for Step {
     fn from(step: &proofmark_check::Step) -> Self {
-        Self { action: step.action.clone().unwrap_or_default(), state: Some(step.state.clone()), ..Self::default() }
+        // The state of a plain model is its `Debug` text.
+        let state = match &step.state {
+            Value::Text(text) => value_of(text),
+            state => state.clone(),
+        };
+        Self { action: step.action.clone().unwrap_or_default(), state: Some(state), ..Self::default() }
     }
 }
 
-/// Returns the value for a `Debug` text, with its fields and elements where they can be told.
+/// Returns the value for a text of `{:#?}`, with its fields and elements where they can be told.
 pub fn value_of(debug_text: &str) -> Value {
-    state_text::structured(debug_text)
+    state_text::with_names(debug_text)
 }
 
 /// Copies the first page of a report to where the browser tests look for it. The directory is

@@ -3,7 +3,9 @@
 //! Cargo tells a test its package, but neither its target nor its features. Those come from the record that Cargo keeps
 //! of each executable. That record is no stable interface, so without it the command selects the whole package.
 
+use proofmark_child::internal::process::given_arguments;
 use serde_json::Value as Json;
+use std::cell::RefCell;
 use std::path::Path;
 use std::{env, fs, thread};
 
@@ -33,7 +35,7 @@ impl Repeat {
 
     fn arguments(&self) -> Vec<String> {
         let program = env::current_exe().unwrap_or_default();
-        let given: Vec<_> = env::args_os().skip(1).map(|word| word.to_string_lossy().into_owned()).collect();
+        let given = given_arguments();
         let test = test_name();
         let is_doc_test = program.file_stem().is_some_and(|name| name == "rust_out");
         let build = options_of_build(&program);
@@ -71,12 +73,20 @@ impl Repeat {
 
 /// Returns the name of the running test, if it is known.
 pub fn test_name() -> Option<String> {
+    if let Some(name) = ADOPTED.with_borrow(Clone::clone) {
+        return Some(name);
+    }
     if let Ok(name) = env::var("NEXTEST_TEST_NAME") {
         return Some(name);
     }
     // The threads of a runtime have names such as `tokio-runtime-worker`.
     let is_path = |name: &str| name.chars().all(|c| c.is_alphanumeric() || "_:#".contains(c));
     thread::current().name().filter(|&name| name != "main" && is_path(name)).map(str::to_owned)
+}
+
+/// Makes this thread report for the test with that name, whose own thread will not get the chance.
+pub(crate) fn report_for(test: Option<String>) {
+    ADOPTED.set(test);
 }
 
 /// Returns a text as one word of a shell's command.
@@ -147,6 +157,10 @@ fn options_of_features(record: &Json) -> Vec<String> {
         words.extend(["--features".to_owned(), features.join(",")]);
     }
     words
+}
+
+thread_local! {
+    static ADOPTED: RefCell<Option<String>> = const { RefCell::new(None) };
 }
 
 #[cfg(test)]

@@ -52,17 +52,8 @@ pub fn request(name: &str, options: &Options) -> CheckRequest {
 }
 
 /// Returns the name of a model in its files. Rust allows more names of types than a registry does.
-fn name_in_files(name: &str) -> &str {
+pub(crate) fn name_in_files(name: &str) -> &str {
     if is_valid_name(name) { name } else { "model" }
-}
-
-/// Returns the sentence that follows a counterexample.
-pub(crate) fn explorer_advice(name: &str) -> String {
-    format!(
-        "To step through it in a browser, add the explorer with a model named `{}`:\n\
-         see docs/how-to/own-model.md#add-the-explorer in proofmark's repository.",
-        name_in_files(name)
-    )
 }
 
 /// Runs a search [in turn](in_turn) and with a limit on memory, and prints the reservations about its result.

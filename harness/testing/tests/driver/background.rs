@@ -373,7 +373,7 @@ async fn waiting_for_the_runtime_of_a_tokio_test_is_explained() {
         Ok(Code::default())
     });
     let message = fails_with(driver.step_timeout(Duration::from_millis(100)), "Log diverges: the code hangs");
-    assert!(message.contains("`run` blocks the test's own tasks and timers"), "{message}");
+    assert!(message.contains("`assert_ok` blocks the test's own tasks and timers"), "{message}");
 }
 
 #[test]

@@ -149,7 +149,7 @@ fn early_walks_count_towards_the_timeout() {
         .max_transitions(2_000)
         .walk_steps(10)
         .timeout(TIMEOUT);
-    fails_with(driver, "Machine is incomplete: the runs reached their `timeout`");
+    fails_with(driver, "Machine is incomplete: the runs reached their `time_limit`");
     assert!(RUNS.load(Relaxed) <= 1);
 }
 

@@ -9,16 +9,16 @@ use std::marker::PhantomData;
 
 /// A log of up to three records, of which two can be in the buffer. It has 9 states and 28 transitions: 5 appends,
 /// 5 syncs, and a crash and a truncation in each state.
-pub(super) struct Log;
+pub(crate) struct Log;
 
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash)]
-pub(super) struct Records {
-    pub(super) buffered: u8,
-    pub(super) durable: u8,
+pub(crate) struct Records {
+    pub(crate) buffered: u8,
+    pub(crate) durable: u8,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq)]
-pub(super) enum Action {
+pub(crate) enum Action {
     Append,
     Sync,
     Crash,
@@ -56,8 +56,8 @@ impl Model for Log {
 
 /// The code. It is neither `Clone` nor `Send`.
 #[derive(Default)]
-pub(super) struct Code {
-    pub(super) records: Records,
+pub(crate) struct Code {
+    pub(crate) records: Records,
     /// State that the model lacks.
     pub(super) crashes: usize,
     not_send: PhantomData<*const ()>,
@@ -78,12 +78,12 @@ impl Code {
     }
 }
 
-pub(super) fn correct() -> Driver<Log, Code> {
+pub(crate) fn correct() -> Driver<Log, Code> {
     with_effect(|_, _| {})
 }
 
 /// Returns a driver whose code has a further effect after each action.
-pub(super) fn with_effect(effect: impl Fn(&mut Code, Action) + Send + Sync + 'static) -> Driver<Log, Code> {
+pub(crate) fn with_effect(effect: impl Fn(&mut Code, Action) + Send + Sync + 'static) -> Driver<Log, Code> {
     performing(move |code, action| {
         code.apply(action);
         effect(code, action);
@@ -95,7 +95,7 @@ pub(super) fn performing(perform: impl Fn(&mut Code, Action) -> Result + Send + 
     by_equality(uncompared(perform))
 }
 
-pub(super) fn by_equality(driver: Driver<Log, Code>) -> Driver<Log, Code> {
+pub(crate) fn by_equality(driver: Driver<Log, Code>) -> Driver<Log, Code> {
     driver.agree(|code, model| model.equals("records", code.records, |records| *records))
 }
 
@@ -105,11 +105,11 @@ pub(super) fn uncompared(perform: impl Fn(&mut Code, Action) -> Result + Send + 
 }
 
 /// Returns a driver whose code loses a durable record in a crash.
-pub(super) fn lossy() -> Driver<Log, Code> {
+pub(crate) fn lossy() -> Driver<Log, Code> {
     by_equality(uncompared_lossy())
 }
 
-pub(super) fn uncompared_lossy() -> Driver<Log, Code> {
+pub(crate) fn uncompared_lossy() -> Driver<Log, Code> {
     uncompared(|code, action| {
         code.apply(action);
         if action == Action::Crash && code.records.durable == 2 {
@@ -122,7 +122,7 @@ pub(super) fn uncompared_lossy() -> Driver<Log, Code> {
 /// Requires that a driver fails with a message that starts with this text, and returns the message.
 #[track_caller]
 pub(super) fn fails_with<M, C>(driver: Driver<M, C>, start: &str) -> String {
-    let message = failure(|| driver.run());
+    let message = failure(|| driver.assert_ok());
     assert!(message.starts_with(start), "{message}");
     message
 }

@@ -89,7 +89,7 @@ fn a_model_without_an_end_passes_only_as_a_sample() {
 
 #[test]
 fn a_limit_makes_the_result_incomplete() {
-    fails_with(correct().timeout(Duration::ZERO), "Log is incomplete: the runs reached their `timeout`");
+    fails_with(correct().time_limit(Duration::ZERO), "Log is incomplete: the runs reached their `time_limit`");
     fails_with(correct().max_transitions(27), "Log is incomplete: the model exceeds `max_transitions` (27)");
     assert!(correct().max_transitions(28).run().is_complete);
 
@@ -135,7 +135,7 @@ fn a_driver_that_cannot_run_says_why() {
 }
 
 #[test]
-#[should_panic(expected = "end it with `.run()`")]
+#[should_panic(expected = "end it with `.assert_ok()`")]
 fn a_driver_that_is_never_run_fails_its_test() {
     drop(correct());
 }

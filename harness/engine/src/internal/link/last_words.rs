@@ -5,6 +5,7 @@ use super::journal::Entry;
 use super::record::{Cause, Fatal, Record};
 use super::run::{Context, Monitor};
 use super::test;
+use crate::internal::repeat;
 use std::io::{self, Write as _};
 use std::sync::Mutex;
 use std::time::Duration;
@@ -30,6 +31,7 @@ pub(super) fn report(context: &Context, monitor: &Monitor, fatal: Fatal) {
 
         // libtest would lose the text of `eprintln!`.
         let name = &context.link.name;
+        repeat::report_for(context.link.test.clone());
         let _ = writeln!(io::stderr(), "\n{name} {}driven in: {}", divergence.text(), context.link.place);
         let _ = writeln!(io::stderr(), "{}", test::save(name, &divergence));
     }

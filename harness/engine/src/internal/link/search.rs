@@ -484,7 +484,7 @@ impl Search<'_> {
             }
             Err(Stop::Timeout) => {
                 let limit = duration(self.options.timeout.unwrap_or_default().as_secs_f64());
-                return Verdict::Incomplete(format!("the runs reached their `timeout` of {limit}\n{ADVICE}"));
+                return Verdict::Incomplete(format!("the runs reached their `time_limit` of {limit}\n{ADVICE}"));
             }
             Ok(()) => {}
         }

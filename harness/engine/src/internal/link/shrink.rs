@@ -12,6 +12,7 @@ use super::run::{Context, Job, Mode};
 use super::starts::Starts;
 use super::transcript::RUNTIME_ADVICE;
 use super::workers::{self, Control};
+use crate::internal::output;
 use fastrand::Rng;
 use proofmark_check::shrink::{Attempt, Schedule, delete_chunks};
 use proofmark_check::text::plural;
@@ -40,10 +41,14 @@ pub(super) fn explain(context: &Arc<Context>, record: Record, starts: &Starts, w
         hangs: 0,
         steps: 0,
     };
-    let repetition = match shrinker.best.cause {
-        Some(Cause::TooManyStates) => None,
+    let is_repeatable = match &shrinker.best.cause {
+        Some(Cause::TooManyStates) => false,
         // Each repetition would leave its memory behind.
-        Some(Cause::Fatal(ref fatal)) if fatal.is_out_of_memory() && context.link.code.machine.is_some() => None,
+        Some(Cause::Fatal(fatal)) => !fatal.is_out_of_memory() || context.link.code.machine.is_none(),
+        _ => true,
+    };
+    let repetition = match shrinker.best.cause {
+        _ if !is_repeatable => None,
         Some(Cause::Hang(_)) => shrinker.explain_hang(),
         _ => shrinker.explain_failure(),
     };
@@ -65,7 +70,10 @@ pub(super) fn explain(context: &Arc<Context>, record: Record, starts: &Starts, w
         }
     }
     if matches!(shrinker.best.cause, Some(Cause::Hang(_))) && is_within_tokio() {
-        divergence.remarks.push(format!("`run` blocks the test's own tasks and timers. {RUNTIME_ADVICE}"));
+        divergence.remarks.push(format!("`assert_ok` blocks the test's own tasks and timers. {RUNTIME_ADVICE}"));
+    }
+    if is_repeatable {
+        shrinker.show_output();
     }
     divergence
 }
@@ -163,6 +171,24 @@ impl Shrinker<'_> {
             return None;
         }
         Some(format!("{FLAKY}: these steps did not hang again. {SHARING}"))
+    }
+
+    /// Repeats the shrunk run between lines that mark its output. Flaky code gets several tries.
+    fn show_output(&mut self) {
+        if !self.context.link.options.marks_output {
+            return;
+        }
+        let mut tries = REPETITIONS;
+        if matches!(self.best.cause, Some(Cause::Hang(_))) {
+            self.step_timeout = workers::short_timeout(self.step_timeout);
+            tries = 1;
+        }
+        for _ in 0..tries {
+            if output::marked(|| self.repeat()) {
+                return;
+            }
+            println!("That repetition did not fail.");
+        }
     }
 
     /// Returns a sentence if the code differs from the model at only one pace.

@@ -1,15 +1,73 @@
 //! Runs a driver in a `#[test]` function, and turns its verdict into a panic.
 
-use super::{Divergence, Link, Outcome, Verdict};
-use crate::internal::search::{explorer_advice, in_turn, print_reservations};
+use super::{Divergence, KIND, Link, Outcome, Replay, Rule, Verdict};
+use crate::driver::Coverage;
+use crate::internal::environment::Environment;
+use crate::internal::page::PIN_ADVICE;
+use crate::internal::search::{in_turn, name_in_files, print_reservations};
 use crate::internal::steps::{plain, plain_lines};
-use crate::internal::{failure, reservation, store};
+use crate::internal::{failure, model_failure, reservation};
 use crate::slow_build::SlowBuild;
 use proofmark_check::text::{count, duration};
 use proofmark_check::verdict::Judgement;
-use proofmark_check::{Progress, Watch};
+use proofmark_check::{AnyModel, Progress, Watch};
+use proofmark_vocabulary::Describe;
 use std::io::{self, Write as _};
 use std::sync::atomic::{AtomicU64, Ordering};
+
+/// Tests a link as the environment asks, and returns its coverage.
+///
+/// # Panics
+/// Unless the code conforms.
+#[track_caller]
+pub(crate) fn assert_ok(mut link: Link) -> Coverage {
+    let environment = Environment::of_test();
+    link.options.seed = environment.seed.unwrap_or(link.options.seed);
+    link.options.timeout = environment.time_limit.or(link.options.timeout);
+    link.options.marks_output = true;
+    if let Some(coverage) = replay_pin(&link, &environment) {
+        return coverage;
+    }
+
+    let outcome = run(&link);
+    require_conformance_of(Some(&link.model), &link.name, &outcome);
+    println!("{} conforms: {}", link.name, plain_lines(&outcome.coverage.to_string()));
+    warn(&outcome.weaknesses);
+    outcome.coverage
+}
+
+/// Replays `PROOFMARK_PIN` if it is a failure of this link's code or model. Returns the coverage if that replaces the
+/// search.
+#[track_caller]
+fn replay_pin(link: &Link, environment: &Environment) -> Option<Coverage> {
+    let Link { name, model, config, .. } = link;
+    let pin = environment.pin_if(|saved| match saved.kind.as_str() {
+        KIND => saved.model == name_in_files(name),
+        _ => !config.expected_failures.contains(&saved.property) && model_failure::belongs_to(saved, name, model),
+    })?;
+    let mut coverage = Coverage { reservations: vec!["only PROOFMARK_PIN was run".to_owned()], ..Coverage::default() };
+    if pin.saved.kind != KIND {
+        let ends = model_failure::replay(&pin, name, model, model.file().unwrap_or(link.place.file()));
+        return if ends { Some(coverage) } else { None };
+    }
+
+    let reason = match in_turn(name, || link.replay(&pin.saved, &())) {
+        Replay::Fails(divergence) if divergence.failure.rule == Rule::Undecided => divergence.failure.headline,
+        Replay::Fails(divergence) => {
+            panic!("{name} {}{}", divergence.text(), divergence.page(name).save_for_pin(&pin.file))
+        }
+        Replay::Passes { disabled: Some(reason), .. } | Replay::Stale(reason) => reason,
+        Replay::Passes { was_flaky: true, .. } => "its flaky failure did not recur".to_owned(),
+        Replay::Passes { path, .. } => {
+            coverage.runs = 1;
+            coverage.steps = path.actions.len() as u64;
+            return if pin.passes() { Some(coverage) } else { None };
+        }
+        Replay::Interrupted => unreachable!("nothing interrupts a test"),
+    };
+    pin.does_not_fit(&reason);
+    None
+}
 
 /// Runs a link when no other test searches, and prints its progress if it is slow.
 #[track_caller]
@@ -26,12 +84,17 @@ pub fn run(link: &Link) -> Outcome {
 /// With any other verdict.
 #[track_caller]
 pub fn require_conformance(name: &str, outcome: &Outcome) {
+    require_conformance_of(None, name, outcome);
+}
+
+#[track_caller]
+fn require_conformance_of(model: Option<&AnyModel>, name: &str, outcome: &Outcome) {
     if let Some((judgement, comparison)) = &outcome.model {
         // The coverage has a line about the boundary.
         print_reservations(name, &Judgement { left_boundary: 0, ..judgement.clone() }, comparison);
         if matches!(outcome.verdict, Verdict::WrongModel) {
-            let next = format!("This is a fault of the model, so the code was not run.\n{}", explorer_advice(name));
-            failure::require_ok(name, judgement, comparison, &next);
+            let next = format!("This is a fault of the model, so the code was not run.\n{}", failure::ADVICE);
+            failure::require_ok_of(model, name, judgement, comparison, &next);
         }
     }
 
@@ -52,14 +115,15 @@ pub fn warn(weaknesses: &[String]) {
     }
 }
 
-/// Saves a failure unless it is pinned, and returns the lines about its file.
+/// Writes the page of a failure, saves it unless it is pinned, and returns the lines about its files.
 pub fn save(name: &str, divergence: &Divergence) -> String {
+    let page = divergence.page(name);
     if let Some(file) = &divergence.pinned_in {
-        return format!("pinned in: {}", file.display());
+        return page.save_for_pin(file);
     }
 
     let (id, saved) = divergence.saved(name);
-    store::save_pin(&id, &saved)
+    format!("{}\n{PIN_ADVICE}", page.save(&id, &saved))
 }
 
 /// An observer that prints the progress of a slow test, at growing intervals.

@@ -8,13 +8,17 @@ use super::run::Context;
 use proofmark_check::internal::debug_line;
 use proofmark_check::text::{abridge, count, duration};
 use proofmark_check::{Step, state_text};
-use proofmark_vocabulary::{Change, Describe, Model, Value};
+use proofmark_vocabulary::{Change, Describe, Message, Model, Scene, Value};
 
 /// A run, with the simplest behaviour of the model that explains it.
 #[derive(Clone, Debug)]
 pub struct Transcript {
     /// The model's initial state.
     pub initial: Value,
+    /// The model's processes, if it names any.
+    pub processes: Vec<String>,
+    /// The messages that are in flight in the initial state.
+    pub initial_messages: Vec<Message>,
     /// The creation of the code, and then each request. If the last one has failed, it has what the model expects.
     pub steps: Vec<TranscriptStep>,
 }
@@ -31,6 +35,8 @@ pub struct TranscriptStep {
     pub observed: Vec<(String, String)>,
     /// The model's steps. Their words have remarks, such as `(internal)`.
     pub moves: Vec<Step>,
+    /// The process and the messages of each of those steps.
+    pub scenes: Vec<Scene>,
     /// The model's state afterwards.
     pub state: Value,
 }
@@ -108,6 +114,7 @@ impl Transcript {
         let model = &context.link.model;
         let mut state = context.graph.state(record.initial).clone();
         let initial = model.value(&state);
+        let initial_messages = model.initial_messages(&state);
         let mut remaining: Vec<_> = record.moves_back_from(tip).collect();
 
         let mut steps = Vec::new();
@@ -118,10 +125,14 @@ impl Transcript {
                 observed.clone().filter(|seen| seen.name.is_none()).map(|seen| &*seen.value).collect();
 
             let mut moves = Vec::new();
+            let mut scenes = Vec::new();
             while let Some(next) = remaining.pop_if(|next| next.step == number) {
+                let before = state.clone();
                 if !matches!(next.manner, Manner::Refused | Manner::Ignored) {
                     state = model.next_state(&state, next.action.clone()).expect("a model is deterministic");
                 }
+                scenes.push(model.scene(&before, &next.action, &state));
+
                 let mut words = model.action_in_words(&next.action);
                 match (next.manner, request) {
                     (Manner::Internal, _) => words += " (internal)",
@@ -144,10 +155,11 @@ impl Transcript {
                 kind: request.map(|request| kind_name(model, request)),
                 observed: observed.map(|seen| (name_of(seen.name.as_ref()).to_owned(), seen.value.clone())).collect(),
                 moves,
+                scenes,
                 state: model.value(&state),
             });
         }
-        Self { initial, steps }
+        Self { initial, processes: model.processes(), initial_messages, steps }
     }
 
     /// Returns the model's behaviour, from its initial state.

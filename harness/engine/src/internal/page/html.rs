@@ -1,6 +1,7 @@
 //! Puts the data of a failure into the prebuilt page. `data.ts` of the front end reads it.
 
 use super::{Compared, Fault, Message, Page, Step, Value, source};
+use serde::Serialize;
 use serde_json::{Map, Value as Json, json};
 use std::fs;
 use std::path::Path;
@@ -60,22 +61,29 @@ fn step_data(step: &Step, before: Option<&Value>) -> Json {
 
 /// Returns a value as its difference from an earlier one, so that a long run with large states gives a small page.
 ///
-/// `[VALUE]` replaces a value. An object has the patches of the fields or elements that differ, and for a list its new
-/// `length`.
+/// | Patch | Effect |
+/// | --- | --- |
+/// | `[VALUE]` | replaces the value |
+/// | `[START, COUNT, VALUES]` | replaces that many elements of a list |
+/// | `{KEY: PATCH, …}` | patches fields or elements; `null` removes a field |
 fn patch(before: Option<&Value>, after: &Value) -> Json {
     let mut parts = Map::new();
     match (before, after) {
         (Some(before), _) if before == after => {}
-        (Some(Value::Record(old)), Value::Record(new)) if old.keys().eq(new.keys()) => {
-            for (name, value) in new.iter().filter(|&(name, value)| old[name] != *value) {
+        (Some(Value::Record(old)), Value::Record(new)) => {
+            for (name, value) in new.iter().filter(|&(name, value)| old.get(name) != Some(value)) {
                 parts.insert(name.clone(), patch(old.get(name), value));
             }
+            parts.extend(old.keys().filter(|&name| !new.contains_key(name)).map(|name| (name.clone(), Json::Null)));
         }
-        (Some(Value::List(old)), Value::List(new)) => {
-            parts.insert("length".to_owned(), json!([new.len()]));
-            for (index, value) in new.iter().enumerate().filter(|&(index, value)| old.get(index) != Some(value)) {
-                parts.insert(index.to_string(), patch(old.get(index), value));
+        (Some(Value::List(old)), Value::List(new)) if old.len() == new.len() => {
+            for (index, (old, new)) in old.iter().zip(new).enumerate().filter(|(_, (old, new))| old != new) {
+                parts.insert(index.to_string(), patch(Some(old), new));
             }
+        }
+        (Some(Value::List(old)), Value::List(new)) => return splice(old, new),
+        (Some(Value::Set(old)), Value::Set(new)) => {
+            parts.insert("#set".to_owned(), splice(&Vec::from_iter(old), &Vec::from_iter(new)));
         }
         (Some(Value::Variant(old_tag, old)), Value::Variant(tag, new)) if old_tag == tag => {
             parts.insert("value".to_owned(), patch(Some(old), new));
@@ -83,6 +91,12 @@ fn patch(before: Option<&Value>, after: &Value) -> Json {
         _ => return json!([after]),
     }
     Json::Object(parts)
+}
+
+fn splice<T: PartialEq + Serialize>(old: &[T], new: &[T]) -> Json {
+    let start = old.iter().zip(new).take_while(|(old, new)| old == new).count();
+    let end = old[start..].iter().rev().zip(new[start..].iter().rev()).take_while(|(old, new)| old == new).count();
+    json!([start, old.len() - start - end, new[start..new.len() - end]])
 }
 
 fn messages(messages: &[Message]) -> Json {
@@ -104,3 +118,23 @@ fn fault_name(fault: Fault) -> &'static str {
 const TEMPLATE: &str = include_str!("../../../dist/page.html");
 
 const MAX_SAVED_BYTES: u64 = 8 << 20;
+
+#[cfg(test)]
+mod tests {
+    use super::{Value, json, patch};
+
+    #[test]
+    fn a_patch_has_only_the_differences() {
+        let state = |log: &[u8], seen: &[u8], flag| {
+            let log = Value::list(log.iter().copied());
+            Value::record([("log", log), ("seen", Value::set(seen.iter().copied())), (flag, true.into())])
+        };
+        let before = state(&[1, 2], &[1, 5], "old");
+        let after = state(&[1, 2, 3], &[5], "new");
+        assert_eq!(
+            patch(Some(&before), &after),
+            json!({ "log": [2, 0, [3]], "seen": { "#set": [0, 1, []] }, "old": null, "new": [true] })
+        );
+        assert_eq!(patch(Some(&after), &after), json!({}));
+    }
+}

@@ -12,8 +12,10 @@
     at: number;
     loop: number | null;
     hovered: number | null;
+    /** Whether the arrows of the selected row have their texts. */
+    hasLabels?: boolean;
   }
-  let { plan, g, first, last, at, loop, hovered }: Props = $props();
+  let { plan, g, first, last, at, loop, hovered, hasLabels = true }: Props = $props();
 
   const top = $derived(g.tops[first] ?? 0);
   const bottom = $derived(last === plan.rows.length - 1 ? dotY(g, last) + 10 : (g.tops[last + 1] ?? 0));
@@ -25,7 +27,7 @@
   const dots = $derived(
     plan.rows.slice(first, last + 1).map((row, index) => ({ ...row, at: first + index, y: dotY(g, first + index) })),
   );
-  const labels = $derived(labelsOfRow(plan, g, hovered ?? at, marks));
+  const labels = $derived(hasLabels ? labelsOfRow(plan, g, hovered ?? at, marks) : []);
 </script>
 
 <svg aria-hidden="true" width={g.width} height={g.tops.at(-1)}>

@@ -1,0 +1,91 @@
+<!-- One step in words: its action, the messages that it sends, and its changes. -->
+<script lang="ts">
+  import { processName } from "../diagram/words";
+  import Inline from "../ui/Inline.svelte";
+  import type { Run } from "./data";
+  import { changesOf } from "./variables";
+
+  let { run, row, maxChanges }: { run: Run; row: number; maxChanges: number } = $props();
+
+  const MAX_ACTION = 400;
+  const MAX_MESSAGE = 90;
+
+  const step = $derived(run.steps[row]!);
+  const changes = $derived(changesOf(run, step));
+  /** Each message with all its receivers. */
+  const sent = $derived.by(() => {
+    const receivers = new Map<string, string[]>();
+    for (const { text, to } of step.scene.sent) {
+      if (step.action.includes(text) && step.scene.received.length === 0) continue;
+      receivers.set(text, [...(receivers.get(text) ?? []), to === null ? "all" : processName(run.lanes, to)]);
+    }
+    return [...receivers];
+  });
+  const omitted = $derived(Math.max(0, changes.length - maxChanges) + Math.max(0, sent.length - maxChanges));
+
+  const cut = (text: string, most: number) => (text.length > most ? `${text.slice(0, most)}…` : text);
+
+  function loopWords(start: number): string {
+    return start === row ? "stays here for ever" : `repeats from step ${start + 1} for ever`;
+  }
+</script>
+
+<div class="words" class:columns={run.lanes.length === 0 && step.state !== undefined}>
+  <span>
+    <span class="action">{cut(step.action, MAX_ACTION) || "initially"}</span>
+    {#if step.mark !== null}<span class="tag mark">{step.mark}</span>{/if}
+    {#if run.loop !== null && row === run.steps.length - 1}
+      <span class="tag fails">{loopWords(run.loop)}</span>
+    {:else if row === run.failing}
+      <span class="tag fails">fails here</span>
+    {/if}
+  </span>
+  <span class="effects">
+    {#if row === 0 && step.state !== undefined && run.lanes.length === 0}<Inline now={step.state} most={200} />{/if}
+    {#each changes.slice(0, maxChanges) as { path, now, before } (path)}
+      <span class="effect">
+        <span class="mono soft">{path}</span>
+        <Inline {now} before={before ?? null} most={20 * maxChanges + 50} brief />
+      </span>
+    {/each}
+    {#each sent.slice(0, maxChanges) as [text, receivers] (text)}
+      <span class="effect soft">sends <code>{cut(text, MAX_MESSAGE)}</code> to {receivers.join(", ")}</span>
+    {/each}
+    {#if omitted > 0}
+      <span class="effect soft">and {omitted} more</span>
+    {:else if row > 0 && step.patch !== null && changes.length + step.scene.sent.length === 0 && run.lanes.length === 0}
+      <span class="effect soft">changes nothing</span>
+    {/if}
+  </span>
+</div>
+
+<style>
+  .columns {
+    display: grid;
+    grid-template-columns: minmax(0, 2fr) minmax(0, 3fr);
+    gap: var(--s3);
+  }
+  .action {
+    margin-inline-end: var(--s2);
+    font-weight: 500;
+  }
+  .effects {
+    font-size: var(--small);
+  }
+  .effect {
+    display: inline-block;
+    margin-inline-end: var(--s4);
+  }
+  .tag {
+    margin-inline-end: var(--s2);
+  }
+  .mark {
+    background: var(--open-wash);
+    color: var(--open);
+    white-space: normal;
+  }
+  .fails {
+    background: var(--bad);
+    color: var(--card);
+  }
+</style>

@@ -1,0 +1,208 @@
+//! The page of a failed test, the command that repeats it, and the variables of the environment.
+
+use crate::driver::log::{by_equality, correct, lossy, uncompared_lossy, with_effect};
+use crate::models::{Counter, Lamps, Lit, failure};
+use proofmark_engine::internal::output;
+use proofmark_engine::internal::page::{MARKUP, keep_for_browser};
+use proofmark_testing::stateright::actor::{Actor, ActorModel, Id, Network, Out};
+use proofmark_testing::stateright::{Expectation, Property};
+use proofmark_testing::{Config, check, checker};
+use std::borrow::Cow;
+use std::path::Path;
+use std::process::Command;
+use std::{env, fs};
+use tempfile::TempDir;
+
+/// Actor 0 sends two letters to actor 1.
+struct Mailbox;
+
+#[derive(Clone, Debug, PartialEq, Eq, Hash)]
+struct Received {
+    letters: u8,
+}
+
+impl Actor for Mailbox {
+    type Msg = &'static str;
+    type State = Received;
+    type Timer = ();
+    type Random = ();
+    type Storage = ();
+
+    fn on_start(&self, id: Id, _: &Option<()>, out: &mut Out<Self>) -> Received {
+        if id == Id::from(0) {
+            out.send(Id::from(1), "hello");
+            out.send(Id::from(1), MARKUP);
+        }
+        Received { letters: 0 }
+    }
+
+    fn on_msg(&self, _: Id, state: &mut Cow<Received>, _: Id, _: &'static str, _: &mut Out<Self>) {
+        state.to_mut().letters += 1;
+    }
+}
+
+#[test]
+fn a_check_leaves_its_page_for_the_browser() {
+    let model = ActorModel::new((), ()).actors([Mailbox, Mailbox]).init_network(Network::new_ordered([]));
+    let model = model.property(Expectation::Always, "one letter", |_, state| state.actor_states[1].letters <= 1);
+    let report = failure(|| check!(model));
+
+    let page = fs::read_to_string(line_of(&report, "page: ")).unwrap();
+    assert!(page.contains(r#""lanes":["actor 0","actor 1"]"#) && !page.contains("<img src=x"));
+    keep_for_browser(&report, env!("CARGO_TARGET_TMPDIR"), "check");
+}
+
+#[test]
+fn a_driver_leaves_its_page_for_the_browser() {
+    let labelled = uncompared_lossy().agree(|_, model| model.equals("label", MARKUP, |_| MARKUP));
+    let report = failure(|| by_equality(labelled).assert_ok());
+    keep_for_browser(&report, env!("CARGO_TARGET_TMPDIR"), "drive");
+}
+
+/// The test that the others start in a child process. `SUBJECT` tells it what to do, and by default it passes.
+#[test]
+fn subject() {
+    let lamps = |is_right: bool| {
+        let holds: fn(&Lamps, &Lit) -> bool =
+            if is_right { |_, lit| lit.count() <= 4 } else { |_, lit| lit.count() <= 1 };
+        Lamps::new().with(Property::always("few", holds))
+    };
+    let noisy = || {
+        with_effect(|code, action| {
+            println!("performs {action:?}");
+            code.records.durable -= u8::from(code.records.durable == 2);
+        })
+    };
+    match env::var("SUBJECT").unwrap_or_default().as_str() {
+        "wrong model" => drop(check!(lamps(false))),
+        "wrong checker" => checker!(lamps(false)).assert_no_discovery("few"),
+        "walks" => drop(check!(lamps(false), Config::new().simulate(10))),
+        "endless" => drop(check!(Counter { boundary: u64::MAX })),
+        "wrong code" => drop(lossy().assert_ok()),
+        "wrong code in a child" => drop(lossy().child_process().assert_ok()),
+        "noisy code" => drop(noisy().assert_ok()),
+        "code" => drop(correct().assert_ok()),
+        "code in a child" => drop(correct().child_process().assert_ok()),
+        "endless code" => drop(correct().walk_steps(u64::MAX).assert_ok()),
+        _ => println!("distinct states: {}", check!(lamps(true)).distinct_states),
+    }
+}
+
+/// A directory in which [`subject`] runs. A shell must quote its name.
+struct Project(TempDir);
+
+impl Project {
+    fn new() -> Self {
+        Self(tempfile::Builder::new().prefix("it's $a project").tempdir().unwrap())
+    }
+
+    /// Returns the output of the test, which the command names exactly.
+    fn run(&self, subject: &str, variables: &[(&str, &str)]) -> String {
+        self.run_with(&["--exact", "pages::subject"], subject, variables)
+    }
+
+    fn run_with(&self, arguments: &[&str], subject: &str, variables: &[(&str, &str)]) -> String {
+        let mut command = Command::new(env::current_exe().unwrap());
+        self.output(command.args(arguments).arg("--show-output").envs(variables.iter().copied()), subject)
+    }
+
+    fn output(&self, command: &mut Command, subject: &str) -> String {
+        command.env("SUBJECT", subject).env_remove("NEXTEST").env_remove("NEXTEST_TEST_NAME");
+        let output = command.current_dir(&self.0).output().unwrap();
+        String::from_utf8([output.stdout, output.stderr].concat()).unwrap()
+    }
+}
+
+#[track_caller]
+fn line_of<'a>(report: &'a str, start: &str) -> &'a str {
+    report.lines().find_map(|line| line.strip_prefix(start)).unwrap_or_else(|| panic!("no `{start}` in {report}"))
+}
+
+#[track_caller]
+fn assert_has(output: &str, parts: &[&str]) {
+    for part in parts {
+        assert!(output.contains(part), "no `{part}` in {output}");
+    }
+}
+
+/// A function stands in for Cargo, which would build again. It checks the selection, and starts this program.
+#[cfg(unix)]
+#[test]
+fn the_printed_command_repeats_only_the_failure() {
+    let project = Project::new();
+    for subject in ["wrong model", "wrong checker", "wrong code", "wrong code in a child"] {
+        let first = project.run(subject, &[]);
+        let command = line_of(&first, "repeat: ");
+        assert_has(command, &[" cargo test -p proofmark-testing --test all ", "nodes"]);
+        assert!(command.ends_with(" -- --exact pages::subject"), "{command}");
+
+        let cargo = r#"cargo() { while [ "$1" != -- ]; do shift; done; shift; export PROOFMARK_PIN; "$0" "$@"; }"#;
+        let mut shell = Command::new("sh");
+        shell.arg("-c").arg(format!("{cargo}; {command}")).arg(env::current_exe().unwrap());
+        let again = project.output(&mut shell, subject);
+        assert_has(&again, &["1 failed"]);
+        assert_eq!(line_of(&again, "pinned in: "), line_of(&first, "saved as: "));
+        assert!(Path::new(line_of(&again, "page: ")).is_file());
+    }
+}
+
+#[test]
+fn a_test_that_ran_only_its_pin_says_so() {
+    let project = Project::new();
+    for (wrong, mended) in [("wrong model", "model"), ("wrong code", "code"), ("wrong code", "code in a child")] {
+        let report = project.run(wrong, &[]);
+        let pin = [("PROOFMARK_PIN", line_of(&report, "saved as: "))];
+        let warning = "warning: test pages::subject passes, but it ran only PROOFMARK_PIN";
+        assert_has(&project.run(mended, &pin), &["1 passed", warning]);
+
+        // Without `--exact`, the pin may be that of another test.
+        let among_others = project.run_with(&["pages::subject"], mended, &pin);
+        assert!(among_others.contains("distinct states: 16") || among_others.contains("28 of 28"), "{among_others}");
+        assert!(!among_others.contains("PROOFMARK_PIN"), "{among_others}");
+    }
+}
+
+#[test]
+fn the_pin_of_another_model_leaves_a_test_as_it_is() {
+    let project = Project::new();
+    let of_model = project.run("wrong model", &[]);
+    let of_code = project.run("wrong code", &[]);
+    let pin = |report| [("PROOFMARK_PIN", line_of(report, "saved as: "))];
+
+    assert_has(&project.run("code", &pin(&of_model)), &["1 passed", "28 of 28", "is not used"]);
+    assert_has(&project.run("model", &pin(&of_code)), &["1 passed", "distinct states: 16", "is not used"]);
+    assert_has(&project.run("wrong code", &pin(&of_model)), &["1 failed", "Log diverges", "saved as: "]);
+}
+
+#[test]
+fn variables_set_the_seed_and_the_time() {
+    let project = Project::new();
+    let result = |subject, start, seed| line_of(&project.run(subject, &[("PROOFMARK_SEED", seed)]), start).to_owned();
+    for (subject, start) in [("walks", "saved as: "), ("code", "Log conforms: ")] {
+        let usual = line_of(&project.run(subject, &[]), start).to_owned();
+        assert_eq!(result(subject, start, "0"), usual);
+        assert!(["1", "2", "3", "4"].into_iter().any(|seed| result(subject, start, seed) != usual), "{usual}");
+    }
+
+    let limit = [("PROOFMARK_TIME_LIMIT", "20ms")];
+    assert_has(&project.run("endless", &limit), &["Counter is incomplete"]);
+    assert_has(&project.run("endless code", &limit), &["Log is incomplete: the runs reached their `time_limit`"]);
+    assert_has(&project.run("code", &[("PROOFMARK_TIME_LIMIT", "5")]), &["1 failed", "PROOFMARK_TIME_LIMIT is `5`"]);
+}
+
+#[test]
+fn the_output_of_the_shrunk_run_is_marked_and_comes_last() {
+    let printed = Project::new().run("noisy code", &[]);
+    let (_, marked) = printed.split_once(output::START).unwrap();
+    let (marked, rest) = marked.split_once(output::END).unwrap();
+    assert_eq!(marked, "\nperforms Append\nperforms Append\nperforms Sync\n");
+    assert!(rest.contains("Log diverges") && !rest.contains("performs"), "{rest}");
+}
+
+#[test]
+fn a_pin_that_would_fill_the_memory_is_refused() {
+    let project = Project::new();
+    let file = project.0.path().join("dense.json");
+    fs::write(&file, format!("[{}0]", "{},".repeat(2_500_000))).unwrap();
+    assert_has(&failure(|| correct().pin_file(&file).assert_ok()), &["cannot use the pin", "it has too many values"]);
+}
