@@ -17,8 +17,9 @@ fn with_functions(text: &str, start: usize) -> Option<String> {
     let mut parts = vec![statement.clone()];
     // Every second part is outside of quotes.
     let code = statement.split('"').step_by(2);
-    for word in code.flat_map(|code| code.split(|c: char| !c.is_alphanumeric() && c != '_')) {
-        let head = format!("fn {word}(");
+    for path in code.flat_map(|code| code.split(|c: char| !c.is_alphanumeric() && !"_:".contains(c))) {
+        // A path such as `HashSet::new` names a function of another type, and so matches no line.
+        let head = format!("fn {}(", path.trim_start_matches("Self::"));
         let mut definitions = text.lines().enumerate().filter(|(_, line)| line.contains(&head));
         // With several functions of one name, the wrong one would mislead.
         if let (Some((index, _)), None) = (definitions.next(), definitions.next())
@@ -67,8 +68,8 @@ mod tests {
 
     #[test]
     fn a_function_follows_the_statement_that_names_it() {
-        let text = "always(\"b\", a)\nfn a(s: &S) -> bool {\n  s.a\n}\nfn b() {}";
-        assert_eq!(with_functions(text, 0).unwrap(), "always(\"b\", a)\nfn a(s: &S) -> bool {\n  s.a\n}");
+        let text = "always(\"b\", a, Set::b)\nfn a(s: &S) -> bool {\n  s.a\n}\nfn b() {}";
+        assert_eq!(with_functions(text, 0).unwrap(), "always(\"b\", a, Set::b)\nfn a(s: &S) -> bool {\n  s.a\n}");
     }
 
     #[test]

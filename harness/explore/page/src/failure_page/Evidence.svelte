@@ -78,6 +78,7 @@
 
 <style>
   aside {
+    position: relative;
     display: block;
     overflow: auto;
     outline-offset: -2px;

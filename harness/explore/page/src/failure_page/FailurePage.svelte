@@ -44,7 +44,7 @@
     </button>
     {#if savedUrl !== null}<a class="button" href={savedUrl} download={run.saved.name}>Download the failure</a>{/if}
   </header>
-  <main>
+  <main class:wide={run.lanes.length > 0}>
     <Steps {run} {at} onselect={(step) => (at = step)} />
     <Evidence {run} {at} onselect={(step) => (at = step)} />
   </main>
@@ -85,11 +85,15 @@
     min-height: 0;
     background: var(--line);
   }
+  .wide {
+    grid-template-columns: minmax(0, 2fr) minmax(0, 1fr);
+  }
   @media (max-width: 899px) {
     .page {
       height: auto;
     }
-    main {
+    main,
+    .wide {
       flex: none;
       grid-template-columns: minmax(0, 1fr);
       grid-template-rows: fit-content(70dvh) auto;

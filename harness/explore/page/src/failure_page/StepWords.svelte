@@ -3,25 +3,32 @@
   import { processName } from "../diagram/words";
   import Inline from "../ui/Inline.svelte";
   import type { Run } from "./data";
-  import { changesOf } from "./variables";
+  import { actionWords, messageName, type Density } from "./density";
+  import { changesOf, isReplaced } from "./variables";
 
-  let { run, row, maxChanges }: { run: Run; row: number; maxChanges: number } = $props();
+  let { run, row, density }: { run: Run; row: number; density: Density } = $props();
 
   const MAX_ACTION = 400;
-  const MAX_MESSAGE = 90;
+  const MAX_MESSAGES = 4;
 
   const step = $derived(run.steps[row]!);
   const changes = $derived(changesOf(run, step));
   /** Each message with all its receivers. */
   const sent = $derived.by(() => {
     const receivers = new Map<string, string[]>();
-    for (const { text, to } of step.scene.sent) {
-      if (step.action.includes(text) && step.scene.received.length === 0) continue;
-      receivers.set(text, [...(receivers.get(text) ?? []), to === null ? "all" : processName(run.lanes, to)]);
+    for (const { text, to } of density.sent === "none" ? [] : step.scene.sent) {
+      const words = density.sent === "names" ? messageName(text) : text;
+      receivers.set(words, [...(receivers.get(words) ?? []), to === null ? "all" : processName(run.lanes, to)]);
     }
     return [...receivers];
   });
-  const omitted = $derived(Math.max(0, changes.length - maxChanges) + Math.max(0, sent.length - maxChanges));
+  const omitted = $derived(Math.max(0, changes.length - density.changes) + Math.max(0, sent.length - MAX_MESSAGES));
+
+  /** Omits the actor that takes the step from the path of one of its variables. */
+  function shortPath(path: string): string {
+    const own = `actor${step.scene.process}.`;
+    return path.startsWith(own) ? path.slice(own.length) : path;
+  }
 
   const cut = (text: string, most: number) => (text.length > most ? `${text.slice(0, most)}…` : text);
 
@@ -32,7 +39,7 @@
 
 <div class="words" class:columns={run.lanes.length === 0 && step.state !== undefined}>
   <span>
-    <span class="action">{cut(step.action, MAX_ACTION) || "initially"}</span>
+    <span class="action">{cut(actionWords(step, run.lanes, density), MAX_ACTION) || "initially"}</span>
     {#if step.mark !== null}<span class="tag mark">{step.mark}</span>{/if}
     {#if run.loop !== null && row === run.steps.length - 1}
       <span class="tag fails">{loopWords(run.loop)}</span>
@@ -42,19 +49,23 @@
   </span>
   <span class="effects">
     {#if row === 0 && step.state !== undefined && run.lanes.length === 0}<Inline now={step.state} most={200} />{/if}
-    {#each changes.slice(0, maxChanges) as { path, now, before } (path)}
+    {#each changes.slice(0, density.changes) as { path, now, before } (path)}
       <span class="effect">
-        <span class="mono soft">{path}</span>
-        <Inline {now} before={before ?? null} most={20 * maxChanges + 50} brief />
+        <span class="mono soft">{shortPath(path)}</span>
+        {#if isReplaced({ path, now, before })}
+          <Inline now={undefined} before={before ?? null} /> → <Inline {now} before={null} />
+        {:else}
+          <Inline {now} before={before ?? null} most={density.characters} brief />
+        {/if}
       </span>
     {/each}
-    {#each sent.slice(0, maxChanges) as [text, receivers] (text)}
-      <span class="effect soft">sends <code>{cut(text, MAX_MESSAGE)}</code> to {receivers.join(", ")}</span>
+    {#each sent.slice(0, MAX_MESSAGES) as [text, receivers] (text)}
+      <span class="effect soft">sends <code>{cut(text, density.characters)}</code> to {receivers.join(", ")}</span>
     {/each}
     {#if omitted > 0}
       <span class="effect soft">and {omitted} more</span>
     {:else if row > 0 && step.patch !== null && changes.length + step.scene.sent.length === 0 && run.lanes.length === 0}
-      <span class="effect soft">changes nothing</span>
+      <span class="effect soft">{run.tool === "check!" ? "changes nothing" : "leaves the model as it is"}</span>
     {/if}
   </span>
 </div>
@@ -69,12 +80,15 @@
     margin-inline-end: var(--s2);
     font-weight: 500;
   }
+  .effect :global(:is(.mono, .value, code)) {
+    line-height: 1;
+  }
   .effects {
     font-size: var(--small);
   }
   .effect {
     display: inline-block;
-    margin-inline-end: var(--s4);
+    margin-inline-end: var(--s3);
   }
   .tag {
     margin-inline-end: var(--s2);

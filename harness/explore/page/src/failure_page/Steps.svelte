@@ -6,6 +6,7 @@
   import { layout } from "../diagram/layout";
   import Names from "../diagram/Names.svelte";
   import type { Run } from "./data";
+  import { DENSITIES } from "./density";
   import StepWords from "./StepWords.svelte";
 
   let { run, at, onselect }: { run: Run; at: number; onselect: (at: number) => void } = $props();
@@ -13,13 +14,11 @@
   /** Number of steps that are in the page on each side of the selected one, at first. */
   const REACH = 60;
   const GUTTER = 44;
-  /** The numbers of changes in a row. The page takes the first with which all steps fit the screen. */
-  const DENSITIES = [6, 3, 2];
 
   let scroller: HTMLElement;
   let width = $state(0);
   let hovered = $state<number | null>(null);
-  let maxChanges = $state(DENSITIES[0] ?? 1);
+  let density = $state.raw(DENSITIES[0]);
   let shown = $state.raw(untrack(() => around(at)));
   const heights = $state<Record<number, number>>({});
 
@@ -37,14 +36,15 @@
     return layout(run.lanes, steps.slice(1), steps[0]?.scene.sent, run.failing);
   });
   const g: Geometry = $derived.by(() => {
-    const spacing = hasLanes ? Math.max(16, Math.min(64, (0.3 * width) / plan.lines)) : 18;
+    const spacing = hasLanes ? Math.max(16, Math.min(64, ((density.isTight ? 0.23 : 0.3) * width) / plan.lines)) : 18;
     const words = GUTTER + spacing * plan.lines + 6;
     const tops = [0];
     for (const row of plan.rows.keys()) {
       tops.push((tops[row] ?? 0) + (row >= shown.first && row <= shown.last ? (heights[row] ?? 0) : 0));
     }
+    const dot = density.isTight ? 8 : 11;
     const first = GUTTER + spacing / 2;
-    return { narrow: false, spacing, first, words, wordsWidth: width - words, width: words, tops, dot: 11 };
+    return { narrow: false, spacing, first, words, wordsWidth: width - words, width: words, tops, dot };
   });
   /** The bars from the invocation of each operation to its return. */
   const bars = $derived(
@@ -55,11 +55,13 @@
   );
 
   onMount(async () => {
-    for (const density of DENSITIES) {
-      maxChanges = density;
-      await new Promise(requestAnimationFrame);
+    for (const next of DENSITIES) {
+      density = next;
+      await tick();
       if (scroller.scrollHeight <= scroller.clientHeight) break;
     }
+    // The rows report their heights after the next layout.
+    await new Promise(requestAnimationFrame);
     await reveal(at, "center");
   });
   $effect(() => {
@@ -94,6 +96,7 @@
   <!-- svelte-ignore a11y_click_events_have_key_events -->
   <div
     class="rows"
+    class:tight={density.isTight}
     role="listbox"
     aria-label="steps"
     tabindex="0"
@@ -114,7 +117,7 @@
         bind:offsetHeight={heights[row]}
       >
         <span class="number">{row}</span>
-        <StepWords {run} {row} {maxChanges} />
+        <StepWords {run} {row} {density} />
       </div>
     {/each}
     <svg class="bars" aria-hidden="true" width={g.width} height={g.tops.at(-1)}><path d={bars.join("")} /></svg>
@@ -129,11 +132,16 @@
 
 <style>
   section {
+    position: relative;
     display: block;
     overflow: auto;
   }
+  .rows > :global(svg) {
+    overflow: visible;
+  }
   .rows {
     position: relative;
+    margin-block-end: var(--s2);
     outline-offset: -2px;
   }
   .step {
@@ -143,6 +151,11 @@
     line-height: 18px;
     scroll-margin-top: 32px;
     cursor: default;
+  }
+  .tight .step {
+    padding-block: 1px;
+    font-size: var(--small);
+    line-height: 14px;
   }
   .step:hover {
     background: var(--tint);

@@ -1,7 +1,7 @@
 /** The variables of a run's states: those that a step changes, and those that the broken rule names. */
 
 import type { Value } from "../api";
-import { entriesOf, equal, fits, shapeOf, type Entry } from "../value";
+import { entriesOf, equal, fits, shapeOf, tokensOf, type Entry } from "../value";
 import type { Run, Step } from "./data";
 
 export interface Variable {
@@ -21,8 +21,8 @@ export interface Named extends Variable {
 const SHORT = 36;
 /** The page lists no more variables than this for one step or one rule. */
 const MAX_VARIABLES = 200;
-/** The fields of an actor model's state that the arrows show. */
-const NETWORK = new Set(["network", "last_delivered"]);
+/** The fields of an actor model's state that only repeat its messages: its network, and a tester's record of calls. */
+const OF_MESSAGES = new Set(["network", "last_delivered", "history.history_by_thread", "history.in_flight_by_thread"]);
 
 /** Returns the changes of a step. Those of variables that the rule names come first. */
 export function changesOf(run: Run, { before, state }: Step): Variable[] {
@@ -30,7 +30,7 @@ export function changesOf(run: Run, { before, state }: Step): Variable[] {
   const found: Variable[] = [];
   const visit = (variable: Variable) => {
     if (found.length === MAX_VARIABLES || equal(variable.now, variable.before)) return;
-    if (run.lanes.length > 0 && NETWORK.has(variable.path)) return;
+    if (run.lanes.length > 0 && OF_MESSAGES.has(variable.path)) return;
     const parts = isShownWhole(variable) ? null : partsOf(variable);
     if (parts === null) found.push(variable);
     else parts.forEach(visit);
@@ -44,10 +44,18 @@ export function changesOf(run: Run, { before, state }: Step): Variable[] {
 
 function isShownWhole({ path, now, before }: Variable): boolean {
   if (now === undefined || before === undefined) return true;
-  if (Array.isArray(now) && Array.isArray(before)) return now.length !== before.length;
+  if (Array.isArray(now) && Array.isArray(before)) {
+    return now.length !== before.length || (path !== "" && isReplaced({ path, now, before }));
+  }
   const shape = shapeOf(now);
   const hasFields = shapeOf(shape.kind === "variant" ? shape.value : now).kind === "record";
   return !hasFields && path !== "" && fits(now, SHORT) && fits(before, SHORT);
+}
+
+/** Returns whether a short value differs in several places, so that it is easier to read as an old and a new one. */
+export function isReplaced({ now, before }: Variable): boolean {
+  if (now === undefined || before === undefined || !fits(now, SHORT) || !fits(before, SHORT)) return false;
+  return tokensOf(now, before).filter(({ text }) => text === " → ").length > 1;
 }
 
 /** Returns the fields or elements of a variable, or null if they have no places, as in a set. */
@@ -87,7 +95,8 @@ export function namedAt(run: Run, at: number): Named[] {
     }
   };
   visit({ path: "", now: step.state, before: step.state }, []);
-  return found;
+  // Those that have never changed seldom explain anything.
+  return found.sort((a, b) => Number(b.changedAt > 0) - Number(a.changedAt > 0));
 }
 
 function lastChange(run: Run, at: number, keys: readonly string[]): number {
