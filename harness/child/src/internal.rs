@@ -1,12 +1,16 @@
 //! Parts for the other crates of proofmark. They are not public API.
 
+pub mod output;
 pub mod panic_hook;
 pub mod panic_text;
 pub mod panics;
 pub mod process;
 pub mod progress;
 mod reminder;
+pub mod repeat;
 pub mod reservation;
+pub mod terminal;
+pub mod variables;
 
 pub use reminder::Reminder;
 

@@ -10,17 +10,15 @@ pub mod isolation;
 pub mod kind;
 pub mod link;
 mod model_test;
-pub mod output;
 pub mod page;
 pub mod pool;
-pub mod repeat;
 pub mod search;
 pub mod steps;
 pub mod store;
 pub mod verdict;
 
 pub use crate::is_optimised;
-pub use proofmark_child::internal::reservation;
+pub use proofmark_child::internal::{output, repeat, reservation};
 
 use crate::Config;
 use proofmark_check::Options;

@@ -1,5 +1,7 @@
 //! Behaviours as lines of text that are safe in a terminal and in the log of a CI job.
 
+pub use proofmark_child::internal::terminal::plain;
+
 use proofmark_check::Step;
 use proofmark_check::steps_text::Format;
 use proofmark_vocabulary::Value;
@@ -38,23 +40,6 @@ fn split_nodes(state: &Value) -> Option<Value> {
         }
     }
     Some(Value::Record(fields))
-}
-
-/// Makes a model's text safe for one line: escapes control characters and GitHub's workflow commands.
-pub fn plain(text: &str) -> String {
-    let mut shown = String::with_capacity(text.len());
-    if text.trim_start().starts_with("::") {
-        shown.push('\\');
-    }
-    for c in text.chars() {
-        // Marks that change the direction of what follows are no control characters, and deceive as well.
-        if c.is_control() || matches!(c, '\u{200e}' | '\u{200f}' | '\u{202a}'..='\u{202e}' | '\u{2066}'..='\u{2069}') {
-            shown.extend(c.escape_default());
-        } else {
-            shown.push(c);
-        }
-    }
-    shown.replace("##[", "#\\#[")
 }
 
 /// Applies [`plain`] to each line of a text.

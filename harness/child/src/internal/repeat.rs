@@ -23,6 +23,10 @@ impl Repeat {
     /// Returns the command that runs the test with an environment variable, such as `PROOFMARK_SEED`.
     pub fn with_variable(&self, name: &str, value: &str) -> String {
         let mut words = vec![format!("{name}={}", quote(value))];
+        // The seed may choose the faults that a pin's steps get.
+        if let ("PROOFMARK_PIN", Ok(seed)) = (name, env::var("PROOFMARK_SEED")) {
+            words.push(format!("PROOFMARK_SEED={}", quote(&seed)));
+        }
         // Other flags would build everything again, and perhaps without a `--cfg` that the test needs.
         if let Ok(flags) = env::var("RUSTFLAGS") {
             words.push(format!("RUSTFLAGS={}", quote(&flags)));
@@ -158,7 +162,7 @@ mod tests {
     fn the_command_selects_this_test() {
         let command = Repeat { alias: Some("test-threads") }.with_variable("PROOFMARK_SEED", "7");
         assert!(command.starts_with("PROOFMARK_SEED=7 "), "{command}");
-        assert!(command.contains(" cargo test-threads -p proofmark-engine --lib "), "{command}");
+        assert!(command.contains(" cargo test-threads -p proofmark-child --lib "), "{command}");
         assert!(command.ends_with(" --exact internal::repeat::tests::the_command_selects_this_test"), "{command}");
     }
 
