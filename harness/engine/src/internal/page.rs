@@ -68,6 +68,7 @@ pub struct Step {
     /// The action in words. The first step may leave it empty.
     pub action: String,
     /// The state afterwards, if the tool knows it. The page finds the changes since the last step that has a state.
+    /// It reads a text as that of `{:#?}`, which is the state of a plain model.
     pub state: Option<Value>,
     /// The step's lane, its messages and its fault. An arrow joins the sending and the receipt of equal messages, and a
     /// lane is down from a crash until its restart.
@@ -145,12 +146,7 @@ impl Page {
 
 impl From<&proofmark_check::Step> for Step {
     fn from(step: &proofmark_check::Step) -> Self {
-        // The state of a plain model is its `Debug` text.
-        let state = match &step.state {
-            Value::Text(text) => value_of(text),
-            state => state.clone(),
-        };
-        Self { action: step.action.clone().unwrap_or_default(), state: Some(state), ..Self::default() }
+        Self { action: step.action.clone().unwrap_or_default(), state: Some(step.state.clone()), ..Self::default() }
     }
 }
 

@@ -66,8 +66,8 @@ function partsOf({ path, now, before }: Variable): (Variable & { name: string })
 }
 
 function joined(path: string, key: string): string {
-  if (!/^[A-Za-z_]\w*$/.test(key)) return `${path}[${key}]`;
-  return path === "" ? key : `${path}.${key}`;
+  if (path === "" && /^[A-Za-z_]/.test(key)) return key;
+  return /^[A-Za-z_]\w*$/.test(key) ? `${path}.${key}` : `${path}[${key}]`;
 }
 
 /** Returns the names of fields that source code may read. */

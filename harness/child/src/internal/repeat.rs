@@ -3,7 +3,7 @@
 //! Cargo tells a test its package, but neither its target nor its features. Those come from the record that Cargo keeps
 //! of each executable. That record is no stable interface, so without it the command selects the whole package.
 
-use proofmark_child::internal::process::given_arguments;
+use super::process::given_arguments;
 use serde_json::Value as Json;
 use std::cell::RefCell;
 use std::path::Path;
@@ -25,6 +25,10 @@ impl Repeat {
     /// Returns the command that runs the test with an environment variable, such as `PROOFMARK_SEED`.
     pub fn with_variable(&self, name: &str, value: &str) -> String {
         let mut words = vec![format!("{name}={}", quote(value))];
+        // The seed may choose the faults that a pin's steps get.
+        if let ("PROOFMARK_PIN", Ok(seed)) = (name, env::var("PROOFMARK_SEED")) {
+            words.push(format!("PROOFMARK_SEED={}", quote(&seed)));
+        }
         // Other flags would build everything again, and perhaps without a `--cfg` that the test needs.
         if let Ok(flags) = env::var("RUSTFLAGS") {
             words.push(format!("RUSTFLAGS={}", quote(&flags)));
@@ -85,7 +89,7 @@ pub fn test_name() -> Option<String> {
 }
 
 /// Makes this thread report for the test with that name, whose own thread will not get the chance.
-pub(crate) fn report_for(test: Option<String>) {
+pub fn report_for(test: Option<String>) {
     ADOPTED.set(test);
 }
 
@@ -172,7 +176,7 @@ mod tests {
     fn the_command_selects_this_test() {
         let command = Repeat { alias: Some("test-threads") }.with_variable("PROOFMARK_SEED", "7");
         assert!(command.starts_with("PROOFMARK_SEED=7 "), "{command}");
-        assert!(command.contains(" cargo test-threads -p proofmark-engine --lib "), "{command}");
+        assert!(command.contains(" cargo test-threads -p proofmark-child --lib "), "{command}");
         assert!(command.ends_with(" --exact internal::repeat::tests::the_command_selects_this_test"), "{command}");
     }
 
