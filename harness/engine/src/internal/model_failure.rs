@@ -61,11 +61,12 @@ pub(crate) fn replay(pin: &Pin, name: &str, model: &AnyModel, file: &str) -> boo
 
 /// Describes a counterexample. With its model, the page has lanes and the parts of the property.
 pub(super) fn page(title: &str, saved: &Saved, stated: Option<&Place>, model: Option<&AnyModel>) -> Page {
+    let reasons = [meaning(saved).map(str::to_owned), saved.explanation.as_deref().map(explanation)];
     let mut page = Page {
         tool: "check!",
         title: title.to_owned(),
         rule: format!("{title} violates `{}`", saved.property),
-        explanation: saved.explanation.as_deref().map_or_else(|| meaning(saved).to_owned(), explanation),
+        explanation: reasons.into_iter().flatten().collect::<Vec<_>>().join("\n"),
         stated: stated.cloned(),
         steps: saved.steps.iter().map(Step::from).collect(),
         back_to: saved.back_to,
@@ -88,21 +89,25 @@ pub(super) fn page(title: &str, saved: &Saved, stated: Option<&Place>, model: Op
     page
 }
 
-/// Returns a sentence that says how a behaviour violates a property of its kind.
-fn meaning(saved: &Saved) -> &'static str {
-    match (saved.kind.as_str(), saved.back_to) {
-        ("always", _) => "The property must hold in every state, and is false in the last one.",
-        ("step", _) => "The property must hold for every step, and is false for the last one.",
-        ("always-can", _) => "The property's goal must stay reachable, but no path from the last state leads to it.",
-        (DEADLOCK, _) => "No action is enabled in the last state.",
-        ("eventually-always", _) => {
-            "The property must hold for ever from some point on, but this behaviour never ends."
+/// Returns a sentence that says how a behaviour violates a property, unless only its explanation can.
+fn meaning(saved: &Saved) -> Option<&'static str> {
+    let has_loop = saved.back_to.is_some_and(|start| start + 1 < saved.steps.len());
+    Some(match saved.kind.as_str() {
+        "always" => "The property must hold in every state, and is false in the last one.",
+        "step" => "The property must hold for every step, and is false for the last one.",
+        "always-can" => "The property's goal must stay reachable, but no path from the last state leads to it.",
+        "eventually-always" => {
+            "The property must come to hold for ever, but the loop has a state in which it is false."
         }
-        (_, Some(start)) if start + 1 < saved.steps.len() => {
-            "The property's goal must be reached, but the loop can repeat for ever without it."
+        "eventually" | "leads-to" if has_loop => {
+            "The goal must be reached, but the loop can repeat for ever without it."
         }
-        _ => "The property's goal must be reached, but the behaviour can stay in its last state without it.",
-    }
+        "eventually" | "leads-to" => {
+            "The goal must be reached, but the behaviour can end in its last state without it."
+        }
+        DEADLOCK => "No action is enabled in the last state.",
+        _ => return None,
+    })
 }
 
 /// A state that the saved actions lead to. There may be several, since a file has only the words of each action.

@@ -45,7 +45,9 @@
 {/snippet}
 
 {#if expected.length === 0}
-  <p><code class="name">{compared.name}</code> <code>{cut(code, 2 * CONTEXT)}</code> <span class="good">agrees</span></p>
+  <p>
+    <code class="name">{compared.name}</code> <code>{cut(code, 2 * CONTEXT)}</code> <span class="good">agrees</span>
+  </p>
 {:else}
   <p><code class="name bad">{compared.name}</code></p>
   <dl>
