@@ -74,16 +74,16 @@ fn subject() {
         })
     };
     match env::var("SUBJECT").unwrap_or_default().as_str() {
-        "wrong model" => drop(check!(lamps(false))),
+        "wrong model" => _ = check!(lamps(false)),
         "wrong checker" => checker!(lamps(false)).assert_no_discovery("few"),
-        "walks" => drop(check!(lamps(false), Config::new().simulate(10))),
-        "endless" => drop(check!(Counter { boundary: u64::MAX })),
-        "wrong code" => drop(lossy().assert_ok()),
-        "wrong code in a child" => drop(lossy().child_process().assert_ok()),
-        "noisy code" => drop(noisy().assert_ok()),
-        "code" => drop(correct().assert_ok()),
-        "code in a child" => drop(correct().child_process().assert_ok()),
-        "endless code" => drop(correct().walk_steps(u64::MAX).assert_ok()),
+        "walks" => _ = check!(lamps(false), Config::new().simulate(10)),
+        "endless" => _ = check!(Counter { boundary: u64::MAX }),
+        "wrong code" => _ = lossy().assert_ok(),
+        "wrong code in a child" => _ = lossy().child_process().assert_ok(),
+        "noisy code" => _ = noisy().assert_ok(),
+        "code" => _ = correct().assert_ok(),
+        "code in a child" => _ = correct().child_process().assert_ok(),
+        "endless code" => _ = correct().walk_steps(u64::MAX).assert_ok(),
         _ => println!("distinct states: {}", check!(lamps(true)).distinct_states),
     }
 }

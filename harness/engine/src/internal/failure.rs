@@ -71,11 +71,13 @@ fn violation(title: &str, judgement: &Judgement, model: Option<&AnyModel>) -> St
         let kept = index.map(|index| found.swap_remove(index));
         let stated = property.stated.as_ref();
         let name = plain(&property.name);
-        text += &match &kept {
+        let lines = match &kept {
             _ if !text.is_empty() => format!("also violated: `{name}` ({})\n", property.kind),
             Some((_, saved)) => counterexample(title, saved, stated),
             None => format!("{title} violates `{name}` ({}):\n", property.kind),
         };
+        text += &lines;
+
         if let Some((id, saved)) = &kept {
             let _ = writeln!(files, "{}", model_failure::page(title, saved, stated, model).save(id, saved));
         }

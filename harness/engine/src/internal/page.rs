@@ -8,7 +8,7 @@
 //! saved as: /project/.proofmark/counterexamples/Queue-f0989035d5.json
 //! ```
 //!
-//! All texts may come from users, and need no escaping. In the rule and the notes, backticks enclose code. Build the
+//! All texts may come from users, and need no escaping. In the rule and its explanation, backticks enclose code. Build the
 //! structs with `..Default::default()`. The front end is in `harness/explore/page/src/failure_page`.
 //!
 //! # Browser tests

@@ -3,8 +3,6 @@
 use proofmark_check::counterexample_file::Saved;
 use proofmark_check::internal::{WriteError, write_atomically};
 use proofmark_vocabulary::internal::check_parsed_size;
-use serde::de::IgnoredAny;
-use std::collections::BTreeMap;
 use std::fs::File;
 use std::io::Read as _;
 use std::path::{Path, PathBuf};
@@ -39,10 +37,8 @@ pub fn read_pin(file: &Path) -> Result<Saved, String> {
 /// Like [`read_pin`], but returns `None` for a fault plan of the simulator.
 pub(super) fn read_pin_or_plan(file: &Path) -> Result<Option<Saved>, String> {
     let text = read_text(file)?;
-    parse(&text).map(Some).or_else(|error| {
-        let fields: BTreeMap<String, IgnoredAny> = serde_json::from_str(&text).unwrap_or_default();
-        if fields.contains_key("seed") { Ok(None) } else { Err(error) }
-    })
+    let is_plan = || serde_json::from_str::<serde_json::Value>(&text).is_ok_and(|json| json["seed"].is_u64());
+    parse(&text).map(Some).or_else(|error| if is_plan() { Ok(None) } else { Err(error) })
 }
 
 fn parse(text: &str) -> Result<Saved, String> {

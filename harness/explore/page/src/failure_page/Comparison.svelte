@@ -10,7 +10,7 @@
   const CONTEXT = 120;
   const MAX_DIFFERENCE = 1000;
 
-  const textOf = (value: Value) => (typeof value === "string" ? value : inline(value));
+  const textOf = (value: Value) => (typeof value === "string" && value !== "" ? value : inline(value));
   const code = $derived(textOf(compared.code));
   const expected = $derived(compared.expected.map(textOf));
 

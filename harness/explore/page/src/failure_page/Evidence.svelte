@@ -5,17 +5,31 @@
   import Words from "../ui/Words.svelte";
   import Comparison from "./Comparison.svelte";
   import type { Run } from "./data";
+  import { MAX_ACTION } from "./density";
   import { namedAt } from "./variables";
 
   let { run, at, onselect }: { run: Run; at: number; onselect: (at: number) => void } = $props();
 
   const MAX_COMPARISONS = 50;
+  /** A run of more steps may not fit the screen, so its latest marks and faults are listed. */
+  const FEW_STEPS = 18;
+  const MAX_KEY_STEPS = 12;
 
   const step = $derived(run.steps[at]);
+  /** Whether the states could be mistaken for those of the code. */
+  const isOfModel = $derived(run.tool === "drive!" || run.tool === "crash points");
   const when = $derived(at === 0 ? "at the start" : `after step ${at}`);
   const compared = $derived([...(step?.compared ?? [])].sort((a, b) => b.expected.length - a.expected.length));
   // The source of a driver's panic is the code's, whose names say nothing about the model.
   const named = $derived(run.tool === "check!" ? namedAt(run, at) : []);
+  const keySteps = $derived.by(() => {
+    if (run.steps.length <= FEW_STEPS) return [];
+    const found = run.steps.flatMap(({ action, mark, scene }, index) => {
+      if (mark === null) return scene.fault === null ? [] : [{ index, text: action }];
+      return [{ index, text: `${run.lanes[scene.process ?? -1] ?? action}: ${mark}` }];
+    });
+    return found.slice(-MAX_KEY_STEPS);
+  });
 </script>
 
 {#snippet lines(title: string, text: string, isShort = false)}
@@ -60,16 +74,28 @@
     </section>
   {/if}
   {#each run.sections as { title, text }, index (index)}{@render lines(title, text)}{/each}
+  {#if keySteps.length > 0}
+    <section aria-label="Key steps">
+      <h2>Key steps</h2>
+      {#each keySteps as { index, text } (index)}
+        <p class="cut">
+          <button class="tag" type="button" onclick={() => onselect(index)}>step {index}</button>
+          {text}
+        </p>
+      {/each}
+    </section>
+  {/if}
+  {#if step !== undefined && step.action.length > MAX_ACTION}{@render lines(`Step ${at} in full`, step.action)}{/if}
   {#if step?.state !== undefined}
     <section class="state" aria-label="State">
-      <h2>The {run.tool === "drive!" ? "model's " : ""}state {when}</h2>
+      <h2>The {isOfModel ? "model's " : ""}state {when}</h2>
       <ValueTree value={step.state} before={step.before} changesOnly={false} label="state" />
     </section>
   {/if}
   {#if run.notes.length > 0}
     <section aria-label="Notes">
       <h2>Notes</h2>
-      {#each run.notes as note, index (index)}<p class="lines"><Words text={note} /></p>{/each}
+      {#each run.notes as note, index (index)}<p class="lines">{note}</p>{/each}
     </section>
   {/if}
   {#if run.output !== ""}{@render lines("Output of the run", run.output)}{/if}

@@ -3,12 +3,11 @@
   import { processName } from "../diagram/words";
   import Inline from "../ui/Inline.svelte";
   import type { Run } from "./data";
-  import { actionWords, messageName, type Density } from "./density";
+  import { actionWords, MAX_ACTION, messageName, type Density } from "./density";
   import { changesOf, isReplaced } from "./variables";
 
   let { run, row, density }: { run: Run; row: number; density: Density } = $props();
 
-  const MAX_ACTION = 400;
   const MAX_MESSAGES = 4;
 
   const step = $derived(run.steps[row]!);

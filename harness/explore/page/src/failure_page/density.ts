@@ -12,6 +12,9 @@ export interface Density {
   isTight: boolean;
 }
 
+/** Number of the characters of an action that the list shows. */
+export const MAX_ACTION = 400;
+
 export const DENSITIES: readonly [Density, ...Density[]] = [
   { changes: 10, characters: 240, sent: "whole", isTight: false },
   { changes: 8, characters: 160, sent: "names", isTight: false },
