@@ -2,13 +2,16 @@
 
 mod bound;
 pub(crate) mod discovery;
+pub mod environment;
 pub mod explanation;
 pub mod failure;
 mod given_path;
 pub mod isolation;
 pub mod kind;
 pub mod link;
+pub(crate) mod model_failure;
 mod model_test;
+pub mod page;
 pub mod pool;
 pub mod search;
 pub mod steps;
@@ -16,7 +19,7 @@ pub mod store;
 pub mod verdict;
 
 pub use crate::is_optimised;
-pub use proofmark_child::internal::reservation;
+pub use proofmark_child::internal::{output, repeat, reservation};
 
 use crate::Config;
 use proofmark_check::Options;

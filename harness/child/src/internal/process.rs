@@ -1,5 +1,6 @@
 //! Starts, watches and stops a child process.
 
+use super::panic_text;
 use std::io::{self, Read};
 use std::panic::PanicHookInfo;
 use std::process::{Child, Command, ExitStatus, Stdio};
@@ -85,7 +86,16 @@ pub fn test_command(thread: &str) -> io::Result<Command> {
     } else {
         command.args([thread, "--exact", "--include-ignored", "--nocapture"]);
     }
+    command.env(ARGUMENTS_VARIABLE, given_arguments().join(ARGUMENT_SEPARATOR));
     Ok(command)
+}
+
+/// Returns the arguments with which the user has started this test program. A child has those of its parent.
+pub fn given_arguments() -> Vec<String> {
+    match std::env::var(ARGUMENTS_VARIABLE) {
+        Ok(joined) => joined.split_terminator(ARGUMENT_SEPARATOR).map(str::to_owned).collect(),
+        Err(_) => std::env::args_os().skip(1).map(|word| word.to_string_lossy().into_owned()).collect(),
+    }
 }
 
 /// Blocks a thread of a child process until the parent has stopped the child or has died.
@@ -102,9 +112,7 @@ pub fn park_forever() -> ! {
 
 /// Returns the message of a panic, shortened for a report.
 pub fn message_of(panic: &PanicHookInfo<'_>) -> String {
-    let payload = panic.payload();
-    let text = payload.downcast_ref::<&str>().copied().or_else(|| payload.downcast_ref().map(String::as_str));
-    let message = text.unwrap_or("panic without a message").trim();
+    let message = panic_text::message_of(panic.payload()).trim();
     // Shuttle says behind it how to replay the schedule with shuttle itself.
     let message = message.split("\nfailing schedule:").next().unwrap_or(message);
     message.chars().take(MAX_PANIC_CHARS).collect()
@@ -189,6 +197,9 @@ fn read_tail(stream: Option<impl Read + Send + 'static>) -> Receiver<String> {
     });
     receiver
 }
+
+const ARGUMENTS_VARIABLE: &str = "PROOFMARK_ARGUMENTS_OF_PARENT";
+const ARGUMENT_SEPARATOR: &str = "\u{1f}";
 
 /// Maximum number of characters of a panic message in a report. The report must fit into the output that the parent
 /// keeps.

@@ -56,15 +56,6 @@ pub fn name_in_files(name: &str) -> &str {
     if is_valid_name(name) { name } else { "model" }
 }
 
-/// Returns the sentence that follows a counterexample.
-pub(crate) fn explorer_advice(name: &str) -> String {
-    format!(
-        "To step through it in a browser, enable the feature `explorer`, and call `explore!` with the model `{}`:\n\
-         see docs/how-to/own-model.md#add-the-explorer in proofmark's repository.",
-        name_in_files(name)
-    )
-}
-
 /// Runs a search [in turn](in_turn) and with a limit on memory, and prints the reservations about its result.
 ///
 /// # Panics
