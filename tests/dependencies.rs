@@ -65,12 +65,18 @@ const RULE: &[Row] = &[
     },
     Row {
         name: "proofmark-nodes",
-        ours: &["proofmark-vocabulary", "proofmark-check", "proofmark-engine", "proofmark-monitors"],
+        ours: &["proofmark-vocabulary", "proofmark-check", "proofmark-child", "proofmark-engine", "proofmark-monitors"],
         stateright: true,
     },
     Row {
         name: "proofmark-threads",
-        ours: &["proofmark-check", "proofmark-child", "proofmark-hooks", "proofmark-linearizability"],
+        ours: &[
+            "proofmark-check",
+            "proofmark-child",
+            "proofmark-engine",
+            "proofmark-hooks",
+            "proofmark-linearizability",
+        ],
         stateright: false,
     },
     Row { name: "proofmark-monitors", ours: &[], stateright: false },

@@ -32,7 +32,8 @@ fn threads() {
     let [relaxed, early, pin] = &diffs("docs/tutorials/threads.md");
     let code = read("examples/threads/src/lib.rs");
     let test = read("examples/threads/src/tests.rs");
-    let only_pin = replace_once(&apply(pin, &test), ".run();", ".max_calls(0).run();");
+    let only_pin =
+        replace_once(&apply(pin, &test), "\"early-release.json\")", "crate::SAVED.get().unwrap()).max_calls(0)");
 
     let version = |code: &str, test: &str| {
         let test = as_function(test, "queue", "threads");
@@ -77,7 +78,7 @@ fn apply(diff: &str, source: &str) -> String {
 fn as_function(test: &str, name: &str, module: &str) -> String {
     let signature = format!("pub fn run() -> proofmark_testing::{module}::Coverage");
     let test = replace_once(test, &format!("#[test]\nfn {name}()"), &signature);
-    replace_once(&test, ".run();", ".run()")
+    test.replace(".run();", ".run()").replace(".assert_ok();", ".assert_ok()")
 }
 
 /// Turns the outbox's test into a function that tests the given version of the outbox.

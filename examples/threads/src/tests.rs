@@ -11,5 +11,5 @@ fn queue() {
         .operation("push", |producer, call| producer.push(call.number()))
         .role("consumer", 1, |(_, consumer)| consumer.take().unwrap())
         .operation("pop", |consumer, _| consumer.pop())
-        .run();
+        .assert_ok();
 }

@@ -9,7 +9,7 @@ fn interner() {
     Threads::scheduled(Interner::default)
         .operation("intern a", |interner, _| interner.intern("a"))
         .operation("intern b", |interner, _| interner.intern("b"))
-        .run();
+        .assert_ok();
 }
 
 #[test]
@@ -19,5 +19,5 @@ fn mended_interner() {
         .operation("intern b", |interner, _| interner.intern_mended("b"))
         .max_calls(3)
         .random_scenarios(0, 0)
-        .run();
+        .assert_ok();
 }

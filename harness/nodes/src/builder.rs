@@ -8,20 +8,22 @@ use crate::clock::{TICK, nanos};
 use crate::links::MAX_NODES;
 use crate::test::{Code, Test};
 use crate::{Coverage, Fault, Network, Start, search};
+use proofmark_engine::internal::repeat::test_name;
 use std::any::Any;
 use std::fmt::Debug;
 use std::marker::PhantomData;
 use std::num::NonZero;
-use std::path::PathBuf;
+use std::panic::Location;
+use std::path::{Path, PathBuf};
 use std::time::Duration;
 
 /// A test of nodes of type `N`, each with a storage of type `S` that survives its crashes.
 ///
 /// The closures must be deterministic, and must not share state between nodes. A panic in one fails the test.
 ///
-/// Methods that take a name, `may_crash`, `model`, `pin`, `known_failure` and `without` add to their earlier calls. The
+/// Methods that take a name, `may_crash`, `model`, `pin_file`, `known_failure` and `without` add to their earlier calls. The
 /// other methods that take a closure panic if they are called twice.
-#[must_use = "call `run`"]
+#[must_use = "call `assert_ok`"]
 pub struct Nodes<N, S> {
     test: Test,
     types: PhantomData<fn(N, S)>,
@@ -62,6 +64,8 @@ impl<N: 'static, S: Default + 'static> Nodes<N, S> {
             describe: None,
         };
         let test = Test {
+            name: None,
+            file: "",
             code,
             specifications: Vec::new(),
             log: LogOptions::default(),
@@ -76,7 +80,7 @@ impl<N: 'static, S: Default + 'static> Nodes<N, S> {
             seed: 0,
             steps: 2_000_000,
             threads: std::thread::available_parallelism().map_or(1, NonZero::get),
-            timeout: None,
+            time_limit: None,
             step_timeout: Duration::from_secs(20),
             max_memory: None,
             pins: Vec::new(),
@@ -220,7 +224,7 @@ impl<N, S> Nodes<N, S> {
         self
     }
 
-    /// Selects other runs. The default is 0.
+    /// Selects other runs. The default is 0, and `PROOFMARK_SEED` replaces it.
     pub fn seed(mut self, seed: u64) -> Self {
         self.test.seed = seed;
         self
@@ -232,10 +236,16 @@ impl<N, S> Nodes<N, S> {
         self
     }
 
-    /// Limits the time of the search. A search that reaches it is *incomplete*.
-    pub fn timeout(mut self, timeout: Duration) -> Self {
-        self.test.timeout = Some(timeout);
+    /// Limits the time of the search. A search that reaches it is *incomplete*. Shrinking a failure does not count.
+    /// `PROOFMARK_TIME_LIMIT` replaces it.
+    pub fn time_limit(mut self, limit: Duration) -> Self {
+        self.test.time_limit = Some(limit);
         self
+    }
+
+    /// The older name of [`time_limit`](Self::time_limit).
+    pub fn timeout(self, timeout: Duration) -> Self {
+        self.time_limit(timeout)
     }
 
     /// Sets the real time after which a closure counts as hanging. The default is 20 seconds.
@@ -251,10 +261,16 @@ impl<N, S> Nodes<N, S> {
         self
     }
 
-    /// Repeats a saved failure before the search.
-    pub fn pin(mut self, file: impl Into<PathBuf>) -> Self {
-        self.test.pins.push(file.into());
+    /// Repeats a saved failure before the search, as a regression test. Cargo runs tests in the directory of their
+    /// package, so a relative path starts there.
+    pub fn pin_file(mut self, file: impl AsRef<Path>) -> Self {
+        self.test.pins.push(file.as_ref().to_owned());
         self
+    }
+
+    /// The older name of [`pin_file`](Self::pin_file).
+    pub fn pin(self, file: impl Into<PathBuf>) -> Self {
+        self.pin_file(file.into())
     }
 
     /// Continues the search after each failure whose first line contains this text. A pass reports their number.
@@ -268,14 +284,15 @@ impl<N, S> Nodes<N, S> {
         self
     }
 
-    /// Searches for a failure, and prints and returns what it has tested.
+    /// Searches for a failure, and prints and returns what it has tested. With `PROOFMARK_PIN`, it repeats only that
+    /// saved failure.
     ///
     /// # Panics
     /// If a rule is broken. The message starts with ``The nodes violate `RULE` ``, and shows the shrunk run. Also if the
     /// test is *vacuous* or *incomplete*, or if its options contradict each other.
     #[track_caller]
-    pub fn run(self) -> Coverage {
-        let mut test = self.test;
+    pub fn assert_ok(self) -> Coverage {
+        let mut test = Test { name: test_name(), file: Location::caller().file(), ..self.test };
         let is_valid = |size: &usize| *size > 0 && size.saturating_add(test.clients) <= MAX_NODES;
         assert!(
             !test.sizes.is_empty() && test.sizes.iter().all(is_valid),
@@ -292,6 +309,12 @@ impl<N, S> Nodes<N, S> {
         // The other checkers rely on the decisions of the same step.
         test.specifications.sort_by_key(|specification| specification.purpose != Purpose::Decisions);
         search::run(test)
+    }
+
+    /// The older name of [`assert_ok`](Self::assert_ok).
+    #[track_caller]
+    pub fn run(self) -> Coverage {
+        self.assert_ok()
     }
 }
 

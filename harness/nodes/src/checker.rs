@@ -96,7 +96,7 @@ pub(crate) trait Checker {
         false
     }
 
-    /// Returns a predicate about a node, for the end of a report.
+    /// Returns a predicate about a node, for a report.
     fn describe(&self, node: usize) -> Option<String> {
         None
     }
@@ -233,6 +233,11 @@ impl Failure {
             return format!("The test of nodes is incomplete: {}", self.detail);
         }
         format!("The nodes violate `{}`: {}", self.rule, self.detail)
+    }
+
+    /// Returns whether the run has gone on until the search gave up.
+    pub(crate) fn is_endless(&self) -> bool {
+        matches!(self.kind, FailureKind::Liveness | FailureKind::Incomplete)
     }
 
     /// Returns whether both break the same rule, or panic at the same place.

@@ -58,7 +58,7 @@ pub(crate) enum Event {
     Resume,
 }
 
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 pub(crate) struct MessageId {
     pub(crate) from: usize,
     pub(crate) to: usize,
@@ -76,6 +76,20 @@ pub(crate) struct Numbered {
 }
 
 impl Event {
+    /// Returns the node that takes this event, if it belongs to one.
+    pub(crate) fn node(self) -> Option<usize> {
+        match self {
+            Self::Deliver(id) | Self::Duplicate(id) => Some(id.to),
+            Self::Lose(_)
+            | Self::LoseAll { .. }
+            | Self::Disconnect(..)
+            | Self::Connect(..)
+            | Self::Wait
+            | Self::Resume => None,
+            _ => Some(self.last_node()),
+        }
+    }
+
     /// Returns the greatest number of a node in this event.
     pub(crate) fn last_node(self) -> usize {
         match self {

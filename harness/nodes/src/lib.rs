@@ -10,7 +10,7 @@
 // | `event`, `links`, `story`, `world` | a cluster that takes events, and refuses those that the contract excludes |
 // | `schedule`, `recovery`, `measure` | the choice of events: under faults, after them, and without any |
 // | `run`, `search`, `coverage` | one run, many runs, and what they have tested |
-// | `shrink`, `report`, `pin` | a failure, for people and for files |
+// | `shrink`, `report`, `page`, `pin` | a failure, for people and for files |
 
 #![forbid(unsafe_code)]
 
@@ -22,6 +22,7 @@ mod coverage;
 mod event;
 mod links;
 mod measure;
+mod page;
 mod pin;
 mod recovery;
 mod report;

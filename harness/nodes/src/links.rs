@@ -68,7 +68,7 @@ impl Links {
         set
     }
 
-    pub(crate) fn send(&mut self, from: usize, to: usize, event: u32, message: AnyMessage) {
+    pub(crate) fn send(&mut self, from: usize, to: usize, event: u32, message: AnyMessage) -> MessageId {
         let link = self.link(from, to);
         let queue = &mut self.queues[link];
         let index = match queue.last_sent {
@@ -80,6 +80,7 @@ impl Links {
         queue.messages.push_back((id, message));
         self.ready |= 1 << link;
         self.in_flight += 1;
+        id
     }
 
     pub(crate) fn len(&self, link: usize) -> usize {

@@ -1,7 +1,8 @@
 //! Saves a failure, and repeats it.
 //!
-//! The file is a counterexample of the kind `nodes`. The action of its first step is a [`Header`], and that of each other
-//! step is a [`Numbered`] event, both as JSON. The recovery follows from the events, so it is not stored.
+//! The file is a counterexample of the kind `nodes`, whose steps are the lines of the report. Its constant `run` is a
+//! list of JSON texts: a [`Header`], and then each [`Numbered`] event. The recovery follows from the events, so it is not
+//! stored. Older files have those texts as the actions of their steps.
 
 use crate::checker::{FailureKind, Purpose, model};
 use crate::event::{Event, Numbered, RANDOM_LIMIT};
@@ -9,11 +10,12 @@ use crate::run::{Context, Failed, Job, Source};
 use crate::shrink::{MAX_REPETITIONS, Shrunk};
 use crate::test::Test;
 use crate::world::Setup;
-use crate::{Fault, report};
-use proofmark_check::counterexample_file::{self, SCHEMA};
+use crate::{Coverage, Fault, page, report};
+use proofmark_check::counterexample_file::{self, SCHEMA, Saved};
 use proofmark_check::{Counterexample, Options, Step};
+use proofmark_engine::internal::environment::Environment;
 use proofmark_engine::internal::search::request;
-use proofmark_engine::internal::store::{read_pin, save_pin};
+use proofmark_engine::internal::store::read_pin;
 use proofmark_vocabulary::Value;
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
@@ -33,8 +35,19 @@ struct Header {
     is_flaky: bool,
 }
 
-/// Saves a failure, and returns the lines about its file.
-pub(crate) fn save(test: &Test, failed: &Failed, is_flaky: bool) -> String {
+/// The reason why a pin does not pass.
+enum Refusal {
+    /// The report of its failure.
+    Fails(String),
+    /// A clause about its content.
+    Malformed(String),
+    /// The part of a test that it needs, and that this one lacks.
+    Needs(String),
+}
+
+/// Saves a failure and its page, and returns the lines about them.
+pub(crate) fn save(test: &Test, shrunk: &Shrunk) -> String {
+    let failed = &shrunk.failed;
     let setup = failed.trace.setup;
     // Of the user's own rules, a failure needs only the one that it breaks. Any of them may panic or hang.
     let is_rule = matches!(failed.failure.kind, FailureKind::Safety | FailureKind::Liveness);
@@ -45,49 +58,107 @@ pub(crate) fn save(test: &Test, failed: &Failed, is_flaky: bool) -> String {
         seed: setup.seed,
         specifications: test.specifications.iter().map(|specification| specification.name.clone()).collect(),
         needs: features(test, |fault| has_fault(failed, fault), needs_rule, failed.counts.stops > 0),
-        is_flaky,
+        is_flaky: shrunk.is_flaky,
     };
-    let steps = std::iter::once(step(&header)).chain(failed.events().iter().map(step)).collect();
+    let texts: Vec<_> = std::iter::once(json(&header)).chain(failed.events().iter().map(json)).collect();
+
+    // The ID depends on the run, and not on its wording.
+    let steps = texts.iter().cloned().map(step).collect();
     let found = Counterexample { steps, back_to: None, explanation: Some(failed.failure.headline()) };
-    let (id, saved) = counterexample_file::keep(&request(KIND, &Options::default()), &failed.failure.rule, KIND, found);
-    save_pin(&id, &saved)
+    let (id, mut saved) =
+        counterexample_file::keep(&request(KIND, &Options::default()), &failed.failure.rule, KIND, found);
+    saved.constants.insert(RUN.to_owned(), Value::List(texts.into_iter().map(Value::Text).collect()));
+    saved.steps = readable_steps(failed);
+    page::of(test, shrunk).save(&id, &saved)
 }
 
-/// Repeats a pin, and returns the report unless it passes.
-pub(crate) fn replay(context: &Arc<Context>, file: &Path) -> Result<(), String> {
-    let test = &context.test;
+/// Repeats a pin of the test, and returns the report unless it passes.
+pub(crate) fn replay_file(context: &Arc<Context>, file: &Path) -> Result<(), String> {
     let shown = file.display();
-    let (header, mut events) = read(file).map_err(|error| format!("cannot use the pin {shown}: {error}"))?;
-    let lacks = |missing: &str| {
-        report::vacuous(&format!("the pin {shown} tests nothing: it needs {missing}\nRemove it, or pin a new failure."))
-    };
-    adapt(test, &header, &mut events).map_err(|missing| lacks(&missing))?;
+    let result = read_pin(file).map_err(Refusal::Malformed).and_then(|saved| replay(context, file, &saved));
+    result.map(drop).map_err(|refusal| match refusal {
+        Refusal::Fails(report) => report,
+        Refusal::Malformed(why) => format!("cannot use the pin {shown}: {why}"),
+        Refusal::Needs(part) => report::vacuous(&format!(
+            "the pin {shown} tests nothing: it needs {part}\nRemove it, or pin a new failure."
+        )),
+    })
+}
+
+/// Repeats the pin that the environment names, if it fits. Returns its coverage if the test ends there, or the report of
+/// its failure.
+pub(crate) fn replay_requested(context: &Arc<Context>, environment: &Environment) -> Result<Option<Coverage>, String> {
+    let Some(pin) = environment.pin_if(|saved| saved.kind == KIND) else { return Ok(None) };
+    match replay(context, &pin.file, &pin.saved) {
+        Ok(coverage) => Ok(if pin.passes() { Some(coverage) } else { None }),
+        Err(Refusal::Fails(report)) => Err(report),
+        Err(Refusal::Malformed(why)) => {
+            Err(format!("cannot use PROOFMARK_PIN, which is {}: {why}", pin.file.display()))
+        }
+        Err(Refusal::Needs(part)) => {
+            pin.does_not_fit(&format!("it needs {part}"));
+            Ok(None)
+        }
+    }
+}
+
+fn replay(context: &Arc<Context>, file: &Path, saved: &Saved) -> Result<Coverage, Refusal> {
+    let test = &context.test;
+    let (header, mut events) = read(saved).map_err(Refusal::Malformed)?;
+    adapt(test, &header, &mut events).map_err(Refusal::Needs)?;
     let mut may_lack_crash = !test.may_crash.is_empty() && events.iter().any(is_crash);
 
     let exact = Job::replay(Setup { servers: header.nodes, seed: header.seed }, &events).told();
     // After a change of the code, the messages that matter may be sent by other events.
     let loose = Job { source: Source::LooseTrace(events), ..exact.clone() };
     let runs = if header.is_flaky { MAX_REPETITIONS } else { 2 };
+    let mut coverage = Coverage::default();
     for job in [exact, loose].into_iter().cycle().take(runs) {
         let run = context.perform_one(job);
+        coverage.runs += 1;
+        coverage.steps += run.counts.inputs;
+        coverage.decisions += run.decisions as u64;
         may_lack_crash &= run.counts.faults[Fault::Restart as usize] == 0;
         if let Some(failed) = run.failed
             && context.known(&failed.failure).is_none()
         {
             let shrunk = Shrunk { failed, is_flaky: header.is_flaky, is_cut_short: false };
-            return Err(format!("{}\npinned in: {shown}", report::text(test, &shrunk)));
+            context.print_output(&shrunk);
+            let lines = page::of(test, &shrunk).save_for_pin(file);
+            return Err(Refusal::Fails(format!("{}\n{lines}", report::text(test, &shrunk))));
         }
     }
 
-    if may_lack_crash { Err(lacks("a crash that `may_crash` allows")) } else { Ok(()) }
+    if may_lack_crash { Err(Refusal::Needs("a crash that `may_crash` allows".to_owned())) } else { Ok(coverage) }
 }
 
 fn is_crash(numbered: &Numbered) -> bool {
     matches!(numbered.event, Event::Crash { .. } | Event::CrashInStep { .. })
 }
 
-fn step(content: &impl Serialize) -> Step {
-    Step { action: serde_json::to_string(content).ok(), kind: None, state: Value::Record(BTreeMap::new()) }
+fn json(content: &impl Serialize) -> String {
+    serde_json::to_string(content).unwrap_or_default()
+}
+
+/// Returns the steps for a program that shows the file without the test.
+fn readable_steps(failed: &Failed) -> Vec<Step> {
+    let told = failed.story();
+    let omitted = page::omitted(failed, &told);
+    let mut steps = Vec::new();
+    for (index, entry) in told.entries.iter().enumerate() {
+        if !omitted.contains(&index) {
+            let event = if index == 0 { "the nodes start" } else { &entry.text };
+            let results = entry.results.iter().map(String::as_str);
+            steps.push(step(std::iter::once(event).chain(results).collect::<Vec<_>>().join(" => ")));
+        } else if index == omitted.start {
+            steps.push(step(page::gap(&omitted)));
+        }
+    }
+    steps
+}
+
+fn step(action: String) -> Step {
+    Step { action: Some(action), kind: None, state: Value::Record(BTreeMap::new()) }
 }
 
 fn has_fault(failed: &Failed, fault: Fault) -> bool {
@@ -134,14 +205,17 @@ fn features(
     features
 }
 
-fn read(file: &Path) -> Result<(Header, Vec<Numbered>), String> {
-    let saved = read_pin(file)?;
+fn read(saved: &Saved) -> Result<(Header, Vec<Numbered>), String> {
     if saved.kind != KIND {
         return Err("it is not a failure of a test of nodes".to_owned());
     }
-    let mut actions = saved.steps.iter().map(|step| step.action.as_deref().unwrap_or_default());
+    let texts: Vec<_> = match saved.constants.get(RUN) {
+        Some(Value::List(texts)) => texts.iter().map(|it| if let Value::Text(text) = it { text } else { "" }).collect(),
+        _ => saved.steps.iter().map(|step| step.action.as_deref().unwrap_or_default()).collect(),
+    };
+    let mut actions = texts.into_iter();
     let header: Header = serde_json::from_str(actions.next().unwrap_or_default())
-        .map_err(|error| format!("its first step is no header: {error}"))?;
+        .map_err(|error| format!("its run has no header: {error}"))?;
     if saved.schema != SCHEMA || header.version != VERSION {
         return Err("it has another version of the format than this program reads".to_owned());
     }
@@ -194,4 +268,5 @@ fn adapt(test: &Test, header: &Header, events: &mut [Numbered]) -> Result<(), St
 }
 
 const KIND: &str = "nodes";
+const RUN: &str = "run";
 const VERSION: u32 = 1;

@@ -6,7 +6,6 @@
 use crate::checker::{Checked, Failure, FailureKind, GoalChoices};
 use crate::event::{Event, RANDOM_LIMIT};
 use crate::links::members;
-use crate::story::Line;
 use crate::world::World;
 use fastrand::Rng;
 use std::ops::Range;
@@ -22,7 +21,7 @@ const STABLE_TIMEOUTS: u64 = 2;
 
 /// Repairs all faults, and requires the goals.
 pub(crate) fn recover(world: &mut World<'_>) -> Checked {
-    world.cluster.story.add(Line::FaultsEnd);
+    world.cluster.story.end_faults();
     world.take(Event::Resume)?;
     for node in 0..world.cluster.size() {
         world.take(Event::Restart(node))?;

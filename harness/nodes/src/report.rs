@@ -1,19 +1,28 @@
 //! The text of a failure: the broken rule, the events, and the state of each node.
 
-use crate::checker::FailureKind;
 use crate::run::Failed;
 use crate::shrink::Shrunk;
-use crate::story::Line;
+use crate::story::Entry;
 use crate::test::Test;
 use crate::{Fault, pin};
 use proofmark_check::text::{abridge, count, plural};
 use proofmark_engine::internal::steps::{plain, plain_lines};
 use std::io::{self, Write as _};
+use std::ops::Range;
 use std::sync::Mutex;
+use std::thread;
 
 pub(crate) fn text(test: &Test, shrunk: &Shrunk) -> String {
     let failed = &shrunk.failed;
     let mut lines = vec![abridge(&failed.failure.headline(), 4 * MAX_CHARACTERS), events(test, failed)];
+    lines.extend(advice(test, shrunk));
+    lines.join("\n")
+}
+
+/// Returns the sentences about likely mistakes in the test, and about the shrinking.
+pub(crate) fn advice(test: &Test, shrunk: &Shrunk) -> Vec<String> {
+    let failed = &shrunk.failed;
+    let mut lines = Vec::new();
     if !test.code.has_storage && failed.counts.faults[Fault::Restart as usize] > 0 {
         lines.push(NO_STORAGE.to_owned());
     }
@@ -27,7 +36,7 @@ pub(crate) fn text(test: &Test, shrunk: &Shrunk) -> String {
     if shrunk.is_cut_short {
         lines.push("Shrinking was cut short, so fewer events may fail too.".to_owned());
     }
-    lines.join("\n")
+    lines
 }
 
 pub(crate) fn vacuous(reason: &str) -> String {
@@ -39,19 +48,19 @@ pub(crate) fn events(test: &Test, failed: &Failed) -> String {
     let setup = failed.trace.setup;
     let nodes = plural(setup.servers + test.clients, "node", "nodes");
     let mut lines = vec![format!("The events, with {nodes} and the `run_seed` {}:", setup.seed)];
+    let told = failed.story();
+    let end = told.entries.len();
     let Some(description) = &failed.description else {
-        let story: Vec<_> =
-            failed.trace.events.iter().map(|numbered| Line::Event(format!("{:?}", numbered.event))).collect();
-        lines.extend(without_middle(numbered(&story), LINES_OF_RECOVERY));
+        lines.extend(without_middle(numbered(&told.entries, 0..end), LINES_OF_RECOVERY));
         return lines.join("\n");
     };
 
-    let mut story = numbered(&description.story);
-    let end_of_faults = description.story.iter().position(|line| *line == Line::FaultsEnd);
-    let recovery = story.split_off(end_of_faults.unwrap_or(story.len()));
-    let is_endless = matches!(failed.failure.kind, FailureKind::Liveness | FailureKind::Incomplete);
-    lines.extend(without_middle(story, MAX_LINES));
-    lines.extend(without_middle(recovery, if is_endless { LINES_OF_RECOVERY } else { MAX_LINES }));
+    lines.extend(without_middle(numbered(&told.entries, 0..told.recovery.unwrap_or(end)), MAX_LINES));
+    if let Some(start) = told.recovery {
+        let mut recovery = vec!["The faults end here, and all messages arrive in time:".to_owned()];
+        recovery.extend(numbered(&told.entries, start..end));
+        lines.extend(without_middle(recovery, if failed.failure.is_endless() { LINES_OF_RECOVERY } else { MAX_LINES }));
+    }
 
     if !description.nodes.is_empty() {
         lines.push("At the end:".to_owned());
@@ -61,29 +70,39 @@ pub(crate) fn events(test: &Test, failed: &Failed) -> String {
 }
 
 /// Reports a run whose code is about to end the process, and aborts so that no exit code passes for success.
-pub(crate) fn print_and_abort(test: &Test, failed: &Failed) -> ! {
+pub(crate) fn print_and_abort(test: &Test, failed: Failed) -> ! {
     // Other runs that fail in the same way wait here for the end.
     static FIRST: Mutex<()> = Mutex::new(());
     let _first = FIRST.lock();
 
-    let report = [failed.failure.headline(), events(test, failed), pin::save(test, failed, false)].join("\n");
-    // libtest would lose the text of `eprintln!`.
-    let _ = writeln!(io::stderr(), "\n{}", plain_lines(&report));
+    let shrunk = Shrunk { failed, is_flaky: false, is_cut_short: false };
+    let print = || {
+        let report = format!("{}\n{}", text(test, &shrunk), pin::save(test, &shrunk));
+        // libtest would lose the text of `eprintln!`.
+        let _ = writeln!(io::stderr(), "\n{}", plain_lines(&report));
+    };
+    // The command that repeats a failure takes the test's name from its thread.
+    let builder = thread::Builder::new().name(test.name.clone().unwrap_or_else(|| "main".to_owned()));
+    thread::scope(|scope| {
+        if builder.spawn_scoped(scope, print).is_err() {
+            print();
+        }
+    });
     std::process::abort()
 }
 
-fn numbered(story: &[Line]) -> Vec<String> {
+/// Returns the lines of some entries. The first entry is the start, which has only results.
+fn numbered(entries: &[Entry], numbers: Range<usize>) -> Vec<String> {
     let shown = |text: &str| plain(&abridge(text, MAX_CHARACTERS));
-    let mut number = 0;
-    let format = |line: &Line| match line {
-        Line::Event(text) => {
-            number += 1;
-            format!("{number:>4}  {}", shown(text))
+    let mut lines = Vec::new();
+    for number in numbers {
+        let entry = &entries[number];
+        if number > 0 {
+            lines.push(format!("{number:>4}  {}", shown(&entry.text)));
         }
-        Line::Result(text) => format!("        => {}", shown(text)),
-        Line::FaultsEnd => "The faults end here, and all messages arrive in time:".to_owned(),
-    };
-    story.iter().map(format).collect()
+        lines.extend(entry.results.iter().map(|result| format!("        => {}", shown(result))));
+    }
+    lines
 }
 
 fn without_middle(mut lines: Vec<String>, limit: usize) -> Vec<String> {

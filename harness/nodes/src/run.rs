@@ -4,14 +4,16 @@ use crate::checker::{Checked, Failure, FailureKind, Witnesses};
 use crate::event::{Event, Numbered};
 use crate::measure::{self, Measures};
 use crate::schedule::{self, Plan};
-use crate::story::Line;
+use crate::shrink::Shrunk;
+use crate::story::{Entry, Told};
 use crate::test::Test;
-use crate::world::{Counts, Journal, Setup, Trace, World};
+use crate::world::{Counts, Journal, Setup, Trace, World, state_of};
 use crate::{recovery, report};
 use proofmark_check::internal::MemoryLimit;
-use proofmark_check::text::all_of;
 use proofmark_engine::internal::link::{Catcher, Fatal};
+use proofmark_engine::internal::output;
 use proofmark_engine::internal::pool::{self, Control, Work};
+use std::borrow::Cow;
 use std::sync::Arc;
 use std::sync::atomic::Ordering::Relaxed;
 use std::time::{Duration, Instant};
@@ -72,7 +74,7 @@ pub(crate) struct Failed {
 
 #[derive(Clone)]
 pub(crate) struct Description {
-    pub(crate) story: Vec<Line>,
+    pub(crate) story: Told,
     /// A line about the final state of each node.
     pub(crate) nodes: Vec<String>,
 }
@@ -100,6 +102,15 @@ impl Context {
         self.perform(vec![job], None).remove(0)
     }
 
+    /// Repeats a failure between the lines that mark its output. A flaky run would print that of another, and a hang
+    /// would cost a further thread.
+    pub(crate) fn print_output(self: &Arc<Self>, shrunk: &Shrunk) {
+        let failed = &shrunk.failed;
+        if !shrunk.is_flaky && failed.failure.kind != FailureKind::Hang {
+            output::marked(|| self.perform_one(Job::replay(failed.trace.setup, failed.events())));
+        }
+    }
+
     /// Returns the index of the `known_failure` that matches a failure. A hang never does, since it costs a thread.
     pub(crate) fn known(&self, failure: &Failure) -> Option<usize> {
         if failure.kind == FailureKind::Hang {
@@ -125,6 +136,21 @@ impl Failed {
     fn unfinished(journal: &Journal, failure: Box<Failure>) -> Self {
         let trace = journal.trace().clone();
         Self { failure, early_events: trace.events.len(), trace, counts: Counts::default(), description: None }
+    }
+
+    /// Returns the description of the run, or else its bare events.
+    pub(crate) fn story(&self) -> Cow<'_, Told> {
+        if let Some(description) = &self.description {
+            return Cow::Borrowed(&description.story);
+        }
+
+        let mut entries = vec![Entry::default()];
+        for numbered in &self.trace.events {
+            let mut entry = Entry { text: format!("{:?}", numbered.event), ..Entry::default() };
+            entry.scene.process = numbered.event.node();
+            entries.push(entry);
+        }
+        Cow::Owned(Told { entries, recovery: None, undelivered: 0 })
     }
 
     /// Returns the events before the recovery, which determine the rest.
@@ -274,16 +300,16 @@ fn describe(world: &mut World<'_>, node: usize) -> Option<String> {
     if !world.cluster.is_running(node) {
         return Some(format!("node {node} is down"));
     }
-    let predicates: Vec<_> = world.checkers.iter().filter_map(|checker| checker.describe(node)).collect();
-    let line = format!("node {node} {}", all_of(&predicates));
+    let state = state_of(&world.checkers, node);
+    let line = format!("node {node} {state}");
     match &world.test.code.describe {
         Some(describe) => Some(format!("{}: {}", line.trim_end(), describe(world.cluster.erased(node)))),
-        None if predicates.is_empty() => None,
+        None if state.is_empty() => None,
         None => Some(line),
     }
 }
 
 fn report_end(context: &Context, journal: &Journal, fatal: &Fatal) {
     let failure = Failure::new(FailureKind::Panic, "no panic", format!("the code {}. {}", fatal.verb, fatal.message));
-    report::print_and_abort(&context.test, &Failed::unfinished(journal, failure));
+    report::print_and_abort(&context.test, Failed::unfinished(journal, failure));
 }

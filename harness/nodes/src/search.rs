@@ -10,7 +10,9 @@ use crate::world::Setup;
 use crate::{Coverage, pin, report};
 use fastrand::Rng;
 use proofmark_check::text::count;
+use proofmark_engine::internal::environment::Environment;
 use proofmark_engine::internal::link::test::warn;
+use proofmark_engine::internal::page::PIN_ADVICE;
 use proofmark_engine::internal::search::in_turn;
 use proofmark_engine::internal::steps::plain_lines;
 use std::sync::Arc;
@@ -18,15 +20,19 @@ use std::time::Instant;
 
 /// Runs a test, and panics unless it passes.
 #[track_caller]
-pub(crate) fn run(test: Test) -> Coverage {
+pub(crate) fn run(mut test: Test) -> Coverage {
     let coverage = in_turn("the nodes", || {
+        let environment = Environment::read()?;
+        test.seed = environment.seed.unwrap_or(test.seed);
+        test.time_limit = environment.time_limit.or(test.time_limit);
+
         let mut search = Search {
             rng: Rng::with_seed(test.seed),
-            deadline: test.timeout.and_then(|timeout| Instant::now().checked_add(timeout)),
+            deadline: test.time_limit.and_then(|limit| Instant::now().checked_add(limit)),
             tally: Tally::new(&test),
             context: Context::new(test),
         };
-        search.run().map_err(|report| plain_lines(&report))
+        search.run(&environment).map_err(|report| plain_lines(&report))
     });
     println!("The nodes pass {}", plain_lines(&coverage.to_string()));
     warn(&coverage.reservations);
@@ -42,7 +48,7 @@ struct Search {
 
 impl Search {
     /// Returns the coverage of a pass, or the report of any other verdict.
-    fn run(&mut self) -> Result<Coverage, String> {
+    fn run(&mut self, environment: &Environment) -> Result<Coverage, String> {
         let context = Arc::clone(&self.context);
         let test = &context.test;
         if test
@@ -52,8 +58,11 @@ impl Search {
         {
             return Err(report::vacuous("it has no specification, such as `replicated_log` or `invariant`"));
         }
+        if let Some(coverage) = pin::replay_requested(&context, environment)? {
+            return Ok(coverage);
+        }
         for file in &test.pins {
-            pin::replay(&context, file)?;
+            pin::replay_file(&context, file)?;
         }
 
         self.run_without_faults()?;
@@ -119,7 +128,7 @@ impl Search {
         let is_late = self.deadline.is_some_and(|deadline| Instant::now() >= deadline);
         if is_late && (is_cut_short || self.tally.steps() < test.steps) {
             return Err(format!(
-                "The test of nodes is incomplete: it reached its `timeout` after {}",
+                "The test of nodes is incomplete: it reached its `time_limit` after {}",
                 self.tally.coverage(test)
             ));
         }
@@ -136,8 +145,10 @@ impl Search {
             count(self.tally.runs() + 1),
             count(self.tally.steps())
         );
+        self.context.print_output(&shrunk);
+
         let test = &self.context.test;
-        format!("{}\n{found}\n{}", report::text(test, &shrunk), pin::save(test, &shrunk.failed, shrunk.is_flaky))
+        format!("{}\n{found}\n{}\n{PIN_ADVICE}", report::text(test, &shrunk), pin::save(test, &shrunk))
     }
 
     /// Searches again for a failure that cannot be repeated, now with the description of each run.

@@ -1,48 +1,119 @@
-//! The lines that describe a run. Only a run that is to be reported formats them.
+//! The description of a run. Only a run that is to be reported formats it.
 
+use crate::event::MessageId;
 use proofmark_check::text::{all_of, plural};
+use proofmark_vocabulary::{Fault, Message, Scene};
 use std::collections::BTreeMap;
+use std::fmt::Debug;
 use std::time::Duration;
 
-#[derive(Default)]
 pub(crate) struct Story {
     is_told: bool,
     /// Whether the timers are deadlines, and not ticks.
     has_deadlines: bool,
-    lines: Vec<Line>,
-    /// For each node, the number of its timers since the last line.
+    /// The start of the run, and then its events.
+    entries: Vec<Entry>,
+    /// The entry of the timers since the last event. Its text is written when they end.
+    pending: Entry,
+    /// For each node, the number of those timers.
     timers: BTreeMap<usize, usize>,
-    /// The time since the last line, for all nodes and for single ones.
+    /// The time since the last event, for all nodes and for single ones.
     elapsed: BTreeMap<Option<usize>, Duration>,
+    /// The messages that have neither arrived nor been lost, each with the index of the entry that has sent it.
+    senders: BTreeMap<MessageId, usize>,
+    recovery: Option<usize>,
 }
 
-#[derive(Clone, PartialEq, Eq)]
-pub(crate) enum Line {
-    Event(String),
-    /// An observation after the event above it.
-    Result(String),
-    /// The start of the recovery.
-    FaultsEnd,
+/// The finished description.
+#[derive(Clone)]
+pub(crate) struct Told {
+    /// The start of the run, and then its events.
+    pub(crate) entries: Vec<Entry>,
+    /// The index of the first entry after the faults, if the run got that far.
+    pub(crate) recovery: Option<usize>,
+    /// Number of messages that have neither arrived nor been lost by an event. No scene has them.
+    pub(crate) undelivered: usize,
+}
+
+/// An event, or several timers in a row.
+#[derive(Clone, Default)]
+pub(crate) struct Entry {
+    pub(crate) text: String,
+    /// The observations after it.
+    pub(crate) results: Vec<String>,
+    pub(crate) scene: Scene,
+    /// The state of each node that it has affected, as the specifications see it.
+    pub(crate) states: BTreeMap<usize, String>,
 }
 
 impl Story {
     pub(crate) fn new(is_told: bool, has_deadlines: bool) -> Self {
-        Self { is_told, has_deadlines, ..Self::default() }
+        Self {
+            is_told,
+            has_deadlines,
+            entries: if is_told { vec![Entry::default()] } else { Vec::new() },
+            pending: Entry::default(),
+            timers: BTreeMap::new(),
+            elapsed: BTreeMap::new(),
+            senders: BTreeMap::new(),
+            recovery: None,
+        }
     }
 
-    pub(crate) fn event(&mut self, text: impl FnOnce() -> String) {
+    /// Adds an event of a node. Its text follows the node's name.
+    pub(crate) fn event(&mut self, node: usize, predicate: impl FnOnce() -> String) {
         if self.is_told {
-            self.add(Line::Event(text()));
+            self.add(format!("node {node} {}", predicate()), Scene { process: Some(node), ..Scene::default() });
+        }
+    }
+
+    /// Adds a fault or its end, of one node or of the network.
+    pub(crate) fn fault(&mut self, fault: Fault, node: Option<usize>, text: impl FnOnce() -> String) {
+        if self.is_told {
+            self.add(text(), Scene { process: node, fault: Some(fault), ..Scene::default() });
+        }
+    }
+
+    /// Notes that the last event has sent a message.
+    pub(crate) fn send(&mut self, id: MessageId) {
+        if self.is_told {
+            self.senders.insert(id, self.entries.len() - usize::from(!self.has_pending()));
+        }
+    }
+
+    pub(crate) fn receive(&mut self, id: MessageId, content: &dyn Debug, is_copy: bool) {
+        if self.is_told {
+            let message = self.draw(id, content);
+            let object = if is_copy { " a copy" } else { "" };
+            let text = format!("node {} receives{object} from {}: {}", id.to, id.from, message.text);
+            let fault = if is_copy { Some(Fault::Duplicate) } else { None };
+            self.add(text, Scene { process: Some(id.to), received: vec![message], fault, ..Scene::default() });
+        }
+    }
+
+    pub(crate) fn lose(&mut self, id: MessageId, content: &dyn Debug) {
+        if self.is_told {
+            let message = self.draw(id, content);
+            let text = format!("a message from {} to {} is lost: {}", id.from, id.to, message.text);
+            self.add(text, Scene { lost: vec![message], fault: Some(Fault::Drop), ..Scene::default() });
         }
     }
 
     pub(crate) fn result(&mut self, text: impl FnOnce() -> String) {
         if self.is_told {
-            self.add(Line::Result(text()));
+            self.end_timers();
+            self.current().results.push(text());
         }
     }
 
-    /// Counts a tick or a deadline. Consecutive ones share a line.
+    /// Sets the state of a node after the last event.
+    pub(crate) fn state(&mut self, node: usize, text: impl FnOnce() -> String) {
+        if self.is_told {
+            self.current().states.insert(node, text());
+        }
+    }
+
+    /// Counts a tick or a deadline. Consecutive ones share an entry.
     pub(crate) fn timer(&mut self, node: usize) {
         if self.is_told {
             *self.timers.entry(node).or_default() += 1;
@@ -56,17 +127,44 @@ impl Story {
         }
     }
 
-    pub(crate) fn add(&mut self, line: Line) {
-        self.add_timers();
-        self.lines.push(line);
+    pub(crate) fn end_faults(&mut self) {
+        self.end_timers();
+        self.recovery = Some(self.entries.len());
     }
 
-    pub(crate) fn take(&mut self) -> Vec<Line> {
-        self.add_timers();
-        std::mem::take(&mut self.lines)
+    pub(crate) fn take(&mut self) -> Told {
+        self.end_timers();
+        Told { entries: std::mem::take(&mut self.entries), recovery: self.recovery, undelivered: self.senders.len() }
     }
 
-    fn add_timers(&mut self) {
+    fn add(&mut self, text: String, scene: Scene) {
+        self.end_timers();
+        self.entries.push(Entry { text, scene, ..Entry::default() });
+    }
+
+    /// Returns a message that arrives or is lost, and adds it to the scene that has sent it.
+    fn draw(&mut self, id: MessageId, content: &dyn Debug) -> Message {
+        self.end_timers();
+        let message = Message { from: id.from, to: Some(id.to), text: format!("{content:?}") };
+        if let Some(sender) = self.senders.remove(&id) {
+            self.entries[sender].scene.sent.push(message.clone());
+        }
+        message
+    }
+
+    fn has_pending(&self) -> bool {
+        !self.timers.is_empty() || !self.elapsed.is_empty()
+    }
+
+    fn current(&mut self) -> &mut Entry {
+        if self.has_pending() { &mut self.pending } else { self.entries.last_mut().expect("the start is an entry") }
+    }
+
+    fn end_timers(&mut self) {
+        if !self.has_pending() {
+            return;
+        }
+
         let clause = |(node, &count): (&usize, &usize)| match (self.has_deadlines, count) {
             (true, _) => format!("node {node} reaches {}", plural(count, "deadline", "deadlines")),
             (false, 1) => format!("node {node} ticks"),
@@ -77,9 +175,13 @@ impl Story {
             None => format!("{time:.1?} pass"),
         });
         let clauses: Vec<_> = elapsed.chain(self.timers.iter().map(clause)).collect();
-        if !clauses.is_empty() {
-            self.lines.push(Line::Event(all_of(&clauses)));
+
+        let mut entry = std::mem::take(&mut self.pending);
+        entry.text = all_of(&clauses);
+        if self.timers.len() == 1 {
+            entry.scene.process = self.timers.keys().next().copied();
         }
+        self.entries.push(entry);
         self.timers.clear();
         self.elapsed.clear();
     }

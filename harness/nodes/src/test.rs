@@ -29,6 +29,10 @@ pub struct Start {
 }
 
 pub(crate) struct Test {
+    /// The name of the test function, and the source file that runs the search.
+    pub(crate) name: Option<String>,
+    pub(crate) file: &'static str,
+
     pub(crate) code: Code,
     pub(crate) specifications: Vec<Specification>,
     pub(crate) log: LogOptions,
@@ -47,7 +51,7 @@ pub(crate) struct Test {
     pub(crate) seed: u64,
     pub(crate) steps: u64,
     pub(crate) threads: usize,
-    pub(crate) timeout: Option<Duration>,
+    pub(crate) time_limit: Option<Duration>,
     pub(crate) step_timeout: Duration,
     pub(crate) max_memory: Option<u64>,
     pub(crate) pins: Vec<PathBuf>,

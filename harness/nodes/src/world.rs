@@ -14,9 +14,11 @@ use crate::story::Story;
 use crate::test::Test;
 use crate::{Clock, Fault};
 use fastrand::Rng;
+use proofmark_check::text::all_of;
+use proofmark_child::internal::lock;
 use std::any::Any;
 use std::sync::atomic::{AtomicU64, Ordering::Relaxed};
-use std::sync::{Mutex, MutexGuard, PoisonError};
+use std::sync::{Mutex, MutexGuard};
 
 pub(crate) struct World<'a> {
     pub(crate) test: &'a Test,
@@ -316,6 +318,7 @@ impl<'a> World<'a> {
                 result = result.and(checker.observe(&mut self.cluster, node));
             }
         }
+        self.cluster.story.state(node, || state_of(&self.checkers, node));
         result
     }
 
@@ -327,6 +330,11 @@ impl<'a> World<'a> {
 impl Journal {
     /// Returns the trace of the current run. It is never locked during a call of the code.
     pub(crate) fn trace(&self) -> MutexGuard<'_, Trace> {
-        self.trace.lock().unwrap_or_else(PoisonError::into_inner)
+        lock(&self.trace)
     }
+}
+
+/// Returns the state of a running node as the specifications see it, such as `has decided [1] and leads term 2`.
+pub(crate) fn state_of(checkers: &[Box<dyn Checker>], node: usize) -> String {
+    all_of(&checkers.iter().filter_map(|checker| checker.describe(node)).collect::<Vec<_>>())
 }

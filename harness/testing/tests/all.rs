@@ -14,4 +14,5 @@ mod options;
 mod oracle;
 mod ready;
 mod simulation;
+mod threads;
 mod turns;

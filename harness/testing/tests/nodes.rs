@@ -4,6 +4,7 @@ mod backup;
 mod catching_up;
 mod commitment;
 mod contract;
+pub(crate) mod files;
 mod lease;
 mod membership;
 mod mutex;
@@ -17,7 +18,7 @@ use std::panic::{AssertUnwindSafe, catch_unwind};
 /// Requires a pass without a warning.
 #[track_caller]
 fn passes<N, S>(test: Nodes<N, S>) -> Coverage {
-    let coverage = test.steps(STEPS).run();
+    let coverage = test.steps(STEPS).assert_ok();
     assert!(coverage.reservations.is_empty(), "{coverage}");
     coverage
 }
@@ -51,7 +52,7 @@ fn fails_with<N, S>(test: Nodes<N, S>, start: &str) -> String {
 
 #[track_caller]
 fn failure<N, S>(test: Nodes<N, S>) -> String {
-    let panic = catch_unwind(AssertUnwindSafe(|| test.run())).expect_err("the test has passed");
+    let panic = catch_unwind(AssertUnwindSafe(|| test.assert_ok())).expect_err("the test has passed");
     match panic.downcast_ref::<&str>() {
         Some(&message) => message.to_owned(),
         None => *panic.downcast().expect("the panic has a message"),

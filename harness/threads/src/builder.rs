@@ -1,12 +1,15 @@
 //! The user's description of a test.
 
 use crate::explorer::{self, Explorer, Probe};
+use crate::pin::Pin;
 use crate::test::{Body, Explicit, Handle, Operation, Options, Role, Test, Transitions};
 use crate::{Call, Coverage, Sequential, search};
+use proofmark_child::internal::Reminder;
 use std::any::Any;
 use std::collections::HashMap;
 use std::fmt::Debug;
 use std::marker::PhantomData;
+use std::path::Path;
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -19,14 +22,14 @@ use std::time::Duration;
 ///     .operation("push", |stack, call| stack.lock().unwrap().push(call.value()))
 ///     .operation("pop", |stack, _| stack.lock().unwrap().pop())
 /// #   .max_calls(2)
-///     .run();
+///     .assert_ok();
 /// ```
 ///
 /// Every history must be linearizable. Unless there is a [`specification`](Self::specification), the object itself on
 /// one thread defines the right results. Results are compared by their `Debug` text.
 ///
 /// A method panics if it is misused, for example with a name that is taken or that contains one of `,;|:#`.
-#[must_use = "call `run`"]
+#[must_use = "call `assert_ok`"]
 pub struct Threads<T, H = Arc<T>> {
     test: Test,
     reminder: Reminder,
@@ -65,7 +68,7 @@ impl<T: 'static> Threads<T> {
 
     fn new(explorer: &'static dyn Explorer, create: impl Fn() -> T + Send + Sync + 'static) -> Self {
         let test = Test::new(explorer, Box::new(move || Box::new(Arc::new(create()))), explorer::probe::<T>);
-        Self { test, reminder: Reminder, types: PhantomData }
+        Self { test, reminder: Reminder::new("this `Threads`"), types: PhantomData }
     }
 }
 
@@ -121,7 +124,7 @@ impl<T: 'static, H: 'static> Threads<T, H> {
     where
         H: Send,
     {
-        // The scheduler would switch threads at the count of an `Arc`. `run` leaks the whole test anyway.
+        // The scheduler would switch threads at the count of an `Arc`. The search leaks the whole test anyway.
         let perform = &*Box::leak(Box::new(perform));
         let body = Body::Future {
             start: Box::new(move |handle, call| Box::pin(async move { text(&perform(typed(handle), call).await) })),
@@ -287,7 +290,7 @@ impl<T, H> Threads<T, H> {
         self
     }
 
-    /// Sets the seed of random scenarios and random interleavings. The default is 0.
+    /// Sets the seed of random scenarios and random interleavings. The default is 0, and `PROOFMARK_SEED` replaces it.
     pub fn seed(mut self, seed: u64) -> Self {
         self.test.options.seed = seed;
         self
@@ -303,10 +306,15 @@ impl<T, H> Threads<T, H> {
         self
     }
 
-    /// Limits the time of the search. The result is then *incomplete*.
-    pub fn timeout(mut self, timeout: Duration) -> Self {
-        self.test.options.timeout = timeout;
+    /// Limits the time of the search. The result is then *incomplete*. `PROOFMARK_TIME_LIMIT` replaces it.
+    pub fn time_limit(mut self, limit: Duration) -> Self {
+        self.test.options.time_limit = limit;
         self
+    }
+
+    /// The older name of [`time_limit`](Self::time_limit).
+    pub fn timeout(self, timeout: Duration) -> Self {
+        self.time_limit(timeout)
     }
 
     /// Sets the real time after which one interleaving counts as a hang. The default is 20 seconds.
@@ -322,26 +330,39 @@ impl<T, H> Threads<T, H> {
         self
     }
 
-    /// Runs a scenario of any size before the others. A failure prints this text: the calls before, in and after the
+    /// Repeats a saved failure before the search, as a regression test. The test is *vacuous* if it no longer has those
+    /// calls. Cargo runs tests in the directory of their package, so a relative path starts there.
+    pub fn pin_file(mut self, file: impl AsRef<Path>) -> Self {
+        self.test.options.pins.push(Pin::File(file.as_ref().to_owned()));
+        self
+    }
+
+    /// Runs a scenario of your own, of any size, before the others. Its text has the calls before, in and after the
     /// threads, as in `"push; pop | pop, push; pop"`. The test is *vacuous* if it has no such call.
     ///
     /// A fourth part is a schedule, which the scheduler runs before it searches the scenario. The others ignore it.
     pub fn pin(mut self, scenario: &str) -> Self {
-        self.test.options.pins.push(scenario.to_owned());
+        self.test.options.pins.push(Pin::Text(scenario.to_owned()));
         self
     }
 
     /// Checks the scenarios, from small to large. They run in child processes, each of which repeats the test up to this
-    /// call. So it must be called on the test's own thread.
+    /// call. So it must be called on the test's own thread. With `PROOFMARK_PIN`, it checks only that saved failure.
     ///
     /// # Panics
     /// Unless all scenarios pass. The message starts with the test's name and one of these: `is not linearizable`,
     /// `has a data race`, `loses a wakeup`, `deadlocks`, `leaks`, `panics`, `aborts`, `is incomplete`, `is vacuous`,
     /// `cannot run`.
     #[track_caller]
-    pub fn run(self) -> Coverage {
-        std::mem::forget(self.reminder);
+    pub fn assert_ok(self) -> Coverage {
+        self.reminder.dismiss();
         search::run(self.test)
+    }
+
+    /// The older name of [`assert_ok`](Self::assert_ok).
+    #[track_caller]
+    pub fn run(self) -> Coverage {
+        self.assert_ok()
     }
 }
 
@@ -412,15 +433,6 @@ impl<S: Sequential<Operation = Call, Response = String> + Send + Sync> Explicit 
                 states.len() - 1
             }))
         })
-    }
-}
-
-/// Fails a test that forgets `run`, and would so pass without testing anything.
-struct Reminder;
-
-impl Drop for Reminder {
-    fn drop(&mut self) {
-        assert!(std::thread::panicking(), "this `Threads` has tested nothing: end it with `.run()`");
     }
 }
 

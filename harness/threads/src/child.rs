@@ -7,14 +7,15 @@ use crate::judge::judge;
 use crate::protocol::{self, Extent, Failure, Job, Kind, Report, Skip};
 use crate::specification::Specification;
 use crate::test::Test;
-use crate::{diagnosis, self_test, table, value};
+use crate::timeline::Timeline;
+use crate::{diagnosis, output, self_test, value};
 use std::process;
 use std::sync::Arc;
 
 pub(crate) fn run(test: &'static Test, identity: &str, job: &Job) -> ! {
     Report::begin();
     if job.check != identity {
-        let reason = "a child process has reached another check. Make the code before `run` repeatable.";
+        let reason = "a child process has reached another check. Make the code before `assert_ok` repeatable.";
         Report { failure: Some(Failure::new(Kind::Unusable, reason)), ..Report::default() }.send();
         process::exit(0);
     }
@@ -22,6 +23,9 @@ pub(crate) fn run(test: &'static Test, identity: &str, job: &Job) -> ! {
     protocol::exit_with_parent();
     isolate::catch_panics(test.explorer);
     value::never_pause_at(&job.unpaused);
+    if job.records_output {
+        output::separate_executions();
+    }
     if job.ignores_races {
         value::ignore_races();
     }
@@ -43,12 +47,11 @@ fn check(program: &Arc<Program>, job: &Job) -> Report {
     let explorer = program.test.explorer;
     let specification = Specification::new(Arc::clone(program));
     let mut report = Report { skipped: specification.reason_to_skip(job.prunes), ..Report::default() };
-    let with_table = |failure: Failure, history: &[Record], trace: &Trace| {
+    let with_timeline = |failure: Failure, history: &[Record], trace: &Trace| {
         if history.is_empty() {
             return Some(failure);
         }
-        let text = format!("{}\n\n{}", failure.text, table::of_history(program, history, trace));
-        Some(Failure { text, ..failure })
+        Some(Failure { timeline: Some(Box::new(Timeline::of_history(program, history, trace))), ..failure })
     };
 
     let passes: &[Pass] =
@@ -83,7 +86,7 @@ fn check(program: &Arc<Program>, job: &Job) -> Report {
                 {
                     failure = Failure::new(Kind::Unmodelled, "loom blocks an attempt to lock, which would really fail");
                 }
-                report.failure = with_table(failure, history, &trace);
+                report.failure = with_timeline(failure, history, &trace);
             }
             None if exploration.failure.is_some() => report.skipped = Some(Skip::Blocks),
             None => {}
@@ -91,7 +94,7 @@ fn check(program: &Arc<Program>, job: &Job) -> Report {
     }
 
     if let Some((failure, history)) = specification.failure.get() {
-        report.failure = with_table(failure.clone(), history, &Trace::default());
+        report.failure = with_timeline(failure.clone(), history, &Trace::default());
     }
     if report.failure.is_none() && report.extent.is_late {
         report.failure = Some(Failure::timeout());
@@ -165,7 +168,8 @@ fn first_failure<'a>(
             failure.text += "\nA thread is in `wait_timeout`, which never expires under loom. If the object relies on \
                              that timeout, use `Threads::real`.";
         }
-        Some((Failure { execution: Some(execution), ..failure }, history.as_slice()))
+        let part_of_output = Some(exploration.earlier_executions + execution);
+        Some((Failure { execution: Some(execution), part_of_output, ..failure }, history.as_slice()))
     });
     if specification.program.test.explorer.is_scheduler() {
         return failures.min_by_key(|(failure, _)| failure.kind.rank());

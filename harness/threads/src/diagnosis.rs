@@ -3,7 +3,7 @@
 use crate::explorer::{Explorer, STACK_BYTES, Trace};
 use crate::protocol::{Failure, Kind};
 use crate::value;
-use proofmark_check::internal::panic_text;
+use proofmark_child::internal::panic_text::{panic_text, place_of};
 use proofmark_child::internal::panics::{self, PanicKind};
 use proofmark_child::internal::process::message_of;
 use std::any::Any;
@@ -11,7 +11,7 @@ use std::panic::PanicHookInfo;
 
 pub(crate) fn of_panic(panic: &PanicHookInfo<'_>, explorer: &dyn Explorer) -> Failure {
     let message = message_of(panic);
-    let place = panic.location().map(ToString::to_string).unwrap_or_default();
+    let place = place_of(panic);
     match panics::evidence_of(&message) {
         PanicKind::Limit => of_limit(&message),
         PanicKind::Wrong(panics::NO_DEADLOCK) => of_deadlock(&message, &place),
@@ -127,7 +127,7 @@ fn of_assertion(message: &str, place: &str, explorer: &dyn Explorer) -> Failure 
         let text = format!("{text}\nThis `RefCell` may be a thread-local. {SHARED_THREAD_LOCALS}");
         of_pause(explorer).unwrap_or_else(|| Failure::new(Kind::Panic, text))
     } else {
-        Failure::new(Kind::Panic, text).caused_by([place.to_owned()])
+        Failure { place: Some(place.to_owned()), ..Failure::new(Kind::Panic, text).caused_by([place.to_owned()]) }
     }
 }
 

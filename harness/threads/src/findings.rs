@@ -26,10 +26,11 @@ impl Findings {
     }
 
     /// Returns one failure that describes all, the worst first. `explain` shrinks one, and returns its smallest
-    /// scenario.
+    /// scenario. `finish` completes the text of each that is shown.
     pub(crate) fn into_failure(
         mut self,
         explain: impl Fn(&Scenario, Failure) -> (Scenario, Failure),
+        finish: impl Fn(&Scenario, Failure) -> Failure,
     ) -> Option<Failure> {
         self.found.sort_by_key(|(_, failure)| failure.kind.rank());
         let mut explained: Vec<(Scenario, Failure)> = Vec::new();
@@ -46,7 +47,7 @@ impl Findings {
         }
 
         let has_wrong_result = explained.iter().any(|(_, failure)| failure.kind == Kind::NotLinearizable);
-        let mut failures = explained.into_iter().map(|(_, failure)| failure);
+        let mut failures = explained.into_iter().map(|(scenario, failure)| finish(&scenario, failure));
         let mut worst = failures.next()?;
         for failure in failures {
             worst.text = format!("{}\n\nIt also {}: {}", worst.text, failure.kind.verdict(), failure.text);

@@ -7,10 +7,10 @@ use crate::explorer::{self, Explorer, Plan};
 use crate::protocol::{Extent, Failure, Kind, Report};
 use crate::schedule::Schedule;
 use crate::test::{Options, Test};
-use crate::{diagnosis, lock, value};
-use proofmark_check::internal::panic_text;
+use crate::{diagnosis, lock, output, value};
 use proofmark_check::memory;
 use proofmark_check::text::{bytes, duration};
+use proofmark_child::internal::panic_text::panic_text;
 use proofmark_child::internal::process::park_forever;
 use std::collections::{BTreeSet, HashMap};
 use std::panic::{self, AssertUnwindSafe};
@@ -24,6 +24,8 @@ use std::{mem, process, thread};
 #[derive(Default)]
 pub(crate) struct Exploration {
     pub executions: u64,
+    /// Number of executions in this process before the first of these.
+    pub earlier_executions: u64,
     /// The distinct histories of finished executions, each with the number of its first one.
     pub histories: HashMap<Vec<Record>, u64>,
     /// The calls in the middle of which another thread has run.
@@ -114,7 +116,8 @@ impl<R: Send + 'static> Worker<R> {
 /// Runs a program in all interleavings. The explorer traces the execution with the number `traced`.
 pub(crate) fn explore(program: &Arc<Program>, pass: &Pass, traced: Option<u64>) -> Exploration {
     let test = program.test;
-    let shared = Arc::new(Mutex::new(Exploration::default()));
+    let shared =
+        Arc::new(Mutex::new(Exploration { earlier_executions: output::executions(), ..Exploration::default() }));
     let threads = if matches!(pass, Pass::Alone(_)) { 0 } else { program.threads.len() };
     let body = {
         let program = Arc::clone(program);
@@ -156,7 +159,8 @@ pub(crate) fn explore(program: &Arc<Program>, pass: &Pass, traced: Option<u64>) 
         }
         Err(failure) => {
             let history = exploration.current.take().map(|log| log.history()).unwrap_or_default();
-            exploration.failure = Some((failure, history));
+            let part_of_output = Some(exploration.earlier_executions + exploration.executions);
+            exploration.failure = Some((Failure { part_of_output, ..failure }, history));
         }
     }
     exploration
@@ -224,6 +228,7 @@ fn begin_execution(program: &Program, shared: &Mutex<Exploration>, traced: Optio
     let log = Arc::new(Log::new(program.calls.len(), pauses_writes));
     exploration.current = Some(Arc::clone(&log));
     exploration.executions += 1;
+    output::begin_execution();
     if traced == Some(exploration.executions) {
         let log = Arc::clone(&log);
         program.test.explorer.start_trace(Box::new(move || log.now()));

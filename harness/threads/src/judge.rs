@@ -3,8 +3,9 @@
 use crate::execution::{Outcome, Pass, Record};
 use crate::protocol::{Failure, Kind};
 use crate::specification::{Effect, Specification, State};
-use crate::table;
+use crate::timeline;
 use proofmark_linearizability::{History, Linearizability, OperationId, Sequential, Stuck, linearize};
+use std::collections::BTreeMap;
 use std::fmt::Write as _;
 
 /// Checks the responses of a history, and that its unfinished calls rightly wait.
@@ -229,10 +230,11 @@ impl Judge<'_> {
     fn check_each_response(&self) -> Result<(), Failure> {
         for record in self.finished.iter().filter(|record| self.thread(record).is_some()) {
             if self.order(&self.history(Responses::Of(record.call)))?.is_err() {
-                let call = table::call(&self.specification.program, record);
+                let call = timeline::call(&self.specification.program, record);
                 let text =
                     format!("no calls in any order explain `{call}`, so a `Release` or an `Acquire` may be missing");
-                return Err(Failure::new(Kind::NotLinearizable, text));
+                let blamed = BTreeMap::from([(record.call, "no order explains this".to_owned())]);
+                return Err(Failure { blamed, ..Failure::new(Kind::NotLinearizable, text) });
             }
         }
 
@@ -279,6 +281,7 @@ impl Judge<'_> {
         let (state, order) = self.follow(history, &stuck.prefix);
         let mut text = format!("no order of the calls explains their results\nThe longest valid order is: {order}");
         let mut causes = Vec::new();
+        let mut blamed = BTreeMap::new();
         let mut has_fields = false;
         let mut has_drop = false;
         let mut has_released_waiter = false;
@@ -300,8 +303,12 @@ impl Judge<'_> {
                     "the specification does not allow it".to_owned()
                 }
             };
-            let _ =
-                write!(text, "\n  `{}` cannot come next: {reason}", table::call(&self.specification.program, record));
+            let _ = write!(
+                text,
+                "\n  `{}` cannot come next: {reason}",
+                timeline::call(&self.specification.program, record)
+            );
+            blamed.insert(record.call, reason);
         }
         if has_fields {
             text +=
@@ -318,7 +325,7 @@ impl Judge<'_> {
         if let Some(advice) = self.finished.iter().find_map(|record| self.advice_on_waiter(history, record)) {
             text += &advice;
         }
-        Failure::new(Kind::NotLinearizable, text).caused_by(causes)
+        Failure { blamed, ..Failure::new(Kind::NotLinearizable, text).caused_by(causes) }
     }
 
     /// Returns advice if the only wrong result is that of this call, and it overlaps a call that has waited in vain.
@@ -351,7 +358,9 @@ impl Judge<'_> {
         if labels.len() < self.waiting.len() {
             text += "\nIf it is meant to wait behind another waiting call, add `may_queue`.";
         }
-        Failure::new(Kind::LostWakeup, text).caused_by(ready.iter().map(|&call| program.name_of(call)))
+        let blamed = ready.iter().map(|&call| (call, "is never woken".to_owned())).collect();
+        Failure { blamed, ..Failure::new(Kind::LostWakeup, text) }
+            .caused_by(ready.iter().map(|&call| program.name_of(call)))
     }
 
     /// Returns the state after a valid order, and the text of that order.
@@ -361,7 +370,7 @@ impl Judge<'_> {
         for event in order.iter().filter_map(|&id| history.operation(id)) {
             state = self.after(&state, event, Some(&())).expect("a specification is deterministic");
             if let Event::Call(index) = *event {
-                calls.push(table::call(&self.specification.program, self.finished[index]));
+                calls.push(timeline::call(&self.specification.program, self.finished[index]));
             }
         }
         (state.0, if calls.is_empty() { "(none)".to_owned() } else { calls.join(", ") })

@@ -17,15 +17,20 @@ mod findings;
 mod generate;
 mod isolate;
 mod judge;
+mod launch;
+mod output;
+mod page;
+mod pin;
 mod protocol;
+mod report;
 mod scenario;
 mod schedule;
 mod search;
 mod self_test;
 mod shrinking;
 mod specification;
-mod table;
 mod test;
+mod timeline;
 mod value;
 
 pub use builder::Threads;
@@ -33,10 +38,6 @@ pub use coverage::Coverage;
 pub use proofmark_linearizability::Sequential;
 pub use value::{Call, Value};
 
-use std::sync::{Mutex, MutexGuard, PoisonError};
-
-/// Locks a mutex of the standard library, which explorers do not see. They run all their threads on one real thread, so
-/// a mutex that threads share must not be held where they can switch.
-fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
-    mutex.lock().unwrap_or_else(PoisonError::into_inner)
-}
+// Explorers do not see the mutexes of the standard library. They run all their threads on one real thread, so a mutex that
+// threads share must not be held where they can switch.
+use proofmark_child::internal::lock;

@@ -4,8 +4,10 @@
 //! are killed. The child gets it as its standard input. It starts with the job, and the child appends a newline when it
 //! reaches the check, and then its reports.
 
+use crate::output::PROBE;
 use crate::scenario::Scenario;
 use crate::schedule::Schedule;
+use crate::timeline::Timeline;
 use serde::{Deserialize, Serialize};
 use std::collections::{BTreeMap, BTreeSet};
 use std::fs::File;
@@ -26,14 +28,18 @@ pub(crate) struct Job {
     /// Whether to skip a scenario that does the same as a smaller one.
     pub prunes: bool,
     pub purpose: Purpose,
+    /// The seed of the random interleavings.
+    pub seed: u64,
     /// The functions whose weak exchanges may fail.
     pub weak_exchanges: Vec<Range<isize>>,
-    /// The time until the `timeout`. The scheduler then stops, so that the histories so far can still be judged.
+    /// The time until the `time_limit`. The scheduler then stops, so that the histories so far can still be judged.
     pub time_left: Duration,
     /// Whether to go on after a wrong result.
     pub continues: bool,
     /// Number of a failing execution whose switches the explorer is to trace.
     pub traced: Option<u64>,
+    /// Whether a failure gets the output of its execution.
+    pub records_output: bool,
     /// The places at which a write to a `Value` must not pause.
     pub unpaused: Vec<String>,
     /// Whether to hide each `Value` from the explorer, so that a race does not end the scenario.
@@ -57,7 +63,7 @@ pub(crate) struct Extent {
     pub search: Option<Search>,
     /// Whether the scenario's schedule has a decision that the code never reaches.
     pub has_stale_schedule: bool,
-    /// Whether the scheduler has stopped at the `timeout`.
+    /// Whether the scheduler has stopped at the `time_limit`.
     pub is_late: bool,
     pub clock: Clock,
 }
@@ -130,6 +136,16 @@ pub(crate) enum Skip {
 pub(crate) struct Failure {
     pub kind: Kind,
     pub text: String,
+    /// The failing execution.
+    pub timeline: Option<Box<Timeline>>,
+    /// The calls to which the failure is due, each with a few words that say why.
+    pub blamed: BTreeMap<usize, String>,
+    /// The file, line and column of a panic.
+    pub place: Option<String>,
+    /// The text that the failing execution has printed, if the job records it.
+    pub output: String,
+    /// Number of that execution among all of its process.
+    pub part_of_output: Option<u64>,
     /// Number of the failing execution in its pass.
     pub execution: Option<u64>,
     /// The schedule of that execution.
@@ -212,11 +228,31 @@ impl Report {
 
 impl Failure {
     pub(crate) fn new(kind: Kind, text: impl Into<String>) -> Self {
-        Self { kind, text: text.into(), execution: None, schedule: None, causes: BTreeSet::new(), blocking_write: None }
+        Self {
+            kind,
+            text: text.into(),
+            timeline: None,
+            blamed: BTreeMap::new(),
+            place: None,
+            output: String::new(),
+            part_of_output: None,
+            execution: None,
+            schedule: None,
+            causes: BTreeSet::new(),
+            blocking_write: None,
+        }
     }
 
     pub(crate) fn timeout() -> Self {
-        Self::new(Kind::Incomplete, "the search has reached its `timeout`")
+        Self::new(Kind::Incomplete, "the search has reached its `time_limit`")
+    }
+
+    /// Returns the text, followed by the table of the execution.
+    pub(crate) fn with_table(&self) -> String {
+        match &self.timeline {
+            Some(timeline) => format!("{}\n\n{}", self.text, timeline.table()),
+            None => self.text.clone(),
+        }
     }
 
     pub(crate) fn caused_by(self, causes: impl IntoIterator<Item = String>) -> Self {
@@ -237,6 +273,21 @@ impl Kind {
             Kind::Hang | Kind::Undecided | Kind::Incomplete | Kind::TimedWait | Kind::Unmodelled => "is incomplete",
             Kind::Vacuous => "is vacuous",
             Kind::Unusable => "cannot run",
+        }
+    }
+
+    /// Returns the name of the broken rule, for a saved file.
+    pub(crate) fn rule(self) -> &'static str {
+        match self {
+            Kind::NotLinearizable => "linearizability",
+            Kind::Race => "no data race",
+            Kind::LostWakeup => "no lost wakeup",
+            Kind::Deadlock => "no deadlock",
+            Kind::Leak => "no leak",
+            Kind::Panic => "no panic",
+            Kind::Abort => "no abort",
+            Kind::Hang => "no hang",
+            _ => "a result for each scenario",
         }
     }
 
@@ -270,7 +321,7 @@ pub(crate) fn exit_with_parent() {
     // An abandoned thread may hold the lock of `Stdout`.
     let mut output = duplicate(io::stdout()).expect("the parent process has opened a pipe");
     thread::spawn(move || {
-        while output.write_all(b"\n").is_ok() {
+        while output.write_all(&[PROBE]).is_ok() {
             thread::sleep(PROBE_INTERVAL);
         }
         process::exit(0);
@@ -289,12 +340,12 @@ fn append(text: &str) {
 }
 
 #[cfg(not(windows))]
-fn duplicate(stream: impl std::os::fd::AsFd) -> io::Result<File> {
+pub(crate) fn duplicate(stream: impl std::os::fd::AsFd) -> io::Result<File> {
     stream.as_fd().try_clone_to_owned().map(File::from)
 }
 
 #[cfg(windows)]
-fn duplicate(stream: impl std::os::windows::io::AsHandle) -> io::Result<File> {
+pub(crate) fn duplicate(stream: impl std::os::windows::io::AsHandle) -> io::Result<File> {
     stream.as_handle().try_clone_to_owned().map(File::from)
 }
 

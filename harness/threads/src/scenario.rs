@@ -37,9 +37,15 @@ pub(crate) enum Mode {
 
 /// The reason why a pin cannot run.
 pub(crate) enum PinError {
-    Invalid(&'static str),
+    Invalid(String),
     /// The scenario names a call that the test does not have.
     Stale(String),
+}
+
+impl PinError {
+    pub(crate) fn invalid(reason: &str) -> Self {
+        Self::Invalid(reason.to_owned())
+    }
 }
 
 impl Scenario {
@@ -89,7 +95,7 @@ impl Scenario {
         if let [_, _, _, text] = parts[..] {
             schedule = Schedule::parse(text).filter(|schedule| !schedule.decisions.is_empty());
             if schedule.is_none() {
-                return Err(PinError::Invalid(
+                return Err(PinError::invalid(
                     "it must have the form `BEFORE; THREAD | THREAD; AFTER`, which only a schedule such as `; 1.7>2` \
                      may follow",
                 ));
@@ -97,12 +103,12 @@ impl Scenario {
             parts.pop();
         }
         let [before, threads, after] = parts[..] else {
-            return Err(PinError::Invalid("it must have the form `BEFORE; THREAD | THREAD; AFTER`"));
+            return Err(PinError::invalid("it must have the form `BEFORE; THREAD | THREAD; AFTER`"));
         };
         let mut threads = threads.split('|').map(list).collect::<Result<Vec<_>, _>>()?;
         threads.retain(|steps| !steps.is_empty());
         if threads.len() > test.options.max_threads {
-            return Err(PinError::Invalid("it has more threads than `max_threads`"));
+            return Err(PinError::invalid("it has more threads than `max_threads`"));
         }
 
         let mut taken = Vec::new();
@@ -114,16 +120,12 @@ impl Scenario {
             }
             let owner = steps[0].owner(test);
             if taken.contains(&owner) || steps.iter().any(|step| step.owner(test) != owner) {
-                return Err(PinError::Invalid("each thread must use one handle of its own"));
+                return Err(PinError::invalid("each thread must use one handle of its own"));
             }
             taken.push(owner);
         }
 
-        let scenario = Self { before: list(before)?, threads, after: list(after)?, schedule };
-        if scenario.steps().next().is_none() {
-            return Err(PinError::Invalid("it has no calls"));
-        }
-        Ok(scenario)
+        Ok(Self { before: list(before)?, threads, after: list(after)?, schedule })
     }
 }
 

@@ -1,21 +1,25 @@
 //! The test's own process: hands scenarios to child processes, and gives the verdict.
 
 use crate::coverage::{has_interleaved, has_returned, is_interrupted, uses_value};
-use crate::execution::Program;
 use crate::findings::Findings;
-use crate::protocol::{CANNOT_REPORT, CHILD_VARIABLE, Failure, Job, Kind, Purpose, Report, Summary};
+use crate::pin::{self, Pin, Pinned};
+use crate::protocol::{Failure, Job, Kind, Purpose, Report, Summary};
+use crate::report::Reporter;
 use crate::scenario::{PinError, Scenario};
 use crate::shrinking::Shrinker;
 use crate::test::{Body, Test};
-use crate::{Coverage, child, generate, lock, self_test, table};
+use crate::{Coverage, child, generate, launch, lock, self_test};
 use proofmark_check::text::plural;
-use proofmark_child::internal::process::{self, Termination};
+use proofmark_child::internal::progress::{self, Pace};
 use proofmark_child::internal::reservation;
+use proofmark_engine::internal::environment::Environment;
+use proofmark_engine::internal::output;
+use proofmark_engine::internal::page::PIN_ADVICE;
 use std::cell::RefCell;
 use std::collections::BTreeMap;
-use std::io::{self, Write as _};
 use std::ops::Range;
 use std::panic::Location;
+use std::path::Path;
 use std::sync::atomic::{AtomicUsize, Ordering};
 use std::sync::{Mutex, OnceLock};
 use std::thread;
@@ -31,36 +35,16 @@ pub(crate) fn run(test: Test) -> Coverage {
     // Threads that a child abandons borrow the test for ever.
     let test = Box::leak(Box::new(test));
     let thread = thread::current();
-    let name = thread.name().expect("`run` must be called on the test's own thread");
+    let name = thread.name().expect("`assert_ok` must be called on the test's own thread");
     let earlier = EARLIER.with_borrow(Clone::clone);
     let operations: Vec<_> = test.operations.iter().map(|operation| &operation.name).collect();
     let identity = format!("{} {operations:?}", Location::caller());
 
     let result = if let Some(job) = Job::of_this_process() {
+        test.options.seed = job.seed;
         job.earlier.get(earlier.len()).cloned().unwrap_or_else(|| child::run(test, &identity, &job))
     } else {
-        // Searches take turns, since each uses all processors.
-        static TURN: Mutex<()> = Mutex::new(());
-        let _turn = lock(&TURN);
-        let mut search = Search {
-            test,
-            name,
-            identity,
-            earlier,
-            unpaused: Vec::new(),
-            weak_exchanges: Vec::new(),
-            started: Instant::now(),
-            shrinking_since: OnceLock::new(),
-            next_note: Mutex::new(FIRST_NOTE),
-            first_bug: OnceLock::new(),
-        };
-        let result = search.run();
-        if let Ok(summary) = &result
-            && !summary.reservations.is_empty()
-        {
-            reservation::print(&summary.reservations.join(", and "));
-        }
-        result.map_err(|failure| format!("{name} {}: {}", failure.kind.verdict(), failure.text))
+        search(test, name, identity, earlier).map_err(|failure| describe(name, &failure))
     };
 
     EARLIER.with_borrow_mut(|earlier| earlier.push(result.clone()));
@@ -73,11 +57,55 @@ pub(crate) fn run(test: Test) -> Coverage {
     }
 }
 
+fn search(
+    test: &'static mut Test,
+    name: &str,
+    identity: String,
+    earlier: Vec<Result<Summary, String>>,
+) -> Result<Summary, Failure> {
+    // Searches take turns, since each uses all processors.
+    static TURN: Mutex<()> = Mutex::new(());
+
+    let environment = Environment::read().map_err(|why| Failure::new(Kind::Unusable, why))?;
+    test.options.seed = environment.seed.unwrap_or(test.options.seed);
+    test.options.time_limit = environment.time_limit.unwrap_or(test.options.time_limit);
+
+    let _turn = lock(&TURN);
+    let mut search = Search {
+        test,
+        name,
+        identity,
+        earlier,
+        environment,
+        unpaused: Vec::new(),
+        weak_exchanges: Vec::new(),
+        started: Instant::now(),
+        shrinking_since: OnceLock::new(),
+        pace: Pace::default(),
+        first_bug: OnceLock::new(),
+    };
+    let summary = search.run()?;
+    if !summary.reservations.is_empty() {
+        reservation::print(&summary.reservations.join(", and "));
+    }
+    Ok(summary)
+}
+
+/// Prints the output of a failure, and returns the message with which the test fails.
+fn describe(name: &str, failure: &Failure) -> String {
+    if !failure.output.is_empty() {
+        output::marked(|| println!("{}", failure.output.trim_end_matches('\n')));
+    }
+    let message = format!("{name} {}: {}", failure.kind.verdict(), failure.text);
+    if message.contains("\nsaved as: ") { format!("{message}\n{PIN_ADVICE}") } else { message }
+}
+
 struct Search<'a> {
     test: &'static Test,
     name: &'a str,
     identity: String,
     earlier: Vec<Result<Summary, String>>,
+    environment: Environment,
     /// The places of the writes whose pauses have blocked all threads.
     unpaused: Vec<String>,
     /// The functions whose weak exchanges may fail.
@@ -85,7 +113,7 @@ struct Search<'a> {
     started: Instant,
     /// The time at which the scheduler has ended its search, and begun to shrink the failures.
     shrinking_since: OnceLock<Instant>,
-    next_note: Mutex<Duration>,
+    pace: Pace,
     /// The first bug of a search that goes on.
     first_bug: OnceLock<String>,
 }
@@ -100,9 +128,9 @@ struct Progress {
 impl Search<'_> {
     fn run(&mut self) -> Result<Summary, Failure> {
         let self_test = self.test_explorer();
-        // At the `timeout`, the search itself reports how far it has come.
+        // At the `time_limit`, the search itself reports how far it has come.
         if let Some(failure) = self_test.failure
-            && self.started.elapsed() < self.test.options.timeout
+            && self.started.elapsed() < self.test.options.time_limit
         {
             return Err(failure);
         }
@@ -140,8 +168,10 @@ impl Search<'_> {
         if self.test.options.random_scenarios > 0 && self.test.options.random_calls < 2 {
             remarks.push("`random_scenarios` has no effect with fewer than 2 calls".to_owned());
         }
-        for pin in self.test.options.pins.iter().filter(|pin| Scenario::has_empty_thread(pin)) {
-            remarks.push(format!("a thread of the pin {pin:?} has no calls"));
+        for pin in &self.test.options.pins {
+            if matches!(pin, Pin::Text(text) if Scenario::has_empty_thread(text)) {
+                remarks.push(format!("a thread of the pin {pin} has no calls"));
+            }
         }
         for place in &self.unpaused {
             remarks.push(format!(
@@ -173,7 +203,7 @@ impl Search<'_> {
             self.weak_exchanges.clear();
             report = run(self);
         }
-        // A failure may be due to this test alone, for example to its `timeout`.
+        // A failure may be due to this test alone, for example to its `time_limit`.
         if report.failure.is_none() {
             lock(&PASSED).insert(explorer.place(), (report.clone(), self.weak_exchanges.clone()));
         }
@@ -189,23 +219,27 @@ impl Search<'_> {
             }
         }
 
+        if let Some(summary) = self.check_requested_pin()? {
+            return Ok(summary);
+        }
+
         let mut progress = Progress::default();
         let mut has_parallel_pin = false;
         let mut stale_pins = Vec::new();
         for pin in &test.options.pins {
-            let scenario = match Scenario::parse(pin, test) {
-                Ok(scenario) => scenario,
-                Err(PinError::Invalid(why)) => return Err(unusable(format!("the pin {pin:?} is invalid: {why}"))),
+            let pinned = match pin.load(test) {
+                Ok(pinned) => pinned,
+                Err(PinError::Invalid(why)) => return Err(unusable(format!("the pin {pin} is invalid: {why}"))),
                 // The other scenarios still run, since they may find a bug.
                 Err(PinError::Stale(why)) => {
-                    stale_pins.push(format!("the pin {pin:?} tests nothing: {why}. Update or remove it."));
+                    stale_pins.push(format!("the pin {pin} tests nothing: {why}. Update or remove it."));
                     continue;
                 }
             };
-            has_parallel_pin |= scenario.threads.len() > 1;
-            self.check(&Job { purpose: Purpose::Pin, ..self.job(Vec::new()) }, &[scenario], &mut progress)?;
+            has_parallel_pin |= pinned.scenario.threads.len() > 1;
+            self.check_pin(pinned, pin.file(), &mut progress)?;
             if progress.reports.iter().any(|report| report.skipped.is_some()) {
-                return Err(unusable(format!("in the pin {pin:?}, a thread may rightly block for ever")));
+                return Err(unusable(format!("in the pin {pin}, a thread may rightly block for ever")));
             }
         }
         let pins = progress.reports.len();
@@ -230,16 +264,44 @@ impl Search<'_> {
         Ok(summary)
     }
 
+    /// Checks the pin that the environment names, if it fits. Returns a summary if the test ends there.
+    fn check_requested_pin(&self) -> Result<Option<Summary>, Failure> {
+        let Some(pin) = self.environment.pin_if(|saved| saved.kind == pin::KIND) else { return Ok(None) };
+        let mut progress = Progress::default();
+        match Pinned::of_saved(&pin.saved, self.test) {
+            Ok(pinned) => self.check_pin(pinned, Some(&pin.file), &mut progress)?,
+            Err(PinError::Invalid(why) | PinError::Stale(why)) => {
+                pin.does_not_fit(&why);
+                return Ok(None);
+            }
+        }
+
+        if progress.reports.iter().any(|report| report.skipped.is_some()) {
+            pin.does_not_fit("a thread may rightly block for ever");
+        } else if pin.passes() {
+            return Ok(Some(Summary::of(self.test, &progress.reports, false)));
+        }
+        Ok(None)
+    }
+
+    fn check_pin(&self, pinned: Pinned, file: Option<&Path>, progress: &mut Progress) -> Result<(), Failure> {
+        let job = Job { purpose: Purpose::Pin, seed: pinned.seed, ..self.job(Vec::new()) };
+        self.check(&job, &[pinned.scenario], file, progress)
+    }
+
     /// Checks the small scenarios and the random ones, and returns all reports. Only the scheduler goes on after a bug.
     fn check_generated(&self, mut progress: Progress) -> Result<Vec<Report>, Failure> {
         let small = generate::small(self.test).map_err(|why| Failure::new(Kind::Unusable, why))?;
         let job = Job { continues: self.test.explorer.is_scheduler(), ..self.job(Vec::new()) };
-        let mut end = self.check(&Job { prunes: true, ..job.clone() }, &small, &mut progress);
+        let mut end = self.check(&Job { prunes: true, ..job.clone() }, &small, None, &mut progress);
         if end.is_ok() && progress.findings.is_empty() {
-            end = self.check(&job, &generate::random(self.test), &mut progress);
+            end = self.check(&job, &generate::random(self.test), None, &mut progress);
         }
 
-        let Some(mut worst) = progress.findings.into_failure(|scenario, failure| self.explain(scenario, failure))
+        let reporter = Reporter { test: self.test, name: self.name, seed: job.seed, pin: None };
+        let explain = |scenario: &Scenario, failure| self.explain(scenario, job.seed, failure);
+        let Some(mut worst) =
+            progress.findings.into_failure(explain, |scenario, failure| reporter.finish(scenario, failure))
         else {
             return end.map(|()| progress.reports);
         };
@@ -251,18 +313,28 @@ impl Search<'_> {
     }
 
     /// Checks scenarios, and appends the reports of those that pass. If the job continues after failures, it adds the bugs
-    /// to the findings.
-    fn check(&self, job: &Job, scenarios: &[Scenario], progress: &mut Progress) -> Result<(), Failure> {
+    /// to the findings. `pin` is the file from which the scenarios come.
+    fn check(
+        &self,
+        job: &Job,
+        scenarios: &[Scenario],
+        pin: Option<&Path>,
+        progress: &mut Progress,
+    ) -> Result<(), Failure> {
+        let reporter = Reporter { test: self.test, name: self.name, seed: job.seed, pin };
         for (scenario, report) in scenarios.iter().zip(self.run_in_parallel(job, scenarios)) {
             match report.failure {
                 None => progress.reports.push(report),
                 Some(failure) if failure.kind.is_bug() && job.continues => progress.findings.add(scenario, failure),
-                Some(failure) if failure.kind.is_bug() => return Err(self.explain(scenario, failure).1),
+                Some(failure) if failure.kind.is_bug() => {
+                    let (smallest, failure) = self.explain(scenario, job.seed, failure);
+                    return Err(reporter.finish(&smallest, failure));
+                }
                 Some(failure) if failure.kind == Kind::Unusable || failure.blocking_write.is_some() => {
-                    return Err(failure);
+                    return Err(Failure { text: failure.with_table(), ..failure });
                 }
                 Some(failure) => {
-                    let mut lines = vec![failure.text];
+                    let mut lines = vec![failure.with_table()];
                     let explorer = self.test.explorer;
                     if failure.kind == Kind::Hang && (explorer.is_scheduler() || !has_interleaved(&progress.reports)) {
                         lines.push(explorer.remedy().to_owned());
@@ -273,6 +345,9 @@ impl Search<'_> {
                         lines.push(format!("  {interleavings} of that scenario showed no bug"));
                     }
                     lines.push(format!("passed: {}", Summary::of(self.test, &progress.reports, false).text));
+                    if failure.timeline.is_some() {
+                        lines.push(reporter.save(scenario, &failure));
+                    }
                     return Err(Failure::new(failure.kind, lines.join("\n")));
                 }
             }
@@ -323,22 +398,22 @@ impl Search<'_> {
     }
 
     /// Shrinks a failure, and returns it with its smallest scenario.
-    fn explain(&self, scenario: &Scenario, failure: Failure) -> (Scenario, Failure) {
+    fn explain(&self, scenario: &Scenario, seed: u64, failure: Failure) -> (Scenario, Failure) {
         if self.test.explorer.is_scheduler() {
             self.shrinking_since.get_or_init(Instant::now);
         }
         let run = |job: &Job| self.run_job(job, &|| false).pop().unwrap_or_default();
-        Shrinker { test: self.test, job: self.job(Vec::new()), run: &run }.explain(scenario, failure)
+        Shrinker { test: self.test, job: Job { seed, ..self.job(Vec::new()) }, run: &run }.explain(scenario, failure)
     }
 
-    /// Returns the time that a job may take. A search that goes on after a failure may use up the `timeout`, so shrinking
+    /// Returns the time that a job may take. A search that goes on after a failure may use up the `time_limit`, so shrinking
     /// gets a further `run_timeout`. The replays that trace a failure get two, since they come last.
     fn time_left(&self, purpose: Purpose) -> Duration {
         let options = &self.test.options;
-        let until_timeout = options.timeout.saturating_sub(self.started.elapsed());
-        let Some(shrinking_since) = self.shrinking_since.get() else { return until_timeout };
+        let until_limit = options.time_limit.saturating_sub(self.started.elapsed());
+        let Some(shrinking_since) = self.shrinking_since.get() else { return until_limit };
         let extra_time = options.run_timeout.saturating_mul(if purpose == Purpose::Replay { 2 } else { 1 });
-        until_timeout.max(extra_time.saturating_sub(shrinking_since.elapsed()))
+        until_limit.max(extra_time.saturating_sub(shrinking_since.elapsed()))
     }
 
     fn job(&self, scenarios: Vec<Scenario>) -> Job {
@@ -348,10 +423,12 @@ impl Search<'_> {
             scenarios,
             prunes: false,
             purpose: Purpose::Search,
+            seed: self.test.options.seed,
             weak_exchanges: self.weak_exchanges.clone(),
             time_left: Duration::MAX,
             continues: false,
             traced: None,
+            records_output: false,
             unpaused: self.unpaused.clone(),
             ignores_races: false,
         }
@@ -359,69 +436,7 @@ impl Search<'_> {
 
     /// Returns a report for each scenario, up to the first failure.
     fn run_job(&self, job: &Job, is_needless: &dyn Fn() -> bool) -> Vec<Report> {
-        let mut reports = Vec::new();
-        if let Err(failure) = self.run_child(job, is_needless, &mut reports) {
-            reports.push(Report { failure: Some(failure), ..Report::default() });
-        }
-        reports
-    }
-
-    fn run_child(&self, job: &Job, is_needless: &dyn Fn() -> bool, reports: &mut Vec<Report>) -> Result<(), Failure> {
-        let time_left = self.time_left(job.purpose);
-        if time_left.is_zero() {
-            return Err(Failure::timeout());
-        }
-
-        let unprepared = |error| Failure::new(Kind::Unusable, format!("cannot prepare a child process: {error}"));
-        let file = Job { time_left, ..job.clone() }.to_file().map_err(unprepared)?;
-        let input = file.try_clone().map_err(unprepared)?.into();
-        let mut command = process::test_command(self.name).map_err(unprepared)?;
-        command.env(CHILD_VARIABLE, "1");
-        let mut limit = time_left;
-        if self.test.explorer.is_scheduler() {
-            // The child stops by itself, and then judges its histories.
-            limit = limit.saturating_add(self.test.options.run_timeout);
-            // glibc then overwrites new and freed memory, so that a use after free has an effect.
-            command.env("GLIBC_TUNABLES", "glibc.malloc.perturb=165:glibc.malloc.tcache_count=0");
-        }
-
-        let output = process::run_with_input(command, input, limit, is_needless, &|| ())
-            .map_err(|why| Failure::new(Kind::Unusable, why))?;
-        // With only pins, the user is debugging, and the output is short enough to read.
-        if self.test.options.max_calls == 0 && self.test.options.random_scenarios == 0 && !job.scenarios.is_empty() {
-            eprint!("{}", output.err);
-        }
-        let sent = Report::read_all(file).map_err(|error| {
-            Failure::new(Kind::Incomplete, format!("cannot read the reports of a child process: {error}"))
-        })?;
-        let has_begun = sent.is_some();
-        *reports = sent.unwrap_or_default();
-        if let Some(Report { failure: Some(Failure { kind: Kind::Abort, text, .. }), .. }) = reports.last_mut() {
-            text.insert_str(text.find('\n').unwrap_or(text.len()), &process::last_output(&output.err));
-        }
-        if reports.len() == job.scenarios.len().max(1) || reports.iter().any(|report| report.is_last(job)) {
-            return Ok(());
-        }
-
-        let Termination::Exited(status) = output.ended else {
-            return Err(Failure::timeout());
-        };
-        let why = process::describe_exit(status, &output.err);
-        if process::is_killed(status) || status.code() == Some(CANNOT_REPORT) {
-            return Err(Failure::new(Kind::Incomplete, why));
-        }
-        if !has_begun {
-            let advice = "Call `run` on the test's own thread, and make the code before it repeatable.";
-            return Err(Failure::new(
-                Kind::Unusable,
-                format!("a child process did not reach this check. {advice}\n{why}"),
-            ));
-        }
-        let Some(scenario) = job.scenarios.get(reports.len()) else {
-            return Err(Failure::new(Kind::Unusable, format!("the self-test of the explorer aborts: {why}")));
-        };
-        let program = Program::new(self.test, scenario, job.purpose);
-        Err(Failure::new(Kind::Abort, format!("{why}\n\n{}", table::of_program(&program))))
+        launch::run(self.test, self.name, &Job { time_left: self.time_left(job.purpose), ..job.clone() }, is_needless)
     }
 
     /// Keeps the first bug for the notes of a slow search.
@@ -437,14 +452,10 @@ impl Search<'_> {
 
     /// Prints the progress of a slow search, at growing intervals.
     fn note_progress(&self, done: usize, all: usize) {
-        let mut next_note = lock(&self.next_note);
-        let elapsed = self.started.elapsed();
-        if elapsed >= *next_note {
-            *next_note = 2 * elapsed;
-            // libtest would hold back the text of `eprintln!` until the test ends.
+        if self.pace.is_due(self.started.elapsed()) {
             let advice = "an optimised build, fewer operations, `max_threads` or `max_calls` shorten it";
             let advice = self.first_bug.get().map_or(advice, String::as_str);
-            let _ = writeln!(io::stderr(), "note: {}: at scenario {done} of at most {all}; {advice}", self.name);
+            progress::note(self.name, &format!("at scenario {done} of at most {all}; {advice}"));
         }
     }
 }
@@ -474,4 +485,3 @@ fn untested_operations(test: &Test, reports: &[Report]) -> Option<String> {
 const BATCHES: usize = 128;
 const MIN_BATCH: usize = 3;
 const MAX_BATCH: usize = 64;
-const FIRST_NOTE: Duration = Duration::from_secs(30);

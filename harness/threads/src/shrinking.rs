@@ -1,4 +1,4 @@
-//! Deletes the calls and the decisions that a failure does not need, and adds the switches of threads and the pin.
+//! Deletes the calls and the decisions that a failure does not need, and adds the switches of threads and the output.
 
 use crate::coverage::has_interleaved;
 use crate::protocol::{Failure, Job, Kind, Purpose, Report};
@@ -25,19 +25,12 @@ impl Shrinker<'_> {
             failure = self.find_shorter_schedule(&smallest, failure);
             failure = self.delete_decisions(&smallest, failure);
             smallest.schedule.clone_from(&failure.schedule);
-        } else if explorer.is_exhaustive() && failure.execution.is_some() {
-            let job = Job { traced: failure.execution, ..self.job_of(&smallest) };
-            failure = self.repeat(&job, &failure).unwrap_or(failure);
+        } else {
+            failure = self.record(self.job_of(&smallest), failure);
         }
         if kind == Kind::Race && explorer.is_exhaustive() && self.is_never_interrupted(&smallest) {
             failure.text += "\nloom sees no synchronisation between these calls at all, so this may be a false alarm. ";
             failure.text += explorer.remedy();
-        }
-
-        // Otherwise the constructor or the drop fails, which any scenario shows.
-        if smallest.steps().next().is_some() {
-            let pin = smallest.text(self.test);
-            failure.text = format!("{}\nTo run this scenario first, add `.pin({pin:?})`.", failure.text);
         }
         (smallest, failure)
     }
@@ -69,7 +62,9 @@ impl Shrinker<'_> {
 
     /// Shrinks the schedule of a failure, and traces the result.
     fn delete_decisions(&self, scenario: &Scenario, mut failure: Failure) -> Failure {
-        let Some(Schedule { mut decisions }) = failure.schedule.clone() else { return failure };
+        let Some(Schedule { mut decisions }) = failure.schedule.clone() else {
+            return self.record(self.job_of(scenario), failure);
+        };
         let replay = |decisions: &[_]| {
             let schedule = Some(Schedule { decisions: decisions.to_vec() });
             Job { purpose: Purpose::Replay, ..self.job_of(&Scenario { schedule, ..scenario.clone() }) }
@@ -90,7 +85,12 @@ impl Shrinker<'_> {
             failure = found;
             Attempt::Fails(decisions)
         });
-        let job = Job { traced: failure.execution, ..replay(&decisions) };
+        self.record(replay(&decisions), failure)
+    }
+
+    /// Repeats a failure for its output, and for its switches if the explorer can trace them.
+    fn record(&self, job: Job, failure: Failure) -> Failure {
+        let job = Job { traced: failure.execution, records_output: true, ..job };
         self.repeat(&job, &failure).unwrap_or(failure)
     }
 

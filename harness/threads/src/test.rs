@@ -2,8 +2,8 @@
 
 use crate::Call;
 use crate::explorer::{Explorer, Probe};
+use crate::pin::Pin;
 use std::any::Any;
-use std::pin::Pin;
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -44,10 +44,10 @@ pub(crate) struct Options {
     pub runs: usize,
     pub seed: u64,
     pub processes: usize,
-    pub timeout: Duration,
+    pub time_limit: Duration,
     pub run_timeout: Duration,
     pub max_memory: Option<u64>,
-    pub pins: Vec<String>,
+    pub pins: Vec<Pin>,
 }
 
 impl Options {
@@ -65,7 +65,7 @@ impl Options {
             runs: 200,
             seed: 0,
             processes: (processors / explorer.processors()).max(1),
-            timeout: Duration::MAX,
+            time_limit: Duration::MAX,
             run_timeout: Duration::from_secs(20),
             max_memory: None,
             pins: Vec::new(),
@@ -132,7 +132,7 @@ pub(crate) trait Explicit: Send + Sync {
 /// `Sequential::after`, with numbered states.
 pub(crate) type Transitions<'a> = Box<dyn FnMut(usize, &Call, Option<&String>) -> Option<usize> + 'a>;
 pub(crate) type Handle = Box<dyn Any + Send>;
-pub(crate) type Response<'a> = Pin<Box<dyn Future<Output = String> + 'a>>;
+pub(crate) type Response<'a> = std::pin::Pin<Box<dyn Future<Output = String> + 'a>>;
 type MakeHandle = Box<dyn Fn(&mut dyn Any) -> Handle + Send + Sync>;
 type Condition = Box<dyn Fn(&mut Handle) -> bool + Send + Sync>;
 type Function<R> = Box<dyn Fn(&mut Handle, &Call) -> R + Send + Sync>;

@@ -302,7 +302,7 @@ mod tests {
     }
 
     fn assert_race<T>(test: Threads<T>, expected: &str) {
-        let panic = catch_unwind(AssertUnwindSafe(|| test.run())).expect_err("the test passes");
+        let panic = catch_unwind(AssertUnwindSafe(|| test.assert_ok())).expect_err("the test passes");
         let message = panic.downcast::<String>().unwrap();
         assert!(message.contains("has a data race") && message.contains(expected), "{message}");
     }
@@ -337,7 +337,7 @@ mod tests {
                 *lock(cell) = id(call.value());
             })
             .operation("free", |cell, _| drop(Value { id: *lock(cell) }));
-        test.pin("; assign | assign; free").max_calls(0).random_scenarios(0, 0).run();
+        test.pin("; assign | assign; free").max_calls(0).random_scenarios(0, 0).assert_ok();
     }
 
     #[test]

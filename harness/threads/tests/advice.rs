@@ -54,7 +54,7 @@ fn a_fair_semaphore_reserves_a_permit_for_a_cancelled_waiter() {
             .pin("; release, try | acquire:cancel;")
     };
     fails(test(), &["overlaps the waiting `acquire:cancel`", "add `.may_fail(false)` after `try`"]);
-    test().may_fail(false).run();
+    test().may_fail(false).assert_ok();
 }
 
 #[test]
@@ -81,7 +81,7 @@ fn a_timed_wait_never_expires() {
         let test = gate(notifies).blocking("wait", |gate, _| wait(gate));
         test.nonblocking_form(|gate, _| gate.0.lock().unwrap().then_some(true))
     };
-    blocking(true).run();
+    blocking(true).assert_ok();
     fails(blocking(false), &["loses a wakeup", "relies on that timeout"]);
 
     let test = Threads::shuttle(<(shuttle::sync::Mutex<()>, shuttle::sync::Condvar)>::default)
@@ -143,7 +143,7 @@ fn the_channel_of_loom_needs_its_receiver() {
             .max_calls(2)
     };
     fails(test(), &["is incomplete: loom's channel", "`without_drop`"]);
-    test().without_drop().run();
+    test().without_drop().assert_ok();
 }
 
 #[test]
@@ -154,7 +154,7 @@ fn a_thread_of_the_object_counts_towards_the_limit_of_loom() {
     };
     let test = || Threads::loom(create).operation("next", |count, _| count.fetch_add(1, SeqCst)).max_calls(2);
     fails(test().pin("; next | next | next;"), &["is incomplete", "set `max_threads(2)`"]);
-    test().max_threads(2).run();
+    test().max_threads(2).assert_ok();
 }
 
 #[test]

@@ -16,7 +16,7 @@ fn shuttle_finds_a_bug_that_needs_a_large_scenario() {
             if seen < 5 { counter.fetch_add(1, SeqCst) } else { counter.swap(seen + 1, SeqCst) }
         })
     };
-    assert!(test().random_scenarios(0, 0).run().to_string().contains("under shuttle; this is only a sample"));
+    assert!(test().random_scenarios(0, 0).assert_ok().to_string().contains("under shuttle; this is only a sample"));
     fails(test().max_calls(0).seed(1).max_threads(4), &["is not linearizable"]);
 }
 
@@ -32,7 +32,7 @@ fn a_value_that_a_lock_of_shuttle_protects_has_no_race() {
     let test = Threads::shuttle(|| shuttle::sync::RwLock::new(std::sync::Mutex::new(Value::new(0))))
         .operation("read", |value, _| value.read().unwrap().lock().unwrap().get())
         .operation("write", |value, call| value.write().unwrap().lock().unwrap().replace(call.number()));
-    assert_eq!(test.max_calls(2).runs(20).random_scenarios(0, 0).run().scenarios, 6);
+    assert_eq!(test.max_calls(2).runs(20).random_scenarios(0, 0).assert_ok().scenarios, 6);
 }
 
 #[test]
@@ -55,7 +55,7 @@ fn an_unchecked_result_may_be_wrong_but_a_panic_still_counts() {
         test.max_calls(2).runs(50).random_scenarios(0, 0)
     };
     fails(test(), &["is not linearizable"]);
-    let coverage = test().without_result_check().run();
+    let coverage = test().without_result_check().assert_ok();
     assert!(coverage.to_string().contains("`add` returned 0 and 1; its results were not checked"), "{coverage}");
 
     let with_check = test().without_result_check().operation("check", |counter, _| {
@@ -94,7 +94,7 @@ fn real_threads_give_a_sample() {
     for (wakes, expected) in [(true, sample), (false, "loses a wakeup")] {
         let mut delay = Duration::from_millis(1);
         loop {
-            match catch_unwind(|| gate(wakes, delay).run().to_string()) {
+            match catch_unwind(|| gate(wakes, delay).assert_ok().to_string()) {
                 Ok(summary) if summary.contains(expected) => break,
                 Ok(summary) => assert!(summary.contains(sample), "{summary}"),
                 Err(panic) => {

@@ -13,18 +13,18 @@ pub(crate) fn counter() -> Threads<AtomicUsize> {
         .max_calls(2)
 }
 
-fn losing_counter() -> Threads<AtomicUsize> {
+pub(crate) fn losing_counter() -> Threads<AtomicUsize> {
     counter().operation("bump", |counter, _| _ = counter.swap(counter.load(Acquire) + 1, AcqRel))
 }
 
 #[test]
 fn the_result_states_its_bounds_and_is_the_same_for_any_number_of_processes() {
-    let coverage = counter().max_calls(3).processes(1).run();
+    let coverage = counter().max_calls(3).processes(1).assert_ok();
     // Three pairs with two endings each, the pairs after each of two calls, and 2 * 4 ways to run one call beside two.
     assert_eq!(coverage.scenarios, 6 + 6 + 8);
     assert!(coverage.interleavings > coverage.histories);
     assert!(coverage.to_string().contains("with at most 2 preemptions\n  bounds of the small scenarios: `max_calls("));
-    assert_eq!(counter().max_calls(3).processes(3).run(), coverage);
+    assert_eq!(counter().max_calls(3).processes(3).assert_ok(), coverage);
 }
 
 #[test]
@@ -33,7 +33,7 @@ fn a_final_call_reveals_a_lost_update() {
         "is not linearizable",
         "`get → 1` cannot come next: on one thread it returns 2",
         "| main thread | thread 1",
-        r#".pin("; add | bump; get")"#,
+        r#"scenario: "; add | bump; get""#,
     ];
     let message = fails(losing_counter().processes(1), &texts);
     assert_eq!(fails(losing_counter().processes(4), &[]), message);
@@ -42,7 +42,7 @@ fn a_final_call_reveals_a_lost_update() {
 #[test]
 fn a_pin_runs_alone_and_is_shrunk() {
     fails(losing_counter().max_calls(0).pin("add; get, bump | bump; add, get"), &[r#""; bump | bump; get""#]);
-    assert_eq!(losing_counter().max_calls(0).pin("; get | bump;").run().scenarios, 1);
+    assert_eq!(losing_counter().max_calls(0).pin("; get | bump;").assert_ok().scenarios, 1);
 }
 
 #[test]
@@ -59,11 +59,11 @@ fn a_pin_of_a_missing_operation_is_vacuous_and_hides_no_bug() {
 
 #[test]
 fn the_distinct_results_of_each_operation_are_listed() {
-    let result = counter().run().to_string();
+    let result = counter().assert_ok().to_string();
     assert!(result.ends_with("\n  `add` returned ()\n  `get` returned 0 and 1"), "{result}");
 
     let test = counter().operation("try", |_, call| if call.number() < 8 { Err(call.number()) } else { Ok(()) });
-    let result = test.max_calls(0).pin(&format!("; {};", ["try"; 8].join(", "))).run().to_string();
+    let result = test.max_calls(0).pin(&format!("; {};", ["try"; 8].join(", "))).assert_ok().to_string();
     assert!(result.ends_with("Err(4), Err(5), Ok(()) and 2 more"), "{result}");
 }
 
@@ -93,7 +93,7 @@ fn a_spurious_failure_must_be_declared_and_needs_contention() {
         })
     };
     fails(lock(false), &["`try → false` cannot come next"]);
-    lock(false).may_fail(false).run();
+    lock(false).may_fail(false).assert_ok();
     fails(lock(true).may_fail(false), &["; try | try; try"]);
 }
 
@@ -105,7 +105,7 @@ fn each_condition_skips_calls() {
         .operation("vote", |votes, _| *votes.take().unwrap().lock().unwrap() += 1)
         .when(Option::is_some)
         .when(|_| true)
-        .run();
+        .assert_ok();
     // Only `vote | vote` remains, with two endings.
     assert_eq!(coverage.scenarios, 2);
 }

@@ -22,7 +22,7 @@ fn spin_lock(lock: Ordering, unlock: Ordering) -> Threads<(AtomicBool, Mutex<Val
 
 #[test]
 fn a_value_reveals_a_missing_release_or_acquire() {
-    spin_lock(Acquire, Release).run();
+    spin_lock(Acquire, Release).assert_ok();
     fails(spin_lock(Acquire, Relaxed), &["has a data race", "replace(1)", "tests/memory.rs"]);
     fails(spin_lock(Relaxed, Release), &["has a data race"]);
 }
@@ -41,7 +41,7 @@ fn a_later_acquire_does_not_hide_a_missing_one() {
 
 #[test]
 fn two_threads_that_spin_for_a_third_lower_the_bound() {
-    let coverage = spin_lock(Acquire, Release).max_calls(0).pin("; replace | replace | replace;").run();
+    let coverage = spin_lock(Acquire, Release).max_calls(0).pin("; replace | replace | replace;").assert_ok();
     assert!(coverage.to_string().contains("only 1 preemption in 1 scenario"), "{coverage}");
     assert!(coverage.to_string().contains("code that follows a bounded spin may be untested"), "{coverage}");
 }
@@ -50,7 +50,7 @@ fn two_threads_that_spin_for_a_third_lower_the_bound() {
 #[test]
 fn each_result_says_if_the_log_of_loom_is_missing() {
     let is_missing = tracing::level_filters::STATIC_MAX_LEVEL < tracing::Level::TRACE;
-    let pass = spin_lock(Acquire, Release).run().to_string();
+    let pass = spin_lock(Acquire, Release).assert_ok().to_string();
     let failure = fails(spin_lock(Acquire, Relaxed), &["has a data race"]);
     for text in [pass, failure] {
         assert_eq!(text.contains("loom's log is missing"), is_missing, "{text}");
@@ -87,14 +87,14 @@ fn the_second_pass_finds_a_race_that_the_clock_hides() {
     type Data = Mutex<loom::cell::Cell<usize>>;
     let test =
         |ordering| message::<Data>(ordering, |data| data.lock().unwrap().set(7), |data| data.lock().unwrap().get());
-    test(Release).run();
+    test(Release).assert_ok();
     fails(test(Relaxed), &["has a data race"]);
 }
 
 #[test]
 fn the_second_pass_finds_a_result_that_nobody_wrote() {
     let test = |ordering| message::<AtomicUsize>(ordering, |data| data.store(7, Relaxed), |data| data.load(Relaxed));
-    test(Release).run();
+    test(Release).assert_ok();
     fails(test(Relaxed), &["no calls in any order explain `reader#0.read → 0`"]);
 }
 
@@ -106,7 +106,7 @@ fn stale_reads_are_allowed() {
         test = test.operation(&format!("set {index}"), move |flags, _| flags[index].store(true, Release));
         test = test.operation(&format!("get {index}"), move |flags, _| flags[index].load(Acquire));
     }
-    test.max_calls(0).pin("; set 0, get 1 | set 1, get 0;").run();
+    test.max_calls(0).pin("; set 0, get 1 | set 1, get 0;").assert_ok();
 }
 
 #[test]
@@ -123,7 +123,7 @@ fn the_second_pass_finds_a_value_that_only_a_final_call_shows() {
         .operation("show copy", |(message, _), _| message.1[1].load(Relaxed))
         .pin("; writer#0.write, writer#0.publish | reader#0.look, reader#0.read; reader#0.show copy")
     };
-    test(Release).run();
+    test(Release).assert_ok();
     fails(test(Relaxed), &["no calls in any order explain the final calls"]);
 }
 
@@ -155,7 +155,7 @@ fn a_wakeup_that_stale_reads_lose_is_found() {
             .pin("; set, get | set, get, wait;")
     };
     // A future that never finishes on one thread rightly waits.
-    test(false).run();
+    test(false).assert_ok();
     fails(test(true), &["loses a wakeup: `wait` could continue"]);
 }
 
@@ -176,7 +176,7 @@ fn a_failure_that_depends_on_seq_cst_loads_has_a_warning() {
         test.max_calls(0).pin("; enter 0 | enter 1;")
     };
     fails(dekker(false), &["it may be a false alarm"]);
-    dekker(true).run();
+    dekker(true).assert_ok();
 }
 
 #[test]
@@ -188,7 +188,7 @@ fn a_failure_that_depends_on_an_unordered_store_has_a_warning() {
             .max_calls(2)
     };
     fails(counter(|counter| counter.store(10, SeqCst)), &["`swap` instead of `store`, it may be a false alarm"]);
-    counter(|counter| _ = counter.swap(10, SeqCst)).run();
+    counter(|counter| _ = counter.swap(10, SeqCst)).assert_ok();
 }
 
 #[test]

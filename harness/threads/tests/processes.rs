@@ -10,7 +10,7 @@ use std::sync::{Arc, Mutex};
 use std::{env, thread};
 
 /// Returns the command that runs the current test again, with [`INNER`] set.
-fn inner_test() -> Command {
+pub(crate) fn inner_test() -> Command {
     let mut command = Command::new(env::current_exe().unwrap());
     command.args([thread::current().name().unwrap(), "--exact"]).env(INNER, "1").env_remove("RUST_TEST_NOCAPTURE");
     command
@@ -33,8 +33,8 @@ fn assert_warnings(checks: fn(), endings: &[&str]) {
 #[test]
 fn only_a_weak_pass_prints_a_line_past_the_capture() {
     let checks = || {
-        counter().run();
-        let coverage = counter().operation("send", |_, _| None::<()>).run();
+        counter().assert_ok();
+        let coverage = counter().operation("send", |_, _| None::<()>).assert_ok();
         assert!(coverage.to_string().contains("no thread ran in the middle of `send`"), "{coverage}");
     };
     assert_warnings(checks, &["but `send` returned only None, and no thread ran in the middle of `send` under loom"]);
@@ -44,9 +44,9 @@ fn only_a_weak_pass_prints_a_line_past_the_capture() {
 fn a_statement_without_effect_is_named() {
     let checks = || {
         let test = counter().blocking("wait", |_, _| 2).max_calls(0).pin("; wait;");
-        test.nonblocking_form(|_, _| Some(1)).nonblocking_form(|_, _| Some(2)).run();
-        Threads::loom(|| 0).role("user", 1, |_| ()).may_fail(false).pin("; user#0.drop;").run();
-        counter().random_scenarios(10, 1).run();
+        test.nonblocking_form(|_, _| Some(1)).nonblocking_form(|_, _| Some(2)).assert_ok();
+        Threads::loom(|| 0).role("user", 1, |_| ()).may_fail(false).pin("; user#0.drop;").assert_ok();
+        counter().random_scenarios(10, 1).assert_ok();
     };
     assert_warnings(checks, &["last `nonblocking_form` of `wait` is used", "only to `drop`", "fewer than 2 calls"]);
 }
@@ -68,8 +68,8 @@ fn a_pass_says_if_no_second_thread_has_reached_a_guarded_value() {
                 .max_calls(calls)
                 .preemptions(1)
         };
-        test(3).run();
-        test(4).run();
+        test(3).assert_ok();
+        test(4).assert_ok();
     };
     assert_warnings(checks, &["`max_calls` is too low for a second thread to use the `Value` of `user.read`"]);
 }
@@ -77,7 +77,7 @@ fn a_pass_says_if_no_second_thread_has_reached_a_guarded_value() {
 #[test]
 fn a_pin_with_an_empty_thread_is_named() {
     let checks = || {
-        counter().max_calls(0).pin("add;;").pin("; add | ;").run();
+        counter().max_calls(0).pin("add;;").pin("; add | ;").assert_ok();
     };
     assert_warnings(checks, &[r#"a thread of the pin "; add | ;" has no calls"#]);
 }
@@ -98,7 +98,7 @@ fn a_write_under_a_lock_or_thread_local_of_std_passes_under_shuttle() {
                 .max_calls(0)
                 .random_scenarios(0, 0)
                 .runs(40)
-                .run();
+                .assert_ok();
         }
     };
     assert_warnings(checks, &["it seems to hold a lock or `RefCell` of std"; 2]);
@@ -115,7 +115,7 @@ fn a_killed_test_leaves_no_file_and_no_process() {
     if env::var_os(INNER).is_some() {
         // The child holds a connection for as long as it lives.
         let wait = || UnixStream::connect(env::temp_dir().join("socket"))?.read(&mut [0]);
-        Threads::real(|| ()).operation("wait", move |_, _| wait()).pin("wait;;").run_timeout(Duration::MAX).run();
+        Threads::real(|| ()).operation("wait", move |_, _| wait()).pin("wait;;").run_timeout(Duration::MAX).assert_ok();
         return;
     }
 
@@ -137,4 +137,4 @@ fn a_killed_test_leaves_no_file_and_no_process() {
     assert_eq!(files, ["socket"]);
 }
 
-const INNER: &str = "PROOFMARK_INNER_TEST";
+pub(crate) const INNER: &str = "PROOFMARK_INNER_TEST";

@@ -34,7 +34,7 @@ fn all_specifications_must_hold() {
     let right = || Rule(|&state, name, response| count(state, name, response));
     let wrong = || Rule(|_, name, response| count(0, name, response));
     let test = || counter().max_calls(0).pin("add;; get");
-    test().specification(right()).specification(right()).run();
+    test().specification(right()).specification(right()).assert_ok();
     fails(test().specification(wrong()).specification(right()), &["is not linearizable"]);
     fails(test().specification(right()).specification(wrong()), &["is not linearizable"]);
 }
@@ -42,7 +42,7 @@ fn all_specifications_must_hold() {
 #[test]
 fn a_contradiction_is_refused_if_it_can_hide_a_lost_wakeup() {
     let needs_response = || Rule(|&state, name, response| count(state, name, Some(response?)));
-    counter().specification(needs_response()).run();
+    counter().specification(needs_response()).assert_ok();
 
     let test = || counter().future("wait", async |_, _| 0).specification(needs_response());
     fails(test().pin("; wait;"), &["cannot run: the specification contradicts itself", "`wait → 0`"]);
@@ -56,7 +56,7 @@ fn a_result_that_gives_up_waiting_must_be_declared() {
         counter().future("wait", async |_, _| false).specification(rule).max_calls(0).pin("; wait;")
     };
     fails(test(), &["add `.may_fail(false)`"]);
-    test().may_fail(false).run();
+    test().may_fail(false).assert_ok();
 }
 
 #[test]
@@ -75,7 +75,7 @@ fn a_field_that_equality_omits_raises_no_false_alarm() {
     }
 
     let rule = Rule(|state: &Ignored, name, response| count(state.0, name, response).map(Ignored));
-    assert_eq!(counter().specification(rule).run().scenarios, 6);
+    assert_eq!(counter().specification(rule).assert_ok().scenarios, 6);
 }
 
 #[test]

@@ -7,7 +7,8 @@ use std::sync::Mutex;
 
 #[test]
 fn a_correct_object_cannot_run_and_the_advice_names_the_settings() {
-    let test = || Threads::scheduled(Mutex::<u32>::default).operation("add", |sum, _| *sum.lock().unwrap() += 1).run();
+    let test =
+        || Threads::scheduled(Mutex::<u32>::default).operation("add", |sum, _| *sum.lock().unwrap() += 1).assert_ok();
 
     // A process remembers a self-test that has passed, and must not take this one for such.
     for _ in 0..2 {

@@ -21,7 +21,7 @@ fn an_interrupted_drop_counts_only_in_a_test_of_drops() {
         Threads::loom(|| loom::sync::Arc::new(AtomicUsize::new(0))).role("user", 2, |count| count.clone()).max_calls(2)
     };
     fails(test().operation("next", |count, _| count.fetch_add(1, SeqCst)), &["is vacuous", "except `drop`"]);
-    assert_eq!(test().run().scenarios, 1);
+    assert_eq!(test().assert_ok().scenarios, 1);
 }
 
 #[test]
@@ -31,7 +31,7 @@ fn reading_a_shared_value_tests_the_drops_but_taking_it_does_not() {
             .role("owner", 2, |value| value.clone())
             .max_calls(2)
     };
-    let coverage = test().operation("get", |value, _| value.lock().unwrap().as_ref().map(Value::get)).run();
+    let coverage = test().operation("get", |value, _| value.lock().unwrap().as_ref().map(Value::get)).assert_ok();
     assert!(!coverage.to_string().contains("no thread ran"), "{coverage}");
     fails(test().operation("take", |value, _| value.lock().unwrap().take()), &["is vacuous", "except `drop`"]);
 }
@@ -48,7 +48,7 @@ fn a_second_search_does_not_repeat_the_self_test() {
     use std::fs::{self, File};
     use std::io::Write as _;
 
-    let search = || Threads::loom(|| ()).operation("rest", |_, _| ()).max_calls(0).pin("rest;;").run();
+    let search = || Threads::loom(|| ()).operation("rest", |_, _| ()).max_calls(0).pin("rest;;").assert_ok();
     search();
 
     // Only the children of the second search get here. Each adds a line to the file of its parent.
@@ -68,7 +68,7 @@ fn a_second_search_does_not_repeat_the_self_test() {
 #[test]
 fn a_pin_needs_calls_but_no_threads() {
     let test = || Threads::loom(|| ()).operation("rest", |_, _| ()).max_calls(0);
-    assert_eq!(test().pin("rest, rest;;").run().scenarios, 1);
+    assert_eq!(test().pin("rest, rest;;").assert_ok().scenarios, 1);
     fails(test().pin(";;"), &["cannot run", "it has no calls"]);
 }
 
@@ -89,7 +89,7 @@ fn a_test_that_leaves_out_an_operation_is_vacuous() {
 #[test]
 fn limits_make_it_incomplete() {
     fails(counter().max_branches(10), &["is incomplete", "`max_branches`"]);
-    fails(counter().timeout(Duration::ZERO), &["is incomplete", "`timeout`"]);
+    fails(counter().time_limit(Duration::ZERO), &["is incomplete", "`time_limit`"]);
 }
 
 #[test]
@@ -142,7 +142,7 @@ fn a_stack_overflow_is_named() {
 fn a_panic_reaches_should_panic() {
     counter()
         .operation("read", |counter, _| assert!(counter.load(SeqCst) >= counter.load(SeqCst), "it has changed"))
-        .run();
+        .assert_ok();
 }
 
 #[test]
@@ -169,7 +169,7 @@ fn a_check_on_another_thread_is_refused() {
 }
 
 #[test]
-#[should_panic(expected = "end it with `.run()`")]
+#[should_panic(expected = "end it with `.assert_ok()`")]
 fn a_forgotten_run_fails() {
     let _ = counter();
 }
@@ -177,5 +177,5 @@ fn a_forgotten_run_fails() {
 #[test]
 fn the_test_may_have_used_loom_before() {
     loom::model(|| ());
-    assert_eq!(counter().run().scenarios, 6);
+    assert_eq!(counter().assert_ok().scenarios, 6);
 }

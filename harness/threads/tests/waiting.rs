@@ -46,14 +46,14 @@ fn semaphore(notifies_always: bool) -> Threads<(Mutex<usize>, Condvar)> {
 #[test]
 fn a_thread_that_rightly_blocks_is_no_failure() {
     fails(semaphore(true), &["`acquire` needs a `nonblocking_form`"]);
-    assert_eq!(semaphore(true).specification(Permits(0)).run().skipped, 1);
+    assert_eq!(semaphore(true).specification(Permits(0)).assert_ok().skipped, 1);
 
     let test = semaphore(true).nonblocking_form(|semaphore, _| {
         let mut permits = semaphore.0.lock().unwrap();
         *permits = permits.checked_sub(1)?;
         Some(())
     });
-    assert!(test.run().to_string().contains("left out: 2 scenarios"));
+    assert!(test.assert_ok().to_string().contains("left out: 2 scenarios"));
 }
 
 #[test]
@@ -141,7 +141,7 @@ fn channel(bug: Option<Bug>) -> Threads<Shared, Shared> {
 
 #[test]
 fn futures_that_rightly_wait_are_checked_too() {
-    assert_eq!(channel(None).run().skipped, 0);
+    assert_eq!(channel(None).assert_ok().skipped, 0);
 }
 
 #[test]
@@ -157,7 +157,7 @@ fn a_future_must_use_its_latest_waker() {
 #[test]
 fn a_cancelled_future_must_not_swallow_a_wakeup() {
     let test = |bug| channel(bug).max_calls(0).pin("; sender#0.send | receiver#0.recv:cancel, receiver#0.recv;");
-    test(None).run();
+    test(None).assert_ok();
     fails(test(Some(Bug::WakesOnlyOne)), &["loses a wakeup", "recv:cancel is not ready"]);
     fails(test(None).without_cancelling(), &["`receiver#0.recv:cancel` is none of the calls"]);
 }
@@ -171,7 +171,7 @@ fn waiting_in_a_queue_must_be_declared() {
     };
     let behind_another = "; receiver#0.two | receiver#1.one | sender#0.send;";
     fails(test(behind_another), &["add `may_queue`"]);
-    test(behind_another).may_queue().run();
+    test(behind_another).may_queue().assert_ok();
     fails(test("; receiver#0.one:repoll | sender#0.send;").may_queue(), &["loses a wakeup"]);
 }
 
@@ -190,7 +190,7 @@ fn a_future_may_spin_by_waking_itself() {
             .await;
         },
     );
-    assert_eq!(test.max_calls(0).pin("; pass | open;").run().scenarios, 1);
+    assert_eq!(test.max_calls(0).pin("; pass | open;").assert_ok().scenarios, 1);
 }
 
 #[test]

@@ -7,18 +7,18 @@ use proofmark_testing::nodes::{Fault, Network, Nodes};
 #[test]
 #[should_panic(expected = "The nodes violate `catching up`")]
 fn a_restart_leaves_a_server_behind() {
-    connected().run();
+    connected().assert_ok();
 }
 
 #[test]
 #[should_panic(expected = "The nodes violate `agreement`")]
 fn a_lost_message_leaves_a_gap() {
-    servers(Network::Datagrams).without([Fault::Restart, Fault::Duplication, Fault::Reordering]).run();
+    servers(Network::Datagrams).without([Fault::Restart, Fault::Duplication, Fault::Reordering]).assert_ok();
 }
 
 #[test]
 fn it_passes_without_snapshots_restarts_and_silent_losses() {
-    connected().without([Fault::Restart]).run();
+    connected().without([Fault::Restart]).assert_ok();
 }
 
 fn connected() -> Nodes<Server<false>, Disk<false>> {

@@ -14,7 +14,7 @@ fn decided_entries_are_kept() {
     .reconnected(|server, peer| server.reconnected(peer as u64 + 1))
     .tick(RESEND_TICKS, Server::tick)
     .replicated_log(|server, value| server.append(Value(value)).unwrap(), decided)
-    .run();
+    .assert_ok();
 }
 
 pub fn outgoing<const S: bool>(server: &mut Server<S>) -> Vec<(usize, Message<Value<S>>)> {

@@ -224,35 +224,35 @@ fn cluster(exposed: Option<Defect>) -> Nodes<Process, Option<Disk>> {
 
 #[test]
 fn passes() {
-    cluster(None).run();
+    cluster(None).assert_ok();
 }
 
 #[test]
 #[should_panic(expected = "`AC1 agreement`")]
 fn finds_an_invented_commit() {
-    cluster(Some(Defect::InventedCommit)).run();
+    cluster(Some(Defect::InventedCommit)).assert_ok();
 }
 
 #[test]
 #[should_panic(expected = "`AC1 agreement`")]
 fn finds_a_forgotten_commit() {
-    cluster(Some(Defect::ForgottenCommit)).run();
+    cluster(Some(Defect::ForgottenCommit)).assert_ok();
 }
 
 #[test]
 #[should_panic(expected = "`AC5 termination`")]
 fn finds_an_ignored_request() {
-    cluster(Some(Defect::IgnoredRequest)).run();
+    cluster(Some(Defect::IgnoredRequest)).assert_ok();
 }
 
 #[test]
 #[should_panic(expected = "`AC5 termination`")]
 fn finds_a_lost_alarm() {
-    cluster(Some(Defect::LostAlarm)).run();
+    cluster(Some(Defect::LostAlarm)).assert_ok();
 }
 
 #[test]
 #[should_panic(expected = "DecisionAck message cannot be handled")]
 fn finds_a_stray_acknowledgement() {
-    cluster(Some(Defect::StrayAck)).run();
+    cluster(Some(Defect::StrayAck)).assert_ok();
 }

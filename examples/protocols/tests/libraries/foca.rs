@@ -328,17 +328,17 @@ fn cluster(exposed: Option<Defect>) -> Nodes<Agent, Disk> {
 
 #[test]
 fn passes() {
-    cluster(None).run();
+    cluster(None).assert_ok();
 }
 
 #[test]
 #[should_panic(expected = "an active member is told that it is down")]
 fn finds_a_false_notice() {
-    cluster(Some(Defect::FalseNotice)).run();
+    cluster(Some(Defect::FalseNotice)).assert_ok();
 }
 
 #[test]
 #[should_panic(expected = "DataFromOurselves")]
 fn finds_an_announcement_to_itself() {
-    cluster(Some(Defect::AnnouncementToItself)).run();
+    cluster(Some(Defect::AnnouncementToItself)).assert_ok();
 }

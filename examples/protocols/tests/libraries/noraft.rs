@@ -235,16 +235,16 @@ fn passes_with_fixed_members() {
         .tolerated_failures(|nodes| (nodes - 1) / 2)
         // Only node 0 can complete the creation of the cluster.
         .may_crash(|nodes, id| id != 0 || nodes.iter().flatten().any(|node| node.applied > LogIndex::ZERO))
-        .run();
+        .assert_ok();
 }
 
 #[test]
 fn passes_with_changing_members() {
-    changing_cluster(None).run();
+    changing_cluster(None).assert_ok();
 }
 
 #[test]
 #[should_panic(expected = "`progress`")]
 fn finds_a_deadlock_after_a_removal() {
-    changing_cluster(Some(Defect::RemovedVoter)).run();
+    changing_cluster(Some(Defect::RemovedVoter)).assert_ok();
 }

@@ -404,12 +404,12 @@ fn changing_cluster(exposed: Option<Defect>) -> Nodes<Replica, Store> {
 
 #[test]
 fn passes_with_fixed_members() {
-    cluster(None).tolerated_failures(|nodes| (nodes - 1) / 2).run();
+    cluster(None).tolerated_failures(|nodes| (nodes - 1) / 2).assert_ok();
 }
 
 #[test]
 fn passes_with_changing_members() {
-    changing_cluster(None).run();
+    changing_cluster(None).assert_ok();
 }
 
 #[test]
@@ -420,24 +420,24 @@ fn finds_a_batch_with_a_gap() {
             node.raw.report_unreachable(node.pick(random));
             _ = node.raw.propose(Vec::new(), Vec::new());
         })
-        .run();
+        .assert_ok();
 }
 
 #[test]
 #[should_panic(expected = "on a `None` value")]
 fn finds_a_panic_of_a_removed_leader() {
     // A removed leader that does not panic stays in office and refuses proposals.
-    changing_cluster(Some(Defect::RemovedLeader)).known_failure("`progress`").run();
+    changing_cluster(Some(Defect::RemovedLeader)).known_failure("`progress`").assert_ok();
 }
 
 #[test]
 #[should_panic(expected = "`fresh reads`")]
 fn finds_a_stale_read_of_a_demoted_leader() {
-    changing_cluster(Some(Defect::DemotedLeader)).run();
+    changing_cluster(Some(Defect::DemotedLeader)).assert_ok();
 }
 
 #[test]
 #[should_panic(expected = "error getting unapplied entries")]
 fn finds_a_panic_with_an_unsynced_snapshot() {
-    cluster(Some(Defect::UnsyncedSnapshot)).run();
+    cluster(Some(Defect::UnsyncedSnapshot)).assert_ok();
 }

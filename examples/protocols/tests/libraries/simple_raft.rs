@@ -103,5 +103,5 @@ fn passes() {
         .at_most_once()
         .leaders(|node| node.raft.leader().1.id, |node| node.raft.is_leader())
         .invariant("same entries", same_entries)
-        .run();
+        .assert_ok();
 }

@@ -41,7 +41,7 @@ struct Measurement {
 fn measure<T>(test: Threads<T>, scenario: &str) -> Measurement {
     let test = test.pin(scenario).max_calls(0).random_scenarios(0, 0).processes(1);
     let start = Instant::now();
-    let schedules = u32::try_from(test.run().interleavings).unwrap();
+    let schedules = u32::try_from(test.assert_ok().interleavings).unwrap();
     Measurement { schedules: schedules as usize, rate: f64::from(schedules) / start.elapsed().as_secs_f64() }
 }
 

@@ -13,6 +13,7 @@ fn the_search_goes_on_after_a_wrong_result_and_reports_a_panic_first() {
     let (first, second) = report.split_once("It also is not linearizable").expect(&report);
     assert!(first.lines().next().unwrap().contains("panics: the counter has changed"), "{report}");
     assert!(second.contains("; add | add;"), "{report}");
+    assert!(first.contains("\npage: ") && second.contains("\npage: "), "{report}");
 }
 
 #[test]
@@ -30,12 +31,12 @@ fn the_search_goes_on_after_a_deadlock() {
 fn a_timeout_keeps_the_wrong_results_of_the_scenario_that_it_ends() {
     let endless = |add| {
         let test = briefly(counter(add)).max_calls(0).pin("; add, add, add, add | add, add, add, add;");
-        test.runs(usize::MAX).timeout(Duration::from_secs(3)).run_timeout(Duration::from_secs(2))
+        test.runs(usize::MAX).time_limit(Duration::from_secs(3)).run_timeout(Duration::from_secs(2))
     };
     fails(endless(add_in_two_steps), &["is not linearizable", "pauses before store"]);
     fails(
         endless(add_atomically),
-        &["is incomplete: the search has reached its `timeout`", "of that scenario showed no bug"],
+        &["is incomplete: the search has reached its `time_limit`", "of that scenario showed no bug"],
     );
 }
 

@@ -19,7 +19,7 @@ use store::{Client, Store};
 
 #[test]
 fn a_wait_for_a_held_key_expires() {
-    timeout(Planted::none()).run();
+    timeout(Planted::none()).assert_ok();
 }
 
 #[test]
@@ -103,7 +103,7 @@ fn explore<T: 'static>(create: impl Fn() -> T + Send + Sync + 'static) -> Thread
 
 #[track_caller]
 fn assert_killed<T, H>(bug: Bug, test: fn(Planted<Bug>) -> Threads<T, H>, evidence: &str) {
-    let result = catch_unwind(|| test(Planted::some(bug)).runs(FEW_RUNS).run());
+    let result = catch_unwind(|| test(Planted::some(bug)).runs(FEW_RUNS).assert_ok());
     let Err(panic) = result else { panic!("{bug:?} survived") };
     let report = panic.downcast::<String>().unwrap();
     assert!(report.contains(evidence), "the report of {bug:?} lacks `{evidence}`: {report}");

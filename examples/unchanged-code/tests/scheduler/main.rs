@@ -24,7 +24,7 @@ use std::sync::atomic::Ordering::SeqCst;
 /// Runs a test that must fail with all these texts, and returns its report.
 #[track_caller]
 fn fails<T, H>(test: Threads<T, H>, texts: &[&str]) -> String {
-    let panic = catch_unwind(AssertUnwindSafe(|| test.run())).expect_err("the test passes");
+    let panic = catch_unwind(AssertUnwindSafe(|| test.assert_ok())).expect_err("the test passes");
     let report = *panic.downcast::<String>().unwrap();
     assert_contains(&report, texts);
     report
@@ -33,7 +33,7 @@ fn fails<T, H>(test: Threads<T, H>, texts: &[&str]) -> String {
 /// Runs a test that must pass with all these texts, and returns its summary.
 #[track_caller]
 fn passes<T, H>(test: Threads<T, H>, texts: &[&str]) -> String {
-    let summary = test.run().to_string();
+    let summary = test.assert_ok().to_string();
     assert_contains(&summary, texts);
     summary
 }
@@ -55,10 +55,10 @@ fn briefly<T, H>(test: Threads<T, H>) -> Threads<T, H> {
     test.max_calls(2).random_scenarios(0, 0).runs(4)
 }
 
-/// Returns the pin that a report recommends first.
+/// Returns the first scenario of a report, with its schedule.
 #[track_caller]
 fn pin_of(report: &str) -> &str {
-    let (_, rest) = report.split_once("`.pin(\"").unwrap_or_else(|| panic!("there is no pin in: {report}"));
+    let (_, rest) = report.split_once("\nscenario: \"").unwrap_or_else(|| panic!("there is no pin in: {report}"));
     rest.split_once('"').unwrap().0
 }
 

@@ -84,9 +84,9 @@ fn the_result_does_not_depend_on_the_number_of_processes() {
         briefly(test).max_calls(3).random_scenarios(4, 8).processes(processes)
     };
 
-    let coverage = test(add_atomically, 1).run();
+    let coverage = test(add_atomically, 1).assert_ok();
     assert!(coverage.scenarios > 12, "the scenarios must fill several batches: {coverage}");
-    assert_eq!(test(add_atomically, 2).run(), coverage);
+    assert_eq!(test(add_atomically, 2).assert_ok(), coverage);
 
     let report = fails(test(add_in_two_steps, 1), &["is not linearizable"]);
     assert_eq!(fails(test(add_in_two_steps, 2), &[]), report);

@@ -66,7 +66,7 @@ fn threads_that_spin_for_each_other_are_a_livelock() {
         only("; enter | enter;", test).max_branches(1_000)
     };
 
-    fails(flags(false), &["is incomplete", "This is a livelock", "spins at [", "`.pin("]);
+    fails(flags(false), &["is incomplete", "This is a livelock", "spins at [", "\nscenario: "]);
     passes(flags(true), &[SEARCHED]);
 }
 

@@ -22,3 +22,10 @@ pub fn place_of(panic: &PanicHookInfo<'_>) -> String {
 pub fn text_of(panic: &PanicHookInfo<'_>) -> String {
     format!("{} ({})", message_of(panic.payload()), place_of(panic))
 }
+
+/// Returns the file and the line of a place such as `src/lib.rs:12:5`. Any text may follow the line's colon.
+pub fn line_in(place: &str) -> Option<(&str, usize)> {
+    let (rest, _column) = place.rsplit_once(':')?;
+    let (file, line) = rest.rsplit_once(':')?;
+    Some((file, line.parse().ok()?))
+}

@@ -1,7 +1,7 @@
 //! Starts, watches and stops a child process.
 
 use super::panic_text;
-use std::io::{self, Read};
+use std::io::{self, PipeReader, Read};
 use std::panic::PanicHookInfo;
 use std::process::{Child, Command, ExitStatus, Stdio};
 use std::sync::mpsc::{self, Receiver};
@@ -53,25 +53,56 @@ pub fn run_with_input(
     interrupted: &dyn Fn() -> bool,
     progress: &dyn Fn(),
 ) -> Result<Output, String> {
+    command.stdin(input).stdout(Stdio::piped()).stderr(Stdio::piped());
+    let (mut child, program) = start(command)?;
+    let out = read_tail(child.stdout.take());
+    let err = read_tail(child.stderr.take());
+    let ended = wait(&mut child, limit, interrupted, progress).map_err(|cause| cannot_wait(&program, &cause))?;
+
+    let last = |stream: Receiver<String>| stream.recv_timeout(OUTPUT_TIMEOUT).unwrap_or_default();
+    Ok(Output { ended, out: last(out), err: last(err) })
+}
+
+/// Like [`run_with_input`], but both output streams share one pipe, and so keep their order. `read` gets it on a thread
+/// of its own.
+///
+/// # Errors
+/// If the process cannot be started or waited for.
+pub fn run_with_reader<T: Default + Send + 'static>(
+    mut command: Command,
+    input: Stdio,
+    limit: Duration,
+    read: fn(PipeReader) -> T,
+) -> Result<(Termination, T), String> {
+    let no_pipe = |cause| format!("cannot create a pipe for a child process: {cause}");
+    let (reader, writer) = io::pipe().map_err(no_pipe)?;
+    command.stdin(input).stdout(writer.try_clone().map_err(no_pipe)?).stderr(writer);
+    let (mut child, program) = start(command)?;
+
+    let (sender, output) = mpsc::channel();
+    thread::spawn(move || _ = sender.send(read(reader)));
+    let ended = wait(&mut child, limit, &|| false, &|| ()).map_err(|cause| cannot_wait(&program, &cause))?;
+    Ok((ended, output.recv_timeout(OUTPUT_TIMEOUT).unwrap_or_default()))
+}
+
+/// Starts a child, and returns it with the path of its program. It drops the command, which may hold the end of a pipe.
+fn start(mut command: Command) -> Result<(Child, String), String> {
     // Settings for the user's other tests would silently shorten the search.
     let theirs = std::env::vars_os().map(|(name, _)| name);
     for name in theirs.filter(|name| name.to_str().is_some_and(|n| n.starts_with("LOOM_") || n.starts_with("SHUTTLE_")))
     {
         command.env_remove(name);
     }
-    command.stdin(input).stdout(Stdio::piped()).stderr(Stdio::piped());
 
     let program = command.get_program().display().to_string();
-    let mut child = command
-        .spawn()
-        .map_err(|cause| format!("cannot start {program} as the child process of a test case: {cause}"))?;
-    let out = read_tail(child.stdout.take());
-    let err = read_tail(child.stderr.take());
-    let ended = wait(&mut child, limit, interrupted, progress)
-        .map_err(|cause| format!("cannot wait for the child process {program}: {cause}"))?;
+    match command.spawn() {
+        Ok(child) => Ok((child, program)),
+        Err(cause) => Err(format!("cannot start {program} as the child process of a test case: {cause}")),
+    }
+}
 
-    let last = |stream: Receiver<String>| stream.recv_timeout(OUTPUT_TIMEOUT).unwrap_or_default();
-    Ok(Output { ended, out: last(out), err: last(err) })
+fn cannot_wait(program: &str, cause: &io::Error) -> String {
+    format!("cannot wait for the child process {program}: {cause}")
 }
 
 /// Returns the command that runs the test on the thread with this name again. libtest names a thread after its test.

@@ -80,7 +80,7 @@ impl<N: 'static> Checker for CommitChecker<N> {
         let id = self.last_id;
         // The low bits are left to the user's choices.
         let refuser = random.checked_sub(FIRST_REFUSED).map(|rest| (rest / 16) as usize % cluster.servers);
-        cluster.story.event(|| format!("node {node} is asked to begin transaction {id}"));
+        cluster.story.event(node, || format!("is asked to begin transaction {id}"));
         let participants = (self.begin)(cluster.node(node), Transaction { id, refuser, random });
         if participants.is_empty() {
             if let Some(probes) = &mut self.probes {

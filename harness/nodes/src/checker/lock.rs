@@ -61,10 +61,10 @@ impl<N: 'static> Checker for LockChecker<N> {
     fn request(&mut self, cluster: &mut Cluster, node: usize, random: u64) -> Checked {
         self.observe(cluster, node)?;
         if self.states[node] == LockState::Idle {
-            cluster.story.event(|| format!("node {node} asks for the lock"));
+            cluster.story.event(node, || "asks for the lock".to_owned());
             (self.acquire)(cluster.node(node), random);
         } else if self.states[node].is_held() {
-            cluster.story.event(|| format!("node {node} releases the lock"));
+            cluster.story.event(node, || "releases the lock".to_owned());
             (self.release)(cluster.node(node));
         }
         Ok(())

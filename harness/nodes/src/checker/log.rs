@@ -50,7 +50,7 @@ impl<N: 'static> Checker for LogChecker<N> {
     fn request(&mut self, cluster: &mut Cluster, node: usize, _: u64) -> Checked {
         self.last_value += 1;
         self.monitor.propose(self.last_value);
-        cluster.story.event(|| format!("node {node} is asked to propose {}", self.last_value));
+        cluster.story.event(node, || format!("is asked to propose {}", self.last_value));
         (self.propose)(cluster.node(node), self.last_value);
         Ok(())
     }

@@ -35,7 +35,7 @@ struct Call<N> {
 
 impl<N: 'static> Checker for Call<N> {
     fn request(&mut self, cluster: &mut Cluster, node: usize, random: u64) -> Checked {
-        cluster.story.event(|| format!("node {node} gets the call {}({random})", self.name));
+        cluster.story.event(node, || format!("gets the call {}({random})", self.name));
         (self.call)(cluster.node(node), random);
         Ok(())
     }

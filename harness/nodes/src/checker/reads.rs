@@ -26,7 +26,7 @@ impl<N: 'static> Checker for ReadChecker<N> {
     fn request(&mut self, cluster: &mut Cluster, node: usize, _: u64) -> Checked {
         let id = self.lengths.len() as u64 + 1;
         self.lengths.insert(id, cluster.decisions);
-        cluster.story.event(|| format!("node {node} begins read {id}"));
+        cluster.story.event(node, || format!("begins read {id}"));
         (self.begin)(cluster.node(node), id);
         Ok(())
     }

@@ -4,6 +4,7 @@ use super::World;
 use crate::checker::Checked;
 use crate::clock::TICK;
 use crate::{Fault, Start};
+use proofmark_vocabulary::Fault as Drawn;
 
 /// The fields of an [`Event::CrashInStep`](crate::event::Event::CrashInStep) that waits for an input.
 #[derive(Clone, Copy)]
@@ -36,7 +37,7 @@ impl World<'_> {
 
     /// Starts a node again. Its connections return in events of their own.
     pub(super) fn restart(&mut self, node: usize) -> Checked {
-        self.cluster.story.event(|| format!("node {node} restarts"));
+        self.cluster.story.fault(Drawn::Restart, Some(node), || format!("node {node} restarts"));
         self.count(Fault::Restart);
         self.unreachable &= !self.links.select(|_, to| to == node);
         self.start_node(node);
@@ -93,7 +94,7 @@ impl World<'_> {
 
     pub(super) fn crash(&mut self, node: usize, random: u64, predicate: &str) -> Checked {
         let on_crash = &self.test.code.crash;
-        self.cluster.story.event(|| match on_crash {
+        self.cluster.story.fault(Drawn::Crash, Some(node), || match on_crash {
             Some(_) if random > 0 => format!("node {node} {predicate}, with the random number {random}"),
             _ => format!("node {node} {predicate}"),
         });
@@ -117,6 +118,7 @@ impl World<'_> {
         for checker in &mut self.checkers {
             checker.crash(node);
         }
+        self.cluster.story.state(node, || "is down".to_owned());
 
         self.links.clear(self.links.link(node, node));
         self.unreachable |= self.links.select(|_, to| to == node);

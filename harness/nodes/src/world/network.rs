@@ -7,6 +7,7 @@ use crate::links::{AnyMessage, LinkSet};
 use crate::test::Notify;
 use crate::{Fault, Network};
 use proofmark_check::text::count;
+use proofmark_vocabulary::Fault as Drawn;
 
 impl World<'_> {
     pub(crate) fn has_connections(&self) -> bool {
@@ -42,7 +43,8 @@ impl World<'_> {
                 self.counts.messages += 1;
             }
             if !self.is_broken(from, to) && !self.hosts[to].is_stopped {
-                self.links.send(from, to, self.number, message);
+                let id = self.links.send(from, to, self.number, message);
+                self.cluster.story.send(id);
             }
         }
         self.outbox = outbox;
@@ -61,8 +63,9 @@ impl World<'_> {
             && self.cluster.is_running(id.to)
         {
             if position > 0 && self.is_ordered(id.from, id.to) {
-                let earlier = self.links.remove(link, 0);
-                self.receive(id, earlier, "")?;
+                let earlier = self.links.id(link, 0);
+                let message = self.links.remove(link, 0);
+                self.receive(earlier, message, false)?;
                 continue;
             }
 
@@ -71,16 +74,17 @@ impl World<'_> {
             }
             if stays {
                 self.count(Fault::Duplication);
-                return self.receive(id, self.links.copy(link, position), " a copy");
+                return self.receive(id, self.links.copy(link, position), true);
             }
             let message = self.links.remove(link, position);
-            return self.receive(id, message, "");
+            return self.receive(id, message, false);
         }
         Ok(())
     }
 
-    fn receive(&mut self, MessageId { from, to, .. }: MessageId, message: AnyMessage, object: &str) -> Checked {
-        self.cluster.story.event(|| format!("node {to} receives{object} from {from}: {message:?}"));
+    fn receive(&mut self, id: MessageId, message: AnyMessage, is_copy: bool) -> Checked {
+        let MessageId { from, to, .. } = id;
+        self.cluster.story.receive(id, &message, is_copy);
         let messages = self.counts.messages;
         self.begin_input(to);
         (self.test.code.receive)(self.cluster.erased(to), from, message);
@@ -94,7 +98,7 @@ impl World<'_> {
     pub(super) fn lose(&mut self, id: MessageId) {
         let Some(position) = self.links.position(id) else { return };
         let message = self.links.remove(self.links.link(id.from, id.to), position);
-        self.cluster.story.event(|| format!("a message from {} to {} is lost: {message:?}", id.from, id.to));
+        self.cluster.story.lose(id, &message);
         self.count(Fault::Loss);
     }
 
@@ -106,7 +110,7 @@ impl World<'_> {
     }
 
     pub(super) fn break_connection(&mut self, a: usize, b: usize) -> Checked {
-        self.cluster.story.event(|| format!("the connection between nodes {a} and {b} breaks"));
+        self.cluster.story.fault(Drawn::Partition, None, || format!("the connection between nodes {a} and {b} breaks"));
         self.count(Fault::Loss);
         self.disconnect(a, b)
     }
@@ -123,7 +127,7 @@ impl World<'_> {
         self.end_batch(a)?;
         self.end_batch(b)?;
 
-        self.cluster.story.event(|| format!("nodes {a} and {b} reconnect"));
+        self.cluster.story.fault(Drawn::Heal, None, || format!("nodes {a} and {b} reconnect"));
         self.broken &= !self.both_links(a, b);
         self.notify_both(a, b, self.test.code.reconnected.as_deref())
     }

@@ -18,7 +18,7 @@ pub(super) enum Until {
 
 impl World<'_> {
     pub(super) fn pause(&mut self, node: usize) {
-        self.cluster.story.event(|| format!("node {node} pauses until its next input"));
+        self.cluster.story.event(node, || "pauses until its next input".to_owned());
         self.hosts[node].is_paused = true;
         self.count(Fault::Pause);
     }

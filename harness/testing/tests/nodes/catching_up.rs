@@ -20,7 +20,7 @@ fn a_backlog_may_take_any_time() {
 #[test]
 fn a_gap_that_only_a_further_proposal_repairs_gets_a_warning() {
     warns("until a further proposal", || {
-        replicas(false).steps(STEPS).run();
+        replicas(false).steps(STEPS).assert_ok();
     });
 }
 

@@ -74,12 +74,12 @@ fn sees(expected: &[&str], network: Network, contract: impl Fn(Nodes<Probe, Disk
 
     let failing = || test().invariant("few calls", |nodes| nodes.iter().flatten().all(|probe| probe.disk.calls < 4));
     let file = file_in(&violates(failing(), "few calls"));
-    assert!(violates(failing().pin(&file), "few calls").contains("pinned in"));
+    assert!(violates(failing().pin_file(&file), "few calls").contains("pinned in"));
 
     let directory = tempfile::tempdir().unwrap();
     let random = directory.path().join("pin.json");
     fs::write(&random, with_random_events(&file)).unwrap();
-    passes(test().invariant("few calls", |_| true).pin(random));
+    passes(test().invariant("few calls", |_| true).pin_file(random));
     assert_eq!(Vec::from_iter(seen.lock().unwrap().clone()), expected);
 }
 

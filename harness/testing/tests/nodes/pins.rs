@@ -11,12 +11,19 @@ use std::path::{Path, PathBuf};
 fn a_pin_fails_until_the_code_is_mended() {
     let file = file_in(&violates(broken(), RULE));
     catches(broken().seed(7), &file);
-    passes(log(None).pin(file));
+    passes(log(None).pin_file(file));
 }
 
 #[test]
 fn a_stored_pin_still_catches_its_bug() {
     catches(broken(), Path::new(STORED));
+}
+
+#[test]
+fn the_older_names_still_work() {
+    let test = || broken().pin(STORED).timeout(std::time::Duration::MAX).run();
+    let report = *std::panic::catch_unwind(test).unwrap_err().downcast::<String>().unwrap();
+    assert!(report.ends_with(&format!("pinned in: {STORED}")), "{report}");
 }
 
 #[test]
@@ -27,10 +34,10 @@ fn a_pin_needs_no_rule_but_the_broken_one() {
 
 #[test]
 fn a_pin_is_vacuous_without_its_faults_calls_or_rules() {
-    is_vacuous(broken().pin(STORED).without([Fault::Reordering]), "needs the fault `Reordering`");
-    is_vacuous(broken().pin(STORED).sizes([5]), "needs 3 in `sizes`");
-    is_vacuous(broken().pin(STORED).clients(1), "needs `clients(0)`");
-    is_vacuous(broken().pin(STORED).max_drift(0.1), "`max_drift`");
+    is_vacuous(broken().pin_file(STORED).without([Fault::Reordering]), "needs the fault `Reordering`");
+    is_vacuous(broken().pin_file(STORED).sizes([5]), "needs 3 in `sizes`");
+    is_vacuous(broken().pin_file(STORED).clients(1), "needs `clients(0)`");
+    is_vacuous(broken().pin_file(STORED).max_drift(0.1), "`max_drift`");
 
     let test = |call, rule| {
         replicas(None)
@@ -38,15 +45,15 @@ fn a_pin_is_vacuous_without_its_faults_calls_or_rules() {
             .invariant(rule, |nodes| nodes[0].is_none_or(|node| node.log.is_empty()))
     };
     let file = file_in(&violates(test("append", "empty"), "empty"));
-    is_vacuous(test("other", "empty").pin(&file), "needs `append`");
-    is_vacuous(test("append", "other").pin(&file), "needs `empty`");
+    is_vacuous(test("other", "empty").pin_file(&file), "needs `append`");
+    is_vacuous(test("append", "other").pin_file(&file), "needs `empty`");
 }
 
 #[test]
 fn a_pin_is_vacuous_if_its_crash_is_refused() {
     let forgetful = || log(Some(Bug::StoresOnlyInDrop));
     let file = file_in(&violates(forgetful(), "agreement"));
-    is_vacuous(forgetful().may_crash(|_, _| false).pin(file), "`may_crash`");
+    is_vacuous(forgetful().may_crash(|_, _| false).pin_file(file), "`may_crash`");
 }
 
 #[test]
@@ -56,7 +63,7 @@ fn a_pin_is_vacuous_if_fewer_nodes_may_fail() {
         test.invariant("two run", |nodes| nodes.iter().flatten().count() >= 2).sizes([3])
     };
     let file = file_in(&violates(test(2), "two run"));
-    is_vacuous(test(1).pin(file), "`tolerated_failures`");
+    is_vacuous(test(1).pin_file(file), "`tolerated_failures`");
 }
 
 #[test]
@@ -64,13 +71,13 @@ fn a_pin_may_have_other_line_endings_but_no_other_encoding() {
     let text = fs::read_to_string(STORED).unwrap();
     let directory = tempfile::tempdir().unwrap();
     let file = directory.path().join("pin.json");
-    fails_with(broken().pin(&file), "cannot use the pin");
-    fails_with(broken().pin("tests/driver/lost-record.json"), "cannot use the pin");
+    fails_with(broken().pin_file(&file), "cannot use the pin");
+    fails_with(broken().pin_file("tests/driver/lost-record.json"), "cannot use the pin");
 
     fs::write(&file, format!("\u{feff}{}", text.replace('\n', "\r\n"))).unwrap();
     catches(broken(), &file);
     fs::write(&file, text.encode_utf16().flat_map(u16::to_le_bytes).collect::<Vec<_>>()).unwrap();
-    assert!(fails_with(broken().pin(&file), "cannot use the pin").contains("UTF-8"));
+    assert!(fails_with(broken().pin_file(&file), "cannot use the pin").contains("UTF-8"));
 }
 
 #[test]
@@ -94,7 +101,7 @@ fn a_damaged_pin_never_blames_correct_code() {
         fs::write(&file, &damaged).unwrap();
 
         // The second pin ends the test before its search.
-        let report = failure(log(None).pin(&file).pin(&missing));
+        let report = failure(log(None).pin_file(&file).pin_file(&missing));
         assert!(report.starts_with("cannot use the pin") || report.contains("tests nothing"), "{report}\n{damaged}");
     }
 }
@@ -109,7 +116,7 @@ fn broken() -> Nodes<Node, Disk> {
 
 #[track_caller]
 fn catches(test: Nodes<Node, Disk>, file: &Path) {
-    let report = violates(test.pin(file), RULE);
+    let report = violates(test.pin_file(file), RULE);
     assert!(report.ends_with(&format!("pinned in: {}", file.display())), "{report}");
 }
 

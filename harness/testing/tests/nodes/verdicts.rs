@@ -28,7 +28,7 @@ fn a_short_search_still_has_each_size() {
 
 #[test]
 fn a_run_that_cannot_be_judged_is_incomplete() {
-    is_incomplete(log(None).timeout(Duration::ZERO), "`timeout`");
+    is_incomplete(log(None).time_limit(Duration::ZERO), "`time_limit`");
     is_incomplete(sending(|_| vec![(20, ())]), "sends to node 20");
 
     let multiply = |outbox: &mut Outbox, from, ()| outbox.extend([(from, ()); 20]);

@@ -199,7 +199,7 @@ impl Signal for Counter {
 
 /// The schedules of the finished executions of the current exploration.
 static SCHEDULES: Mutex<Vec<Schedule>> = Mutex::new(Vec::new());
-/// The time of the `timeout`.
+/// The time of the `time_limit`.
 static DEADLINE: OnceLock<Instant> = OnceLock::new();
 
 const NOT_INSTRUMENTED: &str = concat!(

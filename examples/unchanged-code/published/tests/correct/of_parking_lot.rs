@@ -7,7 +7,7 @@ fn mutex() {
         .operation("lock", |mutex, call| mutex.lock().replace(call.number()))
         .operation("try_lock", |mutex, _| mutex.try_lock().map(|value| value.get()))
         .may_fail(None::<usize>)
-        .run();
+        .assert_ok();
 }
 
 #[test]
@@ -18,7 +18,7 @@ fn rw_lock() {
         .operation("upgrade", |lock, call| {
             RwLockUpgradableReadGuard::upgrade(lock.upgradable_read()).replace(call.number())
         })
-        .run();
+        .assert_ok();
 }
 
 /// `parking_lot` has no semaphore, so this one is built from a condition variable.
@@ -41,5 +41,5 @@ fn condvar() {
             *permits = permits.checked_sub(1)?;
             Some(())
         })
-        .run();
+        .assert_ok();
 }

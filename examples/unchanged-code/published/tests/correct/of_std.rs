@@ -8,7 +8,7 @@ fn mutex() {
         .operation("lock", |mutex, call| mutex.lock().unwrap().replace(call.number()))
         .operation("try_lock", |mutex, _| mutex.try_lock().ok().map(|value| value.get()))
         .may_fail(None::<usize>)
-        .run();
+        .assert_ok();
 }
 
 #[test]
@@ -16,7 +16,7 @@ fn rw_lock() {
     Threads::scheduled(|| RwLock::new(Value::new(0)))
         .operation("write", |lock, call| lock.write().unwrap().replace(call.number()))
         .operation("read", |lock, _| lock.read().unwrap().get())
-        .run();
+        .assert_ok();
 }
 
 /// std has no semaphore, so this one is built from a condition variable.
@@ -37,7 +37,7 @@ fn condvar() {
             *permits = permits.checked_sub(1)?;
             Some(())
         })
-        .run();
+        .assert_ok();
 }
 
 #[test]
@@ -51,7 +51,7 @@ fn unbounded_channel() {
     .role("receiver", 1, |(_, receiver)| receiver.take().unwrap())
     .blocking("recv", |receiver, _| receiver.recv())
     .nonblocking_form(|receiver, _| try_recv(receiver))
-    .run();
+    .assert_ok();
 }
 
 #[test]
@@ -69,7 +69,7 @@ fn bounded_channel() {
     .role("receiver", 1, |(_, receiver)| receiver.take().unwrap())
     .blocking("recv", |receiver, _| receiver.recv())
     .nonblocking_form(|receiver, _| try_recv(receiver))
-    .run();
+    .assert_ok();
 }
 
 /// Returns the result of `recv`, or `None` if that would block.

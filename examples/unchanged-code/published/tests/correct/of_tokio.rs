@@ -7,7 +7,7 @@ fn mutex() {
         .future("lock", async |mutex, call| mutex.lock().await.replace(call.number()))
         .operation("try_lock", |mutex, _| mutex.try_lock().ok().map(|value| value.get()))
         .may_fail(None::<usize>)
-        .run();
+        .assert_ok();
 }
 
 #[test]
@@ -15,7 +15,7 @@ fn rw_lock() {
     Threads::scheduled(|| RwLock::new(Value::new(0)))
         .future("write", async |lock, call| lock.write().await.replace(call.number()))
         .future("read", async |lock, _| lock.read().await.get())
-        .run();
+        .assert_ok();
 }
 
 /// The semaphore is fair: it reserves a permit for a waiter, even one that is then cancelled.
@@ -26,7 +26,7 @@ fn semaphore() {
         .operation("try_acquire", |semaphore, _| semaphore.try_acquire().map(SemaphorePermit::forget).is_ok())
         .may_fail(false)
         .future("acquire", async |semaphore, _| semaphore.acquire().await.unwrap().forget())
-        .run();
+        .assert_ok();
 }
 
 #[test]
@@ -39,7 +39,7 @@ fn bounded_channel() {
     .future("send", async |sender, call| sender.send(call.value()).await.is_ok())
     .role("receiver", 1, |(_, receiver)| receiver.take().unwrap())
     .future("recv", async |receiver, _| receiver.recv().await)
-    .run();
+    .assert_ok();
 }
 
 #[test]
@@ -54,5 +54,5 @@ fn oneshot_channel() {
     .role("receiver", 1, |(_, receiver)| receiver.take().unwrap())
     .future("recv", async |receiver, _| receiver.await.ok())
     .when(|receiver| !receiver.is_terminated())
-    .run();
+    .assert_ok();
 }

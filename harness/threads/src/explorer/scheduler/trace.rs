@@ -170,7 +170,7 @@ impl Writer {
 
     fn add_note(&mut self, entry: &Entry, text: &str) {
         let thread = entry.thread.checked_sub(MAIN + 1);
-        self.trace.notes.push(Note { thread, time: entry.time, text: format!("  {text}") });
+        self.trace.notes.push(Note { thread, time: entry.time, text: text.to_owned() });
     }
 
     fn describe(&mut self, event: Event) -> String {

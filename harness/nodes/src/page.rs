@@ -1,0 +1,114 @@
+//! The page of a failure: a lane for each node, with the messages between them.
+
+use crate::checker::{FailureKind, Purpose};
+use crate::report;
+use crate::run::Failed;
+use crate::shrink::Shrunk;
+use crate::story::{Entry, Told};
+use crate::test::Test;
+use proofmark_check::text::{abridge, plural};
+use proofmark_child::internal::panic_text::line_in;
+use proofmark_engine::internal::page::{Page, Place, Section, Step, Value};
+use std::collections::BTreeMap;
+use std::ops::Range;
+
+pub(crate) fn of(test: &Test, shrunk: &Shrunk) -> Page {
+    let failed = &shrunk.failed;
+    let headline = failed.failure.headline();
+    let (rule, explanation) = headline.split_once('\n').unwrap_or((&headline, ""));
+    let told = failed.story();
+
+    let mut notes = report::advice(test, shrunk);
+    if told.undelivered > 0 {
+        let messages = plural(told.undelivered, "message that never arrives is", "messages that never arrive are");
+        notes.push(format!("{messages} not drawn."));
+    }
+    notes.push(format!("The `run_seed` is {}.", failed.trace.setup.seed));
+
+    let mut sections = Vec::new();
+    if let Some(description) = &failed.description
+        && test.code.describe.is_some()
+    {
+        sections.push(Section { title: "At the end".to_owned(), text: description.nodes.join("\n") });
+    }
+
+    Page {
+        tool: "Nodes",
+        title: test.name.clone().unwrap_or_else(|| "nodes".to_owned()),
+        rule: abridge(rule, MAX_RULE),
+        explanation: explanation.to_owned(),
+        stated: stated(test, failed),
+        lanes: (0..failed.trace.setup.servers + test.clients).map(name).collect(),
+        steps: steps(&told, omitted(failed, &told)),
+        sections,
+        notes,
+        ..Page::default()
+    }
+}
+
+/// Returns the entries that a page and a saved file leave out: most of a recovery without an end, or the middle of a very
+/// long run.
+pub(crate) fn omitted(failed: &Failed, told: &Told) -> Range<usize> {
+    let end = told.entries.len();
+    match told.recovery {
+        Some(start) if failed.failure.is_endless() && start + STEPS_OF_RECOVERY + 1 < end && start < MAX_STEPS => {
+            start + STEPS_OF_RECOVERY..end
+        }
+        _ if end > MAX_STEPS + 1 => MAX_STEPS / 2..end - MAX_STEPS / 2,
+        _ => 0..0,
+    }
+}
+
+/// Returns the text that stands for omitted entries.
+pub(crate) fn gap(omitted: &Range<usize>) -> String {
+    format!("({})", plural(omitted.len(), "more event", "more events"))
+}
+
+fn steps(told: &Told, omitted: Range<usize>) -> Vec<Step> {
+    let mut steps = Vec::new();
+    let mut states = BTreeMap::new();
+    for (index, entry) in told.entries.iter().enumerate() {
+        let changed = entry.states.iter().filter(|(_, state)| !state.is_empty());
+        states.extend(changed.map(|(&node, state)| (name(node), Value::Text(state.clone()))));
+        let state = || if states.is_empty() { None } else { Some(Value::Record(states.clone())) };
+
+        if !omitted.contains(&index) {
+            steps.push(Step { state: state(), ..step(entry, told.recovery == Some(index)) });
+        } else if index + 1 == omitted.end {
+            steps.push(Step { action: gap(&omitted), state: state(), ..Step::default() });
+        }
+    }
+    steps
+}
+
+fn step(entry: &Entry, begins_recovery: bool) -> Step {
+    // The lane already names the node.
+    let subject = entry.scene.process.map(|node| name(node) + " ").unwrap_or_default();
+    let mut marks: Vec<_> = entry.results.iter().map(|text| text.strip_prefix(&subject).unwrap_or(text)).collect();
+    if begins_recovery {
+        marks.insert(0, "no more faults");
+    }
+
+    let mark = if marks.is_empty() { None } else { Some(marks.join("; ")) };
+    Step { action: entry.text.clone(), scene: entry.scene.clone(), mark, ..Step::default() }
+}
+
+/// Returns the place of a panic, or that of a rule of the user's own.
+fn stated(test: &Test, failed: &Failed) -> Option<Place> {
+    let failure = &failed.failure;
+    if failure.kind == FailureKind::Panic {
+        let (_, place) = failure.detail.rsplit_once(" (")?;
+        return line_in(place).map(|(file, line)| Place { file: file.to_owned(), line: Some(line) });
+    }
+
+    test.specifications.iter().find(|it| it.purpose == Purpose::Rule && it.name == failure.rule)?;
+    Some(Place::of(test.file, &failure.rule, "invariant")).filter(|place| place.line.is_some())
+}
+
+fn name(node: usize) -> String {
+    format!("node {node}")
+}
+
+const MAX_RULE: usize = 400;
+const MAX_STEPS: usize = 4_000;
+const STEPS_OF_RECOVERY: usize = 10;

@@ -1,0 +1,37 @@
+//! Completes the report of a failed scenario, and writes its files.
+
+use crate::protocol::Failure;
+use crate::scenario::Scenario;
+use crate::test::Test;
+use crate::{page, pin};
+use std::path::Path;
+
+/// The circumstances in which scenarios have run.
+pub(crate) struct Reporter<'a> {
+    pub test: &'a Test,
+    /// The name of the test function.
+    pub name: &'a str,
+    pub seed: u64,
+    /// The file from which the scenario comes.
+    pub pin: Option<&'a Path>,
+}
+
+impl Reporter<'_> {
+    /// Returns a failure whose text has its table and its scenario, and ends with the lines about its files.
+    pub(crate) fn finish(&self, scenario: &Scenario, failure: Failure) -> Failure {
+        let text = scenario.text(self.test);
+        let files = self.save(scenario, &failure);
+        Failure { text: format!("{}\nscenario: {text:?}\n{files}", failure.with_table()), ..failure }
+    }
+
+    /// Writes the page and the file of a failure, and returns the lines about them. Call it on the test's own thread.
+    pub(crate) fn save(&self, scenario: &Scenario, failure: &Failure) -> String {
+        let text = scenario.text(self.test);
+        let page = page::of(self.test, self.name, &text, failure);
+        if let Some(file) = self.pin {
+            return page.save_for_pin(file);
+        }
+        let (id, saved) = pin::saved(self.name, &text, self.seed, failure);
+        page.save(&id, &saved)
+    }
+}
