@@ -96,7 +96,7 @@ pub(crate) trait Checker {
         false
     }
 
-    /// Returns a predicate about a node, for a report.
+    /// Returns a predicate about a node, for the end of a report.
     fn describe(&self, node: usize) -> Option<String> {
         None
     }

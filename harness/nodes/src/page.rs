@@ -1,5 +1,7 @@
 //! The page of a failure: a lane for each node, with the messages between them.
 
+mod messages;
+
 use crate::checker::{FailureKind, Purpose};
 use crate::report;
 use crate::run::Failed;
@@ -8,7 +10,7 @@ use crate::story::{Entry, Told};
 use crate::test::Test;
 use proofmark_check::text::{abridge, plural};
 use proofmark_child::internal::panic_text::line_in;
-use proofmark_engine::internal::page::{Page, Place, Section, Step, Value};
+use proofmark_engine::internal::page::{Page, Place, Section, Step};
 use std::collections::BTreeMap;
 use std::ops::Range;
 
@@ -23,11 +25,17 @@ pub(crate) fn of(test: &Test, shrunk: &Shrunk) -> Page {
         let messages = plural(told.undelivered, "message that never arrives is", "messages that never arrive are");
         notes.push(format!("{messages} not drawn."));
     }
+    let short_texts = messages::shorten(&told.contents);
+    if !short_texts.is_empty() {
+        notes.push(
+            "Messages lack their addresses, and the fields that are always 0 or empty. The report has all.".to_owned(),
+        );
+    }
     notes.push(format!("The `run_seed` is {}.", failed.trace.setup.seed));
 
     let mut sections = Vec::new();
     if let Some(description) = &failed.description
-        && test.code.describe.is_some()
+        && !description.nodes.is_empty()
     {
         sections.push(Section { title: "At the end".to_owned(), text: description.nodes.join("\n") });
     }
@@ -39,7 +47,7 @@ pub(crate) fn of(test: &Test, shrunk: &Shrunk) -> Page {
         explanation: explanation.to_owned(),
         stated: stated(test, failed),
         lanes: (0..failed.trace.setup.servers + test.clients).map(name).collect(),
-        steps: steps(&told, omitted(failed, &told)),
+        steps: steps(&told, &omitted(failed, &told), &short_texts),
         sections,
         notes,
         ..Page::default()
@@ -64,33 +72,36 @@ pub(crate) fn gap(omitted: &Range<usize>) -> String {
     format!("({})", plural(omitted.len(), "more event", "more events"))
 }
 
-fn steps(told: &Told, omitted: Range<usize>) -> Vec<Step> {
+fn steps(told: &Told, omitted: &Range<usize>, short_texts: &BTreeMap<&str, String>) -> Vec<Step> {
     let mut steps = Vec::new();
-    let mut states = BTreeMap::new();
     for (index, entry) in told.entries.iter().enumerate() {
-        let changed = entry.states.iter().filter(|(_, state)| !state.is_empty());
-        states.extend(changed.map(|(&node, state)| (name(node), Value::Text(state.clone()))));
-        let state = || if states.is_empty() { None } else { Some(Value::Record(states.clone())) };
-
         if !omitted.contains(&index) {
-            steps.push(Step { state: state(), ..step(entry, told.recovery == Some(index)) });
-        } else if index + 1 == omitted.end {
-            steps.push(Step { action: gap(&omitted), state: state(), ..Step::default() });
+            steps.push(step(entry, told.recovery == Some(index), short_texts));
+        } else if index == omitted.start {
+            steps.push(Step { action: gap(omitted), ..Step::default() });
         }
     }
     steps
 }
 
-fn step(entry: &Entry, begins_recovery: bool) -> Step {
-    // The lane already names the node.
-    let subject = entry.scene.process.map(|node| name(node) + " ").unwrap_or_default();
-    let mut marks: Vec<_> = entry.results.iter().map(|text| text.strip_prefix(&subject).unwrap_or(text)).collect();
-    if begins_recovery {
-        marks.insert(0, "no more faults");
+fn step(entry: &Entry, begins_recovery: bool, short_texts: &BTreeMap<&str, String>) -> Step {
+    let mut action = entry.text.clone();
+    let mut scene = entry.scene.clone();
+    for message in scene.sent.iter_mut().chain(&mut scene.received).chain(&mut scene.lost) {
+        if let Some(short) = short_texts.get(message.text.as_str()) {
+            action = action.replace(&message.text, short);
+            message.text.clone_from(short);
+        }
     }
 
+    // The lane already names the node.
+    let subject = scene.process.map(|node| name(node) + " ").unwrap_or_default();
+    let mut marks: Vec<_> = entry.results.iter().map(|text| text.strip_prefix(&subject).unwrap_or(text)).collect();
+    if begins_recovery {
+        marks.insert(0, "the faults have ended");
+    }
     let mark = if marks.is_empty() { None } else { Some(marks.join("; ")) };
-    Step { action: entry.text.clone(), scene: entry.scene.clone(), mark, ..Step::default() }
+    Step { action, scene, mark, ..Step::default() }
 }
 
 /// Returns the place of a panic, or that of a rule of the user's own.

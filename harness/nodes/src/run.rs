@@ -7,9 +7,10 @@ use crate::schedule::{self, Plan};
 use crate::shrink::Shrunk;
 use crate::story::{Entry, Told};
 use crate::test::Test;
-use crate::world::{Counts, Journal, Setup, Trace, World, state_of};
+use crate::world::{Counts, Journal, Setup, Trace, World};
 use crate::{recovery, report};
 use proofmark_check::internal::MemoryLimit;
+use proofmark_check::text::all_of;
 use proofmark_engine::internal::link::{Catcher, Fatal};
 use proofmark_engine::internal::output;
 use proofmark_engine::internal::pool::{self, Control, Work};
@@ -150,7 +151,7 @@ impl Failed {
             entry.scene.process = numbered.event.node();
             entries.push(entry);
         }
-        Cow::Owned(Told { entries, recovery: None, undelivered: 0 })
+        Cow::Owned(Told { entries, ..Told::default() })
     }
 
     /// Returns the events before the recovery, which determine the rest.
@@ -300,11 +301,11 @@ fn describe(world: &mut World<'_>, node: usize) -> Option<String> {
     if !world.cluster.is_running(node) {
         return Some(format!("node {node} is down"));
     }
-    let state = state_of(&world.checkers, node);
-    let line = format!("node {node} {state}");
+    let predicates: Vec<_> = world.checkers.iter().filter_map(|checker| checker.describe(node)).collect();
+    let line = format!("node {node} {}", all_of(&predicates));
     match &world.test.code.describe {
         Some(describe) => Some(format!("{}: {}", line.trim_end(), describe(world.cluster.erased(node)))),
-        None if state.is_empty() => None,
+        None if predicates.is_empty() => None,
         None => Some(line),
     }
 }

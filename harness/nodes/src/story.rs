@@ -2,7 +2,8 @@
 
 use crate::event::MessageId;
 use proofmark_check::text::{all_of, plural};
-use proofmark_vocabulary::{Fault, Message, Scene};
+use proofmark_engine::internal::page::value_of;
+use proofmark_vocabulary::{Fault, Message, Scene, Value};
 use std::collections::BTreeMap;
 use std::fmt::Debug;
 use std::time::Duration;
@@ -13,19 +14,18 @@ pub(crate) struct Story {
     has_deadlines: bool,
     /// The start of the run, and then its events.
     entries: Vec<Entry>,
-    /// The entry of the timers since the last event. Its text is written when they end.
-    pending: Entry,
-    /// For each node, the number of those timers.
+    /// For each node, the number of its timers since the last event.
     timers: BTreeMap<usize, usize>,
     /// The time since the last event, for all nodes and for single ones.
     elapsed: BTreeMap<Option<usize>, Duration>,
     /// The messages that have neither arrived nor been lost, each with the index of the entry that has sent it.
     senders: BTreeMap<MessageId, usize>,
+    contents: BTreeMap<Message, Value>,
     recovery: Option<usize>,
 }
 
 /// The finished description.
-#[derive(Clone)]
+#[derive(Clone, Default)]
 pub(crate) struct Told {
     /// The start of the run, and then its events.
     pub(crate) entries: Vec<Entry>,
@@ -33,6 +33,8 @@ pub(crate) struct Told {
     pub(crate) recovery: Option<usize>,
     /// Number of messages that have neither arrived nor been lost by an event. No scene has them.
     pub(crate) undelivered: usize,
+    /// The fields of each message in the scenes.
+    pub(crate) contents: BTreeMap<Message, Value>,
 }
 
 /// An event, or several timers in a row.
@@ -42,8 +44,6 @@ pub(crate) struct Entry {
     /// The observations after it.
     pub(crate) results: Vec<String>,
     pub(crate) scene: Scene,
-    /// The state of each node that it has affected, as the specifications see it.
-    pub(crate) states: BTreeMap<usize, String>,
 }
 
 impl Story {
@@ -52,10 +52,10 @@ impl Story {
             is_told,
             has_deadlines,
             entries: if is_told { vec![Entry::default()] } else { Vec::new() },
-            pending: Entry::default(),
             timers: BTreeMap::new(),
             elapsed: BTreeMap::new(),
             senders: BTreeMap::new(),
+            contents: BTreeMap::new(),
             recovery: None,
         }
     }
@@ -102,14 +102,7 @@ impl Story {
     pub(crate) fn result(&mut self, text: impl FnOnce() -> String) {
         if self.is_told {
             self.end_timers();
-            self.current().results.push(text());
-        }
-    }
-
-    /// Sets the state of a node after the last event.
-    pub(crate) fn state(&mut self, node: usize, text: impl FnOnce() -> String) {
-        if self.is_told {
-            self.current().states.insert(node, text());
+            self.entries.last_mut().expect("the start is an entry").results.push(text());
         }
     }
 
@@ -134,7 +127,12 @@ impl Story {
 
     pub(crate) fn take(&mut self) -> Told {
         self.end_timers();
-        Told { entries: std::mem::take(&mut self.entries), recovery: self.recovery, undelivered: self.senders.len() }
+        Told {
+            entries: std::mem::take(&mut self.entries),
+            recovery: self.recovery,
+            undelivered: self.senders.len(),
+            contents: std::mem::take(&mut self.contents),
+        }
     }
 
     fn add(&mut self, text: String, scene: Scene) {
@@ -146,6 +144,7 @@ impl Story {
     fn draw(&mut self, id: MessageId, content: &dyn Debug) -> Message {
         self.end_timers();
         let message = Message { from: id.from, to: Some(id.to), text: format!("{content:?}") };
+        self.contents.entry(message.clone()).or_insert_with(|| value_of(&format!("{content:#?}")));
         if let Some(sender) = self.senders.remove(&id) {
             self.entries[sender].scene.sent.push(message.clone());
         }
@@ -154,10 +153,6 @@ impl Story {
 
     fn has_pending(&self) -> bool {
         !self.timers.is_empty() || !self.elapsed.is_empty()
-    }
-
-    fn current(&mut self) -> &mut Entry {
-        if self.has_pending() { &mut self.pending } else { self.entries.last_mut().expect("the start is an entry") }
     }
 
     fn end_timers(&mut self) {
@@ -176,8 +171,7 @@ impl Story {
         });
         let clauses: Vec<_> = elapsed.chain(self.timers.iter().map(clause)).collect();
 
-        let mut entry = std::mem::take(&mut self.pending);
-        entry.text = all_of(&clauses);
+        let mut entry = Entry { text: all_of(&clauses), ..Entry::default() };
         if self.timers.len() == 1 {
             entry.scene.process = self.timers.keys().next().copied();
         }

@@ -14,7 +14,6 @@ use crate::story::Story;
 use crate::test::Test;
 use crate::{Clock, Fault};
 use fastrand::Rng;
-use proofmark_check::text::all_of;
 use proofmark_child::internal::lock;
 use std::any::Any;
 use std::sync::atomic::{AtomicU64, Ordering::Relaxed};
@@ -318,7 +317,6 @@ impl<'a> World<'a> {
                 result = result.and(checker.observe(&mut self.cluster, node));
             }
         }
-        self.cluster.story.state(node, || state_of(&self.checkers, node));
         result
     }
 
@@ -332,9 +330,4 @@ impl Journal {
     pub(crate) fn trace(&self) -> MutexGuard<'_, Trace> {
         lock(&self.trace)
     }
-}
-
-/// Returns the state of a running node as the specifications see it, such as `has decided [1] and leads term 2`.
-pub(crate) fn state_of(checkers: &[Box<dyn Checker>], node: usize) -> String {
-    all_of(&checkers.iter().filter_map(|checker| checker.describe(node)).collect::<Vec<_>>())
 }

@@ -118,7 +118,6 @@ impl World<'_> {
         for checker in &mut self.checkers {
             checker.crash(node);
         }
-        self.cluster.story.state(node, || "is down".to_owned());
 
         self.links.clear(self.links.link(node, node));
         self.unreachable |= self.links.select(|_, to| to == node);

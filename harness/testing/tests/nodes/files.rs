@@ -5,7 +5,7 @@ use super::pins::file_in;
 use super::violates;
 use proofmark_engine::internal::output::{END, START};
 use proofmark_engine::internal::page::{MARKUP, keep_for_browser};
-use proofmark_testing::nodes::Nodes;
+use proofmark_testing::nodes::{Network, Nodes};
 use serde_json::{Value, json};
 use std::process::Command;
 use std::{env, fs, thread};
@@ -41,6 +41,30 @@ fn a_page_shows_crashes_and_the_source_of_a_rule() {
         page["steps"].as_array().unwrap().iter().filter_map(|it| it["scene"]["fault"].as_str()).collect();
     assert_eq!(faults, ["crash", "restart"]);
     assert!(page["source"].as_str().unwrap().contains("node.start.restarts == 0"), "{page}");
+}
+
+#[test]
+fn a_page_omits_the_parts_of_long_messages_that_tell_nothing() {
+    #[derive(Clone, Debug)]
+    #[expect(dead_code, reason = "only `Debug` reads the fields")]
+    struct Envelope {
+        from: usize,
+        to: usize,
+        context: Vec<u8>,
+        snapshot: Option<u64>,
+        payload: Result<&'static str, ()>,
+    }
+
+    let letter = Envelope { from: 0, to: 1, context: Vec::new(), snapshot: None, payload: Ok("a greeting") };
+    let test = Nodes::new(
+        Network::Reliable,
+        move |start, ()| (if start.id == 0 { vec![(1, letter.clone())] } else { Vec::new() }, false),
+        |(outbox, _)| std::mem::take(outbox),
+        |(_, has_mail), _, _| *has_mail = true,
+    );
+    let report = violates(test.invariant("no mail", |nodes| nodes.iter().flatten().all(|node| !node.1)), "no mail");
+    assert!(report.contains("snapshot: None"), "{report}");
+    assert_eq!(page_of(&report)["steps"][1]["action"], "node 1 receives from 0: Ok(a greeting)");
 }
 
 #[test]
