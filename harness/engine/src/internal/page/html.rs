@@ -1,8 +1,9 @@
 //! Puts the data of a failure into the prebuilt page. `data.ts` of the front end reads it.
 
-use super::{Compared, Fault, Message, Page, Step, Value, source};
+use super::{Compared, Fault, Message, Page, Step, Value, source, value_of};
 use serde::Serialize;
 use serde_json::{Map, Value as Json, json};
+use std::borrow::Cow;
 use std::fs;
 use std::path::Path;
 
@@ -13,10 +14,15 @@ pub(super) fn render(page: &Page, saved: &Path, command: &str) -> String {
     let name = saved.file_name().unwrap_or_default().to_string_lossy();
 
     let mut steps = Vec::new();
-    let mut before = None;
+    let mut before: Option<Cow<Value>> = None;
     for step in &page.steps {
-        steps.push(step_data(step, before));
-        before = step.state.as_ref().or(before);
+        let state = step.state.as_ref().map(|state| match state {
+            Value::Text(text) => Cow::Owned(value_of(text)),
+            state => Cow::Borrowed(state),
+        });
+        let patch = state.as_deref().map(|state| patch(before.as_deref(), state));
+        steps.push(step_data(step, patch.as_ref()));
+        before = state.or(before);
     }
 
     let sections: Vec<_> = page.sections.iter().map(|it| json!({ "title": it.title, "text": it.text })).collect();
@@ -41,11 +47,11 @@ pub(super) fn render(page: &Page, saved: &Path, command: &str) -> String {
     TEMPLATE.replacen("@DATA@", &data.to_string().replace('<', "\\u003c"), 1)
 }
 
-fn step_data(step: &Step, before: Option<&Value>) -> Json {
+fn step_data(step: &Step, patch: Option<&Json>) -> Json {
     let compared = |it: &Compared| json!({ "name": it.name, "code": it.code, "expected": it.expected });
     json!({
         "action": step.action,
-        "patch": step.state.as_ref().map(|state| patch(before, state)),
+        "patch": patch,
         "scene": {
             "process": step.scene.process,
             "sent": messages(&step.scene.sent),

@@ -24,6 +24,11 @@
   });
   const omitted = $derived(Math.max(0, changes.length - density.changes) + Math.max(0, sent.length - MAX_MESSAGES));
 
+  /** Whether it is a part of the step before it, such as a file operation. */
+  const isMinor = $derived(
+    run.lanes.length === 0 && step.patch === null && step.scene.fault === null && row > 0 && row !== run.failing,
+  );
+
   /** Omits the actor that takes the step from the path of one of its variables. */
   function shortPath(path: string): string {
     const own = `actor${step.scene.process}.`;
@@ -37,7 +42,7 @@
   }
 </script>
 
-<div class="words" class:columns={run.lanes.length === 0 && step.state !== undefined}>
+<div class="words" class:columns={run.lanes.length === 0 && step.patch !== null} class:minor={isMinor}>
   <span>
     <span class="action">{cut(actionWords(step, run.lanes, density), MAX_ACTION) || "initially"}</span>
     {#if step.mark !== null}<span class="tag mark">{step.mark}</span>{/if}
@@ -75,6 +80,9 @@
     display: grid;
     grid-template-columns: minmax(0, 2fr) minmax(0, 3fr);
     gap: var(--s3);
+  }
+  .minor {
+    padding-inline-start: var(--s4);
   }
   .action {
     margin-inline-end: var(--s2);
