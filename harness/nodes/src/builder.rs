@@ -13,7 +13,6 @@ use std::any::Any;
 use std::fmt::Debug;
 use std::marker::PhantomData;
 use std::num::NonZero;
-use std::panic::Location;
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 
@@ -65,7 +64,6 @@ impl<N: 'static, S: Default + 'static> Nodes<N, S> {
         };
         let test = Test {
             name: None,
-            file: "",
             code,
             specifications: Vec::new(),
             log: LogOptions::default(),
@@ -292,7 +290,7 @@ impl<N, S> Nodes<N, S> {
     /// test is *vacuous* or *incomplete*, or if its options contradict each other.
     #[track_caller]
     pub fn assert_ok(self) -> Coverage {
-        let mut test = Test { name: test_name(), file: Location::caller().file(), ..self.test };
+        let mut test = Test { name: test_name(), ..self.test };
         let is_valid = |size: &usize| *size > 0 && size.saturating_add(test.clients) <= MAX_NODES;
         assert!(
             !test.sizes.is_empty() && test.sizes.iter().all(is_valid),

@@ -16,6 +16,7 @@ use proofmark_monitors::Violation;
 use std::any::Any;
 use std::collections::BTreeMap;
 use std::ops::Range;
+use std::panic::Location;
 use std::sync::Arc;
 
 /// One of the user's statements about the nodes.
@@ -23,6 +24,8 @@ pub(crate) struct Specification {
     pub(crate) name: String,
     pub(crate) purpose: Purpose,
     pub(crate) new_checker: Box<NewChecker>,
+    /// The place of a condition in the user's test.
+    pub(crate) place: Option<&'static Location<'static>>,
 }
 
 type NewChecker = dyn Fn(&Cluster, &LogOptions) -> Box<dyn Checker> + Send + Sync;
@@ -185,6 +188,7 @@ impl Specification {
         Self {
             name: name.to_owned(),
             purpose,
+            place: None,
             new_checker: Box::new(move |cluster, log| Box::new(new_checker(cluster, log))),
         }
     }

@@ -2,7 +2,7 @@
 
 mod messages;
 
-use crate::checker::{FailureKind, Purpose};
+use crate::checker::FailureKind;
 use crate::report;
 use crate::run::Failed;
 use crate::shrink::Shrunk;
@@ -54,13 +54,13 @@ pub(crate) fn of(test: &Test, shrunk: &Shrunk) -> Page {
     }
 }
 
-/// Returns the entries that a page and a saved file leave out: most of a recovery without an end, or the middle of a very
-/// long run.
+/// Returns the entries that a page and a saved file leave out: the middle of a recovery without an end, or that of a
+/// very long run.
 pub(crate) fn omitted(failed: &Failed, told: &Told) -> Range<usize> {
     let end = told.entries.len();
     match told.recovery {
-        Some(start) if failed.failure.is_endless() && start + STEPS_OF_RECOVERY + 1 < end && start < MAX_STEPS => {
-            start + STEPS_OF_RECOVERY..end
+        Some(start) if failed.failure.is_endless() && start + LONG_RECOVERY < end && start < MAX_STEPS => {
+            start + SHOWN_OF_RECOVERY..end - SHOWN_OF_RECOVERY
         }
         _ if end > MAX_STEPS + 1 => MAX_STEPS / 2..end - MAX_STEPS / 2,
         _ => 0..0,
@@ -112,8 +112,8 @@ fn stated(test: &Test, failed: &Failed) -> Option<Place> {
         return line_in(place).map(|(file, line)| Place { file: file.to_owned(), line: Some(line) });
     }
 
-    test.specifications.iter().find(|it| it.purpose == Purpose::Rule && it.name == failure.rule)?;
-    Some(Place::of(test.file, &failure.rule, "invariant")).filter(|place| place.line.is_some())
+    let place = test.specifications.iter().find(|specification| specification.name == failure.rule)?.place?;
+    Some(Place { file: place.file().to_owned(), line: Some(place.line() as usize) })
 }
 
 fn name(node: usize) -> String {
@@ -122,4 +122,6 @@ fn name(node: usize) -> String {
 
 const MAX_RULE: usize = 400;
 const MAX_STEPS: usize = 4_000;
-const STEPS_OF_RECOVERY: usize = 10;
+/// Number of entries from which a recovery without an end is cut, and of those that stay at each of its ends.
+const LONG_RECOVERY: usize = 80;
+const SHOWN_OF_RECOVERY: usize = 8;

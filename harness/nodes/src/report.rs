@@ -6,11 +6,11 @@ use crate::story::Entry;
 use crate::test::Test;
 use crate::{Fault, pin};
 use proofmark_check::text::{abridge, count, plural};
+use proofmark_engine::internal::repeat;
 use proofmark_engine::internal::steps::{plain, plain_lines};
 use std::io::{self, Write as _};
 use std::ops::Range;
 use std::sync::Mutex;
-use std::thread;
 
 pub(crate) fn text(test: &Test, shrunk: &Shrunk) -> String {
     let failed = &shrunk.failed;
@@ -76,18 +76,10 @@ pub(crate) fn print_and_abort(test: &Test, failed: Failed) -> ! {
     let _first = FIRST.lock();
 
     let shrunk = Shrunk { failed, is_flaky: false, is_cut_short: false };
-    let print = || {
-        let report = format!("{}\n{}", text(test, &shrunk), pin::save(test, &shrunk));
-        // libtest would lose the text of `eprintln!`.
-        let _ = writeln!(io::stderr(), "\n{}", plain_lines(&report));
-    };
-    // The command that repeats a failure takes the test's name from its thread.
-    let builder = thread::Builder::new().name(test.name.clone().unwrap_or_else(|| "main".to_owned()));
-    thread::scope(|scope| {
-        if builder.spawn_scoped(scope, print).is_err() {
-            print();
-        }
-    });
+    repeat::report_for(test.name.clone());
+    let report = format!("{}\n{}", text(test, &shrunk), pin::save(test, &shrunk));
+    // libtest would lose the text of `eprintln!`.
+    let _ = writeln!(io::stderr(), "\n{}", plain_lines(&report));
     std::process::abort()
 }
 

@@ -29,9 +29,8 @@ pub struct Start {
 }
 
 pub(crate) struct Test {
-    /// The name of the test function, and the source file that runs the search.
+    /// The name of the test function.
     pub(crate) name: Option<String>,
-    pub(crate) file: &'static str,
 
     pub(crate) code: Code,
     pub(crate) specifications: Vec<Specification>,

@@ -12,7 +12,7 @@ fn a_page_of_threads_for_the_browser() {
     let test = || {
         Threads::loom(|| AtomicUsize::new(0))
             .operation("take", |next, _| {
-                let ticket = next.load(SeqCst);
+                let ticket = next.fetch_add(0, SeqCst);
                 next.swap(ticket + 1, SeqCst);
                 (ticket, MARKUP)
             })
@@ -29,7 +29,11 @@ fn a_page_of_threads_for_the_browser() {
     let wrong = &page["steps"][usize::try_from(page["failing"].as_u64().unwrap()).unwrap()];
     assert_eq!(wrong["action"], format!("take → (0, {MARKUP:?})"));
     assert_eq!(wrong["mark"], format!("on one thread it returns (1, {MARKUP:?})"));
-    let start = &page["steps"][usize::try_from(wrong["invokedAt"].as_u64().unwrap()).unwrap()];
+
+    // The call that is interrupted has a bar from its start to its end.
+    let steps = page["steps"].as_array().unwrap();
+    let end = steps.iter().find(|step| !step["invokedAt"].is_null()).unwrap();
+    let start = &steps[usize::try_from(end["invokedAt"].as_u64().unwrap()).unwrap()];
     assert_eq!(start["action"], "take starts");
-    assert_eq!(start["scene"]["process"], wrong["scene"]["process"]);
+    assert_eq!(start["scene"]["process"], end["scene"]["process"]);
 }

@@ -48,8 +48,8 @@ fn the_variables_select_the_runs_and_the_output_of_the_failure_comes_last() {
     if let Ok(version) = env::var(INNER) {
         let test = Threads::shuttle(shuttle::sync::atomic::AtomicUsize::default).operation("take", move |next, _| {
             let ticket = if version == "broken" { next.load(SeqCst) } else { next.fetch_add(1, SeqCst) };
-            println!("out {ticket}");
             next.fetch_max(ticket + 1, SeqCst);
+            println!("out {ticket}");
             eprintln!("err {ticket}");
             ticket
         });
@@ -58,7 +58,7 @@ fn the_variables_select_the_runs_and_the_output_of_the_failure_comes_last() {
     }
 
     let found = run_inner("broken", ("PROOFMARK_SEED", "5"));
-    let output = format!("{START}\nout 0\nout 0\nerr 0\nerr 0\n{END}");
+    let output = format!("{START}\nout 0\nerr 0\nout 0\nerr 0\n{END}");
     assert!(found.contains(&output), "{found}");
     let file = file_in(&found);
     assert!(fs::read_to_string(file).unwrap().contains(r#""seed": "5""#));

@@ -116,11 +116,13 @@ impl<N: 'static, S> Nodes<N, S> {
     }
 
     /// Requires that a condition holds whenever no node is in the middle of a batch. A node that is down is `None`.
+    #[track_caller]
     pub fn invariant(self, name: &str, holds: impl Fn(&[Option<&N>]) -> bool + Send + Sync + 'static) -> Self {
         self.with(own::condition(name, Kind::Invariant, Arc::new(holds)))
     }
 
     /// Requires that a condition becomes true after the faults end, and stays so for two longest timeouts.
+    #[track_caller]
     pub fn eventually(self, name: &str, holds: impl Fn(&[Option<&N>]) -> bool + Send + Sync + 'static) -> Self {
         self.with(own::condition(name, Kind::Eventually, Arc::new(holds)))
     }

@@ -1,6 +1,7 @@
 //! The user's own calls, and conditions on all nodes.
 
 use super::{Checked, Checker, Cluster, Failure, FailureKind, Purpose, Request, Specification, Witnesses};
+use std::panic::Location;
 use std::sync::Arc;
 
 #[derive(Clone, Copy, PartialEq, Eq)]
@@ -17,15 +18,17 @@ pub(crate) fn call<N: 'static>(name: &str, call: Request<N>) -> Specification {
     Specification::new(name, Purpose::Call, move |_, _| Call { name: shared.clone(), call: call.clone() })
 }
 
+#[track_caller]
 pub(crate) fn condition<N: 'static>(name: &str, kind: Kind, holds: Holds<N>) -> Specification {
     let shared: Arc<str> = name.into();
     let purpose = if kind == Kind::Sometimes { Purpose::Witness } else { Purpose::Rule };
-    Specification::new(name, purpose, move |_, _| Condition {
+    let specification = Specification::new(name, purpose, move |_, _| Condition {
         name: shared.clone(),
         kind,
         holds: holds.clone(),
         is_witnessed: false,
-    })
+    });
+    Specification { place: Some(Location::caller()), ..specification }
 }
 
 struct Call<N> {

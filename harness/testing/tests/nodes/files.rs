@@ -71,7 +71,10 @@ fn a_page_omits_the_parts_of_long_messages_that_tell_nothing() {
 fn the_page_of_an_endless_recovery_is_short() {
     let page = page_of(&violates(log(Some(Bug::SkipsFirstBackup)), "catching up"));
     let steps = page["steps"].as_array().unwrap();
-    assert!(steps.len() < 30 && steps.last().unwrap()["action"].as_str().unwrap().ends_with("more events)"), "{page}");
+    assert!(
+        steps.len() < 30 && steps.iter().any(|step| step["action"].as_str().unwrap().ends_with("more events)")),
+        "{page}"
+    );
 }
 
 #[test]
