@@ -64,10 +64,11 @@ fn text(value: &Value, telling: &BTreeSet<&str>) -> String {
         Value::Variant(name, content) => match &**content {
             // As in `Vote(VoteRequest { .. })`, the struct only repeats the name of its variant.
             Value::Variant(inner, fields) if inner.starts_with(name) && matches!(**fields, Value::Record(_)) => {
-                format!("{name} {}", text(fields, telling))
+                text(&Value::Variant(name.clone(), fields.clone()), telling)
             }
             Value::Record(fields) => match payload(fields, telling) {
-                Some(payload) => text(payload, telling),
+                Some(payload) if name.ends_with("Message") || name.ends_with("Envelope") => text(payload, telling),
+                Some(payload) => format!("{name}({})", text(payload, telling)),
                 None => format!("{name} {}", text(content, telling)),
             },
             _ => format!("{name}({})", text(content, telling)),
