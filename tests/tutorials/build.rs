@@ -32,7 +32,8 @@ fn threads() {
     let [relaxed, early, pin] = &diffs("docs/tutorials/threads.md");
     let code = read("examples/threads/src/lib.rs");
     let test = read("examples/threads/src/tests.rs");
-    let only_pin = replace_once(&apply(pin, &test), ".run();", ".max_calls(0).run();");
+    let only_pin =
+        replace_once(&apply(pin, &test), "\"early-release.json\")", "crate::SAVED.get().unwrap()).max_calls(0)");
 
     let version = |code: &str, test: &str| {
         let test = as_function(test, "queue", "threads");

@@ -14,9 +14,10 @@ use crate::story::Story;
 use crate::test::Test;
 use crate::{Clock, Fault};
 use fastrand::Rng;
+use proofmark_child::internal::lock;
 use std::any::Any;
 use std::sync::atomic::{AtomicU64, Ordering::Relaxed};
-use std::sync::{Mutex, MutexGuard, PoisonError};
+use std::sync::{Mutex, MutexGuard};
 
 pub(crate) struct World<'a> {
     pub(crate) test: &'a Test,
@@ -327,6 +328,6 @@ impl<'a> World<'a> {
 impl Journal {
     /// Returns the trace of the current run. It is never locked during a call of the code.
     pub(crate) fn trace(&self) -> MutexGuard<'_, Trace> {
-        self.trace.lock().unwrap_or_else(PoisonError::into_inner)
+        lock(&self.trace)
     }
 }

@@ -15,4 +15,5 @@ mod oracle;
 mod pages;
 mod ready;
 mod simulation;
+mod threads;
 mod turns;
