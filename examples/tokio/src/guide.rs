@@ -7,6 +7,7 @@ use proofmark_sim::{Plan, Report, Verdict};
 use std::{env, fs};
 
 const GUIDE: &str = include_str!("../../../docs/how-to/tokio.md");
+const PLAN_FILE: &str = "src/lost-write.json";
 const PLAN: &str = include_str!("lost-write.json");
 
 #[test]
@@ -27,7 +28,7 @@ fn the_guide_quotes_the_reports() {
     // Finding and shrinking the failure takes longer than all other tests, so only long runs repeat that.
     let searches = overwrites || env::var_os("PROOFMARK_SEEDS").is_some();
     let faulty = simulation(Some(Bug::NoSync));
-    let failure = if searches { faulty.run() } else { faulty.seeds(0).pin(PLAN).run() };
+    let failure = if searches { faulty.run() } else { faulty.seeds(0).pin_file(PLAN_FILE).run() };
     assert_eq!(failure.rule(), Some("not-linearizable"), "{failure}");
     let success = simulation(None).run();
     assert_eq!(success.verdict(), Verdict::Ok, "{success}");
@@ -46,7 +47,7 @@ fn the_guide_quotes_the_reports() {
 
     if overwrites {
         fs::write("../../docs/how-to/tokio.md", guide).unwrap();
-        fs::write("src/lost-write.json", plan.to_json()).unwrap();
+        fs::write(PLAN_FILE, plan.to_json()).unwrap();
     } else {
         assert!(guide == GUIDE, "the guide does not have these reports:\n{success}\n{failure}");
         assert_eq!(plan.to_json(), PLAN);
@@ -55,7 +56,7 @@ fn the_guide_quotes_the_reports() {
 
 #[test]
 fn the_pin_passes_without_the_bug() {
-    simulation(None).seeds(0).pin(PLAN).pin_seeds(6).assert_ok();
+    simulation(None).seeds(0).pin_file(PLAN_FILE).pin_seeds(6).assert_ok();
 }
 
 /// Replaces the text from the line that begins with `start` up to the one that begins with `end`.

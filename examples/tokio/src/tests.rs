@@ -31,12 +31,12 @@ fn registers_are_linearizable() {
 
 #[test]
 fn a_missing_sync_loses_a_write() {
-    let report = simulation(Some(Bug::NoSync)).seeds(0).pin(include_str!("lost-write.json")).run();
+    let report = simulation(Some(Bug::NoSync)).seeds(0).pin_file("src/lost-write.json").run();
     assert_eq!(report.rule(), Some("not-linearizable"), "{report}");
 }
 
 #[cfg(not(feature = "guide"))] // The test of the guide makes the first of these runs.
 #[test]
 fn the_write_is_no_longer_lost() {
-    simulation(None).seeds(0).pin(include_str!("lost-write.json")).assert_ok();
+    simulation(None).seeds(0).pin_file("src/lost-write.json").assert_ok();
 }

@@ -12,6 +12,7 @@ mod self_test;
 mod servers;
 pub(crate) mod simulation;
 pub(crate) mod statics;
+mod test;
 #[cfg(feature = "trace")]
 mod trace;
 mod windows;

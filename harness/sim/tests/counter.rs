@@ -1,10 +1,12 @@
 //! A durable counter with planted bugs, from the search to the pinned plan.
 
 use crate::TIMEOUT;
+use proofmark_child::internal::output::{END, START};
 use proofmark_sim::fs::{self, File};
 use proofmark_sim::history::{Limits, RecordedHistory};
 use proofmark_sim::net::{TcpListener, TcpStream};
 use proofmark_sim::{FaultKind, Plan, Reply, Simulation, Verdict, Workload, workload};
+use std::path::Path;
 use std::process::Command;
 use std::{env, io};
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
@@ -81,7 +83,12 @@ async fn answer(stream: TcpStream, requests: &Requests, bug: Option<Bug>) -> io:
 
 fn simulation(bug: Option<Bug>) -> Simulation {
     let simulation = Simulation::new(move |cluster| {
-        cluster.server("counter", async move || serve(bug).await);
+        cluster.server("counter", async move || {
+            if env::var_os(PLANT).is_some() {
+                println!("a run of seed {}", proofmark_sim::plan().seed);
+            }
+            serve(bug).await
+        });
         let connect = async |_| Ok(TcpStream::connect("counter:1").await?);
         cluster.clients(3, workload::counter(), connect, async move |stream, request| {
             let add = async |stream: &mut TcpStream| {
@@ -138,7 +145,7 @@ fn a_saved_failure_can_be_replayed_and_pinned() {
     report.save(&file).unwrap();
     let json = std::fs::read_to_string(&file).unwrap();
     assert_eq!(faulty.replay(&Plan::from_json(&json).unwrap()).unwrap().rule(), report.rule());
-    assert_eq!(faulty.seeds(0).pin(&json).run().rule(), report.rule());
+    assert_eq!(faulty.seeds(0).pin_file(&file).run().rule(), report.rule());
     assert_eq!(simulation(None).seeds(0).pin(&json).pin_seeds(10).run().verdict(), Verdict::Ok);
     let lines = std::fs::read(file.with_extension("history.jsonl")).unwrap();
     let (history, _) = RecordedHistory::read(&lines[..], &Limits::default()).unwrap();
@@ -163,28 +170,56 @@ fn as_a_user_would() {
 #[test]
 fn a_failed_test_prints_the_command_that_repeats_it() {
     let directory = tempfile::tempdir().unwrap();
-    let run = |variable: &str, value: &str| {
-        let mut test = Command::new(env::current_exe().unwrap());
-        test.args(["--exact", "counter::as_a_user_would"]).current_dir(&directory);
-        test.env_clear().envs([("RUSTFLAGS", "--cfg tokio_unstable"), ("CARGO_PKG_NAME", "mine")]);
-        let output = test.env(PLANT, "1").env(variable, value).output().unwrap();
-        assert!(!output.status.success());
-        String::from_utf8(output.stdout).unwrap()
-    };
+    let run = |variable: &str, value: &str| in_child(directory.path(), &[(PLANT, "1"), (variable, value)]).unwrap_err();
     let first = run("PROOFMARK_SEEDS", "100");
-    let (file, rest) =
-        first.split_once("RUSTFLAGS='--cfg tokio_unstable' PROOFMARK_PLAN='").unwrap().1.split_once('\'').unwrap();
-    assert!(rest.starts_with(" cargo test -p mine -- --exact counter::as_a_user_would"), "{first}");
+    let file = first.lines().find_map(|line| line.strip_prefix("saved as: ")).unwrap();
+    let command = first.lines().find_map(|line| line.strip_prefix("repeat: PROOFMARK_PIN=")).unwrap();
+    assert!(command.contains(file) && command.contains(" RUSTFLAGS='--cfg tokio_unstable' cargo test -p mine "));
+    assert!(command.ends_with(" -- --exact counter::as_a_user_would"), "{first}");
+
     let headline = first.lines().find(|line| line.starts_with("violated: ")).unwrap();
+    assert!(run("PROOFMARK_PIN", file).contains(headline));
     assert!(run("PROOFMARK_PLAN", file).contains(headline));
+    let fixed = in_child(directory.path(), &[("PROOFMARK_PIN", file)]).unwrap();
+    assert!(fixed.contains("passes, but it ran only PROOFMARK_PIN"), "{fixed}");
     assert_eq!(std::fs::read_to_string(directory.path().join(".proofmark/sim/.gitignore")).unwrap(), "*\n");
+
+    let (marked, rest) = first.split_once(START).unwrap().1.split_once(END).unwrap();
+    assert_eq!(marked.trim(), format!("a run of seed {}", headline.rsplit(' ').next().unwrap()));
+    assert!(!rest.contains("\na run of seed"), "{rest}");
+
     std::fs::write(file, b"\xff\xfe{\0").unwrap();
     assert!(run("PROOFMARK_PLAN", file).contains("save it as UTF-8"));
+    assert!(run("PROOFMARK_PIN", file).contains("cannot use PROOFMARK_PIN"));
     assert!(run("PROOFMARK_SEEDS", "100").contains(&file.replace(".json", "-2.json")));
     assert!(run("PROOFMARK_SEED", headline.rsplit(' ').next().unwrap()).contains(headline));
     assert!(run("PROOFMARK_SEEDS", "0").contains("PROOFMARK_SEEDS is 0"));
     assert!(run("PROOFMARK_SEED", "seven").contains("PROOFMARK_SEED is `seven`"));
     assert!(run("PROOFMARK_PLAN", "missing.json").contains("cannot replay missing.json"));
+}
+
+#[test]
+fn the_time_limit_and_the_pin_of_another_test_do_not_pass_for_a_whole_search() {
+    let directory = tempfile::tempdir().unwrap();
+    let limited = in_child(directory.path(), &[("PROOFMARK_TIME_LIMIT", "0.001ms")]).unwrap_err();
+    assert!(limited.contains("incomplete: the search reached its `time_limit`"), "{limited}");
+
+    let of_cluster = crate::plan(1, &[("crash", 1, 2, r#""hosts":["stranger"]"#)]).to_json();
+    for pin in [&of_cluster, r#"{"schema":1}"#] {
+        std::fs::write(directory.path().join("pin.json"), pin).unwrap();
+        let output = in_child(directory.path(), &[("PROOFMARK_PIN", "pin.json"), ("PROOFMARK_SEEDS", "3")]).unwrap();
+        assert!(output.contains("is not used, so the whole check runs"), "{output}");
+    }
+}
+
+/// Runs `as_a_user_would` with these variables, and returns its output as an error if it fails.
+fn in_child(directory: &Path, variables: &[(&str, &str)]) -> Result<String, String> {
+    let mut test = Command::new(env::current_exe().unwrap());
+    test.args(["--exact", "counter::as_a_user_would"]).current_dir(directory);
+    test.env_clear().envs([("RUSTFLAGS", "--cfg tokio_unstable"), ("CARGO_PKG_NAME", "mine")]);
+    let output = test.envs(variables.iter().copied()).output().unwrap();
+    let text = String::from_utf8([output.stdout, output.stderr].concat()).unwrap();
+    if output.status.success() { Ok(text) } else { Err(text) }
 }
 
 const PLANT: &str = "PLANT_A_BUG";

@@ -51,6 +51,44 @@ fn a_variation_hits_a_window_that_its_seeds_miss_and_replays() {
 }
 
 #[test]
+fn another_first_seed_gives_other_runs() {
+    let seeds_from = |first| {
+        let seeds = Arc::new(Mutex::new(BTreeSet::new()));
+        let noted = Arc::clone(&seeds);
+        let simulation = Simulation::new(move |cluster| {
+            let noted = Arc::clone(&noted);
+            cluster.server("a", async move || {
+                noted.lock().unwrap().insert(proofmark_sim::plan().seed);
+                forever().await
+            });
+            add_idle_client(cluster);
+        });
+        _ = simulation.timeout(TIMEOUT).seeds(3).seed(first).run();
+        seeds.lock().unwrap().clone()
+    };
+    assert_eq!(seeds_from(0), [0, 1, 2].into());
+
+    let [one, two] = [1, 2].map(seeds_from);
+    assert!(one.len() == 3 && one.contains(&1) && two.contains(&2) && one.is_disjoint(&two), "{one:?} {two:?}");
+}
+
+#[test]
+fn a_search_that_the_time_limit_cuts_short_is_incomplete() {
+    let endless = narrow_window(false).faults([FaultKind::Delay]).seeds(u64::MAX);
+    let report = endless.time_limit(Duration::from_millis(20)).run();
+    assert_eq!(report.verdict(), Verdict::Incomplete, "{report}");
+    assert!(report.to_string().starts_with("incomplete: the search reached its `time_limit` of 20ms"), "{report}");
+
+    assert_eq!(narrow_window(false).seeds(6).time_limit(Duration::MAX).run().verdict(), Verdict::Ok);
+}
+
+#[test]
+#[should_panic(expected = "cannot use the pin missing.json: ")]
+fn a_pin_without_its_file_is_refused() {
+    _ = narrow_window(false).pin_file("missing.json");
+}
+
+#[test]
 fn with_observers_the_default_runs_hit_a_window_that_as_many_seeds_miss() {
     let report = narrow_window(true).run();
     assert_eq!(report.rule(), Some("the window"), "{report}");

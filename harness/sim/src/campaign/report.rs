@@ -11,6 +11,7 @@ use std::backtrace::BacktraceStatus;
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt::{self, Formatter};
 use std::path::{Path, PathBuf};
+use std::time::Duration;
 use std::{fs, io};
 
 /// The result of a simulation. It prints the broken rule, the faults and the events before the failure.
@@ -31,7 +32,8 @@ pub enum Verdict {
     Violated,
     /// Two runs of one plan differed.
     Nondeterministic,
-    /// A host did something that cannot be simulated, or the checker could not decide a history or a trace.
+    /// A host did something that cannot be simulated, the checker could not decide a history or a trace, or
+    /// the time limit has cut the search short.
     Incomplete,
     /// In each run, no fault changed anything, or the history could not have shown a violation.
     Vacuous,
@@ -58,6 +60,8 @@ pub(crate) struct Tally {
     pub(crate) situations: usize,
     /// The seeds of the pinned plans whose runs were all vacuous.
     pub(crate) vacuous_pins: Vec<u64>,
+    /// The time limit, if it has cut the search short.
+    pub(crate) reached_limit: Option<Duration>,
     operations: Counts,
     /// The number of faults of each enabled kind that changed their run.
     fired: BTreeMap<FaultKind, u64>,
@@ -114,7 +118,7 @@ impl Report {
             Some(shown) if shown.never_works() => Verdict::Vacuous,
             Some(shown) if shown.run.failure.is_some() => Verdict::Violated,
             Some(shown) if shown.other.is_some() => Verdict::Nondeterministic,
-            _ if self.tally.undecided.is_some() => Verdict::Incomplete,
+            _ if self.tally.undecided.is_some() || self.tally.reached_limit.is_some() => Verdict::Incomplete,
             _ if self.tally.vacuous == self.tally.runs => Verdict::Vacuous,
             _ => Verdict::Ok,
         }
@@ -128,6 +132,12 @@ impl Report {
 
     pub(crate) fn broken_rule(&self) -> Option<&Rule> {
         self.shown.as_ref()?.run.failure.as_ref().map(|failure| &failure.rule)
+    }
+
+    /// Returns the plan of a failure that repeats, unless each run of it leaves a thread behind.
+    pub(crate) fn repeatable_failure(&self) -> Option<&Plan> {
+        let ShownRun { run, other, .. } = self.shown.as_ref()?;
+        if run.failure.is_some() && other.is_none() && !run.has_hung() { Some(&run.plan) } else { None }
     }
 
     /// Returns the plan that failed or was replayed.
@@ -187,6 +197,9 @@ impl Report {
                 let mut text = shown.text();
                 if let Some(variation) = &shown.variation {
                     text.add_heading(variation);
+                }
+                if self.tally.reached_limit.is_some() {
+                    text.add_heading("The search for further failures ended at the `time_limit`.");
                 }
                 text
             }
@@ -313,13 +326,17 @@ impl Tally {
 
     fn text(&self, verdict: Verdict) -> ReportText {
         let mut lines = Vec::new();
-        let mut text = match &self.undecided {
-            Some(Reservation { seed, reason }) => {
+        let mut text = match (&self.undecided, self.reached_limit) {
+            (Some(Reservation { seed, reason }), _) => {
                 lines.push(reason.clone());
                 ReportText::new("incomplete", None, &format!("the run of seed {seed}"))
             }
-            None if verdict == Verdict::Vacuous => ReportText::new("vacuous", None, NOTHING_TESTED),
-            None => ReportText::new("ok", None, "no run broke a rule"),
+            (None, Some(limit)) => {
+                lines.push("No run so far broke a rule. Raise the limit, or ask for fewer `seeds`.".to_owned());
+                ReportText::new("incomplete", None, &format!("the search reached its `time_limit` of {limit:?}"))
+            }
+            (None, None) if verdict == Verdict::Vacuous => ReportText::new("vacuous", None, NOTHING_TESTED),
+            (None, None) => ReportText::new("ok", None, "no run broke a rule"),
         };
         lines.push(format!("runs: {}, of which {} vacuous", self.runs, self.vacuous));
         if let Some(Reservation { seed, reason }) = &self.unobserved {

@@ -32,18 +32,23 @@ pub(crate) fn run(simulation: &Simulation, budget: Budget, tally: &Mutex<Tally>)
         return Vec::new();
     }
 
+    let start = Instant::now();
     let mut search = Search {
         simulation,
         budget,
         tally,
-        first_run: Mutex::new(Some(simulation.run_seed(0))),
+        first_run: Mutex::new(Some(simulation.run_seed(simulation.seed_at(0)))),
         corpus: Corpus::default(),
         failures: Distinct::default(),
-        start: Instant::now(),
+        start,
+        is_cut_short: false,
         pace: Pace::default(),
     };
     let last = search.run_batches();
     lock(tally).situations = search.corpus.situations();
+    if search.is_cut_short {
+        lock(tally).reached_limit = simulation.time_limit;
+    }
     search.failures.into_examples().chain(last).collect()
 }
 
@@ -51,15 +56,18 @@ struct Search<'a> {
     simulation: &'a Simulation,
     budget: Budget,
     tally: &'a Mutex<Tally>,
-    /// The run of seed 0, until its job takes it. It is made alone, so that one run has fresh statics.
+    /// The run of the first seed, until its job takes it. It is made alone, so that one run has fresh statics.
     first_run: Mutex<Option<(Run, Coverage)>>,
     corpus: Corpus,
     failures: Distinct<ShownRun>,
     start: Instant,
+    /// Whether the time limit has left a job undone.
+    is_cut_short: bool,
     pace: Pace,
 }
 
 enum Job {
+    /// The seed with this index.
     Seed(u64),
     /// A variation with its number, which counts from 1.
     Variation(u64, Variation),
@@ -72,6 +80,8 @@ enum Outcome {
     Failed(Signature, Box<ShownRun>),
     /// The run ends the search.
     Final(Box<ShownRun>),
+    /// The time limit was reached before the run.
+    Late,
 }
 
 impl Search<'_> {
@@ -98,8 +108,9 @@ impl Search<'_> {
                 self.budget.seeds = seeds.max(end);
                 return self.run_batch(&(seeds..end).map(Job::Seed).collect::<Vec<_>>());
             }
-            if let Some(shown) = self.run_batch(&jobs) {
-                return Some(shown);
+            let last = self.run_batch(&jobs);
+            if last.is_some() || self.is_cut_short {
+                return last;
             }
         }
     }
@@ -108,7 +119,7 @@ impl Search<'_> {
         let outcomes = Mutex::new(BTreeMap::new());
         find_first(processors(), jobs.len() as u64, |index| {
             let outcome = self.run_job(&jobs[index as usize]);
-            let is_final = matches!(outcome, Outcome::Final(_));
+            let is_final = matches!(outcome, Outcome::Final(_) | Outcome::Late);
             lock(&outcomes).insert(index, outcome);
             is_final.then_some(())
         });
@@ -119,6 +130,7 @@ impl Search<'_> {
                 Outcome::Passed(Some(observation)) => self.corpus.add(*observation),
                 Outcome::Failed(signature, shown) => self.failures.add(signature, *shown),
                 Outcome::Final(shown) => return Some(*shown),
+                Outcome::Late => self.is_cut_short = true,
             }
         }
         None
@@ -126,16 +138,21 @@ impl Search<'_> {
 
     fn run_job(&self, job: &Job) -> Outcome {
         let simulation = self.simulation;
+        // The first run has been made already.
+        if !matches!(job, Job::Seed(0)) && simulation.time_limit.is_some_and(|limit| self.start.elapsed() >= limit) {
+            return Outcome::Late;
+        }
+
         match *job {
-            Job::Seed(seed) => {
+            Job::Seed(index) => {
                 if self.pace.is_due(self.start.elapsed()) {
-                    progress::note("simulation", &format!("starting seed {seed} of {}", self.budget.seeds));
+                    progress::note("simulation", &format!("starting seed {index} of {}", self.budget.seeds));
                 }
-                let first_run = if seed == 0 { lock(&self.first_run).take() } else { None };
-                let (run, coverage) = first_run.unwrap_or_else(|| simulation.run_seed(seed));
+                let first_run = if index == 0 { lock(&self.first_run).take() } else { None };
+                let (run, coverage) = first_run.unwrap_or_else(|| simulation.run_seed(simulation.seed_at(index)));
                 lock(self.tally).add(&run, false);
                 lock(self.tally).coverage.add(&coverage);
-                let repeats = seed < REPEATED_SEEDS || seed.is_multiple_of(REPEAT_INTERVAL);
+                let repeats = index < REPEATED_SEEDS || index.is_multiple_of(REPEAT_INTERVAL);
                 self.judge(simulation.examine(run, repeats), 0)
             }
             Job::Variation(number, Variation { ref plan, changed_ms }) => {

@@ -4,18 +4,16 @@ use crate::campaign::cluster::Cluster;
 use crate::campaign::report::{Report, ShownRun, Tally, Verdict};
 use crate::campaign::run::Run;
 use crate::campaign::search::{self, Budget};
-use crate::campaign::statics;
+use crate::campaign::{statics, test};
 use crate::kernel::fence::TestFence;
 use crate::kernel::fs::disk::{DEFAULT_SETTINGS, Durability};
 use crate::kernel::world::Options;
 use proofmark_child::internal::lock;
 use proofmark_child::internal::progress::{self, Pace};
-use proofmark_child::internal::reservation;
-use proofmark_scenario::run::{Coverage, Rule};
-use proofmark_scenario::saved::{self, Requested};
+use proofmark_scenario::run::Coverage;
+use proofmark_scenario::saved;
 use proofmark_scenario::search::{find_first, processors};
 use proofmark_scenario::{FaultKind, Nemesis, Plan, PlanError};
-use std::env;
 use std::path::{Path, PathBuf};
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, Mutex, PoisonError};
@@ -35,7 +33,9 @@ pub struct Simulation {
     duration_ms: Option<u64>,
     recovery_ms: Option<u64>,
     quiet_ms: Option<u64>,
-    seeds: Option<u64>,
+    pub(super) seeds: Option<u64>,
+    first_seed: u64,
+    pub(super) time_limit: Option<Duration>,
     /// Number of variations for each seed.
     variations: Option<u64>,
     pub(crate) keeps_going: bool,
@@ -50,7 +50,7 @@ pub struct Simulation {
     socket_buffer: Option<usize>,
     disk: proofmark_disk::Settings,
     real_files: Vec<PathBuf>,
-    pinned: Vec<Plan>,
+    pub(super) pinned: Vec<Plan>,
     pin_seeds: u64,
 }
 
@@ -69,6 +69,8 @@ impl Simulation {
             recovery_ms: None,
             quiet_ms: None,
             seeds: None,
+            first_seed: 0,
+            time_limit: None,
             variations: None,
             keeps_going: false,
             shrinks: true,
@@ -84,12 +86,24 @@ impl Simulation {
         }
     }
 
-    /// Sets the number of seeds, which count from 0. The default is 100.
+    /// Sets the number of seeds. The default is 100.
     ///
     /// If a cluster has [observers](Cluster::observers), and neither this nor [`variations`](Self::variations) is set,
     /// its 100 runs are 25 seeds with three variations each.
     pub fn seeds(self, seeds: u64) -> Self {
         Self { seeds: Some(seeds), ..self }
+    }
+
+    /// Sets the seed of the first run, from which those of the others follow. So another value gives other runs
+    /// throughout. The default is 0, from which the seeds count upwards.
+    pub fn seed(self, seed: u64) -> Self {
+        Self { first_seed: seed, ..self }
+    }
+
+    /// Limits the real time of the seeds and their variations. If that cuts them short, the result is
+    /// [incomplete](Verdict::Incomplete). A run that has begun ends first. Pins and shrinking do not count.
+    pub fn time_limit(self, limit: Duration) -> Self {
+        Self { time_limit: Some(limit), ..self }
     }
 
     /// Adds this number of variations for each seed. 8 suits programs with leases or elections. There are none by
@@ -108,6 +122,7 @@ impl Simulation {
     }
 
     /// Names the longest timeout of the program. The default is 1 s. Most faults last up to four times as long.
+    /// This is simulated time; [`time_limit`](Self::time_limit) limits the test.
     ///
     /// # Panics
     /// If it is less than 20 ms or more than an hour.
@@ -261,16 +276,31 @@ impl Simulation {
         self
     }
 
-    /// Adds a saved plan as a regression test, which runs before the seeds. Pass its text with `include_str!`.
+    /// Adds a saved plan as a regression test, which runs before the seeds. Cargo runs tests in the directory of their
+    /// package, so a relative path starts there.
     ///
     /// Any change of the program or its libraries can shift the timing of the saved run. So if that run passes, its
     /// faults also run under [further seeds](Self::pin_seeds).
     ///
     /// # Panics
+    /// If the file cannot be read, or has no plan for this cluster.
+    #[track_caller]
+    pub fn pin_file(mut self, file: impl AsRef<Path>) -> Self {
+        let file = file.as_ref();
+        match saved::read(file).and_then(|json| self.parse(&json).map_err(|error| error.to_string())) {
+            Ok(plan) => self.pinned.push(plan),
+            Err(error) => panic!("cannot use the pin {}: {error}", file.display()),
+        }
+        self
+    }
+
+    /// Like [`pin_file`](Self::pin_file), with the text of the file.
+    ///
+    /// # Panics
     /// If the text is no plan for this cluster.
     #[track_caller]
     pub fn pin(mut self, json: &str) -> Self {
-        match Plan::from_json(json).and_then(|plan| self.validate(&plan).map(|()| plan)) {
+        match self.parse(json) {
             Ok(plan) => self.pinned.push(plan),
             Err(error) => panic!("cannot pin the plan: {error}"),
         }
@@ -286,25 +316,21 @@ impl Simulation {
     /// Runs the simulation, and fails the test unless its verdict is [`Verdict::Ok`]. It warns if most runs were
     /// vacuous, or all those of a pinned plan.
     ///
-    /// The run that failed is saved in `.proofmark/sim`. These environment variables change what is run:
+    /// The run that failed is saved in `.proofmark/sim`, and repeated last so that its output can be marked. These
+    /// environment variables change what is run:
     ///
+    /// - `PROOFMARK_PIN`: first the plan in this file, as a pin. The test ends there if that fails, or if the command
+    ///   selects the test with `--exact`.
     /// - `PROOFMARK_PLAN`: only the plan in this file, without shrinking.
     /// - `PROOFMARK_SEED`: only this seed.
     /// - `PROOFMARK_SEEDS`: this number of seeds.
+    /// - `PROOFMARK_TIME_LIMIT`: this [`time_limit`](Self::time_limit), such as `90s` or `5m`.
     ///
     /// # Panics
     /// With the report, or if a variable has a wrong value.
     #[track_caller]
     pub fn assert_ok(&self) {
-        let report = self.run_as_requested().unwrap_or_else(|error| panic!("{error}"));
-        let message = report.text_with(save_run);
-        assert!(report.verdict() == Verdict::Ok, "{message}");
-        println!("{message}");
-
-        let clauses: Vec<_> = report.reservations().into_iter().chain(self.replaced_faults()).collect();
-        if !clauses.is_empty() {
-            reservation::print(&clauses.join(", and "));
-        }
+        test::assert_ok(self);
     }
 
     /// Runs the pinned plans, and then the seeds on all processors. The report has the first seed or variation that
@@ -364,7 +390,7 @@ impl Simulation {
     }
 
     /// Returns a clause about the kinds of fault that the test has asked for, and has lost without excluding them.
-    fn replaced_faults(&self) -> Option<String> {
+    pub(super) fn replaced_faults(&self) -> Option<String> {
         let is_lost = |kind: &FaultKind| {
             self.replaced.contains(kind) && !self.kinds.contains(kind) && !self.excluded.contains(kind)
         };
@@ -375,22 +401,17 @@ impl Simulation {
         Some(format!("a later call of `faults` has dropped {} (list all kinds in one call)", lost.join(", ")))
     }
 
-    fn run_as_requested(&self) -> Result<Report, String> {
-        match Requested::from_env(self.seeds.unwrap_or(DEFAULT_RUNS), !self.pinned.is_empty())? {
-            Requested::Plan(file) => {
-                let replay = || Ok(self.replay(&Plan::from_json(&saved::read(&file)?)?)?);
-                replay().map_err(|error: crate::campaign::cluster::Error| {
-                    format!("cannot replay {}: {error}", file.display())
-                })
-            }
-            Requested::Seed(seed) => {
-                let _fence = TestFence::new(&self.real_files);
-                let (run, _) = self.run_seed(seed);
-                Ok(self.report(Tally::of(&run, false), Some(self.shrink(self.run_again(run)))))
-            }
-            Requested::Seeds(_) if env::var_os("PROOFMARK_SEEDS").is_none_or(|text| text.is_empty()) => Ok(self.run()),
-            Requested::Seeds(seeds) => Ok(self.clone().seeds(seeds).run()),
-        }
+    /// Runs one seed without the pins, and shrinks its failure.
+    pub(super) fn run_only_seed(&self, seed: u64) -> Report {
+        let _fence = TestFence::new(&self.real_files);
+        let (run, _) = self.run_seed(seed);
+        self.report(Tally::of(&run, false), Some(self.shrink(self.run_again(run))))
+    }
+
+    /// Runs a plan once more, only for what the program prints.
+    pub(super) fn run_for_output(&self, plan: &Plan) {
+        let _fence = TestFence::new(&self.real_files);
+        Run::of(self, plan);
     }
 
     fn report(&self, tally: Tally, shown: impl IntoIterator<Item = ShownRun>) -> Report {
@@ -419,7 +440,13 @@ impl Simulation {
         }
     }
 
-    fn validate(&self, plan: &Plan) -> Result<(), PlanError> {
+    fn parse(&self, json: &str) -> Result<Plan, PlanError> {
+        let plan = Plan::from_json(json)?;
+        self.validate(&plan)?;
+        Ok(plan)
+    }
+
+    pub(super) fn validate(&self, plan: &Plan) -> Result<(), PlanError> {
         let cluster = Cluster::new(plan.seed, &*self.setup);
         plan.validate_kinds(&all_kinds())?;
         plan.validate_without_aims()?;
@@ -466,6 +493,11 @@ impl Simulation {
         nemesis.duration_ms = self.duration_ms.unwrap_or(10 * self.timeout_ms);
         nemesis.has_observers = cluster.observer_counts().count() > 0;
         nemesis
+    }
+
+    /// Returns the seed with this index. Two simulations with different first seeds below 2^32 share no later one.
+    pub(crate) fn seed_at(&self, index: u64) -> u64 {
+        if index == 0 { self.first_seed } else { self.first_seed.rotate_left(32).wrapping_add(index) }
     }
 
     /// Runs the plan of a seed, and returns it with the shapes of its episodes.
@@ -549,25 +581,7 @@ fn millis(setting: &str, time: Duration, least: u64, most: u64) -> u64 {
     millis
 }
 
-/// Saves the run of a report if it has one, and returns the lines that tell what to do with it.
-fn save_run(report: &Report) -> String {
-    let Some(plan) = report.plan() else { return String::new() };
-    // A run that passes after a fix must not replace the saved failure.
-    let file = saved::file_for(plan, if report.rule().is_some() { "" } else { "-other" });
-    match report.save(&file) {
-        Ok(()) => next_steps(&file, report.broken_rule() == Some(&Rule::Trace)),
-        Err(error) => format!("\ncannot save {}: {error}\nThe plan:\n{}", file.display(), plan.to_json()),
-    }
-}
-
-/// Returns the lines that name the pages of a saved run, and tell how to replay and pin it.
-fn next_steps(file: &Path, has_trace: bool) -> String {
-    let page = format!("\npage:   {}", file.with_extension("html").display());
-    let trace = has_trace.then(|| format!("\ntrace:  {}", file.with_extension("trace.html").display()));
-    format!("{page}{}\n{}", trace.unwrap_or_default(), saved::next_steps(file))
-}
-
-const DEFAULT_RUNS: u64 = 100;
+pub(super) const DEFAULT_RUNS: u64 = 100;
 /// Observers suggest a leader or a lease, whose bugs often have a window that only a variation hits.
 const BUDGET_WITH_OBSERVERS: Budget = Budget { seeds: DEFAULT_RUNS / 4, variations: 3, min_runs: DEFAULT_RUNS };
 const DAY_MS: u64 = 24 * 60 * 60 * 1_000;
