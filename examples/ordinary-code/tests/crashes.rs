@@ -29,5 +29,5 @@ fn the_outbox_survives_crashes() {
         .reopen_async(open)
         .restart(|action| *action == Action::Restart)
         .stop_after_errors()
-        .run();
+        .assert_ok();
 }

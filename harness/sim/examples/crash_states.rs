@@ -25,7 +25,7 @@ fn main() -> io::Result<()> {
         .threads(1)
         .reopen(|| Ok(Log::open()?))
         .stop_after_errors()
-        .run();
+        .assert_ok();
     let states =
         coverage.states + coverage.later_crash_states + coverage.second_crash_states + coverage.failed_call_states;
     let ours = states as f64 / start.elapsed().as_secs_f64();

@@ -10,6 +10,7 @@
 mod advice;
 mod causes;
 mod coverage;
+mod events;
 mod failed_calls;
 mod failure;
 mod faults;
@@ -17,7 +18,9 @@ mod groups;
 mod host;
 mod long_walk;
 mod lossless;
+mod output;
 mod overtaking;
+mod page;
 mod pins;
 mod process_ids;
 mod recorder;
@@ -40,6 +43,7 @@ use proofmark_engine::internal::link::{Link, Recovery};
 use proofmark_scenario::FaultKind;
 use proofmark_vocabulary::Checkable;
 use std::path::{Path, PathBuf};
+use std::time::Duration;
 
 /// Turns a [`Driver`] into a [`CrashTest`]. Call the driver's own methods first.
 pub trait Reopen<M, C: 'static>: Sized + sealed::Sealed {
@@ -74,7 +78,7 @@ impl<M, C: 'static> Reopen<M, C> for Driver<M, C> {
 ///
 /// After a crash in an action, the recovered code must agree with the model's state before or after that action. Once
 /// the action has returned, only the state after it is allowed.
-#[must_use = "call `run`"]
+#[must_use = "call `assert_ok`"]
 pub struct CrashTest<M, C> {
     driver: Driver<M, C>,
     recovery: Recovery,
@@ -206,7 +210,7 @@ impl<M, C> CrashTest<M, C> {
 
     /// Sets the number of failures with different causes at which the search ends. The default is 8.
     ///
-    /// After the first failure, the search goes on until the driver's [`timeout`](Driver::timeout). Without one, it
+    /// After the first failure, the search goes on until the [`time_limit`](Self::time_limit). Without one, it
     /// tries a sample of each kind of fault, for at most a minute. No search follows the failure of a pin.
     ///
     /// # Panics
@@ -230,15 +234,44 @@ impl<M, C> CrashTest<M, C> {
         self
     }
 
+    /// Sets the seed of the runs and of the sampled crash states, as [`Driver::seed`] does.
+    pub fn seed(self, seed: u64) -> Self {
+        Self { driver: self.driver.seed(seed), ..self }
+    }
+
+    /// Limits the real time of the search, as [`Driver::time_limit`] does. The kinds of fault then take turns. If the
+    /// limit cuts them short, the result is *incomplete*, unless the driver is a [`sample`](Driver::sample).
+    pub fn time_limit(self, limit: Duration) -> Self {
+        Self { driver: self.driver.time_limit(limit), ..self }
+    }
+
+    /// Tries all faults in the actions of a saved failure before the search, as a regression test. See
+    /// [`Driver::pin_file`].
+    pub fn pin_file(self, file: impl AsRef<Path>) -> Self {
+        Self { driver: self.driver.pin_file(file.as_ref()), ..self }
+    }
+
     /// Runs the driver without faults, then with each crash, with a second crash in each recovery, with each overtaken
-    /// thread, and with each failed call.
+    /// thread, and with each failed call. Each failure is saved with an HTML page.
+    ///
+    /// `PROOFMARK_SEED` and `PROOFMARK_TIME_LIMIT` replace the settings of these names. `PROOFMARK_PIN` names a saved
+    /// failure that gets its faults first.
     ///
     /// # Panics
-    /// Unless the code conforms, as [`Driver::run`] does. The test is also *vacuous* if it would not notice lost data,
+    /// Unless the code conforms, as [`Driver::assert_ok`] does. The test is also *vacuous* if it would not notice lost data,
     /// and *incomplete* if the code makes a call that cannot be simulated.
     #[track_caller]
-    pub fn run(self) -> Coverage {
+    pub fn assert_ok(self) -> Coverage {
         test::run(Link::of(self.driver), self.recovery, &self.options)
+    }
+
+    /// The former name of [`assert_ok`](Self::assert_ok).
+    ///
+    /// # Panics
+    /// Unless the code conforms.
+    #[track_caller]
+    pub fn run(self) -> Coverage {
+        self.assert_ok()
     }
 }
 

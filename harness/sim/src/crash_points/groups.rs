@@ -5,15 +5,18 @@
 
 use super::causes::{cause_of_error, causes};
 use super::failure::Failure;
+use super::output::Rerun;
+use super::report::Numbers;
 use super::search::{Search, Stop};
 use super::severity::{Milder, Severity, find_milder};
 use super::shrink::{Shrunk, shrink};
 use super::test::Test;
-use super::{advice, pins, report};
+use super::{advice, events, page, pins, report};
 use crate::campaign::statics;
 use crate::kernel::fs::disk::Durability;
 use proofmark_check::text::duration;
-use proofmark_engine::internal::link::{Divergence, Rule, Symptom, test};
+use proofmark_engine::internal::link::{Divergence, Rule, Symptom};
+use proofmark_engine::internal::page::{PIN_ADVICE, Page};
 use std::mem;
 use std::time::{Duration, Instant};
 
@@ -27,7 +30,10 @@ pub(super) struct Group {
     ends_search: bool,
     pub(super) headline: String,
     lines: Vec<String>,
+    page: Page,
     divergence: Option<Divergence>,
+    /// `None` if the failure hangs or does not repeat.
+    rerun: Option<Rerun>,
 }
 
 /// The failures that a search skips, besides the user's known failures.
@@ -37,6 +43,8 @@ pub(super) struct Filter {
     pub(super) reported: Vec<(String, Rank)>,
     /// The only cause that is of interest, if a power loss shows it.
     pub(super) wanted: Option<String>,
+    /// The lines of a pin that name its causes, if only those are of interest.
+    pub(super) pinned: Vec<String>,
 }
 
 /// The harshness of a failure's faults. Of two failures with one cause, the lower is reported.
@@ -56,6 +64,10 @@ impl Test<'_> {
 
         let mut groups = mem::take(&mut self.groups);
         groups.sort_by_key(Group::urgency);
+        if let Some(rerun) = groups.first().and_then(|group| group.rerun.as_ref()) {
+            rerun.perform(&self.search.link);
+        }
+
         let name = &self.search.link.link().name;
         let count = groups.len();
         let mut lines = Vec::new();
@@ -65,13 +77,13 @@ impl Test<'_> {
                 _ => format!("\nFailure {} of {count}: {}", index + 1, group.headline),
             });
             lines.append(&mut group.lines);
-            if let Some(divergence) = &mut group.divergence {
-                // Two groups may have the same actions, and must not replace each other's files.
-                if index > 0 {
-                    divergence.needs.extend(group.causes.first().map(|cause| format!("Its cause is {cause:?}.")));
-                }
-                lines.push(test::save(name, divergence));
+            if let Some(divergence) = &group.divergence {
+                let (id, saved) = divergence.saved(name);
+                lines.push(group.page.save(&id, &saved));
             }
+        }
+        if groups.iter().any(|group| group.divergence.is_some()) {
+            lines.push(PIN_ADVICE.to_owned());
         }
 
         if count > 1 {
@@ -112,7 +124,7 @@ impl Test<'_> {
                     }
                 }
                 Err(Stop::Escape(escape)) => return ended(&format!("early, since {escape}")),
-                Err(Stop::Timeout) if self.timeout.is_some() => return ended("at the test's `timeout`."),
+                Err(Stop::Timeout) if self.timeout.is_some() => return ended("at the test's `time_limit`."),
                 Err(Stop::Timeout) if self.is_late() => {
                     return ended(&format!("after {}. {LONGER}", duration(EXTRA_TIME.as_secs_f64())));
                 }
@@ -135,12 +147,13 @@ impl Test<'_> {
 
         let shrunk = shrink(&mut self.search, failure);
         if shrunk.failure.symptom().rule == Rule::Undecided {
-            let events = report::symptom_and_events(&shrunk.failure).join("\n");
-            return Err(format!("is incomplete: {}\n{events}", report::headline(&shrunk.failure)));
+            let events = events::of(&shrunk.failure, &Numbers::new(&shrunk.failure));
+            let text = report::symptom_and_events(&shrunk.failure, &events).join("\n");
+            return Err(format!("is incomplete: {}\n{text}", report::headline(&shrunk.failure)));
         }
         let mut group = self.label(&shrunk);
         // The group may show a run on another disk, which the test's own need not find in its samples.
-        group.divergence = divergence(&self.search, &shrunk.failure);
+        group.divergence = divergence(&self.search, &shrunk.failure, &group);
         if mem::take(&mut self.is_failure_of_long_walk) && shrunk.is_repeatable {
             group.ends_search = false;
             // Runs with faults may meet the same error.
@@ -149,6 +162,7 @@ impl Test<'_> {
         }
         if self.keeps_process_id {
             group.lines.push(SAME_PROCESS_ID.to_owned());
+            group.page.notes.push(SAME_PROCESS_ID.to_owned());
             group.ends_search = true;
         }
 
@@ -209,14 +223,16 @@ impl Group {
         let headline = report::headline(failure);
         let causes = search.all_causes(failure);
 
-        let mut lines = report::symptom_and_events(failure);
-        lines.extend(advice::advise(search, shrunk, &report::Numbers::new(failure)));
-        lines.extend(shrunk.remarks.iter().map(|&remark| remark.to_owned()));
+        let numbers = Numbers::new(failure);
+        let events = events::of(failure, &numbers);
+        let advice = advice::advise(search, shrunk, &numbers);
+
+        let mut notes: Vec<_> = shrunk.remarks.iter().map(|&remark| remark.to_owned()).collect();
         if severity != Severity::NoFault {
-            lines.push(format!("The mildest fault that shows it is {severity}."));
+            notes.push(format!("The mildest fault that shows it is {severity}."));
         }
         if let Some(cause) = causes.first() {
-            lines.push(format!("To accept it, add `.known_failure({cause:?})`."));
+            notes.push(format!("To accept it, add `.known_failure({cause:?})`."));
         }
 
         Self {
@@ -225,8 +241,10 @@ impl Group {
             rank: Rank { severity, ..Rank::of(failure) },
             has_wrong_data: symptom.rule == Rule::Agreement,
             headline,
-            lines,
+            lines: [&report::symptom_and_events(failure, &events)[..], &advice, &notes].concat(),
+            page: Page { notes, ..page::describe(search.link.link(), failure, &events, &advice) },
             divergence: None,
+            rerun: if shrunk.is_repeatable { Some(Rerun::new(&search.hosts, failure)) } else { None },
         }
     }
 
@@ -244,7 +262,11 @@ impl Group {
 
 impl Filter {
     pub(super) fn has_group(&self, cause: &str) -> bool {
-        self.reported.iter().any(|(name, _)| name == cause)
+        self.reported.iter().any(|(name, _)| name == cause) || self.is_pinned(cause)
+    }
+
+    fn is_pinned(&self, cause: &str) -> bool {
+        !self.pinned.is_empty() && self.pinned.contains(&pins::cause_line(cause))
     }
 
     /// Returns whether a group has one of these causes, and a failure that is no harsher than this one.
@@ -258,6 +280,9 @@ impl Filter {
         if causes.is_empty() {
             return false;
         }
+        if !self.pinned.is_empty() && !causes.iter().any(|cause| self.is_pinned(cause)) {
+            return true;
+        }
         let is_unwanted = |wanted| !causes.contains(wanted) || Severity::of(failure) > Severity::PowerLoss;
         self.wanted.as_ref().is_some_and(is_unwanted) || self.has_reported(failure, causes)
     }
@@ -270,7 +295,7 @@ impl Rank {
 }
 
 /// Returns the contents of a pin. It has only the actions, so it survives a change of the code's calls.
-fn divergence(search: &Search<'_>, failure: &Failure) -> Option<Divergence> {
+fn divergence(search: &Search<'_>, failure: &Failure, group: &Group) -> Option<Divergence> {
     let path = failure.path();
     let run = match search.record_path(&path) {
         Ok(run) => run,
@@ -279,13 +304,18 @@ fn divergence(search: &Search<'_>, failure: &Failure) -> Option<Divergence> {
     };
     let mut divergence = search.link.divergence(&path, &run.ended, failure.symptom(), report::headline(failure));
     divergence.needs = pins::needs(failure);
+
+    // Two groups may have the same actions. Each needs a file of its own, which repeats that group.
+    let own_causes = search.all_causes(failure);
+    divergence.needs.extend(own_causes.first().into_iter().chain(group.causes.first()).map(|it| pins::cause_line(it)));
+    divergence.needs.dedup();
     Some(divergence)
 }
 
-/// The budget of the search after the first failure, unless the test has a `timeout`.
+/// The budget of the search after the first failure, unless the test has a `time_limit`.
 const EXTRA_TARGETS: usize = 2_000;
 const EXTRA_TIME: Duration = Duration::from_secs(60);
-const LONGER: &str = "With a `timeout`, it goes on until that.";
+const LONGER: &str = "With a `time_limit`, it goes on until that.";
 const SAME_PROCESS_ID: &str = "The process ID stayed the same, since with a new one the code fails on intact files. \
     If it has a lock file with that ID, keep the ID out of the test's paths.";
 /// Number of times that a run must fail, since nondeterministic code may do so by chance.

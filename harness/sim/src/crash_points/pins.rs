@@ -1,14 +1,17 @@
-//! Keeps a pin from passing only because the test no longer injects its faults.
+//! The lines that crash points add to the explanation in a saved failure.
 //!
-//! The explanation in a saved failure has a line for each optional fault that it has needed.
+//! Those about the optional faults that it has needed keep a pin from passing only because the test no longer injects
+//! them. Those about its cause let `PROOFMARK_PIN` repeat this failure, and not another one in the same actions.
 
 use super::failure::{Crash, Failure, Next};
 use super::faults::{Faults, KINDS, is_lookup};
 use crate::kernel::fs::call::CallKind;
-use proofmark_engine::internal::link::Link;
+use proofmark_engine::internal::environment::{Environment, Pin};
+use proofmark_engine::internal::link::{KIND, Link, Replay};
+use proofmark_engine::internal::search::name_in_files;
 use proofmark_scenario::FaultKind;
 
-/// Returns those lines.
+/// Returns the lines about the faults.
 pub(super) fn needs(failure: &Failure) -> Vec<String> {
     let mut lines = Vec::new();
     for recording in failure.recordings() {
@@ -41,17 +44,45 @@ pub(super) fn needs(failure: &Failure) -> Vec<String> {
     lines
 }
 
+pub(super) fn cause_line(cause: &str) -> String {
+    format!("{CAUSE}{cause:?}.")
+}
+
+/// Returns the lines about the cause of a saved failure. Older files have none.
+pub(super) fn cause_lines(pin: &Pin) -> Vec<String> {
+    let lines = pin.saved.explanation.iter().flat_map(|text| text.lines());
+    lines.filter(|line| line.starts_with(CAUSE)).map(str::to_owned).collect()
+}
+
+/// Returns the failure that `PROOFMARK_PIN` names, if this test can take its steps and injects its faults.
+pub(super) fn given(environment: &Environment, link: &Link, faults: &Faults) -> Option<Pin> {
+    let pin = environment.pin_if(|saved| saved.kind == KIND && saved.model == name_in_files(&link.name))?;
+    let misfit = match link.replay(&pin.saved, &()) {
+        Ok(Replay::Stale(reason)) | Err(reason) => Some(reason),
+        Ok(_) => unmet_need(pin.saved.explanation.as_deref().unwrap_or_default(), faults),
+    };
+    if let Some(reason) = misfit {
+        pin.does_not_fit(&reason);
+        return None;
+    }
+    Some(pin)
+}
+
 /// Returns the reason why one of the pins tests nothing, and advice.
 pub(super) fn find_stale(link: &Link, faults: &Faults) -> Option<String> {
+    link.pin_explanations().find_map(|(file, explanation)| {
+        let need = unmet_need(&explanation, faults)?;
+        Some(format!("the pin {} tests nothing. {need}\n{ADVICE}", file.display()))
+    })
+}
+
+/// Returns the line of an explanation that names a fault which the test does not inject.
+fn unmet_need(explanation: &str, faults: &Faults) -> Option<String> {
     let mut unmet: Vec<_> = KINDS.into_iter().filter(|&kind| !faults.includes(kind)).map(needs_kind).collect();
     if !faults.has_rare {
         unmet.push(NEEDS_RARE.to_owned());
     }
-
-    link.pin_explanations().find_map(|(file, explanation)| {
-        let need = unmet.iter().find(|need| explanation.contains(*need))?;
-        Some(format!("the pin {} tests nothing. {need}\n{ADVICE}", file.display()))
-    })
+    unmet.into_iter().find(|need| explanation.contains(need))
 }
 
 /// Returns whether a crash loses a new directory although that, or a directory in it, has been synced.
@@ -70,5 +101,6 @@ fn needs_kind(kind: FaultKind) -> String {
     format!("It needs the fault `{kind:?}`.")
 }
 
+const CAUSE: &str = "Its cause is ";
 const NEEDS_RARE: &str = "It needs `all_faults()`.";
 const ADVICE: &str = "Inject its faults again, with `all_faults()` or a shorter list in `without`, or remove the pin.";

@@ -1,6 +1,7 @@
 //! Records the calls and the crash points of an incarnation, and injects its faults.
 
 use super::faults::{Fault, applies, effect};
+use super::output;
 use super::timers::Pause;
 use crate::kernel::fs::call::{Access, Call, CallFault, CallKind, Delay, DiskObserver};
 use crate::kernel::fs::disk::Disk;
@@ -38,6 +39,8 @@ pub(super) struct RecorderOptions {
     pub(super) fault: Option<Fault>,
     /// The index of the chance at which a thread is overtaken.
     pub(super) overtaking: Option<usize>,
+    /// The index of the crash point at which to print a line.
+    pub(super) announced_point: Option<usize>,
 }
 
 /// The events of an incarnation so far.
@@ -138,6 +141,9 @@ impl Recorder {
         }
         let mut log = lock(&self.log);
         if let Some(stage) = log.stages.len().checked_sub(1) {
+            if self.options.announced_point == Some(log.points.len()) {
+                output::announce_crash();
+            }
             let calls = log.calls.len();
             log.points.push(Point { stage, calls, place, disk: disk.fork(), clock_ms });
         }

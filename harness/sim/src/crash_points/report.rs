@@ -1,13 +1,12 @@
-//! The events of a failure, as text.
+//! A failure, as text.
 
-use super::failure::{Crash, Failure};
+use super::events::Event;
+use super::failure::Failure;
 use super::host::Recording;
-use super::recorder::{Chance, LoggedCall, Place, only_reads};
-use crate::kernel::fs::call::{Access, CallFault};
+use super::recorder::{LoggedCall, only_reads};
 use proofmark_check::internal::debug_line;
-use proofmark_check::text::{abridge, duration, plural};
+use proofmark_check::text::abridge;
 use proofmark_engine::internal::link::{Rule, Stage, Start, Symptom};
-use std::time::Duration;
 
 /// The numbers by which a report names calls. They rise through all incarnations, and skip the reads that succeed.
 pub(super) struct Numbers(Vec<Vec<usize>>);
@@ -77,66 +76,11 @@ pub(super) fn headline(failure: &Failure) -> String {
 }
 
 /// Returns the lines of a report that follow its headline.
-pub(super) fn symptom_and_events(failure: &Failure) -> Vec<String> {
+pub(super) fn symptom_and_events(failure: &Failure, events: &[Event]) -> Vec<String> {
     let details = failure.symptom().details.iter();
     let mut lines: Vec<_> = details.map(|line| format!("  {}", abridge(line, Symptom::MAX_CHARACTERS))).collect();
-    lines.push("The actions, with their calls of files:".to_owned());
-    lines.extend(events(failure, &Numbers::new(failure)));
-    lines
-}
-
-/// Returns the actions and the crashes, with the calls that matter.
-fn events(failure: &Failure, numbers: &Numbers) -> Vec<String> {
-    let mut lines = Vec::new();
-    for (index, recording) in failure.recordings().enumerate() {
-        let crash = failure.crashes.get(index);
-        let last_stage = crash.map_or(failure.failed_stage(), |crash| crash.point().stage);
-        let calls = &recording.log.calls[..crash.map_or(recording.log.calls.len(), |crash| crash.point().calls)];
-
-        let mut notable: Vec<_> = (0..calls.len()).filter(|&call| calls[call].fault.is_some()).collect();
-        if let Some(crash) = crash {
-            notable.extend(crash.losses().iter().take(MAX_LOSSES).filter_map(|loss| crash.call_of(loss)));
-        }
-        // The calls of earlier actions are synced or have survived.
-        let first_stage = match index {
-            0 => notable
-                .iter()
-                .map(|&call| calls[call].stage)
-                .chain(recording.overtaking().map(|chance| chance.stage))
-                .chain(recording.log.stages.iter().position(|stage| *stage == Stage::Pause))
-                .fold(last_stage.saturating_sub(1), usize::min),
-            _ => 0,
-        };
-
-        for stage in 0..=last_stage {
-            let is_shown =
-                |&call: &usize| stage >= first_stage && calls[call].stage == stage && is_listed(&calls[call]);
-            let shown: Vec<_> = (0..calls.len()).filter(is_shown).collect();
-            let overtaking = recording.overtaking().filter(|chance| chance.stage == stage);
-            if !shown.is_empty()
-                || overtaking.is_some()
-                || !matches!(recording.log.stages.get(stage), Some(Stage::Agree))
-            {
-                let remark = if recording.ended.errors.contains(&stage) { ", which fails" } else { "" };
-                lines.push(format!("  {}{remark}", stage_name(recording, stage)));
-            }
-
-            let line = |call| call_line(numbers.of(index, call), &calls[call]);
-            let earlier = shown.partition_point(|&call| overtaking.is_none_or(|chance| call < chance.calls));
-            add_calls(&mut lines, &shown[..earlier], &notable, line);
-            lines.extend(overtaking.map(overtaking_line));
-            add_calls(&mut lines, &shown[earlier..], &notable, line);
-        }
-        if let Some(crash) = crash
-            && !failure.is_clean_restart()
-        {
-            add_crash(&mut lines, crash, |call| numbers.of(index, call));
-        }
-        if index == 0 && failure.has_clock_jump() {
-            let time = Duration::from_millis(failure.last.trial.boot.set_back_ms);
-            lines.push(format!("The wall clock is set back by {}.", duration(time.as_secs_f64())));
-        }
-    }
+    lines.push("The actions, with their file operations:".to_owned());
+    lines.extend(events.iter().flat_map(Event::lines));
     lines
 }
 
@@ -151,75 +95,8 @@ pub(super) fn stage_name(recording: &Recording, stage: usize) -> String {
     }
 }
 
-/// Adds the calls of a stage: the first, the last and the notable ones.
-fn add_calls(lines: &mut Vec<String>, calls: &[usize], notable: &[usize], line: impl Fn(usize) -> String) {
-    let mut omitted = 0;
-    for (position, call) in calls.iter().enumerate() {
-        if position >= CALLS_AT_EACH_END && position + CALLS_AT_EACH_END < calls.len() && !notable.contains(call) {
-            omitted += 1;
-            continue;
-        }
-        if omitted > 0 {
-            lines.push(format!("         and {}", plural(std::mem::take(&mut omitted), "other call", "other calls")));
-        }
-        lines.push(line(*call));
-    }
-}
-
-fn overtaking_line(chance: &Chance) -> String {
-    let call = match chance.access {
-        Access::Change => "is about to change",
-        Access::Sync => "begins to sync",
-    };
-    format!("         a thread {call} {}, and the others overtake it", chance.path.display())
-}
-
-fn call_line(number: usize, logged: &LoggedCall) -> String {
-    let fault = match logged.fault {
-        None => String::new(),
-        Some(CallFault::Io) => ": fails with EIO".to_owned(),
-        Some(CallFault::NoSpace) => ": fails with ENOSPC".to_owned(),
-        Some(CallFault::ShortWrite(bytes)) => format!(": writes only {}", plural(bytes as usize, "byte", "bytes")),
-        Some(CallFault::DiscardingSync) => ": fails with EIO, and discards the data".to_owned(),
-    };
-    format!("{number:>7}  {}{fault}", logged.call)
-}
-
-fn add_crash(lines: &mut Vec<String>, crash: &Crash, number: impl Fn(usize) -> usize) {
-    let point = crash.point();
-    let time = match point.place {
-        Place::BeforeChange | Place::BeforeSync => format!("before `{}`", crash.recording.log.calls[point.calls].call),
-        Place::BeforeReturn => "before it returns".to_owned(),
-        Place::Idle if crash.follows_death() => "after the code has ended its process".to_owned(),
-        Place::Idle if crash.recording.log.stages[point.stage] == Stage::Pause => "after the pause".to_owned(),
-        Place::Idle => "after it has returned".to_owned(),
-    };
-
-    let losses = crash.losses();
-    let loses_cache = crash.state.is_some() && point.disk.has_unwritten_pages();
-    lines.push(match crash.state {
-        None => format!("The process is killed {time}. Its changes stay unsynced."),
-        Some(_) if losses.is_empty() && !loses_cache => format!("The power fails {time}. The disk loses nothing."),
-        Some(_) => format!("The power fails {time}. The disk loses:"),
-    });
-    if loses_cache {
-        lines.push("       - the data of the failed sync, which could still be read from the cache".to_owned());
-    }
-    for loss in losses.iter().take(MAX_LOSSES) {
-        let origin =
-            crash.call_of(loss).map_or("a call before the kill".to_owned(), |call| format!("call {}", number(call)));
-        let share = if loss.is_whole { "all" } else { "a part" };
-        lines.push(format!("       - {share} of {origin}: {}", loss.phrase));
-    }
-    if losses.len() > MAX_LOSSES {
-        lines.push(format!("       - {}", plural(losses.len() - MAX_LOSSES, "further change", "further changes")));
-    }
-}
-
-fn is_listed(logged: &LoggedCall) -> bool {
+pub(super) fn is_listed(logged: &LoggedCall) -> bool {
     !only_reads(&logged.call) || logged.fault.is_some()
 }
 
-const CALLS_AT_EACH_END: usize = 6;
-const MAX_LOSSES: usize = 8;
 const MAX_CHARACTERS: usize = 200;

@@ -32,6 +32,9 @@ impl Test<'_> {
         if self.groups.is_empty() {
             self.run_pins(&pins)?;
         }
+        if self.ends_after_pins {
+            return Ok(());
+        }
         self.search.deadline = self.deadline;
         if self.timeout.is_none() && self.max_targets.is_none() {
             self.run_in_order(&tour)?;
@@ -51,7 +54,7 @@ impl Test<'_> {
         self.deadline.is_some_and(|deadline| Instant::now() >= deadline)
     }
 
-    /// Does work whose time does not count towards the test's `timeout`.
+    /// Does work whose time does not count towards the test's `time_limit`.
     pub(super) fn outside_timeout<T>(&mut self, work: impl FnOnce(&mut Self) -> T) -> T {
         let start = Instant::now();
         self.search.deadline = None;
@@ -153,7 +156,7 @@ impl Test<'_> {
         }
         *tried += due - earlier;
 
-        // A single target of slow code could take all the time. Without a `timeout`, the machine's speed must not matter.
+        // A single target of slow code could take all the time. Without a limit, the machine's speed must not matter.
         let slice = self.timeout.map(|time| (time / SLICES).saturating_mul(growth));
         let end_of_slice = slice.and_then(|slice| Instant::now().checked_add(slice));
         self.search.deadline = self.deadline.into_iter().chain(end_of_slice).min();
@@ -264,5 +267,5 @@ fn label(pass: Pass) -> &'static str {
 
 /// In the first round, a pass may spend one of this many slices of the time on a run.
 const SLICES: u32 = 24;
-/// Number of the steps of a pin that get all their faults despite a `timeout`.
+/// Number of the steps of a pin that get all their faults despite a `time_limit`.
 const LAST_STEPS_OF_PIN: usize = 8;

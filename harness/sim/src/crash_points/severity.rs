@@ -75,7 +75,7 @@ pub(super) fn find_milder<'a>(search: &Search<'a>, failure: &Failure) -> Option<
         let options = Options { durability, atomic_sectors: true, ..search.options.clone() };
         let mut search = Search {
             hosts: Arc::new(search.hosts.with_disk(&options)),
-            filter: Filter { wanted: Some(cause.clone()), ..search.filter.clone() },
+            filter: Filter { wanted: Some(cause.clone()), pinned: Vec::new(), ..search.filter.clone() },
             ..search.restarted()
         };
         shrink::start_part(&mut search);

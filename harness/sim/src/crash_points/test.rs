@@ -9,6 +9,7 @@ use crate::campaign::statics;
 use proofmark_check::text::{count, duration, plural};
 use proofmark_child::internal::lock;
 use proofmark_child::internal::progress::Pace;
+use proofmark_engine::internal::environment::{Environment, Pin};
 use proofmark_engine::internal::link::{Link, Path, RecoveringLink, Recovery, Rule, Verdict, test};
 use proofmark_engine::internal::search::in_turn;
 use proofmark_engine::internal::steps::plain_lines;
@@ -23,6 +24,10 @@ use std::time::{Duration, Instant};
 pub(super) fn run(mut link: Link, recovery: Recovery, options: &Options) -> Coverage {
     // Without the hooks, the code would change real files.
     assert!(Hosts::are_available(), "{} is incomplete: crash points need Linux with glibc", link.name);
+    let environment = Environment::of_test();
+    link.options.seed = environment.seed.unwrap_or(link.options.seed);
+    link.options.timeout = environment.time_limit.or(link.options.timeout);
+
     let hosts = Arc::new(Hosts::new(options, link.options.seed));
     let _fence = hosts.fence();
     // The machine replaces a missing value by its own default.
@@ -30,6 +35,10 @@ pub(super) fn run(mut link: Link, recovery: Recovery, options: &Options) -> Cove
     link.run_on(hosts.clone());
     // This installs the panic hook, which must not happen during the runs of another driver.
     let mut recovering = in_turn(&link.name, || RecoveringLink::new(&link, recovery));
+    let pin = in_turn(&link.name, || Ok::<_, Infallible>(pins::given(&environment, &link, &options.faults)));
+    if let Some(pin) = &pin {
+        link.options.pins.insert(0, pin.file.clone());
+    }
 
     let timeout = link.options.timeout;
     if link.options.sample.is_some() {
@@ -81,6 +90,7 @@ pub(super) fn run(mut link: Link, recovery: Recovery, options: &Options) -> Cove
             deadline,
             groups: Vec::new(),
             has_failed_pin: false,
+            ends_after_pins: false,
             is_failure_of_long_walk: false,
             keeps_process_id: false,
             start: Instant::now(),
@@ -89,7 +99,7 @@ pub(super) fn run(mut link: Link, recovery: Recovery, options: &Options) -> Cove
             changed_runs: 0,
             passed: None,
         };
-        Ok::<_, Infallible>(test.judge(&outcome.weaknesses))
+        Ok::<_, Infallible>(test.judge(pin.as_ref(), &outcome.weaknesses))
     });
     match verdict {
         Ok(coverage) => {
@@ -119,6 +129,8 @@ pub(super) struct Test<'a> {
     pub(super) groups: Vec<Group>,
     /// Whether the first failure is that of a pin, after which no other run may follow.
     pub(super) has_failed_pin: bool,
+    /// Whether the schedule has only the pins.
+    pub(super) ends_after_pins: bool,
     /// Whether the latest failure is that of the long walk without faults, which later searches do not repeat.
     pub(super) is_failure_of_long_walk: bool,
     /// Whether the latest failure may come from the process ID, which could not be changed.
@@ -135,8 +147,15 @@ pub(super) struct Test<'a> {
 
 impl Test<'_> {
     /// Returns the coverage, or the text that follows the model's name in a panic.
-    fn judge(mut self, tour_weaknesses: &[String]) -> Result<Coverage, String> {
-        let ended = self.find_failure();
+    fn judge(mut self, pin: Option<&Pin>, tour_weaknesses: &[String]) -> Result<Coverage, String> {
+        let repeated = pin.map_or(Ok(()), |pin| self.repeat(pin));
+        if repeated.is_ok() && pin.is_some_and(Pin::passes) {
+            let mut coverage = self.coverage();
+            coverage.reservations.push("only the actions of PROOFMARK_PIN got faults".to_owned());
+            return Ok(coverage);
+        }
+
+        let ended = repeated.and_then(|()| self.find_failure());
         let mut coverage = self.coverage();
         let options = &self.search.link.link().options;
         let mut gaps = Vec::new();
@@ -146,7 +165,7 @@ impl Test<'_> {
             Err(Stop::Escape(escape)) => return Err(format!("is incomplete: {escape}")),
             Err(Stop::Timeout) => {
                 let limit = duration(self.timeout.unwrap_or_default().as_secs_f64());
-                let reason = format!("it reached its `timeout` of {limit}");
+                let reason = format!("it reached its `time_limit` of {limit}");
                 gaps.push((reason, "Choose smaller constants or fewer `states_per_point`"));
             }
         }
@@ -192,6 +211,25 @@ impl Test<'_> {
         weaknesses.extend_from_slice(tour_weaknesses);
         test::warn(&weaknesses);
         Ok(coverage)
+    }
+
+    /// Tries the faults of `PROOFMARK_PIN`, which is the first path: first for its own cause, and then for any.
+    fn repeat(&mut self, pin: &Pin) -> Result<(), Stop> {
+        let paths = self.paths;
+        self.paths = &paths[..1];
+        self.ends_after_pins = true;
+
+        self.search.filter.pinned = pins::cause_lines(pin);
+        if !self.search.filter.pinned.is_empty() {
+            self.find_failure()?;
+            // The search remembers the crash points whose failures it has skipped.
+            self.search = Search { filter: Filter::default(), ..self.search.restarted() };
+        }
+        self.find_failure()?;
+
+        self.paths = paths;
+        self.ends_after_pins = false;
+        Ok(())
     }
 
     /// Runs the schedule, and again with new process IDs if the old one may be the cause of its failure.

@@ -187,7 +187,7 @@ pub(crate) fn with_host<R>(function: impl FnOnce(&mut World, usize) -> R) -> R {
 }
 
 /// Calls a function that drops the tasks of processes. A real process would not run their destructors, so their panics,
-/// their violations and their calls of files are ignored.
+/// their violations and their file operations are ignored.
 pub(crate) fn drop_tasks(function: impl FnOnce()) {
     let earlier = with(|world| {
         world.is_dropping = true;

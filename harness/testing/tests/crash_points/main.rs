@@ -9,6 +9,7 @@ mod log;
 mod ready;
 mod real_files;
 mod reference;
+mod repeating;
 mod report;
 mod schedule;
 mod stores;
@@ -100,14 +101,14 @@ fn a_panic_that_the_recovery_catches_is_a_reservation() {
 
 #[test]
 fn a_sample_that_runs_out_of_time_gets_a_warning() {
-    warns("passes, but it reached its `timeout`", || {
+    warns("passes, but it reached its `time_limit`", || {
         // On a busy machine, a short sample may get so few steps that it is vacuous, or finishes them all.
         let sample = |milliseconds| {
             let endless = driver(None).sample(u64::MAX).timeout(Duration::from_millis(milliseconds));
             endless.reopen(|| Ok(Log::open(None)?)).run().to_string()
         };
         let is_cut_short =
-            |time| std::panic::catch_unwind(|| sample(time)).is_ok_and(|text| text.contains("`timeout`"));
+            |time| std::panic::catch_unwind(|| sample(time)).is_ok_and(|text| text.contains("`time_limit`"));
         assert!([500, 4_000, 32_000].into_iter().any(is_cut_short));
     });
 }

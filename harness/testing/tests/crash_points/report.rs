@@ -12,7 +12,7 @@ pub(super) fn fails<M, C>(test: CrashTest<M, C>, parts: &[&str]) -> String {
 /// Like [`fails`], but lets the test search for further failures.
 #[track_caller]
 pub(super) fn reports<M, C>(test: CrashTest<M, C>, parts: &[&str]) -> String {
-    let panic = catch_unwind(AssertUnwindSafe(|| test.run())).expect_err("the test should fail");
+    let panic = catch_unwind(AssertUnwindSafe(|| test.assert_ok())).expect_err("the test should fail");
     let report = *panic.downcast::<String>().unwrap();
     let mut rest = report.as_str();
     for part in parts {

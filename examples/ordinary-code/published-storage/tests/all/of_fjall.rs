@@ -17,17 +17,17 @@ fn map() -> Map<(Keyspace, Database)> {
         .put(|(map, _), key, value| Ok(map.insert(key, value)?))
         .get(|(map, _), key| Ok(map.get(key)?.map(|value| value.to_vec())))
         .flush(|(_, database)| Ok(database.persist(PersistMode::SyncAll)?))
-        .configure(|driver| driver.sample(32).walk_steps(0).timeout(Duration::from_mins(5)))
+        .configure(|driver| driver.sample(32).walk_steps(0).time_limit(Duration::from_mins(5)))
 }
 
 #[test]
 fn it_does_not_open_after_a_crash_in_its_creation() {
     let test = map().reopen(open).without([FaultKind::TornWrite]);
-    assert_finds(|| test.max_failures(1).run(), &["AlreadyExists"]);
+    assert_finds(|| test.max_failures(1).assert_ok(), &["AlreadyExists"]);
 }
 
 #[test]
 fn it_does_not_open_with_a_hole_in_its_last_batch() {
     let test = map().reopen(open).skip_creation().states_per_point(8);
-    assert_finds(|| test.max_failures(1).run(), &["ChecksumMismatch"]);
+    assert_finds(|| test.max_failures(1).assert_ok(), &["ChecksumMismatch"]);
 }

@@ -61,6 +61,6 @@ fn log() -> Log<(WriteAheadLog, Entries)> {
 fn one_run_shows_all_three_defects() {
     let lost_commit = "`entries` disagrees with the model after the loss of the rename of wal-#-cp";
     // With this limit, a slow machine finds the lost commit too.
-    let log = log().configure(|driver| driver.timeout(Duration::from_mins(3)));
-    assert_finds(|| log.reopen(open).run(), &[lost_commit, "UnexpectedEof", "crc check failed"]);
+    let test = log().reopen(open).time_limit(Duration::from_mins(3));
+    assert_finds(|| test.assert_ok(), &[lost_commit, "UnexpectedEof", "crc check failed"]);
 }

@@ -22,5 +22,5 @@ fn a_record_has_wrong_bytes() {
         .read(|persy| Ok(persy.scan("queue")?.map(|(_, entry)| entry).collect()))
         .reopen(open)
         .skip_creation();
-    assert_finds(|| test.run(), &["wrong bytes"]);
+    assert_finds(|| test.assert_ok(), &["wrong bytes"]);
 }

@@ -30,16 +30,16 @@ fn pop(queue: &mut QueueFile) -> Result<Option<Vec<u8>>> {
 #[test]
 fn it_does_not_open_after_it_was_emptied() {
     let test = queue().pop(pop).reopen(open).skip_creation().without([FaultKind::FailingDisk, FaultKind::FullDisk]);
-    assert_finds(|| test.run(), &["header claims"]);
+    assert_finds(|| test.assert_ok(), &["header claims"]);
 }
 
 #[test]
 fn it_does_not_open_after_a_crash_in_its_creation() {
-    assert_finds(|| queue().reopen(open).run(), &["file too short"]);
+    assert_finds(|| queue().reopen(open).assert_ok(), &["file too short"]);
 }
 
 #[test]
 fn an_element_is_unreadable_after_a_failed_write() {
     let test = queue().reopen(open).skip_creation().without([FaultKind::FailingDisk]);
-    assert_finds(|| test.run(), &["after a failed call", "ENOSPC"]);
+    assert_finds(|| test.assert_ok(), &["after a failed call", "ENOSPC"]);
 }

@@ -3,7 +3,7 @@
 use std::time::Duration;
 
 /// The guide has the default. With this limit, a slow machine finds both bugs too.
-const TIMEOUT: Duration = Duration::from_mins(5);
+const TIME_LIMIT: Duration = Duration::from_mins(5);
 
 mod faulty {
     include!("redb_test.rs");

@@ -13,5 +13,5 @@ fn flushed_data_is_lost() {
         .flush(|database| Ok(database.flush()?))
         .reopen(open)
         .skip_creation();
-    assert_finds(|| test.run(), &["`get` disagrees with the model after the loss of", "Flush"]);
+    assert_finds(|| test.assert_ok(), &["`get` disagrees with the model after the loss of", "Flush"]);
 }

@@ -18,8 +18,8 @@ pub fn redb_survives_crashes() {
             Err(TableError::TableDoesNotExist(_)) => Ok(None),
             table => Ok(table?.get(key)?.map(|value| value.value().to_vec())),
         })
-        .configure(|driver| driver.timeout(super::TIMEOUT))
         .reopen(|| Ok(Database::open("/map.redb")?))
         .skip_creation()
-        .run();
+        .time_limit(super::TIME_LIMIT)
+        .assert_ok();
 }

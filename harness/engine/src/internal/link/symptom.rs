@@ -2,6 +2,7 @@
 
 use super::record::{Cause, Fatal, Mismatch};
 use super::transcript::{RUNTIME_ADVICE, Rule, differences, name_of, on_one_line};
+use crate::internal::page::{Compared, value_of};
 use proofmark_check::AnyState;
 use proofmark_check::internal::debug_line;
 use proofmark_check::text::{duration, plural};
@@ -16,6 +17,8 @@ pub struct Symptom {
     pub summary: String,
     /// The lines of the error, or the values that differ.
     pub details: Vec<String>,
+    /// The values that differ, for a page.
+    pub compared: Option<Compared>,
 }
 
 impl Symptom {
@@ -35,7 +38,7 @@ impl Symptom {
     /// Returns the symptom of a panic with which tokio asks for a runtime.
     pub(super) fn missing_runtime(panic: &str) -> Self {
         let details = panic.lines().take(1).chain(RUNTIME_ADVICE.lines()).map(str::to_owned).collect();
-        Self { rule: Rule::Undecided, summary: "the code needs a tokio runtime".to_owned(), details }
+        Self { rule: Rule::Undecided, summary: "the code needs a tokio runtime".to_owned(), details, compared: None }
     }
 
     /// Returns the symptom of a call that has ended its process.
@@ -51,11 +54,15 @@ impl Symptom {
             rule,
             summary: summary.to_owned(),
             details: details.lines().map(str::to_owned).collect(),
+            compared: None,
         };
         match cause {
             Cause::Differs(mismatch) => {
                 let subject = mismatch.name.as_ref().map_or("a result".to_owned(), |name| format!("`{name}`"));
-                new(Rule::Agreement, &format!("{subject} disagrees with the model"), &compare(mismatch, states))
+                let summary = format!("{subject} disagrees with the model");
+                let values = nearest_values(mismatch);
+                let details = compare(mismatch, &values, states);
+                Self { compared: side_by_side(mismatch, &values), ..new(Rule::Agreement, &summary, &details) }
             }
             Cause::Error(text) => new(Rule::NoError, "the code returns an error", text),
             Cause::Panic(text) => new(Rule::NoPanic, "the code panics", text),
@@ -76,13 +83,28 @@ impl Symptom {
     }
 }
 
-/// Returns lines with the code's value, and with the nearest values or states of the model.
-fn compare(mismatch: &Mismatch, states: &[&AnyState]) -> String {
-    let differences_from = |model: &str| differences(name_of(mismatch.name.as_ref()), &mismatch.code, model);
+/// Returns the values that the model expects, the nearest first. A relation has none.
+fn nearest_values(mismatch: &Mismatch) -> Vec<&str> {
+    let name = name_of(mismatch.name.as_ref());
     let mut values: Vec<_> = mismatch.candidates.iter().filter_map(|(_, value)| value.as_deref()).collect();
-    values.sort_by_cached_key(|&model| (differences_from(model).len(), model));
+    values.sort_by_cached_key(|&model| (differences(name, &mismatch.code, model).len(), model));
     values.dedup();
+    values
+}
 
+fn side_by_side(mismatch: &Mismatch, values: &[&str]) -> Option<Compared> {
+    if values.is_empty() {
+        return None;
+    }
+    Some(Compared {
+        name: name_of(mismatch.name.as_ref()).to_owned(),
+        code: value_of(&mismatch.code),
+        expected: values.iter().take(MAX_ALLOWED).map(|model| value_of(model)).collect(),
+    })
+}
+
+/// Returns lines with the code's value, and with the nearest values or states of the model.
+fn compare(mismatch: &Mismatch, values: &[&str], states: &[&AnyState]) -> String {
     let mut lines = Vec::new();
     let mut allowed: Vec<_> = values.iter().map(|model| on_one_line(model)).collect();
     if allowed.is_empty() {
@@ -101,7 +123,8 @@ fn compare(mismatch: &Mismatch, states: &[&AnyState]) -> String {
     if code.len() > Symptom::MAX_CHARACTERS
         && let Some(nearest) = values.first()
     {
-        lines.push(format!("The first difference is at {}.", differences_from(nearest)[0].path));
+        let changes = differences(name_of(mismatch.name.as_ref()), &mismatch.code, nearest);
+        lines.push(format!("The first difference is at {}.", changes[0].path));
     }
     lines.join("\n")
 }

@@ -88,7 +88,7 @@ pub(crate) enum CallFault {
     DiscardingSync,
 }
 
-/// A source of all faults of disks, which replaces the plan.
+/// A source of all disk faults, which replaces the plan.
 pub(crate) trait DiskObserver: Any + Send {
     /// Notes a call that has not taken effect yet, and returns its fault.
     fn begin_call(&mut self, call: &Call, disk: &mut Disk, clock_ms: u64) -> Option<CallFault>;

@@ -1,0 +1,81 @@
+//! Describes a failure for its HTML page.
+
+use super::events::{Event, Operation};
+use super::failure::Failure;
+use super::host::Recording;
+use super::report;
+use proofmark_check::text::abridge;
+use proofmark_engine::internal::link::{Link, Stage, Symptom};
+use proofmark_engine::internal::page::{Fault, Page, Scene, Section, Step, Value};
+use proofmark_vocabulary::Describe;
+
+/// Returns the page of a failure with these events and this advice.
+pub(super) fn describe(link: &Link, failure: &Failure, events: &[Event], advice: &[String]) -> Page {
+    let symptom = failure.symptom();
+    let recordings: Vec<_> = failure.recordings().collect();
+    let mut steps: Vec<_> = events
+        .iter()
+        .map(|event| match event {
+            Event::Stage { incarnation, stage, name, fails } => Step {
+                action: name.trim_matches('`').to_owned(),
+                state: state_after(link, recordings[*incarnation], *stage),
+                scene: scene(if *incarnation > 0 && *stage == 0 { Some(Fault::Restart) } else { None }),
+                mark: if *fails { Some("fails".to_owned()) } else { None },
+                ..Step::default()
+            },
+            Event::Operation(Operation { number, text, fault, loss }) => Step {
+                action: format!("call {number}: {text}"),
+                mark: fault.clone().or(loss.map(str::to_owned)),
+                ..Step::default()
+            },
+            Event::Crash { sentence, .. } => {
+                Step { action: sentence.clone(), scene: scene(Some(Fault::Crash)), ..Step::default() }
+            }
+            Event::Remark(text) | Event::ClockJump(text) => Step { action: text.clone(), ..Step::default() },
+        })
+        .collect();
+    steps.push(Step {
+        action: symptom.summary.clone(),
+        compared: symptom.compared.iter().cloned().collect(),
+        ..Step::default()
+    });
+
+    let mut losses = Vec::new();
+    for event in events {
+        if let Event::Crash { losses: phrases, .. } = event {
+            losses.extend_from_slice(phrases);
+        }
+    }
+    let sections = [("Lost in the power loss", &losses[..]), ("Advice", advice)]
+        .into_iter()
+        .filter(|(_, lines)| !lines.is_empty())
+        .map(|(title, lines)| Section { title: title.to_owned(), text: lines.join("\n") });
+
+    // The comparison shows the values that the details of wrong data have.
+    let details = if symptom.compared.is_some() { &[] } else { &symptom.details[..] };
+    let details: Vec<_> = details.iter().map(|line| abridge(line, Symptom::MAX_CHARACTERS)).collect();
+    Page {
+        tool: "crash points",
+        title: link.name.clone(),
+        rule: report::headline(failure),
+        explanation: details.join("\n"),
+        steps,
+        sections: sections.collect(),
+        ..Page::default()
+    }
+}
+
+/// Returns the state that the code must recover once a stage has ended, if the model allows only one.
+fn state_after(link: &Link, recording: &Recording, stage: usize) -> Option<Value> {
+    if recording.log.stages.get(stage + 1) != Some(&Stage::Agree) {
+        return None;
+    }
+    match recording.ended.allowed.get(stage + 1)?.as_deref()? {
+        [state] => Some(link.model.value(state)),
+        _ => None,
+    }
+}
+
+fn scene(fault: Option<Fault>) -> Scene {
+    Scene { fault, ..Scene::default() }
+}
