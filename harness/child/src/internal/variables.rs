@@ -6,6 +6,7 @@
 //! | `PROOFMARK_SEED` | replaces the test's seed |
 //! | `PROOFMARK_TIME_LIMIT` | replaces the test's `time_limit`, with a time such as `90s` or `5m` |
 
+use super::process::given_arguments;
 use super::repeat::test_name;
 use super::reservation;
 use super::terminal::plain;
@@ -78,7 +79,8 @@ pub fn ends_after_pin(file: &Path) -> bool {
 /// Returns whether the command asks for this test and no other. cargo-nextest starts every test in that way.
 pub fn is_selected_alone() -> bool {
     let Some(test) = test_name() else { return false };
-    let has = |word: &str| env::args_os().any(|given| given == word);
+    let given = given_arguments();
+    let has = |word: &str| given.iter().any(|other| other == word);
     env::var_os("NEXTEST").is_none() && has("--exact") && has(&test)
 }
 

@@ -52,11 +52,23 @@ impl Environment {
         Ok(Self { pin_file, seed, time_limit, saved })
     }
 
+    /// Like [`Self::read`], for a test that is about to run.
+    ///
+    /// # Panics
+    /// If a variable has a wrong value.
+    #[track_caller]
+    pub fn of_test() -> Self {
+        match Self::read() {
+            Ok(environment) => environment,
+            Err(error) => panic!("{error}"),
+        }
+    }
+
     /// Returns the pin if `is_own` accepts it, usually by its `kind` and its `model`.
     pub fn pin_if(&self, is_own: impl FnOnce(&Saved) -> bool) -> Option<Pin> {
         let file = self.pin_file.as_ref()?;
         let Some(saved) = self.saved.as_ref().filter(|saved| is_own(saved)) else {
-            note_unused(file, "it belongs to another model or tool");
+            note_unused(file, "it belongs to another model, property or tool");
             return None;
         };
         Some(Pin { file: file.clone(), saved: saved.clone() })

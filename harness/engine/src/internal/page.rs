@@ -68,6 +68,7 @@ pub struct Step {
     /// The action in words. The first step may leave it empty.
     pub action: String,
     /// The state afterwards, if the tool knows it. The page finds the changes since the last step that has a state.
+    /// It reads a text as that of `{:#?}`, which is the state of a plain model.
     pub state: Option<Value>,
     /// The step's lane, its messages and its fault. An arrow joins the sending and the receipt of equal messages, and a
     /// lane is down from a crash until its restart.
@@ -85,7 +86,7 @@ pub struct Step {
 pub struct Compared {
     /// The name of the comparison, such as `result`.
     pub name: String,
-    /// The code's value.
+    /// The code's value. A text is shown without quotes, so it can be a `Debug` text.
     pub code: Value,
     /// The values that the model allows instead. It is empty if the code's value is right.
     pub expected: Vec<Value>,
@@ -149,9 +150,9 @@ impl From<&proofmark_check::Step> for Step {
     }
 }
 
-/// Returns the value for a `Debug` text, with its fields and elements where they can be told.
+/// Returns the value for a text of `{:#?}`, with its fields and elements where they can be told.
 pub fn value_of(debug_text: &str) -> Value {
-    state_text::structured(debug_text)
+    state_text::with_names(debug_text)
 }
 
 /// Copies the first page of a report to where the browser tests look for it. The directory is
