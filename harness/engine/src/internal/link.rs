@@ -18,7 +18,7 @@
 //! | `conditions`, `journal`, `run` | what runs adapt to the code, their notes in a child process, and one run |
 //! | `workers`, `experiments` | many runs on several threads, hangs, and whether a run is to blame |
 //! | `starts` | the first steps that have passed, which show if a run fails because of an earlier one |
-//! | `liveness`, `tally`, `search` | the tour and the walks, and what they have covered or missed |
+//! | `liveness`, `tally`, `progress`, `search` | the tour and the walks, and what they have covered or missed |
 //! | `transcript`, `divergence`, `shrink`, `pin`, `page` | a failure, for people and for files |
 //! | `recovery`, `symptom`, `incarnation` | the runs before and after a crash, which `proofmark-sim` arranges |
 //! | `test` | the verdict of a `#[test]` function |
@@ -50,6 +50,7 @@ mod page;
 mod panics;
 mod pin;
 mod plan;
+mod progress;
 mod record;
 mod recovery;
 mod refusals;
@@ -74,6 +75,7 @@ pub use generator::{Generator, Source, Tree};
 pub use inbox::is_channel_error;
 pub use incarnation::{Ended, Incarnation, RecoveringLink, Start};
 pub use machine::{Machine, Path, Stage};
+pub use page::place_at_end;
 pub use pin::Replay;
 pub use record::Fatal;
 pub use recovery::Recovery;

@@ -52,7 +52,7 @@ pub fn request(name: &str, options: &Options) -> CheckRequest {
 }
 
 /// Returns the name of a model in its files. Rust allows more names of types than a registry does.
-pub(crate) fn name_in_files(name: &str) -> &str {
+pub fn name_in_files(name: &str) -> &str {
     if is_valid_name(name) { name } else { "model" }
 }
 

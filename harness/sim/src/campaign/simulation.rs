@@ -1,7 +1,7 @@
 //! The settings of a test, and the ways to run, repeat and shrink a plan.
 
 use crate::campaign::cluster::Cluster;
-use crate::campaign::report::{Report, ShownRun, Tally, Verdict};
+use crate::campaign::report::{Report, ShownRun, Tally};
 use crate::campaign::run::Run;
 use crate::campaign::search::{self, Budget};
 use crate::campaign::{statics, test};
@@ -101,7 +101,7 @@ impl Simulation {
     }
 
     /// Limits the real time of the seeds and their variations. If that cuts them short, the result is
-    /// [incomplete](Verdict::Incomplete). A run that has begun ends first. Pins and shrinking do not count.
+    /// [incomplete](crate::Verdict::Incomplete). A run that has begun ends first. Pins and shrinking do not count.
     pub fn time_limit(self, limit: Duration) -> Self {
         Self { time_limit: Some(limit), ..self }
     }
@@ -313,7 +313,7 @@ impl Simulation {
         Self { pin_seeds, ..self }
     }
 
-    /// Runs the simulation, and fails the test unless its verdict is [`Verdict::Ok`]. It warns if most runs were
+    /// Runs the simulation, and fails the test unless its verdict is [`Ok`](crate::Verdict::Ok). It warns if most runs were
     /// vacuous, or all those of a pinned plan.
     ///
     /// The run that failed is saved in `.proofmark/sim`, and repeated last so that its output can be marked. These

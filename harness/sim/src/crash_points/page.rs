@@ -5,8 +5,8 @@ use super::failure::Failure;
 use super::host::Recording;
 use super::report;
 use proofmark_check::text::abridge;
-use proofmark_engine::internal::link::{Link, Stage, Symptom};
-use proofmark_engine::internal::page::{Fault, Page, Scene, Section, Step, Value};
+use proofmark_engine::internal::link::{Link, Stage, Symptom, place_at_end};
+use proofmark_engine::internal::page::{Fault, Page, Scene, Section, Step, Value, value_of};
 use proofmark_vocabulary::Describe;
 
 /// Returns the page of a failure with these events and this advice.
@@ -46,7 +46,7 @@ pub(super) fn describe(link: &Link, failure: &Failure, events: &[Event], advice:
             losses.extend_from_slice(phrases);
         }
     }
-    let sections = [("Lost in the power loss", &losses[..]), ("Advice", advice)]
+    let sections = [("The disk loses", &losses[..]), ("Advice", advice)]
         .into_iter()
         .filter(|(_, lines)| !lines.is_empty())
         .map(|(title, lines)| Section { title: title.to_owned(), text: lines.join("\n") });
@@ -59,19 +59,25 @@ pub(super) fn describe(link: &Link, failure: &Failure, events: &[Event], advice:
         title: link.name.clone(),
         rule: report::headline(failure),
         explanation: details.join("\n"),
+        stated: symptom.details.iter().find_map(|line| place_at_end(line)),
         steps,
         sections: sections.collect(),
         ..Page::default()
     }
 }
 
-/// Returns the state that the code must recover once a stage has ended, if the model allows only one.
+/// Returns the state that the code must recover after a crash that follows a stage, or the number of such states.
 fn state_after(link: &Link, recording: &Recording, stage: usize) -> Option<Value> {
     if recording.log.stages.get(stage + 1) != Some(&Stage::Agree) {
         return None;
     }
     match recording.ended.allowed.get(stage + 1)?.as_deref()? {
-        [state] => Some(link.model.value(state)),
+        // The state of a plain model is its `Debug` text.
+        [state] => Some(match link.model.value(state) {
+            Value::Text(text) => value_of(&text),
+            value => value,
+        }),
+        states if stage > 0 => Some(Value::Text(format!("any of {} states", states.len()))),
         _ => None,
     }
 }

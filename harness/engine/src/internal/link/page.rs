@@ -80,7 +80,7 @@ fn add_request(steps: &mut Vec<Step>, request: &TranscriptStep) {
 }
 
 /// Returns the place with which the text of a panic or an error ends, as in `too late (src/log.rs:12:5)`.
-fn place_at_end(message: &str) -> Option<Place> {
+pub fn place_at_end(message: &str) -> Option<Place> {
     let (_, place) = message.trim_end().strip_suffix(')')?.rsplit_once(" (")?;
     let (place, _column) = place.rsplit_once(':')?;
     let (file, line) = place.rsplit_once(':')?;

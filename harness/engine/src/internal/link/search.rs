@@ -6,6 +6,7 @@
 use super::graph::{ActionId, EdgeId, Graph, StateId};
 use super::map::{Hop, Map};
 use super::plan::Plan;
+use super::progress::RunsProgress;
 use super::record::{Pace, Record};
 use super::run::{Context, Finished, Job, Mode};
 use super::starts::Starts;
@@ -16,7 +17,7 @@ use crate::driver::Coverage;
 use fastrand::Rng;
 use proofmark_check::internal::{Path, cover_lazily, debug_line};
 use proofmark_check::text::{abridge, bytes, count, duration, plural};
-use proofmark_check::{Progress, Watch, memory};
+use proofmark_check::{Watch, memory};
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
@@ -439,17 +440,11 @@ impl Search<'_> {
     /// Reports the progress with the steps of the current round, and returns a reason to stop.
     fn poll(&self, steps_of_round: u64, mode: Mode) -> Option<Stop> {
         let elapsed = self.start.elapsed();
-        let generated = self.tally.steps + steps_of_round;
+        let steps = self.tally.steps + steps_of_round;
         let memory = memory::resident();
-        self.watch.progress(&Progress {
-            phase: "runs",
-            generated,
-            distinct: self.tally.runs,
-            queue: Some(self.planned_steps.saturating_sub(generated)),
-            depth: 0,
-            memory,
-            elapsed,
-        });
+        let remaining_steps = self.planned_steps.saturating_sub(steps);
+        self.watch
+            .progress(&RunsProgress { steps, runs: self.tally.runs, remaining_steps, memory, elapsed }.for_watch());
 
         if self.watch.interrupted() {
             return Some(Stop::Interrupted);

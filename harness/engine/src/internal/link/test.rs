@@ -1,5 +1,6 @@
 //! Runs a driver in a `#[test]` function, and turns its verdict into a panic.
 
+use super::progress::RunsProgress;
 use super::{Divergence, KIND, Link, Outcome, Replay, Rule, Verdict};
 use crate::driver::Coverage;
 use crate::internal::environment::Environment;
@@ -11,9 +12,8 @@ use crate::slow_build::SlowBuild;
 use proofmark_check::text::{count, duration};
 use proofmark_check::verdict::Judgement;
 use proofmark_check::{AnyModel, Progress, Watch};
+use proofmark_child::internal::progress::{Pace, note};
 use proofmark_vocabulary::Describe;
-use std::io::{self, Write as _};
-use std::sync::atomic::{AtomicU64, Ordering};
 
 /// Tests a link as the environment asks, and returns its coverage.
 ///
@@ -74,7 +74,7 @@ fn replay_pin(link: &Link, environment: &Environment) -> Option<Coverage> {
 pub fn run(link: &Link) -> Outcome {
     let name = &link.name;
     let slow_build = SlowBuild { is_optimised: link.config.is_optimised };
-    let watch = SlowTest { name, slow_build, next_note: AtomicU64::new(FIRST_NOTE_SECONDS) };
+    let watch = SlowTest { name, slow_build, pace: Pace::default() };
     in_turn(name, || link.run(&watch))
 }
 
@@ -130,36 +130,23 @@ pub fn save(name: &str, divergence: &Divergence) -> String {
 struct SlowTest<'a> {
     name: &'a str,
     slow_build: SlowBuild,
-    /// Seconds of runs after which the next note is due.
-    next_note: AtomicU64,
+    pace: Pace,
 }
 
 impl Watch for SlowTest<'_> {
     fn progress(&self, progress: &Progress) {
         // The time of runs may well go to a disk, so only a slow search of the model gets the advice to optimise.
-        if progress.phase != "runs" {
+        let Some(RunsProgress { steps, remaining_steps, elapsed, .. }) = RunsProgress::of(progress) else {
             return self.slow_build.progress(progress);
+        };
+        if self.pace.is_due(elapsed) {
+            let done = format!("{} steps in {}", count(steps), duration(elapsed.as_secs_f64()));
+            let advice = "smaller constants, `walk_steps` or `sample` shorten it";
+            note(self.name, &format!("{done}, and at least {} to go; {advice}", count(remaining_steps)));
         }
-        let seconds = progress.elapsed.as_secs();
-        if seconds < self.next_note.load(Ordering::Relaxed) {
-            return;
-        }
-        self.next_note.store(2 * seconds, Ordering::Relaxed);
-
-        // libtest would hold back the text of `eprintln!` until the test ends.
-        let _ = writeln!(
-            io::stderr(),
-            "note: {}: {} steps in {}, and at least {} to go; smaller constants, `walk_steps` or `sample` shorten it",
-            self.name,
-            count(progress.generated),
-            duration(progress.elapsed.as_secs_f64()),
-            count(progress.queue.unwrap_or(0)),
-        );
     }
 
     fn interrupted(&self) -> bool {
         false
     }
 }
-
-const FIRST_NOTE_SECONDS: u64 = 30;
