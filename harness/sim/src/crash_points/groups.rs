@@ -16,7 +16,7 @@ use crate::campaign::statics;
 use crate::kernel::fs::disk::Durability;
 use proofmark_check::text::duration;
 use proofmark_engine::internal::link::{Divergence, Rule, Symptom};
-use proofmark_engine::internal::page::{PIN_ADVICE, Page};
+use proofmark_engine::internal::page::{PIN_ADVICE, Page, Section};
 use std::mem;
 use std::time::{Duration, Instant};
 
@@ -231,8 +231,14 @@ impl Group {
         if severity != Severity::NoFault {
             notes.push(format!("The mildest fault that shows it is {severity}."));
         }
+        let mut lines = [&report::symptom_and_events(failure, &events)[..], &advice, &notes].concat();
+        let mut page = Page { notes, ..page::describe(search.link.link(), failure, &events, &advice) };
+
         if let Some(cause) = causes.first() {
-            notes.push(format!("To accept it, add `.known_failure({cause:?})`."));
+            let setting = format!(".known_failure({cause:?})");
+            lines.push(format!("To accept it, add `{setting}`."));
+            // A note would take the backticks in the cause for markup.
+            page.sections.push(Section { title: "To accept this failure".to_owned(), text: setting });
         }
 
         Self {
@@ -241,8 +247,8 @@ impl Group {
             rank: Rank { severity, ..Rank::of(failure) },
             has_wrong_data: symptom.rule == Rule::Agreement,
             headline,
-            lines: [&report::symptom_and_events(failure, &events)[..], &advice, &notes].concat(),
-            page: Page { notes, ..page::describe(search.link.link(), failure, &events, &advice) },
+            lines,
+            page,
             divergence: None,
             rerun: if shrunk.is_repeatable { Some(Rerun::new(&search.hosts, failure)) } else { None },
         }

@@ -29,13 +29,13 @@ pub(super) fn describe(link: &Link, failure: &Failure, events: &[Event], advice:
                 ..Step::default()
             },
             Event::Crash { sentence, .. } => {
-                Step { action: sentence.clone(), scene: scene(Some(Fault::Crash)), ..Step::default() }
+                Step { action: sentence.replace('`', ""), scene: scene(Some(Fault::Crash)), ..Step::default() }
             }
             Event::Remark(text) | Event::ClockJump(text) => Step { action: text.clone(), ..Step::default() },
         })
         .collect();
     steps.push(Step {
-        action: symptom.summary.clone(),
+        action: symptom.summary.replace('`', ""),
         compared: symptom.compared.iter().cloned().collect(),
         ..Step::default()
     });
@@ -66,19 +66,19 @@ pub(super) fn describe(link: &Link, failure: &Failure, events: &[Event], advice:
     }
 }
 
-/// Returns the state that the code must recover after a crash that follows a stage, or the number of such states.
+/// Returns the state that the code must recover once a stage has ended, or the number of such states.
 fn state_after(link: &Link, recording: &Recording, stage: usize) -> Option<Value> {
-    if recording.log.stages.get(stage + 1) != Some(&Stage::Agree) {
+    let has_returned = recording.log.stages.get(stage + 1) == Some(&Stage::Agree);
+    if !has_returned && stage > 0 {
         return None;
     }
-    match recording.ended.allowed.get(stage + 1)?.as_deref()? {
+    match recording.ended.allowed.get(stage + usize::from(has_returned))?.as_deref()? {
         // The state of a plain model is its `Debug` text.
         [state] => Some(match link.model.value(state) {
             Value::Text(text) => value_of(&text),
             value => value,
         }),
-        states if stage > 0 => Some(Value::Text(format!("any of {} states", states.len()))),
-        _ => None,
+        states => Some(Value::Text(format!("any of {} states", states.len()))),
     }
 }
 

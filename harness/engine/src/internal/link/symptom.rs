@@ -2,7 +2,7 @@
 
 use super::record::{Cause, Fatal, Mismatch};
 use super::transcript::{RUNTIME_ADVICE, Rule, differences, name_of, on_one_line};
-use crate::internal::page::{Compared, value_of};
+use crate::internal::page::{Compared, Value, value_of};
 use proofmark_check::AnyState;
 use proofmark_check::internal::debug_line;
 use proofmark_check::text::{duration, plural};
@@ -96,10 +96,15 @@ fn side_by_side(mismatch: &Mismatch, values: &[&str]) -> Option<Compared> {
     if values.is_empty() {
         return None;
     }
+    // A string keeps its quotes, so that an empty one shows.
+    let shown = |text: &str| match value_of(text) {
+        Value::Text(_) => Value::Text(on_one_line(text)),
+        value => value,
+    };
     Some(Compared {
         name: name_of(mismatch.name.as_ref()).to_owned(),
-        code: value_of(&mismatch.code),
-        expected: values.iter().take(MAX_ALLOWED).map(|model| value_of(model)).collect(),
+        code: shown(&mismatch.code),
+        expected: values.iter().take(MAX_ALLOWED).map(|model| shown(model)).collect(),
     })
 }
 
