@@ -101,6 +101,4 @@ impl Watch for WhileUsable<'_> {
     }
 }
 
-/// A panic of the model's `==` ends the search anyway, and its report needs the table.
-
 const SHARDS: usize = 64;

@@ -108,7 +108,7 @@ impl Rebuilder {
 
     /// Judges the states of a piece, and generates their successors if the task says so.
     pub(super) fn expand(&mut self, paths: &PathPiece, task: &Task<'_>) -> PieceReport {
-        let sample = || lock(&task.sample);
+        let sample = || lock(task.sample);
         let round =
             Round::new(self.common.roots.order, task.key, sample().rate(), task.options, task.findings, task.stop);
         let (piece, unsteady, panic) = match isolate(|| self.trail.piece(&self.common, paths, task.kept)) {
@@ -139,7 +139,7 @@ impl Rebuilder {
 
     /// Adds the initial states to the sample. The coordinator reports their collisions and panics.
     pub(super) fn sample_initial(&self, task: &Task<'_>) {
-        let mut sample = lock(&task.sample);
+        let mut sample = lock(task.sample);
         let round =
             Round::new(self.common.roots.order, task.key, sample.rate(), task.options, task.findings, task.stop);
         let (model, mut selected) = (&self.common.roots.model, Selected::new(round.rate));
