@@ -165,7 +165,7 @@ pub struct Options {
     pub segment_size: u64,
     /// Time from one delivery of a message until it is due again.
     pub timeout: Duration,
-    /// Whether each change is synced, so that it also survives a loss of power.
+    /// Whether each change is synced, so that it also survives a power loss.
     pub sync: bool,
 }
 

@@ -218,8 +218,8 @@ fn in_child(directory: &Path, variables: &[(&str, &str)]) -> Result<String, Stri
     test.args(["--exact", "counter::as_a_user_would"]).current_dir(directory);
     test.env_clear().envs([("RUSTFLAGS", "--cfg tokio_unstable"), ("CARGO_PKG_NAME", "mine")]);
     let output = test.envs(variables.iter().copied()).output().unwrap();
-    let text = String::from_utf8([output.stdout, output.stderr].concat()).unwrap();
-    if output.status.success() { Ok(text) } else { Err(text) }
+    let printed = String::from_utf8([output.stdout, output.stderr].concat()).unwrap();
+    if output.status.success() { Ok(printed) } else { Err(printed) }
 }
 
 const PLANT: &str = "PLANT_A_BUG";

@@ -11,13 +11,13 @@
 //!     .remove(|map, key| Ok(_ = map.remove(key)))
 //!     .get(|map, key| Ok(map.get(key).cloned()))
 //!     .configure(|driver| driver.sample(200))
-//!     .run();
+//!     .assert_ok();
 //! ```
 //!
 //! With the feature `crash-points`, `reopen` adds a crash at every point. The guide is `docs/how-to/crash-points.md`.
 //!
 //! Both models are far too large for a tour, so a test is a [sample](crate::driver::Driver::sample) of random walks, with
-//! a [time limit](crate::driver::Driver::timeout).
+//! a [time limit](crate::driver::Driver::time_limit).
 
 // A pin names its actions by their `Debug` text. So later versions may add actions, but must keep all existing ones.
 

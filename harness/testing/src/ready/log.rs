@@ -20,7 +20,7 @@ use std::sync::Arc;
 /// [`truncate_front`](Self::truncate_front). After each step, `read` must show the model's entries.
 ///
 /// The first entry has the index 0, and each further one the next index. Entries have up to 600,000 bytes.
-#[must_use = "call `run`"]
+#[must_use = "call `assert_ok`"]
 pub struct Log<C> {
     store: Store<LogModel, C>,
     operations: Operations<C>,
@@ -136,7 +136,7 @@ impl<C: 'static> Log<C> {
     ///
     /// # Panics
     /// If the test lacks `append` or `read`, or has both `pop` and `truncate_front`. Also unless the code conforms, as
-    /// [`Driver::run`] does.
+    /// [`Driver::assert_ok`] does.
     #[track_caller]
     pub fn run(self) -> Coverage {
         self.driver(store::STEPS, false).run()

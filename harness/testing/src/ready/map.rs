@@ -21,7 +21,7 @@ use std::sync::Arc;
 /// [`range`](Self::range). After each step, all of those three that the code has must show the model's contents.
 ///
 /// The keys are empty, long, or prefixes of each other, and have zeros and high bytes. Values have up to 600,000 bytes.
-#[must_use = "call `run`"]
+#[must_use = "call `assert_ok`"]
 pub struct Map<C> {
     store: Store<MapModel, C>,
     key_sizes: Sizes,
@@ -152,10 +152,19 @@ impl<C: 'static> Map<C> {
     /// Runs the test without crash points.
     ///
     /// # Panics
-    /// If the test cannot write or cannot read, and unless the code conforms, as [`Driver::run`] does.
+    /// If the test cannot write or cannot read, and unless the code conforms, as [`Driver::assert_ok`] does.
+    #[track_caller]
+    pub fn assert_ok(self) -> Coverage {
+        self.driver(store::STEPS).assert_ok()
+    }
+
+    /// The former name of [`assert_ok`](Self::assert_ok).
+    ///
+    /// # Panics
+    /// Unless the code conforms.
     #[track_caller]
     pub fn run(self) -> Coverage {
-        self.driver(store::STEPS).run()
+        self.assert_ok()
     }
 
     #[track_caller]

@@ -37,7 +37,8 @@ impl<M: Checkable, C: 'static> Store<M, C> {
         link: impl FnOnce(Driver<M, C>) -> Driver<M, C>,
     ) -> Driver<M, C> {
         let Self { create, settings, .. } = self;
-        let driver = drive!(model, Config::new().name(name)).create(move |_| create()).sample(steps).timeout(TIMEOUT);
+        let driver =
+            drive!(model, Config::new().name(name)).create(move |_| create()).sample(steps).time_limit(TIMEOUT);
         settings.into_iter().fold(link(driver), |driver, setting| setting(driver))
     }
 }

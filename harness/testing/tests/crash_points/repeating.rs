@@ -158,8 +158,8 @@ fn in_child(variables: &[(&str, &str)]) -> Result<String, String> {
     let mut test = Command::new(env::current_exe().unwrap());
     test.args(["--exact", "repeating::as_a_user_would"]).env_clear().envs(variables.iter().copied());
     let output = test.output().unwrap();
-    let text = String::from_utf8([output.stdout, output.stderr].concat()).unwrap();
-    if output.status.success() { Ok(text) } else { Err(text) }
+    let printed = String::from_utf8([output.stdout, output.stderr].concat()).unwrap();
+    if output.status.success() { Ok(printed) } else { Err(printed) }
 }
 
 /// Returns the rest of each line that has this start.

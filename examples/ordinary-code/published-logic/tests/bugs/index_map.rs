@@ -92,7 +92,7 @@ pub(crate) use with_code;
 
 #[test]
 fn the_tour_alone_misses_the_bug() {
-    assert!(with_code!(drive!(Map), heapless).run().is_complete);
+    assert!(with_code!(drive!(Map), heapless).assert_ok().is_complete);
 }
 
 #[test]
@@ -100,5 +100,5 @@ fn generated_actions_find_it_and_the_fixed_version_passes() {
     let found = report(with_code!(drive!(Map).generate(|_| Action::any()), heapless));
     assert!(found.contains("InsertIfVacant("), "{found}");
 
-    with_code!(drive!(Map).generate(|_| Action::any()), heapless_fixed).run();
+    with_code!(drive!(Map).generate(|_| Action::any()), heapless_fixed).assert_ok();
 }

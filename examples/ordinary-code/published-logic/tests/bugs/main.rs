@@ -10,7 +10,7 @@ use std::panic::{AssertUnwindSafe, catch_unwind};
 
 /// Requires that the code diverges, and returns the report.
 fn report<M, C>(driver: Driver<M, C>) -> String {
-    let payload = catch_unwind(AssertUnwindSafe(|| driver.run())).expect_err("the test has passed");
+    let payload = catch_unwind(AssertUnwindSafe(|| driver.assert_ok())).expect_err("the test has passed");
     let report = *payload.downcast::<String>().unwrap();
     assert!(report.contains(" diverges: "), "{report}");
     report

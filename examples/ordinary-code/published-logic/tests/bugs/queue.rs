@@ -73,7 +73,7 @@ macro_rules! driver {
 
 #[test]
 fn the_tour_alone_misses_the_bug() {
-    assert!(driver!(priority_queue).run().is_complete);
+    assert!(driver!(priority_queue).assert_ok().is_complete);
 }
 
 #[test]
@@ -82,6 +82,6 @@ fn generated_actions_find_it_and_the_fixed_version_passes() {
     assert!(found.contains("the result of Pop disagrees") && found.contains("Remove("), "{found}");
 
     let pin = pin_of(&found);
-    assert!(report(driver!(priority_queue).generate(|_state| any_action()).pin(pin)).contains("pinned in"));
-    driver!(priority_queue_fixed).generate(|_state| any_action()).pin(pin).run();
+    assert!(report(driver!(priority_queue).generate(|_state| any_action()).pin_file(pin)).contains("pinned in"));
+    driver!(priority_queue_fixed).generate(|_state| any_action()).pin_file(pin).assert_ok();
 }

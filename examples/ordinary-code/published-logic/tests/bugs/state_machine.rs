@@ -37,6 +37,6 @@ fn it_finds_the_bug_and_the_fixed_version_passes() {
     assert!(found.starts_with("Reference diverges") && found.contains("InsertIfVacant("), "{found}");
 
     let pin = pin_of(&found);
-    assert!(report(with_code!(drive_state_machine!(Reference), heapless).pin(pin)).contains("pinned in"));
-    with_code!(drive_state_machine!(Reference), heapless_fixed).pin(pin).run();
+    assert!(report(with_code!(drive_state_machine!(Reference), heapless).pin_file(pin)).contains("pinned in"));
+    with_code!(drive_state_machine!(Reference), heapless_fixed).pin_file(pin).assert_ok();
 }
