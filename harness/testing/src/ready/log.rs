@@ -138,8 +138,17 @@ impl<C: 'static> Log<C> {
     /// If the test lacks `append` or `read`, or has both `pop` and `truncate_front`. Also unless the code conforms, as
     /// [`Driver::assert_ok`] does.
     #[track_caller]
+    pub fn assert_ok(self) -> Coverage {
+        self.driver(store::STEPS, false).assert_ok()
+    }
+
+    /// The former name of [`assert_ok`](Self::assert_ok).
+    ///
+    /// # Panics
+    /// Unless the code conforms.
+    #[track_caller]
     pub fn run(self) -> Coverage {
-        self.driver(store::STEPS, false).run()
+        self.assert_ok()
     }
 
     #[track_caller]
