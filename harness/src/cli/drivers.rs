@@ -11,7 +11,7 @@ use super::watch::Watcher;
 use super::{CommandResult, Failure, exit, interrupt, panics};
 use proofmark_check::verdict::{self, Judgement};
 use proofmark_check::{Comparison, Progress, Watch};
-use proofmark_engine::internal::link::{Divergence, Link, Verdict};
+use proofmark_engine::internal::link::{Divergence, Link, RunsProgress, Verdict};
 use proofmark_export::RunView;
 use proofmark_registry::internal::driver::{self, DriverEntry};
 use proofmark_registry::{InputError, Registry};
@@ -144,8 +144,8 @@ struct StepWatcher(Watcher);
 
 impl Watch for StepWatcher {
     fn progress(&self, progress: &Progress) {
-        if progress.phase == "runs" {
-            self.0.progress(&Progress { phase: "steps", distinct: progress.generated, ..*progress });
+        if let Some(runs) = RunsProgress::of(progress) {
+            self.0.progress(&Progress { phase: "steps", distinct: runs.steps, ..*progress });
         } else {
             self.0.progress(progress);
         }

@@ -77,6 +77,7 @@ pub use incarnation::{Ended, Incarnation, RecoveringLink, Start};
 pub use machine::{Machine, Path, Stage};
 pub use page::place_at_end;
 pub use pin::Replay;
+pub use progress::RunsProgress;
 pub use record::Fatal;
 pub use recovery::Recovery;
 pub use symptom::Symptom;

@@ -60,15 +60,6 @@ fn read_text(file: &Path) -> Result<String, String> {
     Ok(text.trim_start_matches('\u{feff}').to_owned())
 }
 
-/// Saves a failure that can be pinned, and returns the lines about its file. An error is only reported, so that it does
-/// not hide the failure.
-pub fn save_pin(id: &str, saved: &Saved) -> String {
-    match save_for_test(id, saved) {
-        Ok(file) => format!("saved as: {}\nTo repeat it first, copy that file and add `.pin(FILE)`.", file.display()),
-        Err(error) => format!("not saved: {error}"),
-    }
-}
-
 /// Saves the counterexample of a test, and returns its path.
 pub(crate) fn save_for_test(id: &str, saved: &Saved) -> Result<PathBuf, WriteError> {
     let directory = directory_for_test()?;

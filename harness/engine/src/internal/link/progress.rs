@@ -4,8 +4,9 @@ use proofmark_check::Progress;
 use std::time::Duration;
 
 /// The progress of the runs. A [`Watch`](proofmark_check::Watch) gets it as a [`Progress`], whose fields are released.
-pub(super) struct RunsProgress {
-    pub(super) steps: u64,
+pub struct RunsProgress {
+    /// Number of steps so far.
+    pub steps: u64,
     pub(super) runs: u64,
     /// Number of steps that are known to remain.
     pub(super) remaining_steps: u64,
@@ -15,7 +16,7 @@ pub(super) struct RunsProgress {
 
 impl RunsProgress {
     /// Returns `None` for the progress of the model's own search.
-    pub(super) fn of(progress: &Progress) -> Option<Self> {
+    pub fn of(progress: &Progress) -> Option<Self> {
         let &Progress { phase: PHASE, generated, distinct, queue, memory, elapsed, .. } = progress else { return None };
         Some(Self { steps: generated, runs: distinct, remaining_steps: queue.unwrap_or(0), memory, elapsed })
     }
