@@ -74,7 +74,7 @@ fn state_after(link: &Link, recording: &Recording, stage: usize) -> Option<Value
     }
     match recording.ended.allowed.get(stage + usize::from(has_returned))?.as_deref()? {
         // The state of a plain model is its `Debug` text.
-        [state] => Some(match link.model.value(state) {
+        [only] => Some(match link.model.value(only) {
             Value::Text(text) => value_of(&text),
             value => value,
         }),
