@@ -33,11 +33,7 @@ pub(crate) fn of(test: &Test, shrunk: &Shrunk) -> Page {
     }
     notes.push(format!("The `run_seed` is {}.", failed.trace.setup.seed));
 
-    let omitted = omitted(failed, &told);
     let mut sections = Vec::new();
-    if failed.description.is_some() && omitted.is_empty() && told.entries.len() > STEPS_ON_SCREEN {
-        sections.push(outline(&told));
-    }
     if let Some(description) = &failed.description
         && !description.nodes.is_empty()
     {
@@ -51,7 +47,7 @@ pub(crate) fn of(test: &Test, shrunk: &Shrunk) -> Page {
         explanation: explanation.to_owned(),
         stated: stated(test, failed),
         lanes: (0..failed.trace.setup.servers + test.clients).map(name).collect(),
-        steps: steps(&told, &omitted, &short_texts),
+        steps: steps(&told, &omitted(failed, &told), &short_texts),
         sections,
         notes,
         ..Page::default()
@@ -74,21 +70,6 @@ pub(crate) fn omitted(failed: &Failed, told: &Told) -> Range<usize> {
 /// Returns the text that stands for omitted entries.
 pub(crate) fn gap(omitted: &Range<usize>) -> String {
     format!("({})", plural(omitted.len(), "more event", "more events"))
-}
-
-/// Returns the last requests, faults and results of a run, without the timers and messages between them.
-fn outline(told: &Told) -> Section {
-    let mut lines = Vec::new();
-    for (number, entry) in told.entries.iter().enumerate() {
-        if number > 0 && !entry.is_routine {
-            lines.push(format!("{number:>3}  {}", abridge(&entry.text, OUTLINE_WIDTH)));
-        }
-        lines.extend(entry.results.iter().map(|result| format!("{number:>3}  {}", abridge(result, OUTLINE_WIDTH))));
-    }
-    if lines.len() > OUTLINE_LINES {
-        lines.splice(..=lines.len() - OUTLINE_LINES, ["  …".to_owned()]);
-    }
-    Section { title: "Requests, faults and results".to_owned(), text: lines.join("\n") }
 }
 
 fn steps(told: &Told, omitted: &Range<usize>, short_texts: &BTreeMap<&str, String>) -> Vec<Step> {
@@ -140,9 +121,6 @@ fn name(node: usize) -> String {
 }
 
 const MAX_RULE: usize = 400;
-const STEPS_ON_SCREEN: usize = 16;
-const OUTLINE_LINES: usize = 22;
-const OUTLINE_WIDTH: usize = 80;
 const MAX_STEPS: usize = 4_000;
 /// Number of entries from which a recovery without an end is cut, and of those that stay at each of its ends.
 const LONG_RECOVERY: usize = 80;

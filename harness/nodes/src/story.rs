@@ -44,8 +44,6 @@ pub(crate) struct Entry {
     /// The observations after it.
     pub(crate) results: Vec<String>,
     pub(crate) scene: Scene,
-    /// Whether it is only a timer, or the arrival of a message.
-    pub(crate) is_routine: bool,
 }
 
 impl Story {
@@ -139,7 +137,7 @@ impl Story {
 
     fn add(&mut self, text: String, scene: Scene) {
         self.end_timers();
-        self.entries.push(Entry { text, is_routine: !scene.received.is_empty(), scene, results: Vec::new() });
+        self.entries.push(Entry { text, scene, ..Entry::default() });
     }
 
     /// Returns a message that arrives or is lost, and adds it to the scene that has sent it.
@@ -173,7 +171,7 @@ impl Story {
         });
         let clauses: Vec<_> = elapsed.chain(self.timers.iter().map(clause)).collect();
 
-        let mut entry = Entry { text: all_of(&clauses), is_routine: true, ..Entry::default() };
+        let mut entry = Entry { text: all_of(&clauses), ..Entry::default() };
         if self.timers.len() == 1 {
             entry.scene.process = self.timers.keys().next().copied();
         }
