@@ -51,7 +51,7 @@ fn check(program: &Arc<Program>, job: &Job) -> Report {
         if history.is_empty() {
             return Some(failure);
         }
-        Some(Failure { timeline: Some(Box::new(Timeline::of_history(program, history, trace))), ..failure })
+        Some(failure.with_timeline(Timeline::of_history(program, history, trace)))
     };
 
     let passes: &[Pass] =
@@ -64,7 +64,8 @@ fn check(program: &Arc<Program>, job: &Job) -> Report {
         count(program, &exploration, &mut report);
         match first_failure(&specification, pass, &exploration) {
             Some((mut failure, history)) => {
-                let schedule = failure.execution.and_then(|number| exploration.schedules.get(number as usize - 1));
+                let schedule =
+                    failure.evidence.execution.and_then(|number| exploration.schedules.get(number as usize - 1));
                 failure.schedule = schedule.cloned();
                 if failure.kind == Kind::NotLinearizable {
                     specification.check_determinism();
@@ -156,7 +157,9 @@ fn first_failure<'a>(
         let all_can_wait = !running.is_empty() && running.iter().all(|record| program.can_wait(record.call));
         // After any other failure, the abandoned thread may hold locks, so the object must not run again.
         if !matches!(failure.kind, Kind::Deadlock | Kind::TimedWait) || !all_can_wait {
-            return Some((Failure { execution: Some(exploration.executions), ..failure.clone() }, history));
+            let mut failure = failure.clone();
+            failure.evidence.execution = Some(exploration.executions);
+            return Some((failure, history));
         }
         histories.push((history, exploration.executions));
     }
@@ -168,8 +171,9 @@ fn first_failure<'a>(
             failure.text += "\nA thread is in `wait_timeout`, which never expires under loom. If the object relies on \
                              that timeout, use `Threads::real`.";
         }
-        let part_of_output = Some(exploration.earlier_executions + execution);
-        Some((Failure { execution: Some(execution), part_of_output, ..failure }, history.as_slice()))
+        failure.evidence.execution = Some(execution);
+        failure.evidence.part_of_output = Some(exploration.earlier_executions + execution);
+        Some((failure, history.as_slice()))
     });
     if specification.program.test.explorer.is_scheduler() {
         return failures.min_by_key(|(failure, _)| failure.kind.rank());

@@ -127,7 +127,9 @@ fn of_assertion(message: &str, place: &str, explorer: &dyn Explorer) -> Failure 
         let text = format!("{text}\nThis `RefCell` may be a thread-local. {SHARED_THREAD_LOCALS}");
         of_pause(explorer).unwrap_or_else(|| Failure::new(Kind::Panic, text))
     } else {
-        Failure { place: Some(place.to_owned()), ..Failure::new(Kind::Panic, text).caused_by([place.to_owned()]) }
+        let mut failure = Failure::new(Kind::Panic, text).caused_by([place.to_owned()]);
+        failure.evidence.place = Some(place.to_owned());
+        failure
     }
 }
 

@@ -157,10 +157,10 @@ pub(crate) fn explore(program: &Arc<Program>, pass: &Pass, traced: Option<u64>) 
                 let _ = worker.thread.join();
             }
         }
-        Err(failure) => {
+        Err(mut failure) => {
             let history = exploration.current.take().map(|log| log.history()).unwrap_or_default();
-            let part_of_output = Some(exploration.earlier_executions + exploration.executions);
-            exploration.failure = Some((Failure { part_of_output, ..failure }, history));
+            failure.evidence.part_of_output = Some(exploration.earlier_executions + exploration.executions);
+            exploration.failure = Some((failure, history));
         }
     }
     exploration

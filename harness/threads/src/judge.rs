@@ -234,7 +234,7 @@ impl Judge<'_> {
                 let text =
                     format!("no calls in any order explain `{call}`, so a `Release` or an `Acquire` may be missing");
                 let blamed = BTreeMap::from([(record.call, "no order explains this".to_owned())]);
-                return Err(Failure { blamed, ..Failure::new(Kind::NotLinearizable, text) });
+                return Err(Failure::new(Kind::NotLinearizable, text).blaming(blamed));
             }
         }
 
@@ -325,7 +325,7 @@ impl Judge<'_> {
         if let Some(advice) = self.finished.iter().find_map(|record| self.advice_on_waiter(history, record)) {
             text += &advice;
         }
-        Failure { blamed, ..Failure::new(Kind::NotLinearizable, text).caused_by(causes) }
+        Failure::new(Kind::NotLinearizable, text).caused_by(causes).blaming(blamed)
     }
 
     /// Returns advice if the only wrong result is that of this call, and it overlaps a call that has waited in vain.
@@ -359,8 +359,7 @@ impl Judge<'_> {
             text += "\nIf it is meant to wait behind another waiting call, add `may_queue`.";
         }
         let blamed = ready.iter().map(|&call| (call, "is never woken".to_owned())).collect();
-        Failure { blamed, ..Failure::new(Kind::LostWakeup, text) }
-            .caused_by(ready.iter().map(|&call| program.name_of(call)))
+        Failure::new(Kind::LostWakeup, text).blaming(blamed).caused_by(ready.iter().map(|&call| program.name_of(call)))
     }
 
     /// Returns the state after a valid order, and the text of that order.

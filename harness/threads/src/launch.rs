@@ -26,7 +26,7 @@ pub(crate) fn run(test: &'static Test, name: &str, job: &Job, is_needless: &dyn 
     }
 
     if let Some(Report { failure: Some(failure), .. }) = reports.last_mut() {
-        failure.output = child.parts.text(failure.part_of_output);
+        failure.evidence.output = child.parts.text(failure.evidence.part_of_output);
     }
     reports
 }
@@ -90,7 +90,7 @@ impl Child {
             return Failure::new(Kind::Unusable, format!("the self-test of the explorer aborts: {why}"));
         };
         let timeline = Timeline::of_program(&Program::new(test, scenario, job.purpose));
-        Failure { timeline: Some(Box::new(timeline)), ..Failure::new(Kind::Abort, why) }
+        Failure::new(Kind::Abort, why).with_timeline(timeline)
     }
 }
 

@@ -11,7 +11,7 @@ use std::{env, fs};
 
 pub(crate) fn of(test: &Test, name: &str, scenario: &str, failure: &Failure) -> Page {
     let (first_line, explanation) = failure.text.split_once('\n').unwrap_or((&failure.text, ""));
-    let panic = failure.place.as_deref().and_then(line_in);
+    let panic = failure.evidence.place.as_deref().and_then(line_in);
     let mut page = Page {
         tool: "Threads",
         title: name.to_owned(),
@@ -19,12 +19,12 @@ pub(crate) fn of(test: &Test, name: &str, scenario: &str, failure: &Failure) -> 
         explanation: explanation.to_owned(),
         stated: panic.map(|(file, line)| Place { file: file.to_owned(), line: Some(line) }),
         steps: vec![Step { action: "the object is created".to_owned(), ..Step::default() }],
-        output: failure.output.clone(),
+        output: failure.evidence.output.clone(),
         repeat: Repeat { alias: if test.explorer.is_scheduler() { Some("test-threads") } else { None } },
         ..Page::default()
     };
 
-    if let Some(timeline) = &failure.timeline {
+    if let Some(timeline) = &failure.evidence.timeline {
         add_lanes(&mut page, timeline, failure);
         page.sections = code_sections(&timeline.places);
         page.notes.clone_from(&timeline.warnings);
@@ -62,8 +62,8 @@ fn add_lanes(page: &mut Page, timeline: &Timeline, failure: &Failure) {
 /// Returns the words that single out a call to which the failure is due.
 fn mark(row: &Row, failure: &Failure) -> Option<String> {
     match row.content {
-        Content::End(call) | Content::Unfinished(call) if failure.blamed.contains_key(&call) => {
-            failure.blamed.get(&call).cloned()
+        Content::End(call) | Content::Unfinished(call) if failure.evidence.blamed.contains_key(&call) => {
+            failure.evidence.blamed.get(&call).cloned()
         }
         Content::Unfinished(_) if failure.kind == Kind::Deadlock => Some("blocks for ever".to_owned()),
         _ => None,

@@ -31,8 +31,8 @@ impl Pin {
     pub(crate) fn load(&self, test: &Test) -> Result<Pinned, PinError> {
         match self {
             Self::File(file) => Pinned::of_saved(&read_pin(file).map_err(PinError::Invalid)?, test),
-            Self::Text(text) => {
-                let scenario = Scenario::parse(text, test)?;
+            Self::Text(calls) => {
+                let scenario = Scenario::parse(calls, test)?;
                 if scenario.steps().next().is_none() {
                     return Err(PinError::invalid("it has no calls"));
                 }
@@ -68,12 +68,12 @@ impl Pinned {
             return Err(PinError::invalid("it has another version of the format than this program reads"));
         }
 
-        let text = |name| match saved.constants.get(name) {
-            Some(Value::Text(text)) => Ok(text),
+        let constant = |name| match saved.constants.get(name) {
+            Some(Value::Text(value)) => Ok(value),
             _ => Err(PinError::Invalid(format!("its constant `{name}` is missing or is no text"))),
         };
-        let seed = text(SEED)?.parse().map_err(|_| PinError::invalid("its `seed` is no whole number"))?;
-        Ok(Self { scenario: Scenario::parse(text(SCENARIO)?, test)?, seed })
+        let seed = constant(SEED)?.parse().map_err(|_| PinError::invalid("its `seed` is no whole number"))?;
+        Ok(Self { scenario: Scenario::parse(constant(SCENARIO)?, test)?, seed })
     }
 }
 
@@ -82,7 +82,7 @@ pub(crate) fn saved(test_name: &str, scenario: &str, seed: u64, failure: &Failur
     let step = |action| Step { action, kind: None, state: Value::Record(BTreeMap::new()) };
     let mut steps = vec![step(None)];
     let mut explanation = format!("{test_name} {}: {}", failure.kind.verdict(), failure.text);
-    if let Some(timeline) = &failure.timeline {
+    if let Some(timeline) = &failure.evidence.timeline {
         steps.extend(
             timeline.rows.iter().map(|row| step(Some(format!("{}: {}", timeline.title(row.thread), row.text)))),
         );

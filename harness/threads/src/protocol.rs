@@ -18,6 +18,7 @@ use std::{env, process, thread};
 
 /// The work of a child process.
 #[derive(Clone, Serialize, Deserialize)]
+#[expect(clippy::struct_excessive_bools, reason = "the options are independent")]
 pub(crate) struct Job {
     /// The results of the test's earlier checks, which the child repeats without running them.
     pub earlier: Vec<Result<Summary, String>>,
@@ -136,25 +137,30 @@ pub(crate) enum Skip {
 pub(crate) struct Failure {
     pub kind: Kind,
     pub text: String,
-    /// The failing execution.
-    pub timeline: Option<Box<Timeline>>,
-    /// The calls to which the failure is due, each with a few words that say why.
-    pub blamed: BTreeMap<usize, String>,
-    /// The file, line and column of a panic.
-    pub place: Option<String>,
-    /// The text that the failing execution has printed, if the job records it.
-    pub output: String,
-    /// Number of that execution among all of its process.
-    pub part_of_output: Option<u64>,
-    /// Number of the failing execution in its pass.
-    pub execution: Option<u64>,
-    /// The schedule of that execution.
+    pub evidence: Box<Evidence>,
+    /// The schedule of the failing execution.
     pub schedule: Option<Schedule>,
     /// The place of a panic, the lines at which a traced execution has switched threads, or else the operations to blame.
     /// They tell one bug from another of its kind.
     pub causes: BTreeSet<String>,
     /// The place of a write whose pause has caused the failure. The search then starts again without that pause.
     pub blocking_write: Option<String>,
+}
+
+/// The facts about a failing execution that its report and its page show.
+#[derive(Clone, Default, Serialize, Deserialize)]
+pub(crate) struct Evidence {
+    /// Number of the execution in its pass.
+    pub execution: Option<u64>,
+    /// Its number among all of its process.
+    pub part_of_output: Option<u64>,
+    /// The text that it has printed, if the job records that.
+    pub output: String,
+    pub timeline: Option<Timeline>,
+    /// The calls to which the failure is due, each with a few words that say why.
+    pub blamed: BTreeMap<usize, String>,
+    /// The file, line and column of a panic.
+    pub place: Option<String>,
 }
 
 #[derive(Clone, Copy, PartialEq, Serialize, Deserialize)]
@@ -231,12 +237,7 @@ impl Failure {
         Self {
             kind,
             text: text.into(),
-            timeline: None,
-            blamed: BTreeMap::new(),
-            place: None,
-            output: String::new(),
-            part_of_output: None,
-            execution: None,
+            evidence: Box::default(),
             schedule: None,
             causes: BTreeSet::new(),
             blocking_write: None,
@@ -249,10 +250,20 @@ impl Failure {
 
     /// Returns the text, followed by the table of the execution.
     pub(crate) fn with_table(&self) -> String {
-        match &self.timeline {
+        match &self.evidence.timeline {
             Some(timeline) => format!("{}\n\n{}", self.text, timeline.table()),
             None => self.text.clone(),
         }
+    }
+
+    pub(crate) fn blaming(mut self, calls: BTreeMap<usize, String>) -> Self {
+        self.evidence.blamed = calls;
+        self
+    }
+
+    pub(crate) fn with_timeline(mut self, timeline: Timeline) -> Self {
+        self.evidence.timeline = Some(timeline);
+        self
     }
 
     pub(crate) fn caused_by(self, causes: impl IntoIterator<Item = String>) -> Self {

@@ -93,8 +93,8 @@ fn search(
 
 /// Prints the output of a failure, and returns the message with which the test fails.
 fn describe(name: &str, failure: &Failure) -> String {
-    if !failure.output.is_empty() {
-        output::marked(|| println!("{}", failure.output.trim_end_matches('\n')));
+    if !failure.evidence.output.is_empty() {
+        output::marked(|| println!("{}", failure.evidence.output.trim_end_matches('\n')));
     }
     let message = format!("{name} {}: {}", failure.kind.verdict(), failure.text);
     if message.contains("\nsaved as: ") { format!("{message}\n{PIN_ADVICE}") } else { message }
@@ -345,7 +345,7 @@ impl Search<'_> {
                         lines.push(format!("  {interleavings} of that scenario showed no bug"));
                     }
                     lines.push(format!("passed: {}", Summary::of(self.test, &progress.reports, false).text));
-                    if failure.timeline.is_some() {
+                    if failure.evidence.timeline.is_some() {
                         lines.push(reporter.save(scenario, &failure));
                     }
                     return Err(Failure::new(failure.kind, lines.join("\n")));

@@ -90,7 +90,7 @@ impl Shrinker<'_> {
 
     /// Repeats a failure for its output, and for its switches if the explorer can trace them.
     fn record(&self, job: Job, failure: Failure) -> Failure {
-        let job = Job { traced: failure.execution, records_output: true, ..job };
+        let job = Job { traced: failure.evidence.execution, records_output: true, ..job };
         self.repeat(&job, &failure).unwrap_or(failure)
     }
 
