@@ -7,6 +7,7 @@ mod drawn;
 mod few;
 mod guard;
 mod map;
+mod planted;
 mod quorum;
 #[doc(hidden)]
 pub mod words;
