@@ -1,7 +1,7 @@
 //! Reasons why a server refuses a vote or an append.
 //!
-//! An answer does not carry its reason: that would be more state. So the step that answers tells it, from the state
-//! before the step.
+//! A response does not carry its reason, since that would enlarge the state. Instead, the reason is derived from the
+//! state before the step.
 
 use super::{Kind, Message, Network, Raft, Role, State};
 
@@ -17,20 +17,27 @@ impl Raft {
         // A planted bug may answer otherwise than the rules say, so the answer itself tells whether it is a refusal.
         let mut after = State { network: Network::default(), ..*s };
         self.receive(&mut after, request, false);
-        let says = match after.network.iter().next() {
-            Some(answer) if answer.says_yes() => return None,
+        let outcome = match after.network.iter().next() {
+            Some(response) if is_vote && response.vote_granted() => return None,
+            Some(response) if !is_vote && response.success() => return None,
             Some(_) => "no",
             None => "ignored",
         };
-        Some(format!("{says}: {}", if is_vote { self.why_no_vote(s, request) } else { Self::why_no_match(s, request) }))
+
+        let reason = if is_vote { self.why_no_vote(s, request) } else { Self::why_no_match(s, request) };
+        Some(format!("{outcome}: {reason}"))
     }
 
     /// Returns the first rule that refuses a vote: that of section 4.2.3, then those of Figure 2 in their order.
     fn why_no_vote(&self, s: &State, request: Message) -> String {
-        let (i, candidate, asked) = (request.to(), request.from(), request.term());
-        let (term, is_pre_vote) = (s.current_term.get(i), request.kind() == Kind::PreVote);
+        let i = request.to();
+        let candidate = request.from();
+        let asked = request.term();
+        let term = s.current_term.get(i);
+        let is_pre_vote = request.kind() == Kind::PreVote;
+
         match s.voted_for.get(i) {
-            _ if asked > term && self.keeps_to_leader(s, i) && (is_pre_vote || !request.says_yes()) => {
+            _ if asked > term && self.has_recent_leader(s, i) && (is_pre_vote || !request.is_transfer()) => {
                 let leads = s.role.get(i) == Role::Leader;
                 format!("server {i} {}", if leads { "is the leader" } else { "still hears from a leader" })
             }
@@ -40,7 +47,7 @@ impl Raft {
                 format!("already voted for server {other} in term {term}")
             }
             _ if !self.is_up_to_date(s, request) => format!("the log of server {candidate} is behind"),
-            _ if self.leases && s.fresh.contains(i) && !request.says_yes() => {
+            _ if self.has_promised(s, i) && !request.is_transfer() => {
                 format!("server {i} has promised not to vote while a lease lasts")
             }
             _ => {

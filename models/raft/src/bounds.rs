@@ -18,12 +18,12 @@ pub(super) const BOUNDS: &[BoundRow] = &[
         .set("terms=2 requests=1 messages=2")
         .skip(LIVENESS)
         .counts(Counts { generated: 4_689_841, distinct: 1_012_821, depth: 36 })
-        .about("two messages at once"),
+        .about("two messages in flight"),
     BoundRow::new("late")
         .set("requests=2 messages=2 duplicates=1")
         .skip(LIVENESS)
         .counts(Counts { generated: 2_806_408, distinct: 624_861, depth: 32 })
-        .about("messages that come late, and again"),
+        .about("late and duplicated messages"),
     BoundRow::new("conflicts")
         .set("terms=2 requests=2")
         .skip(LIVENESS)
@@ -33,7 +33,7 @@ pub(super) const BOUNDS: &[BoundRow] = &[
         .set("terms=2 requests=3 batch=2 hints=false")
         .skip(LIVENESS)
         .counts(Counts { generated: 3_898_156, distinct: 1_342_191, depth: 48 })
-        .about("two entries a message, without hints"),
+        .about("two entries per message, without hints"),
     BoundRow::new("three-terms")
         .set("terms=3 requests=2")
         .skip(LIVENESS)
@@ -43,7 +43,7 @@ pub(super) const BOUNDS: &[BoundRow] = &[
         .set("servers=4 messages=2 duplicates=1")
         .skip(LIVENESS)
         .counts(Counts { generated: 209_397, distinct: 43_035, depth: 18 })
-        .about("a majority of four, and answers that come again"),
+        .about("four voters, and a duplicated vote"),
     BoundRow::new("forgotten-vote")
         .set("crashes=1")
         .skip(LIVENESS)
@@ -63,16 +63,16 @@ pub(super) const BOUNDS: &[BoundRow] = &[
         .set("terms=2 messages=2 pre-vote=all")
         .skip(LIVENESS)
         .counts(Counts { generated: 18_228_058, distinct: 2_372_990, depth: 39 })
-        .about("elections after asking"),
+        .about("elections with pre-vote"),
     BoundRow::new("pre-vote-two")
         .set("servers=2 terms=3 requests=1 crashes=1 pre-vote=all")
         .counts(Counts { generated: 72_153, distinct: 20_710, depth: 43 })
-        .about("two servers that both ask"),
+        .about("two servers, both with pre-vote"),
     BoundRow::new("pre-vote-mixed")
         .set("terms=2 requests=1 pre-vote=all-but-first")
         .skip(LIVENESS)
         .counts(Counts { generated: 557_816, distinct: 130_416, depth: 43 })
-        .about("one server that does not ask"),
+        .about("pre-vote at all servers but one"),
     BoundRow::new("check-quorum")
         .set("terms=2 requests=1 check-quorum=true")
         .skip(LIVENESS)
@@ -89,11 +89,11 @@ pub(super) const BOUNDS: &[BoundRow] = &[
     BoundRow::new("bridge")
         .set("servers=4 terms=2 check-quorum=true links=bridge")
         .counts(Counts { generated: 3_706_536, distinct: 702_474, depth: 39 })
-        .about("a network that is cut, and one server that reaches all"),
+        .about("a partial partition, in which one server reaches both sides"),
     BoundRow::new("bridge-three")
         .set("terms=2 requests=1 check-quorum=true links=bridge")
         .counts(Counts { generated: 3_675_633, distinct: 772_948, depth: 39 })
-        .about("entries under a bridge"),
+        .about("replication during a partial partition"),
     BoundRow::new("disk")
         .set("terms=2 requests=1 crashes=1 async-disk=true")
         .skip(LIVENESS)
@@ -118,12 +118,12 @@ pub(super) const BOUNDS: &[BoundRow] = &[
         .set("terms=2 requests=3 compactions=1")
         .skip(LIVENESS)
         .counts(Counts { generated: 8_738_875, distinct: 2_737_944, depth: 48 })
-        .about("a snapshot in place of entries that conflict"),
+        .about("a snapshot replaces conflicting entries"),
     BoundRow::new("snapshots-late")
         .set("requests=2 messages=2 duplicates=1 compactions=1")
         .skip(LIVENESS)
         .counts(Counts { generated: 5_149_984, distinct: 1_106_613, depth: 33 })
-        .about("a compacted log, and messages that come late"),
+        .about("a compacted log, and late messages"),
     BoundRow::new("snapshots-purged")
         .set("requests=3 messages=2 compactions=1 start=led")
         .skip(LIVENESS)
@@ -137,11 +137,11 @@ pub(super) const BOUNDS: &[BoundRow] = &[
     BoundRow::new("joint")
         .set("terms=2 blank=true change=joint members=replace changes=2")
         .counts(Counts { generated: 67_775, distinct: 27_725, depth: 74 })
-        .about("one server takes the place of another"),
+        .about("joint consensus replaces one server"),
     BoundRow::new("joint-removed")
         .set("terms=3 blank=true change=joint members=replace changes=1")
         .counts(Counts { generated: 436_712, distinct: 161_128, depth: 70 })
-        .about("a server that is removed, and is needed still"),
+        .about("a removed server is still needed for an election"),
     BoundRow::new("joint-two")
         .set(
             "servers=5 terms=2 requests=1 change=joint members=replace-two changes=1 start=led \
@@ -154,7 +154,7 @@ pub(super) const BOUNDS: &[BoundRow] = &[
         .set("requests=1 blank=true compactions=1 change=joint members=replace changes=1")
         .counts(Counts { generated: 48_151, distinct: 15_936, depth: 48 })
         .about("a leader that is removed, and compacts its log"),
-    // No change of members removes a leader here.
+    // No membership change removes a leader here.
     BoundRow::new("learners")
         .set("terms=2 crashes=1 blank=true change=joint members=promote changes=1")
         .skip(&[REMOVED_STEPS_DOWN])
@@ -168,17 +168,17 @@ pub(super) const BOUNDS: &[BoundRow] = &[
         .set("terms=2 crashes=1 blank=true apply-lag=true change=single members=grow changes=2 at-apply=true")
         .skip(LIVENESS)
         .counts(Counts { generated: 967_289, distinct: 240_157, depth: 71 })
-        .about("a change in force when applied"),
+        .about("single-server changes that take effect when applied"),
     BoundRow::new("at-apply-joint")
         .set("blank=true apply-lag=true change=joint members=replace changes=1 at-apply=true")
         .skip(LIVENESS)
         .counts(Counts { generated: 14_177, distinct: 4_025, depth: 49 })
-        .about("a joint change in force when applied"),
+        .about("a joint change that takes effect when applied"),
     BoundRow::new("at-apply-deadlock")
         .set("requests=1 blank=true apply-lag=true change=joint members=replace changes=1 at-apply=true")
         .expect_failures(ALWAYS_CAN)
         .counts(Counts { generated: 255_218, distinct: 64_547, depth: 59 })
-        .about("a removed leader with a longer log blocks all elections, if changes are in force when applied"),
+        .about("a removed leader with a longer log blocks all elections, if changes take effect when applied"),
     BoundRow::new("snapshots-joint")
         .set("servers=4 blank=true compactions=1 change=joint members=replace changes=1")
         .skip(LIVENESS)
@@ -193,16 +193,16 @@ pub(super) const BOUNDS: &[BoundRow] = &[
         .set("terms=2 messages=2 blank=true pre-vote=all change=joint members=replace changes=1")
         .skip(LIVENESS)
         .counts(Counts { generated: 5_885_337, distinct: 1_121_429, depth: 70 })
-        .about("pre-votes of joint configurations"),
+        .about("pre-vote during a joint change"),
     BoundRow::new("answers")
         .set("terms=2 requests=2 answers=true")
         .skip(LIVENESS)
         .counts(Counts { generated: 694_390, distinct: 242_607, depth: 40 })
-        .about("what clients are told"),
+        .about("responses to clients"),
     BoundRow::new("transfer")
         .set("terms=2 requests=1 transfers=1")
         .counts(Counts { generated: 615_361, distinct: 165_945, depth: 34 })
-        .about("a leader hands over"),
+        .about("a leadership transfer"),
     BoundRow::new("reads")
         .set("terms=2 blank=true reads=2")
         .skip(LIVENESS)
@@ -212,28 +212,28 @@ pub(super) const BOUNDS: &[BoundRow] = &[
         .set("terms=2 blank=true apply-lag=true reads=1 follower-reads=true")
         .skip(LIVENESS)
         .counts(Counts { generated: 10_284_559, distinct: 2_626_455, depth: 48 })
-        .about("reads that followers take"),
+        .about("reads at followers"),
     BoundRow::new("leases")
         .set("terms=2 blank=true check-quorum=true reads=1 leases=true")
         .skip(LIVENESS)
         .counts(Counts { generated: 9_869_335, distinct: 2_174_649, depth: 46 })
-        .about("reads by lease"),
+        .about("reads under a lease"),
     BoundRow::new("window")
         .set("servers=2 requests=3 messages=3 duplicates=1 window=2")
         .skip(LIVENESS)
         .counts(Counts { generated: 3_347_467, distinct: 477_475, depth: 45 })
-        .about("appends in flight, that come late, and again"),
+        .about("pipelined appends that are late or duplicated"),
     BoundRow::new("window-batch")
         .set("servers=2 requests=3 messages=2 batch=2 window=2")
         .skip(LIVENESS)
         .counts(Counts { generated: 137_557, distinct: 28_446, depth: 34 })
-        .about("appends of two entries in flight"),
+        .about("pipelined appends with two entries each"),
     BoundRow::new("window-conflicts")
         .set("terms=2 requests=2 window=2")
         .skip(LIVENESS)
         .counts(Counts { generated: 12_397_288, distinct: 2_878_143, depth: 48 })
-        .about("appends in flight of two leaders"),
-    // No change of members removes a leader here.
+        .about("pipelined appends of two leaders"),
+    // No membership change removes a leader here.
     BoundRow::new("window-snapshots")
         .set("requests=3 messages=2 crashes=1 compactions=1 change=single members=grow changes=1 window=2")
         .skip(&[REMOVED_STEPS_DOWN])
@@ -253,12 +253,12 @@ pub(super) const BOUNDS: &[BoundRow] = &[
         .set("terms=2 messages=2 blank=true reads=2")
         .skip(LIVENESS)
         .counts(Counts { generated: 43_895_902, distinct: 8_973_042, depth: 45 })
-        .about("two reads, two messages at once"),
+        .about("two reads, and two messages in flight"),
     BoundRow::new("deep-shrink")
         .set("servers=4 terms=2 requests=1 change=single members=shrink changes=2")
         .skip(LIVENESS)
         .counts(Counts { generated: 49_234_675, distinct: 15_745_875, depth: 70 })
-        .about("two changes by two leaders, of which one is not known"),
+        .about("a new leader starts a change without knowing of its predecessor's"),
     // With four servers, fairness would need more classes of actions than a check has room for.
     BoundRow::new("deep-joint-crash")
         .set("servers=4 requests=1 crashes=1 blank=true change=joint members=swap changes=1")
@@ -269,7 +269,7 @@ pub(super) const BOUNDS: &[BoundRow] = &[
         .set("terms=3 messages=2 blank=true pre-vote=all change=joint members=replace changes=1")
         .skip(LIVENESS)
         .counts(Counts { generated: 318_046_093, distinct: 51_710_704, depth: 97 })
-        .about("pre-votes of joint configurations, three terms"),
+        .about("pre-vote during a joint change, three terms"),
     BoundRow::new("deep-pre-vote-check-quorum")
         .set("terms=2 requests=1 pre-vote=all check-quorum=true")
         .counts(Counts { generated: 7_108_414, distinct: 1_361_471, depth: 51 })
@@ -278,7 +278,7 @@ pub(super) const BOUNDS: &[BoundRow] = &[
         .set("terms=2 crashes=1 blank=true apply-lag=true change=joint members=grow changes=1 at-apply=true")
         .skip(LIVENESS)
         .counts(Counts { generated: 6_403_638, distinct: 1_515_129, depth: 68 })
-        .about("a joint change in force when applied, two leaders and a crash"),
+        .about("a joint change that takes effect when applied, two leaders and a crash"),
     BoundRow::new("deep-snapshots-joint")
         .set("terms=3 crashes=1 blank=true compactions=2 change=joint members=replace changes=1")
         .skip(LIVENESS)
@@ -288,15 +288,15 @@ pub(super) const BOUNDS: &[BoundRow] = &[
         .set("terms=2 blank=true check-quorum=true transfers=1 reads=1 leases=true")
         .skip(LIVENESS)
         .counts(Counts { generated: 74_459_719, distinct: 13_474_119, depth: 50 })
-        .about("a leader that hands over, and its lease"),
+        .about("a leadership transfer under a lease"),
     BoundRow::new("deep-window-restart")
         .set("terms=2 requests=2 crashes=1 async-disk=true window=2")
         .skip(LIVENESS)
         .counts(Counts { generated: 279_303_100, distinct: 51_426_405, depth: 61 })
-        .about("appends in flight, a disk that has to be synced, and a crash"),
+        .about("pipelined appends, a disk that has to be synced, and a crash"),
     BoundRow::new("deep-disk")
         .set("terms=2 requests=1 messages=2 crashes=1 async-disk=true")
         .skip(LIVENESS)
         .counts(Counts { generated: 94_356_163, distinct: 18_374_436, depth: 50 })
-        .about("two messages at once, and a disk"),
+        .about("two messages in flight, and a disk that has to be synced"),
 ];

@@ -1,9 +1,10 @@
-//! Raft's constants, and which fit together.
+//! Raft's constants, and their valid combinations.
 
 use super::log::{MOST_ENTRIES, MOST_REQUESTS};
 use super::message::MOST_MESSAGES;
 use super::mutants::MUTANTS;
 use super::{Bug, Change, Configuration, Raft, Servers, bounds};
+use proofmark_model_parts::mutate;
 use proofmark_vocabulary::{Bound, Catalogued, Constant, ConstantError, Constants, Domain, Mutant};
 
 impl Catalogued for Raft {
@@ -28,20 +29,20 @@ impl Catalogued for Raft {
                 i64::try_from(MOST_MESSAGES).unwrap_or(i64::MAX),
                 "how many messages can be in flight",
             ),
-            number("duplicates", 0, 2, "how often a message is received and stays in flight"),
-            number("crashes", 0, 3, "how often a server crashes"),
+            number("duplicates", 0, 2, "how many messages the network may duplicate"),
+            number("crashes", 0, 3, "how many crashes there may be"),
             number("batch", 1, 4, "how many entries a message can have"),
             is("blank", "whether a leader begins its term with a blank entry"),
-            is("hints", "whether a follower whose log does not match says where it may"),
+            is("hints", "whether a follower that rejects entries tells the leader where their logs may match"),
             Constant {
                 name: "pre-vote",
                 domain: Domain::Choice(&["none", "all", "all-but-first"]),
                 about: "which servers ask for pre-votes",
             },
-            is("check-quorum", "whether a leader that hears from no quorum steps down, and others keep to theirs"),
-            is("async-disk", "whether what is written is on disk only when it is synced"),
-            number("compactions", 0, 3, "how often a server compacts its log"),
-            is("apply-lag", "whether what is committed is applied some time later"),
+            is("check-quorum", "whether a leader without a quorum steps down, and its followers ignore candidates"),
+            is("async-disk", "whether writes are durable only after a sync"),
+            number("compactions", 0, 3, "how many log compactions there may be"),
+            is("apply-lag", "whether committed entries are applied in a later step"),
             Constant {
                 name: "change",
                 domain: Domain::Choice(&["none", "joint", "single"]),
@@ -50,29 +51,30 @@ impl Catalogued for Raft {
             Constant {
                 name: "members",
                 domain: Domain::Choice(&["all", "replace", "grow", "shrink", "promote", "swap", "replace-two"]),
-                about: "who votes at first and later: all; the last for the first; the last two come, one at a time; \
-                        all but one of two; the last learns first; the last for the first, and who does not vote \
-                        learns; the last two for all but the first",
+                about: "how the voters change: `all` never; `replace` adds the last server and removes the first; \
+                        `grow` adds the last two, one at a time; `shrink` removes one of the last two; `promote` makes \
+                        a learner a voter; `swap` also makes the first server a learner; `replace-two` adds the last \
+                        two and keeps only the first of the others",
             },
-            number("changes", 0, 3, "how often a change of members is begun"),
-            is("at-apply", "whether a configuration is in force when it is applied, and not when it is appended"),
-            number("transfers", 0, 2, "how often a leader begins to hand over"),
-            number("reads", 0, 3, "how often a client reads"),
-            is("leases", "whether a leader that a quorum keeps to answers reads at once"),
-            is("follower-reads", "whether it is followers that take reads"),
+            number("changes", 0, 3, "how many membership changes there may be"),
+            is("at-apply", "whether a configuration takes effect when it is applied, instead of when it is appended"),
+            number("transfers", 0, 2, "how many leadership transfers there may be"),
+            number("reads", 0, 3, "how many reads clients make"),
+            is("leases", "whether a leader answers reads under a lease, without messages"),
+            is("follower-reads", "whether clients read at followers, instead of at the leader"),
             Constant {
                 name: "links",
                 domain: Domain::Choice(&["all", "bridge"]),
-                about: "which links last: all; or, once the network is cut, those that one server has, the bridge, and \
-                        those of the servers on either side of it",
+                about: "which links work: `all`; or with `bridge`, the network may split into two sides for good, and \
+                        only the middle server reaches both",
             },
-            number("window", 0, 3, "how many entries to a follower are in flight at most; 0 is no window"),
+            number("window", 0, 3, "how many entries can be in flight to a follower; 0 switches off pipelining"),
             is("answers", "whether clients wait for the answers to their requests"),
             Constant {
                 name: "start",
                 domain: Domain::Choice(&["empty", "led"]),
-                about: "how the search begins: with empty logs; or led by the first server, whose first entry all \
-                        voters have",
+                about: "the initial state: `empty` has no leader and empty logs; with `led`, the first server is the \
+                        leader, and all voters have its first entry",
             },
             Constant {
                 name: "candidates",
@@ -90,9 +92,10 @@ impl Catalogued for Raft {
         let small = |name| u8::try_from(constants.number(name)).unwrap_or(u8::MAX);
         let servers = constants.number("servers");
         if constants.choice("members") != "all" && servers < 3 {
-            return Err(ConstantError::new("members that change are three at least"));
+            return Err(ConstantError::new("`members` other than `all` needs at least three servers"));
         }
-        let m = Self {
+
+        let mut m = Self {
             servers,
             terms: small("terms"),
             requests: small("requests"),
@@ -134,7 +137,8 @@ impl Catalogued for Raft {
             bug,
         };
         m.fits_together().map_err(ConstantError::new)?;
-        let m = Self { at_apply: m.at_apply || bug == Some(Bug::ConfigurationAtApply), ..m };
+        mutate!(m, ConfigurationAtApply => m.at_apply = true);
+
         let entries = m.max_entries();
         if entries <= MOST_ENTRIES {
             return Ok(m);
@@ -172,7 +176,7 @@ impl Raft {
         self.requests + configurations + if self.blank { self.terms } else { 0 }
     }
 
-    /// That no constant needs another that is not there.
+    /// Checks that the constants are a combination that the model supports.
     fn fits_together(&self) -> Result<(), String> {
         let changes = self.change != Change::None;
         let needs = [

@@ -1,4 +1,4 @@
-//! Responses of a server to the client whose request it accepted.
+//! Extension: responses to clients, which Figure 2 sends after the entry is applied (section 3.5).
 //!
 //! The server remembers the index at which it appended the request. When it has applied that index, it compares the
 //! entry there with the request: if they are the same, the request is committed; if not, another leader has replaced
@@ -6,9 +6,9 @@
 //! index. A server that crashes forgets the request and never answers.
 
 use super::{Bug, Command, Entry, Raft, State};
-use proofmark_model_parts::Small;
+use proofmark_model_parts::{Small, mutate};
 
-/// The latest request that a server took from a client. A later one takes its place, and its client is not answered.
+/// The latest request that a server accepted. A later one replaces it, and its client then gets no answer.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
 pub struct Proposal {
     /// Number of the request; 0 if there is none.
@@ -19,10 +19,18 @@ pub struct Proposal {
     pub answer: Answer,
 }
 
+impl Proposal {
+    /// Returns whether there is a request whose client waits for the answer.
+    #[inline]
+    pub(super) fn is_pending(self) -> bool {
+        self.request > 0 && self.answer == Answer::Pending
+    }
+}
+
 /// Response to a client's request.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Answer {
-    /// Nothing yet.
+    /// The client is still waiting.
     #[default]
     Pending,
     /// The request is committed.
@@ -32,7 +40,7 @@ pub enum Answer {
 }
 
 impl Answer {
-    /// The word for it.
+    /// Returns the name that reports show.
     pub const fn name(self) -> &'static str {
         match self {
             Answer::Pending => "pending",
@@ -59,43 +67,35 @@ impl Small for Proposal {
 }
 
 impl Raft {
-    /// A client waits for the answer to the request that the server has just appended.
+    /// Records that a client waits for the answer to the request that the server has just appended.
     pub(super) fn await_answer(&self, s: &mut State, i: usize, request: u8) {
         if self.answers {
-            let answer = if self.bug == Some(Bug::AnswersAtAppend) { Answer::Committed } else { Answer::Pending };
-            s.proposals.set(i, Proposal { request, index: s.log[i].last_index(), answer });
+            let mut proposal = Proposal { request, index: s.log[i].last_index(), answer: Answer::Pending };
+            mutate!(self, AnswersAtAppend => proposal.answer = Answer::Committed);
+            s.proposals.set(i, proposal);
         }
     }
 
-    /// Answers the client once the index of its request is applied. If a snapshot has replaced the entry there, the
-    /// server cannot tell, and the client waits on.
+    /// Answers the client once the index of its request is applied.
     #[inline]
     pub(super) fn answer_client(&self, s: &mut State, i: usize) {
         let proposal = s.proposals.get(i);
-        if !self.answers || proposal.request == 0 || proposal.answer != Answer::Pending {
+        if !self.answers || !proposal.is_pending() || proposal.index > self.applied(s, i) {
             return;
         }
-        if proposal.index <= self.applied(s, i)
-            && let Some(entry) = s.log[i].get(proposal.index)
-        {
-            let is_same = entry.command() == Command::Request(proposal.request);
-            let is_taken_for_it = is_same || self.bug == Some(Bug::AnswersByIndex);
-            let answer = if is_taken_for_it { Answer::Committed } else { Answer::Rejected };
-            s.proposals.set(i, Proposal { answer, ..proposal });
-        }
-    }
 
-    /// Tells the client that its request is not committed, which the server cannot know.
-    pub(super) fn reject_pending(s: &mut State, i: usize) {
-        let proposal = s.proposals.get(i);
-        if proposal.request > 0 && proposal.answer == Answer::Pending {
-            s.proposals.set(i, Proposal { answer: Answer::Rejected, ..proposal });
-        }
+        // If a snapshot has replaced the entry, the server cannot tell the outcome, and the client keeps waiting.
+        let Some(entry) = s.log[i].get(proposal.index) else { return };
+        let mut is_committed = entry.command() == Command::Request(proposal.request);
+        mutate!(self, AnswersByIndex => is_committed = true);
+
+        let answer = if is_committed { Answer::Committed } else { Answer::Rejected };
+        s.proposals.set(i, Proposal { answer, ..proposal });
     }
 }
 
-/// A request is committed if the client was told so, and if it was told the opposite, another entry is committed at
-/// its index.
+/// Returns whether a server's answer is true: the request is committed at its index or, if it was rejected, another
+/// entry is.
 pub(super) fn answers_truly(s: &State, i: usize) -> bool {
     let Proposal { request, index, answer } = s.proposals.get(i);
     let committed = s.committed.get(index).map(Entry::command);

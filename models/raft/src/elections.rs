@@ -1,179 +1,172 @@
-//! Election of a leader (thesis, sections 3.4 and 9.6), and its stepping down (section 6.2).
+//! Leader election (Figure 2; sections 3.3, 3.4 and 3.6.1).
 
-use super::{Bug, Command, Entry, Guard, Kind, Message, Raft, Role, Servers, State};
+use super::{Bug, Command, Entry, Guard, Kind, Message, Progress, Raft, Role, Servers, State};
+use proofmark_model_parts::mutate;
 
+/// Rules for followers and candidates.
 impl Raft {
-    /// A server that hears from no leader stands, or first asks whether it would be elected.
+    /// Starts an election when the election timeout of a follower or candidate elapses (section 3.4).
     pub(super) fn timeout(&self, s: &mut State, i: usize) -> Result<(), Guard> {
-        self.stands(s, i)?;
+        // Extensions (membership, check-quorum): only voters campaign, and they stop ignoring other candidates.
+        self.require_eligible(s, i)?;
         self.expire(s, i)?;
+
+        // Extension (pre-vote): the server first asks whether it would win.
         if self.pre_vote.contains(i) {
-            Self::become_idle(s, i, Role::PreCandidate);
-            s.votes.set(i, self.own_vote(s, i));
-        } else {
-            self.campaign(s, i);
+            self.pre_campaign(s, i);
+            return Ok(());
         }
-        Ok(())
-    }
 
-    /// Checks that a server that campaigns, after a timeout or a transfer, is eligible and knows its configuration.
-    pub(super) fn stands(&self, s: &State, i: usize) -> Result<(), Guard> {
-        self.require(self.may_stand(s, i), Guard::IsVoter)?;
-        self.require(!self.has_unapplied_change(s, i), Guard::NoUnappliedChange)
-    }
-
-    /// It increments its term and votes for itself (section 3.4).
-    pub(super) fn campaign(&self, s: &mut State, i: usize) {
-        Self::see_term(s, i, s.current_term.get(i) + 1);
-        s.role.set(i, Role::Candidate);
-        s.voted_for.set(i, Some(i as u8));
-        s.votes.set(i, self.own_vote(s, i));
-    }
-
-    /// Its own vote counts if it is a voter of its latest configuration (section 4.2.2).
-    fn own_vote(&self, s: &State, i: usize) -> Servers {
-        self.voters(s, i).intersection(Servers::one(i))
-    }
-
-    pub(super) fn become_candidate(&self, s: &mut State, i: usize) -> Result<(), Guard> {
-        self.require(self.is_quorum(s, i, s.votes.get(i)), Guard::QuorumPreVoted)?;
         self.campaign(s, i);
         Ok(())
     }
 
-    /// A candidate that says that it is one has voted for itself: it must know that after a crash.
+    /// Converts to candidate: increments `currentTerm` and votes for itself (section 3.4).
+    pub(super) fn campaign(&self, s: &mut State, i: usize) {
+        Self::change_role(s, i, Role::Candidate);
+        s.current_term.set(i, s.current_term.get(i) + 1);
+        s.voted_for.set(i, Some(i as u8));
+        s.votes.set(i, self.own_vote(s, i));
+    }
+
+    /// Sends `RequestVote` to another server, with the index and term of the candidate's last entry (section 3.4).
     pub(super) fn request_vote(&self, s: &mut State, i: usize, j: usize) -> Result<(), Guard> {
-        let (kind, term) = match s.role.get(i) {
-            Role::PreCandidate => (Kind::PreVote, s.current_term.get(i) + 1),
-            _ => (Kind::RequestVote, s.current_term.get(i)),
-        };
-        self.require(kind == Kind::PreVote || self.is_vote_synced(s, i), Guard::OwnVoteSynced)?;
-        let request = Message::new(kind, i, j, term).entry(s.log[i].last_index(), s.log[i].last_term());
-        s.network.insert(request.saying(s.ordered.contains(i)));
+        let mut request = Message::new(Kind::RequestVote, i, j, s.current_term.get(i));
+
+        // Extension (pre-vote): a pre-candidate asks about the next term, in which it has not voted yet.
+        let is_pre_vote = s.role.get(i) == Role::PreCandidate;
+        if is_pre_vote {
+            request = Message::new(Kind::PreVote, i, j, s.current_term.get(i) + 1);
+        }
+
+        // A candidate that forgot its own vote in a crash could vote again in this term (section 3.8).
+        self.require(is_pre_vote || self.is_vote_synced(s, i), Guard::OwnVoteSynced)?;
+
+        s.network.insert(request.with_last_log(s.log[i]).with_transfer(s.ordered.contains(i)));
         Ok(())
     }
 
-    /// A pre-vote does not change the voter's state.
-    pub(super) fn handle_pre_vote(&self, s: &mut State, request: Message) {
-        let (i, term) = (request.to(), s.current_term.get(request.to()));
-        if self.keeps_to_leader(s, i) && request.term() > term {
-            return;
+    /// Counts a vote that was granted in the candidate's current term (section 3.4).
+    pub(super) fn handle_vote_response(&self, s: &mut State, response: Message) {
+        let i = response.to();
+        if response.term() > s.current_term.get(i) {
+            return Self::become_follower(s, i, response.term());
         }
-        let granted = request.term() > term && self.is_up_to_date(s, request);
-        if self.bug == Some(Bug::PreVoteIsVote) && granted {
-            Self::see_term(s, i, request.term());
-            s.voted_for.set(i, Some(request.from() as u8));
-        }
-        let answer =
-            Message::new(Kind::PreVoteResponse, i, request.from(), if granted { request.term() } else { term });
-        self.answer(s, answer.saying(granted));
-    }
 
-    pub(super) fn handle_pre_vote_response(&self, s: &mut State, answer: Message) {
-        let (i, term) = (answer.to(), s.current_term.get(answer.to()));
-        if answer.says_yes() {
-            if s.role.get(i) == Role::PreCandidate && answer.term() == term + 1 {
-                s.votes.set(i, s.votes.get(i).with(answer.from()));
-            }
-        } else if answer.term() > term && self.bug != Some(Bug::RefusedTermIgnored) {
-            Self::see_term(s, i, answer.term());
+        let mut is_current = response.term() == s.current_term.get(i);
+        mutate!(self, StaleVoteCounted => is_current = true);
+
+        if s.role.get(i) == Role::Candidate && is_current && response.vote_granted() {
+            let votes = s.votes.get(i);
+            s.votes.set(i, votes.with(response.from()));
+            mutate!(self, RepeatedVoteCounted if votes.contains(response.from()) => self.count_another_vote(s, i));
         }
     }
 
-    /// One vote a term, and only for a candidate whose log is up to date (section 3.6.1).
-    pub(super) fn handle_request_vote(&self, s: &mut State, request: Message) {
-        let (i, term) = (request.to(), s.current_term.get(request.to()));
-        if self.keeps_to_leader(s, i) && request.term() > term && !request.says_yes() {
-            return;
-        }
-        if request.term() > term {
-            Self::see_term(s, i, request.term());
-        }
-        let free = match (self.bug, s.voted_for.get(i)) {
-            (_, None) | (Some(Bug::VotesAgain), _) => true,
-            (_, Some(candidate)) => usize::from(candidate) == request.from(),
-        };
-        let same_vote = s.voted_for.get(i) == Some(request.from() as u8);
-        let up_to_date = match self.bug {
-            Some(Bug::LogsNotCompared) => true,
-            Some(Bug::SeenVoteGranted) if same_vote => true,
-            _ => self.is_up_to_date(s, request),
-        };
-        let entitled = self.bug != Some(Bug::LearnerRefuses) || self.voters(s, i).contains(i);
-        // A promise outlasts the term: a late answer can tell the server a term of which its leader does not know.
-        let has_promised = self.leases && s.fresh.contains(i) && !request.says_yes();
-        let granted = request.term() >= term && free && up_to_date && entitled && !has_promised;
-        if granted || self.bug == Some(Bug::SeenVoteGranted) && request.term() > term {
-            s.voted_for.set(i, Some(request.from() as u8));
-        }
-        let answer = Message::new(Kind::RequestVoteResponse, i, request.from(), s.current_term.get(i));
-        self.answer(s, answer.saying(granted));
-    }
-
-    pub(super) fn handle_vote_response(&self, s: &mut State, answer: Message) {
-        let (i, term) = (answer.to(), s.current_term.get(answer.to()));
-        if answer.term() > term {
-            return Self::see_term(s, i, answer.term());
-        }
-        let counts = answer.term() == term || self.bug == Some(Bug::StaleVoteCounted);
-        if s.role.get(i) != Role::Candidate || !counts || !answer.says_yes() {
-            return;
-        }
-        let votes = s.votes.get(i);
-        let counted = match self.bug {
-            // Answers are counted and not those who answer, so that one more is as good as another server's.
-            Some(Bug::RepeatedVoteCounted) if votes.contains(answer.from()) => {
-                self.all().find(|&j| !votes.contains(j)).unwrap_or(i)
-            }
-            _ => answer.from(),
-        };
-        s.votes.set(i, votes.with(counted));
-    }
-
+    /// Becomes the leader if a majority of the servers has voted for the candidate (section 3.4).
     pub(super) fn become_leader(&self, s: &mut State, i: usize) -> Result<(), Guard> {
         self.require(self.is_quorum(s, i, s.votes.get(i)), Guard::QuorumVoted)?;
+
         let term = s.current_term.get(i);
-        Self::become_idle(s, i, Role::Leader);
-        let next = s.log[i].last_index() + 1;
+        Self::change_role(s, i, Role::Leader);
         s.leaders.set(term.into(), s.leaders.get(term.into()).with(i));
-        // There is room for it, unless a bug has appended more than the constants count.
+        mutate!(self, LeaderIgnoresUncommitted => Self::use_committed_configuration(s, i));
+
+        // `nextIndex` starts at the leader's last index + 1, and `matchIndex` at 0.
+        self.track_members(s, i, s.log[i].last_index() + 1);
+
+        // Extension (blank entries): by committing a no-op entry, the leader learns which entries are committed
+        // (section 6.4). Only a planted bug can have filled the log.
         if self.blank && s.log[i].has_room() {
             s.log[i] = s.log[i].with(Entry::new(term, Command::Blank));
         }
-        if self.bug == Some(Bug::LeaderIgnoresUncommitted) {
-            let committed = s.log[i].configuration(0, s.commit_index.get(i)).map_or(0, |(_, number)| number);
-            s.configuration.set(i, committed);
-        }
-        self.track_members(s, i, next);
         Ok(())
     }
+}
 
-    /// A leader that has heard from no quorum since it looked last steps down, and so does one whose disk has not synced
-    /// since.
-    pub(super) fn check_quorum(&self, s: &mut State, i: usize) {
-        let active = s.active.get(i);
-        let is_synced = self.async_disk && self.synced_to(s, i) == s.log[i].last_index();
-        let stalls = self.async_disk && !is_synced && !active.contains(i);
-        if self.is_quorum(s, i, active.with(i)) && !stalls || self.bug == Some(Bug::LeadsUnheard) {
-            s.active.set(i, if is_synced { Servers::one(i) } else { Servers::NONE });
-        } else {
-            Self::become_idle(s, i, Role::Follower);
+/// The receiver of `RequestVote`.
+impl Raft {
+    /// Grants or refuses a vote. The numbers are those of Figure 2, *`RequestVote` RPC*.
+    pub(super) fn handle_request_vote(&self, s: &mut State, request: Message) {
+        let i = request.to();
+        let candidate = request.from() as u8;
+        let is_later = request.term() > s.current_term.get(i);
+
+        // Extension (check-quorum): only a leadership transfer may disrupt a current leader (section 4.2.3).
+        if is_later && self.has_recent_leader(s, i) && !request.is_transfer() {
+            return;
         }
+
+        if is_later {
+            Self::become_follower(s, i, request.term());
+        }
+        let response = request.response(Kind::RequestVoteResponse, s.current_term.get(i));
+
+        // 1. Reply false if `term < currentTerm` (section 3.3).
+        if request.term() < s.current_term.get(i) {
+            return self.reply(s, response.with_vote_granted(false));
+        }
+
+        // 2. Grant the vote if `votedFor` is null or the candidate (section 3.4), ...
+        let mut can_vote = s.voted_for.get(i).is_none_or(|voted_for| voted_for == candidate);
+        mutate!(self, VotesAgain => can_vote = true);
+        mutate!(self, LearnerRefuses if !self.voters(s, i).contains(i) => can_vote = false);
+
+        // ... and the candidate's log is at least as up-to-date as the receiver's (section 3.6.1).
+        let mut is_up_to_date = self.is_up_to_date(s, request);
+        mutate!(self, LogsNotCompared => is_up_to_date = true);
+        mutate!(self, SeenVoteGranted if s.voted_for.get(i) == Some(candidate) => is_up_to_date = true);
+
+        let mut vote_granted = can_vote && is_up_to_date;
+
+        // Extension (leases): a leader's lease may depend on this server not voting.
+        if self.has_promised(s, i) && !request.is_transfer() {
+            vote_granted = false;
+        }
+
+        if vote_granted {
+            s.voted_for.set(i, Some(candidate));
+        }
+        mutate!(self, SeenVoteGranted if is_later => s.voted_for.set(i, Some(candidate)));
+        self.reply(s, response.with_vote_granted(vote_granted));
     }
 
-    /// Whether the candidate's log is as up-to-date as the server's own: its last entry is of a later term, or of the
-    /// same and has no lesser index (section 3.6.1).
+    /// Returns whether the candidate's log is at least as up-to-date as the receiver's. The log whose last entry has
+    /// the later term is more up-to-date; if the terms are equal, the longer one is (section 3.6.1).
     pub(super) fn is_up_to_date(&self, s: &State, request: Message) -> bool {
-        let log = s.log[request.to()];
-        match self.bug {
-            Some(Bug::ComparesCommitIndex) => request.index() >= s.commit_index.get(request.to()),
-            _ => (request.log_term(), request.index()) >= (log.last_term(), log.last_index()),
-        }
+        let i = request.to();
+        let own_last = (s.log[i].last_term(), s.log[i].last_index());
+
+        let mut is_up_to_date = (request.last_log_term(), request.last_log_index()) >= own_last;
+        mutate!(self, ComparesCommitIndex => is_up_to_date = request.last_log_index() >= s.commit_index.get(i));
+        is_up_to_date
+    }
+}
+
+/// Rules for all servers.
+impl Raft {
+    /// Sets `currentTerm` and converts to follower, after a request or response with a later term (section 3.3). The
+    /// server has not voted in that term.
+    #[inline]
+    pub(super) fn become_follower(s: &mut State, i: usize, term: u8) {
+        s.current_term.set(i, term);
+        s.voted_for.set(i, None);
+        Self::change_role(s, i, Role::Follower);
     }
 
-    /// Check-quorum: the leader, and a server that has heard from it within the minimum election timeout, take no part
-    /// in an election (section 4.2.3).
-    pub(super) fn keeps_to_leader(&self, s: &State, i: usize) -> bool {
-        self.check_quorum && (s.fresh.contains(i) || s.role.get(i) == Role::Leader)
+    /// Changes a server's role, and clears the volatile state of its previous role.
+    pub(super) fn change_role(s: &mut State, i: usize, role: Role) {
+        s.role.set(i, role);
+        s.votes.set(i, Servers::NONE);
+        s.progress[i] = Progress::default();
+
+        // Extensions (check-quorum, transfers, leases, reads).
+        s.active.set(i, Servers::NONE);
+        s.transferee.set(i, None);
+        s.ordered = s.ordered.without(i);
+        s.lease.set(i, Servers::NONE);
+        s.yielded = s.yielded.without(i);
+        s.leader.set(i, None);
+        Self::forget_read(s, i);
     }
 }

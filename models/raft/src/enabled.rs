@@ -1,105 +1,14 @@
-//! Lists the actions of a state, and names the condition that keeps any other action from the list.
+//! Names the condition that keeps an action from the list of a state's actions.
 //!
-//! A search uses only the list. The condition is worked out when the explorer asks why an action is disabled, so it
-//! costs the search nothing. `unmet` therefore repeats the conditions of the list; the test below compares the two.
+//! A search uses only the list, in `actions.rs`. The condition is worked out when the explorer asks why an action is
+//! disabled, so it costs the search nothing. `unmet` therefore repeats the conditions of the list; the test below
+//! compares the two.
 
 use super::{
     Action, Bug, CHANGES, COMPACTIONS, CRASHES, Change, DUPLICATES, Guard, Message, ProgressState, READS, REQUESTS,
     Raft, Role, State, TRANSFERS,
 };
-use proofmark_model_parts::conditions;
-
-impl Raft {
-    /// Lists the actions of a server that is up.
-    pub(super) fn actions_of(&self, s: &State, i: usize, has_room: bool, actions: &mut Vec<Action>) {
-        let role = s.role.get(i);
-        let more_terms = s.current_term.get(i) < self.terms;
-        if role != Role::Leader && more_terms && self.candidates.contains(i) {
-            actions.push(Action::Timeout(i));
-        }
-        match role {
-            Role::PreCandidate if more_terms => actions.push(Action::BecomeCandidate(i)),
-            Role::Candidate => actions.push(Action::BecomeLeader(i)),
-            Role::Leader => {
-                actions.push(Action::AdvanceCommit(i));
-                if self.check_quorum {
-                    actions.push(Action::CheckQuorum(i));
-                }
-                self.actions_of_leader(s, i, has_room, actions);
-            }
-            Role::Follower if self.follower_reads => self.reads_of_follower(s, i, has_room, actions),
-            _ => {}
-        }
-        let asks = matches!(role, Role::PreCandidate | Role::Candidate);
-        if has_room && asks {
-            let others = self.voters(s, i).intersection(self.linked(s, i)).without(i);
-            let asked = others.iter().filter(|&j| !s.votes.get(i).contains(j));
-            actions.extend(asked.map(|j| Action::RequestVote(i, j)));
-        }
-        if s.spent.get(REQUESTS) < self.requests && s.log[i].has_room() {
-            actions.push(Action::ClientRequest(i));
-        }
-        if self.apply_lag && s.applied.get(i) < s.log[i].last_index() {
-            actions.push(Action::Apply(i));
-        }
-        if s.spent.get(COMPACTIONS) < self.compactions {
-            let gone = s.log[i].snapshot_index().max(1);
-            actions.extend((gone + 1..=s.log[i].last_index()).map(|index| Action::Compact(i, index)));
-        }
-        if s.fresh.contains(i) {
-            actions.push(Action::Expire(i));
-        }
-    }
-
-    /// Lists the further actions of a leader. It sends its snapshot if that has replaced the follower's next entry.
-    fn actions_of_leader(&self, s: &State, i: usize, has_room: bool, actions: &mut Vec<Action>) {
-        let configuration = self.in_force(s, i);
-        let others = configuration.members().intersection(self.linked(s, i)).without(i);
-        let retires = self.bug == Some(Bug::RetiresEarly) && !configuration.all_voters().contains(i);
-        if has_room && !retires {
-            let gone = |j| s.progress[i].next(j) <= s.log[i].snapshot_index();
-            actions.extend(others.iter().map(|j| match self.bug {
-                Some(Bug::SendsWhatIsGone) => Action::Replicate(i, j),
-                _ if gone(j) => Action::InstallSnapshot(i, j),
-                _ => Action::Replicate(i, j),
-            }));
-        }
-        if self.window > 0 {
-            Self::reports_to(s, i, others, actions);
-        }
-        if self.leases {
-            let lessors = self.all().filter(|&j| Self::has_lease_from(s, i, j));
-            actions.extend(lessors.map(|j| Action::ExpireLease(i, j)));
-        }
-        if self.change != Change::None && s.log[i].has_room() {
-            if s.spent.get(CHANGES) < self.changes {
-                actions.extend(self.targets(s, i).map(|target| Action::ChangeConfiguration(i, target)));
-            }
-            if configuration.is_joint() {
-                actions.push(Action::LeaveJoint(i));
-            }
-        }
-        if self.is_removed(s, i) {
-            actions.push(Action::StepDown(i));
-        }
-        if let Some(j) = s.transferee.get(i) {
-            actions.push(Action::AbortTransfer(i));
-            if has_room && self.linked(s, i).contains(j.into()) {
-                actions.push(Action::TimeoutNow(i, j.into()));
-            }
-        } else if s.spent.get(TRANSFERS) < self.transfers {
-            actions.extend(configuration.all_voters().without(i).iter().map(|j| Action::Transfer(i, j)));
-        }
-        match s.read_for.get(i) {
-            Some(j) if has_room && self.linked(s, i).contains(j.into()) => actions.push(Action::AnswerReadIndex(i)),
-            None if s.reading.get(i) > 0 => actions.push(Action::ServeRead(i)),
-            _ => {}
-        }
-        if s.spent.get(READS) < self.reads && !self.follower_reads {
-            actions.push(if self.leases { Action::LeaseRead(i) } else { Action::ReadIndex(i) });
-        }
-    }
-}
+use proofmark_model_parts::{conditions, mutate};
 
 conditions! {
     /// The constants allow the action.
@@ -120,9 +29,9 @@ conditions! {
     NOT_LEADER = "not-leader",
     /// The server's term is below the greatest one of the model.
     BELOW_TERM_LIMIT = "below-term-limit",
-    /// The other server is a voter of the configuration that this one acts by.
+    /// The other server is a voter of the configuration that this one uses.
     OTHER_IS_VOTER = "other-is-voter",
-    /// The other server is a member of the configuration that the leader acts by.
+    /// The other server is a member of the configuration that the leader uses.
     OTHER_IS_MEMBER = "other-is-member",
     /// The candidate has not counted the other server's vote yet.
     VOTE_MISSING = "vote-missing",
@@ -162,11 +71,11 @@ conditions! {
     TRANSFERS_LEFT = "transfers-left",
     /// Clients have reads left.
     READS_LEFT = "reads-left",
-    /// The leader acts by another configuration.
+    /// The leader uses another configuration.
     NOT_IN_FORCE = "not-in-force",
     /// The configurations differ by one voter at most.
     ONE_VOTER_APART = "one-voter-apart",
-    /// The leader acts by a joint configuration.
+    /// The leader uses a joint configuration.
     IS_JOINT = "is-joint",
     /// A membership change that is committed, or with `at-apply` applied, has removed the leader from the voters.
     IS_REMOVED = "is-removed",
@@ -317,14 +226,15 @@ impl Raft {
     /// Conditions for sending a follower entries or a snapshot.
     fn conditions_of_append(&self, s: &State, i: usize, j: usize, action: Action) -> Vec<Condition> {
         let is_member = (self.in_force(s, i).members().without(i).contains(j), OTHER_IS_MEMBER);
-        let retires = self.bug == Some(Bug::RetiresEarly) && !self.voters(s, i).contains(i);
-        let is_gone = s.progress[i].next(j) <= s.log[i].snapshot_index() && self.bug != Some(Bug::SendsWhatIsGone);
+        let needs_snapshot = self.needs_snapshot(s, i, j);
         let next = match action {
-            Action::InstallSnapshot(..) => (is_gone, NEXT_ENTRY_COMPACTED),
-            _ => (!is_gone, NEXT_ENTRY_KEPT),
+            Action::InstallSnapshot(..) => (needs_snapshot, NEXT_ENTRY_COMPACTED),
+            _ => (!needs_snapshot, NEXT_ENTRY_KEPT),
         };
-        let room = (self.has_room(s), ROOM_IN_NETWORK);
-        vec![is_member, (!retires, Guard::IsVoter.name()), next, self.is_linked(s, i, j), room]
+
+        let mut conditions = vec![is_member, next, self.is_linked(s, i, j), (self.has_room(s), ROOM_IN_NETWORK)];
+        mutate!(self, RetiresEarly => conditions.insert(1, (self.voters(s, i).contains(i), Guard::IsVoter.name())));
+        conditions
     }
 
     /// Conditions for a heartbeat response or a report of the transport, which need a window.

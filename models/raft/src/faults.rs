@@ -1,60 +1,72 @@
-//! Faults: crashes and a partition; and the sync of a disk, which decides the state after a crash.
+//! Crashes and restarts (section 3.8), and a partial partition of the network.
 
-use super::{Bug, CRASHES, Message, PARTITIONS, Proposal, Raft, Role, State};
+use super::{Bug, CRASHES, PARTITIONS, Proposal, Raft, Role, Servers, State};
+use proofmark_model_parts::mutate;
+use std::cmp::Ordering;
 
+/// Crashes.
 impl Raft {
-    /// Stops a server. It loses what is not on disk, and messages that were held back are never sent.
+    /// Stops a server. It keeps its persistent state (`currentTerm`, `votedFor` and the log), and loses the rest.
     pub(super) fn crash(&self, s: &mut State, i: usize) {
+        Self::spend(s, CRASHES);
+        Self::change_role(s, i, Role::Down);
+
+        // Extension (asynchronous disks): only synced writes are persistent.
         if self.async_disk {
-            s.current_term.set(i, s.disk.current_term.get(i));
-            s.voted_for.set(i, s.disk.voted_for.get(i));
-            s.log[i] = s.disk.log[i];
-            s.snapshot_configuration.set(i, s.disk.snapshot_configuration.get(i));
-            s.network = s.network.iter().filter(|message| !(message.is_held() && message.from() == i)).collect();
+            Self::lose_unsynced(s, i);
         }
-        if self.bug == Some(Bug::VoteNotPersisted) {
-            s.current_term.set(i, 0);
-            s.voted_for.set(i, None);
-        }
-        Self::become_idle(s, i, Role::Down);
-        let snapshot = s.log[i].snapshot_index();
+        mutate!(self, VoteNotPersisted => Self::forget_term_and_vote(s, i));
+
+        // `commitIndex` and `lastApplied` start again at 0, or at the snapshot if there is one. With `at_apply` the
+        // commit index is persistent, since the configuration depends on it.
+        let snapshot_index = s.log[i].snapshot_index();
         if !self.at_apply {
-            s.commit_index.set(i, snapshot);
+            s.commit_index.set(i, snapshot_index);
         }
         if self.apply_lag {
-            s.applied.set(i, snapshot);
+            s.applied.set(i, snapshot_index);
         }
+
+        // Extensions (membership, answers): the server reads its configuration from the log, and forgets its client.
         self.reconfigure(s, i);
         s.proposals.set(i, Proposal::default());
-        // A promise to a leader not to vote survives the crash, because the leader's lease may depend on it.
-        if !self.leases || self.bug == Some(Bug::RestartForgetsLease) {
+
+        // Extension (leases): a promise not to vote survives the crash, because a leader's lease may depend on it.
+        let mut keeps_promise = self.leases;
+        mutate!(self, RestartForgetsLease => keeps_promise = false);
+        if !keeps_promise {
             s.fresh = s.fresh.without(i);
         }
-        Self::spend(s, CRASHES);
     }
 
-    /// Cuts the network: one server, the bridge, reaches all others, and they reach only their own side and the bridge.
+    /// Restarts a server as a follower (section 3.4).
+    pub(super) fn restart(s: &mut State, i: usize) {
+        s.role.set(i, Role::Follower);
+    }
+}
+
+/// The partial partition of `links=bridge`.
+impl Raft {
+    /// Splits the network into two sides for good. Only the middle server, the bridge, still reaches both.
     pub(super) fn partition(&self, s: &mut State) {
         Self::spend(s, PARTITIONS);
         s.network = s.network.iter().filter(|message| self.linked(s, message.from()).contains(message.to())).collect();
     }
 
-    /// Restarts a server as a follower.
-    pub(super) fn restart(s: &mut State, i: usize) {
-        s.role.set(i, Role::Follower);
+    /// Returns whether the network is partitioned.
+    #[inline]
+    pub(super) fn is_cut(&self, s: &State) -> bool {
+        self.bridge && s.spent.get(PARTITIONS) > 0
     }
 
-    /// Makes a server's writes durable and sends the messages that waited for that. A leader that checks its quorum takes
-    /// this for a sign of life of its own disk.
-    pub(super) fn sync(&self, s: &mut State, i: usize) {
-        if self.check_quorum && s.role.get(i) == Role::Leader {
-            s.active.set(i, s.active.get(i).with(i));
+    /// Returns the servers that a server's messages can reach, including itself.
+    #[inline]
+    pub(super) fn linked(&self, s: &State, i: usize) -> Servers {
+        let bridge = (self.servers - 1) / 2;
+        match i.cmp(&bridge) {
+            Ordering::Less if self.is_cut(s) => Servers::below(bridge + 1),
+            Ordering::Greater if self.is_cut(s) => (bridge..self.servers).collect(),
+            _ => Servers::below(self.servers),
         }
-        s.disk.current_term.set(i, s.current_term.get(i));
-        s.disk.voted_for.set(i, s.voted_for.get(i));
-        s.disk.log[i] = s.log[i];
-        s.disk.snapshot_configuration.set(i, s.snapshot_configuration.get(i));
-        let release = |message: Message| if message.from() == i { message.held(false) } else { message };
-        s.network = s.network.iter().map(release).collect();
     }
 }

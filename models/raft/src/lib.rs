@@ -1,43 +1,67 @@
-//! Raft: Ongaro and Ousterhout, *In Search of an Understandable Consensus Algorithm* (extended version, 2014), Figure
-//! 2, and Ongaro, *Consensus: Bridging Theory and Practice* (2014, the thesis); what practice adds is told after etcd's
-//! raft.
+//! Raft, after Figure 2 of Ongaro and Ousterhout, *In Search of an Understandable Consensus Algorithm* (extended
+//! version, 2014). Section numbers refer to Ongaro's thesis, *Consensus: Bridging Theory and Practice* (2014), which
+//! repeats that figure as Figure 3.1. Details that the thesis leaves open follow etcd's raft.
 //!
-//! Left out: how clients find the leader, and their sessions (thesis, chapter 6): a request is an entry. A request that
-//! the network repeats is another request. Time is left out but for what a timeout says; a server takes an input and
-//! answers in one step. The environment has budgets (terms, requests, crashes, repetitions, messages in flight): they
-//! bound what befalls the servers and never what they do.
+//! The basic protocol is in `elections.rs`, `replication.rs` and `faults.rs`. Each action is a function that tests its
+//! guards with `require`, and then changes the state `s` in place. Server `i` acts, and `j` is another server. A first
+//! reading can skip two things:
+//!
+//! - A line with `mutate!` plants a bug. Without these lines, the model is the correct one.
+//! - A paragraph that starts with "Extension" does nothing unless a constant switches that extension on.
+//!
+//! The model omits how clients find the leader, and their sessions (chapter 6): each request is an entry, and a
+//! repeated request is a new one. There are no clocks, so a timeout can elapse at any time. A server receives a message
+//! and responds in one step. Budgets bound the terms, requests, faults and messages in flight.
 //!
 //! It refines [`replicated_log`](proofmark_model_problems::replicated_log), and its reads refine
 //! [`register`](proofmark_model_problems::register).
 
 #![forbid(unsafe_code)]
 
-mod answers;
-mod bounds;
-mod bug;
-mod catalogue;
-mod clients;
-mod continuation;
+// The basic protocol.
+mod actions;
 mod elections;
-mod enabled;
 mod faults;
+mod replication;
+mod rpcs;
+
+// Extensions.
+mod check_quorum;
+mod clients;
+mod disk;
+mod leases;
+mod membership;
+mod pre_vote;
+mod reads;
+mod snapshots;
+mod transfer;
+mod window;
+
+// Properties.
+mod continuation;
 mod liveness;
 #[cfg(test)]
 mod locality;
-mod log;
-mod membership;
-mod message;
-mod mutants;
-mod picture;
 mod properties;
-mod reads;
 mod refinement;
-mod replication;
-mod scene;
+
+// Constants, bounds and planted bugs.
+mod bounds;
+mod bug;
+mod catalogue;
+mod mutants;
+
+// Compact states: data types that are packed into words, and symmetry reduction.
+mod log;
+mod message;
 mod servers;
-mod snapshots;
 mod symmetry;
-mod window;
+
+// Texts and pictures for reports and the explorer.
+mod answers;
+mod enabled;
+mod picture;
+mod scene;
 
 pub use bug::Bug;
 pub use clients::{Answer, Proposal};
@@ -46,11 +70,10 @@ pub use membership::{Change, Configuration};
 pub use message::{Kind, Message, Network};
 pub use servers::{PerServer, Progress, ProgressState, Role, Servers};
 
-use proofmark_model_parts::{Map, guards};
+use proofmark_model_parts::{Map, guards, mutate};
 use proofmark_row::ModelEntry;
 use proofmark_vocabulary::{Model, Property};
 use servers::MOST_SERVERS;
-use std::cmp::Ordering;
 use zerocopy::{ByteHash, Immutable, IntoBytes};
 
 /// The constants, and the bug planted in the model, if any.
@@ -73,7 +96,7 @@ pub struct Raft {
     pub batch: u8,
     /// Whether a leader begins its term with a blank entry.
     pub blank: bool,
-    /// Whether a follower whose log does not match says where it may.
+    /// Whether a follower that rejects entries tells the leader where their logs may match.
     pub hints: bool,
     /// Servers that ask for pre-votes.
     pub pre_vote: Servers,
@@ -87,8 +110,8 @@ pub struct Raft {
     pub apply_lag: bool,
     /// Method of membership change.
     pub change: Change,
-    /// Whether a configuration is in force when it is applied, and not when it is appended. Then the commit index is
-    /// durable, as etcd's is: without it, a server would not know its configuration.
+    /// Whether a configuration takes effect when it is applied, instead of when it is appended. The commit index is
+    /// then durable, as in etcd: without it, a server would not know its configuration.
     pub at_apply: bool,
     /// Maximum number of membership changes.
     pub changes: u8,
@@ -98,87 +121,89 @@ pub struct Raft {
     pub transfers: u8,
     /// Maximum number of reads.
     pub reads: u8,
-    /// Whether a leader that a quorum keeps to answers reads at once.
+    /// Whether a leader answers reads under a lease, without messages.
     pub leases: bool,
-    /// Whether it is followers that take reads.
+    /// Whether clients read at followers, instead of at the leader.
     pub follower_reads: bool,
-    /// Maximum number of appends in flight to a follower; with 0 there is no window, and all missing entries are sent.
+    /// Maximum number of entries in flight to a follower; 0 switches off pipelining and flow control.
     pub window: u8,
-    /// Whether the network is cut at some time, and the links that are left are a bridge's.
+    /// Whether the network may split into two sides, with one server that still reaches both.
     pub bridge: bool,
     /// Whether clients wait for the answers to their requests.
     pub answers: bool,
-    /// Whether the first server leads at first, with an entry that all voters have.
+    /// Whether server 0 is the leader in the initial state, with one entry that all voters have.
     pub led: bool,
     /// Servers whose election timeout can elapse.
     pub candidates: Servers,
-    /// The bug.
+    /// The planted bug.
     pub bug: Option<Bug>,
 }
 
-/// The variables. A server's are those of Figure 2, under their names. A state is hashed as the bytes that it is, so
-/// between the variables there is no gap.
+/// The variables. Those of Figure 2 are `current_term`, `voted_for`, `log`, `commit_index`, `applied` (`lastApplied`)
+/// and `progress` (`nextIndex` and `matchIndex`).
+///
+/// History variables serve only the properties. States are hashed as bytes, so the fields are ordered without gaps.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, ByteHash, IntoBytes, Immutable)]
 #[repr(C)]
 pub struct State {
     /// Role of each server.
     pub role: PerServer<Role>,
-    /// The latest term that each has seen.
+    /// The latest term that each server has seen.
     pub current_term: PerServer<u8>,
-    /// Each server's vote in that term.
+    /// The candidate that received each server's vote in that term.
     pub voted_for: PerServer<Option<u8>>,
     /// The votes, or pre-votes, that a candidate has counted.
     pub votes: PerServer<Servers>,
-    /// The log of each.
+    /// Each server's log.
     pub log: [Log; MOST_SERVERS],
-    /// Up to where each knows its log to be committed.
+    /// Index of the highest entry that each server knows to be committed.
     pub commit_index: PerServer<u8>,
     /// Check-quorum: the servers that a leader has heard from since its last check. With `async_disk`, the leader
     /// itself is among them if its disk had nothing to sync then, or has synced since.
     pub active: PerServer<Servers>,
-    /// Each leader's progress for the other servers.
+    /// Each leader's `nextIndex` and `matchIndex` for the other servers.
     pub progress: [Progress; MOST_SERVERS],
-    /// Apply lag: up to where each has applied its log.
+    /// Apply lag: index of the highest entry that each server has applied.
     pub applied: PerServer<u8>,
-    /// The greatest commit index that each server ever had: a history variable.
+    /// History: the greatest commit index that each server ever had.
     pub learned: PerServer<u8>,
-    /// Membership: the number of the configuration that each acts by.
+    /// Membership: the number of the configuration that each server uses.
     pub configuration: PerServer<u8>,
-    /// The number of the one that is in each server's snapshot.
+    /// Membership: the number of the configuration in each server's snapshot.
     pub snapshot_configuration: PerServer<u8>,
-    /// Transfer: the target of each leader's transfer.
+    /// Transfers: the target of each leader's transfer.
     pub transferee: PerServer<Option<u8>>,
-    /// `ReadIndex`: the number of the read that a leader confirms.
+    /// Reads: the number of each server's pending read, or else 0.
     pub reading: PerServer<u8>,
-    /// Index up to which the read will reflect the log. A follower has none until it is answered.
+    /// Reads: the index that must be applied before that read is answered. A follower has 0 until its leader responds.
     pub read_index: PerServer<u8>,
-    /// The follower for which a leader confirms it.
+    /// Follower reads: the follower whose read a leader is confirming.
     pub read_for: PerServer<Option<u8>>,
-    /// Commit index when the read began: a history variable.
+    /// History: the last index that any leader had committed when the read began.
     pub read_floor: PerServer<u8>,
-    /// Servers that have responded since the read began.
+    /// Reads: the servers that have responded to a request sent after the read began.
     pub read_acks: PerServer<Servers>,
-    /// Follower reads: the server that each has heard from as the leader of its term.
+    /// Follower reads: the leader that each server has heard from in its current term.
     pub leader: PerServer<Option<u8>>,
-    /// Leases: the servers whose promise not to vote a leader counts on.
+    /// Leases: the servers from which a leader has an unexpired promise not to vote.
     pub lease: PerServer<Servers>,
     /// Check-quorum: the servers that have heard from a leader within the minimum election timeout.
     pub fresh: Servers,
-    /// The candidates that were told to stand.
+    /// Transfers: the candidates whose election was started by `TimeoutNow`.
     pub ordered: Servers,
-    /// The leaders that told another to stand.
+    /// Leases: the leaders that have given up their lease by sending `TimeoutNow`.
     pub yielded: Servers,
-    /// Nothing: it fills the words.
+    /// Explicit padding, which is always zero.
     pub filler: [u8; 5],
     /// Durable state, if writes are not synced at once.
     pub disk: Disk,
     /// The messages in flight.
     pub network: Network,
-    /// The entries that a leader has committed, each the first at its index: a history variable.
+    /// History: the first entry that any leader committed at each index.
     pub committed: Log,
-    /// In which term each of them was committed.
+    /// History: the term in which each of those entries was committed.
     pub committed_in: Map<u8>,
-    /// Leaders of each term: a history variable.
+    /// History: the leaders of each term.
     pub leaders: Map<Servers, u32>,
     /// Used part of each budget.
     pub spent: Map<u8, u32>,
@@ -200,14 +225,14 @@ pub struct Disk {
     pub snapshot_configuration: Map<u8>,
 }
 
-/// Places of [`State::spent`].
+/// Keys of the budgets in [`State::spent`].
 const REQUESTS: usize = 0;
 const DUPLICATES: usize = 1;
 const CRASHES: usize = 2;
 const COMPACTIONS: usize = 3;
 const CHANGES: usize = 4;
 const TRANSFERS: usize = 5;
-/// Place of the reads in [`State::spent`].
+/// Key of the budget of reads in [`State::spent`].
 pub const READS: usize = 6;
 const PARTITIONS: usize = 7;
 
@@ -216,23 +241,23 @@ const PARTITIONS: usize = 7;
 pub enum Action {
     /// A server's election timeout elapses.
     Timeout(usize),
-    /// A pre-candidate has a quorum of pre-votes, and stands in the next term.
+    /// A pre-candidate has a quorum of pre-votes, and starts an election.
     BecomeCandidate(usize),
     /// A candidate asks a server for its vote, or a pre-candidate for its pre-vote.
     RequestVote(usize, usize),
     /// A candidate has a quorum of votes.
     BecomeLeader(usize),
-    /// A leader takes a client's request.
+    /// A leader appends a client's request to its log.
     ClientRequest(usize),
-    /// A leader sends a server the entries that it lacks, or none.
+    /// A leader sends a server the entries that it lacks, or a heartbeat.
     Replicate(usize, usize),
     /// A leader commits the entries that a quorum has.
     AdvanceCommit(usize),
-    /// The least election timeout passes at a server that hears from no leader.
+    /// The minimum election timeout passes since a server last heard from a leader.
     Expire(usize),
     /// A leader's lease from a server ends.
     ExpireLease(usize, usize),
-    /// A leader looks whether it has heard from a quorum.
+    /// A leader checks whether it has heard from a quorum.
     CheckQuorum(usize),
     /// A server applies the next entry.
     Apply(usize),
@@ -246,19 +271,19 @@ pub enum Action {
     LeaveJoint(usize),
     /// A leader that is removed steps down.
     StepDown(usize),
-    /// A leader begins to hand over to a server.
+    /// A leader starts a leadership transfer to a server.
     Transfer(usize, usize),
-    /// It tells the server to stand.
+    /// A leader tells the target of its transfer to start an election.
     TimeoutNow(usize, usize),
-    /// It gives up handing over.
+    /// A leader aborts its transfer.
     AbortTransfer(usize),
-    /// A leader takes a read, and asks whether it leads still.
+    /// A leader accepts a read, and begins to confirm that it is still the leader.
     ReadIndex(usize),
-    /// It does, and answers the read; or a follower that has applied what its leader told it to answers.
+    /// A leader or follower answers a confirmed read.
     ServeRead(usize),
-    /// A follower takes a read, and asks its leader up to where to apply.
+    /// A follower accepts a read, and asks its leader for a read index.
     ForwardReadIndex(usize, usize),
-    /// The leader leads still, and tells the follower.
+    /// A leader sends a follower the confirmed read index.
     AnswerReadIndex(usize),
     /// A leader with a lease answers a read.
     LeaseRead(usize),
@@ -272,11 +297,11 @@ pub enum Action {
     Sync(usize),
     /// A server crashes.
     Crash(usize),
-    /// It restarts.
+    /// A crashed server restarts.
     Restart(usize),
-    /// The network is cut.
+    /// The network splits into two sides and a bridge.
     Partition,
-    /// A message is received: and stays in flight, to be received again, if told so.
+    /// A message is received. With `true`, a duplicate stays in flight.
     Receive(Message, bool),
     /// A message is lost.
     Lose(Message),
@@ -284,9 +309,9 @@ pub enum Action {
 
 guards! {
     Raft, Never:
-    /// The server is a voter of the configuration that it acts by; or of the one before, while that may be in force.
+    /// The server is a voter in its configuration, or in the previous one while the change is not committed.
     IsVoter = "is-voter",
-    /// No change that it knows to be committed is still to be applied.
+    /// The server has applied every configuration that it knows to be committed.
     NoUnappliedChange = "no-unapplied-change",
     /// A quorum would vote for the server.
     QuorumPreVoted = "quorum-pre-voted",
@@ -304,85 +329,35 @@ guards! {
     Committed = "committed",
     /// The entries are applied.
     Applied = "applied",
-    /// No configuration is in the log that is not committed, or not in force, and none is joint.
+    /// The latest configuration in the log is committed, in effect and not joint.
     NothingPending = "nothing-pending",
     /// The leader has committed an entry of its own term.
     CommittedInOwnTerm = "committed-in-own-term",
     /// The joint configuration is committed.
     JointCommitted = "joint-committed",
-    /// It is not being left already.
+    /// The configuration that follows the joint one is not in the log yet.
     NotLeaving = "not-leaving",
     /// `matchIndex[j]` is the leader's last index.
     CaughtUp = "caught-up",
-    /// The leader has committed an entry of its own term, so that its commit index is no less than any before.
+    /// The leader has committed an entry of its own term, so it knows all committed entries.
     ReadInOwnTerm = "read-in-own-term",
     /// A quorum has answered messages sent after the read began.
     ReadConfirmed = "read-confirmed",
-    /// All that the read is to show is applied.
+    /// The server has applied all entries that the read must reflect.
     ReadApplied = "read-applied",
-    /// A quorum keeps to the leader still.
+    /// The leader has unexpired promises from a quorum.
     LeaseValid = "lease-valid",
     /// No leader has a lease from the server: the clocks drift less than is allowed for.
     LeaseOver = "lease-over",
-    /// The leader has told nobody to stand.
+    /// The leader has not sent `TimeoutNow` in its term.
     NotYielded = "not-yielded",
     /// The server has answered the probe or the snapshot, or the window has room, or a heartbeat was answered.
     NotPaused = "not-paused",
 }
 
-/// Effects that several actions share. An action changes the state in place, after its guards, so that the state is
-/// copied once a step.
+/// The next-state relation.
 impl Raft {
-    /// Clears the server's state as a candidate or leader.
-    fn become_idle(s: &mut State, i: usize, role: Role) {
-        s.role.set(i, role);
-        s.leader.set(i, None);
-        s.votes.set(i, Servers::NONE);
-        s.active.set(i, Servers::NONE);
-        s.progress[i] = Progress::default();
-        s.transferee.set(i, None);
-        s.lease.set(i, Servers::NONE);
-        s.ordered = s.ordered.without(i);
-        s.yielded = s.yielded.without(i);
-        Self::forget_read(s, i);
-    }
-
-    /// Something that there is a budget of happens once more.
-    fn spend(s: &mut State, budget: usize) {
-        s.spent.set(budget, s.spent.get(budget) + 1);
-    }
-
-    fn receive(&self, s: &mut State, message: Message, again: bool) {
-        if again {
-            Self::spend(s, DUPLICATES);
-        } else {
-            s.network.remove(message);
-        }
-        let led = s.role.get(message.to()) == Role::Leader;
-        match message.kind() {
-            Kind::PreVote => self.handle_pre_vote(s, message),
-            Kind::PreVoteResponse => self.handle_pre_vote_response(s, message),
-            Kind::RequestVote => self.handle_request_vote(s, message),
-            Kind::RequestVoteResponse => self.handle_vote_response(s, message),
-            Kind::AppendEntries => self.handle_append(s, message),
-            Kind::AppendResponse => self.handle_append_response(s, message),
-            Kind::InstallSnapshot => self.handle_snapshot(s, message),
-            Kind::TimeoutNow => self.handle_timeout_now(s, message),
-            Kind::ReadIndex => self.handle_read_index(s, message),
-            Kind::ReadIndexResponse => Self::handle_read_index_response(s, message),
-        }
-        if self.bug == Some(Bug::DeposedRejects) && led && s.role.get(message.to()) != Role::Leader {
-            Self::reject_pending(s, message.to());
-        }
-    }
-
-    /// Sends a response, which is held back until the state that it promises is durable. It replaces the message that
-    /// it answers.
-    fn answer(&self, s: &mut State, message: Message) {
-        let held = self.async_disk && self.bug != Some(Bug::AnswersBeforeSync) && !self.is_synced(s, message.from());
-        s.network.insert(message.held(held));
-    }
-
+    /// Returns the state after an action, or the guard that refuses it.
     #[inline]
     fn take(&self, s: &State, action: Action) -> Result<State, Guard> {
         let mut after = *s;
@@ -390,6 +365,7 @@ impl Raft {
         Ok(after)
     }
 
+    /// Takes an action in place, so that a step copies the state only once.
     #[inline]
     fn act(&self, s: &mut State, action: Action) -> Result<(), Guard> {
         match action {
@@ -408,7 +384,7 @@ impl Raft {
             Action::InstallSnapshot(i, j) => return self.install_snapshot(s, i, j),
             Action::ChangeConfiguration(i, target) => return self.change_configuration(s, i, target),
             Action::LeaveJoint(i) => return self.leave_joint(s, i),
-            Action::StepDown(i) => Self::become_idle(s, i, Role::Follower),
+            Action::StepDown(i) => Self::change_role(s, i, Role::Follower),
             Action::Transfer(i, j) => Self::transfer(s, i, j),
             Action::TimeoutNow(i, j) => return self.timeout_now(s, i, j),
             Action::AbortTransfer(i) => self.abort_transfer(s, i),
@@ -417,7 +393,7 @@ impl Raft {
             Action::ForwardReadIndex(j, i) => self.forward_read_index(s, j, i),
             Action::AnswerReadIndex(i) => return self.answer_read_index(s, i),
             Action::LeaseRead(i) => return self.lease_read(s, i),
-            Action::HeartbeatResponse(i, j) => s.progress[i] = s.progress[i].pausing(j, false),
+            Action::HeartbeatResponse(i, j) => Self::heartbeat_response(s, i, j),
             Action::ReportUnreachable(i, j) => Self::report_unreachable(s, i, j),
             Action::ReportSnapshot(i, j, finished) => Self::report_snapshot(s, i, j, finished),
             Action::Sync(i) => self.sync(s, i),
@@ -429,115 +405,78 @@ impl Raft {
         }
         Ok(())
     }
+
+    /// Delivers a message, which stays in flight if it is duplicated.
+    fn receive(&self, s: &mut State, message: Message, is_duplicated: bool) {
+        if is_duplicated {
+            Self::spend(s, DUPLICATES);
+        } else {
+            s.network.remove(message);
+        }
+
+        mutate!(self, DeposedRejects => return self.handle_and_reject_if_deposed(s, message));
+        self.handle(s, message);
+    }
+
+    #[inline]
+    fn handle(&self, s: &mut State, message: Message) {
+        match message.kind() {
+            Kind::RequestVote => self.handle_request_vote(s, message),
+            Kind::RequestVoteResponse => self.handle_vote_response(s, message),
+            Kind::AppendEntries => self.handle_append_entries(s, message),
+            Kind::AppendResponse => self.handle_append_response(s, message),
+
+            // Extensions (pre-vote, snapshots, transfers, follower reads).
+            Kind::PreVote => self.handle_pre_vote(s, message),
+            Kind::PreVoteResponse => self.handle_pre_vote_response(s, message),
+            Kind::InstallSnapshot => self.handle_snapshot(s, message),
+            Kind::TimeoutNow => self.handle_timeout_now(s, message),
+            Kind::ReadIndex => self.handle_read_index(s, message),
+            Kind::ReadIndexResponse => Self::handle_read_index_response(s, message),
+        }
+    }
+
+    /// Uses up one unit of a budget.
+    fn spend(s: &mut State, budget: usize) {
+        s.spent.set(budget, s.spent.get(budget) + 1);
+    }
 }
 
 impl Raft {
-    /// The state after these steps: the first server is elected in term 1 by all voters, and all of them have its first
-    /// entry, which is not committed yet. A search that begins here reaches a change of members in fewer steps. A step
-    /// that a planted bug refuses is left out.
+    /// Returns all servers.
+    pub fn all(&self) -> impl Iterator<Item = usize> + use<> {
+        0..self.servers
+    }
+
+    /// Returns the initial state of `start=led`: all voters have elected server 0 in term 1, and have its first entry,
+    /// which is not committed yet. From here, a search reaches a membership change in fewer steps.
     fn with_leader(&self) -> State {
         let mut s = State::default();
-        let voters: Vec<usize> = self.voters(&s, 0).without(0).iter().collect();
+        let voters = self.voters(&s, 0).without(0);
+
+        // A step that a planted bug refuses is skipped.
         let take = |s: &mut State, action| *s = self.next_state(s, action).unwrap_or(*s);
         let deliver = |s: &mut State| {
             while let Some(message) = s.network.iter().next() {
                 take(s, Action::Receive(message, false));
             }
         };
+
         take(&mut s, Action::Timeout(0));
-        for &j in &voters {
+        for j in voters.iter() {
             take(&mut s, Action::RequestVote(0, j));
             deliver(&mut s);
         }
         take(&mut s, Action::BecomeLeader(0));
+
         if !self.blank {
             take(&mut s, Action::ClientRequest(0));
         }
-        for &j in &voters {
+        for j in voters.iter() {
             take(&mut s, Action::Replicate(0, j));
             deliver(&mut s);
         }
         s
-    }
-}
-
-/// Queries of a server's state.
-impl Raft {
-    /// All servers.
-    pub fn all(&self) -> impl Iterator<Item = usize> + use<> {
-        0..self.servers
-    }
-
-    /// The servers that a server's messages can reach, itself too.
-    #[inline]
-    fn linked(&self, s: &State, i: usize) -> Servers {
-        let bridge = (self.servers - 1) / 2;
-        match i.cmp(&bridge) {
-            Ordering::Less if self.is_cut(s) => Servers::below(bridge + 1),
-            Ordering::Greater if self.is_cut(s) => (bridge..self.servers).collect(),
-            _ => Servers::below(self.servers),
-        }
-    }
-
-    #[inline]
-    fn is_cut(&self, s: &State) -> bool {
-        self.bridge && s.spent.get(PARTITIONS) > 0
-    }
-
-    /// The voters of a server's configuration.
-    #[inline]
-    fn voters(&self, s: &State, i: usize) -> Servers {
-        self.in_force(s, i).all_voters()
-    }
-
-    /// Whether they are a quorum of a server's configuration.
-    #[inline]
-    fn is_quorum(&self, s: &State, i: usize, servers: Servers) -> bool {
-        match self.bug {
-            Some(Bug::JointQuorumOfUnion) => self.voters(s, i).has_majority_in(servers),
-            _ => self.in_force(s, i).is_quorum(servers),
-        }
-    }
-
-    /// Returns the last durable index of a server's log.
-    #[inline]
-    fn synced_to(&self, s: &State, i: usize) -> u8 {
-        if self.async_disk { s.log[i].common(s.disk.log[i]) } else { s.log[i].last_index() }
-    }
-
-    /// The log that a server would find after a crash.
-    #[inline]
-    fn durable_log(&self, s: &State, i: usize) -> Log {
-        if self.async_disk { s.disk.log[i] } else { s.log[i] }
-    }
-
-    /// The term that a server would find after a crash.
-    #[inline]
-    fn durable_term(&self, s: &State, i: usize) -> u8 {
-        if self.async_disk { s.disk.current_term.get(i) } else { s.current_term.get(i) }
-    }
-
-    /// Whether a server's disk has its vote.
-    #[inline]
-    fn is_vote_synced(&self, s: &State, i: usize) -> bool {
-        let same = |disk: &Disk| {
-            disk.current_term.get(i) == s.current_term.get(i) && disk.voted_for.get(i) == s.voted_for.get(i)
-        };
-        !self.async_disk || same(&s.disk)
-    }
-
-    /// Whether a server's disk has all that was written.
-    #[inline]
-    fn is_synced(&self, s: &State, i: usize) -> bool {
-        !self.async_disk || self.is_vote_synced(s, i) && s.disk.log[i] == s.log[i]
-    }
-
-    /// A server sees a later term, and follows.
-    #[inline]
-    fn see_term(s: &mut State, i: usize, term: u8) {
-        Self::become_idle(s, i, Role::Follower);
-        s.current_term.set(i, term);
-        s.voted_for.set(i, None);
     }
 }
 
@@ -564,14 +503,17 @@ impl Model for Raft {
                 actions.push(Action::Sync(i));
             }
         }
+
         if self.bridge && !self.is_cut(s) {
             actions.push(Action::Partition);
         }
-        let repeats = has_room && s.spent.get(DUPLICATES) < self.duplicates;
+
+        // The network may deliver, duplicate or lose any message that has been sent.
+        let can_duplicate = has_room && s.spent.get(DUPLICATES) < self.duplicates;
         for message in s.network.iter().filter(|message| !message.is_held()) {
             if s.role.get(message.to()) != Role::Down {
                 actions.push(Action::Receive(message, false));
-                if repeats {
+                if can_duplicate {
                     actions.push(Action::Receive(message, true));
                 }
             }

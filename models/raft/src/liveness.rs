@@ -75,12 +75,12 @@ pub(super) fn claims(m: &Raft) -> Vec<Temporal<Raft>> {
     claims
 }
 
-/// A leader looks again and again whether it has heard from a quorum.
+/// A leader keeps checking whether it has heard from a quorum.
 fn looks(i: usize) -> Fairness<Raft> {
     Fairness::weak(format!("CheckQuorum({i})"), move |action: &Action| *action == Action::CheckQuorum(i))
 }
 
-/// A leader that finds itself removed does not stay.
+/// A removed leader eventually steps down.
 fn steps_down(i: usize) -> Fairness<Raft> {
     Fairness::weak(format!("StepDown({i})"), move |action: &Action| *action == Action::StepDown(i))
 }
@@ -102,8 +102,8 @@ fn running_servers_can_elect(m: &Raft) -> Temporal<Raft> {
     Temporal::always_can(UP_CAN_ELECT, goal, Some(Box::new(excluded)))
 }
 
-/// A candidate of the greatest term is the only one that stands in it, and a quorum that it reaches would vote for it.
-/// Under a bridge, to keep to a leader that reaches no quorum is no excuse: that leader is to step down.
+/// A candidate of the greatest term is the only one in it, and a quorum that it reaches would vote for it.
+/// Under a bridge, that includes followers of a leader that reaches no quorum, since that leader must step down.
 fn stands_alone(m: &Raft, s: &State) -> bool {
     let stood = |i: &usize| s.current_term.get(*i) == m.terms && s.voted_for.get(*i) == Some(*i as u8);
     let mut candidates = m.all().filter(stood);
@@ -112,7 +112,7 @@ fn stands_alone(m: &Raft, s: &State) -> bool {
     let nobody_reaches_quorum = || m.all().all(|j| s.role.get(j) != Role::Leader || !m.is_quorum(s, j, m.linked(s, j)));
     let would = |&j: &usize| {
         let free = s.current_term.get(j) < m.terms || s.voted_for.get(j).is_none_or(|vote| usize::from(vote) == i);
-        let keeps = m.keeps_to_leader(s, j) && !(m.bridge && nobody_reaches_quorum());
+        let keeps = m.has_recent_leader(s, j) && !(m.bridge && nobody_reaches_quorum());
         j == i || s.role.get(j) != Role::Down && m.linked(s, i).contains(j) && free && last(j) <= last(i) && !keeps
     };
     s.role.get(i) == Role::Candidate && m.in_force(s, i).is_quorum(m.all().filter(would).collect())
@@ -145,7 +145,7 @@ fn is_report_owed(s: &State, i: usize, j: usize) -> bool {
     is_waiting && !s.network.iter().any(is_between)
 }
 
-/// Some leader has heard from no quorum since it looked last.
+/// Some leader has heard from no quorum since its last check.
 fn is_unheard(m: &Raft, s: &State) -> bool {
     let unheard = |&i: &usize| s.role.get(i) == Role::Leader && !m.is_quorum(s, i, s.active.get(i).with(i));
     m.all().any(|i| unheard(&i))
@@ -184,7 +184,7 @@ impl Raft {
         self.all().filter(|&i| s.role.get(i) != Role::Down).collect()
     }
 
-    /// Those that are up and that a server reaches.
+    /// Returns the running servers that a server reaches.
     pub(super) fn reached(&self, s: &State, i: usize) -> Servers {
         self.up(s).intersection(self.linked(s, i))
     }
@@ -197,10 +197,12 @@ impl Raft {
         self.all().find(leads).filter(|&i| self.in_force(s, i).is_quorum(self.reached(s, i)) && is_stable(i))
     }
 
-    /// Returns the property that the conclusion becomes true if the premise stays true. What is sent again and again
-    /// arrives again and again, and what a server can do for itself it does; nobody owes a timeout, a request or a
-    /// fault. Heartbeats go on, and each that is answered lets something be sent again, so both are one. Under a bridge
-    /// leaders look whether they hear from a quorum, and the least election timeout passes.
+    /// Returns the property that the conclusion becomes true if the premise stays true.
+    ///
+    /// It assumes that messages that are sent repeatedly arrive repeatedly, and that servers take their own enabled
+    /// steps. It assumes no timeout, request or fault. A heartbeat response only enables the next request, so both
+    /// share one fairness class. Under a bridge, leaders also check their quorum, and the minimum election timeout
+    /// passes.
     fn leads_to(
         &self,
         name: &'static str,

@@ -11,7 +11,7 @@ pub struct Entry(u8);
 /// Content of an entry.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Command {
-    /// Nothing: a leader appends it when its term begins (thesis, section 6.4, step 1).
+    /// A no-op, which a leader appends when its term begins (thesis, section 6.4, step 1).
     Blank,
     /// A client's request, by its number.
     Request(u8),
@@ -41,7 +41,7 @@ impl Entry {
         Self(bits)
     }
 
-    /// The entry's bits: those of no entry are zero, for the first term is 1.
+    /// Returns the entry's bits. They are never zero, since terms start at 1, so zero marks a missing entry.
     #[inline]
     pub const fn bits(self) -> u8 {
         self.0
@@ -81,8 +81,8 @@ impl fmt::Debug for Entry {
     }
 }
 
-/// A log: its entries by their index, from 1. Of those that a snapshot has replaced the last one stays, and the others
-/// are gone.
+/// A log, whose first index is 1. Compaction keeps the snapshot's last entry for the consistency check, and removes
+/// the earlier ones.
 #[derive(Clone, Copy, Default, PartialEq, Eq, PartialOrd, Ord, IntoBytes, Immutable)]
 #[repr(transparent)]
 pub struct Log(u64);
@@ -100,7 +100,7 @@ impl Log {
         self.term(self.last_index())
     }
 
-    /// The entry at an index, if there is one and it is not gone.
+    /// The entry at an index, unless it is missing or compacted.
     #[inline]
     pub const fn get(self, index: u8) -> Option<Entry> {
         match self.at(index) {
@@ -174,10 +174,10 @@ impl Log {
         Self((self.0 ^ other.0) & other.places()).from(self.snapshot_index()).0 == 0
     }
 
-    /// The bytes that are entries, all their bits set.
+    /// Returns a mask of the bytes that hold entries.
     #[inline]
     const fn places(self) -> u64 {
-        // Of each byte the topmost bit comes to tell whether another one is set; no sum reaches into the next byte.
+        // Adding 0x7f to a byte's lower bits sets its top bit if any of them is set, and never carries further.
         let (topmost, others) = (0x80 * ONES, 0x7f * ONES);
         let there = (((self.0 & others) + others) | self.0) & topmost;
         (there >> (u8::BITS - 1)) * 0xff
@@ -189,8 +189,8 @@ impl Log {
         self.0
     }
 
-    /// Returns the length of the common prefix of two logs. Those that are gone from either are committed, and so the
-    /// same.
+    /// Returns the length of the common prefix of two logs. Compacted entries are committed, so they count as
+    /// equal.
     #[inline]
     pub const fn common(self, other: Self) -> u8 {
         let (mine, theirs) = (self.first_index(), other.first_index());
@@ -200,13 +200,13 @@ impl Log {
         if same < shorter { same } else { shorter }
     }
 
-    /// The index of the first entry that is there.
+    /// Returns the index of the first entry that the log still holds.
     #[inline]
     pub const fn first_index(self) -> u8 {
         (self.0.trailing_zeros() / u8::BITS) as u8 + 1
     }
 
-    /// Whether two logs have the same entries up to an index, as far as they are there in both.
+    /// Whether two logs have the same entries up to an index, ignoring those that either has compacted.
     #[inline]
     pub const fn agrees_up_to(self, other: Self, index: u8) -> bool {
         let (mine, theirs) = (self.first_index(), other.first_index());
@@ -214,13 +214,13 @@ impl Log {
         Self(self.0 ^ other.0).from(first).up_to(index).0 == 0
     }
 
-    /// The log that a snapshot up to an index leaves behind: that entry is there, and none before or after it.
+    /// Returns the log after a snapshot is installed, which holds only the snapshot's last entry.
     #[inline]
     pub(super) fn of_snapshot(index: u8, last: Entry) -> Self {
         Self::default().put(index, last)
     }
 
-    /// The index of the last entry that a snapshot has replaced: 0 where there is none, and where all are there.
+    /// The index of the last entry that a snapshot has replaced, or 0 if the log is not compacted.
     #[inline]
     pub const fn snapshot_index(self) -> u8 {
         if self.0 == 0 || self.first_index() == 1 { 0 } else { self.first_index() }
@@ -235,7 +235,7 @@ impl Log {
         })
     }
 
-    /// The entries that are there, each with its index.
+    /// Returns the entries that the log still holds, each with its index.
     pub fn iter(self) -> impl DoubleEndedIterator<Item = (u8, Entry)> {
         (1..=self.last_index()).filter_map(move |index| self.get(index).map(|entry| (index, entry)))
     }

@@ -1,10 +1,10 @@
-//! Raft's messages, each a word, and those in flight.
+//! Messages, each packed into a word, and the network. `rpcs.rs` gives the fields their names for each kind.
 
 use super::{Entry, Log};
 use std::fmt;
 use zerocopy::{Immutable, IntoBytes};
 
-/// A message. What its numbers mean depends on its kind.
+/// A request or response. The meaning of its fields depends on its kind.
 #[derive(Clone, Copy, Default, PartialEq, Eq, PartialOrd, Ord, IntoBytes, Immutable)]
 #[repr(transparent)]
 pub struct Message(u64);
@@ -14,23 +14,23 @@ pub struct Message(u64);
 pub enum Kind {
     /// A pre-candidate asks whether it would be voted for in the next term.
     PreVote,
-    /// The answer.
+    /// A server grants or refuses its pre-vote.
     PreVoteResponse,
     /// A candidate asks for a vote.
     RequestVote,
-    /// The vote, or its refusal.
+    /// A server grants or refuses its vote.
     RequestVoteResponse,
-    /// A leader replicates entries, or none.
+    /// A leader sends entries, or a heartbeat.
     AppendEntries,
-    /// They match, or do not.
+    /// A follower accepts or rejects entries or a snapshot.
     AppendResponse,
-    /// A leader sends its snapshot, in place of entries that are gone.
+    /// A leader sends its snapshot, in place of compacted entries.
     InstallSnapshot,
-    /// A leader asks the server that it hands over to to time out at once.
+    /// A leader tells the target of its leadership transfer to start an election.
     TimeoutNow,
-    /// A follower asks its leader up to where it must apply its log for a read.
+    /// A follower asks its leader for a read index.
     ReadIndex,
-    /// The answer, when the leader knows that it leads still.
+    /// The leader sends the read index, once a quorum has confirmed its leadership.
     ReadIndexResponse,
 }
 
@@ -57,7 +57,7 @@ const LOG_TERM: Field = (40, 3);
 const TERM: Field = (43, 3);
 const FROM: Field = (46, 3);
 const TO: Field = (49, 3);
-const YES: Field = (52, 1);
+const FLAG: Field = (52, 1);
 const HELD: Field = (53, 1);
 const CONTEXT: Field = (54, 4);
 const LIVE: Field = (58, 1);
@@ -71,7 +71,7 @@ impl Message {
         empty.set(TERM, term.into())
     }
 
-    /// The same from another sender to another addressee.
+    /// Sets the sender and the receiver.
     #[must_use]
     pub(super) const fn between(self, from: usize, to: usize) -> Self {
         self.set(FROM, from as u64).set(TO, to as u64)
@@ -85,14 +85,14 @@ impl Message {
         self.set(INDEX, index.into()).set(LOG_TERM, log_term.into())
     }
 
-    /// The same with an index: the leader's commit index, or where a follower's log may match.
+    /// Sets a second index: the leader's commit index, or the last one at which a follower's log may match.
     #[inline]
     #[must_use]
     pub fn hinting(self, hint: u8) -> Self {
         self.set(HINT, hint.into())
     }
 
-    /// The same with these entries of a log: from an index, so many.
+    /// Sets the entries to `count` entries of a log, starting at index `from`.
     #[inline]
     #[must_use]
     pub fn entries(self, log: Log, from: u8, count: u8) -> Self {
@@ -100,11 +100,12 @@ impl Message {
         self.set(ENTRIES, bits.fold(0, |all, (at, bits)| all | u64::from(bits) << (u32::from(at) * u8::BITS)))
     }
 
-    /// The same, which says yes.
+    /// Sets the flag that [`vote_granted`](Self::vote_granted), [`success`](Self::success) or
+    /// [`is_transfer`](Self::is_transfer) reads, depending on the kind.
     #[inline]
     #[must_use]
     pub fn saying(self, yes: bool) -> Self {
-        self.set(YES, yes.into())
+        self.set(FLAG, yes.into())
     }
 
     /// Holds the message back until its sender has synced, or releases it.
@@ -114,93 +115,93 @@ impl Message {
         self.set(HELD, held.into())
     }
 
-    /// The same with the number of a read, or of a configuration.
+    /// Sets the number of a read, or of a snapshot's configuration.
     #[inline]
     #[must_use]
     pub fn context(self, number: u8) -> Self {
         self.set(CONTEXT, number.into())
     }
 
-    /// The same, which says of a moment that it is not long ago, or no longer does.
+    /// Sets whether a response is still in time to extend the leader's lease.
     #[inline]
     #[must_use]
     pub fn live(self, live: bool) -> Self {
         self.set(LIVE, live.into())
     }
 
-    /// Its kind.
+    /// Returns the kind.
     #[inline]
     pub const fn kind(self) -> Kind {
         KINDS[self.get(KIND) as usize - 1]
     }
 
-    /// Its sender.
+    /// Returns the sender.
     #[inline]
     pub const fn from(self) -> usize {
         self.get(FROM) as usize
     }
 
-    /// Its addressee.
+    /// Returns the receiver.
     #[inline]
     pub const fn to(self) -> usize {
         self.get(TO) as usize
     }
 
-    /// Its term.
+    /// Returns the term.
     #[inline]
     pub const fn term(self) -> u8 {
         self.get(TERM) as u8
     }
 
-    /// Its index.
+    /// Returns the index that [`entry`](Self::entry) has set.
     #[inline]
     pub const fn index(self) -> u8 {
         self.get(INDEX) as u8
     }
 
-    /// The term of the entry at its index.
+    /// Returns the term that [`entry`](Self::entry) has set.
     #[inline]
     pub const fn log_term(self) -> u8 {
         self.get(LOG_TERM) as u8
     }
 
-    /// Its other index.
+    /// Returns the index that [`hinting`](Self::hinting) has set.
     #[inline]
     pub const fn hint(self) -> u8 {
         self.get(HINT) as u8
     }
 
-    /// Whether it says yes.
+    /// Returns the flag that [`saying`](Self::saying) has set.
     #[inline]
-    pub const fn says_yes(self) -> bool {
-        self.get(YES) == 1
+    pub(super) const fn flag(self) -> bool {
+        self.get(FLAG) == 1
     }
 
-    /// Whether it is held back.
+    /// Returns whether the message waits for its sender's disk.
     #[inline]
     pub const fn is_held(self) -> bool {
         self.get(HELD) == 1
     }
 
-    /// The number of its read, or of its configuration.
+    /// Returns the number of a read, or of a snapshot's configuration.
     #[inline]
     pub const fn number(self) -> u8 {
         self.get(CONTEXT) as u8
     }
 
-    /// Whether it says of a moment that it is not long ago.
+    /// Returns whether a response is still in time to extend the leader's lease.
     #[inline]
     pub const fn is_live(self) -> bool {
         self.get(LIVE) == 1
     }
 
-    /// The entry that it carries first.
+    /// Returns the first entry, which for a snapshot is the last one that it replaces.
     #[inline]
     pub const fn first(self) -> Entry {
         Entry::of(self.get(ENTRIES) as u8)
     }
 
-    /// Its entries, each with its index in the sender's log.
+    /// Returns the entries, each with its index in the sender's log.
     pub fn appended(self) -> impl Iterator<Item = (u8, Entry)> {
         let entries = (0..MOST_BATCH).map(move |at| (self.get(ENTRIES) >> (u32::from(at) * u8::BITS)) as u8);
         let first = self.index() + 1;
@@ -233,12 +234,12 @@ impl fmt::Display for Message {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let (term, index, log_term) = (self.term(), self.index(), self.log_term());
         let last = |f: &mut fmt::Formatter<'_>| write!(f, ", last entry {index} of term {log_term}");
-        match (self.kind(), self.says_yes()) {
+        match (self.kind(), self.flag()) {
             (Kind::PreVote, _) => write!(f, "PreVote for term {term}").and_then(|()| last(f)),
             (Kind::PreVoteResponse, true) => write!(f, "PreVoteResponse: yes, for term {term}"),
             (Kind::PreVoteResponse, false) => write!(f, "PreVoteResponse: no, of term {term}"),
-            (Kind::RequestVote, by_leader) => {
-                let order = if by_leader { ", told to stand" } else { "" };
+            (Kind::RequestVote, is_transfer) => {
+                let order = if is_transfer { ", told to stand" } else { "" };
                 write!(f, "RequestVote of term {term}{order}").and_then(|()| last(f))
             }
             (Kind::RequestVoteResponse, true) => write!(f, "RequestVoteResponse: yes, of term {term}"),
@@ -275,11 +276,11 @@ impl fmt::Debug for Message {
     }
 }
 
-/// The messages in flight: a set, so that one that is sent again while it is in flight is one.
+/// The set of messages in flight. Sending a message that is already in flight changes nothing.
 #[derive(Clone, Copy, Default, PartialEq, Eq, PartialOrd, Ord, IntoBytes, Immutable)]
 #[repr(transparent)]
 pub struct Network {
-    /// In their order, and then nothing.
+    /// The sorted messages, followed by zeros.
     messages: [Message; MOST_MESSAGES],
 }
 
@@ -290,7 +291,7 @@ impl Network {
         self.messages.iter().position(|message| *message == Message::default()).unwrap_or(MOST_MESSAGES)
     }
 
-    /// Whether there is none.
+    /// Returns whether no message is in flight.
     #[inline]
     pub fn is_empty(&self) -> bool {
         self.messages[0] == Message::default()
@@ -302,7 +303,7 @@ impl Network {
         self.messages.contains(&message)
     }
 
-    /// Those in flight.
+    /// Returns the messages in flight.
     #[inline]
     pub fn iter(&self) -> impl Iterator<Item = Message> + use<> {
         let messages = self.messages;
@@ -350,6 +351,15 @@ impl fmt::Debug for Network {
 /// The most messages that can be in flight.
 pub(super) const MOST_MESSAGES: usize = 5;
 
+// Former names, which released programs use.
+impl Message {
+    #[doc(hidden)]
+    #[inline]
+    pub const fn says_yes(self) -> bool {
+        self.flag()
+    }
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;
@@ -362,9 +372,9 @@ mod tests {
         let message = Message::new(Kind::AppendEntries, 4, 3, 7).entry(8, 7).entries(log, 2, 2).hinting(5).held(true);
         let read = (message.kind(), message.from(), message.to(), message.term(), message.index(), message.log_term());
         assert_eq!(read, (Kind::AppendEntries, 4, 3, 7, 8, 7));
-        assert_eq!((message.hint(), message.is_held(), message.says_yes(), message.count()), (5, true, false, 2));
+        assert_eq!((message.hint(), message.is_held(), message.flag(), message.count()), (5, true, false, 2));
         assert!(message.appended().eq([(9, log.get(2).unwrap()), (10, log.get(3).unwrap())]));
-        assert!(message.held(false).saying(true).says_yes() && !message.is_live() && message.live(true).is_live());
+        assert!(message.held(false).saying(true).flag() && !message.is_live() && message.live(true).is_live());
         assert_eq!((message.context(15).number(), message.context(15).first()), (15, log.get(2).unwrap()));
         for kind in KINDS {
             assert_eq!(Message::new(kind, 0, 0, 0).kind(), kind);

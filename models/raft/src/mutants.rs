@@ -15,19 +15,19 @@ pub(super) const MUTANTS: &[Mutant<Bug>] = &[
     Mutant::new("ccf-commit-on-nack-matchidx", Bug::HintIsMatch)
         .killed_by("match index is truthful")
         .at("three-terms")
-        .lesson("a rejection's hint is no match index (microsoft/CCF#5325)"),
+        .lesson("the hint in a rejection is not a match index (microsoft/CCF#5325)"),
     Mutant::new("ccf-early-ae-truncation", Bug::TruncatesEarly)
         .killed_by("no server truncates at or below its commit index")
         .at("late")
-        .lesson("what conflicts is truncated, and nothing before a conflict is seen (microsoft/CCF#5927)"),
+        .lesson("a follower truncates its log only at a conflicting entry (microsoft/CCF#5927)"),
     Mutant::new("raft-stale-ae-erases-log", Bug::ReplacesAll)
         .killed_by("no server truncates at or below its commit index")
         .at("late")
-        .lesson("a late message erases nothing that it agrees with (zhebrak/raftos#26)"),
+        .lesson("a late AppendEntries must not delete the entries after its own (zhebrak/raftos#26)"),
     Mutant::new("openraft-purged-prev-as-conflict", Bug::GoneIsConflict)
         .killed_by("no server truncates at or below its commit index")
         .at("snapshots-purged")
-        .lesson("a compacted previous entry is committed, so it is no conflict (databendlabs/openraft#511)"),
+        .lesson("a compacted previous entry is committed, so it cannot conflict (databendlabs/openraft#511)"),
     Mutant::new("raft-term-vote-not-persisted", Bug::VoteNotPersisted)
         .killed_by("election safety")
         .at("forgotten-vote")
@@ -35,11 +35,11 @@ pub(super) const MUTANTS: &[Mutant<Bug>] = &[
     Mutant::new("raft-vote-reset-same-term", Bug::VoteResetSameTerm)
         .killed_by("election safety")
         .at("pre-vote-mixed")
-        .lesson("a vote is for the term, whatever becomes of the voter (microsoft/CCF#8094)"),
+        .lesson("a server keeps its vote for the whole term, even if its role changes (microsoft/CCF#8094)"),
     Mutant::new("raft-dup-vote-response-counted", Bug::RepeatedVoteCounted)
         .killed_by("election safety")
         .at("four-voters")
-        .lesson("voters are counted, and not answers (xnnyygn/xraft#27)"),
+        .lesson("a candidate counts distinct voters, not responses (xnnyygn/xraft#27)"),
     Mutant::new("openraft-seen-vote-as-granted", Bug::SeenVoteGranted)
         .killed_by("leader completeness")
         .at("conflicts")
@@ -51,7 +51,7 @@ pub(super) const MUTANTS: &[Mutant<Bug>] = &[
     Mutant::new("etcd-single-node-ack-before-wal", Bug::UnsyncedCounted)
         .killed_by("a commit is durable")
         .at("disk-single")
-        .lesson("a server that is alone waits for its disk too (etcd-io/etcd#14370)"),
+        .lesson("a single server also syncs an entry before it commits it (etcd-io/etcd#14370)"),
     Mutant::new("ccf-election-uses-lastcommit", Bug::ComparesCommitIndex)
         .killed_by("leader completeness")
         .at("conflicts")
@@ -63,10 +63,10 @@ pub(super) const MUTANTS: &[Mutant<Bug>] = &[
     Mutant::new("raft-rpc-before-persist", Bug::Drop(Guard::OwnVoteSynced))
         .killed_by("election safety")
         .at("disk")
-        .lesson("who says that it stands has its own vote on disk (specula-org, sofa-jraft PB-1)"),
+        .lesson("a candidate syncs its own vote before it requests others (specula-org, sofa-jraft PB-1)"),
     Mutant::new("zeebe-two-leaders-one-term", Bug::VotesAgain)
         .killed_by("election safety")
-        .lesson("a term has one vote of each (camunda/camunda#5356)"),
+        .lesson("a server votes for at most one candidate in a term (camunda/camunda#5356)"),
     Mutant::new("nebula-term-regress-double-vote", Bug::LateAppendLowersTerm)
         .killed_by("released votes are cast once a term")
         .lesson("a server whose term a late append lowers votes twice in one term (vesoft-inc/nebula#2405)"),
@@ -81,11 +81,11 @@ pub(super) const MUTANTS: &[Mutant<Bug>] = &[
     Mutant::new("etcd-ae-after-compaction-panic", Bug::SendsWhatIsGone)
         .killed_by("AppendEntries describes its sender's log")
         .at("snapshots")
-        .lesson("what comes next may be gone: then a snapshot goes (etcd-io/raft 76f1249)"),
+        .lesson("a leader sends a snapshot if the follower's next entry is compacted (etcd-io/raft 76f1249)"),
     Mutant::new("snapshot-keeps-conflicting-entry", Bug::SnapshotKeepsConflict)
         .killed_by("state machine safety")
         .at("snapshots-conflict")
-        .lesson("a log that conflicts with a snapshot goes as a whole (hashicorp/raft#697)"),
+        .lesson("a follower discards its whole log if that conflicts with a snapshot (hashicorp/raft#697)"),
     Mutant::new("etcd-restore-drops-joint", Bug::RestoreDropsJoint)
         .killed_by("configuration agrees with the log")
         .at("snapshots-joint")
@@ -93,15 +93,15 @@ pub(super) const MUTANTS: &[Mutant<Bug>] = &[
     Mutant::new("nuraft-ignore-uncommitted-conf", Bug::LeaderIgnoresUncommitted)
         .killed_by("joint quorums")
         .at("joint")
-        .lesson("a configuration is in force when it is appended, whoever appended it (eBay/NuRaft#67)"),
+        .lesson("a new leader uses the latest configuration in its log, even if uncommitted (eBay/NuRaft#67)"),
     Mutant::new("raft-single-server-change-2015", Bug::Drop(Guard::CommittedInOwnTerm))
         .killed_by("no electable server lacks a committed entry")
         .at("deep-shrink")
-        .lesson("a leader changes members after it has committed in its term (Ongaro, raft-dev, July 2015)"),
+        .lesson("a leader commits an entry of its term before it starts a change (Ongaro, raft-dev, July 2015)"),
     Mutant::new("etcd-confchange-unapplied-campaign", Bug::Drop(Guard::NoUnappliedChange))
         .killed_by("election safety")
         .at("at-apply")
-        .lesson("who has changes to apply does not know whose votes it needs (etcd-io/etcd#7280)"),
+        .lesson("a server with unapplied configurations must not campaign (etcd-io/etcd#7280)"),
     Mutant::new("etcd-confchangev2-not-counted", Bug::Drop(Guard::NoUnappliedChange))
         .killed_by("election safety")
         .at("deep-at-apply-joint")
@@ -109,70 +109,70 @@ pub(super) const MUTANTS: &[Mutant<Bug>] = &[
     Mutant::new("etcd-autoleave-multiple", Bug::Drop(Guard::NotLeaving))
         .killed_by("one pending change")
         .at("at-apply-joint")
-        .lesson("to leave is a change, and one at a time is enough (etcd-io/raft bd3c759)"),
+        .lesson("a leader appends the entry that ends a joint configuration only once (etcd-io/raft bd3c759)"),
     Mutant::new("etcd-joint-autoleave-stuck", Bug::OnlyProposerLeaves)
         .killed_by("a joint configuration is left")
         .at("joint")
-        .lesson("whoever leads leaves, whoever began (etcd-io/etcd#12136)"),
+        .lesson("a new leader completes its predecessor's joint change (etcd-io/etcd#12136)"),
     Mutant::new("etcd-learner-must-vote", Bug::LearnerRefuses)
         .killed_by("a leader is elected")
         .at("learners")
-        .lesson("a promoted learner may be the last to know (etcd-io/raft abb533c)"),
+        .lesson("a learner must vote, since it may not know of its promotion (etcd-io/raft abb533c)"),
     Mutant::new("raft-joint-paper-liveness", Bug::RemovedStandsNoMore)
         .killed_by("those that are up can elect a leader")
         .at("joint-removed")
-        .lesson("who is removed may be needed until that is committed (thesis, section 4.2.2; Hoch, raft-dev, 2014)"),
+        .lesson("a server campaigns until its removal commits (thesis, section 4.2.2; Hoch, raft-dev, 2014)"),
     Mutant::new("etcd-apply-time-conf-liveness", Bug::ConfigurationAtApply)
         .killed_by("those that are up can elect a leader")
         .at("deep-joint-crash")
-        .lesson("who has the longest log must know whose votes it needs (etcd-io/etcd#12359)"),
+        .lesson("configurations that take effect only when applied can block all elections (etcd-io/etcd#12359)"),
     Mutant::new("ccf-premature-retirement", Bug::RetiresEarly)
         .killed_by("a membership change completes")
         .at("joint")
-        .lesson("who leaves brings its leaving to an end (microsoft/CCF#5973)"),
+        .lesson("a leader keeps replicating until its own removal is committed (microsoft/CCF#5973)"),
     Mutant::new("removed-forgets-snapshot", Bug::RemovedForgetsSnapshot)
         .killed_by("a removed leader steps down")
         .at("joint-compacted")
-        .lesson("a configuration is looked for in the snapshot too"),
+        .lesson("the latest configuration may be in the snapshot"),
     Mutant::new("etcd-readindex-retry-stale", Bug::ReadContextReused)
         .killed_by("reads are linearizable")
         .at("deep-reads")
-        .lesson("what was sent for an earlier read confirms no later one (etcd-io/etcd#20418)"),
+        .lesson("responses for an earlier read must not confirm a later one (etcd-io/etcd#20418)"),
     Mutant::new("tikv-readindex-fastpath-stale", Bug::AnswersApplied)
         .killed_by("reads are linearizable")
         .at("follower-reads")
-        .lesson("the index that is told is the one that was looked at (tikv/tikv#9208)"),
+        .lesson("a follower's read index is the leader's commit index, not its applied index (tikv/tikv#9208)"),
     Mutant::new("lease-read-late-timeoutnow", Bug::AbortRestoresLease)
         .killed_by("reads are linearizable")
         .at("deep-transfer-lease")
-        .lesson("an order to stand may be late, and no lease outlives it (tikv/raft-rs#234)"),
+        .lesson("an aborted transfer restores no lease, since TimeoutNow may still arrive (tikv/raft-rs#234)"),
     Mutant::new("lease-read-transfer-ignored", Bug::TransferKeepsLease)
         .killed_by("reads are linearizable")
         .at("deep-transfer-lease")
-        .lesson("who hands over has no lease (databendlabs/openraft#1747)"),
+        .lesson("a leader gives up its lease when it sends TimeoutNow (databendlabs/openraft#1747)"),
     Mutant::new("heartbeat-phantom-contact", Bug::RefusalIsContact)
         .killed_by("one valid lease at a time")
         .at("leases")
-        .lesson("a refusal is no contact (hashicorp/raft#666)"),
+        .lesson("a rejection with a later term must not extend a lease (hashicorp/raft#666)"),
     Mutant::new("raft-partial-partition-livelock", Bug::LeadsUnheard)
         .killed_by("a leader is elected")
         .at("bridge")
-        .lesson("who can commit nothing must not keep others from electing who can (databendlabs/openraft#2080)"),
+        .lesson("a leader without a quorum must step down, or it blocks elections (databendlabs/openraft#2080)"),
     Mutant::new("leads-unheard", Bug::LeadsUnheard)
         .killed_by("a leader without a quorum steps down")
         .at("check-quorum-single")
-        .lesson("who hears from no quorum may have been deposed (thesis, section 6.2)"),
+        .lesson("a leader that hears from no quorum may have been deposed (thesis, section 6.2)"),
     Mutant::new("etcd-snapshot-progress-stuck", Bug::AwaitsPendingSnapshot)
         .killed_by("a lagging follower catches up")
         .at("window-snapshots")
-        .lesson("whatever reaches the leader's log ends the wait for a snapshot (etcd-io/raft#124)"),
+        .lesson("a follower needs no snapshot once the leader's log continues its own (etcd-io/raft#124)"),
     Mutant::new("async-raft-joint-single-counter", Bug::JointQuorumOfUnion)
         .killed_by("election safety")
         .at("joint-two")
-        .lesson("a joint configuration needs a majority of each of the two (async-raft/async-raft#62)"),
+        .lesson("a joint configuration needs separate majorities of old and new voters (async-raft/async-raft#62)"),
     Mutant::new("akka-raft-heartbeat-commit", Bug::HeartbeatCommitIgnored)
         .killed_by("a lagging follower catches up")
-        .lesson("a message without entries tells what is committed too (ktoso/akka-raft#33)"),
+        .lesson("followers also learn the commit index from heartbeats (ktoso/akka-raft#33)"),
     Mutant::new("redisraft-noleader-committed", Bug::DeposedRejects)
         .killed_by("a rejected request is never committed")
         .at("answers")
@@ -180,11 +180,11 @@ pub(super) const MUTANTS: &[Mutant<Bug>] = &[
     Mutant::new("keeps-conflicting-suffix", Bug::KeepsConflictingSuffix)
         .killed_by("terms never fall within a log")
         .at("conflicts-batch")
-        .lesson("an entry that conflicts goes with all that follow it (Figure 2)"),
+        .lesson("a follower deletes a conflicting entry and all that follow it (Figure 2)"),
     Mutant::new("snapshot-without-configuration", Bug::SnapshotWithoutConfiguration)
         .killed_by("a snapshot has the configuration of its index")
         .at("snapshots-joint")
-        .lesson("a snapshot has the latest configuration too (thesis, section 5.1)"),
+        .lesson("a snapshot includes the latest configuration (thesis, section 5.1)"),
     Mutant::new("answers-at-append", Bug::AnswersAtAppend)
         .killed_by("answers to requests are true")
         .at("answers")
@@ -196,37 +196,37 @@ pub(super) const MUTANTS: &[Mutant<Bug>] = &[
     Mutant::new("answers-before-sync", Bug::AnswersBeforeSync)
         .killed_by("match index is truthful")
         .at("disk")
-        .lesson("what is acknowledged is on disk"),
+        .lesson("a follower syncs entries before it acknowledges them"),
     Mutant::new("pre-vote-is-vote", Bug::PreVoteIsVote)
         .killed_by("pre-vote changes neither term nor vote")
         .at("pre-vote")
-        .lesson("to be asked is not to be elected (thesis, section 9.6)"),
+        .lesson("granting a pre-vote changes neither term nor vote (thesis, section 9.6)"),
     Mutant::new("logs-not-compared", Bug::LogsNotCompared)
         .killed_by("leader completeness")
-        .lesson("who lacks what is committed is not elected (thesis, section 3.6.1)"),
+        .lesson("a server votes only for a candidate whose log is up-to-date (thesis, section 3.6.1)"),
     Mutant::new("late-append-lowers-term", Bug::LateAppendLowersTerm)
         .killed_by("durable term never falls")
         .lesson("a server rejects an append of an earlier term"),
     Mutant::new("stale-vote-counted", Bug::StaleVoteCounted)
         .killed_by("votes counted are distinct voters")
         .at("overlap")
-        .lesson("a vote is of its term"),
+        .lesson("a vote counts only in the term in which it was granted"),
     Mutant::new("appends-without-match", Bug::AppendsWithoutMatch)
         .killed_by("state machine safety")
         .at("conflicts")
-        .lesson("entries follow the one that they were sent to follow"),
+        .lesson("a follower accepts entries only if the preceding entry matches"),
     Mutant::new("clocks-drift", Bug::Drop(Guard::LeaseOver))
         .killed_by("one valid lease at a time")
         .at("leases")
-        .lesson("a lease is as good as the clocks"),
+        .lesson("a lease is safe only while clock drift is bounded"),
     Mutant::new("restart-forgets-lease", Bug::RestartForgetsLease)
         .killed_by("reads are linearizable")
         .at("deep-leases-crash")
-        .lesson("a restart does not free from a promise"),
+        .lesson("a promise not to vote still holds after a restart"),
     Mutant::new("late-answer-extends-lease", Bug::LateAnswerExtendsLease)
         .killed_by("one valid lease at a time")
         .at("leases")
-        .lesson("a lease counts from when it was asked for"),
+        .lesson("a lease starts when the leader sends its request, not when the response arrives"),
     Mutant::new("transfer-never-aborted", Bug::TransferNeverAborted)
         .killed_by("a transfer ends")
         .at("transfer")
@@ -234,85 +234,85 @@ pub(super) const MUTANTS: &[Mutant<Bug>] = &[
     Mutant::new("rejection-ignored", Bug::RejectionIgnored)
         .killed_by("a lagging follower catches up")
         .at("window-snapshots")
-        .lesson("what was sent ahead and lost is sent again"),
+        .lesson("a leader resends pipelined entries after a rejection"),
     Mutant::new("sends-beyond-window", Bug::SendsBeyondWindow)
         .killed_by("what is in flight fits the window")
         .at("window")
-        .lesson("who does not answer is not flooded"),
+        .lesson("a leader limits the unacknowledged entries of each follower"),
     Mutant::new("drop-is-voter", Bug::Drop(Guard::IsVoter))
         .killed_by("who stands is a voter, or was one")
         .at("learners")
-        .lesson("a learner does not stand"),
+        .lesson("a learner does not start elections"),
     Mutant::new("drop-no-unapplied-change", Bug::Drop(Guard::NoUnappliedChange))
         .killed_by("election safety")
         .at("at-apply")
-        .lesson("who has changes to apply does not know whose votes it needs"),
+        .lesson("a server with unapplied configurations must not campaign"),
     Mutant::new("drop-quorum-pre-voted", Bug::Drop(Guard::QuorumPreVoted))
         .killed_by("who stands was found electable")
         .at("pre-vote")
-        .lesson("who would lose does not disturb"),
+        .lesson("a server increments its term only after it has won a pre-vote"),
     Mutant::new("drop-own-vote-synced", Bug::Drop(Guard::OwnVoteSynced))
         .killed_by("election safety")
         .at("disk")
-        .lesson("a candidate must remember that it stood"),
+        .lesson("a candidate must remember its own vote after a crash"),
     Mutant::new("drop-quorum-voted", Bug::Drop(Guard::QuorumVoted))
         .killed_by("election safety")
-        .lesson("a leader is elected"),
+        .lesson("a leader needs the votes of a majority"),
     Mutant::new("drop-is-leader", Bug::Drop(Guard::IsLeader))
         .killed_by("log matching")
         .at("conflicts")
-        .lesson("entries come from leaders"),
+        .lesson("only a leader appends clients' requests"),
     Mutant::new("drop-stored-by-quorum", Bug::Drop(Guard::StoredByQuorum))
         .killed_by("a commit is durable")
-        .lesson("what one server has can be lost"),
+        .lesson("an entry that only a minority stores can be lost"),
     Mutant::new("drop-of-own-term", Bug::Drop(Guard::OfOwnTerm))
         .killed_by("old-term entries are never committed by counting")
         .at("three-terms")
-        .lesson("a later leader may overwrite what a quorum has"),
+        .lesson("an entry of an earlier term can be overwritten even if a majority stores it"),
     Mutant::new("drop-committed", Bug::Drop(Guard::Committed))
         .killed_by("applied in order, once per incarnation")
         .at("at-apply")
-        .lesson("what is applied is final"),
+        .lesson("only committed entries are applied, since applying cannot be undone"),
     Mutant::new("drop-applied", Bug::Drop(Guard::Applied))
         .killed_by("state machine safety")
         .at("snapshots")
-        .lesson("a snapshot is of the state machine"),
+        .lesson("a snapshot covers only applied entries"),
     Mutant::new("drop-nothing-pending", Bug::Drop(Guard::NothingPending))
         .killed_by("one pending change")
         .at("joint")
-        .lesson("one change at a time"),
+        .lesson("a membership change starts only after the previous one is complete"),
     Mutant::new("drop-committed-in-own-term", Bug::Drop(Guard::CommittedInOwnTerm))
         .killed_by("one pending change")
         .at("joint")
-        .lesson("a new leader does not know what changes are committed"),
+        .lesson("a new leader does not know which changes are committed"),
     Mutant::new("drop-joint-committed", Bug::Drop(Guard::JointCommitted))
         .killed_by("one pending change")
         .at("joint")
-        .lesson("both majorities must know that both are asked"),
+        .lesson("the joint configuration is committed before the new one is appended"),
     Mutant::new("drop-not-leaving", Bug::Drop(Guard::NotLeaving))
         .killed_by("one pending change")
         .at("at-apply-joint")
-        .lesson("to leave once is enough"),
+        .lesson("a joint configuration is left only once"),
     Mutant::new("drop-caught-up", Bug::Drop(Guard::CaughtUp))
         .killed_by("who is told to stand has the leader's log")
         .at("transfer")
-        .lesson("who lacks entries is not elected"),
+        .lesson("the target of a transfer needs the leader's whole log to win its election"),
     Mutant::new("drop-read-in-own-term", Bug::Drop(Guard::ReadInOwnTerm))
         .killed_by("reads are linearizable")
         .at("reads")
-        .lesson("a new leader does not know what is committed"),
+        .lesson("a new leader does not know which entries are committed"),
     Mutant::new("drop-read-confirmed", Bug::Drop(Guard::ReadConfirmed))
         .killed_by("reads are linearizable")
         .at("reads")
-        .lesson("another may lead"),
+        .lesson("a leader may have been deposed, so a quorum must confirm each read"),
     Mutant::new("drop-read-applied", Bug::Drop(Guard::ReadApplied))
         .killed_by("reads are linearizable")
         .at("follower-reads")
-        .lesson("what is committed is read when it is applied"),
+        .lesson("a read waits until its read index is applied"),
     Mutant::new("drop-lease-valid", Bug::Drop(Guard::LeaseValid))
         .killed_by("reads are linearizable")
         .at("leases")
-        .lesson("another may lead"),
+        .lesson("another leader may be elected once the lease has expired"),
     Mutant::new("drop-lease-over", Bug::Drop(Guard::LeaseOver))
         .killed_by("one valid lease at a time")
         .at("leases")
@@ -320,9 +320,9 @@ pub(super) const MUTANTS: &[Mutant<Bug>] = &[
     Mutant::new("drop-not-yielded", Bug::Drop(Guard::NotYielded))
         .killed_by("reads are linearizable")
         .at("deep-transfer-lease")
-        .lesson("who was told to stand may have been elected"),
+        .lesson("the target of a transfer can be elected before the lease expires"),
     Mutant::new("drop-not-paused", Bug::Drop(Guard::NotPaused))
         .killed_by("a paused follower is sent nothing")
         .at("window")
-        .lesson("one probe at a time, and nothing behind a snapshot"),
+        .lesson("a leader sends nothing more while a probe or snapshot is unanswered"),
 ];

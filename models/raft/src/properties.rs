@@ -116,7 +116,7 @@ fn pre_vote_is_ignored(m: &Raft, s: &State) -> bool {
     s.network.iter().filter(|message| message.kind() == Kind::PreVote).any(|request| {
         let i = request.to();
         let would_grant = request.term() > s.current_term.get(i) && m.is_up_to_date(s, request);
-        would_grant && s.role.get(i) == Role::Follower && m.keeps_to_leader(s, i)
+        would_grant && s.role.get(i) == Role::Follower && m.has_recent_leader(s, i)
     })
 }
 
@@ -138,12 +138,12 @@ fn someone_led(m: &Raft, s: &State) -> bool {
     (1..=m.terms).any(|term| !s.leaders.get(term.into()).is_empty())
 }
 
-/// Of each term there is at most one leader, ever: two that never lead at once count too.
+/// At most one leader is ever elected in a term, even counting leaders that never overlap.
 fn election_safety(m: &Raft, s: &State) -> bool {
     (0..=m.terms).all(|term| s.leaders.get(term.into()).len() <= 1)
 }
 
-/// Entries of one index and one term are the same, and so are all before them.
+/// If two logs have an entry with the same index and term, they are identical up to that index.
 fn log_matching(m: &Raft, s: &State) -> bool {
     m.all().all(|i| (0..i).all(|j| logs_match(s, i, j)))
 }
@@ -156,7 +156,7 @@ pub(super) fn logs_match(s: &State, i: usize, j: usize) -> bool {
     mine.agrees_up_to(theirs, shorter) || last().is_none_or(|last| mine.agrees_up_to(theirs, last))
 }
 
-/// Otherwise entries of an earlier leader have stayed behind those of a later one.
+/// No entry of an earlier leader follows one of a later leader.
 fn terms_never_fall(m: &Raft, s: &State) -> bool {
     m.all().all(|i| s.log[i].iter().map(|(_, entry)| entry.term()).is_sorted())
 }
@@ -192,7 +192,7 @@ pub(super) fn lacks_or_loses(m: &Raft, s: &State, i: usize) -> bool {
     s.log[i].has_all(s.committed) || !m.is_electable(s, i, Servers::below(m.servers))
 }
 
-/// Of a server that is still in the leader's term, the log on disk is the leader's up to `matchIndex`.
+/// The durable log of each server that is still in the leader's term matches the leader's up to `matchIndex`.
 pub(super) fn knows_what_matches(m: &Raft, s: &State, i: usize) -> bool {
     s.role.get(i) != Role::Leader
         || m.all().all(|j| {
@@ -218,7 +218,7 @@ pub(super) fn appends_own_log(s: &State, i: usize) -> bool {
             let is_named = message.index() == 0 || message.log_term() > 0;
             let before = is_named && (!is_there(message.index()) || log.term(message.index()) == message.log_term());
             let same = message.appended().all(|(index, entry)| !is_there(index) || log.get(index) == Some(entry));
-            before && same && message.hint() <= s.commit_index.get(i)
+            before && same && message.leader_commit() <= s.commit_index.get(i)
         })
 }
 
@@ -271,7 +271,7 @@ fn is_told(m: &Raft, s: &State, answer: Answer) -> bool {
     m.all().any(|i| s.proposals.get(i).answer == answer)
 }
 
-/// More logs are without their beginning than were compacted.
+/// More logs start with a snapshot than there were compactions, so one has received its snapshot.
 fn snapshot_is_installed(m: &Raft, s: &State) -> bool {
     let without = m.all().filter(|&i| s.log[i].snapshot_index() > 0).count();
     without > usize::from(s.spent.get(super::COMPACTIONS))
@@ -288,7 +288,7 @@ fn commit_is_durable(m: &Raft, before: &State, action: &Action, after: &State) -
     m.configuration(m.configuration_by_log(before, i)).is_quorum(m.all().filter(has).collect())
 }
 
-/// A leader elected, or a commit counted, has a majority, of a joint configuration two, judged by the log.
+/// Each election and commit has a quorum of the configuration in the log: two majorities, if that is joint.
 fn joint_quorums(m: &Raft, before: &State, action: &Action, after: &State) -> bool {
     let by_log = |i| m.configuration(m.configuration_by_log(before, i));
     match *action {
@@ -317,7 +317,7 @@ fn one_pending_change(m: &Raft, before: &State, action: &Action, _: &State) -> b
     nothing_pending && (leaves || before.log[i].term(commit) == before.current_term.get(i))
 }
 
-/// A server acts by the configuration that its log says.
+/// A server uses the configuration that its log prescribes.
 pub(super) fn acts_by_log(m: &Raft, s: &State, i: usize) -> bool {
     s.configuration.get(i) == m.configuration_by_log(s, i)
 }
@@ -357,7 +357,7 @@ pub(super) fn in_flight_fits(m: &Raft, s: &State) -> bool {
     })
 }
 
-/// Of a follower that is probed or sent a snapshot, or whose window is full, the leader waits for an answer.
+/// A leader sends nothing more while a probe or snapshot is unanswered, or the follower's window is full.
 fn paused_are_sent_nothing(_: &Raft, before: &State, action: &Action, _: &State) -> bool {
     match *action {
         Action::Replicate(i, j) | Action::InstallSnapshot(i, j) => !before.progress[i].is_paused(j),
@@ -382,7 +382,7 @@ fn transferee_is_caught_up(_: &Raft, before: &State, action: &Action, _: &State)
     }
 }
 
-/// Whoever is counted as a voter voted so, or has gone on to a later term.
+/// Each server whose vote a new leader has counted is a voter that voted for it, or has moved to a later term.
 fn votes_are_of_voters(m: &Raft, before: &State, action: &Action, _: &State) -> bool {
     let Action::BecomeLeader(i) = *action else { return true };
     let term = before.current_term.get(i);
@@ -394,11 +394,11 @@ fn votes_are_of_voters(m: &Raft, before: &State, action: &Action, _: &State) -> 
     before.votes.get(i).iter().all(|j| voters.contains(j) && voted(j))
 }
 
-/// A server that is no voter, such as a learner, does not stand, unless it has just been removed.
+/// A server that is not a voter, such as a learner, does not campaign, unless it has just been removed.
 fn stands_as_voter(m: &Raft, before: &State, _: &Action, after: &State) -> bool {
     let stands = |s: &State, i| matches!(s.role.get(i), Role::PreCandidate | Role::Candidate);
     let begins = |i: &usize| stands(after, *i) && !stands(before, *i);
-    before.role == after.role || m.all().filter(begins).all(|i| m.has_voted(before, i))
+    before.role == after.role || m.all().filter(begins).all(|i| m.is_or_was_voter(before, i))
 }
 
 /// A server that campaigns after a pre-vote has the pre-votes of a quorum.
@@ -409,13 +409,13 @@ fn stands_when_electable(m: &Raft, before: &State, action: &Action, _: &State) -
     }
 }
 
-/// A vote that is given is not known, to its candidate or on the way, to have been another's in that term.
+/// When a server grants a vote, no other vote of it in that term is counted or in flight.
 fn votes_once(m: &Raft, before: &State, action: &Action, after: &State) -> bool {
     let Action::Receive(request, _) = *action else { return true };
     let (i, term) = (request.to(), request.term());
     let is_vote = |message: &Message| {
         message.kind() == Kind::RequestVoteResponse
-            && message.says_yes()
+            && message.vote_granted()
             && message.from() == i
             && message.term() == term
     };
@@ -448,7 +448,7 @@ fn durable_term_never_falls(m: &Raft, before: &State, _: &Action, after: &State)
     unchanged || m.all().all(|i| m.durable_term(before, i) <= m.durable_term(after, i))
 }
 
-/// But by a crash: Figure 2 keeps it in memory.
+/// Only a crash lowers the commit index, which is volatile state in Figure 2.
 fn commit_never_falls(m: &Raft, before: &State, action: &Action, after: &State) -> bool {
     let crashes = |i| *action == Action::Crash(i);
     let unchanged = before.commit_index == after.commit_index;
@@ -510,8 +510,8 @@ impl Raft {
     /// Whether a quorum among some servers would find a server's log up to date.
     pub(super) fn is_electable(&self, s: &State, i: usize, among: Servers) -> bool {
         let last = |i: usize| (s.log[i].last_term(), s.log[i].last_index());
-        let may_stand = self.may_stand(s, i) && !self.has_unapplied_change(s, i);
-        may_stand && self.is_quorum(s, i, self.all().filter(|&j| among.contains(j) && last(j) <= last(i)).collect())
+        let may_campaign = self.may_campaign(s, i) && !self.has_unapplied_change(s, i);
+        may_campaign && self.is_quorum(s, i, self.all().filter(|&j| among.contains(j) && last(j) <= last(i)).collect())
     }
 }
 

@@ -1,4 +1,4 @@
-//! Roles of servers, and a leader's progress for each.
+//! Roles of servers, and a leader's `nextIndex` and `matchIndex`, packed into words.
 
 use proofmark_model_parts::{Few, Map, Small};
 use std::fmt;
@@ -7,21 +7,21 @@ use zerocopy::{Immutable, IntoBytes};
 /// Role of a server.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub enum Role {
-    /// It answers, and times out.
+    /// Responds to candidates and leaders.
     #[default]
     Follower,
-    /// It asks whether it would be elected (thesis, section 9.6).
+    /// Asks whether it would be elected (thesis, section 9.6).
     PreCandidate,
-    /// It asks for votes.
+    /// Asks for votes.
     Candidate,
-    /// It replicates its log.
+    /// Replicates its log.
     Leader,
-    /// It has crashed.
+    /// Has crashed, and not yet restarted.
     Down,
 }
 
 impl Role {
-    /// The word for it.
+    /// Returns the name that reports show.
     pub const fn name(self) -> &'static str {
         match self {
             Role::Follower => "follower",
@@ -53,8 +53,8 @@ pub type Servers = Few;
 /// A variable that every server has.
 pub type PerServer<V> = Map<V, u32>;
 
-/// Mode in which a leader sends to a follower (etcd raft, `tracker/state.go`). Where there is no window, it probes for
-/// ever.
+/// Mode in which a leader sends to a follower (etcd raft, `tracker/state.go`). Without a window, the mode is
+/// always `Probe`.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub enum ProgressState {
     /// One message at a time, since the follower's log is unknown.
@@ -67,7 +67,7 @@ pub enum ProgressState {
 }
 
 impl ProgressState {
-    /// The word for it.
+    /// Returns the name that reports show.
     pub const fn name(self) -> &'static str {
         match self {
             ProgressState::Probe => "probe",
@@ -77,13 +77,13 @@ impl ProgressState {
     }
 }
 
-/// A leader's record of the members: all zeros for other servers, and where there is no leader.
+/// A leader's progress for each member. It is zero for other servers, and at a server that is not a leader.
 #[derive(Clone, Copy, Default, PartialEq, Eq, PartialOrd, Ord, IntoBytes, Immutable)]
 #[repr(transparent)]
 pub struct Progress(u64);
 
 impl Progress {
-    /// Returns the progress of this number of servers, of which nothing is known to match (Figure 2).
+    /// Returns a new leader's progress: each server has this `nextIndex`, and a `matchIndex` of 0 (Figure 2).
     #[inline]
     pub fn new(servers: usize, next: u8) -> Self {
         (0..servers).fold(Self::default(), |all, server| all.with_next(server, next))
@@ -101,20 +101,20 @@ impl Progress {
         self.get(server, NEXT)
     }
 
-    /// `matchIndex`: up to where its log is known to match.
+    /// `matchIndex`: the highest entry that is known to be replicated on the server.
     #[inline]
     pub const fn matched(self, server: usize) -> u8 {
         self.get(server, MATCH)
     }
 
-    /// The same with another `nextIndex`.
+    /// Sets a server's `nextIndex`.
     #[inline]
     #[must_use]
     pub const fn with_next(self, server: usize, next: u8) -> Self {
         self.set(server, NEXT, next)
     }
 
-    /// The same with another `matchIndex`.
+    /// Sets a server's `matchIndex`.
     #[inline]
     #[must_use]
     pub const fn with_match(self, server: usize, matched: u8) -> Self {
@@ -146,13 +146,13 @@ impl Progress {
         self.waits_for_heartbeat(server) || matches!(self.state(server), ProgressState::Snapshot)
     }
 
-    /// `MsgAppFlowPaused`: whether the answer to a heartbeat lets it be sent something again.
+    /// `MsgAppFlowPaused`: whether the leader waits for a heartbeat response before it sends the server more.
     #[inline]
     pub const fn waits_for_heartbeat(self, server: usize) -> bool {
         self.get(server, PAUSED) == 1
     }
 
-    /// `Inflights.Count`: how many appends it was sent that it has not acknowledged. Each has one entry.
+    /// `Inflights.Count`: the number of entries that the server was sent and has not acknowledged.
     #[inline]
     pub const fn in_flight(self, server: usize) -> u8 {
         match self.state(server) {
@@ -179,7 +179,7 @@ impl Progress {
         }
     }
 
-    /// The same, in which the server is sent nothing until a heartbeat is answered, or is sent something again.
+    /// Pauses sending to a server until it answers a heartbeat, or resumes it.
     #[inline]
     #[must_use]
     pub const fn pausing(self, server: usize, paused: bool) -> Self {
@@ -193,14 +193,14 @@ impl Progress {
         self.with_next(server, self.matched(server) + 1).reset(server, state)
     }
 
-    /// `BecomeSnapshot`: the same, in which a snapshot up to an index is pending.
+    /// `BecomeSnapshot`: waits for the response to a snapshot up to an index.
     #[inline]
     #[must_use]
     pub const fn becoming_snapshot(self, server: usize, index: u8) -> Self {
         self.with_next(server, index + 1).reset(server, ProgressState::Snapshot)
     }
 
-    /// `BecomeProbe` from behind the pending snapshot: `nextIndex` is that already.
+    /// `BecomeProbe` after a snapshot was sent: `nextIndex` already follows the snapshot, and stays.
     #[inline]
     #[must_use]
     pub const fn becoming_probe_of_snapshot(self, server: usize) -> Self {

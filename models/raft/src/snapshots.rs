@@ -1,29 +1,15 @@
-//! Application of entries and log compaction (thesis, chapter 5).
+//! Extension: log compaction with snapshots (section 5.1).
+//!
+//! A snapshot is sent in one message, and has no contents: it stands for the committed entries up to its index.
 
 use super::{Bug, COMPACTIONS, Guard, Kind, Log, Message, Raft, State};
+use proofmark_model_parts::mutate;
 
 impl Raft {
-    /// Up to where a server has applied its log: where that is no step of its own, as far as it is committed.
-    #[inline]
-    pub(super) fn applied(&self, s: &State, i: usize) -> u8 {
-        if self.apply_lag { s.applied.get(i) } else { s.commit_index.get(i) }
-    }
-
-    /// The next entry that is committed. A configuration may come in force by it.
-    pub(super) fn apply(&self, s: &mut State, i: usize) -> Result<(), Guard> {
-        let next = s.applied.get(i) + 1;
-        self.require(next <= s.commit_index.get(i), Guard::Committed)?;
-        s.applied.set(i, next);
-        if self.at_apply {
-            self.reconfigure(s, i);
-        }
-        self.answer_client(s, i);
-        Ok(())
-    }
-
-    /// Replaces applied entries by a snapshot of the state machine.
+    /// Replaces the applied entries up to an index by a snapshot, which keeps the latest configuration among them.
     pub(super) fn compact(&self, s: &mut State, i: usize, index: u8) -> Result<(), Guard> {
         self.require(index <= self.applied(s, i), Guard::Applied)?;
+
         let log = s.log[i];
         if let Some((_, number)) = log.configuration(log.snapshot_index(), index) {
             s.snapshot_configuration.set(i, number);
@@ -33,51 +19,73 @@ impl Raft {
         Ok(())
     }
 
-    /// The snapshot stands for the entries up to its index: their contents are compared when they are committed.
+    /// Returns whether a leader has discarded the next entry that it needs to send to a follower.
+    #[inline]
+    pub(super) fn needs_snapshot(&self, s: &State, i: usize, j: usize) -> bool {
+        let mut needs_snapshot = s.progress[i].next(j) <= s.log[i].snapshot_index();
+        mutate!(self, SendsWhatIsGone => needs_snapshot = false);
+        needs_snapshot
+    }
+
+    /// Sends a follower `InstallSnapshot`.
     pub(super) fn install_snapshot(&self, s: &mut State, i: usize, j: usize) -> Result<(), Guard> {
         self.require(!s.progress[i].is_paused(j), Guard::NotPaused)?;
-        let log = s.log[i];
-        let index = log.snapshot_index();
-        let message = Message::new(Kind::InstallSnapshot, i, j, s.current_term.get(i))
-            .entry(index, log.term(index))
-            .entries(log, index, 1)
-            .context(s.snapshot_configuration.get(i));
-        s.network.insert(message);
+
+        let request = Message::new(Kind::InstallSnapshot, i, j, s.current_term.get(i));
+        s.network.insert(request.with_snapshot(s.log[i], s.snapshot_configuration.get(i)));
+
         if self.window > 0 {
-            s.progress[i] = s.progress[i].becoming_snapshot(j, index);
+            s.progress[i] = s.progress[i].becoming_snapshot(j, s.log[i].snapshot_index());
         }
         Ok(())
     }
 
-    /// Figure 5.3, receiver implementation. A log that has the snapshot's last entry is kept; another is gone as a
-    /// whole.
-    pub(super) fn handle_snapshot(&self, s: &mut State, message: Message) {
-        let (i, term) = (message.to(), s.current_term.get(message.to()));
-        let response = Message::new(Kind::AppendResponse, i, message.from(), term.max(message.term()));
-        if message.term() < term {
-            return self.answer(s, response.entry(message.index(), 0));
+    /// Installs a leader's snapshot. The numbers are those of the thesis's Figure 5.3; steps 2 to 4 assemble chunks.
+    pub(super) fn handle_snapshot(&self, s: &mut State, request: Message) {
+        let i = request.to();
+        let last_index = request.last_log_index();
+
+        // 1. Reply immediately if `term < currentTerm`.
+        if request.term() < s.current_term.get(i) {
+            return self.reject_stale_leader(s, request, last_index);
         }
-        let (index, commit) = (message.index(), s.commit_index.get(i));
-        let is_kept = s.log[i].term(index) == message.log_term();
-        self.hear(s, message);
-        if index <= commit {
-            return self.answer(s, response.entry(commit, 0).saying(true));
+
+        let mut has_last_entry = s.log[i].term(last_index) == request.last_log_term();
+        mutate!(self, SnapshotKeepsConflict => has_last_entry = true);
+
+        self.follow_leader(s, request);
+        let response = request.response(Kind::AppendResponse, request.term());
+
+        // 5. Ignore an old snapshot. As in etcd, that is one whose entries the follower has already committed.
+        if last_index <= s.commit_index.get(i) {
+            return self.reply(s, response.with_success(s.commit_index.get(i)));
         }
-        if !is_kept && self.bug != Some(Bug::SnapshotKeepsConflict) {
-            s.log[i] = Log::of_snapshot(index, message.first());
-            if self.bug != Some(Bug::SnapshotWithoutConfiguration) {
-                s.snapshot_configuration.set(i, message.number());
-            }
-            if self.apply_lag {
-                s.applied.set(i, index);
-            }
+
+        // 6. If the log has the snapshot's last entry, retain it. The model leaves its compaction to `compact`.
+        if !has_last_entry {
+            self.restore(s, request);
         }
-        self.commit_up_to(s, i, index.min(s.log[i].last_index()));
+
+        // Only a planted bug leaves a log that ends before the snapshot.
+        self.commit_up_to(s, i, last_index.min(s.log[i].last_index()));
         self.reconfigure(s, i);
-        if self.bug == Some(Bug::RestoreDropsJoint) {
-            let (number, simple) = (s.configuration.get(i), self.configurations.len() as u8);
-            s.configuration.set(i, number.checked_sub(simple).map_or(number, |joint| joint % simple));
+        mutate!(self, RestoreDropsJoint => self.drop_old_voters(s, i));
+
+        self.reply(s, response.with_success(last_index));
+    }
+
+    /// Replaces the receiver's log and state machine by a snapshot.
+    fn restore(&self, s: &mut State, request: Message) {
+        let i = request.to();
+
+        // 7. Discard the entire log.
+        s.log[i] = Log::of_snapshot(request.last_log_index(), request.first());
+
+        // 8. Reset the state machine from the snapshot, and load `lastConfig`.
+        if self.apply_lag {
+            s.applied.set(i, request.last_log_index());
         }
-        self.answer(s, response.entry(index, 0).saying(true));
+        mutate!(self, SnapshotWithoutConfiguration => return);
+        s.snapshot_configuration.set(i, request.last_configuration());
     }
 }
