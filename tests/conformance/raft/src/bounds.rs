@@ -21,15 +21,15 @@ pub(super) fn constants() -> Vec<Constant> {
             about: "the unit of the limits that the code is given for `batch` and `window`",
         },
         is("pre-vote", "whether servers ask for pre-votes"),
-        is("check-quorum", "whether a leader that hears from no quorum steps down, and others keep to theirs"),
+        is("check-quorum", "whether a leader without a quorum steps down, and its followers ignore candidates"),
         is("async-disk", "whether servers take steps while their disks sync"),
-        is("transfers", "whether clients ask leaders to hand over"),
+        is("transfers", "whether clients ask for leadership transfers"),
         number("reads", 0, 100, "how many rounds of reads a server confirms; 0 if clients do not read"),
-        is("follower-reads", "whether followers take reads too"),
+        is("follower-reads", "whether followers also accept reads"),
         is("lease", "whether leaders answer reads under a lease"),
         number("snapshots", 0, 5, "how many parts a snapshot has; 0 if logs are not compacted"),
         number("keep", 0, 100, "how many entries a follower may lack without losing them to a snapshot"),
-        number("changes", 0, 10, "how many changes of members the log has room for; 0 if members do not change"),
+        number("changes", 0, 10, "how many membership changes the log has room for; 0 if members do not change"),
         is("cut-logs", "whether the model sees only the entries that a step compares, even if all would fit"),
         is("all-vote", "whether all servers vote at first if members change, and not only half of them"),
         number("slow", 0, 5, "how many servers time out after two ticks instead of one, with `fixed-election-timeout`"),
@@ -131,11 +131,11 @@ const BOUNDS: &[BoundRow] = &[
     BoundRow::new("transfer")
         .set("check-quorum=true transfers=true")
         .counts(Counts { generated: 15_280_477, distinct: 2_501_069, depth: 41 })
-        .about("leaders that hand over while others keep to them"),
+        .about("leadership transfers while followers ignore other candidates"),
     BoundRow::new("transfer-log")
         .set("servers=2 terms=3 requests=1 crashes=1 transfers=true")
         .counts(Counts { generated: 2_264_765, distinct: 471_249, depth: 42 })
-        .about("two servers, one of which lacks entries when it is to lead"),
+        .about("two servers, and a transfer whose target lacks entries"),
     BoundRow::new("reads")
         .set("reads=1")
         .counts(Counts { generated: 742_594, distinct: 223_338, depth: 37 })
@@ -152,7 +152,7 @@ const BOUNDS: &[BoundRow] = &[
     BoundRow::new("leases")
         .set("servers=2 crashes=1 check-quorum=true transfers=true reads=1 lease=true")
         .counts(Counts { generated: 998_069, distinct: 160_838, depth: 35 })
-        .about("two servers that read under a lease, hand over and crash"),
+        .about("two servers with leases, leadership transfers and crashes"),
     BoundRow::new("leases-late")
         .set("servers=2 messages=3 pre-vote=true check-quorum=true reads=1 lease=true")
         .counts(Counts { generated: 8_945_365, distinct: 1_270_066, depth: 43 })
@@ -215,5 +215,5 @@ const BOUNDS: &[BoundRow] = &[
     BoundRow::new("deep-all")
         .set("servers=2 requests=1 crashes=1 pre-vote=true check-quorum=true async-disk=true")
         .counts(Counts { generated: 14_735_969, distinct: 2_647_308, depth: 55 })
-        .about("two servers with everything that can be on"),
+        .about("two servers with pre-vote, check-quorum, late syncs and a crash"),
 ];

@@ -1,6 +1,7 @@
-//! Raft: each step of `proofmark_protocols::raft` is one of `proofmark_model_raft`.
+//! Links the code `proofmark_protocols::raft` to the model `proofmark_model_raft`.
 //!
-//! Server `i` of the model is node `i`.
+//! `held.rs` maps a node's state to the variables below, `view.rs` maps its messages, and `explained.rs` maps each of
+//! its steps to the model's actions. Server `i` of the model is node `i`.
 //!
 //! | model | implementation |
 //! |---|---|
@@ -21,7 +22,6 @@ mod mutants;
 mod reads;
 mod view;
 
-use explained::Explained;
 use members::{First, Members};
 use proofmark_conform::cluster::Envelope;
 use proofmark_conform::internal::SystemEntry;
@@ -38,8 +38,8 @@ use reads::{LEASE, MOST_READS, ReadKind, ReadView};
 use std::borrow::Cow;
 use view::{MOST_MESSAGES, MOST_REQUESTS, MOST_TERMS, View};
 
-/// The guards of the model that the model-driven tests (L3) reach. Those of snapshots, leases and changes of members
-/// matter at the bounds of refinement. The others belong to members that change when an entry is applied.
+/// The guards of the model that the model-driven tests (L3) reach. Those of snapshots, leases and membership changes
+/// matter at the bounds of refinement. The others concern configurations that take effect when applied.
 const GUARDS: &[Guard] = &[
     Guard::QuorumPreVoted,
     Guard::OwnVoteSynced,
@@ -56,7 +56,7 @@ const GUARDS: &[Guard] = &[
 /// The code. A command is the number of the client's request.
 type Server = raft::Raft<u8>;
 
-/// Some servers.
+/// The constants of a cluster, and the bug planted in its code, if any.
 #[derive(Clone, Debug)]
 #[expect(clippy::struct_excessive_bools, reason = "each is a feature that is there or not")]
 pub(crate) struct Raft {
@@ -91,7 +91,7 @@ enum Unit {
     Entries,
     /// Entries differ in size by one byte at most, so a limit in bytes is also a number of entries.
     Bytes,
-    /// With one entry in each.
+    /// Messages, each with one entry.
     Messages,
 }
 
@@ -103,7 +103,10 @@ impl Raft {
             config.election.least *= 2;
             config.election.most *= 2;
         }
-        let (limits, batch, window) = (&mut config.limits, self.batch as u64, self.window as u64);
+
+        let limits = &mut config.limits;
+        let batch = self.batch as u64;
+        let window = self.window as u64;
         match self.unit {
             Unit::Entries => (limits.message_entries, limits.window_entries) = (batch, window),
             Unit::Bytes => {
@@ -111,13 +114,60 @@ impl Raft {
             }
             Unit::Messages => (limits.message_entries, limits.window_messages) = (batch, window),
         }
-        (limits.keep_entries, limits.snapshot_part_bytes) = (self.keep, 1);
+        limits.keep_entries = self.keep;
+        limits.snapshot_part_bytes = 1;
+
         config.pre_vote = self.pre_vote;
         config.check_quorum = self.check_quorum;
         config.lease = self.lease.then_some(LEASE);
         config.follower_reads = self.follower_reads;
         config.planted = self.bug.map_or_else(Planted::none, Planted::some);
         config
+    }
+
+    /// Returns the requests that clients can make. Long runs draw from this list, so it repeats the requests that
+    /// would otherwise be rare.
+    fn client_requests(&self) -> Vec<(NodeId, Request<u8>)> {
+        let ids = || (0..self.servers).map(NodeId);
+        let mut requests = Vec::new();
+        for command in 1..=self.requests {
+            requests.extend(ids().map(|id| (id, Request::Propose([command].into()))));
+        }
+
+        let repetitions = usize::from(self.requests / 10).max(1);
+        if self.transfers {
+            for id in (0..repetitions).flat_map(|_| ids()) {
+                requests.extend(ids().filter(|&to| to != id).map(|to| (id, Request::Transfer(to))));
+            }
+        }
+
+        for read in 0..self.reads {
+            requests.extend(ids().map(|id| (id, Request::Read(vec![read.into()]))));
+        }
+
+        // In long runs, most requests are compactions, since few of them come at the right time.
+        if self.snapshots > 0 {
+            let last = self.most_entries().min(MOST_SNAPSHOTS);
+            let compaction_repetitions = usize::from(self.requests / 20).max(1);
+            for index in (0..compaction_repetitions).flat_map(|_| 2..=last) {
+                let snapshot = Bytes::from(runs::snapshot(index, self.snapshots.into()));
+                requests.extend(ids().map(|id| (id, Request::Compact { index, snapshot: snapshot.clone() })));
+            }
+        }
+
+        let change_repetitions = if repetitions > 1 { 5 * repetitions } else { 1 };
+        for id in (0..change_repetitions).flat_map(|_| ids()) {
+            requests.extend(self.members.requests().map(|request| (id, request)));
+        }
+        requests
+    }
+
+    /// Returns the greatest length of a log: a blank entry for each term, the commands, and the configurations.
+    fn most_entries(&self) -> u64 {
+        // A change appends a joint and a new configuration. Servers that join are first added as learners.
+        let adds_servers = self.members.first().voters().len() < self.servers.into();
+        let entries_per_change = if adds_servers { 3 } else { 2 };
+        self.terms + u64::from(self.requests) + entries_per_change * u64::from(self.changes)
     }
 
     /// Returns the server that a node would recover from its disk.
@@ -208,30 +258,12 @@ impl Protocol for Raft {
 
     fn scenario(&self) -> Scenario<Server> {
         let ids = || (0..self.servers).map(NodeId);
-        let requests =
-            (1..=self.requests).flat_map(|request| ids().map(move |id| (id, Request::Propose([request].into()))));
-        // Long runs draw from these requests, so transfers and changes of members are listed many times.
-        let often = usize::from(self.requests / 10).max(1);
-        let times = if self.transfers { often } else { 0 };
-        let pairs = || ids().flat_map(move |id| ids().filter(move |&to| to != id).map(move |to| (id, to)));
-        let transfers = (0..times).flat_map(|_| pairs().map(|(id, to)| (id, Request::Transfer(to))));
-        let reads = (0..self.reads).flat_map(|read| ids().map(move |id| (id, Request::Read(vec![read.into()]))));
-        // A server that joins learns first.
-        let of_change = if self.members.first().voters().len() < self.servers.into() { 3 } else { 2 };
-        let most_entries = self.terms + u64::from(self.requests) + of_change * u64::from(self.changes);
-        let last = if self.snapshots > 0 { most_entries.min(MOST_SNAPSHOTS) } else { 0 };
-        // In long runs, most requests are compactions, since few of them come at the right time.
-        let times = usize::from(self.requests / 20).max(1);
-        let compactions = (0..times).flat_map(|_| 2..=last).flat_map(|index| {
-            let snapshot = Bytes::from(runs::snapshot(index, self.snapshots.into()));
-            ids().map(move |id| (id, Request::Compact { index, snapshot: snapshot.clone() }))
-        });
-        let (terms, rounds) = (self.terms, self.reads.into());
-        let times = if often > 1 { 5 * often } else { 1 };
-        let changes = (0..times).flat_map(|_| ids()).flat_map(|id| self.members.requests().map(move |to| (id, to)));
-        let requests = requests.chain(transfers).chain(reads).chain(compactions).chain(changes).collect();
+        let terms = self.terms;
+        let rounds = self.reads.into();
+        let most_entries = self.most_entries();
+
         let scenario = Scenario::new(ids().map(|id| self.config(id)).collect())
-            .requests(requests, accepts)
+            .requests(self.client_requests(), accepts)
             .crashes(self.crashes)
             .within(move |server| {
                 server.term() <= terms && server.reads().latest() <= rounds && server.log().last() <= most_entries
@@ -289,12 +321,13 @@ impl Protocol for Raft {
         }
     }
 
-    /// The number of a request is the number of requests before it.
+    /// Adds the event's message to the network. The model numbers a client's request by counting, so the count of
+    /// earlier requests is set to give it the code's number.
     fn brings(&self, state: &mut model::State, event: &Event<Server>) {
         self.view.reads.brings(state, event);
         match event {
             Event::Receive(received) => self.sends(state, received),
-            Event::Request(_, Request::Propose(commands)) => state.spent.set(0, View::request(commands[0]) - 1),
+            Event::Request(_, Request::Propose(commands)) => state.spent.set(REQUESTS, View::request(commands[0]) - 1),
             _ => {}
         }
     }
@@ -305,7 +338,7 @@ impl Protocol for Raft {
         event: &Event<Server>,
         sent: &[Envelope<Message<u8>>],
     ) -> Vec<Vec<Action>> {
-        Explained::new(self, from, event, sent).by(event, sent)
+        explained::explain(self, from, event, sent)
     }
 
     fn leaves_out(&self, state: &model::State, action: &Action) -> Option<&'static str> {
@@ -326,7 +359,7 @@ impl Protocol for Raft {
             Action::ChangeConfiguration(i, _) if state.transferee.get(i).is_some() => {
                 Some("a leader that hands over does not change the members")
             }
-            Action::LeaveJoint(i) | Action::StepDown(i) if !is_in_own_term(state, i) => {
+            Action::LeaveJoint(i) | Action::StepDown(i) if !has_committed_in_term(state, i) => {
                 Some("a new leader first commits an entry of its own term")
             }
             Action::ReadIndex(i) if state.reading.get(i) > 0 => Some("reads wait for the end of the round before"),
@@ -373,10 +406,16 @@ impl Protocol for Raft {
         let in_memory = [&*in_memory[0], &*in_memory[1]];
         let on_disk = self.async_disk.then(|| [before, after].map(|held| self.on_disk(node, held)));
         let reads = self.view.reads.of_step(now, in_memory, event, sent);
+
+        // The model's network must have room for the messages before and after the step.
         let received = if let Event::Receive(received) = event { Some(received) } else { None };
-        let (held_before, held_after) = (before.unsent(node), after.unsent(node));
+        let held_before = before.unsent(node);
+        let held_after = after.unsent(node);
         let brought = received.iter().len() + reads.begins_for.iter().len();
-        ((held_before.len() + brought).max(held_after.len() + sent.len()) <= MOST_MESSAGES).then_some(())?;
+        if held_before.len() + brought > MOST_MESSAGES || held_after.len() + sent.len() > MOST_MESSAGES {
+            return None;
+        }
+
         let messages = received.into_iter().chain(sent).chain(&held_before).chain(&held_after);
         let step = indexes::Step {
             in_memory,
@@ -434,7 +473,7 @@ fn committed(state: &State<Server>) -> impl Iterator<Item = &[Entry<u8>]> {
     state.nodes().filter_map(Node::core).map(move |server| &server.log().after(0)[..of(server)])
 }
 
-/// Of two servers, one has committed all that the other has, in the same order.
+/// Returns whether each server's committed entries are a prefix of those of the server that has committed most.
 fn agree(state: &State<Server>) -> bool {
     let servers = || state.nodes().filter_map(Node::core);
     let Some(most) = servers().max_by_key(|server| server.commit()) else { return true };
@@ -462,7 +501,7 @@ fn have_same(one: &Log<u8>, other: &Log<u8>, up_to: u64) -> bool {
 }
 
 impl Raft {
-    /// Whether a leader can append other members at once. Those that come to vote must answer first.
+    /// Returns whether the code can append a configuration without a message. New voters must first catch up.
     fn is_next(&self, state: &model::State, i: usize, next: u8) -> bool {
         let current = state.configuration.get(i);
         let voters = |number: u8| self.members.configurations()[usize::from(number)].voters;
@@ -475,8 +514,8 @@ impl Raft {
     }
 }
 
-/// A server can be asked to replace any entry by a snapshot, and for a new read if it knows a leader. A
-/// leader that is not handing over can be asked for what is not in its log, to hand over, and to change the members.
+/// Returns whether a search makes a request of a server. Any server may compact its log, and one that accepts reads
+/// gets each read once. The other requests go to a leader without a transfer, and each command is proposed once.
 fn accepts(server: &Server, request: &Request<u8>) -> bool {
     let is_new = match request {
         Request::Compact { index, .. } => return (server.log().start() + 1..=server.log().last()).contains(index),
@@ -501,10 +540,12 @@ fn is_vote_durable(state: &model::State, i: usize) -> bool {
 }
 
 /// Whether a leader has committed an entry of its own term.
-fn is_in_own_term(state: &model::State, i: usize) -> bool {
+fn has_committed_in_term(state: &model::State, i: usize) -> bool {
     state.log[i].term(state.commit_index.get(i)) == state.current_term.get(i)
 }
 
+/// Key of the budget of requests in the model's `spent`.
+const REQUESTS: usize = 0;
 /// The greatest index of a snapshot.
 const MOST_SNAPSHOTS: u64 = 40;
 

@@ -6,10 +6,10 @@ use proofmark_protocols::raft::{Membership, Request};
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
-/// The members that a cluster can have, without the joint ones. The model knows them by their numbers.
+/// The memberships that a cluster can have, without the joint ones. Their indexes are the model's numbers.
 ///
-/// Clients ask for the first half of the servers to vote, and for all. On the way from one to the other, those that
-/// join learn.
+/// Clients ask for either the first half of the servers or all of them to be voters. In between, the servers that join
+/// are learners.
 #[derive(Clone, Debug)]
 pub(crate) struct Members(Arc<[Membership]>);
 
@@ -34,7 +34,7 @@ impl Members {
         })
     }
 
-    /// Returns the first members.
+    /// Returns the initial membership.
     pub(crate) fn first(&self) -> Membership {
         self.0[0].clone()
     }
@@ -55,7 +55,7 @@ impl Members {
         self.0.iter().map(|members| Configuration::new(set(members.voters()), set(members.learners()))).collect()
     }
 
-    /// Returns the number of the members in the model. Those of a joint one follow all others.
+    /// Returns the model's number of a membership. Joint ones are numbered after all others.
     pub(crate) fn number(&self, members: &Membership) -> u8 {
         let simple = self.0.len();
         let is_new = |other: &Membership| other.voters() == members.voters() && other.learners() == members.learners();
@@ -80,12 +80,12 @@ impl Members {
         change.chain([Action::StepDown(i)]).collect()
     }
 
-    /// The number of the members of which some learn.
-    pub(crate) fn learning(&self) -> u8 {
+    /// Returns the number of the membership that has learners.
+    pub(crate) fn with_learners(&self) -> u8 {
         self.0.iter().position(|members| !members.learners().is_empty()).unwrap_or_default() as u8
     }
 
-    /// Whether a leader that acts by some members may append others: voters have learned before.
+    /// Returns whether one membership may follow another. A server must be a learner before it becomes a voter.
     pub(crate) fn is_next(&self, current: usize, next: usize) -> bool {
         let (current, next) = (&self.0[current], &self.0[next]);
         if next.learners().is_empty() {

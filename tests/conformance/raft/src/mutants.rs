@@ -143,7 +143,7 @@ pub(super) const MUTANTS: &[CodeMutant<Bug>] = &[
     CodeMutant::new("lease-read-transfer-ignored", Bug::TransferKeepsLease)
         .killed_by(&[EXPLORED, SIMULATED])
         .at("leases")
-        .lesson("a leader that tells another server to stand gives up its lease"),
+        .lesson("a leader gives up its lease when it sends `TimeoutNow`"),
     CodeMutant::new("lease-read-late-timeoutnow", Bug::AbortRestoresLease)
         .killed_by(&[EXPLORED])
         .at("leases")
@@ -163,7 +163,7 @@ pub(super) const MUTANTS: &[CodeMutant<Bug>] = &[
     CodeMutant::new("compacts-uncommitted", Bug::CompactsUncommitted)
         .killed_by(&[EXPLORED, SIMULATED, (Link::L5, IN_ORDER)])
         .at("snapshots")
-        .lesson("a snapshot replaces committed entries alone"),
+        .lesson("a snapshot replaces only committed entries"),
     CodeMutant::new("etcd-ae-after-compaction-panic", Bug::SendsReplaced)
         .killed_by(&[(Link::L1, TAKES_ALL), SIMULATED, DISAGREE])
         .at("snapshots")
@@ -175,7 +175,7 @@ pub(super) const MUTANTS: &[CodeMutant<Bug>] = &[
     CodeMutant::new("snapshot-keeps-conflicting-entry", Bug::SnapshotKeepsConflict)
         .killed_by(&[EXPLORED])
         .at("deep-snapshots")
-        .lesson("entries that conflict with a snapshot go, or the follower never matches the leader"),
+        .lesson("entries that conflict with a snapshot are deleted, or the follower never matches the leader"),
     CodeMutant::new("etcd-snapshot-progress-stuck", Bug::AwaitsPendingSnapshot)
         .killed_by(&[EXPLORED])
         .at("snapshots-again")
@@ -191,19 +191,19 @@ pub(super) const MUTANTS: &[CodeMutant<Bug>] = &[
     CodeMutant::new("transfers-early", Bug::TransfersEarly)
         .killed_by(&[EXPLORED, SIMULATED, (Link::L3, "Transfer")])
         .at("transfer-log")
-        .lesson("a leader hands over to a server that has its whole log"),
+        .lesson("the target of a transfer needs the leader's whole log"),
     CodeMutant::new("appends-in-transfer", Bug::AppendsInTransfer)
         .killed_by(&[SIMULATED])
         .at("transfer-log")
-        .lesson("a leader that hands over takes no commands, or the next one never has its whole log"),
+        .lesson("a leader refuses commands during a transfer, or the target never catches up"),
     CodeMutant::new("transfer-never-ends", Bug::TransferNeverEnds)
         .killed_by(&[(Link::L1, TAKES_ALL), (Link::L3, "AbortTransfer")])
         .at("transfer")
-        .lesson("a leader whose successor is not elected goes on to lead"),
+        .lesson("a leader aborts a transfer whose target is not elected in time"),
     CodeMutant::new("late-timeout-now", Bug::LateTimeoutNowObeyed)
         .killed_by(&[EXPLORED, SIMULATED])
         .at("transfer-log")
-        .lesson("only the leader of the term can hand over"),
+        .lesson("a server ignores `TimeoutNow` of an earlier term"),
     CodeMutant::new("successor-ignored", Bug::SuccessorIgnored)
         .killed_by(&[EXPLORED, SIMULATED])
         .at("transfer")
@@ -215,7 +215,7 @@ pub(super) const MUTANTS: &[CodeMutant<Bug>] = &[
     CodeMutant::new("etcd-joint-autoleave-stuck", Bug::JointNotLeft)
         .killed_by(&[(Link::L1, TAKES_ALL), (Link::L5, RECOVERS)])
         .at("members")
-        .lesson("whoever leads leaves a joint membership"),
+        .lesson("a new leader completes its predecessor's joint change"),
     CodeMutant::new("etcd-autoleave-multiple", Bug::JointLeftTwice)
         .killed_by(&[EXPLORED, SIMULATED])
         .at("members")
@@ -239,18 +239,18 @@ pub(super) const MUTANTS: &[CodeMutant<Bug>] = &[
     CodeMutant::new("etcd-learner-must-vote", Bug::LearnerRefuses)
         .killed_by(&[EXPLORED, SIMULATED])
         .at("members")
-        .lesson("a server may be a voter before it knows"),
+        .lesson("a learner must vote, since it may not know of its promotion"),
     CodeMutant::new("snapshot-without-configuration", Bug::SnapshotWithoutMembers)
         .killed_by(&[EXPLORED, SIMULATED])
         .at("members-snapshots")
-        .lesson("a snapshot tells who the members are"),
+        .lesson("a snapshot includes the membership"),
     CodeMutant::new("etcd-restore-drops-joint", Bug::SnapshotDropsJoint)
         .killed_by(&[EXPLORED])
         .at("members-snapshots")
-        .lesson("a snapshot can be of a joint membership"),
+        .lesson("a snapshot's membership may be joint"),
     CodeMutant::new("fixed-election-timeout", Bug::FixedElectionTimeout)
         .killed_by(&[(Link::L5, RECOVERS)])
-        .lesson("servers that stand at the same time need new random timeouts, or they do so forever"),
+        .lesson("candidates need new random timeouts, or a split vote repeats forever"),
     CodeMutant::new("older-snapshot-restored", Bug::OlderSnapshotRestored)
         .killed_by(&[(Link::L2, SAME_RECOVERY)])
         .at("snapshots")
