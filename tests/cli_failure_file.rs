@@ -151,6 +151,13 @@ fn a_program_without_the_model_shows_the_recorded_steps() {
     assert_contains(&run(here, "explore --at foreign.json --export .", 0), &["not checked again"]);
     assert_contains(&fs::read_to_string(here.join("foreign.html")).unwrap(), &["\"verdict\":\"unchecked\""]);
 
+    assert_contains(&run(here, "explore --at foreign.json --listen 127.0.0.1:0", 2), &["no model is named `Election`"]);
+
+    // The page is named after the file, and its download after the format.
+    fs::copy(here.join("foreign.json"), here.join("other.itf.json")).unwrap();
+    run(here, "explore --at other.itf.json --export .", 0);
+    assert_contains(&fs::read_to_string(here.join("other.itf.html")).unwrap(), &["\"name\":\"other.json\""]);
+
     // A damaged file has no steps to show.
     for (field, value) in [("steps", json!([])), ("loop", json!(u64::MAX))] {
         let mut damaged = foreign.clone();
@@ -168,12 +175,36 @@ fn the_failures_of_other_tests_are_shown_and_those_of_nodes_are_pinned() {
     fs::copy(root.join("tests/released/d6af6282/program/pins/unsynced-rename.json"), here.join("crash.json")).unwrap();
     fs::copy(root.join("harness/testing/tests/nodes/older-log.json"), here.join("nodes.json")).unwrap();
 
-    assert_contains(&run(here, "replay crash.json", 2), &["initially", "not checked again", "no driver is named"]);
+    assert_contains(&run(here, "replay crash.json", 2), &["initially", "not checked again", "of crash points"]);
     let output = run(here, "replay nodes.json", 2);
     assert_contains(&output, &["Deliver", "`no lost decision` is violated", "only its test can repeat"]);
     assert!(!output.contains("nothing changes"), "{output}");
 
     assert_contains(&run(here, "pin nodes.json", 0), &["add it to its test"]);
+    assert_contains(&run(here, "pin crash.json --format json", 0), &["\"needs_test\":true"]);
     assert_eq!(fs::read(here.join("corpus/nodes.json")).unwrap(), fs::read(here.join("nodes.json")).unwrap());
-    assert_contains(&run(here, "verify consensus --profile quick", 0), &["nodes.json: not run"]);
+    assert_contains(
+        &run(here, "verify consensus --profile quick", 0),
+        &["nodes.json: not run", "crash.json: not run", "2 pinned counterexamples, 2 not run"],
+    );
+}
+
+#[test]
+fn the_default_report_loses_only_those_earlier_failures_that_the_store_has() {
+    let here = tempfile::tempdir().unwrap();
+    let store = here.path().join(".proofmark/counterexamples");
+    let report = here.path().join(".proofmark/report/counterexamples");
+    for directory in [&store, &report] {
+        fs::create_dir_all(directory).unwrap();
+        for name in ["copied.json", "edited.json"] {
+            fs::write(directory.join(name), two_values().to_string()).unwrap();
+        }
+    }
+    for name in ["edited.json", "own.json"] {
+        fs::write(report.join(name), "{}").unwrap();
+    }
+
+    run(here.path(), "verify consensus --profile quick", 0);
+    assert!(store.join("copied.json").exists() && !report.join("copied.json").exists());
+    assert!(report.join("edited.json").exists() && report.join("own.json").exists());
 }

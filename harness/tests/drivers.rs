@@ -238,6 +238,23 @@ fn a_panic_a_hang_and_a_time_limit_end_with_a_result() {
 }
 
 #[test]
+fn a_failure_of_crash_points_needs_its_test_even_if_the_program_has_the_driver() {
+    let project = Project::new();
+    project.run("broken", "conform counter", 30);
+    let id = &project.store().ids()[0];
+    let file = project.store().path(id);
+    let mut saved: serde_json::Value = serde_json::from_slice(&fs::read(&file).unwrap()).unwrap();
+    saved["explanation"] = "after a crash, `count` disagrees with the model once `reopen` has returned".into();
+    fs::write(&file, saved.to_string()).unwrap();
+
+    let output = project.run("fixed", &format!("replay {id}"), 2);
+    assert_contains(&output, &["3  Reset", "not checked again", "a failure of crash points"]);
+    assert_contains(&project.run("fixed", &format!("pin {id}"), 0), &["add it to its test"]);
+    assert_contains(&project.run("fixed", "verify", 0), &["1 pinned counterexample, 1 not run"]);
+    assert!(corpus::judge(&registry("fixed"), &file).is_err());
+}
+
+#[test]
 fn a_failure_of_a_command_or_of_a_test_is_replayed_on_the_code() {
     for (command, code) in [("conform counter", 30), ("test", 101)] {
         let project = Project::new();

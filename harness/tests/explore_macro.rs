@@ -106,18 +106,32 @@ fn the_counterexample_of_a_test_with_the_same_options_is_offered() {
     assert_eq!(shown["verdict"], "reproduced");
 }
 
+/// Returns a driver whose code fails in its second step.
+fn doubling() -> Driver<Counter, u8> {
+    drive!(Counter)
+        .create(|_| Ok(0))
+        .perform(|count, (), _| {
+            *count = 2 * *count + 1;
+            Ok(())
+        })
+        .agree(|count, model| model.equals("count", *count, |count| *count))
+}
+
+#[test]
+fn a_model_without_its_driver_offers_only_its_own_counterexamples() {
+    let Some(explorer) = Explorer::start(|| {
+        catch_unwind(|| check!(Counter, Config::new().forbid_deadlock())).unwrap_err();
+        catch_unwind(|| doubling().run()).unwrap_err();
+        explore!(Counter, Config::new().forbid_deadlock());
+    }) else {
+        return;
+    };
+    let shown = explorer.get(&format!("counterexamples/{}", explorer.offered_id("Counter")));
+    assert_eq!(shown["property"], "deadlock");
+}
+
 #[test]
 fn a_driver_repeats_its_saved_failure() {
-    fn doubling() -> Driver<Counter, u8> {
-        drive!(Counter)
-            .create(|_| Ok(0))
-            .perform(|count, (), _| {
-                *count = 2 * *count + 1;
-                Ok(())
-            })
-            .agree(|count, model| model.equals("count", *count, |count| *count))
-    }
-
     let Some(explorer) = Explorer::start(|| {
         catch_unwind(|| doubling().run()).unwrap_err();
         explore!(doubling());

@@ -40,7 +40,8 @@ impl<'a> Start<'a> {
 fn random_walks_find_two_leaders_in_raft() {
     let site = Site::of(registry());
     let start = Start::of(&site, "raft");
-    let found = start.find_path(r#"size(servers.filter(s, s.role == "leader")) == 2"#);
+    let two_leaders = r#"size(servers.filter(s, s.role == "leader")) == 2"#;
+    let found = start.find_path(two_leaders);
     assert_eq!(list(&found["path"]["steps"]).len(), 10);
     assert_eq!((&found["shortest"], &found["exhaustive"]), (&json!(false), &json!(false)));
     assert!((2..10).contains(&found["min_steps"].as_u64().unwrap()), "{}", found["min_steps"]);
@@ -48,6 +49,12 @@ fn random_walks_find_two_leaders_in_raft() {
     let last = site.state(&start.case, text(&found["path"]["states"][10]));
     let leaders = list(&last["value"]["servers"]).iter().filter(|server| server["role"] == "leader");
     assert_eq!(leaders.count(), 2);
+
+    // Unless the client allows any path, `path` is a shortest one or null.
+    let strict = start.find("resume=true", two_leaders, Some(1));
+    assert_eq!((&strict["path"], &strict["path_from_walks"]), (&Value::Null, &found["path"]));
+    let lenient = start.find("resume=true&any_path=true", two_leaders, Some(1));
+    assert_eq!((&lenient["path"], &lenient["path_from_walks"]), (&found["path"], &Value::Null));
 
     // Walks also start from a later state.
     let later = Start { state: found["path"]["states"][10].clone(), ..start };

@@ -19,12 +19,10 @@ use std::process::ExitCode;
 static ALLOCATOR: mimalloc::MiMalloc = mimalloc::MiMalloc;
 
 fn main() -> ExitCode {
-    if let Some(command) = std::env::args_os().nth(1) {
-        let code = cli::main(with_stories_and_labels(registry()));
-        if !cfg!(feature = "explorer") && command == "explore" && code != ExitCode::SUCCESS {
-            eprintln!("To build this program with the explorer and open it, run `cargo explore --open`.");
-        }
-        return code;
+    match std::env::args_os().nth(1) {
+        Some(command) if command == "explore" => return explore(),
+        Some(_) => return cli::main(with_stories_and_labels(registry())),
+        None => {}
     }
 
     println!("Checking models, then our code against them, then whether the checks catch bugs of real systems.\n");
@@ -32,6 +30,27 @@ fn main() -> ExitCode {
     arguments.extend(REAL_BUGS.iter().flat_map(|bug| ["--mutant", bug]));
     let code = cli::main_with_arguments(registry(), &arguments);
     println!("{NEXT}");
+    code
+}
+
+/// Runs `explore`. This program is not on the `PATH`, so the commands that the page offers start with Cargo.
+fn explore() -> ExitCode {
+    let registry = with_stories_and_labels(registry());
+    let typed: Vec<_> = std::env::args_os().skip(1).collect();
+    // Only `main` accepts arguments that are not UTF-8.
+    let Some(mut arguments) = typed.iter().map(|argument| argument.to_str()).collect::<Option<Vec<_>>>() else {
+        return cli::main(registry);
+    };
+    let needs_server = !arguments.iter().any(|argument| argument.starts_with("--export"));
+
+    arguments.insert(
+        0,
+        if HAS_SERVER { "cargo run -p quickstart --features explorer --" } else { "cargo run -p quickstart --" },
+    );
+    let code = cli::main_with_arguments(registry, &arguments);
+    if needs_server && !HAS_SERVER && code != ExitCode::SUCCESS {
+        eprintln!("To build this program with the explorer and open it, run `cargo explore --open`.");
+    }
     code
 }
 
@@ -45,6 +64,8 @@ fn with_stories_and_labels(mut registry: Registry) -> Registry {
     }
     registry
 }
+
+const HAS_SERVER: bool = cfg!(feature = "explorer");
 
 /// Mutants that repeat bugs of real systems. `list` shows their sources.
 const REAL_BUGS: [&str; 4] = [

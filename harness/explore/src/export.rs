@@ -32,13 +32,6 @@ struct Recorded {
     file: Option<FailureFile>,
 }
 
-/// The data of a page that shows a run.
-#[derive(Serialize)]
-struct RecordedRun<'a> {
-    run: &'a RunView,
-    file: FailureFile,
-}
-
 /// A saved failure, for the reader of a page to download.
 #[derive(Serialize)]
 #[cfg_attr(feature = "server", derive(utoipa::ToSchema))]
@@ -51,8 +44,13 @@ pub(crate) struct FailureFile {
 
 impl FailureFile {
     pub(crate) fn new(id: &str, saved: &Saved) -> Self {
-        Self { name: format!("{id}.json"), text: file_text(saved) }
+        Self { name: file_name(id, "json"), text: file_text(saved) }
     }
+}
+
+/// Returns the name of a failure's file. The ID that `--at x.itf.json` gives still has a part of its old ending.
+pub(crate) fn file_name(id: &str, ending: &str) -> String {
+    format!("{}.{ending}", id.strip_suffix(".itf").unwrap_or(id))
 }
 
 /// Content of an exported page.
@@ -103,9 +101,8 @@ pub(crate) fn page_with_file(
 /// If it cannot be written as JSON.
 #[doc(hidden)]
 pub fn failed_run_page(run: &RunView, id: &str, saved: &Saved) -> Result<String, String> {
-    let recorded = RecordedRun { run, file: FailureFile::new(id, saved) };
-    proofmark_export::page(&format!("{}: {id}", run.system), &recorded)
-        .map_err(|error| format!("cannot write the page: {error}"))
+    let file = serde_json::json!(FailureFile::new(id, saved));
+    proofmark_export::run_page_with_file(run, id, Some(file)).map_err(|error| format!("cannot write the page: {error}"))
 }
 
 /// Returns the steps of a file that this program cannot check. `name` is that of the file.

@@ -190,6 +190,7 @@ impl Search {
     /// Returns the limits of the result, and remarks on the predicate.
     pub(crate) fn details(&mut self, walk: &mut dyn Walk, budget: &Budget) -> SearchDetailsView {
         SearchDetailsView {
+            path_from_walks: None,
             remarks: self.matcher.remarks(walk, self.path.is_some(), budget),
             shortest: self.has_shortest_path(),
             min_steps: self.min_steps(),

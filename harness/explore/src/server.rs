@@ -28,7 +28,7 @@ use std::future::Future;
 use std::io;
 use std::net::SocketAddr;
 use std::sync::Arc;
-use std::sync::atomic::{AtomicBool, Ordering};
+use std::sync::atomic::AtomicBool;
 use std::time::Duration;
 use tokio::net::TcpListener;
 use tokio::sync::Semaphore;
@@ -37,6 +37,7 @@ use tokio::sync::Semaphore;
 pub(crate) struct ServerState {
     pub(crate) explorer: ExplorerState,
     access: Access,
+    is_visited: Arc<AtomicBool>,
     /// Concurrency limits for look-ups, searches, and cases of concurrent code.
     looks: Arc<Semaphore>,
     searches: Arc<Semaphore>,
@@ -48,7 +49,7 @@ pub struct Server {
     runtime: tokio::runtime::Runtime,
     listener: TcpListener,
     address: SocketAddr,
-    /// Whether a client has connected.
+    /// Whether a request to the API has passed the access check.
     is_visited: Arc<AtomicBool>,
 }
 
@@ -87,11 +88,11 @@ impl Server {
     ) -> io::Result<()> {
         let turns = [MAX_LOOKS, MAX_SEARCHES, MAX_CASES];
         let [looks, searches, cases] = turns.map(|most| Arc::new(Semaphore::new(most)));
-        let site = Arc::new(ServerState { explorer, access, looks, searches, cases });
         let Self { runtime, listener, is_visited, .. } = self;
+        let site = Arc::new(ServerState { explorer, access, is_visited, looks, searches, cases });
         let ended = runtime.block_on(async move {
             tokio::select! {
-                ended = serve(listener, router(Arc::clone(&site)), &is_visited) => ended,
+                ended = serve(listener, router(Arc::clone(&site))) => ended,
                 () = stop => {
                     // A check that waits would wait for ever.
                     site.explorer.stop_checks();
@@ -105,7 +106,7 @@ impl Server {
 }
 
 /// Accepts a limited number of connections at a time, and closes silent ones.
-async fn serve(listener: TcpListener, router: Router, is_visited: &AtomicBool) -> io::Result<()> {
+async fn serve(listener: TcpListener, router: Router) -> io::Result<()> {
     let connections = Arc::new(Semaphore::new(MAX_CONNECTIONS));
     loop {
         let Ok(turn) = Arc::clone(&connections).acquire_owned().await else { return Ok(()) };
@@ -114,7 +115,6 @@ async fn serve(listener: TcpListener, router: Router, is_visited: &AtomicBool) -
             tokio::time::sleep(Duration::from_millis(100)).await;
             continue;
         };
-        is_visited.store(true, Ordering::Relaxed);
         let service = TowerToHyperService::new(router.clone());
         tokio::spawn(async move {
             let mut http = http1::Builder::new();

@@ -45,7 +45,7 @@ pub struct ExplorerState {
     start: StartView,
     /// Whether a page without a link shows the start page instead of `start`.
     #[cfg(feature = "light-server")]
-    opens_start_page: bool,
+    pub(crate) opens_start_page: bool,
     /// The loaded models, least recently used first.
     open: Mutex<Vec<Arc<LoadedModel>>>,
     /// Runs the cases of concurrent code, if this program can.

@@ -39,11 +39,22 @@ pub fn trace_page(found: &Conformance, file: &str, aligned: AlignedRun) -> serde
 /// If the run cannot be written as JSON.
 #[doc(hidden)]
 pub fn run_page(run: &RunView, name: &str) -> serde_json::Result<String> {
+    run_page_with_file(run, name, None)
+}
+
+/// Returns a page like [`run_page`], which may also hold the file of the run's failure.
+///
+/// # Errors
+/// If the run cannot be written as JSON.
+#[doc(hidden)]
+pub fn run_page_with_file(run: &RunView, name: &str, file: Option<serde_json::Value>) -> serde_json::Result<String> {
     #[derive(Serialize)]
     struct Recorded<'a> {
         run: &'a RunView,
+        #[serde(skip_serializing_if = "Option::is_none")]
+        file: Option<serde_json::Value>,
     }
-    page(&format!("{}: {name}", run.system), &Recorded { run })
+    page(&format!("{}: {name}", run.system), &Recorded { run, file })
 }
 
 /// Writes the page of a trace that fails next to its first file, such as `queue.jsonl.html`, and returns its path. `files`

@@ -127,7 +127,9 @@ fn findings<'a>(report: &'a Report, reservations: &'a Reservations) -> Vec<Findi
             let place = property.stated.as_ref().map(|place| (&*place.file, place.line));
             add(severity, place, format!("violated: {title}"), message);
         }
-        if let Some(doubt) = check.doubt().filter(|_| !check.has_failed_fast()) {
+        if let Some(doubt) = check.doubt()
+            && !check.has_failed_fast()
+        {
             let message = format!("The check is incomplete: {doubt}.");
             add(Severity::Incomplete, None, format!("incomplete: {title}"), message);
         }

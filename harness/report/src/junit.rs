@@ -145,10 +145,12 @@ fn suite(report: &Report, check: &Checked) -> TestSuite {
 fn search_case(check: &Checked) -> TestCase {
     const NAME: &str = "explored exhaustively";
     let judgement = &check.judgement;
-    let mut case = match judgement.cut.as_ref().filter(|_| !judgement.complete) {
-        Some(cut) if check.has_failed_fast() => skipped_case(&check.title(), NAME, cut),
-        Some(cut) => case(&check.title(), NAME, Some(Failure::new("incomplete", format!("incomplete: {cut}")))),
-        None => case(&check.title(), NAME, None),
+    let mut case = match &judgement.cut {
+        Some(cut) if !judgement.complete && check.has_failed_fast() => skipped_case(&check.title(), NAME, cut),
+        Some(cut) if !judgement.complete => {
+            case(&check.title(), NAME, Some(Failure::new("incomplete", format!("incomplete: {cut}"))))
+        }
+        _ => case(&check.title(), NAME, None),
     };
     case.set_time(seconds(judgement.seconds));
     case

@@ -24,7 +24,7 @@ pub use reservations::Reservations;
 #[doc(hidden)]
 pub mod internal {
     pub use crate::files::{Files, file_in_report};
-    pub use crate::reservations::DriverDetails;
+    pub use crate::reservations::{DriverDetails, files_of};
 }
 
 use proofmark_check::Cut;

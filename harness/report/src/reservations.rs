@@ -15,7 +15,7 @@ pub struct Reservations {
     /// The details of each driver that ran, by its name.
     pub(crate) drivers: BTreeMap<String, DriverDetails>,
     /// The saved failures in the report's directory.
-    pub files: Files,
+    pub(crate) files: Files,
 }
 
 /// The parts of a driver's result that other links lack.
@@ -42,6 +42,11 @@ struct Reservation {
     /// The model or system that it concerns; `None` for the whole run.
     subject: Option<String>,
     clause: String,
+}
+
+/// Returns the saved failures to which a report links.
+pub fn files_of(reservations: &mut Reservations) -> &mut Files {
+    &mut reservations.files
 }
 
 impl Reservations {

@@ -23,7 +23,9 @@ use std::sync::Arc;
 pub(super) fn run(session: &mut Session<'_>, args: &Explore) -> CommandResult {
     session.refuse_outputs("explore")?;
     let file = args.at.as_deref().map(|named| File::read(session, named)).transpose()?;
+    // With `--listen`, the caller expects a server, so a missing model is an error.
     if let Some(file) = &file
+        && args.listen.is_none()
         && let Some(unchecked) = Unchecked::of(session.registry, &file.text)
     {
         file.refuse_other_model(args, &unchecked.saved)?;

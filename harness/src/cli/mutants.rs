@@ -336,7 +336,7 @@ fn keep_wrong_evidence(session: &mut Session<'_>, case: &Case, result: &MutantRe
     drop(watcher);
     if let Some(Some((id, saved))) = session.attempt(outcome(&label, found)) {
         session.keep_one(&id, &saved);
-        session.reservations.files.add_mutant(result, id);
+        proofmark_report::internal::files_of(&mut session.reservations).add_mutant(result, id);
     }
 }
 

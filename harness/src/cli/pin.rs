@@ -32,7 +32,11 @@ pub(super) fn run(session: &mut Session<'_>, named: &OsStr, corpus: Option<&Path
     write_atomically(&pinned, file_text(&saved)).map_err(|error| Failure::Usage(error.to_string()))?;
 
     if session.json() {
-        session.json_line(&json!({ "pinned": pinned.display().to_string() }))?;
+        let mut line = json!({ "pinned": pinned.display().to_string() });
+        if needs_test(&saved) {
+            line["needs_test"] = true.into();
+        }
+        session.json_line(&line)?;
     } else if needs_test(&saved) {
         session.out.line(format_args!(
             "pinned: {}; add it to its test as a pin, since only that can run it",

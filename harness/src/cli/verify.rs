@@ -243,7 +243,7 @@ fn replay_corpus(session: &mut Session<'_>, files: &[PathBuf]) -> CommandResult 
 fn judge_pin(session: &Session<'_>, file: &Path) -> Result<Option<(u8, String)>, Failure> {
     let (saved, case) = match load(session.registry, file) {
         Ok(loaded) => loaded,
-        Err(_) if proofmark_input::read(file).is_ok_and(|text| failure_of_test(&text).is_some()) => {
+        Err(_) if is_pin_of_test(file) => {
             return Ok(Some((exit::OK, "not run, since only its test can repeat it".to_owned())));
         }
         Err(error) => return Err(error.into()),
@@ -263,6 +263,11 @@ fn judge_pin(session: &Session<'_>, file: &Path) -> Result<Option<(u8, String)>,
         Pin::Judged(Status::Undecided(why)) => Some((exit::INCOMPLETE, why)),
         Pin::Blind(why) => Some((exit::SURVIVED, format!("its planted bug is no longer caught: {why}"))),
     })
+}
+
+/// Returns whether only a test can run a pinned file.
+fn is_pin_of_test(file: &Path) -> bool {
+    proofmark_input::read(file).is_ok_and(|text| failure_of_test(&text).is_some())
 }
 
 /// Default directory of the report.

@@ -58,7 +58,7 @@ export function httpServer(token: string | null): Server {
     },
     walk: (model, asked) => within(model, "walk?progress=true", { body: asked }),
     find: (model, asked, { quick = false, resume = false } = {}, signal) =>
-      within(model, `find?quick=${quick}&resume=${resume}`, { body: asked, signal }),
+      within(model, `find?quick=${quick}&resume=${resume}&any_path=true`, { body: asked, signal }),
 
     neighbourhood: (model, around, layers, nodes) =>
       within(model, `neighbourhood?${new URLSearchParams({ around, layers: `${layers}`, nodes: `${nodes}` })}`),

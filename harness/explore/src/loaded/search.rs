@@ -38,7 +38,7 @@ impl LoadedModel {
         };
 
         search.run(&mut walk, &|| self.case.subject.walk(), budget, options.quick);
-        let details = search.details(&mut **walk, budget);
+        let mut details = search.details(&mut **walk, budget);
 
         // A quick search may have stopped before the first state in which the predicate is defined.
         if let Some(why) = search.error()
@@ -48,7 +48,11 @@ impl LoadedModel {
             return Err(RequestError::wrong(lines.join("\n")));
         }
 
-        let found = found_view(&mut **walk, search.result(), begun);
+        let mut found = found_view(&mut **walk, search.result(), begun);
+        let allows_any_path = options.any_path || options.quick;
+        if !allows_any_path && !details.shortest {
+            details.path_from_walks = found.path.take();
+        }
         if details.resumable {
             *self.unfinished.lock() = Some(search);
         }

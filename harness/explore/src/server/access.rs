@@ -10,6 +10,7 @@ use axum::response::Response;
 use proofmark_check::counterexample_file::hex;
 use std::net::{IpAddr, SocketAddr};
 use std::sync::Arc;
+use std::sync::atomic::Ordering;
 
 /// Access rules: the allowed host names and, unless the server listens on loopback, a token.
 #[derive(Clone, Debug)]
@@ -104,6 +105,10 @@ pub(super) async fn guard(State(site): State<Arc<ServerState>>, request: Request
     if is_api && !access.is_allowed(headers) {
         return refuse(StatusCode::UNAUTHORIZED, "missing or wrong token: open the address that the server printed");
     }
+    if is_api {
+        site.is_visited.store(true, Ordering::Relaxed);
+    }
+
     let length = text(header::CONTENT_LENGTH).and_then(|length| length.parse::<u64>().ok());
     if length.is_some_and(|length| length > MAX_BODY_BYTES as u64) {
         let most = MAX_BODY_BYTES >> 20;

@@ -30,7 +30,13 @@ pub fn with_commands(mut explorer: ExplorerState, commands: CommandsView) -> Exp
     explorer
 }
 
-/// Serves requests until the process ends. Returns only if no client connects within `patience`.
+/// Makes a page without a link show the start page, which lists all models with their first stories.
+pub fn with_start_page(mut explorer: ExplorerState) -> ExplorerState {
+    explorer.opens_start_page = true;
+    explorer
+}
+
+/// Serves requests until the process ends. Returns only if no client uses the API within `patience`.
 ///
 /// # Errors
 /// If the network fails.
@@ -39,7 +45,7 @@ pub fn run_if_visited(server: Server, explorer: ExplorerState, access: Access, p
     server.run(explorer, access, stop)
 }
 
-/// Completes after `patience`, or never if a client has connected by then.
+/// Completes after `patience`, or never if a client has used the API by then.
 async fn stays_unvisited(is_visited: Arc<AtomicBool>, patience: Duration) {
     tokio::time::sleep(patience).await;
     if is_visited.load(Ordering::Relaxed) {
@@ -56,9 +62,11 @@ mod tests {
     use crate::view::StartView;
     use proofmark_registry::store::Store;
     use std::collections::BTreeMap;
-    use std::net::TcpStream;
+    use std::io::{Read as _, Write as _};
+    use std::net::{SocketAddr, TcpStream};
     use std::path::Path;
-    use tokio::time::{sleep, timeout};
+    use tokio::task::spawn_blocking;
+    use tokio::time::timeout;
 
     fn explorer() -> ExplorerState {
         let start =
@@ -84,23 +92,35 @@ mod tests {
         assert!(!is_visited.load(Ordering::Relaxed));
     }
 
-    #[test]
-    fn a_client_keeps_the_server_running() {
-        let server = bind_preferring(0).unwrap();
-        let access = Access::to(server.address()).unwrap();
-        let is_visited = Arc::clone(&server.is_visited);
-        let _client = TcpStream::connect(server.address()).unwrap();
+    /// Sends a request with these further headers, and returns the response.
+    async fn get(address: SocketAddr, path: &str, headers: &str) -> String {
+        let request = format!("GET {path} HTTP/1.1\r\nHost: {address}\r\nConnection: close\r\n{headers}\r\n");
+        let exchange = spawn_blocking(move || {
+            let mut stream = TcpStream::connect(address).unwrap();
+            stream.set_read_timeout(Some(Duration::from_mins(2))).unwrap();
+            stream.write_all(request.as_bytes()).unwrap();
+            let mut response = Vec::new();
+            stream.read_to_end(&mut response).unwrap();
+            String::from_utf8_lossy(&response).into_owned()
+        });
+        exchange.await.unwrap()
+    }
 
-        let tick = Duration::from_millis(10);
+    #[test]
+    fn only_an_allowed_request_to_the_api_keeps_the_server_running() {
+        let server = bind_preferring(0).unwrap();
+        let address = server.address();
+        let is_visited = Arc::clone(&server.is_visited);
+
         let test = async move {
-            let visit = async {
-                while !is_visited.load(Ordering::Relaxed) {
-                    sleep(tick).await;
-                }
-            };
-            timeout(Duration::from_mins(2), visit).await.expect("the server notices the client");
-            assert!(timeout(tick, stays_unvisited(is_visited, Duration::ZERO)).await.is_err());
+            get(address, "/", "").await;
+            let refused = get(address, "/api/v1/start-page", "Origin: null\r\n").await;
+            assert!(refused.starts_with("HTTP/1.1 403"), "{refused}");
+            assert!(!is_visited.load(Ordering::Relaxed));
+
+            get(address, "/api/v1/start-page", "").await;
+            assert!(timeout(Duration::from_millis(10), stays_unvisited(is_visited, Duration::ZERO)).await.is_err());
         };
-        server.run(explorer(), access, test).unwrap();
+        server.run(explorer(), Access::to(address).unwrap(), test).unwrap();
     }
 }

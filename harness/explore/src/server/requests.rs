@@ -9,6 +9,7 @@ use axum::extract::{FromRequest, Query, Request};
 use axum::http::{StatusCode, header};
 use axum::response::{IntoResponse, Response};
 use proofmark_input as input;
+use proofmark_vocabulary::internal::check_parsed_size;
 use serde::de::DeserializeOwned;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
@@ -118,8 +119,8 @@ impl<T: DeserializeOwned, S: Send + Sync> FromRequest<S> for JsonBody<T> {
         let body = read_body(Request::from_parts(head.clone(), body)).await?;
 
         // The parser of a tagged enum builds all values first, so they must fit into memory like those of a file.
-        if let Err(why) = input::decode(body.to_vec()) {
-            return Err(refuse(StatusCode::BAD_REQUEST, format!("cannot read the request: {why}")));
+        if let Err(why) = str::from_utf8(&body).map_err(|_| "is not UTF-8".to_owned()).and_then(check_parsed_size) {
+            return Err(refuse(StatusCode::BAD_REQUEST, format!("cannot read the request: it {why}")));
         }
 
         match Json::<T>::from_request(Request::from_parts(head, body.into()), state).await {

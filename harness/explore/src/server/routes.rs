@@ -126,12 +126,15 @@ pub(super) fn api() -> Router<Arc<ServerState>> {
         .route("/counterexamples", get(counterexamples).post(read_counterexample))
         .route("/counterexamples/{id}", get(counterexample))
         .route("/files", post(failure_file))
-        .fallback(async || refuse(StatusCode::NOT_FOUND, "the API has no such path; see /api/v1/openapi.json"))
+        .fallback(async || refuse(StatusCode::NOT_FOUND, format!("the API has no such path{SEE_DESCRIPTION}")))
         .method_not_allowed_fallback(async || {
-            refuse(StatusCode::METHOD_NOT_ALLOWED, "method not allowed for this path; see /api/v1/openapi.json")
+            refuse(StatusCode::METHOD_NOT_ALLOWED, format!("method not allowed for this path{SEE_DESCRIPTION}"))
         })
         .layer(DefaultBodyLimit::max(MAX_BODY_BYTES))
 }
+
+/// The end of a refusal, which points to the description of the API if this build has it.
+const SEE_DESCRIPTION: &str = if cfg!(feature = "server") { "; see /api/v1/openapi.json" } else { "" };
 
 #[cfg(feature = "server")]
 fn description() -> Response {
@@ -278,7 +281,7 @@ async fn wander(
     .await
 }
 
-/// Finds a shortest path to a goal. If that is beyond the limits, random walks may find a path that is not a shortest one.
+/// Finds a shortest path to a goal. If that is beyond the limits, the answer may have `path_from_walks` instead.
 #[cfg_attr(feature = "server", utoipa::path(post, path = "/api/v1/cases/{case}/find",
     params(SearchOptions), request_body = AskedFind,
     responses((status = 200, body = FoundView), (status = 400, body = RefusalView))))]

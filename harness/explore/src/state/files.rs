@@ -3,7 +3,7 @@
 use super::drivers::Cancelled;
 use super::{ExplorerState, text_in};
 use crate::RequestError;
-use crate::export::FailureFile;
+use crate::export::{FailureFile, file_name};
 use crate::view::AskedRun;
 use proofmark_conform::links::{Link, Plan};
 use std::sync::atomic::AtomicBool;
@@ -37,6 +37,6 @@ impl ExplorerState {
         };
 
         let ending = if format == "itf" { "itf.json" } else { "json" };
-        Ok(FailureFile { name: format!("{id}.{ending}"), text: text_in(format, &saved)? })
+        Ok(FailureFile { name: file_name(&id, ending), text: text_in(format, &saved)? })
     }
 }

@@ -25,12 +25,6 @@ enum Source<'a> {
 }
 
 impl ExplorerState {
-    /// Makes a page without a link show the start page, which lists all models with their first stories.
-    #[must_use]
-    pub fn with_start_page(self) -> Self {
-        Self { opens_start_page: true, ..self }
-    }
-
     /// Lists the models, each with its first story. The order of the scripts says which models matter most.
     pub(crate) fn start_page(&self) -> StartPageView {
         let scripts = all_stories(&self.registry);

@@ -126,7 +126,7 @@ fn of_state() -> String {
 #[derive(Clone, Debug, Serialize)]
 #[cfg_attr(feature = "server", derive(utoipa::ToSchema))]
 pub struct FoundView {
-    /// The path; null if none was found. Unless the server's answer has `shortest: false`, no path is shorter.
+    /// A shortest path; null if none was found. With the server's options `any_path` and `quick`, it may be longer.
     pub path: Option<PathView>,
     /// Number of explored states.
     pub looked_at: usize,

@@ -73,6 +73,9 @@ pub(crate) struct SearchOptions {
     /// mistake. By default, the search for a shortest path goes on up to its limits.
     #[serde(default)]
     pub(crate) quick: bool,
+    /// Whether `path` may hold a path that is not known to be a shortest one. `quick` implies this.
+    #[serde(default)]
+    pub(crate) any_path: bool,
     /// Whether to continue the case's last unfinished search, with new limits. If that had another start or goal, a new
     /// search begins.
     #[serde(default)]
@@ -92,6 +95,9 @@ pub(crate) struct SearchView {
 #[derive(Serialize)]
 #[cfg_attr(feature = "server", derive(utoipa::ToSchema))]
 pub(crate) struct SearchDetailsView {
+    /// A path that is not known to be a shortest one. It is present only if the request allows no such `path`.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub(crate) path_from_walks: Option<super::PathView>,
     /// Remarks on values in the predicate that never occurred, such as misspelt ones. Backticks quote code.
     pub(crate) remarks: Vec<String>,
     /// Whether there is a path, and it is known to be a shortest one.

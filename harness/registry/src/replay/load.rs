@@ -1,6 +1,6 @@
 //! Reads a counterexample, as it is kept or in ITF. Whatever the file holds, it is read or refused at the line that is wrong.
 
-use crate::internal::unchecked::needs_test;
+use crate::internal::unchecked::{is_of_crash_points, needs_test};
 use crate::internal::{Recheck, Status, driver};
 use crate::itf;
 use crate::{Case, InputError, ModelEntry, Registry};
@@ -102,9 +102,10 @@ pub(crate) fn read(text: &str) -> Result<(Saved, Spans), Wrong> {
 /// Returns the model that a file names, or that of its driver.
 pub(crate) fn model_of<'a>(registry: &'a Registry, saved: &Saved) -> Result<&'a ModelEntry, InputError> {
     if needs_test(saved) {
+        let source =
+            if is_of_crash_points(saved) { "crash points".to_owned() } else { format!("the kind `{}`", saved.kind) };
         return Err(InputError::new(format!(
-            "only its test can repeat a failure of the kind `{}`\n  add this file to that test as a pin",
-            saved.kind
+            "only its test can repeat a failure of {source}\n  add this file to that test as a pin"
         )));
     }
     if saved.kind == driver::KIND {
@@ -116,17 +117,32 @@ pub(crate) fn model_of<'a>(registry: &'a Registry, saved: &Saved) -> Result<&'a 
     })
 }
 
-/// Gives a trace the first safety property that its steps violate. Its property and kind stay empty if there is none.
+/// Gives a trace the first safety property that its steps violate, or else one that cannot be decided. Its property and
+/// kind stay empty if all hold. A trace whose initial state violates an invariant is cut to that state.
 fn name_violation(saved: &mut Saved, case: &Case) {
+    let mut initial = Saved { steps: saved.steps[..1].to_vec(), back_to: None, ..saved.clone() };
+    let status = |trace: &mut Saved, property: &str, kind: &str| {
+        property.clone_into(&mut trace.property);
+        kind.clone_into(&mut trace.kind);
+        Recheck::with_known_actions(&*case.subject, trace).status
+    };
+
+    let mut undecided = None;
     for claim in case.claims().into_iter().filter(|claim| !claim.needs_graph && claim.kind != "can") {
-        claim.name.clone_into(&mut saved.property);
-        claim.kind.clone_into(&mut saved.kind);
-        if matches!(Recheck::with_known_actions(&*case.subject, saved).status, Status::Fails(_)) {
+        // A replay judges the state after each step, which leaves out the first state.
+        if claim.kind == "always" && matches!(status(&mut initial, claim.name, claim.kind), Status::Fails(_)) {
+            *saved = initial;
             return;
         }
+        match status(saved, claim.name, claim.kind) {
+            Status::Fails(_) => return,
+            Status::Undecided(_) => undecided = undecided.or(Some(claim)),
+            Status::Passes { .. } | Status::Stale(_) => {}
+        }
     }
-    saved.property.clear();
-    saved.kind.clear();
+
+    undecided.as_ref().map_or("", |claim| claim.name).clone_into(&mut saved.property);
+    undecided.as_ref().map_or("", |claim| claim.kind).clone_into(&mut saved.kind);
 }
 
 fn is_stated_at_some_bound(entry: &ModelEntry, property: &str) -> bool {

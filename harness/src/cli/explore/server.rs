@@ -5,9 +5,10 @@ use crate::cli::output::note;
 use crate::cli::session::Session;
 use crate::cli::{CommandResult, Failure, exit, interrupt};
 use proofmark_explore::ExplorerState;
-use proofmark_explore::server::internal::bind_to_loopback;
+use proofmark_explore::server::internal::{bind_to_loopback, with_start_page};
 use proofmark_explore::server::{Access, Server};
 use proofmark_explore::view::AskedCase;
+use proofmark_registry::Registry;
 use serde_json::json;
 use std::net::SocketAddr;
 use std::time::Duration;
@@ -20,8 +21,8 @@ pub(super) fn run(
 ) -> CommandResult {
     let mut shown =
         format!("{}{}", opened.model, opened.bound.as_ref().map_or_else(String::new, |bound| format!(" at {bound}")));
-    if opens_start_page(session, args) {
-        explorer = explorer.with_start_page();
+    if opens_start_page(session.registry, args) {
+        explorer = with_start_page(explorer);
         "all models".clone_into(&mut shown);
     }
 
@@ -51,10 +52,10 @@ pub(super) fn run(
 }
 
 /// Returns whether the arguments say nothing about a model, and the program has several.
-fn opens_start_page(session: &Session<'_>, args: &Explore) -> bool {
+fn opens_start_page(registry: &Registry, args: &Explore) -> bool {
     let Variant { bound, set, mutant } = &args.variant;
     let is_chosen = args.model.is_some() || args.at.is_some() || bound.is_some() || !set.is_empty() || mutant.is_some();
-    !is_chosen && (session.registry.models().len() > 1 || session.registry.systems().len() > 1)
+    !is_chosen && (registry.models().len() > 1 || registry.systems().len() > 1)
 }
 
 /// Listens on the given address, or else on the default port or, if that is taken, on any.
@@ -68,3 +69,20 @@ fn listen(address: Option<SocketAddr>) -> Result<Server, Failure> {
 
 /// Interval between checks for a request to stop.
 const LOOK: Duration = Duration::from_millis(50);
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use proofmark_registry::ModelEntry;
+
+    #[test]
+    fn a_program_with_one_model_opens_it_directly() {
+        let model = |name| ModelEntry::new(name, "", |_: &_, _: Option<&str>| unreachable!("no model is built"));
+        let variant = Variant { bound: None, set: Vec::new(), mutant: None };
+        let args = Explore { model: None, variant, listen: None, open: false, at: None, export: None };
+
+        let registry = Registry::new().model_entry(model("first"));
+        assert!(!opens_start_page(&registry, &args));
+        assert!(opens_start_page(&registry.model_entry(model("second")), &args));
+    }
+}

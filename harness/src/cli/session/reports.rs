@@ -12,8 +12,10 @@ use proofmark_registry::internal::driver;
 use proofmark_registry::store;
 use proofmark_report::histories::HistoryReport;
 use proofmark_report::html::Diagrams;
+use proofmark_report::internal::{file_in_report, files_of};
 use proofmark_report::{self as report, Machine, Report, Run, WriteError};
 use std::collections::BTreeMap;
+use std::fs;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
@@ -128,7 +130,10 @@ impl Session<'_> {
     /// Writes the pages of a report and the files of its failures, and returns the path of the index.
     fn write_directory(&mut self, directory: &Path, report: &mut Report) -> Result<PathBuf, WriteError> {
         for (id, saved) in &self.failures {
-            self.reservations.files.write(directory, id, saved)?;
+            files_of(&mut self.reservations).write(directory, id, saved)?;
+        }
+        if self.global.report.is_none() {
+            self.remove_earlier_failures(directory);
         }
 
         let diagrams;
@@ -137,6 +142,22 @@ impl Session<'_> {
         let drivers = driver::all(self.registry).iter().map(|entry| (entry.name, entry.name));
         let models: Vec<_> = systems.map(|system| (system.name, system.links.model())).chain(drivers).collect();
         report::html::write_with_reservations(directory, report, &models, &diagrams, &self.reservations)
+    }
+
+    /// Removes the files of earlier runs' failures from a report, but only those of which the store has a copy.
+    fn remove_earlier_failures(&self, directory: &Path) {
+        for id in self.store.ids().iter().filter(|id| !self.failures.contains_key(*id)) {
+            let file = directory.join(file_in_report(id));
+            let stored = self.store.path(id);
+            // A symbolic link may give the stored file both paths.
+            if let Ok(content) = fs::read(&file)
+                && place(&file) != place(&stored)
+                && fs::read(&stored).is_ok_and(|copy| copy == content)
+            {
+                // No page of this report links to a file that remains.
+                let _ = fs::remove_file(file);
+            }
+        }
     }
 
     /// Writes the reports on histories that were asked for.

@@ -2,7 +2,7 @@
 
 use super::{Counter, ends};
 use crate::cli::exit;
-use proofmark_check::Options;
+use proofmark_check::{Options, Step};
 use proofmark_registry::internal::{Recheck, Status};
 use proofmark_registry::store::{Saved, counterexamples};
 use proofmark_registry::{ModelEntry, Registry, Subject};
@@ -105,4 +105,48 @@ fn an_action_that_a_truncated_search_does_not_find_is_a_reservation() {
     let endless = Arc::new(Plain(Lift { verb: "move", counted_moves: u32::MAX, ..ORIGINAL }));
     let status = Recheck::of(&endless, &counterexample(STAYS_LOW)).status;
     assert!(matches!(&status, Status::Passes { reservation: Some(text) } if text.contains("go to 1")), "{status:?}");
+}
+
+/// A lamp that is on at first, although it should always be off.
+struct Lamp;
+
+impl Model for Lamp {
+    type State = bool;
+    type Action = u32;
+
+    fn init_states(&self) -> Vec<bool> {
+        vec![true]
+    }
+
+    fn actions(&self, _: &bool, actions: &mut Vec<u32>) {
+        actions.push(0);
+    }
+
+    fn format_action(&self, _: &u32) -> String {
+        "switch off".to_owned()
+    }
+
+    fn next_state(&self, _: &bool, _: u32) -> Option<bool> {
+        Some(false)
+    }
+
+    fn properties(&self) -> Vec<Property<Self>> {
+        vec![Property::always("is off", |_, is_on: &bool| !*is_on)]
+    }
+}
+
+#[test]
+fn a_trace_without_a_property_fails_in_its_initial_state() {
+    let registry = Registry::new().plain("lamp", "", || Lamp);
+    let case = registry.models()[0].case(None, &[], None).unwrap();
+    let judgement = case.check(&Options::default(), &()).unwrap();
+    let (_, mut trace) = counterexamples(&judgement).next().unwrap();
+    trace.property.clear();
+    trace.kind.clear();
+    trace.steps.push(Step { action: Some("switch off".to_owned()), kind: None, state: false.into() });
+
+    let here = tempfile::tempdir().unwrap();
+    let file = here.path().join("trace.json");
+    std::fs::write(&file, serde_json::to_string(&trace).unwrap()).unwrap();
+    assert_eq!(ends(registry, &["replay", "--quiet", file.to_str().unwrap()]), exit::SAFETY);
 }

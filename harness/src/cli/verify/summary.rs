@@ -1,6 +1,6 @@
 //! Summary of the checks that `verify` ran and skipped.
 
-use super::Work;
+use super::{Work, is_pin_of_test};
 use crate::cli::args::Verify;
 use crate::cli::depth::Depth;
 use crate::cli::output::{GOOD, STRONG, plain};
@@ -94,7 +94,11 @@ pub(super) fn show(session: &mut Session<'_>, args: &Verify, work: &Work<'_>, co
     let killed = mutants::killed(session.mutants());
     lines.push(format!("mutants: {killed} killed of {} planted{missing}", tried.min(planted)));
     if !work.pinned.is_empty() {
-        lines.push(format!("corpus: {}", plural(work.pinned.len(), "pinned counterexample", "pinned counterexamples")));
+        let pinned = plural(work.pinned.len(), "pinned counterexample", "pinned counterexamples");
+        lines.push(match work.pinned.iter().filter(|file| is_pin_of_test(file)).count() {
+            0 => format!("corpus: {pinned}"),
+            not_run => format!("corpus: {pinned}, {not_run} not run"),
+        });
     }
     let left_out = left_out(args, work);
     if !left_out.is_empty() {

@@ -15,6 +15,7 @@ use proofmark_explore::server::internal::{bind_to_loopback, run_if_visited, with
 use proofmark_explore::view::{CommandsView, StartView};
 use proofmark_registry::Registry;
 use proofmark_registry::internal::driver;
+use proofmark_registry::replay::load;
 use proofmark_registry::store::Store;
 use std::cmp::Reverse;
 use std::collections::BTreeMap;
@@ -107,10 +108,12 @@ pub fn explore(subject: Subject, arguments: &str) {
     }
 
     let store = Store::within(&env::current_dir().unwrap_or_default());
-    let explorer = explorer_of(subject, name, arguments, store.clone());
+    let has_code = subject.has_code;
+    let registry = Arc::new(registry_of(subject, name));
+    let explorer = explorer_of(Arc::clone(&registry), name, commands(has_code, arguments), store.clone());
     let server = bind_to_loopback().unwrap_or_else(|cause| panic!("cannot listen on loopback: {cause}"));
     let access = Access::to(server.address()).expect("loopback needs no token");
-    show(&invitation(name, &access.url(), &explorer, &store));
+    show(&invitation(name, &access.url(), &explorer, &registry, &store));
 
     run_if_visited(server, explorer, access, PATIENCE)
         .unwrap_or_else(|cause| panic!("the explorer has failed: {cause}"));
@@ -118,30 +121,36 @@ pub fn explore(subject: Subject, arguments: &str) {
 }
 
 #[track_caller]
-fn explorer_of(subject: Subject, name: &'static str, arguments: &str, store: Store) -> ExplorerState {
+fn registry_of(subject: Subject, name: &'static str) -> Registry {
     let Subject { link, has_code } = subject;
     let place = Location::caller();
     let about = format!("Opened in {}:{}.", place.file(), place.line()).leak();
-    let registry = if has_code {
+    if has_code {
         driver::add(Registry::new(), name, about, link)
     } else {
         Registry::new().described(name, about, move || link.model.clone())
-    };
+    }
+}
 
-    let start =
-        StartView { model: name.to_owned(), bound: None, set: BTreeMap::new(), mutant: None, counterexample: None };
-    let case = start.asked();
-    let explorer = ExplorerState::new(Arc::new(registry), store, "proofmark".to_owned(), start);
+/// Returns the lines of Rust that the page offers instead of commands.
+fn commands(has_code: bool, arguments: &str) -> CommandsView {
     let arguments = arguments.replace('\n', " ");
-    let commands = CommandsView {
+    CommandsView {
         check: if has_code {
             format!("{arguments}.run();")
         } else {
             format!("proofmark_testing::check!({arguments});")
         },
         explore: format!("proofmark_testing::explore!({arguments});"),
-    };
-    let explorer = with_commands(explorer, commands);
+    }
+}
+
+#[track_caller]
+fn explorer_of(registry: Arc<Registry>, name: &str, commands: CommandsView, store: Store) -> ExplorerState {
+    let start =
+        StartView { model: name.to_owned(), bound: None, set: BTreeMap::new(), mutant: None, counterexample: None };
+    let case = start.asked();
+    let explorer = with_commands(ExplorerState::new(registry, store, "proofmark".to_owned(), start), commands);
 
     // A model that cannot be opened fails the test, and not only the page.
     if let Err(error) = explorer.open(&case) {
@@ -151,13 +160,14 @@ fn explorer_of(subject: Subject, name: &'static str, arguments: &str, store: Sto
 }
 
 /// Returns the lines with the URL, and with links to the newest counterexamples of the model.
-fn invitation(name: &str, url: &str, explorer: &ExplorerState, store: &Store) -> String {
+fn invitation(name: &str, url: &str, explorer: &ExplorerState, registry: &Registry, store: &Store) -> String {
     let mut saved = explorer.stored_counterexamples().counterexamples;
     saved.retain(|row| row.model == name);
     saved.sort_by_cached_key(|row| Reverse(store.path(&row.id).metadata().and_then(|file| file.modified()).ok()));
 
     let mut lines = vec![format!("{name}: {url}")];
-    for row in saved.iter().take(MAX_LINKS) {
+    // The link to a failure opens only if the registry has its driver, and it needs no test.
+    for row in saved.iter().filter(|row| load(registry, &store.path(&row.id)).is_ok()).take(MAX_LINKS) {
         let link = format!("{url}#model={name}&counterexample={}", plain(&row.id));
         lines.push(format!("  saved failure of `{}`: {link}", plain(&row.property)));
     }

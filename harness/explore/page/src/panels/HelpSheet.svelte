@@ -57,7 +57,7 @@
   </div>
   <p class="soft small">
     {ui.models?.program}
-    {ui.models?.version}; the API is described at <code>/api/v1/openapi.json</code>
+    {ui.models?.version}; <code>proofmark explore</code> describes the API at <code>/api/v1/openapi.json</code>
   </p>
 </Sheet>
 
