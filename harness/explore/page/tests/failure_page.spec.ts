@@ -9,6 +9,7 @@ import { expect, test, type Page } from "./page";
 
 const MARKUP = "</script><img src=x onerror=alert(1)><!--";
 const COMMAND = "cargo test --workspace --test all --test crash_points for_the_browser";
+const SCENE = { process: null, sent: [], received: [], lost: [], fault: null };
 const target = process.env["CARGO_TARGET_DIR"] ?? fileURLToPath(new URL("../../../../target", import.meta.url));
 
 test.use({ viewport: { width: 1366, height: 650 } });
@@ -19,6 +20,21 @@ async function open(page: Page, kind: string): Promise<void> {
   if (process.env["CI"]) expect(existsSync(file), missing).toBe(true);
   if (!existsSync(file)) console.log(missing);
   test.skip(!existsSync(file), missing);
+  await page.goto(pathToFileURL(file).href);
+}
+
+/** Opens the page of a run whose steps have these actions and patches. */
+async function show(page: Page, steps: Partial<StepData>[], rest: Partial<Data> = {}): Promise<void> {
+  const plain = { action: "", patch: null, scene: SCENE, invokedAt: null, mark: null, compared: [] };
+  const texts = { tool: "check!", title: "Log", rule: "too long", explanation: "", output: "", command: "" };
+  const absent = { stated: null, source: null, failing: null, loop: null, lanes: [], sections: [], notes: [] };
+  const saved = { name: "log.json", text: null };
+  const data: Data = { ...texts, ...absent, steps: steps.map((step) => ({ ...plain, ...step })), saved, ...rest };
+
+  const template = readFileSync(new URL("../../../engine/dist/page.html", import.meta.url), "utf8");
+  const file = test.info().outputPath("run.html");
+  mkdirSync(test.info().outputDir, { recursive: true });
+  writeFileSync(file, template.split("@DATA@").join(JSON.stringify(data)));
   await page.goto(pathToFileURL(file).href);
 }
 
@@ -65,21 +81,41 @@ test("a driver's page has the code beside the model, and offers the saved failur
   expect(JSON.parse(readFileSync(await (await download).path(), "utf8"))).toMatchObject({ kind: "driver" });
 });
 
-test("a run of thousands of steps with large states has only some of them in the page", async ({ page }) => {
-  const scene = { process: null, sent: [], received: [], lost: [], fault: null };
-  const steps = Array.from({ length: 5001 }, (_, index): StepData => {
-    const patch: StepData["patch"] = index === 0 ? [{ log: [] }] : { log: [index - 1, 0, [index]] };
-    return { action: `Append(${index})`, patch, scene, invokedAt: null, mark: null, compared: [] };
-  });
-  const texts = { tool: "check!", title: "Log", rule: "too long", explanation: "", output: "", command: "" };
-  const absent = { stated: null, source: null, failing: null, loop: null, lanes: [], sections: [], notes: [] };
-  const data: Data = { ...texts, ...absent, steps, saved: { name: "log.json", text: null } };
+test("insertions and removals are told apart from changed elements", async ({ page }) => {
+  const long = Array.from({ length: 20 }, (_, index) => index);
+  const steps: Partial<StepData>[] = [
+    { patch: [{ list: [1], set: { "#set": [1, 2] }, long, many: { "#set": long } }] },
+    { action: "Insert", patch: { list: [0, 0, [7]], long: [0, 0, [99]] } },
+    { action: "Remove", patch: { set: { "#set": [0, 2, []] }, long: [1, 1, []], many: { "#set": [3, 1, []] } } },
+    { action: "Reopen" },
+  ];
+  await show(page, steps, { tool: "drive!", failing: 2 });
+  await expect(page.getByText("The model's state and its changes")).toBeVisible();
+  await expect(page.locator("#step-1 .effect")).toHaveText(["list [1] → [7, 1]", "long at index 0 gains [99]"]);
+  const removals = ["set {1, 2} → {}", "long at index 1 loses [0]", "many loses {3}"];
+  await expect(page.locator("#step-2 .effect")).toHaveText(removals);
+  await expect(region(page, "State")).toContainText("{1, 2} → {}");
 
-  const template = readFileSync(new URL("../../../engine/dist/page.html", import.meta.url), "utf8");
-  const file = test.info().outputPath("long.html");
-  mkdirSync(test.info().outputDir, { recursive: true });
-  writeFileSync(file, template.split("@DATA@").join(JSON.stringify(data)));
-  await page.goto(pathToFileURL(file).href);
+  await page.keyboard.press("End");
+  await expect(region(page, "State")).toContainText("The model's last known state, after step 2");
+});
+
+test("a lasso names the steps that repeat, and a message that is never received has a legend", async ({ page }) => {
+  const scene = { ...SCENE, process: 0, sent: [{ from: 0, to: 1, text: "Ping" }] };
+  const steps = [{}, { action: "Send", scene }, { action: "Tick" }, { action: "Tock" }];
+  await show(page, steps, { lanes: ["a", "b"], loop: 1 });
+  await expect(selected(page)).toContainText("steps 2 to 3 repeat for ever");
+  await expect(page.getByText("a message that is never received")).toBeInViewport();
+
+  const top = async (selector: string) => (await page.locator(selector).boundingBox())!.y;
+  await expect.poll(async () => (await top("path.loop")) - (await top("#step-2"))).toBeGreaterThan(-4);
+});
+
+test("a run of thousands of steps with large states has only some of them in the page", async ({ page }) => {
+  const steps = Array.from({ length: 5001 }, (_, index): Partial<StepData> => {
+    return { action: `Append(${index})`, patch: index === 0 ? [{ log: [] }] : { log: [index - 1, 0, [index]] } };
+  });
+  await show(page, steps);
 
   await expect(selected(page)).toContainText("Append(5000)");
   await expect(selected(page).locator("ins")).toHaveText("5000");

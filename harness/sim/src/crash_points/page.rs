@@ -6,7 +6,7 @@ use super::host::Recording;
 use super::report;
 use proofmark_check::text::abridge;
 use proofmark_engine::internal::link::{Link, Stage, Symptom, place_at_end};
-use proofmark_engine::internal::page::{Fault, Page, Scene, Section, Step, Value, value_of};
+use proofmark_engine::internal::page::{Fault, Page, Scene, Section, Step, Value};
 use proofmark_vocabulary::Describe;
 
 /// Returns the page of a failure with these events and this advice.
@@ -16,22 +16,31 @@ pub(super) fn describe(link: &Link, failure: &Failure, events: &[Event], advice:
     let mut steps: Vec<_> = events
         .iter()
         .map(|event| match event {
-            Event::Stage { incarnation, stage, name, fails } => Step {
-                action: name.trim_matches('`').to_owned(),
-                state: state_after(link, recordings[*incarnation], *stage),
-                scene: scene(if *incarnation > 0 && *stage == 0 { Some(Fault::Restart) } else { None }),
-                mark: if *fails { Some("fails".to_owned()) } else { None },
-                ..Step::default()
-            },
+            Event::Stage { incarnation, stage, name, fails } => {
+                let name = name.trim_matches('`');
+                let states = states_after(link, recordings[*incarnation], *stage).unwrap_or_default();
+                Step {
+                    action: match states.len() {
+                        0 | 1 => name.to_owned(),
+                        count => format!("{name}; the model allows any of {count} states"),
+                    },
+                    state: if let [only] = &states[..] { Some(only.clone()) } else { None },
+                    scene: scene(if *incarnation > 0 && *stage == 0 { Some(Fault::Restart) } else { None }),
+                    mark: if *fails { Some("fails".to_owned()) } else { None },
+                    ..Step::default()
+                }
+            }
+            // The page shows an indented action as a part of the step before it.
             Event::Operation(Operation { number, text, fault, loss }) => Step {
-                action: format!("call {number}: {text}"),
+                action: format!("  call {number}: {text}"),
                 mark: fault.clone().or(loss.map(str::to_owned)),
                 ..Step::default()
             },
             Event::Crash { sentence, .. } => {
                 Step { action: sentence.replace('`', ""), scene: scene(Some(Fault::Crash)), ..Step::default() }
             }
-            Event::Remark(text) | Event::ClockJump(text) => Step { action: text.clone(), ..Step::default() },
+            Event::Remark(text) => Step { action: format!("  {text}"), ..Step::default() },
+            Event::ClockJump(text) => Step { action: text.clone(), ..Step::default() },
         })
         .collect();
     steps.push(Step {
@@ -66,20 +75,14 @@ pub(super) fn describe(link: &Link, failure: &Failure, events: &[Event], advice:
     }
 }
 
-/// Returns the state that the code must recover once a stage has ended, or the number of such states.
-fn state_after(link: &Link, recording: &Recording, stage: usize) -> Option<Value> {
+/// Returns the states of which the code must recover one once a stage has ended.
+fn states_after(link: &Link, recording: &Recording, stage: usize) -> Option<Vec<Value>> {
     let has_returned = recording.log.stages.get(stage + 1) == Some(&Stage::Agree);
     if !has_returned && stage > 0 {
         return None;
     }
-    match recording.ended.allowed.get(stage + usize::from(has_returned))?.as_deref()? {
-        // The state of a plain model is its `Debug` text.
-        [only] => Some(match link.model.value(only) {
-            Value::Text(text) => value_of(&text),
-            value => value,
-        }),
-        states => Some(Value::Text(format!("any of {} states", states.len()))),
-    }
+    let states = recording.ended.allowed.get(stage + usize::from(has_returned))?.as_deref()?;
+    Some(states.iter().map(|state| link.model.value(state)).collect())
 }
 
 fn scene(fault: Option<Fault>) -> Scene {

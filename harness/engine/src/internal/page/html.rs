@@ -25,7 +25,9 @@ pub(super) fn render(page: &Page, saved: &Path, command: &str) -> String {
         before = state.or(before);
     }
 
-    let sections: Vec<_> = page.sections.iter().map(|it| json!({ "title": it.title, "text": it.text })).collect();
+    let quotes = source::at_locations(&format!("{}\n{}", page.explanation, page.rule), page.stated.as_ref());
+    let sections = quotes.iter().chain(&page.sections);
+    let sections: Vec<_> = sections.map(|it| json!({ "title": it.title, "text": it.text })).collect();
     let data = json!({
         "tool": page.tool,
         "title": page.title,

@@ -3,8 +3,9 @@
   import ValueTree from "../panels/ValueTree.svelte";
   import Inline from "../ui/Inline.svelte";
   import Words from "../ui/Words.svelte";
+  import { withOpaqueParts } from "./change";
   import Comparison from "./Comparison.svelte";
-  import type { Run } from "./data";
+  import { isOfModel, type Run } from "./data";
   import { MAX_ACTION } from "./density";
   import { namedAt } from "./variables";
 
@@ -16,9 +17,10 @@
   const MAX_KEY_STEPS = 12;
 
   const step = $derived(run.steps[at]);
-  /** Whether the states could be mistaken for those of the code. */
-  const isOfModel = $derived(run.tool === "drive!" || run.tool === "crash points");
-  const when = $derived(at === 0 ? "at the start" : `after step ${at}`);
+  const after = (index: number) => (index === 0 ? "at the start" : `after step ${index}`);
+  const when = $derived(after(at));
+  /** The latest step up to the selected one whose state is known. */
+  const known = $derived(run.steps.findLastIndex(({ patch }, index) => index <= at && patch !== null));
   const compared = $derived([...(step?.compared ?? [])].sort((a, b) => b.expected.length - a.expected.length));
   // The source of a driver's panic is the code's, whose names say nothing about the model.
   const named = $derived(run.tool === "check!" ? namedAt(run, at) : []);
@@ -43,8 +45,9 @@
 <!-- svelte-ignore a11y_no_noninteractive_tabindex -->
 <aside class="panel" aria-label="Details" tabindex="0">
   {#if run.explanation !== ""}
-    <section class="why" class:mono={run.explanation.includes("\n ")} aria-label="Explanation">
-      <Words text={run.explanation} />
+    <section aria-label="Explanation">
+      <h2>Why the test fails</h2>
+      <p class="lines" class:mono={run.explanation.includes("\n ")}><Words text={run.explanation} /></p>
     </section>
   {/if}
   {#if compared.length > 0}
@@ -88,14 +91,20 @@
   {#if step !== undefined && step.action.length > MAX_ACTION}{@render lines(`Step ${at} in full`, step.action)}{/if}
   {#if step?.state !== undefined}
     <section class="state" aria-label="State">
-      <h2>The {isOfModel ? "model's " : ""}state {when}</h2>
-      <ValueTree value={step.state} before={step.before} changesOnly={false} label="state" />
+      <h2>The {isOfModel(run) ? "model's " : ""}{known === at ? "state" : "last known state,"} {after(known)}</h2>
+      <ValueTree
+        value={step.state}
+        before={withOpaqueParts(step.state, step.before)}
+        changesOnly={false}
+        label="state"
+        most={400}
+      />
     </section>
   {/if}
   {#if run.notes.length > 0}
     <section aria-label="Notes">
       <h2>Notes</h2>
-      {#each run.notes as note, index (index)}<p class="lines">{note}</p>{/each}
+      {#each run.notes as note, index (index)}<p class="lines"><Words text={note} /></p>{/each}
     </section>
   {/if}
   {#if run.output !== ""}{@render lines("Output of the run", run.output)}{/if}
@@ -117,7 +126,6 @@
     color: var(--soft);
     font-size: var(--small);
   }
-  .why,
   .lines {
     white-space: pre-wrap;
   }
@@ -128,7 +136,7 @@
     tab-size: 4;
   }
   .short {
-    max-height: 14rem;
+    max-height: 22rem;
     font-size: 11px;
   }
   .name {

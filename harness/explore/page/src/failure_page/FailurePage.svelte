@@ -85,6 +85,14 @@
     min-height: 0;
     background: var(--line);
   }
+  /* A solid line would hide a digit, and an underline would hide an underscore. */
+  .page main :global(.value del) {
+    text-decoration-color: color-mix(in srgb, currentcolor 45%, transparent);
+  }
+  .page main :global(.value ins) {
+    font-weight: 600;
+    text-decoration: none;
+  }
   .wide {
     grid-template-columns: minmax(0, 2fr) minmax(0, 1fr);
   }

@@ -2,9 +2,11 @@
 <script lang="ts">
   import { processName } from "../diagram/words";
   import Inline from "../ui/Inline.svelte";
+  import { fits } from "../value";
+  import { editOf, SHORT, withOpaqueParts } from "./change";
   import type { Run } from "./data";
   import { actionWords, MAX_ACTION, messageName, type Density } from "./density";
-  import { changesOf, isReplaced } from "./variables";
+  import { changesOf } from "./variables";
 
   let { run, row, density }: { run: Run; row: number; density: Density } = $props();
 
@@ -23,11 +25,6 @@
   });
   const omitted = $derived(Math.max(0, changes.length - density.changes) + Math.max(0, sent.length - MAX_MESSAGES));
 
-  /** Whether it is a part of the step before it, such as a file operation. */
-  const isMinor = $derived(
-    run.lanes.length === 0 && step.patch === null && step.scene.fault === null && row > 0 && row !== run.failing,
-  );
-
   /** Omits the actor that takes the step from the path of one of its variables. */
   function shortPath(path: string): string {
     const own = `actor${step.scene.process}.`;
@@ -37,11 +34,16 @@
   const cut = (text: string, most: number) => (text.length > most ? `${text.slice(0, most)}…` : text);
 
   function loopWords(start: number): string {
-    return start === row ? "stays here for ever" : `repeats from step ${start + 1} for ever`;
+    if (start === row) return "stays here for ever";
+    return start + 1 === row ? "this step repeats for ever" : `steps ${start + 1} to ${row} repeat for ever`;
   }
 </script>
 
-<div class="words" class:columns={run.lanes.length === 0 && step.patch !== null} class:minor={isMinor}>
+<div
+  class="words"
+  class:columns={run.lanes.length === 0 && step.patch !== null}
+  class:minor={step.action.startsWith("  ")}
+>
   <span>
     <span class="action">{cut(actionWords(step, run.lanes, density), MAX_ACTION) || "initially"}</span>
     {#if step.mark !== null}<span class="tag mark">{step.mark}</span>{/if}
@@ -52,14 +54,19 @@
     {/if}
   </span>
   <span class="effects">
-    {#if row === 0 && step.state !== undefined && run.lanes.length === 0}<Inline now={step.state} most={200} />{/if}
+    {#if row === 0 && step.state !== undefined && run.lanes.length === 0}<Inline
+        now={step.state}
+        most={Math.max(200, density.characters)}
+      />{/if}
     {#each changes.slice(0, density.changes) as { path, now, before } (path)}
+      {@const edit = editOf(now, before)}
       <span class="effect">
         <span class="mono soft">{shortPath(path)}</span>
-        {#if isReplaced({ path, now, before })}
-          <Inline now={undefined} before={before ?? null} /> → <Inline {now} before={null} />
+        {#if edit === null}
+          {@const brief = now === undefined || !fits(now, SHORT)}
+          <Inline {now} before={withOpaqueParts(now, before) ?? null} most={density.characters} {brief} />
         {:else}
-          <Inline {now} before={before ?? null} most={density.characters} brief />
+          {edit.words} <Inline now={edit.gained} before={edit.lost ?? null} most={density.characters} />
         {/if}
       </span>
     {/each}

@@ -5,7 +5,7 @@
   import { dotY, lineX, type Geometry } from "../diagram/geometry";
   import { layout } from "../diagram/layout";
   import Names from "../diagram/Names.svelte";
-  import type { Run } from "./data";
+  import { isOfModel, type Run } from "./data";
   import { DENSITIES } from "./density";
   import StepWords from "./StepWords.svelte";
 
@@ -14,6 +14,11 @@
   /** Number of steps that are in the page on each side of the selected one, at first. */
   const REACH = 60;
   const GUTTER = 44;
+  const LEGEND = [
+    { kind: "in-flight", text: "○ a message that is never received" },
+    { kind: "lost", text: "× a message that is lost" },
+    { kind: "again", text: "⇢ a message that is received again" },
+  ];
 
   let scroller: HTMLElement;
   let width = $state(0);
@@ -46,6 +51,9 @@
     const first = GUTTER + spacing / 2;
     return { narrow: false, spacing, first, words, wordsWidth: width - words, width: words, tops, dot };
   });
+  /** The first step that repeats. The loop returns to the state before it. */
+  const repeated = $derived(run.loop === null ? null : Math.min(run.loop + 1, run.steps.length - 1));
+  const legend = $derived(LEGEND.filter(({ kind }) => plan.arrows.some((arrow) => arrow.kind === kind)));
   /** The bars from the invocation of each operation to its return. */
   const bars = $derived(
     run.steps.flatMap(({ invokedAt, scene }, row) => {
@@ -87,6 +95,11 @@
 
 <section class="panel" aria-label="Steps" bind:this={scroller} bind:clientWidth={width}>
   {#if hasLanes}<Names processes={run.lanes} {g} active={plan.rows[at]?.line ?? null} />{/if}
+  {#if !hasLanes && isOfModel(run)}
+    <p class="heads soft small" style:padding-left="{g.words}px">
+      <span>Step</span><span>The model's state and its changes</span>
+    </p>
+  {/if}
   {#if shown.first > 0}
     <button class="button quiet" type="button" onclick={() => onselect(shown.first - 1)}>
       Show earlier steps ({shown.first.toLocaleString("en")})
@@ -121,12 +134,17 @@
       </div>
     {/each}
     <svg class="bars" aria-hidden="true" width={g.width} height={g.tops.at(-1)}><path d={bars.join("")} /></svg>
-    <Drawing {plan} {g} first={shown.first} last={shown.last} {at} loop={run.loop} {hovered} hasLabels={false} />
+    <Drawing {plan} {g} first={shown.first} last={shown.last} {at} loop={repeated} {hovered} hasLabels={false} />
   </div>
   {#if shown.last < run.steps.length - 1}
     <button class="button quiet" type="button" onclick={() => onselect(shown.last + 1)}>
       Show later steps ({(run.steps.length - 1 - shown.last).toLocaleString("en")})
     </button>
+  {/if}
+  {#if legend.length > 0}
+    <p class="legend soft small">
+      {#each legend as { kind, text } (kind)}<span>{text}</span>{/each}
+    </p>
   {/if}
 </section>
 
@@ -135,6 +153,25 @@
     position: relative;
     display: block;
     overflow: auto;
+  }
+  .heads,
+  .legend {
+    position: sticky;
+    z-index: 1;
+    gap: var(--s3);
+    padding: 2px var(--s2);
+    background: var(--card);
+  }
+  .heads {
+    top: 0;
+    display: grid;
+    grid-template-columns: minmax(0, 2fr) minmax(0, 3fr);
+    border-bottom: 1px solid var(--line);
+    font-weight: 600;
+  }
+  .legend {
+    bottom: 0;
+    display: flex;
   }
   .rows > :global(svg) {
     overflow: visible;
@@ -149,7 +186,7 @@
     padding: 2px var(--s2) 2px 0;
     border-bottom: 1px solid var(--tint);
     line-height: 18px;
-    scroll-margin-top: 32px;
+    scroll-margin-block: 32px;
     cursor: default;
   }
   .tight .step {

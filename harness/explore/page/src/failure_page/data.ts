@@ -24,6 +24,7 @@ export interface Data {
 }
 
 export interface StepData {
+  /** Indented if it is a part of the step before it, such as a file operation. */
   action: string;
   /** The difference from the last known state; null if this step's state is unknown. */
   patch: Patch | null;
@@ -63,6 +64,11 @@ export function read(data: Data): Run {
   });
   const last = Math.max(0, steps.length - 1);
   return { ...data, steps, failing: Math.min(data.failing ?? last, last) };
+}
+
+/** Returns whether the states are the model's, and could be mistaken for those of the code. */
+export function isOfModel({ tool }: Run): boolean {
+  return tool === "drive!" || tool === "crash points";
 }
 
 function patched(value: Value | undefined, patch: Patch): Value {

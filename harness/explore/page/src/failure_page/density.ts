@@ -16,6 +16,7 @@ export interface Density {
 export const MAX_ACTION = 400;
 
 export const DENSITIES: readonly [Density, ...Density[]] = [
+  { changes: 20, characters: 1000, sent: "whole", isTight: false },
   { changes: 10, characters: 240, sent: "whole", isTight: false },
   { changes: 8, characters: 160, sent: "names", isTight: false },
   { changes: 8, characters: 120, sent: "none", isTight: true },

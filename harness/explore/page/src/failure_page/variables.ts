@@ -1,7 +1,8 @@
 /** The variables of a run's states: those that a step changes, and those that the broken rule names. */
 
 import type { Value } from "../api";
-import { entriesOf, equal, fits, shapeOf, tokensOf, type Entry } from "../value";
+import { entriesOf, equal, fits, shapeOf, type Entry } from "../value";
+import { isReplaced, SHORT } from "./change";
 import type { Run, Step } from "./data";
 
 export interface Variable {
@@ -17,8 +18,6 @@ export interface Named extends Variable {
   changedAt: number;
 }
 
-/** A value up to this length is shown whole, with its change marked in it. */
-const SHORT = 36;
 /** The page lists no more variables than this for one step or one rule. */
 const MAX_VARIABLES = 200;
 /** The fields of an actor model's state that only repeat its messages: its network, and a tester's record of calls. */
@@ -45,17 +44,11 @@ export function changesOf(run: Run, { before, state }: Step): Variable[] {
 function isShownWhole({ path, now, before }: Variable): boolean {
   if (now === undefined || before === undefined) return true;
   if (Array.isArray(now) && Array.isArray(before)) {
-    return now.length !== before.length || (path !== "" && isReplaced({ path, now, before }));
+    return now.length !== before.length || (path !== "" && isReplaced(now, before));
   }
   const shape = shapeOf(now);
   const hasFields = shapeOf(shape.kind === "variant" ? shape.value : now).kind === "record";
   return !hasFields && path !== "" && fits(now, SHORT) && fits(before, SHORT);
-}
-
-/** Returns whether a short value differs in several places, so that it is easier to read as an old and a new one. */
-export function isReplaced({ now, before }: Variable): boolean {
-  if (now === undefined || before === undefined || !fits(now, SHORT) || !fits(before, SHORT)) return false;
-  return tokensOf(now, before).filter(({ text }) => text === " → ").length > 1;
 }
 
 /** Returns the fields or elements of a variable, or null if they have no places, as in a set. */

@@ -13,7 +13,15 @@
     before,
     changesOnly,
     label,
-  }: { value: Value; before: Value | undefined; changesOnly: boolean; label: string } = $props();
+    most = 90,
+  }: {
+    value: Value;
+    before: Value | undefined;
+    changesOnly: boolean;
+    label: string;
+    /** Number of the characters of a closed row that has not changed. */
+    most?: number;
+  } = $props();
   const CHUNK = 60;
   const SIGNS = { added: "+", removed: "−", changed: "~" } as const;
 
@@ -99,7 +107,7 @@
         {#if row.open}
           <span class="soft small">{sizeOf(row)}</span>
         {:else if row.opens}
-          <Inline now={row.now} before={row.before ?? null} most={row.mark === "changed" ? 400 : 90} />
+          <Inline now={row.now} before={row.before ?? null} most={row.mark === "changed" ? 400 : most} />
           <span class="soft small">{sizeOf(row)}</span>
         {:else}
           <Inline now={row.now} before={row.before ?? null} most={4000} />
