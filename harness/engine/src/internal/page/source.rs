@@ -7,11 +7,12 @@ use std::{env, fs};
 /// Returns the statement that starts at a place, without its common indentation. The functions that it calls follow,
 /// since a property often has its condition in one.
 pub(super) fn statement(place: &Place) -> Option<String> {
-    let file = File { name: place.file.clone(), text: read(&place.file)? };
-    with_functions(file, place.line?.checked_sub(1)?, &read)
+    let file = File { name: place.file.clone(), text: read_source(&place.file)? };
+    with_functions(file, place.line?.checked_sub(1)?, &read_source)
 }
 
-fn read(file: &str) -> Option<String> {
+/// Returns the text of a file that the compiler has named.
+pub fn read_source(file: &str) -> Option<String> {
     // The compiler names a file relative to its workspace, and Cargo runs a test in its package.
     let directory = env::current_dir().ok()?;
     directory.ancestors().find_map(|directory| fs::read_to_string(directory.join(file)).ok())
@@ -25,7 +26,7 @@ pub(super) fn at_locations(text: &str, stated: Option<&Place>) -> Vec<Section> {
         for place in line.split(|c: char| c.is_whitespace() || "()[]`'\",".contains(c)).filter_map(location) {
             if sections.len() < MAX_LOCATIONS
                 && !seen.contains(&place)
-                && let Some(text) = read(&place.file).and_then(|source| around(&source, place.line?))
+                && let Some(text) = read_source(&place.file).and_then(|source| around(&source, place.line?))
             {
                 // A short line says what has happened there, as in `write: thread 1 @ src/queue.rs:12:5`.
                 let title = if line.len() <= MAX_TITLE { line.to_owned() } else { place.to_string() };
