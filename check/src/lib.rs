@@ -71,10 +71,10 @@ pub mod internal {
     pub use crate::actors::query::check_actors;
     pub use crate::check::check_as;
     pub use crate::control::MemoryLimit;
-    pub use crate::liveness::NO_GOAL;
     pub use crate::model::{DEADLOCK, FoundPaths, Query, Sought, with_query};
     pub use crate::model::{action_of, annotate, annotation, erase_action, state_of};
     pub use crate::paths::cover::{Path, cover, cover_lazily};
+    pub use crate::results::NO_GOAL;
     pub use crate::runtime::write::{WriteError, write_atomically};
     pub use proofmark_child::internal::panic_text::panic_text;
     pub use stateright::Path as StaterightPath;

@@ -14,7 +14,7 @@ mod short_loops;
 
 pub(crate) use beyond_boundary::{needs_probe, probe_beyond_boundary};
 pub(crate) use coverage::Coverage;
-pub use coverage::{LEFT, NO_GOAL, PENDING};
+pub use coverage::{LEFT, PENDING};
 pub(crate) use fair_cycles::counterexample;
 pub(crate) use graph::{Graph, Stopped};
 pub(crate) use predicates::{ClassSet, Classes, Form, GraphClaim};

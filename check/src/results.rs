@@ -10,5 +10,5 @@ pub mod verdict;
 
 pub(crate) use comparison::PROBE_STEPS;
 pub use comparison::{Asymmetry, Collision, Compared, Comparison, Undecided};
-pub use outcome::{ActionCoverage, Counterexample, Cut, Finding, Outcome, PropertyOutcome, Step};
+pub use outcome::{ActionCoverage, Counterexample, Cut, Finding, NO_GOAL, Outcome, PropertyOutcome, Step};
 pub use traversal::Traversal;

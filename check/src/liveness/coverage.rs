@@ -25,9 +25,6 @@ pub const PENDING: &str = "pending states";
 /// Name of the number of those that lead out of the model's boundary.
 pub const LEFT: &str = "pending states that lead out of the boundary";
 
-/// The count of a property of behaviours whose goal no state within a test's bound satisfies.
-pub const NO_GOAL: (&str, u64) = ("states that satisfy the goal", 0);
-
 impl Coverage {
     /// Judges how a claim was tested. `initial` has the initial states.
     pub(crate) fn of(graph: &Graph, form: &Form, initial: &[u32], stop: &dyn Fn() -> bool) -> Result<Self, Stopped> {

@@ -157,3 +157,6 @@ impl std::fmt::Display for Cut {
         }
     }
 }
+
+/// The count of a property of behaviours whose goal no state within a test's bound satisfies.
+pub const NO_GOAL: (&str, u64) = ("states that satisfy the goal", 0);

@@ -1,11 +1,10 @@
 //! The verdict on an outcome at a bound, with the failures that are expected there.
 
-use super::outcome::{Counterexample, Cut, Finding, Outcome};
+use super::outcome::{Counterexample, Cut, Finding, NO_GOAL, Outcome};
 use super::source_location::Place;
 use super::{Comparison, counterexample_file};
 use crate::collections::compact;
 use crate::control::Engine;
-use crate::liveness::NO_GOAL;
 use crate::runtime::memory;
 use proofmark_vocabulary::{Constants, Value};
 use serde::Serialize;
