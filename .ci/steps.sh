@@ -126,7 +126,8 @@ build_once() {
         PATH="$notes/bin:$PATH"
     fi
     # These would make the tests check less, or accept whatever they get.
-    unset PROOFMARK_ONLY PROOFMARK_PLAN PROOFMARK_SEED PROOFMARK_SEEDS PROOFMARK_DEEP TRYCMD SNAPSHOTS RECORD_RELEASE
+    unset PROOFMARK_ONLY PROOFMARK_PIN PROOFMARK_PLAN PROOFMARK_SEED PROOFMARK_SEEDS PROOFMARK_TIME_LIMIT
+    unset PROOFMARK_DEEP TRYCMD SNAPSHOTS RECORD_RELEASE
 }
 
 # The lock files are the ones that were reviewed.

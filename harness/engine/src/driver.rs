@@ -16,7 +16,7 @@ use proofmark_child::internal::Reminder;
 use proofmark_vocabulary::Checkable;
 use std::any::Any;
 use std::marker::PhantomData;
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 use std::pin::Pin;
 use std::sync::Arc;
 use std::time::Duration;
@@ -274,14 +274,14 @@ impl<M, C> Driver<M, C> {
 
     /// Repeats a saved failure before the search, as a regression test. If it still fails, no other run follows. Cargo
     /// runs tests in the directory of their package, so a relative path starts there.
-    pub fn pin_file(mut self, file: impl Into<PathBuf>) -> Self {
-        self.link.options.pins.push(file.into());
+    pub fn pin_file(mut self, file: impl AsRef<Path>) -> Self {
+        self.link.options.pins.push(file.as_ref().to_owned());
         self
     }
 
     /// The former name of [`pin_file`](Self::pin_file).
     pub fn pin(self, file: impl Into<PathBuf>) -> Self {
-        self.pin_file(file)
+        self.pin_file(file.into())
     }
 
     /// Checks the model's properties, and tests the code: first in a tour of all transitions, then in random walks.

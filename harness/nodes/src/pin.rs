@@ -2,7 +2,7 @@
 //!
 //! The file is a counterexample of the kind `nodes`, whose steps are the lines of the report. Its constant `run` is a
 //! list of JSON texts: a [`Header`], and then each [`Numbered`] event. The recovery follows from the events, so it is not
-//! stored. Older files have those texts as the actions of their steps.
+//! stored. Older files have those texts as the actions of their steps. The constant `test` names the test.
 
 use crate::checker::{FailureKind, Purpose, model};
 use crate::event::{Event, Numbered, RANDOM_LIMIT};
@@ -13,7 +13,7 @@ use crate::world::Setup;
 use crate::{Coverage, Fault, page, report};
 use proofmark_check::counterexample_file::{self, SCHEMA, Saved};
 use proofmark_check::{Counterexample, Options, Step};
-use proofmark_engine::internal::environment::Environment;
+use proofmark_engine::internal::environment::{Environment, name_test, unusable_pin};
 use proofmark_engine::internal::search::request;
 use proofmark_engine::internal::store::read_pin;
 use proofmark_vocabulary::Value;
@@ -33,6 +33,12 @@ struct Header {
     /// The [features] of the test that the failure relies on.
     needs: Vec<String>,
     is_flaky: bool,
+}
+
+/// A pin whose runs have passed.
+struct Passed {
+    coverage: Coverage,
+    was_flaky: bool,
 }
 
 /// The reason why a pin does not pass.
@@ -62,11 +68,16 @@ pub(crate) fn save(test: &Test, shrunk: &Shrunk) -> String {
     };
     let texts: Vec<_> = std::iter::once(json(&header)).chain(failed.events().iter().map(json)).collect();
 
-    // The ID depends on the run, and not on its wording.
+    // The ID depends on the test and the run, and not on its wording.
     let steps = texts.iter().cloned().map(step).collect();
     let found = Counterexample { steps, back_to: None, explanation: Some(failed.failure.headline()) };
-    let (id, mut saved) =
-        counterexample_file::keep(&request(KIND, &Options::default()), &failed.failure.rule, KIND, found);
+    let request = request(KIND, &Options::default());
+    let rule = &failed.failure.rule;
+    let id = counterexample_file::id(&request, &format!("{} {rule}", test.name.as_deref().unwrap_or_default()), &found);
+    let (_, mut saved) = counterexample_file::keep(&request, rule, KIND, found);
+    if let Some(name) = &test.name {
+        name_test(&mut saved, name);
+    }
     saved.constants.insert(RUN.to_owned(), Value::List(texts.into_iter().map(Value::Text).collect()));
     saved.steps = readable_steps(failed);
     page::of(test, shrunk).save(&id, &saved)
@@ -90,11 +101,15 @@ pub(crate) fn replay_file(context: &Arc<Context>, file: &Path) -> Result<(), Str
 pub(crate) fn replay_requested(context: &Arc<Context>, environment: &Environment) -> Result<Option<Coverage>, String> {
     let Some(pin) = environment.pin_if(|saved| saved.kind == KIND) else { return Ok(None) };
     match replay(context, &pin.file, &pin.saved) {
-        Ok(coverage) => Ok(if pin.passes() { Some(coverage) } else { None }),
-        Err(Refusal::Fails(report)) => Err(report),
-        Err(Refusal::Malformed(why)) => {
-            Err(format!("cannot use PROOFMARK_PIN, which is {}: {why}", pin.file.display()))
+        Ok(Passed { was_flaky: true, .. }) => {
+            pin.did_not_recur();
+            Ok(None)
         }
+        Ok(Passed { coverage, .. }) => {
+            Ok(if pin.passes_in(context.test.name.as_deref()) { Some(coverage) } else { None })
+        }
+        Err(Refusal::Fails(report)) => Err(report),
+        Err(Refusal::Malformed(why)) => Err(unusable_pin(&pin.file, &why)),
         Err(Refusal::Needs(part)) => {
             pin.does_not_fit(&format!("it needs {part}"));
             Ok(None)
@@ -102,7 +117,7 @@ pub(crate) fn replay_requested(context: &Arc<Context>, environment: &Environment
     }
 }
 
-fn replay(context: &Arc<Context>, file: &Path, saved: &Saved) -> Result<Coverage, Refusal> {
+fn replay(context: &Arc<Context>, file: &Path, saved: &Saved) -> Result<Passed, Refusal> {
     let test = &context.test;
     let (header, mut events) = read(saved).map_err(Refusal::Malformed)?;
     adapt(test, &header, &mut events).map_err(Refusal::Needs)?;
@@ -129,7 +144,10 @@ fn replay(context: &Arc<Context>, file: &Path, saved: &Saved) -> Result<Coverage
         }
     }
 
-    if may_lack_crash { Err(Refusal::Needs("a crash that `may_crash` allows".to_owned())) } else { Ok(coverage) }
+    if may_lack_crash {
+        return Err(Refusal::Needs("a crash that `may_crash` allows".to_owned()));
+    }
+    Ok(Passed { coverage, was_flaky: header.is_flaky })
 }
 
 fn is_crash(numbered: &Numbered) -> bool {

@@ -248,7 +248,7 @@ impl<M, C> CrashTest<M, C> {
     /// Tries all faults in the actions of a saved failure before the search, as a regression test. See
     /// [`Driver::pin_file`].
     pub fn pin_file(self, file: impl AsRef<Path>) -> Self {
-        Self { driver: self.driver.pin_file(file.as_ref()), ..self }
+        Self { driver: self.driver.pin_file(file), ..self }
     }
 
     /// Runs the driver without faults, then with each crash, with a second crash in each recovery, with each overtaken

@@ -164,7 +164,8 @@ fn a_saved_failure_can_be_replayed_and_pinned() {
 /// The next test runs this one with a bug.
 #[test]
 fn as_a_user_would() {
-    simulation(env::var_os(PLANT).map(|_| Bug::ReadsOnce)).seeds(10).assert_ok();
+    let excluded = env::var_os(EXCLUDE).map(|_| FaultKind::ShortWrite);
+    simulation(env::var_os(PLANT).map(|_| Bug::ReadsOnce)).without(excluded).seeds(10).assert_ok();
 }
 
 #[test]
@@ -183,6 +184,15 @@ fn a_failed_test_prints_the_command_that_repeats_it() {
     let fixed = in_child(directory.path(), &[("PROOFMARK_PIN", file)]).unwrap();
     assert!(fixed.contains("passes, but it ran only PROOFMARK_PIN"), "{fixed}");
     assert_eq!(std::fs::read_to_string(directory.path().join(".proofmark/sim/.gitignore")).unwrap(), "*\n");
+
+    for (variable, value) in [("PROOFMARK_SEED", "0"), ("PROOFMARK_PLAN", file)] {
+        let output = in_child(directory.path(), &[(variable, value)]).unwrap();
+        assert!(output.contains("passes, but it ran only the ") && output.contains(variable), "{output}");
+    }
+
+    // cargo-nextest selects no test alone, so the plan may be that of another.
+    let narrower = [(PLANT, "1"), (EXCLUDE, "1"), ("PROOFMARK_PIN", file), ("PROOFMARK_SEEDS", "2"), ("NEXTEST", "1")];
+    in_child(directory.path(), &narrower).unwrap();
 
     let (marked, rest) = first.split_once(START).unwrap().1.split_once(END).unwrap();
     assert_eq!(marked.trim(), format!("a run of seed {}", headline.rsplit(' ').next().unwrap()));
@@ -223,3 +233,4 @@ fn in_child(directory: &Path, variables: &[(&str, &str)]) -> Result<String, Stri
 }
 
 const PLANT: &str = "PLANT_A_BUG";
+const EXCLUDE: &str = "EXCLUDE_SHORT_WRITES";

@@ -35,8 +35,9 @@ fn a_violation_has_its_steps_its_file_and_its_page() {
     assert_eq!(saved.steps.len(), 3);
     assert_eq!(fs::read_to_string(path.with_file_name(".gitignore")).unwrap(), "*\n");
 
-    let page = path.with_extension("html");
-    assert!(page.is_file() && message.contains(&format!("\npage: {}\nrepeat: ", page.display())), "{message}");
+    let page = message.lines().find_map(|line| line.strip_prefix("page: ")).unwrap();
+    assert!(page.starts_with(path.with_extension("").to_str().unwrap()) && Path::new(page).is_file(), "{message}");
+    assert!(message.contains(".html\nrepeat: "), "{message}");
 }
 
 /// Windows cannot replace an open file.

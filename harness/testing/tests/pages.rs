@@ -1,16 +1,17 @@
 //! The page of a failed test, the command that repeats it, and the variables of the environment.
 
-use crate::driver::log::{by_equality, correct, lossy, uncompared_lossy, with_effect};
+use crate::driver::log::{Action, by_equality, correct, lossy, uncompared_lossy, with_effect};
 use crate::models::{Counter, Lamps, Lit, failure};
 use proofmark_engine::internal::output;
 use proofmark_engine::internal::page::{MARKUP, keep_for_browser};
 use proofmark_testing::stateright::actor::{Actor, ActorModel, Id, Network, Out};
 use proofmark_testing::stateright::{Expectation, Property};
-use proofmark_testing::{Config, check, checker};
+use proofmark_testing::{Config, check, checker, drive};
 use std::borrow::Cow;
 use std::path::Path;
 use std::process::Command;
-use std::{env, fs};
+use std::sync::atomic::{AtomicUsize, Ordering::Relaxed};
+use std::{env, fs, process, thread};
 use tempfile::TempDir;
 
 /// Actor 0 sends two letters to actor 1.
@@ -70,9 +71,25 @@ fn subject() {
     let noisy = || {
         with_effect(|code, action| {
             println!("performs {action:?}");
+            if action == Action::Sync {
+                eprintln!("performs a complaint");
+            }
             code.records.durable -= u8::from(code.records.durable == 2);
         })
     };
+    let dying = || {
+        with_effect(|_, action| {
+            eprintln!("performs {action:?}");
+            if action == Action::Sync {
+                process::exit(3);
+            }
+        })
+    };
+    let flaky = || {
+        let calls = AtomicUsize::new(1);
+        with_effect(move |_, action| assert!(action != Action::Crash || !calls.fetch_add(1, Relaxed).is_multiple_of(4)))
+    };
+    let endless = || drive!(Counter { boundary: u64::MAX }).create(|_| Ok(())).perform(|(), (), _| Ok(()));
     match env::var("SUBJECT").unwrap_or_default().as_str() {
         "wrong model" => _ = check!(lamps(false)),
         "wrong checker" => checker!(lamps(false)).assert_no_discovery("few"),
@@ -81,6 +98,10 @@ fn subject() {
         "wrong code" => _ = lossy().assert_ok(),
         "wrong code in a child" => _ = lossy().child_process().assert_ok(),
         "noisy code" => _ = noisy().assert_ok(),
+        "noisy code in a child" => _ = noisy().child_process().assert_ok(),
+        "dying code" => _ = dying().child_process().assert_ok(),
+        "flaky code" => _ = flaky().threads(1).assert_ok(),
+        "code of an endless model" => _ = endless().sample(10_000).assert_ok(),
         "code" => _ = correct().assert_ok(),
         "code in a child" => _ = correct().child_process().assert_ok(),
         "endless code" => _ = correct().walk_steps(u64::MAX).assert_ok(),
@@ -187,16 +208,44 @@ fn variables_set_the_seed_and_the_time() {
     let limit = [("PROOFMARK_TIME_LIMIT", "20ms")];
     assert_has(&project.run("endless", &limit), &["Counter is incomplete"]);
     assert_has(&project.run("endless code", &limit), &["Log is incomplete: the runs reached their `time_limit`"]);
+    let of_model = project.run("code of an endless model", &[("PROOFMARK_TIME_LIMIT", "0.000001ms")]);
+    let (_, cut) = of_model.split_once("the check of the model's own properties was cut short: ").expect(&of_model);
+    assert!(cut.lines().next().unwrap().contains("time"), "{of_model}");
     assert_has(&project.run("code", &[("PROOFMARK_TIME_LIMIT", "5")]), &["1 failed", "PROOFMARK_TIME_LIMIT is `5`"]);
 }
 
 #[test]
 fn the_output_of_the_shrunk_run_is_marked_and_comes_last() {
-    let printed = Project::new().run("noisy code", &[]);
-    let (_, marked) = printed.split_once(output::START).unwrap();
-    let (marked, rest) = marked.split_once(output::END).unwrap();
-    assert_eq!(marked, "\nperforms Append\nperforms Append\nperforms Sync\n");
-    assert!(rest.contains("Log diverges") && !rest.contains("performs"), "{rest}");
+    let noise = "\nperforms Append\nperforms Append\nperforms Sync\nperforms a complaint\n";
+    for (subject, expected) in
+        [("noisy code", noise), ("noisy code in a child", noise), ("dying code", "\nperforms Append\n")]
+    {
+        let printed = Project::new().run(subject, &[]);
+        let (_, marked) = printed.split_once(output::START).expect(&printed);
+        let (marked, rest) = marked.split_once(output::END).unwrap();
+        assert_eq!(marked, expected);
+        assert!(rest.contains("Log diverges") && !rest.contains("\nperforms"), "{rest}");
+    }
+}
+
+#[test]
+fn only_the_repetition_of_flaky_code_that_fails_is_called_so() {
+    let printed = Project::new().run("flaky code", &[]);
+    assert_has(&printed, &["---- repetition 1 of the flaky run ----"]);
+    assert!(printed.matches("==== repetition ").count() == 1 && !printed.contains(output::START), "{printed}");
+}
+
+#[test]
+fn tests_with_the_same_failure_have_their_own_pages() {
+    let report = || failure(|| lossy().assert_ok());
+    let own = report();
+    let other = thread::Builder::new().name("worker".to_owned()).spawn(report).unwrap().join().unwrap();
+    assert_eq!(line_of(&own, "saved as: "), line_of(&other, "saved as: "));
+    assert_ne!(line_of(&own, "page: "), line_of(&other, "page: "));
+
+    // The name of that thread would select no test.
+    assert_has(line_of(&own, "repeat: "), &[" --exact pages::tests_with_the_same_failure_have_their_own_pages"]);
+    assert!(!line_of(&other, "repeat: ").contains("--exact worker"), "{other}");
 }
 
 #[test]

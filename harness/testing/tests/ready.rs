@@ -173,7 +173,7 @@ fn a_pin_fails_until_its_bug_is_fixed() {
     let report = assert_fails(|| faulty().run(), &["Map diverges"]);
     let file = report.lines().find_map(|line| line.strip_prefix("saved as: ")).unwrap();
 
-    assert_fails(|| faulty().pin(file).run(), &["pinned in: "]);
+    assert_fails(|| faulty().seed(7).time_limit(std::time::Duration::MAX).pin_file(file).assert_ok(), &["pinned in: "]);
     map().remove(|tree, key| Ok(apply(tree, &(key, None)))).pin(file).run();
 }
 

@@ -4,10 +4,9 @@ use crate::protocol::{Failure, Kind};
 use crate::test::Test;
 use crate::timeline::{Content, Row, Timeline};
 use proofmark_child::internal::panic_text::line_in;
-use proofmark_engine::internal::page::{Page, Place, Scene, Section, Step};
+use proofmark_engine::internal::page::{Page, Place, Scene, Section, Step, read_source};
 use proofmark_engine::internal::repeat::Repeat;
 use std::collections::{BTreeMap, BTreeSet};
-use std::{env, fs};
 
 pub(crate) fn of(test: &Test, name: &str, scenario: &str, failure: &Failure) -> Page {
     let (first_line, explanation) = failure.text.split_once('\n').unwrap_or((&failure.text, ""));
@@ -96,9 +95,7 @@ fn source_line(place: &str) -> Option<(&str, usize)> {
 
 /// Returns the numbered lines around those that have labels.
 fn excerpt(file: &str, labels: &BTreeMap<usize, String>) -> Option<Section> {
-    // The compiler names a file relative to its workspace, and Cargo runs a test in its package.
-    let directory = env::current_dir().ok()?;
-    let source = directory.ancestors().find_map(|directory| fs::read_to_string(directory.join(file)).ok())?;
+    let source = read_source(file)?;
     let lines: Vec<_> = source.lines().collect();
 
     let mut shown = BTreeSet::new();

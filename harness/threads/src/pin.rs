@@ -2,12 +2,14 @@
 //!
 //! A file is a counterexample of the kind `threads`, whose steps are the rows of the report. Only its constants are read
 //! again: `scenario` has the text of the scenario with its schedule, and `seed` the seed of the random interleavings.
+//! The constant `test` names the test.
 
 use crate::protocol::Failure;
 use crate::scenario::{PinError, Scenario};
 use crate::test::Test;
 use proofmark_check::counterexample_file::{self, SCHEMA, Saved};
 use proofmark_check::{Counterexample, Options, Step};
+use proofmark_engine::internal::environment::name_test;
 use proofmark_engine::internal::page::Value;
 use proofmark_engine::internal::search::request;
 use proofmark_engine::internal::store::read_pin;
@@ -77,7 +79,7 @@ impl Pinned {
     }
 }
 
-/// Returns the file of a failure, and its ID. Each test has IDs of its own, since the page names its test.
+/// Returns the file of a failure, and its ID. Each test has IDs of its own, since the file names its test.
 pub(crate) fn saved(test_name: &str, scenario: &str, seed: u64, failure: &Failure) -> (String, Saved) {
     let step = |action| Step { action, kind: None, state: Value::Record(BTreeMap::new()) };
     let mut steps = vec![step(None)];
@@ -97,6 +99,7 @@ pub(crate) fn saved(test_name: &str, scenario: &str, seed: u64, failure: &Failur
     saved.constants.insert(SCENARIO.to_owned(), Value::Text(scenario.to_owned()));
     // An integer of this format has only 63 bits.
     saved.constants.insert(SEED.to_owned(), Value::Text(seed.to_string()));
+    name_test(&mut saved, test_name);
     (id, saved)
 }
 

@@ -278,7 +278,10 @@ impl Search<'_> {
 
         if progress.reports.iter().any(|report| report.skipped.is_some()) {
             pin.does_not_fit("a thread may rightly block for ever");
-        } else if pin.passes() {
+        } else if !self.test.explorer.takes_turns() {
+            // Real threads may just have missed the interleaving.
+            pin.did_not_recur();
+        } else if pin.passes_in(Some(self.name)) {
             return Ok(Some(Summary::of(self.test, &progress.reports, false)));
         }
         Ok(None)

@@ -40,7 +40,7 @@ fn a_file_that_is_no_failure_of_threads_is_refused() {
 fn a_hang_has_a_page() {
     let test = Threads::loom(|| ()).operation("sleep", |_, _| std::thread::sleep(std::time::Duration::MAX));
     let report = fails(test.run_timeout(std::time::Duration::from_millis(200)), &["an interleaving hangs"]);
-    assert!(Path::new(file_in(&report)).with_extension("html").is_file());
+    assert!(Path::new(report.lines().find_map(|line| line.strip_prefix("page: ")).unwrap()).is_file());
 }
 
 #[test]
@@ -66,8 +66,26 @@ fn the_variables_select_the_runs_and_the_output_of_the_failure_comes_last() {
     let repeated = run_inner("broken", ("PROOFMARK_PIN", file));
     assert!(repeated.contains(&format!("pinned in: {file}")) && repeated.contains(&output), "{repeated}");
     assert!(run_inner("mended", ("PROOFMARK_PIN", file)).contains("passes, but it ran only PROOFMARK_PIN"));
+    let foreign = format!("{file}.foreign");
+    fs::write(&foreign, fs::read_to_string(file).unwrap().replace(r#""test": ""#, r#""test": "other::"#)).unwrap();
+    let searched = run_inner("mended", ("PROOFMARK_PIN", &foreign));
+    assert!(searched.contains("belongs to the test other::") && !searched.contains("ran only"), "{searched}");
     assert!(run_inner("mended", ("PROOFMARK_TIME_LIMIT", "0.001ms")).contains("has reached its `time_limit`"));
     assert!(run_inner("mended", ("PROOFMARK_SEED", "x")).contains("cannot run: PROOFMARK_SEED is `x`"));
+}
+
+#[test]
+fn a_pin_that_passes_on_real_threads_does_not_end_the_test() {
+    let test =
+        |is_broken: bool| Threads::real(|| ()).operation("rest", move |(), _| assert!(!is_broken)).max_calls(2).runs(1);
+    if env::var_os(INNER).is_some() {
+        test(false).random_scenarios(0, 0).assert_ok();
+        return;
+    }
+
+    let report = fails(test(true), &["panics"]);
+    let output = run_inner("mended", ("PROOFMARK_PIN", file_in(&report)));
+    assert!(output.contains("did not recur") && !output.contains("ran only"), "{output}");
 }
 
 /// Runs the current test again with a variable, and returns all that it prints.

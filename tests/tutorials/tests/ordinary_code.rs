@@ -25,6 +25,9 @@ fn the_tutorial_shows_the_real_output() {
     let file = report.lines().find_map(|line| line.strip_prefix("saved as: ")).unwrap();
     assert!(command.contains(file), "{report}");
     let report = report.replace(command, &format!("repeat: PROOFMARK_PIN={file} cargo test ..."));
+    // So does the end of the page's name.
+    let page = report.lines().find(|line| line.starts_with("page: ")).unwrap();
+    let report = report.replace(page, &format!("{}-....html", page.rsplit_once('-').unwrap().0));
 
     assert_eq!(faulty_with_production_size::run(), coverage);
 

@@ -162,7 +162,7 @@ fn a_wait_for_a_thread_that_started_before_the_run_is_no_deadlock() {
         requests.send(reply).unwrap();
         replies.recv().unwrap();
     });
-    fails(only("; ask | ask;", test), &["is incomplete", "has started other threads before `run`"]);
+    fails(only("; ask | ask;", test), &["is incomplete", "has started other threads before `assert_ok`"]);
 }
 
 #[test]

@@ -5,6 +5,7 @@
 
 use super::process::given_arguments;
 use serde_json::Value as Json;
+use std::backtrace::Backtrace;
 use std::cell::RefCell;
 use std::path::Path;
 use std::{env, fs, thread};
@@ -40,9 +41,17 @@ impl Repeat {
     fn arguments(&self) -> Vec<String> {
         let program = env::current_exe().unwrap_or_default();
         let given = given_arguments();
-        let test = test_name();
+        let test = test_name().filter(|name| is_test(name, &given));
         let is_doc_test = program.file_stem().is_some_and(|name| name == "rust_out");
         let build = options_of_build(&program);
+
+        let mut selection = Vec::new();
+        if given.iter().any(|word| word == "--ignored" || word == "--include-ignored") {
+            selection.push("--include-ignored".to_owned());
+        }
+        if let Some(test) = &test {
+            selection.extend(["--exact".to_owned(), test.clone()]);
+        }
 
         let mut words = Vec::new();
         match env::var("CARGO_PKG_NAME") {
@@ -52,24 +61,16 @@ impl Repeat {
                 if is_doc_test {
                     words.push("--doc".to_owned());
                 }
-                if test.is_some() {
+                if !selection.is_empty() {
                     words.push("--".to_owned());
                 }
+                words.extend(selection);
             }
             // Cargo has not started this program as a test.
             _ => {
                 words.push(program.to_string_lossy().into_owned());
-                if test.is_none() {
-                    words.extend_from_slice(&given);
-                }
+                words.extend(if test.is_some() { selection } else { given });
             }
-        }
-
-        if let Some(test) = test {
-            if given.iter().any(|word| word == "--ignored" || word == "--include-ignored") {
-                words.push("--include-ignored".to_owned());
-            }
-            words.extend(["--exact".to_owned(), test]);
         }
         words
     }
@@ -86,6 +87,18 @@ pub fn test_name() -> Option<String> {
     // The threads of a runtime have names such as `tokio-runtime-worker`.
     let is_path = |name: &str| name.chars().all(|c| c.is_alphanumeric() || "_:#".contains(c));
     thread::current().name().filter(|&name| name != "main" && is_path(name)).map(str::to_owned)
+}
+
+/// Returns whether the result of [`test_name`] is certain to select a test. It may be the name of a thread that the user
+/// has started, and a command that selects no test passes.
+fn is_test(name: &str, given: &[String]) -> bool {
+    let has = |word: &str| given.iter().any(|other| other == word);
+    if has("--exact") && has(name) {
+        return true;
+    }
+    // Only the frames show that libtest has started this thread. Asking the program with `--list` is no option, since
+    // one with a harness of its own would run again.
+    thread::current().name() == Some(name) && Backtrace::force_capture().to_string().contains(" test::run_test")
 }
 
 /// Makes this thread report for the test with that name, whose own thread will not get the chance.
@@ -178,6 +191,13 @@ mod tests {
         assert!(command.starts_with("PROOFMARK_SEED=7 "), "{command}");
         assert!(command.contains(" cargo test-threads -p proofmark-child --lib "), "{command}");
         assert!(command.ends_with(" --exact internal::repeat::tests::the_command_selects_this_test"), "{command}");
+    }
+
+    #[test]
+    fn the_name_of_another_thread_selects_no_test() {
+        let command = || Repeat::default().with_variable("PROOFMARK_SEED", "7");
+        let command = std::thread::Builder::new().name("worker".to_owned()).spawn(command).unwrap().join().unwrap();
+        assert!(command.contains(" cargo test -p proofmark-child --lib") && !command.contains("worker"), "{command}");
     }
 
     #[test]

@@ -1,18 +1,21 @@
 //! The [environment variables](proofmark_child::internal::variables) of a test, with the saved failure that they name.
 //!
 //! # Pins
-//! All tests of a command see the same variable, and a saved failure does not name its test. So a tool does this:
+//! All tests of a command see the same variable, and most saved failures do not name their test. So a tool does this:
 //!
 //! 1. It asks [`Environment::pin_if`] for a pin of its own kind and model. Without one, the test runs as usual.
 //! 2. It replays the pin. If that fails, the test has a real failure, and reports it.
 //! 3. If the steps do not fit the test, it calls [`Pin::does_not_fit`], and the test runs as usual.
-//! 4. If they pass, it calls [`Pin::passes`], which tells whether the test ends there.
+//! 4. If they pass, it calls [`Pin::passes`], which tells whether the test ends there. A tool whose files name no
+//!    model adds the test with [`name_test`], and calls [`Pin::passes_in`]. A flaky failure [never ends
+//!    it](Pin::did_not_recur).
 
-pub use proofmark_child::internal::variables::is_selected_alone;
+pub use proofmark_child::internal::variables::{is_selected_alone, unusable_pin};
 
 use super::store;
 use proofmark_check::counterexample_file::Saved;
-use proofmark_child::internal::variables::{Variables, ends_after_pin, note_unused, unusable_pin};
+use proofmark_child::internal::variables::{Variables, ends_after_pin, note_unused};
+use proofmark_vocabulary::Value;
 use std::path::PathBuf;
 use std::time::Duration;
 
@@ -84,8 +87,31 @@ impl Pin {
         ends_after_pin(&self.file)
     }
 
+    /// Like [`Self::passes`], but only the test that has [saved the pin](name_test) ends.
+    #[must_use]
+    pub fn passes_in(&self, test: Option<&str>) -> bool {
+        match self.saved.constants.get(TEST) {
+            Some(Value::Text(own)) if Some(own.as_str()) == test => return self.passes(),
+            Some(Value::Text(other)) => self.does_not_fit(&format!("it passes, but belongs to the test {other}")),
+            _ => self.does_not_fit("it passes, but does not name its test"),
+        }
+        false
+    }
+
+    /// Notes that the test runs as usual, since the pass of a flaky pin shows little.
+    pub fn did_not_recur(&self) {
+        self.does_not_fit("its flaky failure did not recur");
+    }
+
     /// Notes that the test runs as usual, because of a reason such as `its step 3 is not enabled`.
     pub fn does_not_fit(&self, reason: &str) {
         note_unused(&self.file, reason);
     }
 }
+
+/// Adds the name of its test to a failure. The ID must depend on it too, or tests would overwrite each other's files.
+pub fn name_test(saved: &mut Saved, test: &str) {
+    saved.constants.insert(TEST.to_owned(), Value::Text(test.to_owned()));
+}
+
+const TEST: &str = "test";

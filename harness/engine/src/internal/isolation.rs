@@ -4,8 +4,9 @@
 //! there, and exits. It keeps a [`Journal`] of what it is about to do. If it dies, the test's own process reads the
 //! journal, and may start another child with a task that avoids the fatal call.
 
+use super::output;
 use super::search::in_turn;
-use proofmark_check::internal::panic_text;
+use proofmark_child::internal::panic_text::message_of;
 use proofmark_child::internal::process::{self, Termination};
 use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
@@ -92,6 +93,24 @@ pub fn in_children<Task: Serialize + DeserializeOwned, T: Serialize + Deserializ
     }
 }
 
+/// Like [`output::marked`]. In a child process, the marks also enclose what the run prints to standard error.
+pub(crate) fn marked<T>(run: impl FnOnce() -> T) -> T {
+    align_output();
+    output::marked(|| {
+        let result = run();
+        align_output();
+        result
+    })
+}
+
+/// Makes the test show all that a child process has printed so far, on either stream, before all that follows.
+pub(crate) fn align_output() {
+    if Journal::get().is_some() {
+        print!("{ALIGNMENT}");
+        eprint!("{ALIGNMENT}");
+    }
+}
+
 /// The input of a child process.
 #[derive(Serialize, Deserialize)]
 struct Order {
@@ -134,23 +153,34 @@ fn run_child(order: &Order) -> Result<Ending, String> {
     let Termination::Exited(status) = output.ended else { unreachable!("the child has no limit") };
 
     if let Some(answer) = read(&directory.join(ANSWER_FILE)) {
-        print!("{}", since_start(&output.out));
-        for line in since_start(&output.err).split_inclusive('\n') {
+        relay(since_start(&output.out), since_start(&output.err));
+        return Ok(Ending::Answered(answer));
+    }
+
+    let errors = since_start(&output.err).replace(ALIGNMENT, "");
+    let lines: Vec<_> = errors.lines().filter(|line| !line.trim().is_empty()).collect();
+    let last_output = lines[lines.len().saturating_sub(LAST_LINES)..].join("\n");
+    let Ok(journal) = fs::read_to_string(directory.join(JOURNAL_FILE)) else {
+        return Err(format!("a child process did not reach this check ({status}). {ADVICE}\n{last_output}"));
+    };
+    Ok(Ending::Died(Death { journal: journal.lines().map(str::to_owned).collect(), status, last_output }))
+}
+
+/// Prints the output of a child, in turns between the points at which its streams are [aligned](align_output).
+fn relay(out: &str, err: &str) {
+    // Only the end of a long stream is kept, so the parts are counted from there.
+    let outs: Vec<_> = out.rsplit(ALIGNMENT).collect();
+    let errs: Vec<_> = err.rsplit(ALIGNMENT).collect();
+    for index in (0..outs.len().max(errs.len())).rev() {
+        print!("{}", outs.get(index).unwrap_or(&""));
+        for line in errs.get(index).unwrap_or(&"").split_inclusive('\n') {
             if UNCAPTURED.iter().any(|start| line.starts_with(start)) {
                 let _ = io::stderr().write_all(line.as_bytes());
             } else {
                 eprint!("{line}");
             }
         }
-        return Ok(Ending::Answered(answer));
     }
-
-    let lines: Vec<_> = since_start(&output.err).lines().filter(|line| !line.trim().is_empty()).collect();
-    let last_output = lines[lines.len().saturating_sub(LAST_LINES)..].join("\n");
-    let Ok(journal) = fs::read_to_string(directory.join(JOURNAL_FILE)) else {
-        return Err(format!("a child process did not reach this check ({status}). {ADVICE}\n{last_output}"));
-    };
-    Ok(Ending::Died(Death { journal: journal.lines().map(str::to_owned).collect(), status, last_output }))
 }
 
 /// Does the work of a child process, and exits.
@@ -172,8 +202,8 @@ fn serve(directory: &Path, work: impl FnOnce() -> Value) -> ! {
         }
     }));
 
-    let answer: Answer = panic::catch_unwind(AssertUnwindSafe(work))
-        .map_err(|payload| panic_text(&*payload).unwrap_or("a panic without a text").to_owned());
+    let answer: Answer =
+        panic::catch_unwind(AssertUnwindSafe(work)).map_err(|payload| message_of(&*payload).to_owned());
     if let Err(error) = fs::write(directory.join(ANSWER_FILE), json!(answer).to_string()) {
         eprintln!("cannot write the result of a child process: {error}");
     }
@@ -206,6 +236,7 @@ const ANSWER_FILE: &str = "proofmark-answer.json";
 const JOURNAL_FILE: &str = "proofmark-journal";
 
 const START: &str = "proofmark: the child process begins its work\n";
+const ALIGNMENT: &str = "proofmark: both streams of the child process are here\n";
 const ADVICE: &str = "Call `assert_ok` on the test's own thread, and make the code before it repeatable.";
 const LAST_LINES: usize = 5;
 /// The starts of our lines that libtest must show although the test passes.

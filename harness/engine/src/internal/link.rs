@@ -423,6 +423,11 @@ impl Link {
         MemoryLimit::of(&self.config.settings)
     }
 
+    /// Returns whether the model has anything of its own to check.
+    fn checks_model(&self) -> bool {
+        !self.model.claims().is_empty() || self.model.forbids_deadlock() || !self.config.expected_failures.is_empty()
+    }
+
     fn check_model(
         &self,
         graph: &Graph,
@@ -430,7 +435,7 @@ impl Link {
         watch: &dyn Watch,
     ) -> Result<Option<(Judgement, Comparison)>, String> {
         let expected = &self.config.expected_failures;
-        if self.model.claims().is_empty() && !self.model.forbids_deadlock() && expected.is_empty() {
+        if !self.checks_model() {
             return Ok(None);
         }
         // The model may be infinite.

@@ -3,7 +3,7 @@
 //! A tool describes each of its findings as a [`Page`], saves it, and ends the finding's report with the returned lines:
 //!
 //! ```text
-//! page: /project/.proofmark/counterexamples/Queue-f0989035d5.html
+//! page: /project/.proofmark/counterexamples/Queue-f0989035d5-7c41e2b9.html
 //! repeat: PROOFMARK_PIN=/project/.proofmark/counterexamples/Queue-f0989035d5.json cargo test -p queue --lib -- --exact conforms
 //! saved as: /project/.proofmark/counterexamples/Queue-f0989035d5.json
 //! ```
@@ -21,14 +21,16 @@ mod source;
 
 pub use proofmark_check::source_location::Place;
 pub use proofmark_vocabulary::{Fault, Message, Scene, Value};
+pub use source::read_source;
 
-use super::repeat::Repeat;
+use super::repeat::{Repeat, test_name};
 use super::steps::plain;
 use super::store;
 use proofmark_check::counterexample_file::Saved;
 use proofmark_check::state_text;
-use std::fs;
+use std::hash::{DefaultHasher, Hash as _, Hasher as _};
 use std::path::Path;
+use std::{env, fs};
 
 /// A failure, as its page shows it.
 #[derive(Clone, Debug, Default)]
@@ -102,16 +104,13 @@ pub struct Section {
 }
 
 impl Page {
-    /// Writes the saved failure and its page, as `ID.json` and `ID.html`, and returns the closing lines of the report.
-    /// The last has no line break. An error is only reported, so that it does not hide the failure.
+    /// Writes the saved failure and its page, as `ID.json` and `ID-TEST.html`, and returns the closing lines of the
+    /// report. The last has no line break. An error is only reported, so that it does not hide the failure.
     ///
     /// Call it on the test's own thread, once for each finding.
     pub fn save(&self, id: &str, saved: &Saved) -> String {
         match store::save_for_test(id, saved) {
-            Ok(file) => {
-                let lines = self.save_beside(&file, &self.repeat.pin(&file));
-                format!("{lines}\nsaved as: {}", shown(&file))
-            }
+            Ok(file) => format!("{}\nsaved as: {}", self.write(&file), shown(&file)),
             Err(error) => format!("not saved: {error}"),
         }
     }
@@ -119,28 +118,21 @@ impl Page {
     /// Like [`Self::save`], for the failure of a pin. It writes only the page, and not into the pin's directory.
     pub fn save_for_pin(&self, pin: &Path) -> String {
         let file = std::path::absolute(pin).unwrap_or_else(|_| pin.to_owned());
-        let name = file.with_extension("html");
-        let lines = match store::directory_for_test() {
-            Ok(directory) => {
-                self.write(&directory.join(name.file_name().unwrap_or_default()), &file, &self.repeat.pin(&file))
-            }
-            Err(error) => format!("no page: {error}"),
-        };
-        format!("{lines}\npinned in: {}", shown(pin))
+        format!("{}\npinned in: {}", self.write(&file), shown(pin))
     }
 
-    /// Writes the page beside a file that the tool has saved in a format of its own, such as a fault plan. Returns the
-    /// lines `page:` and `repeat:`.
-    pub fn save_beside(&self, file: &Path, command: &str) -> String {
-        self.write(&file.with_extension("html"), file, command)
-    }
-
-    fn write(&self, page: &Path, saved: &Path, command: &str) -> String {
-        let line = match store::ensure_content(page, &html::render(self, saved, command)) {
-            Ok(()) => format!("page: {}", shown(page)),
+    /// Writes the page, and returns the lines `page:` and `repeat:`.
+    fn write(&self, saved: &Path) -> String {
+        let command = self.repeat.pin(saved);
+        let written = store::directory_for_test().and_then(|directory| {
+            let page = directory.join(page_name(saved));
+            store::ensure_content(&page, &html::render(self, saved, &command)).map(|()| page)
+        });
+        let line = match written {
+            Ok(page) => format!("page: {}", shown(&page)),
             Err(error) => format!("no page: {error}"),
         };
-        format!("{line}\nrepeat: {}", plain(command))
+        format!("{line}\nrepeat: {}", plain(&command))
     }
 }
 
@@ -168,6 +160,20 @@ pub fn keep_for_browser(report: &str, directory: &str, kind: &str) {
     let directory = Path::new(directory).join("failure-pages");
     fs::create_dir_all(&directory).expect("cannot create the directory of the pages");
     fs::copy(page, directory.join(format!("{kind}.html"))).expect("cannot copy the page");
+}
+
+/// Returns the name of this test's page for a saved failure. Several tests may save the same steps, but the page also
+/// has the values of the code and the command of the test.
+fn page_name(saved: &Path) -> String {
+    // Cargo names the program `TARGET-HASH`, and that hash changes with the options of the build.
+    let program = env::current_exe().unwrap_or_default();
+    let target = program.file_stem().and_then(|name| name.to_str()?.split('-').next());
+
+    let mut hasher = DefaultHasher::new();
+    env::var_os("CARGO_PKG_NAME").hash(&mut hasher);
+    target.hash(&mut hasher);
+    test_name().hash(&mut hasher);
+    format!("{}-{:08x}.html", saved.file_stem().unwrap_or_default().display(), hasher.finish() >> 32)
 }
 
 fn shown(path: &Path) -> String {

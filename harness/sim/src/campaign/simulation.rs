@@ -320,7 +320,7 @@ impl Simulation {
     /// environment variables change what is run:
     ///
     /// - `PROOFMARK_PIN`: first the plan in this file, as a pin. The test ends there if that fails, or if the command
-    ///   selects the test with `--exact`.
+    ///   selects the test with `--exact`. Any other test skips a plan with a kind of fault that it excludes.
     /// - `PROOFMARK_PLAN`: only the plan in this file, without shrinking.
     /// - `PROOFMARK_SEED`: only this seed.
     /// - `PROOFMARK_SEEDS`: this number of seeds.
@@ -399,6 +399,11 @@ impl Simulation {
             return None;
         }
         Some(format!("a later call of `faults` has dropped {} (list all kinds in one call)", lost.join(", ")))
+    }
+
+    /// Returns whether the test allows each kind of fault in a plan.
+    pub(super) fn injects_faults_of(&self, plan: &Plan) -> bool {
+        plan.validate_kinds(&self.kinds).is_ok()
     }
 
     /// Runs one seed without the pins, and shrinks its failure.

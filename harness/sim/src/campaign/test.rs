@@ -46,12 +46,21 @@ fn run_as_requested(simulation: &Simulation) -> Result<Report, String> {
     match Requested::from_env(simulation.seeds.unwrap_or(DEFAULT_RUNS), !simulation.pinned.is_empty())? {
         Requested::Plan(file) => {
             let replay = || Ok(simulation.replay(&Plan::from_json(&saved::read(&file)?)?)?);
-            replay().map_err(|error: Error| format!("cannot replay {}: {error}", file.display()))
+            let report = replay().map_err(|error: Error| format!("cannot replay {}: {error}", file.display()))?;
+            Ok(of_single_run(report, "the plan in PROOFMARK_PLAN"))
         }
-        Requested::Seed(seed) => Ok(simulation.run_only_seed(seed)),
+        Requested::Seed(seed) => Ok(of_single_run(simulation.run_only_seed(seed), "the seed in PROOFMARK_SEED")),
         Requested::Seeds(seeds) if is_set("PROOFMARK_SEEDS") => Ok(simulation.seeds(seeds).run()),
         Requested::Seeds(_) => Ok(simulation.run()),
     }
+}
+
+/// Returns the report of a run that has replaced the search, and warns if it passes.
+fn of_single_run(report: Report, run: &str) -> Report {
+    if report.verdict() == Verdict::Ok {
+        reservation::print(&format!("it ran only {run}"));
+    }
+    report
 }
 
 /// Runs the plan in `PROOFMARK_PIN`, and returns its report unless the test must go on as usual.
@@ -64,6 +73,10 @@ fn run_given_pin(simulation: &Simulation, file: &Path) -> Result<Option<Report>,
     let plan = Plan::from_json(&text).map_err(|error| variables::unusable_pin(file, &error.to_string()))?;
     if let Err(error) = simulation.validate(&plan) {
         variables::note_unused(file, &error.to_string());
+        return Ok(None);
+    }
+    // The plan may be that of another test, whose program must survive more than this one.
+    if !variables::is_selected_alone() && !simulation.injects_faults_of(&plan) {
         return Ok(None);
     }
 

@@ -9,7 +9,7 @@ use super::output::Rerun;
 use super::report::Numbers;
 use super::search::{Search, Stop};
 use super::severity::{Milder, Severity, find_milder};
-use super::shrink::{Shrunk, shrink};
+use super::shrink::{FLAKY, Shrunk, shrink};
 use super::test::Test;
 use super::{advice, events, page, pins, report};
 use crate::campaign::statics;
@@ -153,7 +153,7 @@ impl Test<'_> {
         }
         let mut group = self.label(&shrunk);
         // The group may show a run on another disk, which the test's own need not find in its samples.
-        group.divergence = divergence(&self.search, &shrunk.failure, &group);
+        group.divergence = divergence(&self.search, &shrunk, &group);
         if mem::take(&mut self.is_failure_of_long_walk) && shrunk.is_repeatable {
             group.ends_search = false;
             // Runs with faults may meet the same error.
@@ -301,7 +301,8 @@ impl Rank {
 }
 
 /// Returns the contents of a pin. It has only the actions, so it survives a change of the code's calls.
-fn divergence(search: &Search<'_>, failure: &Failure, group: &Group) -> Option<Divergence> {
+fn divergence(search: &Search<'_>, shrunk: &Shrunk, group: &Group) -> Option<Divergence> {
+    let failure = &shrunk.failure;
     let path = failure.path();
     let run = match search.record_path(&path) {
         Ok(run) => run,
@@ -310,6 +311,9 @@ fn divergence(search: &Search<'_>, failure: &Failure, group: &Group) -> Option<D
     };
     let mut divergence = search.link.divergence(&path, &run.ended, failure.symptom(), report::headline(failure));
     divergence.needs = pins::needs(failure);
+    if shrunk.remarks.contains(&FLAKY) {
+        divergence.needs.push(FLAKY.to_owned());
+    }
 
     // Two groups may have the same actions. Each needs a file of its own, which repeats that group.
     let own_causes = search.all_causes(failure);

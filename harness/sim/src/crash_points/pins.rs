@@ -5,10 +5,10 @@
 
 use super::failure::{Crash, Failure, Next};
 use super::faults::{Faults, KINDS, is_lookup};
+use super::shrink::FLAKY;
 use crate::kernel::fs::call::CallKind;
-use proofmark_engine::internal::environment::{Environment, Pin};
-use proofmark_engine::internal::link::{KIND, Link, Replay};
-use proofmark_engine::internal::search::name_in_files;
+use proofmark_engine::internal::environment::Pin;
+use proofmark_engine::internal::link::{Link, Replay, test};
 use proofmark_scenario::FaultKind;
 
 /// Returns the lines about the faults.
@@ -54,18 +54,37 @@ pub(super) fn cause_lines(pin: &Pin) -> Vec<String> {
     lines.filter(|line| line.starts_with(CAUSE)).map(str::to_owned).collect()
 }
 
-/// Returns the failure that `PROOFMARK_PIN` names, if this test can take its steps and injects its faults.
-pub(super) fn given(environment: &Environment, link: &Link, faults: &Faults) -> Option<Pin> {
-    let pin = environment.pin_if(|saved| saved.kind == KIND && saved.model == name_in_files(&link.name))?;
-    let misfit = match link.replay(&pin.saved, &()) {
-        Ok(Replay::Stale(reason)) | Err(reason) => Some(reason),
-        Ok(_) => unmet_need(pin.saved.explanation.as_deref().unwrap_or_default(), faults),
-    };
-    if let Some(reason) = misfit {
-        pin.does_not_fit(&reason);
-        return None;
+/// The failure that `PROOFMARK_PIN` names.
+pub(super) struct Given {
+    pub(super) pin: Pin,
+    was_flaky: bool,
+}
+
+impl Given {
+    /// Returns `None` unless this test can take all steps of the pin, and injects its faults.
+    pub(super) fn new(pin: Pin, link: &Link, faults: &Faults) -> Option<Self> {
+        let replay = link.replay(&pin.saved, &());
+        let misfit = match &replay {
+            Ok(replay) => test::misfit(replay).map(str::to_owned),
+            Err(reason) => Some(reason.clone()),
+        };
+        let explanation = pin.saved.explanation.as_deref().unwrap_or_default();
+        if let Some(reason) = misfit.or_else(|| unmet_need(explanation, faults)) {
+            pin.does_not_fit(&reason);
+            return None;
+        }
+        let was_flaky = explanation.contains(FLAKY) || matches!(replay, Ok(Replay::Passes { was_flaky: true, .. }));
+        Some(Self { pin, was_flaky })
     }
-    Some(pin)
+
+    /// Returns whether the test ends, now that the pin has passed with its faults.
+    pub(super) fn ends_test(&self) -> bool {
+        if self.was_flaky {
+            self.pin.did_not_recur();
+            return false;
+        }
+        self.pin.passes()
+    }
 }
 
 /// Returns the reason why one of the pins tests nothing, and advice.

@@ -2,15 +2,17 @@
 
 use super::groups::{Filter, Group};
 use super::host::{Boot, Hosts, Trial};
+use super::pins::{self, Given};
 use super::schedule::Run;
 use super::search::{Pass, Search, Stop};
-use super::{Coverage, Options, pins, process_ids};
+use super::{Coverage, Options, process_ids};
 use crate::campaign::statics;
 use proofmark_check::text::{count, duration, plural};
 use proofmark_child::internal::lock;
 use proofmark_child::internal::progress::Pace;
 use proofmark_engine::internal::environment::{Environment, Pin};
-use proofmark_engine::internal::link::{Link, Path, RecoveringLink, Recovery, Rule, Verdict, test};
+use proofmark_engine::internal::link::test::{self, GivenPin};
+use proofmark_engine::internal::link::{Link, Path, RecoveringLink, Recovery, Rule, Verdict};
 use proofmark_engine::internal::search::in_turn;
 use proofmark_engine::internal::steps::plain_lines;
 use proofmark_scenario::FaultKind;
@@ -25,8 +27,12 @@ pub(super) fn run(mut link: Link, recovery: Recovery, options: &Options) -> Cove
     // Without the hooks, the code would change real files.
     assert!(Hosts::are_available(), "{} is incomplete: crash points need Linux with glibc", link.name);
     let environment = Environment::of_test();
-    link.options.seed = environment.seed.unwrap_or(link.options.seed);
-    link.options.timeout = environment.time_limit.or(link.options.timeout);
+    test::prepare(&mut link, &environment);
+    let pin = match test::given_pin(&link, &environment) {
+        GivenPin::Unused => None,
+        GivenPin::EndsTest => return Coverage { reservations: vec![test::ONLY_PIN.to_owned()], ..Coverage::default() },
+        GivenPin::OfCode(pin) => Some(*pin),
+    };
 
     let hosts = Arc::new(Hosts::new(options, link.options.seed));
     let _fence = hosts.fence();
@@ -35,9 +41,10 @@ pub(super) fn run(mut link: Link, recovery: Recovery, options: &Options) -> Cove
     link.run_on(hosts.clone());
     // This installs the panic hook, which must not happen during the runs of another driver.
     let mut recovering = in_turn(&link.name, || RecoveringLink::new(&link, recovery));
-    let pin = in_turn(&link.name, || Ok::<_, Infallible>(pins::given(&environment, &link, &options.faults)));
-    if let Some(pin) = &pin {
-        link.options.pins.insert(0, pin.file.clone());
+    let given =
+        pin.and_then(|pin| in_turn(&link.name, || Ok::<_, Infallible>(Given::new(pin, &link, &options.faults))));
+    if let Some(given) = &given {
+        link.options.pins.insert(0, given.pin.file.clone());
     }
 
     let timeout = link.options.timeout;
@@ -60,7 +67,7 @@ pub(super) fn run(mut link: Link, recovery: Recovery, options: &Options) -> Cove
     {
         panic!("{name} is incomplete: {text}");
     }
-    test::require_conformance(name, &outcome);
+    test::require_conformance(&link, &outcome);
     recovering.learn_from(&outcome);
 
     let verdict = in_turn(name, || {
@@ -99,7 +106,7 @@ pub(super) fn run(mut link: Link, recovery: Recovery, options: &Options) -> Cove
             changed_runs: 0,
             passed: None,
         };
-        Ok::<_, Infallible>(test.judge(pin.as_ref(), &outcome.weaknesses))
+        Ok::<_, Infallible>(test.judge(given.as_ref(), &outcome.weaknesses))
     });
     match verdict {
         Ok(coverage) => {
@@ -147,9 +154,9 @@ pub(super) struct Test<'a> {
 
 impl Test<'_> {
     /// Returns the coverage, or the text that follows the model's name in a panic.
-    fn judge(mut self, pin: Option<&Pin>, tour_weaknesses: &[String]) -> Result<Coverage, String> {
-        let repeated = pin.map_or(Ok(()), |pin| self.repeat(pin));
-        if repeated.is_ok() && pin.is_some_and(Pin::passes) {
+    fn judge(mut self, given: Option<&Given>, tour_weaknesses: &[String]) -> Result<Coverage, String> {
+        let repeated = given.map_or(Ok(()), |given| self.repeat(&given.pin));
+        if repeated.is_ok() && given.is_some_and(Given::ends_test) {
             let mut coverage = self.coverage();
             coverage.reservations.push("only the actions of PROOFMARK_PIN got faults".to_owned());
             return Ok(coverage);

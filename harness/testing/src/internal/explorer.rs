@@ -33,7 +33,7 @@ use std::time::Duration;
 /// ```
 ///
 /// The macro takes the same arguments as [`check!`](crate::check). Of the [`Config`], only `name` and `forbid_deadlock`
-/// apply. It also takes a whole [`Driver`] without `run`, and then shows the code beside the model in saved failures.
+/// apply. It also takes a whole [`Driver`] without `assert_ok`, and then shows the code beside the model in saved failures.
 ///
 /// The server listens on loopback. Its URL is printed even if `cargo test` captures output, with links to the newest
 /// counterexamples that tests have saved for the model.
@@ -135,7 +135,7 @@ fn explorer_of(subject: Subject, name: &'static str, arguments: &str, store: Sto
     let arguments = arguments.replace('\n', " ");
     let commands = CommandsView {
         check: if has_code {
-            format!("{arguments}.run();")
+            format!("{arguments}.assert_ok();")
         } else {
             format!("proofmark_testing::check!({arguments});")
         },

@@ -11,8 +11,9 @@ use crate::crash_points::{CrashTest, Reopen};
 use crate::driver::{Coverage, Driver, Result, States, Step};
 use model::Action;
 use std::ops::RangeBounds;
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 use std::sync::Arc;
+use std::time::Duration;
 
 /// A test of code of the type `C` that keeps a sequence of entries, which are bytes.
 ///
@@ -101,16 +102,31 @@ impl<C: 'static> Log<C> {
         self
     }
 
-    /// Changes the settings of the [`Driver`], as in `.configure(|driver| driver.threads(1).seed(7))`.
+    /// Changes the settings of the [`Driver`], as in `.configure(|driver| driver.threads(1))`.
     pub fn configure(mut self, change: impl FnOnce(Driver<LogModel, C>) -> Driver<LogModel, C> + 'static) -> Self {
         self.store.configure(change);
         self
     }
 
-    /// Repeats a saved failure before the search, as [`Driver::pin`] does.
+    /// Sets the seed of the random choices, as [`Driver::seed`] does.
+    pub fn seed(self, seed: u64) -> Self {
+        self.configure(move |driver| driver.seed(seed))
+    }
+
+    /// Limits the time of the runs, as [`Driver::time_limit`] does. The default is 45 seconds.
+    pub fn time_limit(self, limit: Duration) -> Self {
+        self.configure(move |driver| driver.time_limit(limit))
+    }
+
+    /// Repeats a saved failure before the search, as [`Driver::pin_file`] does.
+    pub fn pin_file(self, file: impl AsRef<Path>) -> Self {
+        let file = file.as_ref().to_owned();
+        self.configure(|driver| driver.pin_file(file))
+    }
+
+    /// The former name of [`pin_file`](Self::pin_file).
     pub fn pin(self, file: impl Into<PathBuf>) -> Self {
-        let file = file.into();
-        self.configure(|driver| driver.pin(file))
+        self.pin_file(file.into())
     }
 
     /// Sets how to open the log on the files that a crash has left, and returns the test of its crash points.

@@ -8,7 +8,8 @@ use proofmark_engine::internal::page::{MARKUP, keep_for_browser};
 use proofmark_testing::crash_points::Reopen;
 use proofmark_testing::drive;
 use proofmark_testing::sim::FaultKind;
-use proofmark_testing::stateright::Model;
+use proofmark_testing::stateright::{Model, Property};
+use serde_json::Value;
 use std::fs::{self, File};
 use std::io::{ErrorKind, Write};
 use std::process::Command;
@@ -37,6 +38,10 @@ impl Model for Note {
 
     fn next_state(&self, _: &String, Save(text): Save) -> Option<String> {
         Some(text.to_owned())
+    }
+
+    fn properties(&self) -> Vec<Property<Self>> {
+        vec![Property::always("short", |_, text: &String| text.is_empty() || env::var_os(WRONG_MODEL).is_none())]
     }
 }
 
@@ -74,7 +79,9 @@ fn note(syncs: Syncs) -> proofmark_testing::crash_points::CrashTest<Note, String
         .create(|_| Ok(String::new()))
         .perform(move |note, Save(text), _| {
             save(text, syncs)?;
-            (*text).clone_into(note);
+            if env::var_os(FORGETS).is_none() {
+                (*text).clone_into(note);
+            }
             Ok(())
         })
         .agree(|note, model| model.equals("text", note.clone(), String::clone))
@@ -143,6 +150,36 @@ fn a_wrong_variable_is_named_and_the_pin_of_another_model_is_not_used() {
 }
 
 #[test]
+fn a_failure_without_faults_has_marked_output_and_a_command_that_repeats_it() {
+    for bug in [FORGETS, WRONG_MODEL] {
+        let report = in_child(&[(bug, "1")]).unwrap_err();
+        assert_eq!(report.matches(START).count(), usize::from(bug == FORGETS), "{report}");
+
+        let file = values(&report, "saved as: ")[0];
+        assert_eq!(values(&in_child(&[(bug, "1"), ("PROOFMARK_PIN", file)]).unwrap_err(), "pinned in: "), [file]);
+        assert!(in_child(&[("PROOFMARK_PIN", file)]).unwrap().contains("it ran only PROOFMARK_PIN"));
+    }
+}
+
+#[test]
+fn a_pin_that_is_flaky_or_ends_early_does_not_end_the_test() {
+    let report = in_child(&[(PLANT, "1")]).unwrap_err();
+    let saved: Value = serde_json::from_slice(&fs::read(values(&report, "saved as: ")[0]).unwrap()).unwrap();
+    let mut flaky = saved.clone();
+    flaky["explanation"] = "The code is flaky".into();
+    let mut longer = saved.clone();
+    longer["steps"].as_array_mut().unwrap().push(saved["steps"][1].clone());
+
+    let directory = tempfile::tempdir().unwrap();
+    let file = directory.path().join("pin.json");
+    for (pin, note) in [(flaky, "did not recur"), (longer, "the model now disables step 2")] {
+        fs::write(&file, pin.to_string()).unwrap();
+        let output = in_child(&[("PROOFMARK_PIN", file.to_str().unwrap())]).unwrap();
+        assert!(output.contains(note) && !output.contains("ran only"), "{output}");
+    }
+}
+
+#[test]
 fn the_settings_of_the_driver_may_follow_reopen() {
     let faulty = || note(Syncs { file: false, directory: true });
     let report = fails(faulty().seed(3), &["diverges"]);
@@ -168,3 +205,5 @@ fn values<'a>(report: &'a str, start: &str) -> Vec<&'a str> {
 }
 
 const PLANT: &str = "PLANT_A_BUG";
+const FORGETS: &str = "PLANT_A_BUG_WITHOUT_FAULTS";
+const WRONG_MODEL: &str = "PLANT_A_BUG_IN_THE_MODEL";

@@ -132,7 +132,7 @@ pub(super) fn fails_with<M, C>(driver: Driver<M, C>, start: &str) -> String {
 pub(super) fn weaknesses<M, C>(driver: Driver<M, C>) -> Vec<String> {
     let link = Link::of(driver);
     let outcome = test::run(&link);
-    test::require_conformance(&link.name, &outcome);
+    test::require_conformance(&link, &outcome);
     outcome.weaknesses
 }
 

@@ -105,6 +105,16 @@ fn the_variables_select_the_runs_and_the_output_of_the_failure_comes_last() {
     let repeated = run_inner("broken", ("PROOFMARK_PIN", &file));
     assert!(repeated.contains(&format!("pinned in: {file}")) && repeated.contains(output), "{repeated}");
     assert!(run_inner("mended", ("PROOFMARK_PIN", &file)).contains("passes, but it ran only PROOFMARK_PIN"));
+    let directory = tempfile::tempdir().unwrap();
+    let changed = directory.path().join("pin.json");
+    for (old, new, note) in [
+        (r#""test": ""#, r#""test": "other::"#, "belongs to the test other::"),
+        (r#"is_flaky\":false"#, r#"is_flaky\":true"#, "its flaky failure did not recur"),
+    ] {
+        fs::write(&changed, fs::read_to_string(&file).unwrap().replace(old, new)).unwrap();
+        let output = run_inner("mended", ("PROOFMARK_PIN", changed.to_str().unwrap()));
+        assert!(output.contains(note) && !output.contains("ran only"), "{output}");
+    }
     assert!(run_inner("mended", ("PROOFMARK_TIME_LIMIT", "0.001ms")).contains("it reached its `time_limit`"));
     assert!(run_inner("mended", ("PROOFMARK_SEED", "x")).contains("PROOFMARK_SEED is `x`"));
 }

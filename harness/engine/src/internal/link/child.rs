@@ -14,7 +14,8 @@ use super::run::{Context, Job, Mode};
 use super::starts::Starts;
 use super::{Link, shrink, test};
 use crate::driver::Coverage;
-use crate::internal::isolation::{Death, in_children};
+use crate::internal::environment::Environment;
+use crate::internal::isolation::{self, Death, in_children};
 use crate::internal::steps::plain_lines;
 use proofmark_check::text::plural;
 use proofmark_child::internal::process::is_killed;
@@ -28,9 +29,11 @@ use std::time::Instant;
 /// If `search` panics, or the code ends the process.
 #[track_caller]
 pub(crate) fn run(link: &Link, search: &dyn Fn() -> Coverage) -> Coverage {
-    let work = |task: Option<Task>| match task {
-        None => Passed(search()),
-        Some(task) => panic!("{} {}", link.name, explain(link, &task)),
+    let work = |task: Option<Task>| {
+        let Some(task) = task else { return Passed(search()) };
+        let mut link = link.clone();
+        test::prepare(&mut link, &Environment::of_test());
+        panic!("{} {}", link.name, explain(&link, &task))
     };
 
     let mut task = None;
@@ -120,7 +123,9 @@ fn explain(link: &Link, task: &Task) -> String {
         context.conditions().wait_for_threads = SHORT_WAIT;
     }
     context.fatal_call.get_or_init(|| task.shortest.clone());
-    let Some(record) = repeat().filter(|record| record.cause.is_some()) else {
+    // Shrinking ends with a marked run of its own.
+    let record = if task.phase == Phase::Shrink { repeat() } else { isolation::marked(repeat) };
+    let Some(record) = record.filter(|record| record.cause.is_some()) else {
         return plain_lines(&without_model(&task.shortest));
     };
 

@@ -3,6 +3,7 @@
 use super::divergence::Divergence;
 use super::transcript::{Failure, Rule, TranscriptStep};
 use crate::internal::page::{Compared, Page, Place, Scene, Section, Step, Value};
+use proofmark_child::internal::panic_text::line_in;
 
 impl Divergence {
     /// Describes the run for its page.
@@ -82,7 +83,6 @@ fn add_request(steps: &mut Vec<Step>, request: &TranscriptStep) {
 /// Returns the place with which the text of a panic or an error ends, as in `too late (src/log.rs:12:5)`.
 pub fn place_at_end(message: &str) -> Option<Place> {
     let (_, place) = message.trim_end().strip_suffix(')')?.rsplit_once(" (")?;
-    let (place, _column) = place.rsplit_once(':')?;
-    let (file, line) = place.rsplit_once(':')?;
-    Some(Place { file: file.to_owned(), line: Some(line.parse().ok()?) })
+    let (file, line) = line_in(place)?;
+    Some(Place { file: file.to_owned(), line: Some(line) })
 }

@@ -12,7 +12,7 @@ use super::run::{Context, Job, Mode};
 use super::starts::Starts;
 use super::transcript::RUNTIME_ADVICE;
 use super::workers::{self, Control};
-use crate::internal::output;
+use crate::internal::isolation::{align_output, marked};
 use fastrand::Rng;
 use proofmark_check::shrink::{Attempt, Schedule, delete_chunks};
 use proofmark_check::text::plural;
@@ -72,8 +72,8 @@ pub(super) fn explain(context: &Arc<Context>, record: Record, starts: &Starts, w
     if matches!(shrinker.best.cause, Some(Cause::Hang(_))) && is_within_tokio() {
         divergence.remarks.push(format!("`assert_ok` blocks the test's own tasks and timers. {RUNTIME_ADVICE}"));
     }
-    if is_repeatable {
-        shrinker.show_output();
+    if is_repeatable && context.link.options.marks_output {
+        shrinker.show_output(divergence.remarks.iter().any(|remark| remark.starts_with(FLAKY)));
     }
     divergence
 }
@@ -173,22 +173,32 @@ impl Shrinker<'_> {
         Some(format!("{FLAKY}: these steps did not hang again. {SHARING}"))
     }
 
-    /// Repeats the shrunk run between lines that mark its output. Flaky code gets several tries.
-    fn show_output(&mut self) {
-        if !self.context.link.options.marks_output {
-            return;
-        }
+    /// Repeats the shrunk run between lines that mark its output. Flaky code gets several tries, and only the line
+    /// after each can tell whether it has failed.
+    fn show_output(&mut self, is_flaky: bool) {
         let mut tries = REPETITIONS;
         if matches!(self.best.cause, Some(Cause::Hang(_))) {
             self.step_timeout = workers::short_timeout(self.step_timeout);
             tries = 1;
         }
-        for _ in 0..tries {
-            if output::marked(|| self.repeat()) {
+        if !is_flaky {
+            if !marked(|| self.repeat()) {
+                println!("That repetition did not fail.");
+            }
+            return;
+        }
+
+        for number in 1..=tries {
+            align_output();
+            println!("\n---- repetition {number} of the flaky run ----");
+            let has_failed = self.repeat();
+            align_output();
+            if has_failed {
+                println!("==== repetition {number} has failed; any output above it is from other runs ====");
                 return;
             }
-            println!("That repetition did not fail.");
         }
+        println!("==== no repetition has failed ====");
     }
 
     /// Returns a sentence if the code differs from the model at only one pace.

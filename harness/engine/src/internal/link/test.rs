@@ -3,7 +3,7 @@
 use super::progress::RunsProgress;
 use super::{Divergence, KIND, Link, Outcome, Replay, Rule, Verdict};
 use crate::driver::Coverage;
-use crate::internal::environment::Environment;
+use crate::internal::environment::{Environment, Pin};
 use crate::internal::page::PIN_ADVICE;
 use crate::internal::search::{in_turn, name_in_files, print_reservations};
 use crate::internal::steps::{plain, plain_lines};
@@ -11,7 +11,7 @@ use crate::internal::{failure, model_failure, reservation};
 use crate::slow_build::SlowBuild;
 use proofmark_check::text::{count, duration};
 use proofmark_check::verdict::Judgement;
-use proofmark_check::{AnyModel, Progress, Watch};
+use proofmark_check::{Progress, Watch};
 use proofmark_child::internal::progress::{Pace, note};
 use proofmark_vocabulary::Describe;
 
@@ -22,51 +22,104 @@ use proofmark_vocabulary::Describe;
 #[track_caller]
 pub(crate) fn assert_ok(mut link: Link) -> Coverage {
     let environment = Environment::of_test();
-    link.options.seed = environment.seed.unwrap_or(link.options.seed);
-    link.options.timeout = environment.time_limit.or(link.options.timeout);
-    link.options.marks_output = true;
+    prepare(&mut link, &environment);
     if let Some(coverage) = replay_pin(&link, &environment) {
         return coverage;
     }
 
     let outcome = run(&link);
-    require_conformance_of(Some(&link.model), &link.name, &outcome);
+    require_conformance(&link, &outcome);
     println!("{} conforms: {}", link.name, plain_lines(&outcome.coverage.to_string()));
     warn(&outcome.weaknesses);
     outcome.coverage
+}
+
+/// Gives a link the seed and the time that the environment asks for, and lets it mark the output of a failure.
+pub fn prepare(link: &mut Link, environment: &Environment) {
+    link.options.seed = environment.seed.unwrap_or(link.options.seed);
+    link.options.timeout = environment.time_limit.or(link.options.timeout);
+    link.options.marks_output = true;
+
+    // Without such a check, the limit would be reported as an option that has no effect.
+    if link.checks_model() {
+        let timeout = &mut link.config.settings.options.timeout;
+        *timeout = environment.time_limit.or(*timeout);
+    }
+}
+
+/// The use that a test has for `PROOFMARK_PIN`.
+pub enum GivenPin {
+    /// The test runs as usual.
+    Unused,
+    /// The pin is a counterexample of the model that passes now, and the test ends.
+    EndsTest,
+    /// The pin is a failure of the code, which the test must repeat.
+    OfCode(Box<Pin>),
+}
+
+/// Finds out whether `PROOFMARK_PIN` concerns this link, and replays it if it is a counterexample of the model.
+///
+/// # Panics
+/// If the model still violates that property.
+#[track_caller]
+pub fn given_pin(link: &Link, environment: &Environment) -> GivenPin {
+    let Link { name, model, config, .. } = link;
+    let pin = environment.pin_if(|saved| match saved.kind.as_str() {
+        KIND => saved.model == name_in_files(name),
+        _ => !config.expected_failures.contains(&saved.property) && model_failure::belongs_to(saved, name, model),
+    });
+    let Some(pin) = pin else { return GivenPin::Unused };
+    if pin.saved.kind == KIND {
+        return GivenPin::OfCode(Box::new(pin));
+    }
+
+    let file = model.file().unwrap_or(link.place.file());
+    if model_failure::replay(&pin, name, model, file) { GivenPin::EndsTest } else { GivenPin::Unused }
+}
+
+/// Returns the reason why a replay has not tested all steps of its pin, if there is one.
+pub fn misfit(replay: &Replay) -> Option<&str> {
+    match replay {
+        Replay::Fails(divergence) if divergence.failure.rule == Rule::Undecided => Some(&divergence.failure.headline),
+        Replay::Passes { disabled: Some(reason), .. } | Replay::Stale(reason) => Some(reason),
+        _ => None,
+    }
 }
 
 /// Replays `PROOFMARK_PIN` if it is a failure of this link's code or model. Returns the coverage if that replaces the
 /// search.
 #[track_caller]
 fn replay_pin(link: &Link, environment: &Environment) -> Option<Coverage> {
-    let Link { name, model, config, .. } = link;
-    let pin = environment.pin_if(|saved| match saved.kind.as_str() {
-        KIND => saved.model == name_in_files(name),
-        _ => !config.expected_failures.contains(&saved.property) && model_failure::belongs_to(saved, name, model),
-    })?;
-    let mut coverage = Coverage { reservations: vec!["only PROOFMARK_PIN was run".to_owned()], ..Coverage::default() };
-    if pin.saved.kind != KIND {
-        let ends = model_failure::replay(&pin, name, model, model.file().unwrap_or(link.place.file()));
-        return if ends { Some(coverage) } else { None };
-    }
+    let coverage = Coverage { reservations: vec![ONLY_PIN.to_owned()], ..Coverage::default() };
+    let pin = match given_pin(link, environment) {
+        GivenPin::Unused => return None,
+        GivenPin::EndsTest => return Some(coverage),
+        GivenPin::OfCode(pin) => pin,
+    };
 
-    let reason = match in_turn(name, || link.replay(&pin.saved, &())) {
-        Replay::Fails(divergence) if divergence.failure.rule == Rule::Undecided => divergence.failure.headline,
+    let name = &link.name;
+    let replay = in_turn(name, || link.replay(&pin.saved, &()));
+    if let Some(reason) = misfit(&replay) {
+        pin.does_not_fit(reason);
+        return None;
+    }
+    match replay {
         Replay::Fails(divergence) => {
             panic!("{name} {}{}", divergence.text(), divergence.page(name).save_for_pin(&pin.file))
         }
-        Replay::Passes { disabled: Some(reason), .. } | Replay::Stale(reason) => reason,
-        Replay::Passes { was_flaky: true, .. } => "its flaky failure did not recur".to_owned(),
-        Replay::Passes { path, .. } => {
-            coverage.runs = 1;
-            coverage.steps = path.actions.len() as u64;
-            return if pin.passes() { Some(coverage) } else { None };
+        Replay::Passes { was_flaky: true, .. } => {
+            pin.did_not_recur();
+            None
         }
-        Replay::Interrupted => unreachable!("nothing interrupts a test"),
-    };
-    pin.does_not_fit(&reason);
-    None
+        Replay::Passes { path, .. } => {
+            if pin.passes() {
+                Some(Coverage { runs: 1, steps: path.actions.len() as u64, ..coverage })
+            } else {
+                None
+            }
+        }
+        Replay::Stale(_) | Replay::Interrupted => unreachable!("the pin fits, and nothing interrupts a test"),
+    }
 }
 
 /// Runs a link when no other test searches, and prints its progress if it is slow.
@@ -83,18 +136,14 @@ pub fn run(link: &Link) -> Outcome {
 /// # Panics
 /// With any other verdict.
 #[track_caller]
-pub fn require_conformance(name: &str, outcome: &Outcome) {
-    require_conformance_of(None, name, outcome);
-}
-
-#[track_caller]
-fn require_conformance_of(model: Option<&AnyModel>, name: &str, outcome: &Outcome) {
+pub fn require_conformance(link: &Link, outcome: &Outcome) {
+    let name = &link.name;
     if let Some((judgement, comparison)) = &outcome.model {
         // The coverage has a line about the boundary.
         print_reservations(name, &Judgement { left_boundary: 0, ..judgement.clone() }, comparison);
         if matches!(outcome.verdict, Verdict::WrongModel) {
             let next = format!("This is a fault of the model, so the code was not run.\n{}", failure::ADVICE);
-            failure::require_ok_of(model, name, judgement, comparison, &next);
+            failure::require_ok_of(Some(&link.model), name, judgement, comparison, &next);
         }
     }
 
@@ -150,3 +199,6 @@ impl Watch for SlowTest<'_> {
         false
     }
 }
+
+/// The reservation of a test that has ended after its pin.
+pub const ONLY_PIN: &str = "only PROOFMARK_PIN was run";

@@ -6,10 +6,14 @@ use std::{env, fs};
 /// Returns the statement that starts at a place, without its common indentation. The functions of the same
 /// file that it calls follow, since a property often has its condition in one.
 pub(super) fn statement(place: &Place) -> Option<String> {
+    with_functions(&read_source(&place.file)?, place.line?.checked_sub(1)?)
+}
+
+/// Returns the text of a file that the compiler has named.
+pub fn read_source(file: &str) -> Option<String> {
     // The compiler names a file relative to its workspace, and Cargo runs a test in its package.
     let directory = env::current_dir().ok()?;
-    let text = directory.ancestors().find_map(|directory| fs::read_to_string(directory.join(&place.file)).ok())?;
-    with_functions(&text, place.line?.checked_sub(1)?)
+    directory.ancestors().find_map(|directory| fs::read_to_string(directory.join(file)).ok())
 }
 
 fn with_functions(text: &str, start: usize) -> Option<String> {

@@ -492,7 +492,7 @@ const TOO_LONG: &str = "an interleaving is longer than `max_branches`, although 
                         the limit.";
 const TOO_MANY_THREADS: &str = "an interleaving has more than 64 threads, including those that earlier objects have \
                                 left running. Let the object start fewer, and end them when it is dropped.";
-const FOREIGN_THREADS: &str = "the test has started other threads before `run`, which the scheduler does not control. Start \
-                               those in the constructor, or not at all.";
+const FOREIGN_THREADS: &str = "the test has started other threads before `assert_ok`, which the scheduler does not \
+                               control. Start those in the constructor, or not at all.";
 const TIMER_LEFT: &str = "a thread of the object still had a timer, after 16 had expired without an effect. Let it tick \
                           more slowly, or turn it off.";

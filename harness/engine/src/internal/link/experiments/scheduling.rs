@@ -55,6 +55,7 @@ fn is_early_work(link: &Link, failed: &Record, watch: &dyn Watch) -> bool {
 fn experiment(link: &Link) -> Link {
     let mut link = link.clone();
     link.options.pins.clear();
+    link.options.marks_output = false;
     link.code.scheduling = Arc::new(Scheduling::of_experiment());
     link
 }
