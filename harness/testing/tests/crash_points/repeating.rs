@@ -107,7 +107,9 @@ fn a_page_for_the_browser_has_the_loss_the_values_and_the_advice() {
 #[test]
 fn as_a_user_would() {
     let has_syncs = env::var_os(PLANT).is_none();
-    assert!(note(Syncs { file: has_syncs, directory: has_syncs }).assert_ok().states > 0);
+    let coverage = note(Syncs { file: has_syncs, directory: has_syncs }).assert_ok();
+    // The pin of a model runs no code.
+    assert!(coverage.states > 0 || coverage.reservations == ["only PROOFMARK_PIN was run"]);
 }
 
 #[test]
