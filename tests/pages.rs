@@ -22,7 +22,7 @@ fn quoted_code_is_in_its_source() {
     let project = ["link", "main", "model", "register", "replica"];
     let project = project.map(|name| format!("examples/primary-backup/src/{name}.rs")).join(" ");
     for (page, sources) in [
-        ("docs/concepts/models.md", "models/two-phase-commit/src/lib.rs models/problems/src/consensus.rs"),
+        ("docs/concepts/models.md", "models/two-phase-commit/src/actions.rs models/problems/src/consensus.rs"),
         (
             "docs/how-to/crash-points.md",
             "examples/ordinary-code/published-storage/tests/all/redb_test.rs \

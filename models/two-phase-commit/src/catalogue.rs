@@ -18,7 +18,7 @@ pub enum Bug {
     HeuristicDecision,
     /// A rollback leaves no record, so a prepare that comes after it is obeyed.
     ForgottenRollback,
-    /// Commit and abort are decided in two records, and neither looks at the other.
+    /// Commit and abort have separate records, so the coordinator can abort after it has committed.
     TwoRecords,
     /// The coordinator keeps its decision in memory alone.
     StateInMemory,
@@ -46,16 +46,16 @@ impl Catalogued for TwoPhase {
     const MUTANTS: &'static [Mutant<Bug>] = &[
         Mutant::new("2pc-heuristic-decision", Bug::HeuristicDecision)
             .killed_by("AC1 agreement")
-            .lesson("who is in doubt may not decide alone (scalar-labs/btm#59)"),
+            .lesson("a prepared participant must not decide on its own (scalar-labs/btm#59)"),
         Mutant::new("2pc-late-prepare-after-rollback", Bug::ForgottenRollback)
             .killed_by("a vote is stable")
             .lesson("a rollback leaves a record, or a late prepare undoes it (tikv/tikv#921)"),
         Mutant::new("2pc-lazy-recovery-vs-groupcommit", Bug::TwoRecords)
             .killed_by("AC1 agreement")
-            .lesson("a decision has one record, whatever wrote it (scalar-labs/scalardb#2135)"),
+            .lesson("commit and abort must compete for one record (scalar-labs/scalardb#2135)"),
         Mutant::new("2pc-prepared-state-in-memory", Bug::StateInMemory)
             .killed_by("AC1 agreement")
-            .lesson("a decision is durable before it is told (MartinKalema/horizontal-scaling-convex#101)"),
+            .lesson("a decision must be durable before it is sent (MartinKalema/horizontal-scaling-convex#101)"),
         Mutant::new("2pc-orphan-prepared-after-checkpoint", Bug::OrphanPrepared)
             .killed_by("AC2 stability")
             .lesson("recovery restores the outcome together with the vote (greenplum-db/gpdb#10987)"),
@@ -68,10 +68,10 @@ impl Catalogued for TwoPhase {
             .lesson("atomic commitment is unanimous; consensus is not"),
         Mutant::new("vote-before-durable", Bug::VoteBeforeDurable)
             .killed_by("AC3 abort validity")
-            .lesson("a vote binds from the moment that it is sent, so it is written down before"),
+            .lesson("a yes vote is binding once it is sent, so it must be durable first"),
         Mutant::new("answers-before-the-end", Bug::AnswersBeforeTheEnd)
             .killed_by("what is told is decided")
-            .lesson("a commit on record is answered with, though no participant is in doubt any more"),
+            .lesson("the coordinator must not answer with an abort while it has a record of the commit"),
         Mutant::new("vote-ignored", Bug::Never(Guard::VoteSent))
             .killed_by("AC4")
             .lesson("a coordinator that ignores the votes can only abort"),
@@ -86,47 +86,47 @@ impl Catalogued for TwoPhase {
             .lesson("a participant may abort on its own until it has voted yes"),
         Mutant::new("drop-open-to-count", Bug::Drop(Guard::OpenToCount))
             .killed_by("late messages are harmless")
-            .lesson("after the decision nothing is counted"),
+            .lesson("the coordinator counts no votes after its decision"),
         Mutant::new("drop-vote-sent", Bug::Drop(Guard::VoteSent))
             .killed_by("AC3 commit validity")
-            .lesson("silence is no yes"),
+            .lesson("a missing vote must not count as a yes"),
         Mutant::new("drop-open-to-commit", Bug::Drop(Guard::OpenToCommit))
             .killed_by("AC1 agreement")
             .at("crash-free")
-            .lesson("who has aborted cannot commit, though every vote is yes"),
+            .lesson("a coordinator that has aborted must not commit, even if every vote is yes"),
         Mutant::new("drop-every-vote-counted", Bug::Drop(Guard::EveryVoteCounted))
             .killed_by("AC3 commit validity")
             .lesson("a commit needs every vote"),
         Mutant::new("drop-open-to-abort", Bug::Drop(Guard::OpenToAbort))
             .killed_by("AC2 stability")
-            .lesson("a timeout after the commit comes too late"),
+            .lesson("a timeout after the commit must not abort the transaction"),
         Mutant::new("drop-working-to-prepare", Bug::Drop(Guard::WorkingToPrepare))
             .killed_by("AC2 stability")
-            .lesson("who has finished has no vote"),
+            .lesson("a participant that has committed or aborted must not prepare again"),
         Mutant::new("drop-working-to-abort", Bug::Drop(Guard::WorkingToAbort))
             .killed_by("AC2 stability")
-            .lesson("who has committed cannot refuse any more"),
+            .lesson("only a participant that has not voted yes may abort on its own"),
         Mutant::new("drop-commit-sent", Bug::Drop(Guard::CommitSent))
             .killed_by("AC3 commit validity")
-            .lesson("to be prepared is not to be told"),
+            .lesson("a participant commits only when the coordinator tells it to"),
         Mutant::new("drop-abort-sent", Bug::Drop(Guard::AbortSent))
             .killed_by("AC3 abort validity")
-            .lesson("who is in doubt waits, and blocks"),
+            .lesson("a prepared participant must wait for the coordinator's decision"),
         Mutant::new("drop-not-committed", Bug::Drop(Guard::NotCommitted))
             .killed_by("AC2 stability")
-            .lesson("what the coordinator says once it has forgotten is for those that were never told to commit"),
+            .lesson("a participant that has committed must ignore a presumed abort"),
         Mutant::new("drop-every-commit-acknowledged", Bug::Drop(Guard::EveryCommitAcknowledged))
             .killed_by("log forgets safely")
-            .lesson("who forgets too early answers that nothing was committed"),
+            .lesson("a coordinator that forgets a commit too early answers an inquiry with an abort"),
         Mutant::new("drop-nothing-on-record", Bug::Drop(Guard::NothingOnRecord))
             .killed_by("AC1 agreement")
-            .lesson("what is not decided is not aborted yet"),
+            .lesson("the coordinator must not presume that an undecided transaction is aborted"),
         Mutant::new("drop-up", Bug::Drop(Guard::Up))
             .killed_by("who is down does nothing")
-            .lesson("a crash stops everything"),
+            .lesson("a crashed node takes no steps"),
         Mutant::new("drop-down", Bug::Drop(Guard::Down))
             .killed_by("who is down does nothing")
-            .lesson("who is up has nothing to recover from"),
+            .lesson("only a crashed node restarts"),
     ];
 
     fn constants() -> Vec<Constant> {
@@ -177,5 +177,5 @@ const BOUNDS: &[BoundRow] = &[
         .set("participants=9")
         .skip(LIVENESS)
         .counts(Counts { generated: 123_558_402, distinct: 10_340_352, depth: 29 })
-        .about("as many participants as engines are compared with"),
+        .about("nine participants, safety alone"),
 ];

@@ -1,27 +1,30 @@
 //! Two-phase commit: Gray and Lamport, *Consensus on Transaction Commit* (TODS 2006), section 3, the
 //! specification `TwoPhase`.
 //!
-//! With the constant `crashes`, nodes crash and restart without what is not on disk, and the coordinator
-//! presumes abort: Mohan, Lindsay and Obermarck, *Transaction Management in the R\* Distributed Database
-//! Management System* (TODS 1986), section 3. It keeps no record of an abort, so what it has no record of is
-//! aborted, and it forgets a commit once every participant has acknowledged it.
+//! `actions.rs` has the paper's actions, and `recovery.rs` has an extension. With the constant `crashes`, nodes crash
+//! and lose their memory, and the coordinator presumes abort: Mohan, Lindsay and Obermarck, *Transaction Management in
+//! the R\* Distributed Database Management System* (TODS 1986), section 3. It keeps no record of an abort, so it treats
+//! an unknown transaction as aborted. It forgets a commit once every participant has acknowledged it.
 //!
-//! Left out: the request that starts the transaction and the coordinator's prepare message, since a
-//! participant may prepare at any moment; the loss of a message, since to lose one is never to receive it;
-//! its repetition and reordering, since a message is never taken out of the set of those sent. A coordinator
-//! that gives up waiting is one that aborts, which it may do at any moment. A participant's question is no
-//! message: the coordinator may answer at any moment. What is written and what is said in one action are
-//! never torn apart by a crash, since words that are lost are words never heard.
+//! The model omits:
+//!
+//! - The client's request and the coordinator's prepare message, since a participant may prepare at any time.
+//! - Lost, repeated and reordered messages. A message stays in the set of sent messages, so it may be received at any
+//!   time, repeatedly or never.
+//! - Timeouts and inquiries, since the coordinator may abort or answer at any time.
+//! - A crash between an action's write and its message, since that has the same effect as losing the message.
 //!
 //! Compaction of a log is a stuttering step. A participant that has forgotten an old outcome ignores late prepares and
 //! aborts of that transaction, which is the loss of those messages, so `rm_state` keeps its final phase as history.
 //!
-//! It refines [`transaction_commit`]. Its production bound is a model of its own, `distributed-transactions`.
+//! It refines [`transaction_commit`]. The model `distributed-transactions` adds locks and several transactions.
 
 #![forbid(unsafe_code)]
 
+mod actions;
 mod catalogue;
 mod picture;
+mod recovery;
 mod scene;
 
 pub use catalogue::Bug;
@@ -55,8 +58,8 @@ pub struct State {
     pub tm_state: Decision,
     /// `tmPrepared`: the participants whose yes votes the coordinator has counted.
     pub tm_prepared: BitSet,
-    /// `msgs`: the messages that have been sent. A participant's number stands for its yes vote, and
-    /// [`acknowledgement`] of it for the other thing that it says.
+    /// `msgs`: the messages that have been sent. Each has a number: a participant's yes vote has the participant's own,
+    /// and the others are [`acknowledgement`], [`COMMIT`] and [`ABORT`].
     pub msgs: BitSet,
     /// The nodes that have crashed and not restarted: participants, and [`COORDINATOR`].
     pub down: BitSet,
@@ -72,14 +75,19 @@ pub enum Decision {
     Committed,
     /// To abort. With crashes there is no record of it, nor of the votes.
     Aborted,
-    /// To commit; every participant has, and the coordinator has forgotten.
+    /// To commit. Every participant has committed, and the coordinator has forgotten the transaction.
     Ended,
 }
 
 /// The coordinator among the nodes.
 pub const COORDINATOR: usize = MOST;
 
-/// The message by which a participant says that it has committed.
+/// Returns the message `Prepared`, which is a participant's yes vote.
+const fn prepared(participant: usize) -> usize {
+    participant
+}
+
+/// Returns the message by which a participant acknowledges the commit.
 pub const fn acknowledgement(participant: usize) -> usize {
     MOST + participant
 }
@@ -149,128 +157,6 @@ guards! {
 }
 
 impl TwoPhase {
-    fn tm_rcv_prepared(&self, s: &State, p: usize) -> Result<State, Guard> {
-        self.require(s.tm_state == Decision::Open, Guard::OpenToCount)?;
-        self.require(s.msgs.contains(p), Guard::VoteSent)?;
-        self.require_up(s, COORDINATOR)?;
-        Ok(State { tm_prepared: s.tm_prepared.with(p), ..*s })
-    }
-
-    fn tm_commit(&self, s: &State) -> Result<State, Guard> {
-        let quota = match self.bug {
-            Some(Bug::CommitOnMajority) => self.participants / 2 + 1,
-            _ => self.participants,
-        };
-        self.require(s.tm_state == Decision::Open, Guard::OpenToCommit)?;
-        self.require(s.tm_prepared.len() >= quota, Guard::EveryVoteCounted)?;
-        self.require_up(s, COORDINATOR)?;
-        Ok(State { tm_state: Decision::Committed, msgs: s.msgs.with(COMMIT), ..*s })
-    }
-
-    /// The coordinator need not say why: a no vote or a vote that it has waited for too long.
-    fn tm_abort(&self, s: &State) -> Result<State, Guard> {
-        let open = match self.bug {
-            // Who recovers the transaction looks for the decision under another name than it was written.
-            Some(Bug::TwoRecords) => s.tm_state != Decision::Aborted,
-            _ => s.tm_state == Decision::Open,
-        };
-        self.require(open, Guard::OpenToAbort)?;
-        self.require_up(s, COORDINATOR)?;
-        // Who presumes abort keeps nothing of it.
-        let tm_prepared = if self.crashes { BitSet::new() } else { s.tm_prepared };
-        Ok(State { tm_state: Decision::Aborted, tm_prepared, msgs: s.msgs.with(ABORT), ..*s })
-    }
-
-    fn rm_prepare(&self, s: &State, p: usize) -> Result<State, Guard> {
-        let working = match self.bug {
-            Some(Bug::ForgottenRollback) => matches!(s.rm_state.get(p), Phase::Working | Phase::Aborted),
-            _ => s.rm_state.get(p) == Phase::Working,
-        };
-        self.require(working, Guard::WorkingToPrepare)?;
-        self.require_up(s, p)?;
-        let phase = match self.bug {
-            Some(Bug::VoteBeforeDurable) => Phase::Working,
-            _ => Phase::Prepared,
-        };
-        Ok(State { rm_state: s.rm_state.with(p, phase), msgs: s.msgs.with(p), ..*s })
-    }
-
-    fn rm_choose_to_abort(&self, s: &State, p: usize) -> Result<State, Guard> {
-        let free = match self.bug {
-            Some(Bug::HeuristicDecision) => !s.rm_state.get(p).is_final(),
-            _ => s.rm_state.get(p) == Phase::Working,
-        };
-        self.require(free, Guard::WorkingToAbort)?;
-        self.require_up(s, p)?;
-        Ok(State { rm_state: s.rm_state.with(p, Phase::Aborted), ..*s })
-    }
-
-    /// That the participant is prepared, or has committed already, follows from the message.
-    fn rm_rcv_commit_msg(&self, s: &State, p: usize) -> Result<State, Guard> {
-        self.require(s.msgs.contains(COMMIT), Guard::CommitSent)?;
-        self.require_up(s, p)?;
-        let msgs = if self.crashes { s.msgs.with(acknowledgement(p)) } else { s.msgs };
-        Ok(State { rm_state: s.rm_state.with(p, Phase::Committed), msgs, ..*s })
-    }
-
-    /// A participant that is still working aborts too: a vote that it has yet to be asked for comes too late.
-    fn rm_rcv_abort_msg(&self, s: &State, p: usize) -> Result<State, Guard> {
-        self.require(s.msgs.contains(ABORT), Guard::AbortSent)?;
-        self.require(s.rm_state.get(p) != Phase::Committed, Guard::NotCommitted)?;
-        self.require_up(s, p)?;
-        match self.bug {
-            // The participant acknowledges an early abort without recording it, so the abort is not sent again.
-            Some(Bug::EmptyCancel) if s.rm_state.get(p) == Phase::Working || s.msgs.contains(acknowledgement(p)) => {
-                Ok(State { msgs: s.msgs.with(acknowledgement(p)), ..*s })
-            }
-            _ => Ok(State { rm_state: s.rm_state.with(p, Phase::Aborted), ..*s }),
-        }
-    }
-
-    /// That there was a commit follows from the acknowledgements.
-    fn tm_end(&self, s: &State) -> Result<State, Guard> {
-        let acknowledged = (0..self.participants).all(|p| s.msgs.contains(acknowledgement(p)));
-        let committed = matches!(s.tm_state, Decision::Committed | Decision::Ended);
-        self.require(committed && acknowledged, Guard::EveryCommitAcknowledged)?;
-        self.require_up(s, COORDINATOR)?;
-        Ok(State { tm_state: Decision::Ended, ..*s })
-    }
-
-    /// A commit that is not yet forgotten need not be sent again, since the earlier message can still arrive.
-    fn tm_answer(&self, s: &State) -> Result<State, Guard> {
-        let unknown = self.has_no_record(s);
-        self.require(unknown, Guard::NothingOnRecord)?;
-        self.require_up(s, COORDINATOR)?;
-        Ok(State { msgs: s.msgs.with(ABORT), ..*s })
-    }
-
-    /// The votes that the coordinator has counted are in memory; all else is on disk.
-    fn crash(&self, s: &State, node: usize) -> Result<State, Guard> {
-        self.require_up(s, node)?;
-        let lost = node == COORDINATOR && s.tm_state == Decision::Open;
-        let tm_prepared = if lost { BitSet::new() } else { s.tm_prepared };
-        Ok(State { down: s.down.with(node), tm_prepared, ..*s })
-    }
-
-    /// A coordinator that had decided nothing has aborted.
-    fn restart(&self, s: &State, node: usize) -> Result<State, Guard> {
-        self.require(s.down.contains(node), Guard::Down)?;
-        let forgets = self.bug == Some(Bug::StateInMemory) || s.tm_state == Decision::Open;
-        let tm_state = if node == COORDINATOR && forgets { Decision::Aborted } else { s.tm_state };
-        let rm_state = match self.bug {
-            Some(Bug::OrphanPrepared) if node != COORDINATOR && s.rm_state.get(node) == Phase::Committed => {
-                s.rm_state.with(node, Phase::Prepared)
-            }
-            _ => s.rm_state,
-        };
-        Ok(State { down: s.down.without(node), tm_state, rm_state, ..*s })
-    }
-
-    #[inline]
-    fn require_up(&self, s: &State, node: usize) -> Result<(), Guard> {
-        self.require(!s.down.contains(node), Guard::Up)
-    }
-
     #[inline]
     fn take(&self, s: &State, action: Action) -> Result<State, Guard> {
         match action {
@@ -339,7 +225,7 @@ fn agreement(m: &TwoPhase, s: &State) -> bool {
     !(m.some(s, |phase| phase == Phase::Committed) && m.some(s, |phase| phase == Phase::Aborted))
 }
 
-/// A commit, decided or carried out, has every participant's yes.
+/// The coordinator or a participant commits only if every participant has voted yes.
 fn commit_validity(m: &TwoPhase, s: &State) -> bool {
     let decided = matches!(s.tm_state, Decision::Committed | Decision::Ended);
     let committed = decided || m.some(s, |phase| phase == Phase::Committed);
@@ -348,16 +234,16 @@ fn commit_validity(m: &TwoPhase, s: &State) -> bool {
 
 /// A participant that voted yes aborts only if the coordinator aborted, after a no vote or a suspected fault.
 fn abort_validity(m: &TwoPhase, s: &State) -> bool {
-    let aborted = |p| s.msgs.contains(p) && s.rm_state.get(p) == Phase::Aborted;
+    let aborted = |p| s.msgs.contains(prepared(p)) && s.rm_state.get(p) == Phase::Aborted;
     s.tm_state == Decision::Aborted || !(0..m.participants).any(aborted)
 }
 
-/// A commit is forgotten when nobody will ask for it any more.
+/// The coordinator forgets a commit only after every participant has committed.
 fn log_forgets_safely(m: &TwoPhase, s: &State) -> bool {
     s.tm_state != Decision::Ended || m.all(s, |phase| phase == Phase::Committed)
 }
 
-/// The coordinator tells its decision and no other, also where a participant would notice.
+/// The coordinator sends only the outcome that it has decided, even if every participant would ignore the other.
 fn told_is_decided(_: &TwoPhase, s: &State) -> bool {
     told_commit_is_decided(s) && told_abort_is_decided(s)
 }
@@ -366,7 +252,7 @@ fn told_commit_is_decided(s: &State) -> bool {
     !s.msgs.contains(COMMIT) || matches!(s.tm_state, Decision::Committed | Decision::Ended)
 }
 
-/// A commit that is forgotten is presumed to be an abort: nobody is in doubt about it any more.
+/// A forgotten commit is presumed to be an abort. That is harmless, since no participant is in doubt any more.
 fn told_abort_is_decided(s: &State) -> bool {
     !s.msgs.contains(ABORT) || matches!(s.tm_state, Decision::Aborted | Decision::Ended)
 }
@@ -381,7 +267,7 @@ fn can_abort_by_timeout(m: &TwoPhase, s: &State) -> bool {
     m.all_voted_yes(s) && m.all(s, |phase| phase == Phase::Aborted)
 }
 
-/// The transaction is decided, and no participant that voted knows it.
+/// The coordinator has decided, and all participants are still prepared.
 fn can_be_in_doubt(m: &TwoPhase, s: &State) -> bool {
     s.tm_state != Decision::Open && m.all(s, |phase| phase == Phase::Prepared)
 }
@@ -399,9 +285,9 @@ fn stability(m: &TwoPhase, before: &State, _: &Action, after: &State) -> bool {
 
 /// A yes vote is never withdrawn, and a participant that aborted without voting never votes yes.
 fn vote_is_stable(m: &TwoPhase, before: &State, _: &Action, after: &State) -> bool {
-    let refused = |p| before.rm_state.get(p) == Phase::Aborted && !before.msgs.contains(p);
-    before.msgs == after.msgs
-        || before.msgs.is_subset(&after.msgs) && !(0..m.participants).any(|p| refused(p) && after.msgs.contains(p))
+    let refused = |p| before.rm_state.get(p) == Phase::Aborted && !before.msgs.contains(prepared(p));
+    let changes_vote = |p| refused(p) && after.msgs.contains(prepared(p));
+    before.msgs == after.msgs || before.msgs.is_subset(&after.msgs) && !(0..m.participants).any(changes_vote)
 }
 
 /// Messages to a coordinator that has decided, or to a participant that has finished, change nothing.
@@ -419,14 +305,14 @@ fn down_does_nothing(_: &TwoPhase, before: &State, action: &Action, _: &State) -
     before.down.contains(action.node()) == matches!(action, Action::Restart(_))
 }
 
-/// Somebody aborts, is about to, or is down: no reason to expect a commit.
+/// Returns whether a node has aborted or is down, so that a commit can no longer be expected.
 fn given_up(m: &TwoPhase, s: &State) -> bool {
     let aborts = s.msgs.contains(ABORT) || m.some(s, |phase| phase == Phase::Aborted);
     aborts || s.tm_state == Decision::Aborted || !s.down.is_empty()
 }
 
 impl Action {
-    /// The node that takes it.
+    /// Returns the node that takes the action.
     fn node(self) -> usize {
         match self {
             Action::TmRcvPrepared(_) | Action::TmCommit | Action::TmAbort | Action::TmEnd | Action::TmAnswer => {
@@ -446,12 +332,6 @@ impl Action {
 type OfOne = fn(usize) -> Action;
 
 impl TwoPhase {
-    /// Whether the coordinator has decided and keeps no record of that.
-    fn has_no_record(&self, s: &State) -> bool {
-        let early = self.bug == Some(Bug::AnswersBeforeTheEnd) && self.all(s, |phase| phase == Phase::Committed);
-        early || matches!(s.tm_state, Decision::Aborted | Decision::Ended)
-    }
-
     fn some(&self, s: &State, is: impl Fn(Phase) -> bool) -> bool {
         s.rm_state.values(self.participants).any(is)
     }
@@ -516,8 +396,8 @@ impl TwoPhase {
         Temporal::leads_to("AC5 termination", |_, _| true, |m, s| m.all(s, Phase::is_final), fairness)
     }
 
-    /// Babaoğlu and Toueg, *Non-Blocking Atomic Commitment* (1993): a coordinator that stays down keeps nobody
-    /// from deciding. It does here, which is the protocol's weakness.
+    /// Babaoğlu and Toueg, *Non-Blocking Atomic Commitment* (1993): all participants decide even if the
+    /// coordinator stays down. Two-phase commit violates this, which is its known weakness.
     ///
     /// With crashes, the premise is that all participants are prepared. In other states, a participant could learn the
     /// outcome from a peer, which the model omits (Bernstein, Hadzilacos and Goodman, section 7.4).
@@ -585,7 +465,7 @@ impl Describe for TwoPhase {
     }
 }
 
-/// The participants' phases are the problem's; messages and the coordinator are how it is solved.
+/// Maps a state to the participants' phases, since the specification has no messages and no coordinator.
 struct CommitsTransactions(TransactionCommit);
 
 impl Refinement for CommitsTransactions {
@@ -606,7 +486,7 @@ impl Refinement for CommitsTransactions {
             Action::RmPrepare(p) => vec![transaction_commit::Action::Prepare(p)],
             Action::RmRcvCommitMsg(p) => vec![transaction_commit::Action::Commit(p)],
             Action::RmChooseToAbort(p) | Action::RmRcvAbortMsg(p) => vec![transaction_commit::Action::Abort(p)],
-            // The problem knows of no coordinator, no message and no crash.
+            // Steps of the coordinator, crashes and restarts are stuttering steps.
             _ => vec![],
         }
     }
