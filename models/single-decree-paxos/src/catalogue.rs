@@ -15,13 +15,13 @@ pub enum Bug {
     LogLost,
     /// An acceptor's record has one place for `maxBal` and `maxVBal`, and the second overwrites the first.
     BalOverwritten,
-    /// The promises of so few are enough that they may miss a quorum.
+    /// The prepare quorum is so small that it need not intersect an accept quorum.
     SmallPrepareQuorum,
     /// An acceptor accepts only in the ballot that it has promised.
     AcceptNeedsEqualBallot,
     /// A promise reports nothing.
     ReportsNothing,
-    /// A proposer takes over any value that is reported to it.
+    /// A proposer adopts any reported value, not only that of the highest ballot.
     AdoptsAnyReport,
     /// An acceptor accepts only in a ballot above the one that it has promised.
     AcceptNeedsHigherBallot,
@@ -42,22 +42,25 @@ impl Catalogued for SingleDecreePaxos {
     const MUTANTS: &'static [Mutant<Bug>] = &[
         Mutant::new("paxos-stale-promise-counted", Bug::StalePromiseCounted)
             .killed_by("agreement")
-            .lesson("a promise is for one ballot, and says for which (luohaha/MyPaxos#18)"),
+            .lesson("a promise must name its ballot, and counts only for that ballot (luohaha/MyPaxos#18)"),
         Mutant::new("paxos-acceptor-log-loss", Bug::LogLost)
             .killed_by("agreement")
-            .lesson("an acceptor that has lost its log is another acceptor (palantir/atlasdb#1504)"),
+            .lesson("an acceptor that has lost its log must not vote under its old identity (palantir/atlasdb#1504)"),
         Mutant::new("paxos-bal-overwritten-by-vbal", Bug::BalOverwritten)
             .killed_by("durable promises never fall")
-            .lesson("promised and accepted ballots are two things to write (specula-org, epaxos bug family 5)"),
+            .lesson(
+                "the promised ballot and the accepted ballot must be stored separately \
+                 (specula-org, epaxos bug family 5)",
+            ),
         Mutant::new("paxos-ballot-not-persisted", Bug::Drop(Guard::NothingProposed))
             .killed_by("one value per ballot")
             .lesson("a proposer that forgets its ballot proposes a second value in it (haraldng/omnipaxos#117)"),
         Mutant::new("dpaxos-quorum-safety", Bug::SmallPrepareQuorum)
             .killed_by("agreement")
-            .lesson("every quorum that promises meets every quorum that accepts (Whittaker et al., JSys 2021)"),
+            .lesson("every prepare quorum must intersect every accept quorum (Whittaker et al., JSys 2021)"),
         Mutant::new("paxos-accept-needs-equal-ballot", Bug::AcceptNeedsEqualBallot)
             .killed_by("a lone proposer gets a value chosen")
-            .lesson("to accept in a ballot is to promise it (luohaha/MyPaxos#19)"),
+            .lesson("an acceptor must also accept a ballot above the one that it has promised (luohaha/MyPaxos#19)"),
         Mutant::new("accept-needs-higher-ballot", Bug::AcceptNeedsHigherBallot)
             .killed_by("a lone proposer gets a value chosen")
             .lesson("a promise excludes lower ballots, not the promised one"),
@@ -66,32 +69,32 @@ impl Catalogued for SingleDecreePaxos {
             .lesson("a higher ballot must override a promise, or two proposers can block each other"),
         Mutant::new("reports-nothing", Bug::ReportsNothing)
             .killed_by("agreement")
-            .lesson("a promise that hides what was accepted lets another value be chosen"),
+            .lesson("a promise that omits the acceptor's vote lets a second value be chosen"),
         Mutant::new("adopts-any-report", Bug::AdoptsAnyReport)
             .killed_by("agreement")
             .at("three-ballots")
-            .lesson("of the values reported only the one of the greatest ballot may have been chosen"),
+            .lesson("of the reported values, only that of the highest ballot can have been chosen"),
         Mutant::new("drop-prepare-sent", Bug::Drop(Guard::PrepareSent))
             .killed_by("a ballot begins before it is voted in")
-            .lesson("an acceptor answers; it does not begin"),
+            .lesson("an acceptor promises only a ballot that a proposer has begun"),
         Mutant::new("drop-above-promise", Bug::Drop(Guard::AbovePromise))
             .killed_by("durable promises never fall")
-            .lesson("a late prepare takes no promise back"),
+            .lesson("a late prepare must not lower the promised ballot"),
         Mutant::new("drop-nothing-proposed", Bug::Drop(Guard::NothingProposed))
             .killed_by("agreement")
             .lesson("a ballot proposes one value"),
         Mutant::new("drop-quorum-promised", Bug::Drop(Guard::QuorumPromised))
             .killed_by("agreement")
-            .lesson("who has not asked a quorum does not know what may be chosen"),
+            .lesson("without the promises of a quorum, a proposer can miss a chosen value"),
         Mutant::new("drop-highest-accepted", Bug::Drop(Guard::HighestAccepted))
             .killed_by("agreement")
-            .lesson("a proposer is not free to propose its own value"),
+            .lesson("a proposer must adopt the reported value of the highest ballot"),
         Mutant::new("drop-accept-sent", Bug::Drop(Guard::AcceptSent))
             .killed_by("validity")
-            .lesson("an acceptor makes up no value"),
+            .lesson("an acceptor accepts only a value that was proposed"),
         Mutant::new("drop-not-below-promise", Bug::Drop(Guard::NotBelowPromise))
             .killed_by("agreement")
-            .lesson("what was promised away is not accepted any more"),
+            .lesson("an acceptor must not accept a ballot below its promise"),
     ];
 
     fn constants() -> Vec<Constant> {
@@ -136,7 +139,7 @@ const BOUNDS: &[BoundRow] = &[
         .set("ballots=3")
         .skip(LIVENESS)
         .counts(Counts { generated: 1_316_584, distinct: 185_369, depth: 25 })
-        .about("a choice passes through a ballot in between"),
+        .about("a chosen value must survive two later ballots"),
     BoundRow::new("deep")
         .set("ballots=4")
         .skip(LIVENESS)

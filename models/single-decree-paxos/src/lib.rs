@@ -2,15 +2,19 @@
 //! Algorithm, or How to Win a Turing Award* (2019). It states the algorithm of *Paxos Made Simple* (2001),
 //! section 2.2.
 //!
-//! Left out: the loss of a message, since to lose one is never to receive it; its repetition and reordering,
-//! since a message is never taken out of the set of those sent; proposers, since what one does follows from
-//! the messages alone; learners, who change nothing. A crash that forgets nothing is a pause: here every
-//! variable is on disk. A log of many slots and a distinguished proposer are no part of this specification.
+//! `actions.rs` has the rules. The model omits:
+//!
+//! - Lost, repeated and reordered messages. A message stays in the set of sent messages, so it may be received at any
+//!   time, repeatedly or never.
+//! - The state of proposers, since the messages determine their steps, and learners, since they change nothing.
+//! - Crashes. Every variable is on disk, so a crash is only a pause.
+//! - A log of many slots, and a distinguished proposer. The model `paxos` adds those.
 //!
 //! It refines [`voting`].
 
 #![forbid(unsafe_code)]
 
+mod actions;
 mod catalogue;
 mod message;
 mod picture;
@@ -19,7 +23,7 @@ mod scene;
 pub use catalogue::Bug;
 pub use message::{Message, Messages};
 
-use proofmark_model_parts::{Map, drawn, guarded, guards};
+use proofmark_model_parts::{Map, drawn, guarded, guards, mutate};
 use proofmark_model_problems::voting::{self, Voting};
 use proofmark_row::ModelEntry;
 use proofmark_vocabulary::{BitSet, Describe, Fairness, Model, Picture, Property, Refinement, Temporal, Value};
@@ -59,11 +63,11 @@ pub enum Action {
     Phase1a(u8),
     /// The acceptor promises the ballot.
     Phase1b(usize, u8),
-    /// In the ballot the value is proposed.
+    /// The ballot's proposer proposes the value.
     Phase2a(u8, u8),
-    /// The acceptor accepts, in the ballot, the value.
+    /// The acceptor accepts the ballot's value.
     Phase2b(usize, u8, u8),
-    /// The acceptor restarts, in a mutant alone: here it would lose nothing.
+    /// The acceptor restarts. Only mutants take this action, since a correct acceptor loses nothing.
     Restart(usize),
 }
 
@@ -86,69 +90,6 @@ guards! {
 }
 
 impl SingleDecreePaxos {
-    /// A ballot may begin at any moment, and again: the message is the same.
-    fn phase_1a(&self, s: &State, b: u8) -> State {
-        State { msgs: self.sent(s, Message::Prepare(b)), ..*s }
-    }
-
-    fn phase_1b(&self, s: &State, a: usize, b: u8) -> Result<State, Guard> {
-        self.require(self.is_sent(s, Message::Prepare(b)), Guard::PrepareSent)?;
-        let is_above = match self.bug {
-            Some(Bug::PromisesOnce) => s.max_bal.get(a).is_none(),
-            _ => Some(b) > s.max_bal.get(a),
-        };
-        self.require(is_above, Guard::AbovePromise)?;
-        let report = match self.bug {
-            Some(Bug::ReportsNothing) => None,
-            _ => s.max_vbal.get(a).zip(s.max_val.get(a)),
-        };
-        Ok(State { max_bal: s.max_bal.with(a, Some(b)), msgs: self.sent(s, Message::Promise(a, b, report)), ..*s })
-    }
-
-    /// Proposes the value that the quorum accepted in its greatest ballot; no other can have been chosen.
-    fn phase_2a(&self, s: &State, b: u8, v: u8) -> Result<State, Guard> {
-        let quorum = match self.bug {
-            Some(Bug::SmallPrepareQuorum) => self.acceptors - self.quorum,
-            _ => self.quorum,
-        };
-        self.require(self.all_values().all(|w| !self.is_sent(s, Message::Accept(b, w))), Guard::NothingProposed)?;
-        let promised = self.counted(s, b);
-        self.require(promised.len() >= quorum, Guard::QuorumPromised)?;
-        self.require(self.shown_safe(s, b, v, quorum.min(promised.len())), Guard::HighestAccepted)?;
-        Ok(State { msgs: self.sent(s, Message::Accept(b, v)), ..*s })
-    }
-
-    /// An acceptor may accept a ballot that it has not promised.
-    fn phase_2b(&self, s: &State, a: usize, b: u8, v: u8) -> Result<State, Guard> {
-        let open = match self.bug {
-            Some(Bug::AcceptNeedsEqualBallot) => s.max_bal.get(a) == Some(b),
-            Some(Bug::AcceptNeedsHigherBallot) => s.max_bal.get(a) < Some(b),
-            _ => s.max_bal.get(a) <= Some(b),
-        };
-        self.require(self.is_sent(s, Message::Accept(b, v)), Guard::AcceptSent)?;
-        self.require(open, Guard::NotBelowPromise)?;
-        Ok(State {
-            max_bal: s.max_bal.with(a, Some(b)),
-            max_vbal: s.max_vbal.with(a, Some(b)),
-            max_val: s.max_val.with(a, Some(v)),
-            msgs: self.sent(s, Message::Accepted(a, b, v)),
-        })
-    }
-
-    /// The acceptor restarts from its record.
-    fn restart(&self, s: &State, a: usize) -> State {
-        match self.bug {
-            Some(Bug::LogLost) => State {
-                max_bal: s.max_bal.with(a, None),
-                max_vbal: s.max_vbal.with(a, None),
-                max_val: s.max_val.with(a, None),
-                ..*s
-            },
-            Some(Bug::BalOverwritten) => State { max_bal: s.max_bal.with(a, s.max_vbal.get(a)), ..*s },
-            _ => *s,
-        }
-    }
-
     fn take(&self, s: &State, action: Action) -> Result<State, Guard> {
         match action {
             Action::Phase1a(b) => Ok(self.phase_1a(s, b)),
@@ -160,7 +101,7 @@ impl SingleDecreePaxos {
     }
 }
 
-/// Queries of the messages.
+/// The sets over which the rules range.
 impl SingleDecreePaxos {
     /// The ballots, from the least.
     fn all_ballots(&self) -> impl Iterator<Item = u8> + use<> {
@@ -181,38 +122,6 @@ impl SingleDecreePaxos {
     fn all_reports(&self) -> impl Iterator<Item = Option<(u8, u8)>> {
         self.all_votes().map(Some).chain([None])
     }
-
-    /// Whether a proposer of ballot `b` counts acceptor `a` as having promised it with this report.
-    fn counts(&self, s: &State, a: usize, b: u8, report: Option<(u8, u8)>) -> bool {
-        let promised = |b| self.is_sent(s, Message::Promise(a, b, report));
-        match self.bug {
-            // The promise does not say which ballot it is for.
-            Some(Bug::StalePromiseCounted) => (0..=b).any(promised),
-            _ => promised(b),
-        }
-    }
-
-    /// Returns the acceptors whose promises the proposer of ballot `b` counts.
-    fn counted(&self, s: &State, b: u8) -> BitSet {
-        (0..self.acceptors).filter(|&a| self.all_reports().any(|report| self.counts(s, a, b, report))).collect()
-    }
-
-    /// Whether a quorum of those who promised ballot `b` shows that `v` is safe there: none of them reports
-    /// anything, or one reports `v` in a ballot above which none reports anything. Any set of that size is a
-    /// quorum, so those who may be its members are counted.
-    fn shown_safe(&self, s: &State, b: u8, v: u8, quorum: usize) -> bool {
-        let counted = self.counted(s, b);
-        let reports = |a, c, w| self.counts(s, a, b, Some((c, w)));
-        let silent_from = |from| -> BitSet {
-            let silent = |&a: &usize| self.all_votes().all(|(c, w)| c < from || !reports(a, c, w));
-            counted.iter().filter(silent).collect()
-        };
-        let highest_in = |c| {
-            let members = if self.bug == Some(Bug::AdoptsAnyReport) { counted } else { silent_from(c + 1) };
-            members.len() >= quorum && members.iter().any(|a| reports(a, c, v))
-        };
-        silent_from(0).len() >= quorum || self.all_ballots().any(highest_in)
-    }
 }
 
 impl Model for SingleDecreePaxos {
@@ -232,9 +141,7 @@ impl Model for SingleDecreePaxos {
                 actions.extend((0..self.acceptors).map(|a| Action::Phase2b(a, b, v)));
             }
         }
-        if self.restarts() {
-            actions.extend((0..self.acceptors).map(Action::Restart));
-        }
+        mutate!(self, LogLost | BalOverwritten => actions.extend((0..self.acceptors).map(Action::Restart)));
     }
 
     fn next_state(&self, s: &State, action: Action) -> Option<State> {
@@ -310,7 +217,7 @@ fn promises_never_fall(m: &SingleDecreePaxos, before: &State, _: &Action, after:
 }
 
 impl SingleDecreePaxos {
-    /// Whether a quorum has promised ballot `b`, and no other.
+    /// Returns whether a quorum has sent promises for exactly ballot `b`.
     fn has_quorum(&self, s: &State, b: u8) -> bool {
         let promised = |&a: &usize| self.all_reports().any(|report| self.is_sent(s, Message::Promise(a, b, report)));
         (0..self.acceptors).filter(promised).count() >= self.quorum
@@ -321,9 +228,9 @@ impl SingleDecreePaxos {
         self.voting().chosen(&self.votes_in(s))
     }
 
-    /// Once a ballot has begun, a value is chosen. The ballots are finitely many, so in the end one proposer
-    /// is alone; its messages reach a quorum, and the answers reach it. What it asks in the two phases need
-    /// not reach the same quorum, so two that have as little in common as any are owed an answer.
+    /// Once a ballot has begun, a value is chosen. The number of ballots is finite, so eventually one proposer has no
+    /// rival. Fairness makes the first acceptors answer its prepare and the last ones its accept, so that the two
+    /// quorums overlap as little as possible.
     fn lone_proposer(&self) -> Temporal<Self> {
         let mut fairness = Vec::new();
         for b in self.all_ballots() {
@@ -341,12 +248,7 @@ impl SingleDecreePaxos {
         Temporal::leads_to("a lone proposer gets a value chosen", begun, |m, s| !m.chosen(s).is_empty(), fairness)
     }
 
-    /// Whether the planted bug shows when an acceptor restarts.
-    fn restarts(&self) -> bool {
-        matches!(self.bug, Some(Bug::LogLost | Bug::BalOverwritten))
-    }
-
-    /// The state with its values renamed, and the acceptors in the order of all that is theirs.
+    /// Returns the state with its values renamed, and the acceptors sorted by their variables and messages.
     fn renamed(&self, s: &State, names: [u8; 3]) -> State {
         let name = |v: u8| names[usize::from(v)];
         let message = |number| match self.message(number) {
@@ -377,11 +279,9 @@ impl SingleDecreePaxos {
 
 impl Describe for SingleDecreePaxos {
     fn action_kinds(&self) -> &'static [&'static str] {
-        if self.restarts() {
-            &["Phase1a", "Phase1b", "Phase2a", "Phase2b", "Restart"]
-        } else {
-            &["Phase1a", "Phase1b", "Phase2a", "Phase2b"]
-        }
+        let mut kinds: &[_] = &["Phase1a", "Phase1b", "Phase2a", "Phase2b"];
+        mutate!(self, LogLost | BalOverwritten => kinds = &["Phase1a", "Phase1b", "Phase2a", "Phase2b", "Restart"]);
+        kinds
     }
 
     fn action_kind(&self, action: &Action) -> usize {
@@ -444,8 +344,8 @@ impl Describe for SingleDecreePaxos {
         ]
     }
 
-    /// Acceptors differ by their own part of the state alone, so to sort these parts is exact; the values are
-    /// few, so all their orders are tried.
+    /// Tries every permutation of the values, and sorts the acceptors for each. That is exact, since no part of the
+    /// state refers to two acceptors.
     fn canonical(&self, s: &State) -> Option<State> {
         let keeps_the_rest = |names: &&[u8; 3]| (self.values..3).all(|v| usize::from(names[v]) == v);
         ORDERS.iter().filter(keeps_the_rest).map(|&names| self.renamed(s, names)).min()

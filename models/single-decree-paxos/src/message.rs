@@ -34,7 +34,7 @@ impl SingleDecreePaxos {
         }
     }
 
-    /// The message of a number: [`Self::number`] the other way round.
+    /// Returns the message with this number. This is the inverse of [`Self::number`].
     pub fn message(&self, number: usize) -> Message {
         let small = |n: usize| n.to_le_bytes()[0];
         let vote = |n: usize| (small(n / self.values), small(n % self.values));
@@ -84,6 +84,7 @@ impl SingleDecreePaxos {
         s.msgs.contains(self.number(message))
     }
 
+    /// Returns the set of sent messages with one more.
     pub(super) fn sent(&self, s: &State, message: Message) -> Messages {
         s.msgs.with(self.number(message))
     }
