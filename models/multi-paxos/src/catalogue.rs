@@ -65,7 +65,7 @@ const DEFAULTS: &str = "servers=3 spare=0 proposers=2 accept-quorum=0 ballots=2 
 const BOUNDS: &[BoundRow] = &[
     BoundRow::new("ci")
         .counts(Counts { generated: 17_938, distinct: 2_358, depth: 17 })
-        .about("two rivals for one slot"),
+        .about("two proposers compete for one slot"),
     BoundRow::new("log")
         .set("slots=2 commands=3")
         .counts(Counts { generated: 243_439, distinct: 28_505, depth: 24 })
@@ -73,7 +73,7 @@ const BOUNDS: &[BoundRow] = &[
     BoundRow::new("three-ballots")
         .set("proposers=3 ballots=3")
         .counts(Counts { generated: 785_621, distinct: 94_411, depth: 22 })
-        .about("a choice passes through another ballot"),
+        .about("a chosen value must survive two later ballots"),
     BoundRow::new("write-one")
         .set("accept-quorum=1 slots=2")
         .counts(Counts { generated: 125_641, distinct: 14_678, depth: 23 })
@@ -89,11 +89,11 @@ const BOUNDS: &[BoundRow] = &[
     BoundRow::new("disk")
         .set("crashes=1 async-disk=true")
         .counts(Counts { generated: 1_287_865, distinct: 155_861, depth: 31 })
-        .about("a crash that loses what is not synced"),
+        .about("a crash that loses unsynced writes"),
     BoundRow::new("disk-pair")
         .set("servers=2 accept-quorum=2 crashes=1 async-disk=true")
         .counts(Counts { generated: 37_804, distinct: 6_827, depth: 23 })
-        .about("the same, where one promise makes a leader"),
+        .about("a crash that loses unsynced writes, with a prepare quorum of one"),
     BoundRow::new("trim")
         .set("trimming=true")
         .counts(Counts { generated: 61_837, distinct: 7_539, depth: 19 })
@@ -105,7 +105,7 @@ const BOUNDS: &[BoundRow] = &[
     BoundRow::new("trim-spare")
         .set("spare=2 slots=2 commands=3 trimming=true")
         .counts(Counts { generated: 1_892_409, distinct: 197_429, depth: 28 })
-        .about("a leader that no quorum needs"),
+        .about("snapshots, with a leader that is not a voter"),
     BoundRow::new("reads")
         .set("commands=1 reads=2")
         .counts(Counts { generated: 185_709, distinct: 19_518, depth: 22 })

@@ -1,6 +1,8 @@
-//! Multi-Paxos with snapshots and reconfiguration: Lamport, *Paxos Made Simple* (2001), section 3; quorums as in Howard,
-//! Malkhi and Spiegelman, *Flexible Paxos* (2016); stop signs as in Lamport, Malkhi and Zhou, *Reconfiguring a State
-//! Machine* (2010).
+//! Multi-Paxos with snapshots and reconfiguration: Lamport, *Paxos Made Simple* (2001), section 3; quorums as in
+//! Howard, Malkhi and Spiegelman, *Flexible Paxos* (2016); stop signs as in Lamport, Malkhi and Zhou, *Reconfiguring a
+//! State Machine* (2010).
+//!
+//! `actions/consensus.rs` has the basic protocol, and can be read without the extensions next to it.
 //!
 //! Unlike in the model `paxos`, each action reads and changes one server, and logs have no fixed size. So single steps
 //! of an implementation can be compared with it, also in long runs.
@@ -28,7 +30,7 @@ pub use messages::{Body, Count, Message, Messages};
 pub use mutants::Bug;
 pub use server::{Ballot, Configuration, Record, Role, Server, Slot, Value, Vote};
 
-use proofmark_model_parts::{Few, guards};
+use proofmark_model_parts::{Few, guards, mutate};
 use proofmark_model_problems::replicated_log::{MOST_SERVERS, Prefix};
 use proofmark_row::ModelEntry;
 use proofmark_vocabulary::{Model, Property};
@@ -181,17 +183,17 @@ impl MultiPaxos {
         Configuration { number: 0, slot: 0, voters: Few::below(self.voters) }
     }
 
+    /// Returns the number of voters that must accept a value to choose it.
     fn accept_size(&self, voters: Few) -> usize {
         self.accept_quorum.map_or(voters.len() / 2 + 1, |size| size.min(voters.len()))
     }
 
+    /// Returns the number of promises that a leader needs. Every prepare quorum must intersect every accept quorum.
     fn prepare_size(&self, voters: Few) -> usize {
         let accept = self.accept_size(voters);
-        match (self.bug, self.accept_quorum) {
-            (Some(Bug::SmallPrepareQuorum), _) => voters.len() - accept,
-            (_, Some(_)) => voters.len() + 1 - accept,
-            (_, None) => accept,
-        }
+        let mut size = if self.accept_quorum.is_some() { voters.len() + 1 - accept } else { accept };
+        mutate!(self, SmallPrepareQuorum => size = voters.len() - accept);
+        size
     }
 
     /// Lists the candidates for the steps of a server that is up.
@@ -204,6 +206,7 @@ impl MultiPaxos {
         own.iter()
             .chain(&[Step::Answer, Step::Trim, Step::Sync, Step::SaveChosen, Step::Crash])
             .for_each(|step| add(*step));
+
         if server.role == Role::Candidate {
             let voters = server.configuration().voters;
             let quorums = Few::of_size(self.prepare_size(voters), self.servers);
@@ -211,19 +214,20 @@ impl MultiPaxos {
         } else if server.leads() {
             add(Step::Propose(Value::Command(s.spent.commands + 1)));
             if s.spent.changes < self.budget.changes {
-                let (number, slot) = (server.configuration().number + 1, server.accepted() + 1);
+                let number = server.configuration().number + 1;
+                let slot = server.accepted() + 1;
                 let stop = |mask| Value::Stop(Configuration { number, slot, voters: Few::of_mask(mask) });
                 (1..1 << self.servers).for_each(|mask| add(Step::Propose(stop(mask))));
             }
         }
+
         for message in s.network.iter() {
             let is_for_it = message.ballot == server.memory.promised && server.role == Role::Follower;
             match message.body {
                 Body::Prepare => add(Step::Promise(message.ballot)),
                 Body::Proposal(slot, value) if is_for_it => add(Step::Accept(slot, value)),
-                Body::Snapshot(slot, configuration) if is_for_it || self.bug == Some(Bug::LearnsWithoutPromise) => {
-                    add(Step::Restore(slot, configuration));
-                }
+                Body::Snapshot(slot, voters) if is_for_it => add(Step::Restore(slot, voters)),
+                Body::Snapshot(slot, voters) => mutate!(self, LearnsWithoutPromise => add(Step::Restore(slot, voters))),
                 _ => {}
             }
         }

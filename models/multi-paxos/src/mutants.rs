@@ -39,7 +39,7 @@ pub enum Bug {
 pub(super) const MUTANTS: &[Mutant<Bug>] = &[
     Mutant::new("drop-not-below-promise", Bug::Drop(Guard::NotBelowPromise))
         .killed_by(AGREEMENT)
-        .lesson("an acceptor that breaks its promise helps two ballots to choose"),
+        .lesson("an acceptor that breaks its promise lets two ballots choose different values"),
     Mutant::new("drop-ballot-durable", Bug::Drop(Guard::BallotDurable))
         .killed_by(ONE_VALUE)
         .at("disk-pair")
@@ -58,14 +58,16 @@ pub(super) const MUTANTS: &[Mutant<Bug>] = &[
     Mutant::new("drop-quorum-accepted", Bug::Drop(Guard::QuorumAccepted))
         .killed_by(AGREEMENT)
         .lesson("the next leader can miss the votes of a minority"),
-    Mutant::new("drop-announced", Bug::Drop(Guard::Announced)).killed_by(AGREEMENT).lesson("a vote is not a choice"),
+    Mutant::new("drop-announced", Bug::Drop(Guard::Announced))
+        .killed_by(AGREEMENT)
+        .lesson("an accepted value need not be chosen"),
     Mutant::new("drop-voted-in-ballot", Bug::Drop(Guard::VotedInBallot))
         .killed_by(AGREEMENT)
         .lesson("the leader announces its own value, not that of an earlier ballot"),
     Mutant::new("drop-known-chosen", Bug::Drop(Guard::KnownChosen))
         .killed_by(AGREEMENT)
         .at("trim")
-        .lesson("a snapshot makes its values final"),
+        .lesson("a snapshot makes its values final, so they must be chosen"),
     Mutant::new("drop-quorum-confirmed", Bug::Drop(Guard::QuorumConfirmed))
         .killed_by(READS)
         .at("reads")
@@ -73,11 +75,11 @@ pub(super) const MUTANTS: &[Mutant<Bug>] = &[
     Mutant::new("drop-recovered-chosen", Bug::Drop(Guard::RecoveredChosen))
         .killed_by(READS)
         .at("reads")
-        .lesson("an earlier leader may have reported these slots"),
+        .lesson("an earlier leader may have told clients about the recovered slots"),
     Mutant::new("dpaxos-quorum-safety", Bug::SmallPrepareQuorum)
         .killed_by(AGREEMENT)
         .at("write-one")
-        .lesson("every prepare quorum meets every accept quorum (Whittaker et al., JSys 2021)"),
+        .lesson("every prepare quorum must intersect every accept quorum (Whittaker et al., JSys 2021)"),
     Mutant::new("answers-before-sync", Bug::AnswersBeforeSync)
         .killed_by(AGREEMENT)
         .at("disk-pair")
@@ -85,15 +87,15 @@ pub(super) const MUTANTS: &[Mutant<Bug>] = &[
     Mutant::new("learns-without-promise", Bug::LearnsWithoutPromise)
         .killed_by(AGREEMENT)
         .at("trim-spare")
-        .lesson("an old leader would announce its own value as chosen"),
+        .lesson("an old leader that takes a later ballot's snapshot announces its own value as chosen"),
     Mutant::new("snapshot-drops-votes", Bug::SnapshotDropsVotes)
         .killed_by(AGREEMENT)
         .at("trim-log")
-        .lesson("votes after a snapshot may be part of a choice"),
+        .lesson("the votes after a snapshot may be part of a quorum"),
     Mutant::new("snapshot-without-voters", Bug::SnapshotWithoutVoters)
         .killed_by(CONFIGURATIONS)
         .at("stop-trim")
-        .lesson("a snapshot replaces stop signs too"),
+        .lesson("a snapshot must include the voters, since it replaces stop signs too"),
     Mutant::new("keeps-ballot-after-stop", Bug::KeepsBallotAfterStop)
         .killed_by(AGREEMENT)
         .at("stop-pair")

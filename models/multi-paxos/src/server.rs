@@ -146,7 +146,8 @@ impl Record {
 
     pub(super) fn trim(&mut self, slot: Slot, base: Configuration) {
         self.votes.drain(..self.votes.len().min((slot - self.trimmed).into()));
-        (self.trimmed, self.base) = (slot, base);
+        self.trimmed = slot;
+        self.base = base;
     }
 }
 
