@@ -11,7 +11,7 @@ pub(super) const BOUNDS: &[BoundRow] = &[
     BoundRow::new("ci")
         .skip(LIVENESS)
         .counts(Counts { generated: 328_078, distinct: 52_641, depth: 23 })
-        .about("one slot, two rivals"),
+        .about("two proposers compete for one slot"),
     BoundRow::new("live")
         .set("commands=1 forwarding=true")
         .counts(Counts { generated: 296_131, distinct: 44_901, depth: 26 })
@@ -37,7 +37,7 @@ pub(super) const BOUNDS: &[BoundRow] = &[
         .set("replicas=1 ballots=3")
         .skip(LIVENESS)
         .counts(Counts { generated: 4_598_807, distinct: 1_018_755, depth: 30 })
-        .about("a choice passes through a ballot in between"),
+        .about("a chosen value must survive two later ballots"),
     BoundRow::new("retry")
         .set("proposers=1 replicas=1")
         .skip(LIVENESS)
@@ -56,17 +56,17 @@ pub(super) const BOUNDS: &[BoundRow] = &[
         .set("replicas=1 crashes=1 disk=asynchronous")
         .skip(LIVENESS)
         .counts(Counts { generated: 2_171_446, distinct: 389_652, depth: 33 })
-        .about("a crash that loses what is not synced"),
+        .about("a crash that loses unsynced writes"),
     BoundRow::new("disk-pair")
         .set("servers=2 replicas=1 accept-quorum=1 crashes=1 disk=asynchronous")
         .skip(LIVENESS)
         .counts(Counts { generated: 18_048, distinct: 4_811, depth: 26 })
-        .about("the same, where one acceptor alone chooses"),
+        .about("a crash that loses unsynced writes, with an accept quorum of one"),
     BoundRow::new("disk-loss")
         .set("servers=2 slots=2 accept-quorum=1 crashes=1 disk-loss=true")
         .skip(LIVENESS)
         .counts(Counts { generated: 5_933_031, distinct: 692_388, depth: 34 })
-        .about("a crash takes a disk with it, where one acceptor alone chooses"),
+        .about("a lost disk, with an accept quorum of one"),
     BoundRow::new("recovery")
         .set("proposers=1 replicas=1 commands=1 crashes=1 disk=asynchronous forwarding=true")
         .counts(Counts { generated: 979_604, distinct: 170_632, depth: 38 })
@@ -113,7 +113,7 @@ pub(super) const BOUNDS: &[BoundRow] = &[
         .set("servers=2 commands=1 prepare-quorum=1 crashes=1 disk=asynchronous reads=true")
         .skip(LIVENESS)
         .counts(Counts { generated: 1_551_856, distinct: 252_109, depth: 33 })
-        .about("a promise that a crash takes back confirms nothing"),
+        .about("reads, and a crash that loses an unsynced promise"),
     BoundRow::new("reads-trim")
         .set("servers=2 commands=1 prepare-quorum=1 trimming=true reads=true")
         .skip(LIVENESS)
@@ -123,12 +123,12 @@ pub(super) const BOUNDS: &[BoundRow] = &[
         .set("replicas=3 slots=2 commands=1 trimming=true")
         .skip(LIVENESS)
         .counts(Counts { generated: 6_116_884, distinct: 713_811, depth: 43 })
-        .about("three logs that are trimmed under rivals"),
+        .about("three trimmed logs and competing proposers"),
     BoundRow::new("deep-trim-crash")
         .set("replicas=3 slots=2 commands=1 crashes=1 trimming=true")
         .skip(LIVENESS)
         .counts(Counts { generated: 44_846_273, distinct: 5_300_689, depth: 45 })
-        .about("three logs that are trimmed under rivals, and a crash"),
+        .about("three trimmed logs, competing proposers and a crash"),
     BoundRow::new("deep-log-crash")
         .set("replicas=1 slots=2 crashes=1")
         .skip(LIVENESS)

@@ -35,7 +35,7 @@ impl Catalogued for Paxos {
                 about: "whether what an acceptor writes is durable at once, or when it is synced",
             },
             switch("disk-loss", "whether one of the crashes may take the server's disk with it"),
-            switch("forwarding", "whether commands are submitted and sent on to the proposers, which else have them"),
+            switch("forwarding", "whether commands are forwarded to the proposers, or known from the start"),
             switch("trimming", "whether checkpoints are written and logs are trimmed"),
             switch("reads", "whether clients read"),
         ]
@@ -73,13 +73,11 @@ impl Catalogued for Paxos {
         }
         let (crashes, disk_loss) = (constants.number("crashes") as u8, constants.is("disk-loss"));
         if disk_loss && crashes == 0 {
-            return Err(ConstantError::new(
-                "it is in a crash that a disk is lost: with `disk-loss` there are `crashes`",
-            ));
+            return Err(ConstantError::new("a disk is lost only in a crash, so `disk-loss` needs `crashes` above 0"));
         }
         if disk_loss && trimming {
             return Err(ConstantError::new(
-                "who has lost its disk needs the slots that others have trimmed: not `disk-loss` with `trimming`",
+                "`disk-loss` cannot be combined with `trimming`: a server without its disk needs the trimmed slots",
             ));
         }
         Ok(Self {

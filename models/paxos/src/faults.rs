@@ -1,51 +1,54 @@
 //! The faults: a server crashes, restarts, and may lose its disk.
 
 use super::{Bug, Guard, Log, Paxos, Proposer, Record, Replica, State, StateMachine};
-use proofmark_model_parts::Few;
+use proofmark_model_parts::{Few, mutate};
 
 impl Paxos {
     /// A crash loses the memory: unsynced writes, the leader's ballot, and learned values that are in no checkpoint.
     pub(super) fn crash(&self, s: &State, server: usize) -> Result<State, Guard> {
         self.require_up(s, server)?;
+
         let mut next = State { down: s.down.with(server), crashed: s.crashed + 1, ..*s };
-        next.read = s.read_elsewhere(server);
         next.memory[server] = s.disk[server];
         next.proposers[server] = Proposer::default();
+
         let Replica { checkpoint, history, .. } = s.replicas[server];
         next.replicas[server] = Replica { applied: checkpoint, checkpoint, history, learned: Log::default() };
         next.machines[server].contents = s.machines[server].checkpoint;
+
+        // Extensions (reads, forwarding): the requests of clients are only in memory.
+        next.read = s.read_elsewhere(server);
         if self.forwarding {
             next.arrived[server] = Few::default();
         }
         Ok(next)
     }
 
+    /// A server restarts with the promise and votes in its stable storage (*Paxos Made Simple*, section 2.5).
     pub(super) fn restart(&self, s: &State, server: usize) -> Result<State, Guard> {
         self.require(s.down.contains(server), Guard::Down)?;
+
+        let mut record = s.disk[server];
+        mutate!(self, LogLost => record = Record::default());
+        mutate!(self, BalOverwritten => record = record.promising(record.accepted()));
+
         let mut next = State { down: s.down.without(server), ..*s };
-        let disk = s.disk[server];
-        let found = match self.bug {
-            Some(Bug::LogLost) => Record::default(),
-            Some(Bug::BalOverwritten) => disk.promising(disk.accepted()),
-            _ => disk,
-        };
-        (next.disk[server], next.memory[server]) = (found, found);
+        next.disk[server] = record;
+        next.memory[server] = record;
         Ok(next)
     }
 
-    /// A server that has lost its disk does not know its promises, so it restarts only as a replica that learns. Its
-    /// applied entries stay in the history.
+    /// Extension (disk loss): a server crashes and loses its disk. It no longer knows its promises, so it restarts only
+    /// as a replica. Its applied entries stay in the history.
     pub(super) fn lose_disk(&self, s: &State, server: usize) -> Result<State, Guard> {
         let mut next = self.crash(s, server)?;
-        let history = s.replicas[server].history;
-        next.replicas[server] = Replica { history, ..Replica::default() };
+        next.disk[server] = Record::default();
+        next.memory[server] = Record::default();
+        next.replicas[server] = Replica { history: s.replicas[server].history, ..Replica::default() };
         next.machines[server] = StateMachine::default();
-        (next.disk[server], next.memory[server]) = (Record::default(), Record::default());
+
         next.lost = s.lost.with(server);
-        if self.bug == Some(Bug::RebuildsByWatching) {
-            let proposed = |&(b, slot): &(u8, usize)| self.all_values().any(|v| self.is_proposed(s, b, slot, v));
-            next.begun = self.all_places().filter(proposed).map(|(_, slot)| slot).collect();
-        }
+        mutate!(self, RebuildsByWatching => next.begun = self.slots_with_proposals(s));
         Ok(next)
     }
 
@@ -57,5 +60,13 @@ impl Paxos {
     #[inline]
     pub(super) fn require_up(&self, s: &State, server: usize) -> Result<(), Guard> {
         self.require(!s.down.contains(server), Guard::Up)
+    }
+}
+
+/// Code that only planted bugs call.
+impl Paxos {
+    fn slots_with_proposals(&self, s: &State) -> Few {
+        let has_proposal = |&(b, slot): &(u8, usize)| self.all_values().any(|v| self.is_proposed(s, b, slot, v));
+        self.all_places().filter(has_proposal).map(|(_, slot)| slot).collect()
     }
 }

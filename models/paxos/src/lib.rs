@@ -1,14 +1,20 @@
-//! Multi-decree Paxos: Lamport, *Paxos Made Simple* (2001), section 3: one instance of consensus a slot of a log, and
-//! a distinguished proposer that asks for promises once for all slots and fills gaps with no-ops. Its parts are those
-//! of van Renesse and Altinbuken, *Paxos Made Moderately Complex* (2015), on servers that are each acceptor, replica
-//! and, the first of them, proposer; quorums are those of Howard, Malkhi and Spiegelman, *Flexible Paxos* (OPODIS
-//! 2016); disk and checkpoints are those of Chandra, Griesemer and Redstone, *Paxos Made Live* (PODC 2007).
+//! Multi-decree Paxos: Lamport, *Paxos Made Simple* (2001), section 3. Each slot of a log is one instance of consensus.
+//! A distinguished proposer asks for promises once for all slots, and fills gaps with no-ops.
 //!
-//! Left out: the loss of a message, since to lose one is never to receive it; its repetition and reordering, since a
-//! message is never taken out of the set of those sent; that a proposer is told of a greater ballot, since one may
-//! begin at any moment; the clock by which a leader is suspected, likewise; leases and changes of membership. What is
-//! asked and answered between two replicas, and between a leader and who confirms it, is one step: what is answered
-//! late says less, or is answered by a server that has promised another ballot meanwhile.
+//! The roles are those of van Renesse and Altinbuken, *Paxos Made Moderately Complex* (2015). Every server is an
+//! acceptor, and the first ones are also proposers and replicas. Quorums are those of Howard, Malkhi and Spiegelman,
+//! *Flexible Paxos* (OPODIS 2016). Disks and checkpoints are those of Chandra, Griesemer and Redstone, *Paxos Made
+//! Live* (PODC 2007).
+//!
+//! The basic protocol is in `proposers.rs`, `acceptors.rs` and `replicas.rs`, where extensions are marked. In the
+//! rules, `a` is an acceptor, `p` a proposer, `r` a replica, `b` a ballot and `v` a value. The model omits:
+//!
+//! - Lost, repeated and reordered messages. A message stays in the set of sent messages, so it may be received at any
+//!   time, repeatedly or never.
+//! - Rejections and timeouts, since a proposer may begin a higher ballot at any time.
+//! - Leases and changes of membership.
+//! - The delay of the answer when a replica catches up, or an acceptor confirms a read. Question and answer are one
+//!   step, since a delayed answer carries no more information than one that arrives at once.
 //!
 //! It refines [`replicated_log`](proofmark_model_problems::replicated_log).
 
@@ -31,7 +37,7 @@ mod scene;
 pub use mutants::Bug;
 pub use record::{Log, Phase, Promises, Proposer, Read, Record, Replica, StateMachine, Vote};
 
-use proofmark_model_parts::{Few, guards};
+use proofmark_model_parts::{Few, guards, mutate};
 use proofmark_row::ModelEntry;
 use proofmark_vocabulary::{BitSet, Model, Property};
 
@@ -59,9 +65,9 @@ pub struct Paxos {
     pub crashes: u8,
     /// Durability of an acceptor's writes.
     pub disk: Disk,
-    /// Whether a crash may take a disk with it: of one server, once.
+    /// Whether one server may lose its disk in a crash.
     pub disk_loss: bool,
-    /// Whether commands are submitted and sent on to the proposers, or every proposer has them all.
+    /// Whether commands are submitted and forwarded to the proposers. If not, every proposer has them from the start.
     pub forwarding: bool,
     /// Whether checkpoints are written and the log is trimmed.
     pub trimming: bool,
@@ -118,7 +124,7 @@ pub struct State {
     pub arrived: [Few; MOST_SERVERS],
     /// The read that is under way: clients read one after the other.
     pub read: Option<Read>,
-    /// History: whether a read was answered with less than it was due.
+    /// History: whether a read has missed a slot that was applied before it began.
     pub stale: bool,
     /// The servers that have crashed and not restarted.
     pub down: Few,
@@ -126,12 +132,12 @@ pub struct State {
     pub crashed: u8,
     /// The server whose disk was lost, which is neither acceptor nor proposer any more.
     pub lost: Few,
-    /// The slots that had begun when it was lost, for those that think that this matters.
+    /// The slots that had a proposal when that disk was lost. Only [`Bug::RebuildsByWatching`] uses them.
     pub begun: Few,
 }
 
 impl State {
-    /// The read that is under way, unless this server is asked.
+    /// Returns the current read, unless it is this server's.
     fn read_elsewhere(&self, server: usize) -> Option<Read> {
         self.read.filter(|read| usize::from(read.server) != server)
     }
@@ -152,11 +158,11 @@ pub enum Action {
     FillGap(u8, usize),
     /// The leader proposes a command for the next slot: phase 2a.
     Propose(u8, usize, u8),
-    /// The acceptor accepts, in the ballot and for the slot, the value: phase 2b.
+    /// The acceptor accepts the ballot's value for the slot: phase 2b.
     Accept(usize, u8, usize, u8),
     /// The acceptor's writes become durable, and are acknowledged.
     Sync(usize),
-    /// The replica learns of the slot that the value is chosen.
+    /// The replica learns that the value is chosen for the slot.
     Learn(usize, usize, u8),
     /// The replica learns the slot's value from another replica.
     CatchUp(usize, usize, usize),
@@ -249,7 +255,7 @@ guards! {
 }
 
 impl Paxos {
-    /// The proposer that a ballot is of.
+    /// Returns the proposer that owns a ballot.
     pub fn owner(&self, ballot: u8) -> usize {
         usize::from(ballot) % self.proposers
     }
@@ -303,7 +309,7 @@ impl Paxos {
             Action::Submit(c) => Ok(State { submitted: s.submitted.with(c.into()), ..*s }),
             Action::Forward(c, p) => self.forward(s, c, p),
             Action::BeginRead(p) => self.begin_read(s, p),
-            // Without a read there is no leader that waits.
+            // Without a read, no leader waits for confirmations.
             Action::Confirm(a) => s.read.map_or(Err(Guard::Leading), |read| self.confirm(s, read, a)),
             Action::ServeRead(_) => s.read.map_or(Err(Guard::Leading), |read| self.serve_read(s, read)),
             Action::Crash(server) => self.crash(s, server),
@@ -312,16 +318,15 @@ impl Paxos {
         }
     }
 
-    /// The candidates of the protocol's core.
+    /// Lists the candidate actions of the basic protocol.
     fn ballots_and_slots(&self, actions: &mut Vec<Action>) {
-        let asked = match self.bug {
-            Some(Bug::SmallPrepareQuorum) => self.servers - self.accept_quorum,
-            _ => self.prepare_quorum,
-        };
+        let mut quorum_size = self.prepare_quorum;
+        mutate!(self, SmallPrepareQuorum => quorum_size = self.servers - self.accept_quorum);
+
         for b in self.all_ballots() {
             actions.push(Action::Prepare(b));
             actions.extend((0..self.servers).map(|a| Action::Promise(a, b)));
-            actions.extend(Few::of_size(asked, self.servers).map(|quorum| Action::BecomeLeader(b, quorum)));
+            actions.extend(Few::of_size(quorum_size, self.servers).map(|quorum| Action::BecomeLeader(b, quorum)));
             for slot in 0..self.slots {
                 actions.push(Action::FillGap(b, slot));
                 actions.extend(self.all_commands().map(|c| Action::Propose(b, slot, c)));
@@ -331,6 +336,7 @@ impl Paxos {
                 }
             }
         }
+
         for r in 0..self.replicas {
             for slot in 0..self.slots {
                 actions.extend(self.all_values().map(|v| Action::Learn(r, slot, v)));
@@ -363,19 +369,21 @@ impl Paxos {
         }
     }
 
-    /// The candidates of the clients: they submit a command once, send it on until it is there, and read one by one.
+    /// Lists the candidate actions of the clients. They submit each command once, and their reads do not overlap.
     fn asked_by_clients(&self, s: &State, actions: &mut Vec<Action>) {
         if self.forwarding {
             for c in self.all_commands() {
                 if !s.submitted.contains(c.into()) {
                     actions.push(Action::Submit(c));
                 }
-                let has = |p: &usize| s.arrived[*p].contains(c.into());
-                let forgotten = self.bug == Some(Bug::ForwardsOnce) && (0..self.proposers).any(|p| has(&p));
-                let lacks = |p: &usize| !has(p) && !forgotten;
-                actions.extend((0..self.proposers).filter(lacks).map(|p| Action::Forward(c, p)));
+
+                // A command is forwarded again and again, until every proposer has it.
+                let has_command = |p: usize| s.arrived[p].contains(c.into());
+                mutate!(self, ForwardsOnce if (0..self.proposers).any(has_command) => continue);
+                actions.extend((0..self.proposers).filter(|&p| !has_command(p)).map(|p| Action::Forward(c, p)));
             }
         }
+
         if self.reads && s.read.is_none() {
             actions.extend((0..self.proposers).map(Action::BeginRead));
         }

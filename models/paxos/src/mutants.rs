@@ -15,13 +15,13 @@ pub enum Bug {
     LogLost,
     /// Votes in promises are merged as if all logs began at the proposer's own first slot.
     MergeOffset,
-    /// The promises of so few are enough that they may miss a quorum that accepts.
+    /// The prepare quorum is so small that it need not intersect an accept quorum.
     SmallPrepareQuorum,
     /// An acceptor accepts only in the ballot that it has promised.
     AcceptNeedsEqualBallot,
     /// A proposer that restarts does not know which ballots it has begun.
     BallotNotPersisted,
-    /// A command is sent on once, to one proposer.
+    /// A command is forwarded only once, to one proposer.
     ForwardsOnce,
     /// An acceptor's record has one place for the ballots that it promised and accepted, and the second overwrites it.
     BalOverwritten,
@@ -29,7 +29,7 @@ pub enum Bug {
     ReadsPastInProgress,
     /// A promise reports nothing.
     ReportsNothing,
-    /// A leader takes over any value that is reported to it.
+    /// A leader adopts any reported value, not only that of the highest ballot.
     AdoptsAnyReport,
     /// An acceptor acknowledges a write before it is durable.
     AcknowledgesBeforeSync,
@@ -60,29 +60,30 @@ pub(super) const MUTANTS: &[Mutant<Bug>] = &[
     Mutant::new("paxos-stale-promise-counted", Bug::StalePromiseCounted)
         .killed_by("agreement")
         .at("retry")
-        .lesson("a promise is for one ballot, and says for which (luohaha/MyPaxos#18)"),
+        .lesson("a promise must name its ballot, and counts only for that ballot (luohaha/MyPaxos#18)"),
     Mutant::new("paxos-acceptor-log-loss", Bug::LogLost)
         .killed_by("agreement")
         .at("crash")
-        .lesson("an acceptor that has lost its log is another acceptor (palantir/atlasdb#1504)"),
+        .lesson("an acceptor that has lost its log must not vote under its old identity (palantir/atlasdb#1504)"),
     Mutant::new("paxosmadelive-disk-loss", Bug::RebuildsByWatching).killed_by("agreement").at("disk-loss").lesson(
-        "to see a later slot chosen is not to know what one accepted in earlier ones (Michael et al., DISC 2017)",
+        "seeing a later slot chosen does not restore the lost votes for earlier slots \
+         (Michael et al., DISC 2017)",
     ),
     Mutant::new("multipaxos-election-merge-offset", Bug::MergeOffset)
         .killed_by("agreement")
         .at("trim-pair")
-        .lesson("logs that are merged begin where each of them was trimmed (Cjen1/OCons#21)"),
+        .lesson("logs that were trimmed at different slots must be merged by slot number (Cjen1/OCons#21)"),
     Mutant::new("dpaxos-quorum-safety", Bug::SmallPrepareQuorum)
         .killed_by("agreement")
-        .lesson("every quorum that promises meets every quorum that accepts (Whittaker et al., JSys 2021)"),
+        .lesson("every prepare quorum must intersect every accept quorum (Whittaker et al., JSys 2021)"),
     Mutant::new("paxos-accept-needs-equal-ballot", Bug::AcceptNeedsEqualBallot)
         .killed_by("a lone proposer gets a value chosen")
         .at("live")
-        .lesson("to accept in a ballot is to promise it (luohaha/MyPaxos#19)"),
+        .lesson("an acceptor must also accept a ballot above the one that it has promised (luohaha/MyPaxos#19)"),
     Mutant::new("paxos-ballot-not-persisted", Bug::BallotNotPersisted)
         .killed_by("one value per ballot")
         .at("crash")
-        .lesson("a proposer that comes back takes a ballot that it has not used (haraldng/omnipaxos#117)"),
+        .lesson("a proposer that restarts must take a ballot that it has not used (haraldng/omnipaxos#117)"),
     Mutant::new("multipaxos-forward-lost", Bug::ForwardsOnce)
         .killed_by("a submitted value is chosen")
         .at("live")
@@ -90,14 +91,17 @@ pub(super) const MUTANTS: &[Mutant<Bug>] = &[
     Mutant::new("paxos-bal-overwritten-by-vbal", Bug::BalOverwritten)
         .killed_by("durable promises never fall")
         .at("crash")
-        .lesson("promised and accepted ballots are two things to write (specula-org, epaxos bug family 5)"),
+        .lesson(
+            "the promised ballot and the accepted ballot must be stored separately \
+         (specula-org, epaxos bug family 5)",
+        ),
     Mutant::new("cassandra-lwt-nonlinear-read", Bug::ReadsPastInProgress)
         .killed_by("reads are linearizable")
         .at("reads-pair")
-        .lesson("a read waits for what is in progress, which others may know to be chosen (CASSANDRA-12126)"),
+        .lesson("a read must wait for proposals in progress, which others may know to be chosen (CASSANDRA-12126)"),
     Mutant::new("etcd-consistent-index-alone", Bug::CheckpointsIndexAlone).killed_by(CONTENTS).at("trim-crash").lesson(
-        "the index of what is applied and its result are one write (etcd's postmortem of the data inconsistency \
-             in v3.5)",
+        "the applied index and the contents must be written atomically \
+         (etcd's postmortem of the data inconsistency in v3.5)",
     ),
     Mutant::new("waits-for-old-leader", Bug::WaitsForOldLeader)
         .killed_by(FAILOVER)
@@ -121,48 +125,48 @@ pub(super) const MUTANTS: &[Mutant<Bug>] = &[
         .lesson("commands in another order have another result"),
     Mutant::new("skips-a-gap", Bug::Drop(Guard::Learned))
         .killed_by(CONTENTS)
-        .lesson("a slot that is not known is not empty"),
+        .lesson("a replica must not treat an unknown slot as a no-op"),
     Mutant::new("applies-unchosen", Bug::Drop(Guard::QuorumAccepted))
         .killed_by(CONTENTS)
-        .lesson("what one acceptor has accepted may be replaced"),
+        .lesson("a value that no quorum has accepted may still be replaced"),
     Mutant::new("ignores-accepted", Bug::IgnoresAccepted)
         .killed_by("what is chosen can be applied")
         .at("room")
-        .lesson("what is chosen has to reach the replicas"),
+        .lesson("replicas must learn the chosen values from the acceptors"),
     Mutant::new("ignores-earlier-slots", Bug::IgnoresEarlierSlots)
         .killed_by("a lagging replica catches up")
         .at("room")
         .lesson("slots are learned in any order"),
     Mutant::new("reports-nothing", Bug::ReportsNothing)
         .killed_by("agreement")
-        .lesson("a promise that hides what was accepted lets another value be chosen"),
+        .lesson("a promise that omits the acceptor's vote lets a second value be chosen"),
     Mutant::new("adopts-any-report", Bug::AdoptsAnyReport)
         .killed_by("agreement")
         .at("three-ballots")
-        .lesson("of the values reported only the one of the greatest ballot may have been chosen"),
+        .lesson("of the reported values, only that of the highest ballot can have been chosen"),
     Mutant::new("acknowledges-before-sync", Bug::AcknowledgesBeforeSync)
         .killed_by("agreement")
         .at("disk-pair")
-        .lesson("what is not synced was not said (Chandra et al., Paxos Made Live)"),
+        .lesson("promises and votes must be durable before they are sent (Chandra et al., Paxos Made Live)"),
     Mutant::new("checkpoint-in-memory", Bug::CheckpointInMemory)
         .killed_by("a lagging replica catches up")
         .at("trim-crash")
-        .lesson("what a crash takes away is still needed"),
+        .lesson("a slot may be trimmed only once it is in durable checkpoints"),
     Mutant::new("drop-ballot-unused", Bug::Drop(Guard::BallotUnused))
         .killed_by("one value per ballot")
         .lesson("a ballot is begun once"),
     Mutant::new("drop-prepare-sent", Bug::Drop(Guard::PrepareSent))
         .killed_by("a ballot begins before it is promised")
-        .lesson("an acceptor answers; it does not begin"),
+        .lesson("an acceptor promises only a ballot that a proposer has begun"),
     Mutant::new("drop-above-promise", Bug::Drop(Guard::AbovePromise))
         .killed_by("durable promises never fall")
-        .lesson("a late prepare takes no promise back"),
+        .lesson("a late prepare must not lower the promised ballot"),
     Mutant::new("drop-preparing", Bug::Drop(Guard::Preparing))
         .killed_by("one value per ballot")
-        .lesson("who leads already, or has forgotten what it proposed, does not begin to lead again"),
+        .lesson("a proposer that leads a ballot twice forgets what it has proposed in it"),
     Mutant::new("drop-quorum-promised", Bug::Drop(Guard::QuorumPromised))
         .killed_by("agreement")
-        .lesson("who has not asked a quorum does not know what may be chosen"),
+        .lesson("without the promises of a quorum, a proposer can miss a chosen value"),
     Mutant::new("drop-leading", Bug::Drop(Guard::Leading))
         .killed_by("agreement")
         .lesson("only the distinguished proposer proposes"),
@@ -172,60 +176,60 @@ pub(super) const MUTANTS: &[Mutant<Bug>] = &[
     Mutant::new("drop-not-known-trimmed", Bug::Drop(Guard::NotKnownTrimmed))
         .killed_by("agreement")
         .at("trim-pair")
-        .lesson("what is trimmed is chosen, though nobody reports it"),
+        .lesson("a trimmed slot is chosen, even if no promise reports it"),
     Mutant::new("drop-highest-accepted", Bug::Drop(Guard::HighestAccepted))
         .killed_by("agreement")
-        .lesson("a leader is not free in what it proposes again"),
+        .lesson("a leader must adopt the reported value of the highest ballot"),
     Mutant::new("drop-gap", Bug::Drop(Guard::Gap))
         .killed_by("agreement")
-        .lesson("a no-op is for a slot that nobody reports"),
+        .lesson("a no-op may fill only a slot for which no promise reports a vote"),
     Mutant::new("drop-beyond-reports", Bug::Drop(Guard::BeyondReports))
         .killed_by("agreement")
-        .lesson("a new command comes behind all that is reported"),
+        .lesson("a new command must come after all reported slots"),
     Mutant::new("drop-in-order", Bug::Drop(Guard::InOrder))
         .killed_by("what is chosen can be applied")
         .at("pair")
-        .lesson("a leader that leaves a gap has nobody who fills it"),
+        .lesson("if a leader skips a slot, the gap may never be filled"),
     Mutant::new("drop-not-in-log", Bug::Drop(Guard::NotInLog))
         .killed_by("a submitted value is chosen")
         .at("room")
-        .lesson("a log with room for every command has none for one twice"),
+        .lesson("a command that is proposed twice takes the slot of another command"),
     Mutant::new("drop-command-arrived", Bug::Drop(Guard::CommandArrived))
         .killed_by("validity")
         .at("live")
-        .lesson("a leader makes up no command"),
+        .lesson("a leader proposes only commands that it has received"),
     Mutant::new("drop-accept-sent", Bug::Drop(Guard::AcceptSent))
         .killed_by("validity")
         .at("write-one")
-        .lesson("an acceptor makes up no value"),
+        .lesson("an acceptor accepts only a value that was proposed"),
     Mutant::new("drop-not-below-promise", Bug::Drop(Guard::NotBelowPromise))
         .killed_by("agreement")
-        .lesson("what was promised away is not accepted any more"),
+        .lesson("an acceptor must not accept a ballot below its promise"),
     Mutant::new("drop-not-trimmed", Bug::Drop(Guard::NotTrimmed))
         .killed_by("nothing that is trimmed is kept")
         .at("alone")
-        .lesson("an accept that comes late fills no slot that was trimmed"),
+        .lesson("a late accept must not fill a slot that was trimmed"),
     Mutant::new("drop-quorum-accepted", Bug::Drop(Guard::QuorumAccepted))
         .killed_by("what is learned is chosen")
-        .lesson("one acceptor chooses nothing"),
+        .lesson("a value is chosen only when a quorum has accepted it"),
     Mutant::new("drop-not-applied", Bug::Drop(Guard::NotApplied))
         .killed_by("nothing that is trimmed is kept")
         .at("alone")
-        .lesson("news of what was applied long ago is no news"),
+        .lesson("a replica must not store a slot again after it has applied and trimmed it"),
     Mutant::new("drop-other-knows", Bug::Drop(Guard::OtherKnows))
         .killed_by("what is learned is chosen")
-        .lesson("who does not know has nothing to tell"),
+        .lesson("a replica can catch up only from one that has learned the slot"),
     Mutant::new("drop-learned", Bug::Drop(Guard::Learned))
         .killed_by("refines replicated-log")
-        .lesson("what is not known is not applied"),
+        .lesson("a replica applies only slots that it has learned"),
     Mutant::new("drop-next-to-apply", Bug::Drop(Guard::NextToApply))
         .killed_by("applied in order")
         .at("room")
-        .lesson("a slot waits for those before it"),
+        .lesson("a replica applies a slot only after all earlier ones"),
     Mutant::new("drop-applied-everywhere", Bug::Drop(Guard::AppliedEverywhere))
         .killed_by("a lagging replica catches up")
         .at("trim")
-        .lesson("what one replica lacks, another one keeps"),
+        .lesson("a slot must be kept while some replica still needs it"),
     Mutant::new("drop-submitted", Bug::Drop(Guard::Submitted))
         .killed_by("validity")
         .at("live")
@@ -233,25 +237,25 @@ pub(super) const MUTANTS: &[Mutant<Bug>] = &[
     Mutant::new("drop-still-follows", Bug::Drop(Guard::StillFollows))
         .killed_by("reads are linearizable")
         .at("reads-pair")
-        .lesson("who has promised another ballot confirms nothing"),
+        .lesson("an acceptor that has promised a higher ballot must not confirm a read"),
     Mutant::new("drop-quorum-confirmed", Bug::Drop(Guard::QuorumConfirmed))
         .killed_by("reads are linearizable")
         .at("reads-pair")
-        .lesson("a leader that has been replaced is the last to know"),
+        .lesson("a leader may have been replaced without knowing it"),
     Mutant::new("drop-in-progress-applied", Bug::Drop(Guard::InProgressApplied))
         .killed_by("reads are linearizable")
         .at("reads-pair")
-        .lesson("what others have answered for may be unknown to the leader"),
+        .lesson("another replica may have applied a slot that the leader has not learned yet"),
     Mutant::new("drop-up", Bug::Drop(Guard::Up))
         .killed_by("who is down does nothing")
         .at("crash")
-        .lesson("a crash stops everything"),
+        .lesson("a crashed node takes no steps"),
     Mutant::new("drop-down", Bug::Drop(Guard::Down))
         .killed_by("who is down does nothing")
         .at("crash")
-        .lesson("who is up has nothing to recover from"),
+        .lesson("only a crashed node restarts"),
     Mutant::new("drop-has-its-disk", Bug::Drop(Guard::HasItsDisk))
         .killed_by("agreement")
         .at("disk-loss")
-        .lesson("who does not know what it has promised promises nothing"),
+        .lesson("an acceptor that has lost its promises must not promise or vote again"),
 ];

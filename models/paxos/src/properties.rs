@@ -63,12 +63,12 @@ impl Paxos {
         (0..self.slots).any(|slot| self.chosen(s, slot).contains(command))
     }
 
-    /// Whether a quorum has promised ballot `b`, and no other.
+    /// Returns whether a quorum has sent promises for exactly ballot `b`.
     pub(super) fn has_quorum(&self, s: &State, b: u8) -> bool {
         self.promised(s, b).len() >= self.prepare_quorum
     }
 
-    /// Those that have promised ballot `b`.
+    /// Returns the acceptors that have promised ballot `b`.
     pub(super) fn promised(&self, s: &State, b: u8) -> Few {
         (0..self.servers).filter(|&a| s.promises[usize::from(b)][a].promised() == Some(b)).collect()
     }
@@ -97,7 +97,7 @@ pub(super) fn proposes_one(m: &Paxos, s: &State, b: u8) -> bool {
     (0..m.slots).all(|slot| m.all_values().filter(|&v| m.is_proposed(s, b, slot, v)).count() <= 1)
 }
 
-/// Everything that the acceptor accepted was safe in its ballot: in no earlier one is, or can be, another value chosen.
+/// Each vote of the acceptor is safe at its ballot: no other value is or can be chosen in a lower ballot.
 pub(super) fn votes_safely(m: &Paxos, s: &State, a: usize) -> bool {
     let safe = |b, slot, v| (0..b).all(|c| m.all_values().all(|w| w == v || !choosable(m, s, c, slot, w)));
     let voted = |b, slot, v| m.is_accepted(s, a, b, slot, v);
@@ -106,8 +106,8 @@ pub(super) fn votes_safely(m: &Paxos, s: &State, a: usize) -> bool {
         .all(|(b, slot)| m.all_values().all(|v| !voted(b, slot, v) || safe(b, slot, v)))
 }
 
-/// Whether enough acceptors have accepted the value, or may still. A promise that is not synced binds nobody yet, and
-/// who has lost its disk accepts no more.
+/// Whether enough acceptors have accepted the value, or may still. A promise that is not synced is not binding yet,
+/// and an acceptor that has lost its disk accepts nothing more.
 fn choosable(m: &Paxos, s: &State, b: u8, slot: usize, v: u8) -> bool {
     let open = |a: usize| {
         !s.lost.contains(a)
@@ -122,12 +122,12 @@ pub(super) fn learns_chosen(m: &Paxos, s: &State, r: usize) -> bool {
     (0..m.slots).all(|slot| learned.get(slot).is_none_or(|v| m.chosen(s, slot).contains(v.into())))
 }
 
-/// Unless one of the two has applied more slots than the other.
+/// Two replicas that have applied the same number of slots have the same contents.
 pub(super) fn have_same_contents(s: &State, r: usize, other: usize) -> bool {
     s.replicas[r].applied != s.replicas[other].applied || s.machines[r].contents == s.machines[other].contents
 }
 
-/// The contents that result from the first so many slots of the chosen log, if one value is chosen for each of them.
+/// Returns the contents that result from a prefix of the chosen log, if one value is chosen for each of its slots.
 fn result(m: &Paxos, s: &State, slots: usize) -> Option<Log> {
     let only = |chosen: Few| chosen.iter().next().filter(|_| chosen.len() == 1);
     (0..slots).try_fold(Log::default(), |contents, slot| only(m.chosen(s, slot)).map(|v| contents.after(v as u8)))
@@ -202,7 +202,7 @@ fn chosen_is_stable(m: &Paxos, before: &State, _: &Action, after: &State) -> boo
     before.accepted == after.accepted || m.accepted_by_quorum(before).is_subset(&m.accepted_by_quorum(after))
 }
 
-/// A replica applies slot after slot, and goes back to its checkpoint in a crash alone. It trims what it has applied.
+/// A replica applies slots in order, and returns to its checkpoint only in a crash. It trims only applied slots.
 fn applied_in_order(m: &Paxos, before: &State, action: &Action, after: &State) -> bool {
     (0..m.replicas).all(|r| {
         let (old, new) = (&before.replicas[r], &after.replicas[r]);
@@ -238,8 +238,8 @@ fn down_does_nothing(m: &Paxos, before: &State, action: &Action, after: &State) 
 
 /// The claims of whole behaviours.
 impl Paxos {
-    /// Whether one proposer is left to itself: no server crashes any more, none has lost its disk, and that of the last
-    /// ballot that has begun is in it. Ballots are finitely many, so in the end this is so.
+    /// Returns whether one proposer has no rival: crashes have ended, no disk is lost, and the proposer of the last
+    /// ballot is still in that ballot. The number of ballots is finite, so there always is a last one.
     fn is_lone(&self, s: &State) -> bool {
         s.crashed == self.crashes
             && s.lost.is_empty()
@@ -337,7 +337,7 @@ impl Paxos {
         fairness
     }
 
-    /// Replicas ask one another, and apply what they know. All that acceptors say may be lost.
+    /// Returns the fairness of replicas: they catch up and apply. All messages from acceptors may be lost.
     fn catches_up(&self) -> Vec<Fairness<Self>> {
         let mut fairness = self.recovers();
         for r in 0..self.replicas {
@@ -385,7 +385,7 @@ impl Paxos {
             let fairness = Self::survivors_act();
             claims.push(Temporal::leads_to(FAILOVER, Self::needs_failover, Self::has_failed_over, fairness));
         }
-        // A leader that crashes in the last ballot leaves what it began to nobody.
+        // If the leader of the last ballot crashes, no later leader can fill its gaps.
         if self.crashes == 0 {
             let applied = |m: &Self, s: &State| (0..m.slots).all(|slot| applied_if_chosen(m, s, slot));
             claims.push(Temporal::always_can(APPLICABLE, applied, None));
@@ -393,7 +393,7 @@ impl Paxos {
         claims
     }
 
-    /// The server that does it.
+    /// Returns the server that takes the action.
     pub(super) fn actor(&self, action: &Action) -> Option<usize> {
         match *action {
             Action::Prepare(b)
@@ -429,7 +429,7 @@ const LONE: &str = "a lone proposer gets a value chosen";
 const SUBMITTED: &str = "a submitted value is chosen";
 const LAGGING: &str = "a lagging replica catches up";
 pub(super) const FAILOVER: &str = "progress resumes after the leader crashes for good";
-/// Whatever happens, no gap keeps it from being applied.
+/// Name of the property that no permanent gap keeps a chosen value from being applied.
 const APPLICABLE: &str = "what is chosen can be applied";
 
 /// The claims of behaviours, whose check keeps the graph of all steps.

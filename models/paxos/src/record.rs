@@ -6,13 +6,13 @@ use proofmark_vocabulary::BitSet;
 use std::fmt;
 use zerocopy::{ByteHash, Immutable, IntoBytes};
 
-/// Nothing, or a ballot and what was accepted in it. Nothing is the least; then the later ballot is the greater.
+/// A ballot and the value that was accepted in it, or no vote. Votes are ordered by ballot, and no vote is the least.
 #[derive(Clone, Copy, Default, PartialEq, Eq, PartialOrd, Ord, ByteHash, IntoBytes, Immutable)]
 #[repr(transparent)]
 pub struct Vote(u8);
 
 impl Vote {
-    /// That the value was accepted in the ballot.
+    /// Returns the vote for a value in a ballot.
     #[inline]
     pub const fn new(ballot: u8, value: u8) -> Self {
         Self(1 + ballot * 8 + value)
@@ -47,7 +47,7 @@ pub struct Record {
 }
 
 impl Record {
-    /// The greatest ballot that is promised. To accept in a ballot is to promise it.
+    /// The greatest ballot that is promised. A vote in a ballot also promises that ballot.
     #[inline]
     pub const fn promised(&self) -> Option<u8> {
         self.promised.checked_sub(1)
@@ -170,7 +170,7 @@ pub struct StateMachine {
 pub struct Proposer {
     /// Phase of its ballot.
     pub phase: Phase,
-    /// In which ballot.
+    /// Its ballot.
     pub ballot: u8,
     /// Acceptors whose promises made it the leader.
     pub quorum: Few,
@@ -187,7 +187,7 @@ pub enum Phase {
     Idle,
     /// It waits for promises.
     Preparing,
-    /// It has a quorum's promises: it is the distinguished proposer, until another one has.
+    /// It has a quorum's promises: it is the distinguished proposer, although another may have replaced it.
     Leading,
 }
 
@@ -240,30 +240,17 @@ impl Paxos {
         quorums.map(by_all).fold(BitSet::new(), |all, some| all.union(&some))
     }
 
-    pub(super) fn propose_to_all(&self, s: &mut State, ballot: u8, slot: usize, value: u8) {
+    /// Sends an accept request (2a).
+    pub(super) fn send_accept(&self, s: &mut State, ballot: u8, slot: usize, value: u8) {
         s.accepts.insert(self.triple(ballot, slot, value));
     }
 
-    /// The acceptor acknowledges its writes since `old`: its promise and its votes. A promise of a ballot in which it
-    /// has since voted needs no message, because that proposer has a quorum without it.
-    pub(super) fn acknowledge(&self, s: &mut State, a: usize, old: Record) {
-        let new = s.memory[a];
-        if let Some(b) = new.promised()
-            && new.promised() != old.promised()
-            && new.accepted() < Some(b)
-        {
-            let hides = self.bug == Some(super::Bug::ReportsNothing);
-            let votes = if hides { Record::default().votes } else { new.votes };
-            s.promises[usize::from(b)][a] = Record { votes, ..new };
-        }
-        for (slot, vote) in new.votes.iter().enumerate().filter(|(slot, vote)| **vote != old.votes[*slot]) {
-            if let Some((b, v)) = vote.get() {
-                s.accepted[a].insert(self.triple(b, slot, v));
-            }
-        }
+    /// Sends an acceptor's vote (2b).
+    pub(super) fn send_accepted(&self, s: &mut State, a: usize, ballot: u8, slot: usize, value: u8) {
+        s.accepted[a].insert(self.triple(ballot, slot, value));
     }
 }
 
-/// Everything that the acceptors have promised, by ballot and acceptor: all that the record of each said then. A record
-/// that promises nothing is no promise.
+/// The promises that were sent, by ballot and acceptor. Each is a copy of the acceptor's record at that time. A record
+/// without a promised ballot means that none was sent.
 pub type Promises = [[Record; super::MOST_SERVERS]; MOST_BALLOTS];

@@ -30,7 +30,7 @@ pub(super) fn of(m: &Paxos, before: &State, action: Action, after: &State) -> Sc
         Action::Prepare(b) => scene.sends(None, prepare(b)),
         Action::BecomeLeader(b, quorum) => {
             scene.received =
-                quorum.iter().filter_map(|a| m.counted(before, b, a).map(|of| promise(m, a, of))).collect();
+                quorum.iter().filter_map(|a| m.promise_of(before, b, a).map(|of| promise(m, a, of))).collect();
             scene
         }
         Action::Adopt(b, slot, v) | Action::Propose(b, slot, v) => scene.sends(None, accept(b, slot, v)),
@@ -76,7 +76,7 @@ fn acknowledged(m: &Paxos, before: &State, after: &State, mut scene: Scene) -> S
     scene
 }
 
-/// Something that is said and heard in the same step.
+/// Returns a message that is sent and received in the same step.
 fn said_by(mut scene: Scene, from: usize, text: &str) -> Scene {
     let message = Message { from, to: scene.process, text: text.to_owned() };
     scene.sent.push(message.clone());
