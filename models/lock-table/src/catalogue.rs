@@ -19,19 +19,19 @@ pub enum Bug {
     UpgradeReleases,
     /// The waits-for graph omits the waiters ahead in the queue.
     QueueNotInGraph,
-    /// The release of a holding in U serves nobody.
+    /// The key is not served after a release in mode U.
     UpdateReleaseKeepsQuiet,
-    /// A release in X serves the first waiter if it is a writer.
+    /// After a release in mode X, the key is served only if the first waiter wants X.
     WritersWakeWriters,
-    /// A grant is learned of when nobody older waits.
+    /// An owner learns of its grant only if no older owner waits, as if one task polled their futures in order.
     PollsInOrder,
-    /// The graph of waits knows of no upgrader that waits.
+    /// The waits-for graph omits the waits of upgraders.
     UpgradersNotInGraph,
     /// An upgrade waits for the upgrader's own holding too.
     UpgradeWaitsForItself,
     /// One waiter is served, and not those behind it that are compatible.
     ServesOne,
-    /// The decision to wait uses the state from before the last release.
+    /// A request waits for a free key, since it saw the key before the last release.
     DecidesOnStale,
     /// A request that is compatible with the holders is granted despite waiters.
     Barges,
@@ -53,7 +53,7 @@ pub enum Bug {
     TwoWaysAreACycle,
     /// The first waiter that is compatible is served, wherever it waits.
     ServesAny,
-    /// A try that has to wait does.
+    /// A try that cannot be granted joins the queue.
     TryStays,
     /// A release ends all holdings of the key.
     ReleasesAll,
@@ -114,10 +114,10 @@ impl Catalogued for LockTable {
         Mutant::new("rwmutex-fetchsub-prev-value", Bug::UpdateReleaseKeepsQuiet)
             .killed_by("the head of the queue is incompatible")
             .at("upgrade")
-            .lesson("every release looks at the queue, that of an upgradable reader too (asterinas/asterinas#1303)"),
+            .lesson("every release must serve the queue, also that of an upgradable reader (asterinas/asterinas#1303)"),
         Mutant::new("rwlock-writer-handoff-starves-readers", Bug::WritersWakeWriters)
             .killed_by("every waiter is granted, times out or is cancelled")
-            .lesson("a writer that hands over to no writer wakes the readers (microsoft/litebox#809)"),
+            .lesson("a writer's release must also wake waiting readers (microsoft/litebox#809)"),
         Mutant::new("condvar-notify-without-mutex", Bug::DecidesOnStale)
             .killed_by("the head of the queue is incompatible")
             .lesson("an owner acts on an outdated check, and sleeps although the lock is free (tokio-rs/tokio#2134)"),
@@ -131,26 +131,26 @@ impl Catalogued for LockTable {
             .lesson("readers that overtake a waiting writer starve it (asomers/futures-locks#34)"),
         Mutant::new("upgrade-shares", Bug::UpgradeShares)
             .killed_by("compatible modes only")
-            .lesson("to have announced an upgrade is not to be alone (vesoft-inc/nebula#622)"),
+            .lesson("an upgrade to X must wait until the other holders have released (vesoft-inc/nebula#622)"),
         Mutant::new("upgrade-waits-for-itself", Bug::UpgradeWaitsForItself)
             .killed_by("a released lock is freed")
             .at("upgrade")
             .lesson("an upgrade waits for the other readers, not for its own holding"),
-        Mutant::new("upgrade-queues", Bug::UpgradeQueues)
-            .killed_by("upgraders come first")
-            .lesson("an upgrader behind the queue waits for those that wait for it (cockroachdb/cockroach#110435)"),
+        Mutant::new("upgrade-queues", Bug::UpgradeQueues).killed_by("upgraders come first").lesson(
+            "an upgrader at the end of the queue waits for owners that wait for it (cockroachdb/cockroach#110435)",
+        ),
         Mutant::new("missed-removal", Bug::StaysQueued)
             .killed_by("cancel leaves no trace")
-            .lesson("who has left the queue would be granted what nobody releases (vert-x3/issues#537)"),
+            .lesson("a cancelled waiter that stays queued is granted a lock that nobody releases (vert-x3/issues#537)"),
         Mutant::new("leaves-quietly", Bug::LeavesQuietly)
             .killed_by("the head of the queue is incompatible")
-            .lesson("who leaves the head of the queue lets those behind it in (embassy-rs/embassy#6964)"),
+            .lesson("when the first waiter leaves, the waiters behind it must be served (embassy-rs/embassy#6964)"),
         Mutant::new("cancelled-upgrade-loses-holding", Bug::LeavesHoldingBehind)
             .killed_by("only the owner releases")
-            .lesson("an upgrade that is given up leaves what was held before"),
+            .lesson("an owner that cancels an upgrade keeps its previous lock"),
         Mutant::new("downgrade-keeps-quiet", Bug::DowngradeKeepsQuiet)
             .killed_by("the head of the queue is incompatible")
-            .lesson("to be content with less lets others in (stratis-storage/stratisd#3898)"),
+            .lesson("a downgrade must serve the waiters that the weaker mode admits (stratis-storage/stratisd#3898)"),
         Mutant::new("all-are-victims", Bug::AllAreVictims).killed_by("a victim was on a cycle").lesson(
             "an older owner on a cycle aborts too, although the youngest is enough (matrixorigin/matrixone#27300)",
         ),
@@ -160,18 +160,18 @@ impl Catalogued for LockTable {
         Mutant::new("upgraders-not-in-graph", Bug::UpgradersNotInGraph)
             .killed_by("a cycle of waits has a victim")
             .lesson("two readers that upgrade wait for one another (cockroachdb/cockroach#119671)"),
-        Mutant::new("serves-one", Bug::ServesOne)
-            .killed_by("the head of the queue is incompatible")
-            .lesson("to have woken one is not to have served the queue (smol-rs/async-lock#18)"),
+        Mutant::new("serves-one", Bug::ServesOne).killed_by("the head of the queue is incompatible").lesson(
+            "a release must serve all compatible waiters at the front, not only the first (smol-rs/async-lock#18)",
+        ),
         Mutant::new("serves-any", Bug::ServesAny)
             .killed_by("no one barges past the queue")
             .lesson("a later waiter that is compatible overtakes the head of the queue (buildbot/buildbot#479)"),
         Mutant::new("try-stays", Bug::TryStays)
             .killed_by("try leaves no trace")
-            .lesson("a try that fails has not asked (lunarmodules/copas#202)"),
+            .lesson("a try that fails must not stay in the queue (lunarmodules/copas#202)"),
         Mutant::new("stranger-releases", Bug::ReleasesAll)
             .killed_by("only the owner releases")
-            .lesson("a release is of one holding, not of the key"),
+            .lesson("a release ends only its owner's holding"),
         Mutant::new("double-release", Bug::ReleaseCounts).killed_by("release is idempotent").lesson(
             "an owner that holds nothing, as after its first release, frees another's lock \
                  (errorception/redis-lock#38)",
@@ -179,31 +179,31 @@ impl Catalogued for LockTable {
         Mutant::new("joiner-keeps-generation", Bug::JoinerKeepsGeneration)
             .killed_by("sequencers grow between conflicting holdings")
             .at("generations")
-            .lesson("a group that outlives a member has members that conflicted with it"),
+            .lesson("a new holder needs a new generation if it conflicts with an earlier holder in this one"),
         Mutant::new("conversion-keeps-sequencer", Bug::ConversionKeepsSequencer)
             .killed_by("sequencers grow between conflicting holdings")
             .at("generations")
-            .lesson("a writer that goes on as a reader is a later holding"),
+            .lesson("a writer that downgrades begins a new holding, which needs a new sequencer"),
         Mutant::new("entry-forgets", Bug::EntryForgets)
             .killed_by("sequencers grow between conflicting holdings")
             .at("generations")
-            .lesson("an entry that vanishes leaves its generation"),
+            .lesson("a key's generation must survive the removal of its entry"),
         Mutant::new("wait-die-looks-at-holders", Bug::LooksAtHolders)
             .killed_by("no cycle of waits")
             .at("wait-die")
-            .lesson("who waits behind another waits for it as for a holder"),
+            .lesson("wait-die must also compare ages with the waiters ahead in the queue"),
         Mutant::new("wound-wait-looks-at-holders", Bug::LooksAtHolders)
             .killed_by("a cycle of waits has a wounded waiter")
             .at("wound-wait")
-            .lesson("who is ahead in the queue is in the way as a holder is"),
+            .lesson("wound-wait must also wound the younger waiters ahead in the queue"),
         Mutant::new("never-heals", Bug::NeverHeals)
             .killed_by("who is through is healed")
             .at("wound-wait")
-            .lesson("a wound is of one attempt"),
+            .lesson("a wounded owner that has released everything must be able to start again"),
         Mutant::new("heals-too-soon", Bug::HealsTooSoon)
             .killed_by("a wound lasts")
             .at("wound-wait")
-            .lesson("a wounded owner gives all back before it begins again"),
+            .lesson("a wounded owner must release all its locks before it starts again"),
         Mutant::new("upgrade-in-name", Bug::UpgradeInName)
             .killed_by("an answer is true when it is given")
             .lesson("an upgrader that is told that it may write holds the lock in that mode"),
@@ -218,54 +218,54 @@ impl Catalogued for LockTable {
             .lesson("a table that treats all modes as exclusive is only a mutex"),
         Mutant::new("drop-nothing-asked", Bug::Drop(Guard::NothingAsked))
             .killed_by("no lost wakeup")
-            .lesson("who waits for two things can be told of one"),
+            .lesson("an owner with two pending requests misses one of the grants"),
         Mutant::new("drop-not-wounded", Bug::Drop(Guard::NotWounded))
             .killed_by("a wound lasts")
             .at("wound-wait")
-            .lesson("who is wounded ends, and begins nothing"),
+            .lesson("a wounded owner must not request more locks"),
         Mutant::new("drop-not-held", Bug::Drop(Guard::NotHeld))
             .killed_by("a holding changes by conversion alone")
             .at("modes")
-            .lesson("to ask again for what one holds is a conversion, and has its rules"),
+            .lesson("a holder changes its mode only by an upgrade or a downgrade"),
         Mutant::new("drop-old-enough", Bug::Drop(Guard::OldEnough))
             .killed_by("no cycle of waits")
             .at("wait-die")
-            .lesson("who is young dies, or waits go round"),
+            .lesson("under wait-die, a younger owner that waits can close a cycle"),
         Mutant::new("drop-grantable", Bug::Drop(Guard::Grantable))
             .killed_by("compatible modes only")
-            .lesson("who will not wait may have to go without"),
+            .lesson("a try must fail if it conflicts with a holder"),
         Mutant::new("drop-held-to-upgrade", Bug::Drop(Guard::HeldToUpgrade))
             .killed_by("no one barges past the queue")
-            .lesson("who holds nothing has its place at the end of the queue"),
+            .lesson("only a holder may upgrade, since an upgrade goes ahead of the queue"),
         Mutant::new("drop-stronger", Bug::Drop(Guard::Stronger))
             .killed_by("the head of the queue is incompatible")
-            .lesson("who goes on with less is no upgrader: others may go on too"),
+            .lesson("an upgrade to a weaker mode would not serve the waiters that it admits"),
         Mutant::new("drop-held-to-downgrade", Bug::Drop(Guard::HeldToDowngrade))
             .killed_by("compatible modes only")
-            .lesson("who holds nothing has nothing to weaken"),
+            .lesson("only a holder may downgrade, since a downgrade is granted without a check"),
         Mutant::new("drop-weaker", Bug::Drop(Guard::Weaker))
             .killed_by("compatible modes only")
-            .lesson("only what is weaker needs no leave"),
+            .lesson("only a weaker mode can be granted without a check"),
         Mutant::new("drop-settled-to-downgrade", Bug::Drop(Guard::SettledToDowngrade))
             .killed_by("upgrade is atomic")
             .at("modes")
-            .lesson("who waits for more cannot go on with less"),
+            .lesson("an owner must not downgrade a lock while it waits to upgrade it"),
         Mutant::new("drop-settled-to-release", Bug::Drop(Guard::SettledToRelease))
             .killed_by("upgrade is atomic")
-            .lesson("who upgrades needs what it holds"),
+            .lesson("an owner must not release a lock while it waits to upgrade it"),
         Mutant::new("drop-on-its-way", Bug::Drop(Guard::OnItsWay))
             .killed_by("who knows of a holding has it")
             .lesson("an owner takes a spurious wakeup for a grant (dimagi/formplayer#187)"),
         Mutant::new("drop-still-waiting", Bug::Drop(Guard::StillWaiting))
             .killed_by("a grant is never lost")
-            .lesson("a timeout that comes after the grant comes too late (StarRocks/starrocks#54125)"),
+            .lesson("a timeout after the grant must not discard the lock (StarRocks/starrocks#54125)"),
         Mutant::new("drop-youngest-on-a-cycle", Bug::Drop(Guard::YoungestOnACycle))
             .killed_by("a victim was on a cycle")
-            .lesson("who waits long is not yet in a deadlock"),
+            .lesson("only the youngest owner on a cycle of waits may be the victim"),
         Mutant::new("drop-wounded-waiter", Bug::Drop(Guard::WoundedWaiter))
             .killed_by("a victim was wounded")
             .at("wound-wait")
-            .lesson("only who stands in an older one's way must leave"),
+            .lesson("under wound-wait, only a wounded waiter has to leave"),
     ];
 
     fn constants() -> Vec<Constant> {
@@ -275,7 +275,7 @@ impl Catalogued for LockTable {
             Constant {
                 name: "policy",
                 domain: Domain::Choice(&["detect", "wait-die", "wound-wait"]),
-                about: "what is done about cycles of waits",
+                about: "the policy against deadlocks",
             },
             Constant {
                 name: "modes",
@@ -339,7 +339,7 @@ const BOUNDS: &[BoundRow] = &[
     BoundRow::new("wound-wait")
         .set("policy=wound-wait")
         .counts(Counts { generated: 232_542, distinct: 19_735, depth: 12 })
-        .about("who waits wounds"),
+        .about("a waiter wounds younger owners"),
     BoundRow::new("generations")
         .set("keys=1 modes=S-U-X generations=5")
         .skip(LIVENESS)
@@ -349,7 +349,7 @@ const BOUNDS: &[BoundRow] = &[
         .set("owners=2 generations=3")
         .skip(LIVENESS)
         .counts(Counts { generated: 50_441, distinct: 6_162, depth: 13 })
-        .about("a sequencer is its key's"),
+        .about("separate sequencers for two keys"),
     BoundRow::new("deep")
         .set("modes=all")
         .skip(LIVENESS)
@@ -373,7 +373,7 @@ const BOUNDS: &[BoundRow] = &[
     BoundRow::new("deep-update")
         .set("modes=S-U-X")
         .counts(Counts { generated: 1_622_454, distinct: 130_633, depth: 12 })
-        .about("all claims, with the update mode"),
+        .about("all properties, with the update mode"),
     BoundRow::new("deep-generations")
         .set("keys=1 modes=all generations=5")
         .skip(LIVENESS)

@@ -27,7 +27,7 @@ pub enum Step {
     Table(Action),
     /// Rule 12: a woken waiter tries to take its key.
     Retry(usize),
-    /// Rule 13: the time is up in which a waiter may be overtaken.
+    /// Rule 13: a waiter reaches its time limit, and may no longer be overtaken.
     Expire(usize),
     /// Rule 5, by an owner that waits for another key. Rule 5 allows this, but a blocked thread never does it, so
     /// fairness must not demand it. Fairness sees only actions, hence the variant. It equals [`Action::Release`].
@@ -52,15 +52,15 @@ impl FairTable {
         Some(after)
     }
 
-    /// Rule 12. For an owner that was not woken it changes nothing, like a spurious wakeup.
+    /// Rule 12: a woken head serves the key. For any other owner this changes nothing, like a spurious wakeup.
     fn retry(&self, s: &State, o: usize) -> State {
         let Some(k) = key_headed_by(s, o).filter(|&k| s.waiters[k].is_woken()) else { return *s };
         let mut awake = *s;
         awake.waiters[k] = s.waiters[k].with_woken(false);
-        self.rules.healed(&self.rules.grant_while(&awake, k, |_| true))
+        self.rules.heal(&self.rules.grant_while(&awake, k, |_| true))
     }
 
-    /// Rule 13. The time of other waiters than the head changes nothing, since the head has waited longer.
+    /// Rule 13: the head becomes due. Other waiters need no timer, since the head has waited longest.
     fn expire(s: &State, o: usize) -> State {
         let mut after = *s;
         if let Some(k) = key_headed_by(s, o) {

@@ -3,10 +3,14 @@
 //! wait-die and wound-wait those of Rosenkrantz, Stearns and Lewis, *System Level Concurrency Control for Distributed
 //! Database Systems* (TODS 1978), section 4.
 //!
-//! Left out: threads and the latches between them, since a rule is one step here and code that tears one apart has a
-//! bug that its own tests must find; what an owner does with what it holds; crashes, since table and owners die
-//! together; a try or a request that is refused, since it changes nothing. Time is not modelled: who waits may time out
-//! at any moment. What an owner knows is kept apart from what the table holds, or no grant could ever be lost.
+//! `actions.rs` has the basic rules. `sequencers.rs`, `policies.rs` and `fair.rs` have the extensions. An owner's
+//! knowledge of its locks is a separate variable from the table, so that the model can show a lost grant. It omits:
+//!
+//! - Threads and their latches. Each rule is one atomic step, and the code's own tests check that it behaves so.
+//! - The work that an owner does while it holds a lock.
+//! - Crashes, since the table and its owners are in one process.
+//! - Refused requests and tries, since they change nothing.
+//! - Time. A waiter may time out at any moment.
 //!
 //! [`LockTable`] has the rules, and is the model of strict order. [`FairTable`] adds the choice of eventual fairness
 //! and its two actions; it is the model that [`row`] registers. Use it for liveness: the actions of [`LockTable`] do
@@ -16,13 +20,17 @@
 
 #![forbid(unsafe_code)]
 
+mod actions;
 mod catalogue;
 mod fair;
 mod mode;
 mod picture;
+mod planted;
+mod policies;
 mod properties;
 mod refinement;
 mod scene;
+mod sequencers;
 mod symmetry;
 mod waiters;
 mod waits;
@@ -35,7 +43,6 @@ pub use waiters::{Grant, Waiters};
 use proofmark_model_parts::{Map, guards};
 use proofmark_row::ModelEntry;
 use proofmark_vocabulary::{BitSet, Model, Property};
-use waits::is_on_cycle;
 
 /// The constants, and the bug planted in the model, if any.
 #[derive(Clone, Debug)]
@@ -89,8 +96,8 @@ pub struct State {
     pub wounded: BitSet,
     /// The sequencer of each holding, by [`place`].
     pub sequencer: Map<Option<u8>>,
-    /// The greatest sequencer that each key gave in each mode, by [`of_mode`]. The greatest of a key is its generation,
-    /// and the modes that have it are those that were granted in the generation; the rest is history.
+    /// The greatest sequencer of each key in each mode, by [`of_mode`]. A key's greatest entries are its current
+    /// generation, and show the modes that were granted in it. Smaller entries are only history.
     pub last: Map<Option<u8>>,
     /// The generations that began when their key had no other holder, by [`of_generation`]: a history variable.
     pub fresh: BitSet,
@@ -120,7 +127,7 @@ pub enum Action {
     Try(usize, usize, Mode),
     /// Rule 3: a holder asks for a stronger mode.
     Upgrade(usize, usize, Mode),
-    /// Rule 4: a holder is content with a weaker mode.
+    /// Rule 4: a holder changes to a weaker mode.
     Downgrade(usize, usize, Mode),
     /// Rule 5: a holding ends.
     Release(usize, usize),
@@ -170,131 +177,7 @@ guards! {
     WoundedWaiter = "wounded-waiter",
 }
 
-/// The actions.
 impl LockTable {
-    fn request(&self, s: &State, o: usize, k: usize, mode: Mode) -> Result<State, Guard> {
-        self.require_may_ask(s, o)?;
-        self.require(s.mode(o, k).is_none(), Guard::NotHeld)?;
-        // What was seen before the last release is that the key is held.
-        let stale = self.bug == Some(Bug::DecidesOnStale) && self.others(s, o, k).next().is_none();
-        if self.is_grantable(s, o, k, mode) && !stale {
-            return Ok(self.granted_at_once(s, o, k, mode));
-        }
-        self.wait(s, o, k, mode, s.waiters[k].len())
-    }
-
-    /// That the owner would have to wait is a refusal, which leaves no trace.
-    fn try_lock(&self, s: &State, o: usize, k: usize, mode: Mode) -> Result<State, Guard> {
-        self.require_may_ask(s, o)?;
-        self.require(s.mode(o, k).is_none(), Guard::NotHeld)?;
-        if self.bug == Some(Bug::TryStays) && !self.is_grantable(s, o, k, mode) {
-            return Ok(Self::joined(s, k, s.waiters[k].len(), o, mode));
-        }
-        self.require(self.is_grantable(s, o, k, mode), Guard::Grantable)?;
-        Ok(self.granted_at_once(s, o, k, mode))
-    }
-
-    fn upgrade(&self, s: &State, o: usize, k: usize, mode: Mode) -> Result<State, Guard> {
-        self.require_may_ask(s, o)?;
-        self.require(s.mode(o, k).is_some(), Guard::HeldToUpgrade)?;
-        self.require(s.mode(o, k).is_none_or(|held| mode.is_stronger(held)), Guard::Stronger)?;
-        if self.bug == Some(Bug::UpgradeReleases) {
-            let released = self.serve(&Self::ended(s, o, k), k);
-            return self.wait(&released, o, k, mode, released.waiters[k].len()).map(|after| self.serve(&after, k));
-        }
-        let upgraders = Self::upgraders(s, k).count();
-        let shares = self.bug == Some(Bug::UpgradeShares) && mode == Mode::Exclusive;
-        if upgraders == 0 && (self.is_compatible(s, o, k, mode) || shares) {
-            return Ok(self.begun(s, o, k, mode));
-        }
-        let behind_all = self.bug == Some(Bug::UpgradeQueues);
-        self.wait(s, o, k, mode, if behind_all { s.waiters[k].len() } else { upgraders })
-    }
-
-    fn downgrade(&self, s: &State, o: usize, k: usize, mode: Mode) -> Result<State, Guard> {
-        self.require(s.mode(o, k).is_some(), Guard::HeldToDowngrade)?;
-        self.require(s.mode(o, k).is_none_or(|held| held.is_stronger(mode)), Guard::Weaker)?;
-        self.require(s.is_settled(o, k), Guard::SettledToDowngrade)?;
-        let weaker = self.begun(s, o, k, mode);
-        Ok(if self.bug == Some(Bug::DowngradeKeepsQuiet) { weaker } else { self.grant_while(&weaker, k, |_| true) })
-    }
-
-    /// Releasing a lock that is not held changes nothing, so holding it is no guard.
-    fn release(&self, s: &State, o: usize, k: usize) -> Result<State, Guard> {
-        self.require(s.is_settled(o, k), Guard::SettledToRelease)?;
-        let Some(mode) = s.mode(o, k) else {
-            let next = self.holders(s, k).next().filter(|_| self.bug == Some(Bug::ReleaseCounts));
-            return Ok(next.map_or(*s, |(holder, _)| self.serve(&Self::ended(s, holder, k), k)));
-        };
-        let ended = match self.bug {
-            Some(Bug::ReleasesAll) => self.holders(s, k).fold(*s, |after, (holder, _)| Self::ended(&after, holder, k)),
-            _ => Self::ended(s, o, k),
-        };
-        let reader_is_next = s.waiters[k].first().is_some_and(|(_, next)| next != Mode::Exclusive);
-        let quiet = match self.bug {
-            Some(Bug::UpdateReleaseKeepsQuiet) => mode == Mode::Update,
-            Some(Bug::WritersWakeWriters) => mode == Mode::Exclusive && reader_is_next,
-            _ => false,
-        };
-        Ok(if quiet { ended } else { self.serve(&ended, k) })
-    }
-
-    fn learn(&self, s: &State, o: usize) -> Result<State, Guard> {
-        // All owners are futures of one task, which polls the next when the one before is ready.
-        let polled = self.bug != Some(Bug::PollsInOrder) || (0..o).all(|other| !s.asking.contains(other));
-        self.require(s.grant.get(o).is_some() && polled, Guard::OnItsWay)?;
-        // A mutant alone learns of what it still waits for, or of nothing.
-        let key = s.grant.get(o).map(|grant| grant.key).or(s.waits(o)).unwrap_or(0);
-        let known = s.known.with(place(o, key));
-        Ok(State { known, grant: s.grant.with(o, None), asking: s.asking.without(o), ..*s })
-    }
-
-    /// Cancels a request; without one it changes nothing, so it has no guard.
-    fn cancel(&self, s: &State, o: usize) -> State {
-        let Some(Grant { key, before }) = s.grant.get(o) else { return self.left(s, o) };
-        let told = State { grant: s.grant.with(o, None), asking: s.asking.without(o), ..*s };
-        match (self.bug, before) {
-            (Some(Bug::CancelDropsGrant), _) => told,
-            (_, None) => self.serve(&Self::ended(&told, o, key), key),
-            (_, Some(mode)) => self.serve(&self.begun(&told, o, key, mode), key),
-        }
-    }
-
-    fn time_out(&self, s: &State, o: usize) -> Result<State, Guard> {
-        self.require(s.waits(o).is_some(), Guard::StillWaiting)?;
-        Ok(self.left(s, o))
-    }
-
-    fn victim(&self, s: &State, o: usize) -> Result<State, Guard> {
-        let waits_for = |other| match self.bug {
-            Some(Bug::QueueNotInGraph) => self.waits_for_holders(s, other),
-            Some(Bug::UpgradersNotInGraph) if s.waits(other).is_some_and(|k| s.mode(other, k).is_some()) => {
-                BitSet::new()
-            }
-            _ => self.waits_for(s, other),
-        };
-        let is_victim = match self.bug {
-            Some(Bug::AllAreVictims) => is_on_cycle(o, BitSet::below(self.owners), waits_for),
-            Some(Bug::TwoWaysAreACycle) => {
-                let both = |other| !waits_for(o).intersection(&waits_for(other)).is_empty();
-                waits_for(o).iter().any(both)
-            }
-            _ => is_on_cycle(o, BitSet::below(o + 1), waits_for),
-        };
-        self.require(is_victim, Guard::YoungestOnACycle)?;
-        Ok(self.left(s, o))
-    }
-
-    fn die(&self, s: &State, o: usize) -> Result<State, Guard> {
-        self.require(s.wounded.contains(o) && s.waits(o).is_some(), Guard::WoundedWaiter)?;
-        Ok(self.left(s, o))
-    }
-
-    fn require_may_ask(&self, s: &State, o: usize) -> Result<(), Guard> {
-        self.require(!s.asking.contains(o), Guard::NothingAsked)?;
-        self.require(!s.wounded.contains(o), Guard::NotWounded)
-    }
-
     #[inline]
     fn take(&self, s: &State, action: Action) -> Result<State, Guard> {
         let after = match action {
@@ -309,164 +192,7 @@ impl LockTable {
             Action::Victim(o) => self.victim(s, o),
             Action::Die(o) => self.die(s, o),
         }?;
-        Ok(self.healed(&after))
-    }
-}
-
-/// Operations of the table.
-impl LockTable {
-    /// Rule 1: there is no waiter, or rule 11 allows overtaking, and the mode is compatible with every holder's.
-    fn is_grantable(&self, s: &State, o: usize, k: usize, mode: Mode) -> bool {
-        let barges = self.bug == Some(Bug::Barges);
-        (s.waiters[k].is_empty() || barges || self.may_overtake(s, o, k))
-            && self.holders(s, k).all(|(_, held)| self.can_share(mode, held))
-    }
-
-    /// Rule 11: the first waiter is no upgrader, its time is not up, and the policy lets all waiters wait for `o`.
-    fn may_overtake(&self, s: &State, o: usize, k: usize) -> bool {
-        let waiters = s.waiters[k];
-        let Some(head) = waiters.head() else { return false };
-        let may_wait = |(waiter, _)| match self.policy {
-            Policy::Detect => true,
-            Policy::WaitDie => waiter < o,
-            Policy::WoundWait => waiter > o,
-        };
-        (waiters.place_of(head) == Some(0) || self.bug == Some(Bug::OvertakesUpgrader))
-            && (!waiters.is_due() || self.bug == Some(Bug::OvertakesWithoutBound))
-            && (waiters.iter().all(may_wait) || self.bug == Some(Bug::OvertakesAtAnyAge))
-    }
-
-    /// The mode is compatible with every other holder's.
-    fn is_compatible(&self, s: &State, o: usize, k: usize, mode: Mode) -> bool {
-        let itself = if self.bug == Some(Bug::UpgradeWaitsForItself) { MOST_OWNERS } else { o };
-        self.others(s, itself, k).all(|(_, held)| self.can_share(mode, held))
-    }
-
-    fn can_share(&self, mode: Mode, held: Mode) -> bool {
-        mode.is_compatible(held) && self.bug != Some(Bug::NeverShares)
-    }
-
-    fn granted_at_once(&self, s: &State, o: usize, k: usize, mode: Mode) -> State {
-        let held = self.begun(s, o, k, mode);
-        let known = State { known: held.known.with(place(o, k)), ..held };
-        let stale = self.bug == Some(Bug::StaleWaiter);
-        if stale { Self::joined(&known, k, known.waiters[k].len(), o, mode) } else { known }
-    }
-
-    /// Under wait-die, a request that must wait is refused unless its owner is the oldest; under wound-wait, it wounds
-    /// younger owners.
-    fn wait(&self, s: &State, o: usize, k: usize, mode: Mode, at: usize) -> Result<State, Guard> {
-        let parties = match self.bug {
-            Some(Bug::LooksAtHolders) => self.holders(s, k).map(|(holder, _)| holder).collect(),
-            _ => self.parties(s, k),
-        };
-        let oldest = parties.iter().all(|other| o <= other);
-        self.require(self.policy != Policy::WaitDie || oldest, Guard::OldEnough)?;
-        let mut after = Self::joined(s, k, at, o, mode);
-        after.asking.insert(o);
-        if self.policy == Policy::WoundWait {
-            after.wounded = parties.iter().filter(|&other| other > o).fold(s.wounded, BitSet::with);
-        }
-        Ok(after)
-    }
-
-    fn joined(s: &State, k: usize, at: usize, o: usize, mode: Mode) -> State {
-        let mut after = *s;
-        after.waiters[k] = s.waiters[k].with(at, o, mode);
-        after
-    }
-
-    /// Rules 6 and 10: a waiter that retries is woken instead of being granted the key.
-    fn serve(&self, s: &State, k: usize) -> State {
-        let mut after = self.grant_while(s, k, |o| !s.waiters[k].retries(o));
-        if self.next_to_serve(&after, k).is_some_and(|(o, _)| after.waiters[k].retries(o)) {
-            after.waiters[k] = after.waiters[k].with_woken(true);
-        }
-        after
-    }
-
-    /// Grants the key to the first waiter for as long as that is compatible and eligible.
-    fn grant_while(&self, s: &State, k: usize, is_eligible: impl Fn(usize) -> bool) -> State {
-        let mut after = *s;
-        while let Some((o, mode)) = self.next_to_serve(&after, k).filter(|&(o, _)| is_eligible(o)) {
-            let before = after.mode(o, k);
-            if before.is_none() || self.bug != Some(Bug::UpgradeInName) {
-                after = self.begun(&after, o, k, mode);
-            }
-            after.waiters[k] = after.waiters[k].without(o);
-            after.grant = after.grant.with(o, Some(Grant { key: k, before }));
-            if self.bug == Some(Bug::ServesOne) {
-                break;
-            }
-        }
-        after
-    }
-
-    /// The first waiter, if its mode is compatible with every holder's but its own.
-    fn next_to_serve(&self, s: &State, k: usize) -> Option<(usize, Mode)> {
-        let compatible = |&(o, mode): &(usize, Mode)| self.is_compatible(s, o, k, mode);
-        match self.bug {
-            Some(Bug::ServesAny) => s.waiters[k].iter().find(compatible),
-            _ => s.waiters[k].first().filter(compatible),
-        }
-    }
-
-    /// Rule 7: the waiter leaves the queue, an upgrader keeps its lock, and the queue is served.
-    fn left(&self, s: &State, o: usize) -> State {
-        let mut after = State { asking: s.asking.without(o), ..*s };
-        let Some(k) = s.waits(o) else { return after };
-        if self.bug == Some(Bug::LeavesHoldingBehind) {
-            after = Self::ended(&after, o, k);
-        }
-        if self.bug == Some(Bug::StaysQueued) {
-            return after;
-        }
-        after.waiters[k] = after.waiters[k].without(o);
-        let keeps_wakeup = self.bug == Some(Bug::LeaveKeepsWakeup) && s.waiters[k].is_woken();
-        if self.bug == Some(Bug::LeavesQuietly) || keeps_wakeup { after } else { self.serve(&after, k) }
-    }
-
-    /// A holding begins, and a conversion ends the one before in the same moment. Rule 9 gives its sequencer.
-    fn begun(&self, s: &State, o: usize, k: usize, mode: Mode) -> State {
-        let mut after = State { held: s.held.with(place(o, k), Some(mode)), ..*s };
-        if self.generations == 0 {
-            return after;
-        }
-        let present = s.generation(k);
-        let in_present = |other: &&Mode| s.last.get(of_mode(k, **other)) == present;
-        let conflict = Mode::ALL.iter().filter(in_present).any(|other| !mode.is_compatible(*other));
-        let alone = self.others(s, o, k).next().is_none();
-        let next = present.map_or(0, |present| (present + 1).min(MOST_GENERATIONS));
-        let sequencer = match (self.bug, present) {
-            (Some(Bug::ConversionKeepsSequencer), Some(_)) if s.mode(o, k).is_some() => {
-                s.sequencer.get(place(o, k)).unwrap_or(next)
-            }
-            (Some(Bug::EntryForgets), _) if alone && s.waiters[k].is_empty() => 0,
-            (Some(Bug::JoinerKeepsGeneration), Some(present)) if !alone => present,
-            (_, Some(present)) if !alone && !conflict => present,
-            _ => next,
-        };
-        after.sequencer = s.sequencer.with(place(o, k), Some(sequencer));
-        after.last = s.last.with(of_mode(k, mode), s.last.get(of_mode(k, mode)).max(Some(sequencer)));
-        if alone {
-            after.fresh.insert(of_generation(k, sequencer));
-        }
-        after
-    }
-
-    fn ended(s: &State, o: usize, k: usize) -> State {
-        let at = place(o, k);
-        State { held: s.held.with(at, None), sequencer: s.sequencer.with(at, None), known: s.known.without(at), ..*s }
-    }
-
-    /// Wound-wait: an owner that neither holds nor waits is healed.
-    fn healed(&self, s: &State) -> State {
-        let through = |&o: &usize| match self.bug {
-            Some(Bug::NeverHeals) => false,
-            Some(Bug::HealsTooSoon) => s.waits(o).is_none(),
-            _ => !(0..self.keys).any(|k| self.parties(s, k).contains(o)),
-        };
-        State { wounded: s.wounded.iter().filter(through).fold(s.wounded, BitSet::without), ..*s }
+        Ok(self.heal(&after))
     }
 }
 
@@ -522,9 +248,9 @@ impl LockTable {
         }
     }
 
-    /// Whether there is room in the budget for what an ask may come to, and all that others have asked for: a grant is
-    /// one more generation at most, and that of an upgrade another one, for it may be taken back. So the budget
-    /// cuts what is asked for and never what the table does.
+    /// Returns whether the key has this many generations left, besides those that pending requests may need. A grant
+    /// needs at most one, and an upgrade a second, since it may be cancelled. So the limit on generations restricts
+    /// only new requests, and never the table's response to an earlier one.
     fn has_room(&self, s: &State, k: usize, generations: usize) -> bool {
         let upgraded = |o: &usize| s.grant.get(*o).is_some_and(|grant| grant.key == k && grant.before.is_some());
         let reserved = s.waiters[k].len() + Self::upgraders(s, k).count() + (0..self.owners).filter(upgraded).count();

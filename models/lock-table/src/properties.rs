@@ -142,7 +142,7 @@ fn head_incompatible(m: &LockTable, s: &State) -> bool {
     (0..m.keys).all(|k| m.first_has_reason_to_wait(s, k))
 }
 
-/// Or an upgrader would wait for one that waits for it.
+/// Upgraders are ahead of the queue. Otherwise an upgrader would wait for an owner that waits for it.
 pub(super) fn upgraders_first(m: &LockTable, s: &State) -> bool {
     m.lines(s)
         .all(|(k, waiters)| waiters.iter().skip_while(|w| s.mode(w.0, k).is_some()).all(|w| s.mode(w.0, k).is_none()))
@@ -225,7 +225,7 @@ fn sequencers_grow(m: &LockTable, before: &State, _: Option<Action>, after: &Sta
     })
 }
 
-/// A holding ends by its owner's release, or by its owner's not wanting it any more before it knows of it.
+/// A holding ends only when its owner releases it, or cancels the request while the grant is on its way.
 fn only_the_owner(m: &LockTable, before: &State, action: Option<Action>, after: &State) -> bool {
     let ended = |&(o, k, _): &(usize, usize, Mode)| after.mode(o, k).is_none();
     m.every_holding(before).filter(ended).all(|(o, k, _)| match action {
@@ -235,7 +235,7 @@ fn only_the_owner(m: &LockTable, before: &State, action: Option<Action>, after: 
     })
 }
 
-/// A holding changes its mode when its owner converts it, is served an upgrade or takes one back.
+/// A holding changes its mode only when its owner converts it, is granted an upgrade, or cancels one.
 fn conversion_alone(m: &LockTable, before: &State, action: Option<Action>, after: &State) -> bool {
     let unlike = |o, k| {
         after.mode(o, k).is_some_and(|mode| Some(mode) != before.mode(o, k))
@@ -541,11 +541,11 @@ impl Describe for LockTable {
     }
 }
 
-/// Whatever happens, all can be given back without anyone giving up.
+/// From every state, all locks can be released without a cancellation or a timeout.
 pub(super) const RESTS: &str = "can always come to rest";
 /// From every state, the steps of victims alone break all cycles of waits.
 pub(super) const RESOLVED: &str = "every deadlock is resolved";
-/// By the youngest on the cycle, which is never the oldest owner.
+/// One name for each owner that can be the youngest on a cycle, which the oldest never is.
 const CYCLE_GONE: [&str; MOST_OWNERS - 1] = [
     "every cycle of waits is gone",
     "every cycle of waits is gone: youngest 2",

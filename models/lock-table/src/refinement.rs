@@ -5,9 +5,9 @@ use proofmark_model_problems::mutual_exclusion::{self, MutualExclusion};
 use proofmark_vocabulary::Refinement;
 use std::marker::PhantomData;
 
-/// Maps one key of the table to mutual exclusion. X is exclusive, and every other mode is shared: that some shared ones
-/// conflict is more than the problem asks for. So is a generation that begins while the key is held, and the problem's
-/// sequencer is how many began before that did not.
+/// Maps one key of the table to mutual exclusion. X is exclusive, and every other mode is shared. The specification
+/// does not require that some shared modes conflict, or that a generation begins while the key is held. So its
+/// sequencer counts only the generations that began when the key had no other holder.
 pub(super) struct ExcludesMutually<A> {
     problem: MutualExclusion,
     key: usize,

@@ -12,7 +12,7 @@ use proofmark_model_parts::{Optional, Small};
 pub struct Waiters(u32);
 
 impl Waiters {
-    /// The most that there is room for: every owner once, and one that a bug left behind.
+    /// The capacity: every owner once, and one stale entry that a planted bug may leave.
     pub const MOST: usize = 5;
 
     /// The waiters from the first.
@@ -57,7 +57,7 @@ impl Waiters {
         self.iter().find(|(other, _)| *other == owner).map(|(_, mode)| mode)
     }
 
-    /// With one more, behind the first `place`. Where a bug left no room, nobody is added.
+    /// Inserts a waiter at position `place`. If a planted bug has filled the queue, nothing changes.
     #[inline]
     pub(super) fn with(self, place: usize, owner: usize, mode: Mode) -> Self {
         if self.len() == Self::MOST || place > self.len() {

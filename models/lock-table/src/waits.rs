@@ -31,7 +31,7 @@ impl LockTable {
         ahead.fold(self.waits_for_holders(s, o), BitSet::with)
     }
 
-    /// Those of them that hold the key.
+    /// Returns the holders whose mode conflicts with the one that a waiter wants.
     pub(super) fn waits_for_holders(&self, s: &State, o: usize) -> BitSet {
         let Some(k) = s.waits(o) else { return BitSet::new() };
         let conflicts = |held| s.waiters[k].mode_of(o).is_some_and(|mode| !mode.is_compatible(held));
@@ -49,7 +49,7 @@ impl LockTable {
     }
 }
 
-/// Whether an owner waits for itself, through some `among` the owners.
+/// Returns whether an owner is on a cycle of waits whose members are all in `among`.
 pub(super) fn is_on_cycle(o: usize, among: BitSet, waits_for: impl Fn(usize) -> BitSet) -> bool {
     let mut reached = waits_for(o).intersection(&among);
     while !reached.contains(o) {

@@ -88,11 +88,11 @@ const BOUNDS: &[BoundRow] = &[
     BoundRow::new("eventual-wait-die")
         .set("policy=wait-die")
         .counts(Counts { generated: 94_230, distinct: 5_239, depth: 12 })
-        .about("the younger overtake"),
+        .about("under wait-die, younger owners overtake"),
     BoundRow::new("eventual-wound-wait")
         .set("policy=wound-wait")
         .counts(Counts { generated: 1_611_794, distinct: 91_293, depth: 16 })
-        .about("the older overtake"),
+        .about("under wound-wait, older owners overtake"),
     BoundRow::new("eventual-generations")
         .set("keys=1 modes=S-U-X generations=5")
         .skip(LIVENESS)
