@@ -226,8 +226,8 @@ impl MultiPaxos {
             match message.body {
                 Body::Prepare => add(Step::Promise(message.ballot)),
                 Body::Proposal(slot, value) if is_for_it => add(Step::Accept(slot, value)),
-                Body::Snapshot(slot, voters) if is_for_it => add(Step::Restore(slot, voters)),
-                Body::Snapshot(slot, voters) => mutate!(self, LearnsWithoutPromise => add(Step::Restore(slot, voters))),
+                Body::Snapshot(slot, base) if is_for_it => add(Step::Restore(slot, base)),
+                Body::Snapshot(slot, base) => mutate!(self, LearnsWithoutPromise => add(Step::Restore(slot, base))),
                 _ => {}
             }
         }

@@ -111,8 +111,9 @@ impl Paxos {
     /// Returns the promise of acceptor `a`, if it has sent one.
     pub(super) fn promise_of(&self, s: &State, b: u8, a: usize) -> Option<Record> {
         let sent = |b: u8| Some(s.promises[usize::from(b)][a]).filter(|promise| promise.promised().is_some());
-        mutate!(self, StalePromiseCounted => return (0..=b).rev().find_map(sent));
-        sent(b)
+        let mut promise = sent(b);
+        mutate!(self, StalePromiseCounted => promise = (0..=b).rev().find_map(sent));
+        promise
     }
 
     /// Returns the promises of the quorum that made the proposer the leader.
@@ -125,7 +126,7 @@ impl Paxos {
     fn reports(&self, s: &State, b: u8, slot: usize) -> impl Iterator<Item = Vote> {
         self.promises_of_quorum(s, b).filter_map(move |promise| {
             let mut index = slot;
-            mutate!(self, MergeOffset => index = self.shifted(s, b, &promise, slot)?);
+            mutate!(self, MergeOffset => index = self.shifted(s, b, promise, slot)?);
             promise.votes.get(index).copied()
         })
     }
@@ -158,7 +159,7 @@ impl Paxos {
     }
 
     /// Returns the slot of a promise that is taken for `slot`, if its log is assumed to begin with the proposer's.
-    fn shifted(&self, s: &State, b: u8, promise: &Record, slot: usize) -> Option<usize> {
+    fn shifted(&self, s: &State, b: u8, promise: Record, slot: usize) -> Option<usize> {
         (usize::from(promise.floor) + slot).checked_sub(self.own_floor(s, b))
     }
 

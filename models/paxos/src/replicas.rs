@@ -51,7 +51,7 @@ impl Paxos {
     /// Returns whether the replica has yet to apply the slot.
     fn needs_slot(&self, s: &State, r: usize, slot: usize) -> bool {
         let mut first_needed = s.replicas[r].applied.into();
-        mutate!(self, IgnoresEarlierSlots => first_needed = self.last_learned(&s.replicas[r]));
+        mutate!(self, IgnoresEarlierSlots => first_needed = self.last_learned(s.replicas[r]));
         slot >= first_needed
     }
 
@@ -95,7 +95,7 @@ impl Paxos {
 
 /// Code that only planted bugs call.
 impl Paxos {
-    fn last_learned(&self, replica: &Replica) -> usize {
+    fn last_learned(&self, replica: Replica) -> usize {
         (0..self.slots).rev().find(|&slot| replica.learned.get(slot).is_some()).unwrap_or(0)
     }
 }

@@ -76,8 +76,9 @@ impl SingleDecreePaxos {
     /// Returns whether acceptor `a` has promised ballot `b` with this report.
     fn has_promised(&self, s: &State, a: usize, b: u8, report: Option<(u8, u8)>) -> bool {
         let is_sent = |b| self.is_sent(s, Message::Promise(a, b, report));
-        mutate!(self, StalePromiseCounted => return (0..=b).any(is_sent));
-        is_sent(b)
+        let mut has_promised = is_sent(b);
+        mutate!(self, StalePromiseCounted => has_promised = (0..=b).any(is_sent));
+        has_promised
     }
 
     /// Returns the acceptors that have promised ballot `b`.
