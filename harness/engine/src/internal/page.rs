@@ -67,7 +67,8 @@ pub struct Page {
 /// A step of a failed run.
 #[derive(Clone, Debug, Default)]
 pub struct Step {
-    /// The action in words. The first step may leave it empty.
+    /// The action in words. The first step may leave it empty. An action that starts with two spaces is shown as a part
+    /// of the step before it.
     pub action: String,
     /// The state afterwards, if the tool knows it. The page finds the changes since the last step that has a state.
     /// It reads a text as that of `{:#?}`, which is the state of a plain model.
