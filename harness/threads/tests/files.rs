@@ -77,7 +77,7 @@ fn the_variables_select_the_runs_and_the_output_of_the_failure_comes_last() {
 #[test]
 fn a_pin_that_passes_on_real_threads_does_not_end_the_test() {
     let test =
-        |is_broken: bool| Threads::real(|| ()).operation("rest", move |(), _| assert!(!is_broken)).max_calls(2).runs(1);
+        |is_broken: bool| Threads::real(|| ()).operation("rest", move |_, _| assert!(!is_broken)).max_calls(2).runs(1);
     if env::var_os(INNER).is_some() {
         test(false).random_scenarios(0, 0).assert_ok();
         return;
