@@ -22,6 +22,11 @@ fn quoted_code_is_in_its_source() {
     let project = ["link", "main", "model", "register", "replica"];
     let project = project.map(|name| format!("examples/primary-backup/src/{name}.rs")).join(" ");
     for (page, sources) in [
+        (
+            "README.md",
+            "examples/ordinary-code/published-storage/tests/all/of_rusty_leveldb.rs \
+             examples/ordinary-code/published-storage/tests/all/redb_test.rs",
+        ),
         ("docs/concepts/models.md", "models/two-phase-commit/src/actions.rs models/problems/src/consensus.rs"),
         (
             "docs/how-to/crash-points.md",
