@@ -12,7 +12,7 @@ use fastrand::Rng;
 use proofmark_check::text::count;
 use proofmark_engine::internal::environment::Environment;
 use proofmark_engine::internal::link::test::warn;
-use proofmark_engine::internal::page::PIN_ADVICE;
+use proofmark_engine::internal::page::with_pin_advice;
 use proofmark_engine::internal::search::in_turn;
 use proofmark_engine::internal::steps::plain_lines;
 use std::sync::Arc;
@@ -148,7 +148,7 @@ impl Search {
         self.context.print_output(&shrunk);
 
         let test = &self.context.test;
-        format!("{}\n{found}\n{}\n{PIN_ADVICE}", report::text(test, &shrunk), pin::save(test, &shrunk))
+        with_pin_advice(format!("{}\n{found}\n{}", report::text(test, &shrunk), pin::save(test, &shrunk)))
     }
 
     /// Searches again for a failure that cannot be repeated, now with the description of each run.

@@ -3,7 +3,7 @@
 use crate::driver::log::{Action, by_equality, correct, lossy, uncompared_lossy, with_effect};
 use crate::models::{Counter, Lamps, Lit, failure};
 use proofmark_engine::internal::output;
-use proofmark_engine::internal::page::{MARKUP, keep_for_browser};
+use proofmark_engine::internal::page::{MARKUP, Page, keep_for_browser};
 use proofmark_testing::stateright::actor::{Actor, ActorModel, Id, Network, Out};
 use proofmark_testing::stateright::{Expectation, Property};
 use proofmark_testing::{Config, check, checker, drive};
@@ -102,8 +102,13 @@ fn subject() {
         "dying code" => _ = dying().child_process().assert_ok(),
         "flaky code" => _ = flaky().threads(1).assert_ok(),
         "code of an endless model" => _ = endless().sample(10_000).assert_ok(),
+        "huge file" => {
+            fs::File::create("huge.json").unwrap().set_len(65 << 20).unwrap();
+            println!("{}", Page::default().save_for_pin(Path::new("huge.json")));
+        }
         "code" => _ = correct().assert_ok(),
         "code in a child" => _ = correct().child_process().assert_ok(),
+        "endless sample" => _ = correct().sample(u64::MAX).walk_steps(u64::MAX).assert_ok(),
         "endless code" => _ = correct().walk_steps(u64::MAX).assert_ok(),
         _ => println!("distinct states: {}", check!(lamps(true)).distinct_states),
     }
@@ -212,6 +217,33 @@ fn variables_set_the_seed_and_the_time() {
     let (_, cut) = of_model.split_once("the check of the model's own properties was cut short: ").expect(&of_model);
     assert!(cut.lines().next().unwrap().contains("time"), "{of_model}");
     assert_has(&project.run("code", &[("PROOFMARK_TIME_LIMIT", "5")]), &["1 failed", "PROOFMARK_TIME_LIMIT is `5`"]);
+}
+
+#[test]
+fn a_sample_that_the_variable_cuts_short_never_passes_silently() {
+    let output = Project::new().run("endless sample", &[("PROOFMARK_TIME_LIMIT", "300ms")]);
+
+    // On a busy machine, the time may be over before the sample has tested anything.
+    if !output.contains("Log is vacuous") {
+        assert_has(&output, &["1 passed", "passes, but", "PROOFMARK_TIME_LIMIT ended its sample after"]);
+    }
+}
+
+#[test]
+fn a_failure_that_cannot_be_saved_has_no_advice_on_its_page() {
+    let project = Project::new();
+    fs::write(project.0.path().join(".proofmark"), "").unwrap();
+    for subject in ["wrong model", "wrong code"] {
+        let output = project.run(subject, &[]);
+        assert_has(&output, &["1 failed", "not saved: "]);
+        assert!(!output.contains("Open the page"), "{output}");
+    }
+}
+
+#[test]
+fn a_file_that_is_too_large_for_a_pin_gets_the_command_of_the_whole_test() {
+    let output = Project::new().run("huge file", &[]);
+    assert_has(&output, &["too large for a pin", "\nrepeat: PROOFMARK_PIN='' "]);
 }
 
 #[test]

@@ -14,7 +14,7 @@ use proofmark_child::internal::progress::{self, Pace};
 use proofmark_child::internal::reservation;
 use proofmark_engine::internal::environment::Environment;
 use proofmark_engine::internal::output;
-use proofmark_engine::internal::page::PIN_ADVICE;
+use proofmark_engine::internal::page::with_pin_advice;
 use std::cell::RefCell;
 use std::collections::BTreeMap;
 use std::ops::Range;
@@ -96,8 +96,7 @@ fn describe(name: &str, failure: &Failure) -> String {
     if !failure.evidence.output.is_empty() {
         output::marked(|| println!("{}", failure.evidence.output.trim_end_matches('\n')));
     }
-    let message = format!("{name} {}: {}", failure.kind.verdict(), failure.text);
-    if message.contains("\nsaved as: ") { format!("{message}\n{PIN_ADVICE}") } else { message }
+    with_pin_advice(format!("{name} {}: {}", failure.kind.verdict(), failure.text))
 }
 
 struct Search<'a> {

@@ -35,7 +35,12 @@ pub(crate) fn require_ok_of(
                 reservation::print(&plain(&clause));
             }
         }
-        Verdict::Violated => panic!("{}{next}", violation(title, judgement, model)),
+        Verdict::Violated => {
+            let report = violation(title, judgement, model);
+            let has_page = report.contains("\npage: ");
+            let advice: Vec<_> = next.lines().filter(|&line| has_page || line != ADVICE).collect();
+            panic!("{report}{}", advice.join("\n"))
+        }
         Verdict::Incomplete => panic!("{}", incomplete(title, judgement, comparison)),
         Verdict::Vacuous => panic!("{}", vacuous(title, judgement)),
     }

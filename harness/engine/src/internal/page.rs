@@ -71,7 +71,7 @@ pub struct Step {
     /// of the step before it.
     pub action: String,
     /// The state afterwards, if the tool knows it. The page finds the changes since the last step that has a state.
-    /// It reads a text as that of `{:#?}`, which is the state of a plain model.
+    /// A text is read as that of `{:#?}`, which is the state of a plain model.
     pub state: Option<Value>,
     /// The step's lane, its messages and its fault. An arrow joins the sending and the receipt of equal messages, and a
     /// lane is down from a crash until its restart.
@@ -124,7 +124,9 @@ impl Page {
 
     /// Writes the page, and returns the lines `page:` and `repeat:`.
     fn write(&self, saved: &Path) -> String {
-        let command = self.repeat.pin(saved);
+        // An empty variable counts as unset, so the test then finds its failure again.
+        let is_too_large = store::is_too_large_for_pin(saved);
+        let command = self.repeat.pin(if is_too_large { Path::new("") } else { saved });
         let written = store::directory_for_test().and_then(|directory| {
             let page = directory.join(page_name(saved));
             store::ensure_content(&page, &html::render(self, saved, &command)).map(|()| page)
@@ -133,7 +135,8 @@ impl Page {
             Ok(page) => format!("page: {}", shown(&page)),
             Err(error) => format!("no page: {error}"),
         };
-        format!("{line}\nrepeat: {}", plain(&command))
+        let note = if is_too_large { TOO_LARGE } else { "" };
+        format!("{note}{line}\nrepeat: {}", plain(&command))
     }
 }
 
@@ -141,6 +144,11 @@ impl From<&proofmark_check::Step> for Step {
     fn from(step: &proofmark_check::Step) -> Self {
         Self { action: step.action.clone().unwrap_or_default(), state: Some(step.state.clone()), ..Self::default() }
     }
+}
+
+/// Adds advice on the page and on `pin_file` to a report, unless none of its failures could be saved.
+pub fn with_pin_advice(report: String) -> String {
+    if report.contains("\nsaved as: ") { format!("{report}\n{PIN_ADVICE}") } else { report }
 }
 
 /// Returns the value for a text of `{:#?}`, with its fields and elements where they can be told.
@@ -185,5 +193,7 @@ fn shown(path: &Path) -> String {
 pub const MARKUP: &str = "</script><img src=x onerror=alert(1)><!--";
 
 /// The sentence that follows the closing lines, for a tool that has the method `pin_file`.
-pub const PIN_ADVICE: &str =
+const PIN_ADVICE: &str =
     "Open the page to step through the run. To keep it as a test, copy the saved file and add `.pin_file(FILE)`.";
+
+const TOO_LARGE: &str = "The saved file is too large for a pin, so the command runs the whole test.\n";

@@ -41,6 +41,11 @@ pub(super) fn read_pin_or_plan(file: &Path) -> Result<Option<Saved>, String> {
     parse(&text).map(Some).or_else(|error| if is_plan() { Ok(None) } else { Err(error) })
 }
 
+/// Returns whether [`read_pin`] would refuse a file that a test has saved. Only its size can be the reason.
+pub(super) fn is_too_large_for_pin(file: &Path) -> bool {
+    file.is_file() && read_text(file).is_err()
+}
+
 fn parse(text: &str) -> Result<Saved, String> {
     serde_json::from_str(text).map_err(|error| format!("it is no saved failure: {error}"))
 }

@@ -16,7 +16,7 @@ use crate::campaign::statics;
 use crate::kernel::fs::disk::Durability;
 use proofmark_check::text::duration;
 use proofmark_engine::internal::link::{Divergence, Rule, Symptom};
-use proofmark_engine::internal::page::{PIN_ADVICE, Page, Section};
+use proofmark_engine::internal::page::{Page, Section, with_pin_advice};
 use std::mem;
 use std::time::{Duration, Instant};
 
@@ -82,9 +82,7 @@ impl Test<'_> {
                 lines.push(group.page.save(&id, &saved));
             }
         }
-        if groups.iter().any(|group| group.divergence.is_some()) {
-            lines.push(PIN_ADVICE.to_owned());
-        }
+        lines = vec![with_pin_advice(lines.join("\n"))];
 
         if count > 1 {
             lines.push(format!("\nThe {count} failures, each with the mildest fault that shows it:"));

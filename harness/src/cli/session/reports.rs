@@ -45,7 +45,7 @@ impl Session<'_> {
             if file.is_dir() || file.file_name().is_none() || ends_in_slash {
                 return Err(refuse("this is a directory; name a file".to_owned()));
             }
-            let summary = summary_file().filter(|_| self.global.github);
+            let summary = if self.global.github { summary_file() } else { None };
             for (other, written) in [("--report", page), ("the job summary of --github", summary)] {
                 if written.is_some_and(|written| place(&written) == place(file)) {
                     return Err(refuse(format!("{other} would be written to the same file; name another")));

@@ -68,7 +68,9 @@ fn add_request(steps: &mut Vec<Step>, request: &TranscriptStep) {
     for (taken, scene) in request.moves.iter().zip(&request.scenes) {
         steps.push(Step { scene: scene.clone(), ..Step::from(taken) });
     }
-    if let Some(action) = request.request.as_ref().filter(|_| request.moves.is_empty()) {
+    if request.moves.is_empty()
+        && let Some(action) = &request.request
+    {
         steps.push(Step { action: action.clone(), ..Step::default() });
     }
 

@@ -3,8 +3,8 @@
 use super::progress::RunsProgress;
 use super::{Divergence, KIND, Link, Outcome, Replay, Rule, Verdict};
 use crate::driver::Coverage;
-use crate::internal::environment::{Environment, Pin};
-use crate::internal::page::PIN_ADVICE;
+use crate::internal::environment::{Environment, Pin, unusable_pin};
+use crate::internal::page::with_pin_advice;
 use crate::internal::search::{in_turn, name_in_files, print_reservations};
 use crate::internal::steps::{plain, plain_lines};
 use crate::internal::{failure, model_failure, reservation};
@@ -27,8 +27,13 @@ pub(crate) fn assert_ok(mut link: Link) -> Coverage {
         return coverage;
     }
 
-    let outcome = run(&link);
+    let mut outcome = run(&link);
     require_conformance(&link, &outcome);
+    if environment.time_limit.is_some_and(|limit| outcome.time >= limit) {
+        let steps = count(outcome.coverage.steps);
+        outcome.weaknesses.push(format!("PROOFMARK_TIME_LIMIT ended its sample after {steps} steps"));
+    }
+
     println!("{} conforms: {}", link.name, plain_lines(&outcome.coverage.to_string()));
     warn(&outcome.weaknesses);
     outcome.coverage
@@ -98,7 +103,7 @@ fn replay_pin(link: &Link, environment: &Environment) -> Option<Coverage> {
     };
 
     let name = &link.name;
-    let replay = in_turn(name, || link.replay(&pin.saved, &()));
+    let replay = in_turn(name, || link.replay(&pin.saved, &()).map_err(|reason| unusable_pin(&pin.file, &reason)));
     if let Some(reason) = misfit(&replay) {
         pin.does_not_fit(reason);
         return None;
@@ -172,7 +177,7 @@ pub fn save(name: &str, divergence: &Divergence) -> String {
     }
 
     let (id, saved) = divergence.saved(name);
-    format!("{}\n{PIN_ADVICE}", page.save(&id, &saved))
+    with_pin_advice(page.save(&id, &saved))
 }
 
 /// An observer that prints the progress of a slow test, at growing intervals.
