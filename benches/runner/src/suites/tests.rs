@@ -16,14 +16,14 @@ struct Allowed {
     others: &'static str,
 }
 
-const CHECKER: &str = "check shrink vocabulary";
+const CHECKER: &str = "check child shrink vocabulary";
 const IMPL: &str = "core impl protocols ring-core";
 const SERVERS: &str = "core impl protocols ring-core test-support";
 
 const ALLOWED: &[Allowed] = &[
     Allowed {
         suite: "check",
-        ours: "check shrink vocabulary input row model-parts model-problems model-two-phase-commit",
+        ours: "check child shrink vocabulary input row model-parts model-problems model-two-phase-commit",
         others: "stateright",
     },
     Allowed { suite: "plain", ours: CHECKER, others: "stateright" },
@@ -37,7 +37,7 @@ const ALLOWED: &[Allowed] = &[
     },
     Allowed {
         suite: "history",
-        ours: "check history linearizability shrink vocabulary",
+        ours: "check child history linearizability shrink vocabulary",
         others: "stateright todc-utils",
     },
     Allowed { suite: "linearizability", ours: "history linearizability shrink", others: "porcupine-rs" },
