@@ -136,7 +136,13 @@ const HUGE: u64 = (1 << 40) - 1;
 fn huge_tree() -> Graph {
     let expanded = AtomicU64::new(0);
     Graph::new(move |at| {
-        assert!(expanded.fetch_add(1, Relaxed) < 20_000_000, "the search would fill the memory");
+        let count = expanded.fetch_add(1, Relaxed);
+        assert!(count < 20_000_000, "the search would fill the memory");
+
+        // On a busy machine, the thread or the search that will find the bug may be far behind. Let it catch up.
+        if count > 4_000_000 && count.is_multiple_of(64) {
+            std::thread::sleep(Duration::from_millis(1));
+        }
         if at < HUGE / 2 { vec![2 * at + 1, 2 * at + 2] } else { Vec::new() }
     })
 }
