@@ -29,7 +29,8 @@ fn a_schedule_that_still_fits_the_mended_code_is_not_called_stale() {
 
 #[test]
 fn a_saved_failure_keeps_its_schedule_and_is_repeated_by_the_alias() {
-    let report = fails(briefly(counter(add_in_two_steps)), &[" cargo test-threads -p unchanged-code --test scheduler "]);
+    let report =
+        fails(briefly(counter(add_in_two_steps)), &[" cargo test-threads -p unchanged-code --test scheduler "]);
     let file = report.lines().find_map(|line| line.strip_prefix("saved as: ")).unwrap();
     let test = briefly(counter(add_in_two_steps)).max_calls(0).runs(0).pin_file(file);
     assert_eq!(pin_of(&fails(test, &["pinned in: "])), pin_of(&report));
