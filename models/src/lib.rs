@@ -1,5 +1,7 @@
 //! Specifications of problems, and models of the algorithms that solve them.
 //!
+//! This crate is internal to proofmark: do not depend on it directly.
+//!
 //! A specification states only the required behaviour, so it is short enough to review: [`problems::consensus`] fits on
 //! a page. An algorithm's model has a refinement mapping, which maps each of its states to a state of a specification.
 //! The checker verifies that each step of the algorithm is one that the specification allows. Below, `a <- b` means

@@ -1,7 +1,9 @@
 //! Process-level support that the tools share: panic hooks, environment variables, warnings, progress notes and child
 //! processes.
 //!
-//! The checker and every tool depend on this crate. It has no public API.
+//! This crate is internal to proofmark: do not depend on it directly.
+//!
+//! The checker and every tool depend on this crate.
 
 #![forbid(unsafe_code)]
 

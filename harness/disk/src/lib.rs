@@ -1,4 +1,6 @@
-//! The states in which a power loss may leave files. An internal part of proofmark, without a stable interface.
+//! The states in which a power loss may leave files.
+//!
+//! This crate is internal to proofmark: do not depend on it directly.
 //!
 //! A tool keeps the current contents of its files, and records each change and sync in a `Disk`. At a crash, it picks
 //! one of the `CrashStates` and applies its `Outcome`. This crate does no I/O.

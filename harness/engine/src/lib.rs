@@ -1,5 +1,7 @@
 //! The engines of [`check!`], [`checker!`] and [`drive!`].
 //!
+//! This crate is internal to proofmark: do not depend on it directly.
+//!
 //! Users depend on `proofmark-testing`, which re-exports them beside the other tools. Those tools and the command line
 //! depend on this crate instead.
 

@@ -1,5 +1,7 @@
 //! Pages of the explorer that open from a file, without a server.
 //!
+//! This crate is internal to proofmark: do not depend on it directly.
+//!
 //! A page contains its script, its style sheet and its data. Its content security policy allows this script and this
 //! style sheet only, by their hashes. The data is JSON, which browsers do not execute.
 //!

@@ -1,5 +1,7 @@
 //! Redirects the calls of the C library that simulated or scheduled threads make. It is a part of `proofmark-sim` and
-//! `proofmark-threads`, and has no stable API.
+//! `proofmark-threads`.
+//!
+//! This crate is internal to proofmark: do not depend on it directly.
 //!
 //! A function that a program defines itself takes precedence over that of a shared library. So the module `symbols`
 //! defines those through which Rust and C programs reach clocks, random numbers, threads, files and sockets. Each turns

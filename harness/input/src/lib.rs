@@ -1,5 +1,7 @@
 //! Reads what users give: files that any editor or program has written, names, constants, durations and sizes.
 //!
+//! This crate is internal to proofmark: do not depend on it directly.
+//!
 //! An error says what is wrong, shows where, and says what to do or what there is instead.
 
 #![forbid(unsafe_code)]

@@ -1,5 +1,7 @@
 //! Histories of clients' operations, and the check that they are linearizable.
 //!
+//! This crate is internal to proofmark: do not depend on it directly.
+//!
 //! The check is Wing and Gong's search (*Testing and Verifying Concurrent Objects*, JPDC 1993) with Lowe's memoisation
 //! of visited configurations (*Testing for linearizability*, Concurrency and Computation: Practice and Experience
 //! 29(4), 2017). As in Lowe's just-in-time linearization, a pending operation is tried only if no completed one leads

@@ -1,5 +1,7 @@
 //! The safety rules of replicated logs, atomic commitment and locks, as monitors without bounds.
 //!
+//! This crate is internal to proofmark: do not depend on it directly.
+//!
 //! A monitor is told each observation of a run, and refuses the first that breaks a rule. Nodes have numbers or names.
 //! The models in `models/problems` state the same rules within bounds, and `tests/conformance/monitors` compares them.
 //!

@@ -1,5 +1,7 @@
 //! Connects the processes of a [distributed search](proofmark_check::large). Each is a timely dataflow worker.
 //!
+//! This crate is internal to proofmark: do not depend on it directly.
+//!
 //! [`local`] starts processes on this machine, and [`Hosts`] connects processes that were started on several.
 //! Connections are neither authenticated nor encrypted.
 

@@ -1,5 +1,7 @@
 //! Tests the nodes of a distributed protocol against a specification, without a model.
 //!
+//! This crate is internal to proofmark: do not depend on it directly.
+//!
 //! The nodes must do no I/O, and need no traits. [`Nodes`] takes closures that start a node, take its outgoing messages
 //! and hand it a message. It owns the network, the clocks and the crashes, and shrinks a failure to the events that
 //! matter.

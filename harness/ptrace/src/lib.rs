@@ -1,5 +1,7 @@
 //! The calls of `ptrace` that fault tests need, for Linux on x86-64. Elsewhere this crate is empty. It is a part of
-//! `proofmark-faults`, and has no stable API.
+//! `proofmark-faults`.
+//!
+//! This crate is internal to proofmark: do not depend on it directly.
 //!
 //! This crate has the only unsafe code of the workspace, in three places:
 //!

@@ -1,5 +1,7 @@
 //! The inputs of a fault test: a [`Plan`] of faults, and a [`Workload`] of clients' requests.
 //!
+//! This crate is internal to proofmark: do not depend on it directly.
+//!
 //! Neither depends on how the system under test is run.
 //!
 //! ```

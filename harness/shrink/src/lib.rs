@@ -1,5 +1,7 @@
 //! Shrinks a failing sequence by deleting chunks of it while it still fails.
 //!
+//! This crate is internal to proofmark: do not depend on it directly.
+//!
 //! This is delta debugging with complements only (Zeller and Hildebrandt, *Simplifying and Isolating Failure-Inducing
 //! Input*, 2002). Each pass tries to delete every chunk of one size, and the next pass halves the size.
 

@@ -1,5 +1,7 @@
 //! Checks an object that threads share for linearizability, data races, lost wakeups and leaks.
 //!
+//! This crate is internal to proofmark: do not depend on it directly.
+//!
 //! Name the object's operations, and [`Threads`] calls them from several threads in all small *scenarios*. No
 //! specification is needed: the same object on one thread defines the right results. This counter releases its lock
 //! between its read and its write:

@@ -1,5 +1,7 @@
 //! The command line of the key-value store and the lock service. `serve` runs nodes, `kv` and `lock` are their clients,
 //! and `fence` protects a resource from former holders of a lock.
+//!
+//! This library is internal to proofmark: do not depend on it directly. Use the program.
 
 mod admin;
 mod args;

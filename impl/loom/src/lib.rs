@@ -1,5 +1,7 @@
 //! The lock table under loom: every interleaving of the [cases] that loom distinguishes, up to a bound on preemptions
 //! where a case has one. `docs/how-to/threads.md` lists what loom does not explore.
+//!
+//! This crate is internal to proofmark: do not depend on it directly.
 
 #![forbid(unsafe_code)]
 

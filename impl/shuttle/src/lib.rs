@@ -1,4 +1,6 @@
 //! The lock table under shuttle: random interleavings of the [cases], and of crowds that are too large for loom.
+//!
+//! This crate is internal to proofmark: do not depend on it directly.
 
 #![forbid(unsafe_code)]
 

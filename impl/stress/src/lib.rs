@@ -1,4 +1,6 @@
 //! The lock table on real threads. The operating system schedules the [cases], as in tests without an explorer.
+//!
+//! This crate is internal to proofmark: do not depend on it directly.
 
 #![forbid(unsafe_code)]
 

@@ -1,6 +1,8 @@
 //! Distributed transactions: two-phase commit with several transactions, locks, and a coordinator that may be
 //! replicated.
 //!
+//! This crate is internal to proofmark: do not depend on it directly.
+//!
 //! The basic protocol is presumed abort: Mohan, Lindsay and Obermarck, *Transaction Management in the R\* Distributed
 //! Database Management System* (TODS 1986), section 3. `coordinator.rs` and `participants.rs` have its actions, and
 //! `recovery.rs` has crashes and restarts. Every participant has one key, which a transaction locks when it prepares.

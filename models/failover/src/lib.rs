@@ -1,5 +1,7 @@
 //! Failover of a lock's master and of a transaction's coordinator, driven by a failure detector that may be wrong.
 //!
+//! This crate is internal to proofmark: do not depend on it directly.
+//!
 //! Sources: Burrows, *The Chubby Lock Service for Loosely-Coupled Distributed Systems* (OSDI 2006), sections 2.4 and
 //! 2.9 (sequencers, fail-overs); Gray and Lamport, *Consensus on Transaction Commit* (TODS 2006), section 4
 //! (replicating the decision); Chandra and Toueg, *Unreliable Failure Detectors for Reliable Distributed Systems* (JACM

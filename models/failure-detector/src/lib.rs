@@ -4,6 +4,8 @@
 //! partially synchronous, so it becomes timely at an unknown moment: Dwork, Lynch and Stockmeyer, *Consensus in the
 //! Presence of Partial Synchrony* (JACM 1988).
 //!
+//! This crate is internal to proofmark: do not depend on it directly.
+//!
 //! The model has no clocks. A timeout is a nondeterministic choice, which stands both for a fixed delay and for the
 //! threshold of an accrual detector (Hayashibara et al., *The phi accrual failure detector*, SRDS 2004). A ping of a
 //! running node can time out only until the network is timely. A ping that is answered in time changes nothing, so it

@@ -1,5 +1,7 @@
 //! A lock with a lease, on one server or on a majority of several (Redlock).
 //!
+//! This crate is internal to proofmark: do not depend on it directly.
+//!
 //! # Sources
 //!
 //! - The algorithm is that of "Distributed Locks with Redis" in the Redis documentation.

@@ -1,5 +1,7 @@
 //! A lock service over a replicated log, with one lock.
 //!
+//! This crate is internal to proofmark: do not depend on it directly.
+//!
 //! The source is Burrows, *The Chubby Lock Service for Loosely-Coupled Distributed Systems* (OSDI 2006), sections 2.4
 //! (locks, sequencers, lock-delay), 2.8 (sessions) and 2.9 (failovers). Waiting by watches is the lock recipe of Hunt
 //! et al., `ZooKeeper` (USENIX ATC 2010), section 2.4. The README lists each rule with its function.

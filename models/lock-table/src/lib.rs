@@ -3,6 +3,8 @@
 //! wound-wait follow Rosenkrantz, Stearns and Lewis, *System Level Concurrency Control for Distributed Database
 //! Systems* (TODS 1978). The README lists the differences, such as the stricter rule for conversions.
 //!
+//! This crate is internal to proofmark: do not depend on it directly.
+//!
 //! `actions.rs` has the basic rules. `sequencers.rs`, `policies.rs` and `fair.rs` have the extensions. An owner's
 //! knowledge of its locks is a separate variable from the table, so that the model can show a lost grant. It omits:
 //!

@@ -2,6 +2,8 @@
 //! Howard, Malkhi and Spiegelman, *Flexible Paxos* (2016); stop signs as in Lamport, Malkhi and Zhou, *Reconfiguring a
 //! State Machine* (2010).
 //!
+//! This crate is internal to proofmark: do not depend on it directly.
+//!
 //! `actions/consensus.rs` has the basic protocol, and can be read without the extensions next to it.
 //!
 //! Unlike in the model `paxos`, each action reads and changes one server, and logs have no fixed size. So single steps

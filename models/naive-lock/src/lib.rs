@@ -1,5 +1,7 @@
 //! Two common locks that are known to be broken. Each is a key on a server, without an owner and without expiry.
 //!
+//! This crate is internal to proofmark: do not depend on it directly.
+//!
 //! - *Set if absent* is "Design pattern: Locking with SETNX" in the Redis documentation of `SETNX`, without the expiry
 //!   time that the pattern stores in the key. The client that creates the key holds the lock. Unlike in the pattern,
 //!   each client deletes the key when it has finished, even if it gave up waiting and never held the lock.

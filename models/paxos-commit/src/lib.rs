@@ -1,6 +1,8 @@
 //! Paxos Commit: Gray and Lamport, *Consensus on Transaction Commit* (TODS 2006), section 4, the specification
 //! `PaxosCommit` of its appendix (in tlaplus/Examples `transaction_commit`).
 //!
+//! This crate is internal to proofmark: do not depend on it directly.
+//!
 //! Each resource manager has its own instance of Paxos, which chooses its vote. All instances share the acceptors. The
 //! resource manager itself proposes in ballot 0, which needs no phase 1. The leader of a later ballot proposes the
 //! value that phase 1 reports, or `Aborted` if there is none. The transaction commits if every instance chooses

@@ -1,6 +1,8 @@
 //! Multi-decree Paxos: Lamport, *Paxos Made Simple* (2001), section 3. Each slot of a log is one instance of consensus.
 //! A distinguished proposer asks for promises once for all slots, and fills gaps with no-ops.
 //!
+//! This crate is internal to proofmark: do not depend on it directly.
+//!
 //! Every server is an acceptor, and the first ones are also proposers and replicas. The roles are adapted from van
 //! Renesse and Altinbuken, *Paxos Made Moderately Complex* (2015), where replicas assign the slots. Quorums are those
 //! of Howard, Malkhi and Spiegelman, *Flexible Paxos* (OPODIS 2016). Disks and checkpoints are adapted from Chandra,

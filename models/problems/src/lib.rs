@@ -1,5 +1,7 @@
 //! Specifications of problems, which algorithms refine.
 //!
+//! This crate is internal to proofmark: do not depend on it directly.
+//!
 //! Each `row` is `#[inline]`, so that the search of a problem is compiled only by a program that registers it. Most
 //! programs only refine the problems, whose own bounds have a few thousand states.
 

@@ -2,6 +2,8 @@
 //! version, 2014), Figure 2; membership changes as in Ongaro's thesis, chapter 4, in force when they are appended, or
 //! only when they are applied, as in etcd.
 //!
+//! This crate is internal to proofmark: do not depend on it directly.
+//!
 //! The model `raft` also specifies when a leader sends each message, and holds only short logs. This one has only the
 //! rules that every implementation must follow, and no limits, so it can check the trace of a long run.
 //!

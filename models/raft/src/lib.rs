@@ -2,6 +2,8 @@
 //! version, 2014). Section numbers refer to Ongaro's thesis, *Consensus: Bridging Theory and Practice* (2014), which
 //! repeats that figure as Figure 3.1. Details that the thesis leaves open follow etcd's raft.
 //!
+//! This crate is internal to proofmark: do not depend on it directly.
+//!
 //! The basic protocol is in `elections.rs`, `replication.rs` and `faults.rs`. Each action is a function that tests its
 //! guards with `require`, and then changes the state `s` in place. Server `i` acts, and `j` is another server. A first
 //! reading can skip two things:

@@ -3,6 +3,8 @@
 //! System*, TODS 1986, section 3), in which all parties are replicated (Corbett et al., *Spanner*, OSDI 2012, section
 //! 4.2).
 //!
+//! This crate is internal to proofmark: do not depend on it directly.
+//!
 //! Unlike the model `distributed-transactions`, it has values and lock modes, and each action reads and changes one
 //! shard. So single steps of an implementation can be compared with it, also in long runs.
 //!

@@ -4,6 +4,8 @@
 //! *receiver* while writes continue, and copies a key again if it is written. Then it *freezes* the arc, which refuses
 //! writes, copies the remaining keys, and durably *switches* the ownership.
 //!
+//! This crate is internal to proofmark: do not depend on it directly.
+//!
 //! The configuration service is modelled by its specification, an append-only sequence of views. Each arc passes
 //! through every view in order, so a handoff has the number of its view, one donor and one receiver. A request names
 //! its router's view, and is refused unless the arc is in that view.

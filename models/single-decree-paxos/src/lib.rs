@@ -2,6 +2,8 @@
 //! Algorithm, or How to Win a Turing Award* (2019). It states the algorithm of *Paxos Made Simple* (2001),
 //! section 2.2.
 //!
+//! This crate is internal to proofmark: do not depend on it directly.
+//!
 //! `actions.rs` has the rules. The model omits:
 //!
 //! - Lost, repeated and reordered messages. A message stays in the set of sent messages, so it may be received at any

@@ -1,6 +1,8 @@
 //! Two-phase commit: Gray and Lamport, *Consensus on Transaction Commit* (TODS 2006), section 3.1, and the
 //! specification `TwoPhase` of its appendix A.2.
 //!
+//! This crate is internal to proofmark: do not depend on it directly.
+//!
 //! `actions.rs` has the paper's actions, and `recovery.rs` has an extension. With the constant `crashes`, nodes crash
 //! and lose their memory, and the coordinator presumes abort: Mohan, Lindsay and Obermarck, *Transaction Management in
 //! the R\* Distributed Database Management System* (TODS 1986), section 3. It keeps no record of an abort, so it treats

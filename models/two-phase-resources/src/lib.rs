@@ -1,6 +1,8 @@
 //! Two-phase commit with presumed abort (Mohan, Lindsay and Obermarck, TODS 1986, section 3) across passive resources,
 //! such as databases with `PREPARE TRANSACTION`.
 //!
+//! This crate is internal to proofmark: do not depend on it directly.
+//!
 //! A resource differs from a participant of `two-phase-commit` in three ways:
 //!
 //! - It sends no inquiries, so the coordinator asks it for a list of its prepared transactions.

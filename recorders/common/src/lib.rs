@@ -1,4 +1,6 @@
 //! Parts that the recorders of Raft libraries share: traces, findings, fault plans and clients.
+//!
+//! This crate is internal to proofmark: do not depend on it directly.
 
 mod finding;
 mod machine;

@@ -1,4 +1,6 @@
 //! The command `ring`: shows who owns which keys, what moves when servers change, and draws the ring.
+//!
+//! This crate is internal to proofmark: do not depend on it directly.
 
 mod args;
 mod diff;

@@ -1,6 +1,8 @@
 //! Transactions over shards: each step of the store's `Shard` and `Leader` is one of
 //! `proofmark_model_serializable_transactions`.
 //!
+//! This crate is internal to proofmark: do not depend on it directly.
+//!
 //! Shard `i` of the model is node `i`, a group of replicas with one key. Replication is assumed to be correct: the
 //! system `raft` checks it.
 //!

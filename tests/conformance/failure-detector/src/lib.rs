@@ -1,5 +1,7 @@
 //! The failure detector: each step of `proofmark_impl::failure_detector` is one of `proofmark_model_failure_detector`.
 //!
+//! This crate is internal to proofmark: do not depend on it directly.
+//!
 //! | model | implementation |
 //! |---|---|
 //! | a node's row of `table` | its members |

@@ -1,5 +1,7 @@
 //! Tests of the key-value store with faults. This crate's `README.md` is the manual.
 //!
+//! This crate is internal to proofmark: do not depend on it directly.
+//!
 //! The `simulator` and the cluster of `processes` run the same `workload`, and produce a `recording`. Trace validation
 //! checks its `trace` against the rules of Raft, or its `paxos_trace` against the model of Multi-Paxos. Another check
 //! compares its `history` against the sequential `specification`.

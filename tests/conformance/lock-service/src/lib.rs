@@ -1,5 +1,7 @@
 //! Links the code `proofmark_impl::locks::service` and the fence to the model `lock-service`.
 //!
+//! This crate is internal to proofmark: do not depend on it directly.
+//!
 //! One node, in `world.rs`, contains the state machine, the master, the clients and the fence. Like the model, it
 //! assumes a correct replicated log. `tests/conformance/kv` runs the same code on Raft and Multi-Paxos.
 //!

@@ -1,5 +1,7 @@
 //! Links the code `proofmark_protocols::locks::table` to the model `lock-table`.
 //!
+//! This crate is internal to proofmark: do not depend on it directly.
+//!
 //! Refinement, trace validation, model-driven tests and client histories use one node, `entries.rs`, which runs the
 //! table's entries without threads. Any owner may make any valid request at any time. `TableMapping` maps the node's
 //! state to the variables below, and each request to the model's actions.

@@ -1,5 +1,7 @@
 //! Checks traces of decisions, votes and lock grants with the monitors, which have no bounds.
 //!
+//! This crate is internal to proofmark: do not depend on it directly.
+//!
 //! `docs/reference/traces.md` has the events. Their actions have other names than those of the models, so a trace's
 //! first action decides whether a monitor or a model judges it. The tests of this crate compare the rules of the two.
 

@@ -1,6 +1,8 @@
 //! Links the code `proofmark_protocols::paxos` to the model `multi-paxos`. The system is named `paxos` after its code,
 //! and has no link to the model `paxos`.
 //!
+//! This crate is internal to proofmark: do not depend on it directly.
+//!
 //! `view.rs` maps a node's state to the variables below, and its messages to the model's. `explanation.rs` maps each of
 //! its steps to the model's actions. Server `i` of the model is node `i`.
 //!

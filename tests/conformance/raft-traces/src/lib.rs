@@ -1,5 +1,7 @@
 //! Traces of Raft implementations, followed through the model `raft-rules`.
 //!
+//! This crate is internal to proofmark: do not depend on it directly.
+//!
 //! | format | written by |
 //! | --- | --- |
 //! | `etcd` | etcd's raft, built with the tag `with_tla` |

@@ -1,5 +1,7 @@
 //! Links the code `proofmark_protocols::raft` to the model `proofmark_model_raft`.
 //!
+//! This crate is internal to proofmark: do not depend on it directly.
+//!
 //! `held.rs` maps a node's state to the variables below, `view.rs` maps its messages, and `explained.rs` maps each of
 //! its steps to the model's actions. `exempt.rs` has the steps that the code omits.
 //! Server `i` of the model is node `i`.

@@ -1,5 +1,7 @@
 //! Checks the client histories of any [`ReplicatedLog`]: the replies that each server gives to its application in a
 //! simulated run. Also compares the log's checkpoints with its full log.
+//!
+//! This crate is internal to proofmark: do not depend on it directly.
 
 #![forbid(unsafe_code)]
 

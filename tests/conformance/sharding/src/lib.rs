@@ -1,5 +1,7 @@
 //! Sharding: each step of `proofmark_impl::sharding` is one of `proofmark_model_sharding`.
 //!
+//! This crate is internal to proofmark: do not depend on it directly.
+//!
 //! The nodes are the shards, then the routers, then the directory, which stands for the replicated log of views.
 //!
 //! | model | implementation |

@@ -1,5 +1,7 @@
 //! Links the code `proofmark_protocols::two_phase` to the model `two-phase-commit`.
 //!
+//! This crate is internal to proofmark: do not depend on it directly.
+//!
 //! The model describes one transaction, so each transaction for which the coordinator has asked for votes is compared
 //! with its own instance of the model. `Transactions` maps the nodes' states to the variables below, and each event
 //! to the model's actions. Node 0 is the coordinator, and participant `p` of the model is node `p + 1`.

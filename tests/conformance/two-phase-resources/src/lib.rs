@@ -1,5 +1,7 @@
 //! Links `proofmark_protocols::two_phase::resources` to the model `two-phase-resources`.
 //!
+//! This crate is internal to proofmark: do not depend on it directly.
+//!
 //! Node 0 is the coordinator, and resource `r` of the model is node `r + 1`. `nodes.rs` has these nodes. This file maps
 //! their states to the variables below, and each event to the one sequence of actions that must explain it.
 //!
