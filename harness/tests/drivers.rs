@@ -111,7 +111,7 @@ impl Project {
             // This ends the line that libtest may have begun.
             println!();
             if command == "test" {
-                broken().run();
+                broken().assert_ok();
             }
             let arguments: Vec<_> = ["program"].into_iter().chain(command.split(' ')).collect();
             let code = cli::main_with_arguments(registry(&version), &arguments);

@@ -121,7 +121,7 @@ fn doubling() -> Driver<Counter, u8> {
 fn a_model_without_its_driver_offers_only_its_own_counterexamples() {
     let Some(explorer) = Explorer::start(|| {
         catch_unwind(|| check!(Counter, Config::new().forbid_deadlock())).unwrap_err();
-        catch_unwind(|| doubling().run()).unwrap_err();
+        catch_unwind(|| doubling().assert_ok()).unwrap_err();
         explore!(Counter, Config::new().forbid_deadlock());
     }) else {
         return;
@@ -133,7 +133,7 @@ fn a_model_without_its_driver_offers_only_its_own_counterexamples() {
 #[test]
 fn a_driver_repeats_its_saved_failure() {
     let Some(explorer) = Explorer::start(|| {
-        catch_unwind(|| doubling().run()).unwrap_err();
+        catch_unwind(|| doubling().assert_ok()).unwrap_err();
         explore!(doubling());
     }) else {
         return;

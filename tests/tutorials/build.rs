@@ -78,7 +78,7 @@ fn apply(diff: &str, source: &str) -> String {
 fn as_function(test: &str, name: &str, module: &str) -> String {
     let signature = format!("pub fn run() -> proofmark_testing::{module}::Coverage");
     let test = replace_once(test, &format!("#[test]\nfn {name}()"), &signature);
-    test.replace(".run();", ".run()").replace(".assert_ok();", ".assert_ok()")
+    test.replace(".assert_ok();", ".assert_ok()")
 }
 
 /// Turns the outbox's test into a function that tests the given version of the outbox.

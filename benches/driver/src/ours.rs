@@ -26,7 +26,7 @@ pub fn run(case: &'static Case, threads: usize) -> Run {
     let mut coverage = Coverage::default();
     let cost = Cost::of(|| {
         coverage =
-            if case.mode == Mode::Generated { run_generated(case, threads) } else { driver(case, threads).run() };
+            if case.mode == Mode::Generated { run_generated(case, threads) } else { driver(case, threads).assert_ok() };
         coverage.steps
     });
     let expansions = EXPANSIONS.load(Ordering::Relaxed);
@@ -46,7 +46,7 @@ fn run_generated(case: &'static Case, threads: usize) -> Coverage {
             model.equals("values", *values, |state| **state)
         })
         .walk_steps(peer::STEPS.into())
-        .run()
+        .assert_ok()
 }
 
 fn driver(case: &Case, threads: usize) -> Driver<Counters, Values> {

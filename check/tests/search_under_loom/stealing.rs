@@ -13,7 +13,7 @@ fn offers_and_steals_are_linearizable() {
         .blocking("steal", |exchange, _| exchange.steal())
         .nonblocking_form(|exchange, _| (exchange.has_offer() || exchange.is_over()).then(|| exchange.steal()))
         .max_calls(crate::max_calls())
-        .run();
+        .assert_ok();
 }
 
 /// The end of a round is a rendezvous of all threads, which no sequential specification describes.

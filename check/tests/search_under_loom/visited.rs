@@ -43,7 +43,7 @@ fn fingerprints_of_64_bits() {
         .operation("a", |table, _| table.insert(A))
         .operation("b", |table, _| table.insert(B))
         .max_calls(crate::max_calls())
-        .run();
+        .assert_ok();
 }
 
 #[test]
@@ -52,7 +52,7 @@ fn fingerprints_of_128_bits() {
         .operation("a", |table, _| table.insert(A))
         .operation("c", |table, _| table.insert(C))
         .max_calls(crate::max_calls())
-        .run();
+        .assert_ok();
 }
 
 #[test]
@@ -61,5 +61,5 @@ fn fingerprints_with_ids() {
         .operation("a", |table, call| table.insert_with_id(A, call))
         .operation("b", |table, call| table.insert_with_id(B, call))
         .max_calls(crate::max_calls())
-        .run();
+        .assert_ok();
 }

@@ -227,11 +227,6 @@ impl Config {
         self
     }
 
-    /// The former name of [`Self::time_limit`].
-    pub fn timeout(self, timeout: Duration) -> Self {
-        self.time_limit(timeout)
-    }
-
     /// Searches only breadth first, so that even a deep violation gets a shortest counterexample. By default, a
     /// depth-first search joins in unless the test sets a limit, and the search for a shortest one ends after 65,536
     /// states, two million steps or 30 seconds. Use this also if the order matters, because `==` omits a variable that

@@ -52,7 +52,7 @@ use proofmark_child::internal::Reminder;
 use proofmark_vocabulary::Checkable;
 use std::any::Any;
 use std::marker::PhantomData;
-use std::path::{Path, PathBuf};
+use std::path::Path;
 use std::pin::Pin;
 use std::sync::Arc;
 use std::time::Duration;
@@ -590,11 +590,6 @@ impl<M, C> Driver<M, C> {
         self
     }
 
-    /// The former name of [`time_limit`](Self::time_limit).
-    pub fn timeout(self, timeout: Duration) -> Self {
-        self.time_limit(timeout)
-    }
-
     /// Sets the real time after which a call of the code counts as a hang. The default is 20 seconds. A thread that
     /// hangs cannot be stopped, so it stays until the process ends.
     pub fn step_timeout(mut self, timeout: Duration) -> Self {
@@ -607,11 +602,6 @@ impl<M, C> Driver<M, C> {
     pub fn pin_file(mut self, file: impl AsRef<Path>) -> Self {
         self.link.options.pins.push(file.as_ref().to_owned());
         self
-    }
-
-    /// The former name of [`pin_file`](Self::pin_file).
-    pub fn pin(self, file: impl Into<PathBuf>) -> Self {
-        self.pin_file(file.into())
     }
 
     /// Checks the model's properties, and tests the code: first in a tour of all transitions, then in random walks.
@@ -636,15 +626,6 @@ impl<M, C> Driver<M, C> {
             return child::run(&link, &|| Self::new(link.clone()).assert_ok());
         }
         test::assert_ok(link)
-    }
-
-    /// The former name of [`assert_ok`](Self::assert_ok).
-    ///
-    /// # Panics
-    /// Unless the code conforms.
-    #[track_caller]
-    pub fn run(self) -> Coverage {
-        self.assert_ok()
     }
 
     pub(crate) fn into_link(self) -> Link {

@@ -13,7 +13,7 @@ use std::any::Any;
 use std::fmt::Debug;
 use std::marker::PhantomData;
 use std::num::NonZero;
-use std::path::{Path, PathBuf};
+use std::path::Path;
 use std::time::Duration;
 
 /// A test of nodes of type `N`, each with a storage of type `S` that survives its crashes.
@@ -244,11 +244,6 @@ impl<N, S> Nodes<N, S> {
         self
     }
 
-    /// The older name of [`time_limit`](Self::time_limit).
-    pub fn timeout(self, timeout: Duration) -> Self {
-        self.time_limit(timeout)
-    }
-
     /// Sets the real time after which a closure counts as hanging. The default is 20 seconds.
     pub fn step_timeout(mut self, timeout: Duration) -> Self {
         self.test.step_timeout = timeout;
@@ -267,11 +262,6 @@ impl<N, S> Nodes<N, S> {
     pub fn pin_file(mut self, file: impl AsRef<Path>) -> Self {
         self.test.pins.push(file.as_ref().to_owned());
         self
-    }
-
-    /// The older name of [`pin_file`](Self::pin_file).
-    pub fn pin(self, file: impl Into<PathBuf>) -> Self {
-        self.pin_file(file.into())
     }
 
     /// Continues the search after each failure whose first line contains this text. A pass reports their number.
@@ -310,12 +300,6 @@ impl<N, S> Nodes<N, S> {
         // The other checkers rely on the decisions of the same step.
         test.specifications.sort_by_key(|specification| specification.purpose != Purpose::Decisions);
         search::run(test)
-    }
-
-    /// The older name of [`assert_ok`](Self::assert_ok).
-    #[track_caller]
-    pub fn run(self) -> Coverage {
-        self.assert_ok()
     }
 }
 

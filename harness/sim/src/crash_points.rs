@@ -513,15 +513,6 @@ impl<M, C> CrashTest<M, C> {
     pub fn assert_ok(self) -> Coverage {
         test::run(Link::of(self.driver), self.recovery, &self.options)
     }
-
-    /// The former name of [`assert_ok`](Self::assert_ok).
-    ///
-    /// # Panics
-    /// Unless the code conforms.
-    #[track_caller]
-    pub fn run(self) -> Coverage {
-        self.assert_ok()
-    }
 }
 
 mod sealed {

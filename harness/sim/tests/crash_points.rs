@@ -15,7 +15,7 @@ use std::env;
 /// The creation of the log has the same failure as that of a journal, below.
 #[test]
 fn sqlite_with_its_log_survives_crashes_and_failed_calls() {
-    let coverage = test("wal", "FULL").skip_creation().run();
+    let coverage = test("wal", "FULL").skip_creation().assert_ok();
     assert!(coverage.states > 100 && coverage.second_crash_states > 0 && coverage.failed_calls > 100, "{coverage}");
 }
 

@@ -141,7 +141,7 @@ fn any_other_limit_still_fails_the_test() {
         (Config::new().up_to_depth(3).max_depth(3), "depth limit of 3"),
         (Config::new().up_to_states(5).max_states(5), "5 states"),
         (Config::new().up_to_depth(30).max_memory(1), "memory"),
-        (Config::new().up_to_depth(30).timeout(Duration::from_millis(1)), "time"),
+        (Config::new().up_to_depth(30).time_limit(Duration::from_millis(1)), "time"),
     ];
     for (config, reason) in limits {
         let message = failure(|| check!(harmless_tree(), config));
@@ -166,7 +166,7 @@ fn a_timeout_among_the_last_states_is_not_hidden_by_the_bound() {
         }
         state != 19_999
     });
-    let message = failure(|| check!(model, Config::new().threads(1).up_to_depth(2).timeout(TIMEOUT)));
+    let message = failure(|| check!(model, Config::new().threads(1).up_to_depth(2).time_limit(TIMEOUT)));
     assert!(message.starts_with("Graph is incomplete: the time limit"), "{message}");
 }
 
@@ -255,5 +255,5 @@ fn a_wrong_symmetry_hides_no_violation_within_the_bound() {
 #[test]
 #[should_panic(expected = "`drive!` does not take `up_to_depth`")]
 fn a_driver_refuses_a_bound() {
-    drive!(Lamps::new(), Config::new().up_to_depth(3)).create(|_| Ok(())).run();
+    drive!(Lamps::new(), Config::new().up_to_depth(3)).create(|_| Ok(())).assert_ok();
 }

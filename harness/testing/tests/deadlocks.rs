@@ -85,7 +85,7 @@ fn a_driver_reports_a_deadlock_of_its_model() {
             Ok(())
         })
         .agree(|state, model| model.equals("state", *state, |&state| state))
-        .run();
+        .assert_ok();
 }
 
 #[test]

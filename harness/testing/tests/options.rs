@@ -13,7 +13,7 @@ fn a_search_that_reaches_a_limit_fails() {
         (Config::new().max_states(100), "100 states"),
         (Config::new().max_depth(7), "depth"),
         (Config::new().max_memory(1), "memory"),
-        (Config::new().timeout(Duration::from_millis(1)), "time"),
+        (Config::new().time_limit(Duration::from_millis(1)), "time"),
     ];
     for (config, reason) in limits {
         let message = failure(|| check!(Counter { boundary: u64::MAX }, config));

@@ -76,7 +76,7 @@ fn a_correct_map_passes_with_all_operations() {
         .range(|tree, bounds| Ok(range(tree, bounds)))
         .flush(|_| Ok(()))
         .compact(|_| Ok(()))
-        .run();
+        .assert_ok();
     assert!(coverage.steps >= STEPS, "{coverage}");
 }
 
@@ -87,25 +87,28 @@ fn the_keys_show_mistakes_of_encoding() {
             .put(move |tree, key, value| Ok(put(tree, encode(key), value)))
             .get(move |tree, key| Ok(tree.get(encode(key)).cloned()))
     };
-    assert_fails(|| with_key(|key| &key[..key.len() % 256]).run(), &["Map diverges", "of 300 bytes"]);
-    assert_fails(|| with_key(|key| key.split(|&byte| byte == 0).next().unwrap()).run(), &["Map diverges", r"\x00"]);
+    assert_fails(|| with_key(|key| &key[..key.len() % 256]).assert_ok(), &["Map diverges", "of 300 bytes"]);
+    assert_fails(
+        || with_key(|key| key.split(|&byte| byte == 0).next().unwrap()).assert_ok(),
+        &["Map diverges", r"\x00"],
+    );
 
     let signed = map().range(|tree, bounds| {
         let mut entries = range(tree, bounds);
         entries.sort_by_key(|(key, _)| key.iter().map(|byte| byte.cast_signed()).collect::<Vec<_>>());
         Ok(entries)
     });
-    assert_fails(|| signed.run(), &["Map diverges", r"\xff"]);
+    assert_fails(|| signed.assert_ok(), &["Map diverges", r"\xff"]);
 }
 
 #[test]
 fn the_values_show_mistakes_of_encoding() {
     let with_value = |encode: fn(&[u8]) -> &[u8]| map().put(move |tree, key, value| Ok(put(tree, key, encode(value))));
-    assert_fails(|| with_value(|value| &value[..value.len() % 65_536]).run(), &["wrong bytes, which match"]);
-    assert_fails(|| with_value(|value| value.strip_suffix(&[0]).unwrap_or(value)).run(), &["with zeros"]);
+    assert_fails(|| with_value(|value| &value[..value.len() % 65_536]).assert_ok(), &["wrong bytes, which match"]);
+    assert_fails(|| with_value(|value| value.strip_suffix(&[0]).unwrap_or(value)).assert_ok(), &["with zeros"]);
 
     let empty_is_absent = map().get(|tree, key| Ok(tree.get(key).filter(|value| !value.is_empty()).cloned()));
-    assert_fails(|| empty_is_absent.run(), &["Map diverges", ", 0 bytes)"]);
+    assert_fails(|| empty_is_absent.assert_ok(), &["Map diverges", ", 0 bytes)"]);
 
     let keeps_equal_size = map().put(|tree, key, value| {
         if tree.get(key).is_none_or(|old| old.len() != value.len()) {
@@ -113,22 +116,22 @@ fn the_values_show_mistakes_of_encoding() {
         }
         Ok(())
     });
-    assert_fails(|| keeps_equal_size.run(), &["Map diverges", "bytes #2"]);
+    assert_fails(|| keeps_equal_size.assert_ok(), &["Map diverges", "bytes #2"]);
 }
 
 #[test]
 fn batches_ranges_and_compactions_are_checked() {
     let reversed = map().batch(|tree, changes| Ok(changes.iter().rev().for_each(|change| apply(tree, change))));
-    assert_fails(|| reversed.run(), &["Map diverges", "Batch(["]);
+    assert_fails(|| reversed.assert_ok(), &["Map diverges", "Batch(["]);
 
     let includes_end = map().range(|tree, (start, end)| match end {
         Bound::Excluded(key) => Ok(range(tree, (start, Bound::Included(key)))),
         _ => Ok(range(tree, (start, end))),
     });
-    assert_fails(|| includes_end.run(), &["Map diverges", "key < "]);
+    assert_fails(|| includes_end.assert_ok(), &["Map diverges", "key < "]);
 
     let loses_last = map().compact(|tree| Ok(_ = tree.pop_last()));
-    assert_fails(|| loses_last.run(), &["Map diverges", "Compact"]);
+    assert_fails(|| loses_last.assert_ok(), &["Map diverges", "Compact"]);
 }
 
 #[test]
@@ -140,49 +143,49 @@ fn sizes_stay_within_their_limits() {
             assert!(key.len() == 8 && (1..100).contains(&value.len()));
             Ok(put(tree, key, value))
         })
-        .run();
+        .assert_ok();
 
     // With only one key, there are no ranges between two.
     let single = map().key_sizes(..1).value_sizes(..=1);
-    single.range(|tree, bounds| Ok(range(tree, bounds))).run();
+    single.range(|tree, bounds| Ok(range(tree, bounds))).assert_ok();
     assert_fails(|| map().key_sizes((Bound::Included(1), Bound::Excluded(1))), &["the range of sizes is empty"]);
 }
 
 #[test]
 fn a_queue_must_pop_its_oldest_entry() {
-    queue().pop(|queue| Ok(queue.pop_front())).run();
-    assert_fails(|| queue().pop(|queue| Ok(queue.pop_back())).run(), &["Log diverges", "Pop"]);
+    queue().pop(|queue| Ok(queue.pop_front())).assert_ok();
+    assert_fails(|| queue().pop(|queue| Ok(queue.pop_back())).assert_ok(), &["Log diverges", "Pop"]);
 }
 
 #[test]
 fn a_log_may_keep_released_entries_but_must_keep_the_others() {
-    log(|index| index).run();
-    log(|index| index / 4 * 4).run();
-    assert_fails(|| log(|index| index.next_multiple_of(4)).run(), &["Log diverges", "TruncateFront("]);
+    log(|index| index).assert_ok();
+    log(|index| index / 4 * 4).assert_ok();
+    assert_fails(|| log(|index| index.next_multiple_of(4)).assert_ok(), &["Log diverges", "TruncateFront("]);
 }
 
 #[test]
 fn a_truncation_at_the_back_must_be_complete_when_it_returns() {
     let removes_one = queue().truncate_back(|queue, _| Ok(_ = queue.pop_back()));
-    assert_fails(|| removes_one.run(), &["Log diverges", "TruncateBack("]);
+    assert_fails(|| removes_one.assert_ok(), &["Log diverges", "TruncateBack("]);
 }
 
 #[test]
 fn a_pin_fails_until_its_bug_is_fixed() {
     let faulty = || map().remove(|tree, _| Ok(tree.clear()));
-    let report = assert_fails(|| faulty().run(), &["Map diverges"]);
+    let report = assert_fails(|| faulty().assert_ok(), &["Map diverges"]);
     let file = report.lines().find_map(|line| line.strip_prefix("saved as: ")).unwrap();
 
     assert_fails(|| faulty().seed(7).time_limit(std::time::Duration::MAX).pin_file(file).assert_ok(), &["pinned in: "]);
-    map().remove(|tree, key| Ok(apply(tree, &(key, None)))).pin(file).run();
+    map().remove(|tree, key| Ok(apply(tree, &(key, None)))).pin_file(file).assert_ok();
 }
 
 #[test]
 fn a_test_that_lacks_an_operation_says_which() {
-    assert_fails(|| Map::new(|| Ok(())).get(|(), _| Ok(None)).run(), &["add `put` or `batch`"]);
-    assert_fails(|| Map::new(|| Ok(())).put(|(), _, _| Ok(())).run(), &["add `get`, `scan` or `range`"]);
-    assert_fails(|| Log::new(|| Ok(())).append(|(), _| Ok(())).run(), &["add `read`"]);
-    assert_fails(|| log(|index| index).pop(|_| Ok(None)).run(), &["give each a test of its own"]);
+    assert_fails(|| Map::new(|| Ok(())).get(|(), _| Ok(None)).assert_ok(), &["add `put` or `batch`"]);
+    assert_fails(|| Map::new(|| Ok(())).put(|(), _, _| Ok(())).assert_ok(), &["add `get`, `scan` or `range`"]);
+    assert_fails(|| Log::new(|| Ok(())).append(|(), _| Ok(())).assert_ok(), &["add `read`"]);
+    assert_fails(|| log(|index| index).pop(|_| Ok(None)).assert_ok(), &["give each a test of its own"]);
 }
 
 const STEPS: u64 = 300;

@@ -53,7 +53,7 @@ fn a_property_that_no_walk_has_tested_fails_the_test() {
 
 #[test]
 fn a_timeout_is_not_a_bound() {
-    let config = Config::new().simulate(u64::MAX).timeout(Duration::from_millis(10));
+    let config = Config::new().simulate(u64::MAX).time_limit(Duration::from_millis(10));
     let message = failure(|| check!(Graph::line().always("fine", |_, _| true), config));
     assert!(message.starts_with("Graph is incomplete: the time limit"), "{message}");
     assert!(message.contains("ask `simulate` for fewer walks"), "{message}");

@@ -462,11 +462,6 @@ impl<T, H> Threads<T, H> {
         self
     }
 
-    /// The older name of [`time_limit`](Self::time_limit).
-    pub fn timeout(self, timeout: Duration) -> Self {
-        self.time_limit(timeout)
-    }
-
     /// Sets the real time after which one interleaving counts as a hang. The default is 20 seconds.
     pub fn run_timeout(mut self, timeout: Duration) -> Self {
         self.test.options.run_timeout = timeout;
@@ -519,12 +514,6 @@ impl<T, H> Threads<T, H> {
     pub fn assert_ok(self) -> Coverage {
         self.reminder.dismiss();
         search::run(self.test)
-    }
-
-    /// The older name of [`assert_ok`](Self::assert_ok).
-    #[track_caller]
-    pub fn run(self) -> Coverage {
-        self.assert_ok()
     }
 }
 

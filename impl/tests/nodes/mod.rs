@@ -16,5 +16,5 @@ use proofmark_testing::nodes::Nodes;
 /// Requires that correct nodes pass. Only with `PROOFMARK_DEEP` does the search have its default length.
 fn assert_passes<N, S>(test: Nodes<N, S>) {
     let test = if is_deep() { test } else { test.steps(20_000) };
-    test.run();
+    test.assert_ok();
 }

@@ -58,7 +58,7 @@ impl<B: Copy + Debug + PartialEq, N, S> Mutants<B, Nodes<N, S>> {
 }
 
 fn is_killed<N, S>(bug: impl Debug, test: Nodes<N, S>, rules: &[&str]) -> bool {
-    let Err(panic) = panic::catch_unwind(AssertUnwindSafe(|| test.run())) else {
+    let Err(panic) = panic::catch_unwind(AssertUnwindSafe(|| test.assert_ok())) else {
         println!("{bug:?} survives.");
         return false;
     };

@@ -16,17 +16,17 @@ use std::path::Path;
 
 #[test]
 fn a_new_log_survives_crashes() {
-    test(NEW, Planted::none(), steps()).run();
+    test(NEW, Planted::none(), steps()).assert_ok();
 }
 
 #[test]
 fn a_log_in_reused_segments_survives_crashes() {
-    test(Log { is_used: true, ..NEW }, Planted::none(), steps()).skip_creation().run();
+    test(Log { is_used: true, ..NEW }, Planted::none(), steps()).skip_creation().assert_ok();
 }
 
 #[test]
 fn frames_of_several_pages_survive_failed_syncs() {
-    failed_syncs(Planted::none()).run();
+    failed_syncs(Planted::none()).assert_ok();
 }
 
 /// `CorruptionTruncated` is left out: it shows only if synced data is damaged.
@@ -54,7 +54,7 @@ fn failed_syncs_kill_their_mutants() {
 /// Checks that a test finds a bug, and that its report has all these parts.
 #[track_caller]
 fn assert_killed(bug: Bug, test: fn(Planted<Bug>) -> CrashTest<Log, Node>, evidence: &[&str]) {
-    let Err(panic) = catch_unwind(|| test(Planted::some(bug)).max_failures(1).run()) else {
+    let Err(panic) = catch_unwind(|| test(Planted::some(bug)).max_failures(1).assert_ok()) else {
         panic!("{bug:?} survives")
     };
     let report = panic.downcast::<String>().unwrap();

@@ -55,7 +55,7 @@ fn store(file: &File, synced: usize) -> Result {
 
 #[test]
 fn a_lost_store_is_not_blamed_on_another_call() {
-    let panic = catch_unwind(|| test(open, |file| store(file, PAGE)).run()).unwrap_err();
+    let panic = catch_unwind(|| test(open, |file| store(file, PAGE)).assert_ok()).unwrap_err();
     let report = panic.downcast::<String>().unwrap();
     for part in ["5  store to 0..4096 of /flag", "6  sync 4096..", "of call 5", "A sync of /flag after call 5"] {
         assert!(report.contains(part), "{report}");
@@ -73,7 +73,7 @@ fn kill_finds_only_the_current_process() {
         assert!(is_locked());
         open()
     };
-    assert!(test(open, |file| store(file, 0)).run().states > 0);
+    assert!(test(open, |file| store(file, 0)).assert_ok().states > 0);
 }
 
 const PAGE: usize = 4_096;

@@ -253,12 +253,6 @@ impl Simulation {
         self
     }
 
-    /// The former name of `durability(Durability::Ext4)`.
-    #[doc(hidden)]
-    pub fn sync_covers_names(self) -> Self {
-        self.durability(Durability::Ext4)
-    }
-
     /// Lets the hosts change these real files, and those in these directories. They have no faults, and all runs share
     /// them, so this suits only logs and the like.
     ///

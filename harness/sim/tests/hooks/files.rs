@@ -124,7 +124,7 @@ fn a_name_is_durable_after_a_sync_of_its_file_only_on_request() {
         });
         log.texts().concat()
     };
-    assert_eq!([contents(|it| it), contents(Simulation::sync_covers_names)], ["", "synced"]);
+    assert_eq!([contents(|it| it), contents(|it| it.durability(proofmark_sim::Durability::Ext4))], ["", "synced"]);
     assert!(!Path::new("file").exists());
 }
 

@@ -11,7 +11,7 @@ use crate::crash_points::{CrashTest, Reopen};
 use crate::driver::{Coverage, Driver, Result, States, Step};
 use model::Action;
 use std::ops::RangeBounds;
-use std::path::{Path, PathBuf};
+use std::path::Path;
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -124,11 +124,6 @@ impl<C: 'static> Log<C> {
         self.configure(|driver| driver.pin_file(file))
     }
 
-    /// The former name of [`pin_file`](Self::pin_file).
-    pub fn pin(self, file: impl Into<PathBuf>) -> Self {
-        self.pin_file(file.into())
-    }
-
     /// Sets how to open the log on the files that a crash has left, and returns the test of its crash points.
     ///
     /// # Panics
@@ -156,15 +151,6 @@ impl<C: 'static> Log<C> {
     #[track_caller]
     pub fn assert_ok(self) -> Coverage {
         self.driver(store::STEPS, false).assert_ok()
-    }
-
-    /// The former name of [`assert_ok`](Self::assert_ok).
-    ///
-    /// # Panics
-    /// Unless the code conforms.
-    #[track_caller]
-    pub fn run(self) -> Coverage {
-        self.assert_ok()
     }
 
     #[track_caller]

@@ -12,7 +12,7 @@ use crate::driver::{Coverage, Driver, Result, States, Step};
 use model::{Action, Change, Contents, Key, KeyBytes, Offer};
 use std::fmt::{self, Debug, Formatter};
 use std::ops::{Bound, RangeBounds};
-use std::path::{Path, PathBuf};
+use std::path::Path;
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -148,11 +148,6 @@ impl<C: 'static> Map<C> {
         self.configure(|driver| driver.pin_file(file))
     }
 
-    /// The former name of [`pin_file`](Self::pin_file).
-    pub fn pin(self, file: impl Into<PathBuf>) -> Self {
-        self.pin_file(file.into())
-    }
-
     /// Sets how to open the map on the files that a crash has left, and returns the test of its crash points.
     ///
     /// # Panics
@@ -172,15 +167,6 @@ impl<C: 'static> Map<C> {
     #[track_caller]
     pub fn assert_ok(self) -> Coverage {
         self.driver(store::STEPS).assert_ok()
-    }
-
-    /// The former name of [`assert_ok`](Self::assert_ok).
-    ///
-    /// # Panics
-    /// Unless the code conforms.
-    #[track_caller]
-    pub fn run(self) -> Coverage {
-        self.assert_ok()
     }
 
     #[track_caller]

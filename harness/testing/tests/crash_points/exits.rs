@@ -13,7 +13,7 @@ use std::{fs, io, thread};
 fn an_abort_or_an_exit_after_a_failed_call_is_a_crash() {
     let reactions: [fn(); 3] = [|| abort(), || exit(1), || _ = thread::spawn(|| abort()).join()];
     for react in reactions {
-        let coverage = performing(move |log, action| log.perform(action).inspect_err(|_| react())).run();
+        let coverage = performing(move |log, action| log.perform(action).inspect_err(|_| react())).assert_ok();
         assert!(coverage.failed_calls > 10 && coverage.failed_call_states > 0, "{coverage}");
     }
 }

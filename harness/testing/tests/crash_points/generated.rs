@@ -43,14 +43,14 @@ fn a_state_machine_gets_crash_points_and_pins() {
             .create(move |_| Ok(Log::open(bug)?))
             .perform(|log, action, _| Ok(log.perform(action)?))
             .agree(|log, model| model.equals("value", log.value, |value| **value));
-        let driver = if let Some(file) = pin { driver.pin(file) } else { driver };
+        let driver = if let Some(file) = pin { driver.pin_file(file) } else { driver };
         driver.walk_steps(3).reopen(move || Ok(Log::open(bug)?))
     };
     let report = fails(test(Some(Bug::NoSync), None), &["Reference diverges", "Set("]);
     let pin = report.lines().find_map(|line| line.strip_prefix("saved as: "));
     assert!(std::fs::read_to_string(pin.unwrap()).unwrap().contains("Origins of the generated actions"));
 
-    let coverage = test(None, pin).run();
+    let coverage = test(None, pin).assert_ok();
     assert!(coverage.tour.generated >= 3 && coverage.states > 3, "{coverage}");
 }
 
@@ -117,7 +117,7 @@ fn recovered_code_gets_generated_actions_too() {
         .agree(|(log, _), model| model.equals("value", log.value, |value| *value))
         .walk_steps(0)
         .reopen(|| Ok((Log::open(None)?, true)))
-        .run();
+        .assert_ok();
     assert!(has_happened.load(Relaxed));
 }
 
@@ -145,5 +145,5 @@ fn a_long_walk_has_generated_actions_and_its_failure_can_be_pinned() {
     let report = fails(driver().reopen(reopen).without(others), &["diverges", "truncate /log"]);
 
     let pin = report.lines().find_map(|line| line.strip_prefix("saved as: ")).unwrap();
-    fails(driver().pin(pin).walk_steps(0).reopen(reopen).without(others), &["diverges", "truncate /log"]);
+    fails(driver().pin_file(pin).walk_steps(0).reopen(reopen).without(others), &["diverges", "truncate /log"]);
 }

@@ -29,7 +29,7 @@ fn each_cause_is_reported_once_and_lost_data_under_a_mild_fault_comes_first() {
 
     let mut files: Vec<_> = report.lines().filter_map(|line| line.strip_prefix("saved as: ")).collect();
     let bug = Some(Bug::ReadErrorIgnored);
-    fails(driver(bug).pin(files[2]).reopen(move || Ok(Log::open(bug)?)), &["/log: fails with EIO"]);
+    fails(driver(bug).pin_file(files[2]).reopen(move || Ok(Log::open(bug)?)), &["/log: fails with EIO"]);
     files.sort_unstable();
     files.dedup();
     assert_eq!(files.len(), 3, "{report}");
@@ -83,7 +83,7 @@ fn the_texts_of_a_report_accept_its_failures_and_no_others() {
 
         let knowing_two = || with_three_bugs(2).known_failure(lost_write).known_failure(missing_file);
         fails(knowing_two(), &["after a failed call and a crash", failed_open]);
-        let coverage = knowing_two().known_failure(failed_open).run().to_string();
+        let coverage = knowing_two().known_failure(failed_open).assert_ok().to_string();
         assert!(coverage.contains(&format!("runs ended with the known failure {lost_write:?}")), "{coverage}");
     });
 }
@@ -95,7 +95,7 @@ fn a_part_of_the_printed_cause_accepts_a_panic() {
         Ok(Log::open(None)?)
     });
     let test = test.without([FaultKind::FailingDisk, FaultKind::FullDisk]).known_failure("record (groups.rs:#)");
-    let coverage = test.states_per_point(8).run().to_string();
+    let coverage = test.states_per_point(8).assert_ok().to_string();
     assert!(coverage.contains("ended with the known failure") && !coverage.contains(" 0 runs ended"), "{coverage}");
 }
 
@@ -117,7 +117,7 @@ fn a_bug_of_a_clean_restart_hides_no_missing_sync_and_no_ignored_error() {
 #[test]
 fn a_known_bug_of_a_clean_restart_is_accepted_under_all_faults() {
     warns("it accepted wrong data as the known failure", || {
-        assert!(forgets_3(None).known_failure(RESTART).all_faults().run().failed_calls > 0);
+        assert!(forgets_3(None).known_failure(RESTART).all_faults().assert_ok().failed_calls > 0);
     });
 }
 
@@ -142,7 +142,7 @@ fn a_known_bug_of_a_clean_restart_is_accepted_if_the_next_action_is_lost() {
             .agree(|log, model| model.equals("value", log.value, |value| *value))
             .walk_steps(0);
         let test = driver.reopen(|| forgetting(2, None)).known_failure(RESTART);
-        assert!(test.without([FaultKind::TornWrite, FaultKind::FullDisk]).run().failed_calls > 0);
+        assert!(test.without([FaultKind::TornWrite, FaultKind::FullDisk]).assert_ok().failed_calls > 0);
     });
 }
 
@@ -172,7 +172,7 @@ fn a_bug_of_a_kill_hides_no_loss_in_the_same_action() {
 fn no_search_follows_a_pin_that_fails() {
     let report = fails(with_bug(Bug::NoSync), &[]);
     let bug = Some(Bug::NoSync);
-    let pinned = driver(bug).pin(pin_in(&report)).reopen(move || {
+    let pinned = driver(bug).pin_file(pin_in(&report)).reopen(move || {
         let log = Log::open(bug)?;
         if fs::exists("/new")? { Err("a temporary file".into()) } else { Ok(log) }
     });
@@ -184,8 +184,9 @@ fn no_search_follows_a_pin_that_fails() {
 fn a_pin_is_tried_although_the_time_is_over() {
     let report = fails(with_bug(Bug::SyncErrorIgnored), &[]);
     let bug = Some(Bug::SyncErrorIgnored);
-    let pinned =
-        |timeout| driver(bug).pin(pin_in(&report)).sample(8).timeout(timeout).reopen(move || Ok(Log::open(bug)?));
+    let pinned = |timeout| {
+        driver(bug).pin_file(pin_in(&report)).sample(8).time_limit(timeout).reopen(move || Ok(Log::open(bug)?))
+    };
 
     // The runs without faults come first, and are vacuous if they have no time for any step.
     let mut timeout = Duration::from_millis(1);
@@ -201,7 +202,7 @@ fn a_pin_is_tried_although_the_time_is_over() {
 fn a_missing_sync_is_labelled_so_whichever_pass_meets_it_first() {
     // With these seeds, a pass with more faults is the first to meet it.
     for seed in [0, 5] {
-        let driver = without_sync_of_3(None).seed(seed).timeout(Duration::from_secs(3_600));
+        let driver = without_sync_of_3(None).seed(seed).time_limit(Duration::from_secs(3_600));
         let test = driver.reopen(|| Ok(Log::open(None)?)).all_faults().without([FaultKind::TornWrite]);
         fails(test, &["diverges: after a crash, ", "shows it is a power loss on ext4.", "finished write to log"]);
     }
@@ -246,7 +247,7 @@ fn the_pin_of_a_failure_that_is_shown_on_another_disk_fails_on_that_of_the_test(
     let bug = Some(Bug::NoChecksum);
     let report = fails(with_bug(Bug::NoChecksum), &["on ext4."]);
     // Without any other run, only the pin can fail.
-    let pinned = driver(bug).pin(pin_in(&report)).sample(1).reopen(move || Ok(Log::open(bug)?));
+    let pinned = driver(bug).pin_file(pin_in(&report)).sample(1).reopen(move || Ok(Log::open(bug)?));
     assert_eq!(reports(pinned, &[]), report);
 }
 

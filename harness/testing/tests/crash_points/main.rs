@@ -45,7 +45,7 @@ fn with_bug(bug: Bug) -> CrashTest<Register, Log> {
 
 #[test]
 fn a_correct_log_passes_with_the_same_first_crashes_on_any_number_of_threads() {
-    let run = |threads| driver(None).threads(threads).reopen(|| Ok(Log::open(None)?)).all_faults().run();
+    let run = |threads| driver(None).threads(threads).reopen(|| Ok(Log::open(None)?)).all_faults().assert_ok();
     let coverage = run(1);
     assert!(coverage.tour.is_complete);
     assert_eq!(coverage.sampled_points, 0);
@@ -94,7 +94,7 @@ fn a_panic_that_the_recovery_catches_is_a_reservation() {
             drop(std::panic::catch_unwind(|| panic!("bad hint")));
             Ok(Log::open(None)?)
         });
-        let coverage = catching.states_per_point(2).run();
+        let coverage = catching.states_per_point(2).assert_ok();
         assert!(coverage.to_string().contains("survived a panic that no `accept_panic` names: bad hint"), "{coverage}");
     });
 }
@@ -104,8 +104,8 @@ fn a_sample_that_runs_out_of_time_gets_a_warning() {
     warns("passes, but it reached its `time_limit`", || {
         // On a busy machine, a short sample may get so few steps that it is vacuous, or finishes them all.
         let sample = |milliseconds| {
-            let endless = driver(None).sample(u64::MAX).timeout(Duration::from_millis(milliseconds));
-            endless.reopen(|| Ok(Log::open(None)?)).run().to_string()
+            let endless = driver(None).sample(u64::MAX).time_limit(Duration::from_millis(milliseconds));
+            endless.reopen(|| Ok(Log::open(None)?)).assert_ok().to_string()
         };
         let is_cut_short =
             |time| std::panic::catch_unwind(|| sample(time)).is_ok_and(|text| text.contains("`time_limit`"));
@@ -115,7 +115,7 @@ fn a_sample_that_runs_out_of_time_gets_a_warning() {
 
 #[test]
 fn a_sample_of_states_is_reported() {
-    let coverage = driver(None).reopen(|| Ok(Log::open(None)?)).states_per_point(2).run();
+    let coverage = driver(None).reopen(|| Ok(Log::open(None)?)).states_per_point(2).assert_ok();
     assert!(coverage.sampled_points > 0);
     assert!(coverage.to_string().contains("had more than 2 states, so single losses and samples were tried"));
 }
@@ -132,13 +132,13 @@ fn a_missing_sync_is_named_with_its_place() {
 #[test]
 fn the_classic_rename_also_fails_on_ext4_where_a_sync_of_a_new_file_keeps_its_name() {
     fails(with_bug(Bug::RenameBeforeSync).durability(Durability::Ext4), &["before call 8"]);
-    assert!(with_bug(Bug::NoSyncOfCreation).durability(Durability::Ext4).run().states > 0);
+    assert!(with_bug(Bug::NoSyncOfCreation).durability(Durability::Ext4).assert_ok().states > 0);
 }
 
 #[test]
 fn no_sync_is_advised_for_a_torn_write() {
     fails(with_bug(Bug::NoChecksum), &["The power fails before `fdatasync /log`", "A crash can tear call"]);
-    assert!(with_bug(Bug::NoChecksum).without([FaultKind::TornWrite]).run().states > 0);
+    assert!(with_bug(Bug::NoChecksum).without([FaultKind::TornWrite]).assert_ok().states > 0);
 }
 
 #[test]
@@ -168,7 +168,7 @@ fn each_call_fails_once() {
     fails(with_bug(Bug::SyncErrorIgnored), &["after a failed call and a crash", "fdatasync /log: fails with EIO"]);
     fails(with_bug(Bug::ShortWriteIgnored), &["of /log: writes only 1 byte"]);
     fails(with_bug(Bug::ReadErrorIgnored), &["  `reopen`", "open /log: fails with EIO"]);
-    let coverage = with_bug(Bug::SyncErrorIgnored).without([FaultKind::FailingDisk, FaultKind::FullDisk]).run();
+    let coverage = with_bug(Bug::SyncErrorIgnored).without([FaultKind::FailingDisk, FaultKind::FullDisk]).assert_ok();
     assert_eq!(coverage.failed_calls, 0);
 }
 
@@ -182,20 +182,20 @@ fn a_call_can_fail_in_the_repair_of_a_torn_record() {
 
 #[test]
 fn a_failed_sync_discards_data_only_on_request() {
-    assert!(with_bug(Bug::SyncRetried).run().failed_calls > 0);
+    assert!(with_bug(Bug::SyncRetried).assert_ok().failed_calls > 0);
     fails(with_bug(Bug::SyncRetried).all_faults(), &["fails with EIO, and discards the data"]);
 }
 
 #[test]
 fn what_succeeds_after_an_error_must_be_durable_unless_callers_stop() {
     fails(with_bug(Bug::WorksAfterError), &[", which fails", "Set(", "`stop_after_errors()`"]);
-    assert!(with_bug(Bug::WorksAfterError).stop_after_errors().run().failed_calls > 0);
+    assert!(with_bug(Bug::WorksAfterError).stop_after_errors().assert_ok().failed_calls > 0);
 }
 
 #[test]
 fn any_state_since_the_last_durable_action_is_allowed() {
     let compacts = |action: &Action| *action == Action::Compact;
-    assert!(with_bug(Bug::NoSync).durable(compacts).run().states > 0);
+    assert!(with_bug(Bug::NoSync).durable(compacts).assert_ok().states > 0);
     fails(with_bug(Bug::NoSync).durable(|action| *action == Action::Set(3)), &["before Set(3) returns"]);
 }
 
@@ -215,7 +215,7 @@ fn code_may_choose_refuse_and_take_internal_steps() {
             .try_forbidden(|_| [Action::Set(2)])
             .reopen(move || Ok(Log::open(bug)?))
     };
-    assert!(test(None).run().tour.refused > 0);
+    assert!(test(None).assert_ok().tour.refused > 0);
     fails(test(Some(Bug::NoSync)), &["after a crash", "before Set("]);
     fails(test(Some(Bug::SyncErrorIgnored)), &["after a failed call and a crash"]);
 }
@@ -224,7 +224,7 @@ fn code_may_choose_refuse_and_take_internal_steps() {
 fn the_creation_crashes_unless_it_is_skipped() {
     let needs_file = || driver(None).reopen(|| Ok(fs::metadata("/log").and_then(|_| Log::open(None))?));
     fails(needs_file(), &["the code returns an error in `reopen`", "NotFound", "`skip_creation()`"]);
-    assert!(needs_file().skip_creation().run().to_string().contains("`create` had no faults"));
+    assert!(needs_file().skip_creation().assert_ok().to_string().contains("`create` had no faults"));
 }
 
 #[test]
@@ -240,7 +240,7 @@ fn a_known_failure_is_counted_and_hides_no_other() {
         let test = driver(bug).reopen(move || Ok(fs::metadata("/log").and_then(|_| Log::open(bug))?));
         test.known_failure("NotFound")
     };
-    assert!(needs_file(None).run().to_string().contains("runs ended with the known failure \"NotFound\""));
+    assert!(needs_file(None).assert_ok().to_string().contains("runs ended with the known failure \"NotFound\""));
     fails(needs_file(Some(Bug::RepairInPlace)), &["after 2 crashes"]);
     fails(driver(None).reopen(|| Err("broken".into())).known_failure("broken"), &["is vacuous"]);
 }
@@ -259,9 +259,9 @@ fn a_model_that_cannot_restart_everywhere_is_incomplete() {
 fn a_pin_finds_its_bug_again_and_passes_after_the_fix() {
     let report = fails(with_bug(Bug::NoSyncOfRename), &["saved as: "]);
     let file = report.lines().find_map(|line| line.strip_prefix("saved as: ")).unwrap();
-    let pinned = |bug| driver(bug).seed(7).pin(file).reopen(move || Ok(Log::open(bug)?));
+    let pinned = |bug| driver(bug).seed(7).pin_file(file).reopen(move || Ok(Log::open(bug)?));
     assert_eq!(fails(pinned(Some(Bug::NoSyncOfRename)), &[]), report);
-    assert!(pinned(None).run().states > 0);
+    assert!(pinned(None).assert_ok().states > 0);
 }
 
 #[test]
@@ -271,7 +271,7 @@ fn a_pin_is_vacuous_without_its_fault_or_its_action() {
     // This failure has the same actions, but needs no optional fault.
     assert!(!fails(with_bug(Bug::NoSync), &["saved as: "]).contains(file));
 
-    let pinned = |file| driver(Some(Bug::SyncRetried)).pin(file).reopen(|| Ok(Log::open(Some(Bug::SyncRetried))?));
+    let pinned = |file| driver(Some(Bug::SyncRetried)).pin_file(file).reopen(|| Ok(Log::open(Some(Bug::SyncRetried))?));
     fails(pinned(file), &["is vacuous: the pin", "It needs the fault `DiscardingSync`"]);
 
     let renamed = tempfile::NamedTempFile::new().unwrap();
@@ -282,7 +282,7 @@ fn a_pin_is_vacuous_without_its_fault_or_its_action() {
 #[test]
 fn all_faults_keeps_earlier_exclusions() {
     let excluded = [FaultKind::FailingDisk, FaultKind::FullDisk, FaultKind::DiscardingSync];
-    assert_eq!(with_bug(Bug::SyncErrorIgnored).without(excluded).all_faults().run().failed_calls, 0);
+    assert_eq!(with_bug(Bug::SyncErrorIgnored).without(excluded).all_faults().assert_ok().failed_calls, 0);
 }
 
 #[test]
@@ -379,7 +379,7 @@ fn a_task_that_falls_behind_is_found_and_can_be_pinned() {
     let parts = ["`value` disagrees", "Compact", "Set(", "fell behind"];
     let report = fails(test(lagging()), &parts);
     let file = report.lines().find_map(|line| line.strip_prefix("saved as: ")).unwrap();
-    assert_eq!(fails(test(lagging().seed(7).pin(file)), &parts), report);
+    assert_eq!(fails(test(lagging().seed(7).pin_file(file)), &parts), report);
 }
 
 #[test]
@@ -413,7 +413,7 @@ fn the_monotonic_clock_advances_across_a_sync() {
         assert!(Instant::now() > start);
         Ok(log)
     });
-    assert!(test.without([FaultKind::TornWrite, FaultKind::FailingDisk]).run().states > 0);
+    assert!(test.without([FaultKind::TornWrite, FaultKind::FailingDisk]).assert_ok().states > 0);
 }
 
 #[test]

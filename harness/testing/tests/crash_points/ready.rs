@@ -19,7 +19,7 @@ const OTHER_FAULTS: [FaultKind; 4] =
 
 /// Leaves out the long walk, and lets no test depend on the speed of the machine.
 fn short<M, C>(driver: Driver<M, C>) -> Driver<M, C> {
-    driver.sample(32).walk_steps(0).timeout(Duration::from_secs(10_000))
+    driver.sample(32).walk_steps(0).time_limit(Duration::from_secs(10_000))
 }
 
 fn sync_directory() -> Result<()> {
@@ -59,7 +59,7 @@ fn map() -> Map<Tree> {
 #[test]
 fn with_a_flush_only_the_changes_before_it_must_survive() {
     let flushed = map().flush(|tree| Ok(save(tree).and_then(|()| sync_directory())?));
-    let coverage = flushed.configure(|driver| driver.sample(16)).reopen(load).without(OTHER_FAULTS).run();
+    let coverage = flushed.configure(|driver| driver.sample(16)).reopen(load).without(OTHER_FAULTS).assert_ok();
     assert!(coverage.states > 0, "{coverage}");
 
     fails(map().flush(|tree| Ok(save(tree)?)).reopen(load), &["Map diverges", "Put(", "Flush"]);
@@ -101,7 +101,7 @@ fn the_long_walk_takes_each_kind_of_action_about_as_often() {
             *compactions += 1;
             if *compactions == 20 { Err("the twentieth compaction".into()) } else { Ok(()) }
         })
-        .configure(|driver| driver.sample(4).timeout(Duration::from_secs(10_000)))
+        .configure(|driver| driver.sample(4).time_limit(Duration::from_secs(10_000)))
         .reopen(|| Ok((load()?, 0)));
     fails(test.without(OTHER_FAULTS), &["the twentieth compaction", "saved as: "]);
 }
@@ -145,7 +145,7 @@ fn log(removes_newest_first: bool) -> Log<()> {
 
 #[test]
 fn an_interrupted_truncation_may_be_partial_but_must_leave_no_gap() {
-    log(true).reopen(open_log).without(OTHER_FAULTS).run();
+    log(true).reopen(open_log).without(OTHER_FAULTS).assert_ok();
     let gap = log(false).reopen(open_log).without(OTHER_FAULTS);
     fails(gap, &["Log diverges: after ", "TruncateBack("]);
 }
@@ -178,7 +178,7 @@ fn a_truncation_may_be_partial_until_a_flush() {
             .reopen(open)
             .without(OTHER_FAULTS)
     };
-    assert!(test(|_| sync_directory()).run().states > 0);
+    assert!(test(|_| sync_directory()).assert_ok().states > 0);
 
     // This flush syncs an append, but not the removal of the last entry.
     let skips_empty_log = test(|log| if log.is_empty() { Ok(()) } else { sync_directory() });
@@ -198,6 +198,6 @@ fn released_entries_do_not_count_towards_the_limit_of_a_log() {
         .read(|log| Ok(log.clone()))
         .truncate_front(|_, _| Ok(()))
         .configure(|driver| short(driver).sample(1_500))
-        .run();
+        .assert_ok();
     assert!(MAX_APPENDS.load(Ordering::Relaxed) > 128);
 }

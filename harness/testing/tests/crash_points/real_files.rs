@@ -57,7 +57,7 @@ fn the_runtime_of_the_test_removes_nothing_afterwards() {
             let file = real.file();
             let task = async move { [fs::remove_file(&file).is_err(), tokio::fs::remove_file(&file).await.is_err()] };
             let (sender, spawned) = mpsc::channel();
-            doing(move || sender.send(handle.spawn(task)).unwrap()).run();
+            doing(move || sender.send(handle.spawn(task)).unwrap()).assert_ok();
             assert_eq!(spawned.recv().unwrap().await.unwrap(), [true; 2]);
 
             real.assert_unchanged();
@@ -93,7 +93,7 @@ fn a_woken_thread_changes_nothing_even_after_the_test() {
         });
         await_parked(&receiver.recv().unwrap());
         let parked = worker.thread().clone();
-        doing(move || parked.unpark()).run();
+        doing(move || parked.unpark()).assert_ok();
         drop(end);
         worker.join().unwrap();
         real.assert_unchanged();
@@ -108,7 +108,7 @@ fn a_polling_thread_removes_nothing() {
         let (jobs, poller) = poller();
         let test = doing(move || jobs.send(Box::new(|| assert!(fs::remove_file(file).is_err()))).unwrap());
         // The verdict depends on whether the attempt comes before the end of the test.
-        _ = std::panic::catch_unwind(std::panic::AssertUnwindSafe(|| test.run()));
+        _ = std::panic::catch_unwind(std::panic::AssertUnwindSafe(|| test.assert_ok()));
         assert_eq!(poller.join().unwrap(), 1);
         real.assert_unchanged();
     });
@@ -143,11 +143,11 @@ fn a_descriptor_from_outside_overwrites_its_file_only_if_that_is_named() {
             let file = File::options().write(true).open(real.file()).unwrap();
             doing(move || change(file).unwrap())
         };
-        using(|mut file| file.write_all(b"gra")).run();
+        using(|mut file| file.write_all(b"gra")).assert_ok();
         fails(using(|file| file.set_len(0)), &["is incomplete: the code calls `ftruncate` for the real"]);
         real.assert_unchanged();
 
-        using(|mut file| file.write_all(b"gra")).real_files([real.file()]).run();
+        using(|mut file| file.write_all(b"gra")).real_files([real.file()]).assert_ok();
         assert_eq!(fs::read_to_string(real.file()).unwrap(), "gracious");
     });
 }
@@ -182,7 +182,7 @@ fn an_outside_thread_reaches_its_own_files_and_named_ones() {
         fs::copy(own.file(), named).unwrap();
         own.0.close().unwrap();
     };
-    doing(move || jobs.send(Box::new(job)).unwrap()).real_files([real.file()]).run();
+    doing(move || jobs.send(Box::new(job)).unwrap()).real_files([real.file()]).assert_ok();
     poller.join().unwrap();
     assert_eq!(fs::read_to_string(real.file()).unwrap(), "own");
 }
@@ -200,7 +200,7 @@ fn a_polling_thread_rewrites_only_the_files_that_it_wrote_before_and_fails_no_te
         replied.recv().unwrap().unwrap();
 
         let job = move || files.iter().try_for_each(|file| fs::write(file, "under way")).unwrap();
-        doing(move || jobs.send(Box::new(job)).unwrap()).run();
+        doing(move || jobs.send(Box::new(job)).unwrap()).assert_ok();
         poller.join().unwrap();
         assert_eq!(fs::read_to_string(progress.file()).unwrap(), "under way");
         real.assert_unchanged();
@@ -219,7 +219,7 @@ mod neighbours {
             let worker = WORKER.wait();
             // For the hooks, this is the same as the release of a lock of `parking_lot`.
             let test = doing(|| worker.unpark());
-            let result = std::panic::catch_unwind(std::panic::AssertUnwindSafe(|| test.run()));
+            let result = std::panic::catch_unwind(std::panic::AssertUnwindSafe(|| test.assert_ok()));
             worker.unpark();
             MEETING.wait();
             MEETING.wait();

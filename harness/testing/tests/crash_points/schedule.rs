@@ -24,10 +24,10 @@ fn a_step_that_only_a_long_run_has_gets_faults() {
 
     // With a timeout, only the last steps of a pin come first.
     let pin = report.lines().find_map(|line| line.strip_prefix("saved as: ")).unwrap();
-    fails(test(emptied_in_step_50().pin(pin).walk_steps(0).timeout(Duration::from_secs(3_600))), &parts);
-    assert!(test(emptied_in_step_50().walk_steps(0)).run().states > 0);
+    fails(test(emptied_in_step_50().pin_file(pin).walk_steps(0).time_limit(Duration::from_secs(3_600))), &parts);
+    assert!(test(emptied_in_step_50().walk_steps(0)).assert_ok().states > 0);
 
-    let sample = test(emptied_in_step_50().sample(8).walk_steps(0)).run();
+    let sample = test(emptied_in_step_50().sample(8).walk_steps(0)).assert_ok();
     assert!(sample.states > 0 && !sample.tour.to_string().contains("not used"), "{}", sample.tour);
 }
 
@@ -44,7 +44,7 @@ fn a_failure_of_the_long_walk_hides_no_missing_sync() {
         .agree(|(log, _), model| model.equals("value", log.value, |value| *value))
         .sample(8)
         .walk_steps(40)
-        .timeout(Duration::from_secs(3_600))
+        .time_limit(Duration::from_secs(3_600))
         .reopen(move || Ok((Log::open(bug)?, 0)));
     let parts = ["The 2 failures", "after the loss of a finished write", "none: without a fault, the code panics"];
     reports(test.without([FaultKind::TornWrite]).max_failures(2), &parts);
@@ -52,9 +52,9 @@ fn a_failure_of_the_long_walk_hides_no_missing_sync() {
 
 #[test]
 fn a_test_that_ends_before_its_timeout_has_tried_all_points() {
-    let run = |driver: Driver<_, _>| driver.reopen(|| Ok(Log::open(None)?)).states_per_point(2).run();
+    let run = |driver: Driver<_, _>| driver.reopen(|| Ok(Log::open(None)?)).states_per_point(2).assert_ok();
     let in_order = run(driver(None));
-    let in_rounds = run(driver(None).timeout(Duration::from_secs(3_600)));
+    let in_rounds = run(driver(None).time_limit(Duration::from_secs(3_600)));
     assert_eq!(
         (in_rounds.points, in_rounds.states, in_rounds.failed_calls),
         (in_order.points, in_order.states, in_order.failed_calls)
@@ -71,7 +71,7 @@ fn the_last_pass_gets_its_turn_although_the_first_cannot_finish() {
         .perform(|log, action, _| Ok(log.perform(action)?))
         .agree(|log, model| model.equals("value", log.value, |value| *value))
         .walk_steps(0)
-        .timeout(Duration::from_secs(3_600))
+        .time_limit(Duration::from_secs(3_600))
         .reopen(move || {
             let calls = recoveries.fetch_add(1, Ordering::Relaxed);
             assert!(calls < MAX_RECOVERIES, "too slow");
@@ -94,7 +94,7 @@ fn work_after_a_restart_is_tried_after_many_actions_before_the_costly_passes_fin
         })
         .agree(|(log, _), model| model.equals("value", log.value, |value| *value))
         .walk_steps(0)
-        .timeout(Duration::from_secs(3_600))
+        .time_limit(Duration::from_secs(3_600))
         .reopen(move || {
             assert!(recoveries.fetch_add(1, Ordering::Relaxed) < MAX_RECOVERIES, "too slow");
             let log = Log::open(None)?;

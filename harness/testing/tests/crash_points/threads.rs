@@ -62,7 +62,7 @@ fn the_caller_overtakes_a_thread_that_replies_early() {
         file.set_len(length).and_then(|()| file.sync_all()).unwrap();
     };
     fails(test_of(Byte(1), move || open(reply_first, block)), &["a thread is about to change /length"]);
-    assert_eq!(test_of(Byte(2), || open(reply_last, block)).run().overtaken_calls, 0);
+    assert_eq!(test_of(Byte(2), || open(reply_last, block)).assert_ok().overtaken_calls, 0);
 }
 
 #[test]
@@ -71,7 +71,7 @@ fn harmless_work_may_be_overtaken() {
         reply_last(file, length, reply);
         _ = fs::write("/statistics", "1");
     };
-    assert!(test_of(Byte(1), move || open(write, block)).run().overtaken_calls > 0);
+    assert!(test_of(Byte(1), move || open(write, block)).assert_ok().overtaken_calls > 0);
 }
 
 #[test]
@@ -97,7 +97,7 @@ fn a_worker_may_panic_at_the_channel_that_the_drop_closes() {
         };
         test_of(Byte(1), open).without([FaultKind::TornWrite, FaultKind::FailingDisk, FaultKind::FullDisk])
     };
-    assert!(test(|queue| queue.recv().unwrap()).run().states > 0);
+    assert!(test(|queue| queue.recv().unwrap()).assert_ok().states > 0);
     fails(test(|queue| assert!(queue.recv().is_ok(), "no request")), &["the code panics in `drop`", "no request"]);
 }
 
@@ -152,18 +152,18 @@ fn sleeps_and_timeouts_end_during_a_slow_call() {
     fails(test(reply_before_sync, |replies| poll(replies, || thread::sleep(PATIENCE))).all_faults(), &parts);
 
     let ignores_timeout = || test(reply_last, |replies| replies.recv_timeout(PATIENCE).unwrap_or(Ok(())));
-    assert_eq!(ignores_timeout().run().overtaken_calls, 0);
+    assert_eq!(ignores_timeout().assert_ok().overtaken_calls, 0);
     fails(ignores_timeout().all_faults(), &parts);
 
     let reports_timeout = test(reply_last, |replies| replies.recv_timeout(PATIENCE).map_err(Error::other)?);
-    assert!(reports_timeout.all_faults().run().overtaken_calls > 0);
+    assert!(reports_timeout.all_faults().assert_ok().overtaken_calls > 0);
 }
 
 /// Requires that a caller which waits in this way lets the writer run, and overtakes it. Returns the coverage.
 fn check_polling(wait: fn(&Receiver<Reply>) -> Reply) -> String {
     let test = |write| test_of(Byte(1), move || open(write, wait)).without([FaultKind::FailingDisk]).skip_creation();
     fails(test(reply_before_sync as fn(&File, u64, &Sender<Reply>)), &["a thread begins to sync /length"]);
-    test(reply_last).run().to_string()
+    test(reply_last).assert_ok().to_string()
 }
 
 #[test]

@@ -10,7 +10,7 @@ use proofmark_testing::driver::Driver;
 
 #[test]
 fn excluded_actions_are_counted_and_never_requested() {
-    let coverage = with_effect(|_, action| assert_ne!(action, Sync)).exclude(|&action| action == Sync).run();
+    let coverage = with_effect(|_, action| assert_ne!(action, Sync)).exclude(|&action| action == Sync).assert_ok();
     assert_eq!((coverage.taken, coverage.excluded, coverage.transitions), (8, 5, Some(28)));
     assert_eq!(
         coverage.reservations,
@@ -36,7 +36,7 @@ fn a_relation_accepts_lazy_code_that_equality_rejects() {
     let at_least = |driver: Driver<Log, Code>| {
         driver.agree(|code, model| model.allows("durable", code.records.durable, |&code, state| code >= state.durable))
     };
-    assert_eq!(at_least(lazy()).run().taken, 28);
+    assert_eq!(at_least(lazy()).assert_ok().taken, 28);
 
     let message =
         fails_with(at_least(uncompared_lossy()), "Log diverges: `durable` disagrees with the model after Crash");
@@ -63,7 +63,7 @@ fn an_internal_step_must_be_named() {
     fails_with(eager(), "Log diverges: `records` disagrees with the model after Append");
 
     // The code passes through the two states with a full buffer, so it cannot crash or truncate there.
-    let coverage = eager().internal_or_requested(|&action| action == Sync).run();
+    let coverage = eager().internal_or_requested(|&action| action == Sync).assert_ok();
     assert!(coverage.is_complete);
     assert_eq!(coverage.taken, 24);
     assert_eq!(
@@ -75,7 +75,7 @@ fn an_internal_step_must_be_named() {
 #[test]
 fn an_internal_step_that_never_happens_is_reported() {
     warns("passes, but no run showed the internal `Sync`", || {
-        let coverage = with_effect(|_, action| assert_ne!(action, Sync)).internal(|&action| action == Sync).run();
+        let coverage = with_effect(|_, action| assert_ne!(action, Sync)).internal(|&action| action == Sync).assert_ok();
         assert!(coverage.to_string().contains("never seen: the internal `Sync`"), "{coverage}");
     });
 }
@@ -88,7 +88,7 @@ fn a_hidden_step_is_resolved_by_a_later_comparison() {
             model.equals("total", code.records.buffered + code.records.durable, |state| state.buffered + state.durable)
         })
     };
-    assert!(by_total(uncompared_eager()).run().is_complete);
+    assert!(by_total(uncompared_eager()).assert_ok().is_complete);
 
     let message =
         fails_with(by_total(uncompared_lossy()), "Log diverges: `total` disagrees with the model after Crash");
@@ -105,7 +105,7 @@ fn a_comparison_may_panic_for_a_state_that_the_code_is_not_in() {
         });
         by_equality(driver)
     };
-    assert!(comparing_last(0).run().is_complete);
+    assert!(comparing_last(0).assert_ok().is_complete);
     fails_with(comparing_last(1), "Log diverges: `last` disagrees with the model after Append");
 
     let always = eager().internal(|&action| action == Sync).perform(|_, _, step| step.allows(0, |_, _| panic!("oops")));
@@ -126,7 +126,7 @@ fn a_request_that_is_always_in_doubt_makes_the_tour_incomplete() {
     };
     let start = "Log is incomplete: Append was never requested in a state that the code may have reached";
     fails_with(unobserved().internal(|&action| action == Sync), start);
-    assert!(unobserved().internal_on_demand(|&action| action == Sync).run().is_complete);
+    assert!(unobserved().internal_on_demand(|&action| action == Sync).assert_ok().is_complete);
 }
 
 #[test]
@@ -141,7 +141,7 @@ fn a_step_on_demand_enables_a_request() {
         })
         .internal_on_demand(|&action| action == Sync)
     };
-    assert!(making_room(Sync).run().actions["Sync"] > 0);
+    assert!(making_room(Sync).assert_ok().actions["Sync"] > 0);
 
     let message = fails_with(making_room(Crash), "Log diverges: `records` disagrees with the model after Append");
     assert_eq!(steps(&message), ["Append", "Append", "Sync (internal)", "Append"]);
@@ -160,7 +160,7 @@ fn a_result_tells_which_action_the_code_has_chosen() {
             },
         )
     };
-    assert_eq!(reporting(true).run().taken, 26);
+    assert_eq!(reporting(true).assert_ok().taken, 26);
     fails_with(reporting(false), "Log diverges: `records` disagrees with the model after Sync");
 }
 
@@ -180,7 +180,7 @@ fn a_tour_returns_to_states_that_need_a_long_history() {
             code.apply(Sync);
         }
     });
-    let coverage = late.internal(|&action| action == Sync).run();
+    let coverage = late.internal(|&action| action == Sync).assert_ok();
     assert!(coverage.is_complete && coverage.actions["Sync"] > 0, "{coverage}");
 }
 
@@ -198,7 +198,7 @@ fn a_forbidden_action_must_be_refused_without_an_effect() {
             if is_refused { Err("full".into()) } else { Ok(()) }
         })
     };
-    assert!(trying(refusing(false)).run().refused >= 2);
+    assert!(trying(refusing(false)).assert_ok().refused >= 2);
     let able_to_sync = trying(refusing(false)).internal_on_demand(|&action| action == Sync);
     fails_with(able_to_sync, "Log diverges: the code returns an error in Append");
     fails_with(trying(refusing(true)), "Log diverges: `records` disagrees with the model after Append");
@@ -229,12 +229,12 @@ fn an_error_of_the_test_is_told_from_a_refusal() {
     fails_with(replying(Ok("")).refuses_with("full"), "Log diverges: the code returns an error in Append");
 
     assert!(weaknesses(replying(Ok("")).refuses_with("ParseIntError")).is_empty());
-    assert!(replying(Err("full")).refuses_with("full").refuses_with("closed").run().refused >= 2);
+    assert!(replying(Err("full")).refuses_with("full").refuses_with("closed").assert_ok().refused >= 2);
 }
 
 #[test]
 fn an_ignored_action_must_change_nothing() {
-    assert!(correct().try_ignored(|&action| action == Sync).run().ignored >= 4);
+    assert!(correct().try_ignored(|&action| action == Sync).assert_ok().ignored >= 4);
 
     let message = fails_with(correct().try_ignored(|&action| action == Append), "Log diverges");
     assert_eq!(steps(&message).last(), Some(&"Append (ignored)"));

@@ -39,7 +39,7 @@ fn a_task_runs_although_no_call_waits() {
     assert_eq!(steps(&fails_with(dying_task(), start)), ["Append", "Sync"]);
 
     fails_with(dying_task().accept_panic("bad job"), start);
-    assert_eq!(dying_task().accept_panic("bad flush").accept_panic("bad job").run().taken, 28);
+    assert_eq!(dying_task().accept_panic("bad flush").accept_panic("bad job").assert_ok().taken, 28);
 }
 
 #[test]
@@ -50,7 +50,7 @@ fn a_paused_clock_stands_still_between_steps() {
             panic!("time has passed");
         });
     });
-    assert_eq!(on_tokio(driver).run().taken, 28);
+    assert_eq!(on_tokio(driver).assert_ok().taken, 28);
 }
 
 fn apply(records: &Mutex<Records>, action: Action) {
@@ -80,7 +80,7 @@ fn a_reply_before_the_work_is_found_and_can_be_pinned() {
     assert!(message.contains("only if background tasks do not run between the steps"), "{message}");
 
     let file = message.lines().find_map(|line| line.strip_prefix("saved as: ")).unwrap();
-    assert!(fails_with(early().pin(file), start).contains("pinned in: "));
+    assert!(fails_with(early().pin_file(file), start).contains("pinned in: "));
     fails_with(early().walk_steps(0), start);
 }
 
@@ -121,7 +121,7 @@ fn an_action_may_schedule_the_tasks_but_excuses_only_its_own_effect() {
     assert!(message.contains("only if background tasks run between the steps"), "{message}");
 
     let file = message.lines().find_map(|line| line.strip_prefix("saved as: ")).unwrap();
-    for driver in [scheduling(&[Sync]), scheduling(&[Sync]).pin(file)] {
+    for driver in [scheduling(&[Sync]), scheduling(&[Sync]).pin_file(file)] {
         assert!(weaknesses(driver).concat().starts_with("background tasks ran only while an action waited"));
     }
 }
@@ -137,7 +137,7 @@ fn the_work_of_a_task_is_an_internal_step() {
     let message = fails_with(syncing(), "Log diverges: `records` disagrees with the model after Append");
     assert!(message.contains("only if background tasks run between the steps"), "{message}");
 
-    let coverage = syncing().internal(|&action| action == Sync).run();
+    let coverage = syncing().internal(|&action| action == Sync).assert_ok();
     assert!(coverage.is_complete && coverage.actions["Sync"] > 0, "{coverage}");
 }
 
@@ -205,7 +205,7 @@ fn a_panic_on_a_thread_of_the_code_fails_the_run() {
     let start = "Log diverges: the code panics in Sync\n  in another thread: bad flush";
     let joining = || with_effect(|_, action| drop(thread::spawn(move || assert!(action != Sync, "bad flush")).join()));
     assert_eq!(steps(&fails_with(joining(), start)), ["Append", "Sync"]);
-    assert_eq!(joining().accept_panic("bad flush").walk_steps(0).run().taken, 28);
+    assert_eq!(joining().accept_panic("bad flush").walk_steps(0).assert_ok().taken, 28);
 }
 
 #[test]
@@ -322,7 +322,7 @@ fn the_panic_of_another_test_blames_no_run() {
                     other.join().unwrap_err();
                 }
             });
-            assert_eq!(driver.run().taken, 28);
+            assert_eq!(driver.assert_ok().taken, 28);
         }
     });
 }
@@ -362,7 +362,7 @@ async fn a_tokio_test_is_told_to_add_a_runtime() {
     };
     let message = fails_with(sleeping(), "Log is incomplete: the code needs a tokio runtime in `agree`");
     assert!(message.contains(".runtime(|run|"), "{message}");
-    assert_eq!(on_tokio(sleeping()).run().taken, 28);
+    assert_eq!(on_tokio(sleeping()).assert_ok().taken, 28);
 }
 
 #[tokio::test]

@@ -28,7 +28,7 @@ The model's steps, up to the one that fails:
 #[test]
 fn walks_find_what_a_tour_misses() {
     let wearing_out = || with_effect(|code, _| assert!(code.crashes < 40));
-    assert_eq!(wearing_out().walk_steps(0).run().taken, 28);
+    assert_eq!(wearing_out().walk_steps(0).assert_ok().taken, 28);
 
     let started = Instant::now();
     let messages = [1, 4].map(|threads| {
@@ -107,7 +107,7 @@ fn a_panic_in_drop_is_a_failure_and_hides_no_earlier_one() {
 #[track_caller]
 fn hangs_and_fails_with<C>(driver: impl Fn() -> Driver<Log, C>, start: &str) -> String {
     for seconds in [1, 8] {
-        let message = failure(|| driver().step_timeout(Duration::from_secs(seconds)).run());
+        let message = failure(|| driver().step_timeout(Duration::from_secs(seconds)).assert_ok());
         if message.starts_with(start) {
             return message;
         }

@@ -101,7 +101,7 @@ fn a_nested_refusal_need_not_be_chosen() {
     };
     let accepting = || driver(requests(actions), accept).may_choose(|_, _| true);
     assert!(weaknesses(accepting()).is_empty());
-    assert_eq!(accepting().run().actions.keys().collect::<Vec<_>>(), ["Request"]);
+    assert_eq!(accepting().assert_ok().actions.keys().collect::<Vec<_>>(), ["Request"]);
 }
 
 #[test]
@@ -242,7 +242,7 @@ fn an_outcome_that_a_bool_names_must_be_chosen_too() {
 fn only_weak_passes_print_past_the_capture() {
     const IS_CHILD: &str = "PROOFMARK_TEST_WEAK_PASSES";
     if env::var_os(IS_CHILD).is_some() {
-        correct().run();
+        correct().assert_ok();
         check!(Counter { boundary: 5 });
         check!(outbox().eventually(|counts| counts.delivered == 1).within(|counts| counts.accepted < 3));
 
@@ -251,7 +251,7 @@ fn only_weak_passes_print_past_the_capture() {
             |_| (0..30).collect(),
             |&counts, value: u8| Some(if value == 0 { counts } else { Counts { accepted: value, delivered: 0 } }),
         );
-        driver(specification, |counts| counts.accepted = 1).internal(|&value| value != 0).run();
+        driver(specification, |counts| counts.accepted = 1).internal(|&value| value != 0).assert_ok();
         return;
     }
 

@@ -74,17 +74,17 @@ fn file_in(message: &str) -> PathBuf {
 
 #[test]
 fn one_test_tours_the_model_and_walks_beyond_it() {
-    let coverage = driver(never).threads(1).run();
+    let coverage = driver(never).threads(1).assert_ok();
     assert!(coverage.is_complete && coverage.generated > 400, "{coverage}");
     assert!(coverage.to_string().starts_with("the code took 12 of 12 transitions"), "{coverage}");
     assert!(coverage.to_string().contains(&format!("steps ({} generated) and", coverage.generated)), "{coverage}");
     assert_eq!(coverage.actions.values().sum::<u64>(), coverage.steps);
-    assert_eq!(driver(never).threads(3).run(), coverage);
+    assert_eq!(driver(never).threads(3).assert_ok(), coverage);
 }
 
 #[test]
 fn steps_and_arguments_are_shrunk() {
-    listed(model(), has_huge_fourth_item).run();
+    listed(model(), has_huge_fourth_item).assert_ok();
     let message = fails_with(driver(has_huge_fourth_item), "Machine diverges: `items` disagrees");
     assert_eq!(steps(&message), ["Push(0)", "Push(0)", "Push(0)", "Push(5000000000)"]);
 }
@@ -105,7 +105,7 @@ fn some_walks_fill_and_drain() {
             step.returns(true, |_| true)
         })
         .walk_steps(12_000)
-        .run();
+        .assert_ok();
     assert!(receiver.try_recv().is_ok());
 }
 
@@ -120,7 +120,7 @@ fn shrinking_requests_only_what_the_strategy_generates_in_that_state() {
     let driver = || listed(model(), |_, action| matches!(action, Action::Remove(3..))).generate(strategy);
     let message = fails_with(driver(), "Machine diverges");
     assert_eq!(steps(&message), ["Push(0)", "Push(0)", "Push(0)", "Push(0)", "Remove(3)"]);
-    assert!(fails_with(driver().pin(file_in(&message)), "Machine diverges").contains("pinned in"));
+    assert!(fails_with(driver().pin_file(file_in(&message)), "Machine diverges").contains("pinned in"));
 }
 
 /// Never edit this file: it stands for the pins that users have stored.
@@ -130,11 +130,11 @@ const STORED_PIN: &str = "tests/driver/huge-item.json";
 fn a_pin_keeps_its_values_when_the_strategy_changes() {
     let other = |_: &_| prop_oneof![5 => Just(Action::Pop), 1 => (0..1_u64 << 40).prop_map(Action::Push)];
     for driver in [driver(has_huge_fourth_item), listed(model(), has_huge_fourth_item).generate(other)] {
-        let message = fails_with(driver.pin(STORED_PIN), "Machine diverges");
+        let message = fails_with(driver.pin_file(STORED_PIN), "Machine diverges");
         assert!(message.contains("pinned in"), "{message}");
         assert_eq!(steps(&message)[3], "Push(5000000000)");
     }
-    driver(never).pin(STORED_PIN).run();
+    driver(never).pin_file(STORED_PIN).assert_ok();
 }
 
 #[test]
@@ -142,38 +142,38 @@ fn a_pin_keeps_values_that_no_search_would_find() {
     let scrambled = |_: &_| any::<u64>().no_shrink().prop_map(Action::Push);
     let driver = || listed(model(), has_huge_fourth_item).generate(scrambled);
     let found = fails_with(driver(), "Machine diverges");
-    let pinned = fails_with(driver().seed(1).pin(file_in(&found)), "Machine diverges");
+    let pinned = fails_with(driver().seed(1).pin_file(file_in(&found)), "Machine diverges");
     assert!(pinned.contains("pinned in"), "{pinned}");
     assert_eq!(steps(&pinned), steps(&found));
 }
 
 #[test]
 fn a_pin_that_cannot_be_generated_says_why() {
-    let message = fails_with(listed(model(), never).pin(STORED_PIN), "Machine is vacuous: the pin");
+    let message = fails_with(listed(model(), never).pin_file(STORED_PIN), "Machine is vacuous: the pin");
     assert!(message.contains("the driver has no `generate`"), "{message}");
 
     let small = listed(model(), never).generate(|_| (0..9_u64).prop_map(Action::Push));
-    let message = fails_with(small.pin(STORED_PIN), "Machine is vacuous: the pin");
+    let message = fails_with(small.pin_file(STORED_PIN), "Machine is vacuous: the pin");
     assert!(message.contains("its step 4, Push(5000000000), is no longer among the actions"), "{message}");
 
     let directory = tempfile::tempdir().unwrap();
     let file = directory.path().join("pin.json");
     for (damage, cause) in [("version 2:", "its generated actions have version 2"), ("version 1: x", "are damaged")] {
         fs::write(&file, fs::read_to_string(STORED_PIN).unwrap().replace("version 1:", damage)).unwrap();
-        let message = fails_with(driver(never).pin(&file), "cannot use the pin");
+        let message = fails_with(driver(never).pin_file(&file), "cannot use the pin");
         assert!(message.contains(cause), "{message}");
     }
 }
 
 #[test]
 fn generated_actions_have_their_roles() {
-    let refusing = driver(never).try_forbidden(|_| [Action::Pop]).walk_steps(0).run().refused;
-    let only_pops = listed(model(), never).try_forbidden(|_| [Action::Pop]).generate(|_| Just(Action::Pop)).run();
+    let refusing = driver(never).try_forbidden(|_| [Action::Pop]).walk_steps(0).assert_ok().refused;
+    let only_pops = listed(model(), never).try_forbidden(|_| [Action::Pop]).generate(|_| Just(Action::Pop)).assert_ok();
     assert!(only_pops.refused >= refusing + only_pops.generated, "{only_pops}");
 
     let is_huge = |action: &Action| matches!(action, Action::Push(5_000_000_000..));
     let small_or_huge = |_: &_| (0..10_000_000_000_u64).prop_map(Action::Push);
-    listed(model(), has_huge_fourth_item).generate(small_or_huge).exclude(is_huge).walk_steps(200).run();
+    listed(model(), has_huge_fourth_item).generate(small_or_huge).exclude(is_huge).walk_steps(200).assert_ok();
 
     // The code pops the fifth item by itself.
     let dropping = || {
@@ -189,7 +189,7 @@ fn generated_actions_have_their_roles() {
             .walk_steps(100)
     };
     fails_with(dropping(), "Machine diverges");
-    dropping().internal_or_requested(|action| *action == Action::Pop).run();
+    dropping().internal_or_requested(|action| *action == Action::Pop).assert_ok();
 }
 
 #[test]
@@ -216,7 +216,7 @@ fn a_pass_names_the_generated_actions_that_are_excluded() {
         proptest::sample::select(removals.chain([Action::Push(2)]).collect::<Vec<_>>())
     };
     let driver = listed(model(), never).generate(with_removals).exclude(|action| matches!(action, Action::Remove(_)));
-    let coverage = driver.run().to_string();
+    let coverage = driver.assert_ok().to_string();
     assert!(coverage.contains("excluded: the generated actions of `Remove`"), "{coverage}");
 }
 
@@ -264,10 +264,10 @@ fn internal_steps_need_another_bound_than_the_boundary() {
             .internal(|&addend| addend == 2)
             .sample(200)
     };
-    driver(|_| vec![1, 2]).run();
+    driver(|_| vec![1, 2]).assert_ok();
     let message = fails_with(driver(|_| vec![1, 2]).generate(|_| Just(1)), "Machine is incomplete: more than 10,000");
     assert!(message.contains("Bound the internal steps in `actions` or `next_state` instead"), "{message}");
-    driver(|&sum| if sum <= 4 { vec![1, 2] } else { vec![1] }).generate(|_| Just(1)).run();
+    driver(|&sum| if sum <= 4 { vec![1, 2] } else { vec![1] }).generate(|_| Just(1)).assert_ok();
 }
 
 #[test]
@@ -326,7 +326,7 @@ fn cache(real_capacity: usize) -> Driver<StateMachine<Cache, (u8, u8)>, HashMap<
 
 #[test]
 fn a_state_machine_serves_as_the_model() {
-    let coverage = cache(7).run();
+    let coverage = cache(7).assert_ok();
     assert!(coverage.to_string().starts_with("the code took generated actions, in "), "{coverage}");
     assert_eq!((coverage.generated, coverage.transitions, coverage.is_complete), (coverage.steps, None, false));
 
@@ -334,8 +334,8 @@ fn a_state_machine_serves_as_the_model() {
     let mut shrunk = steps(&message);
     shrunk.sort_unstable();
     assert_eq!(shrunk, ["(0, 0)", "(1, 0)", "(2, 0)"]);
-    assert!(fails_with(cache(2).pin(file_in(&message)), "Cache diverges").contains("pinned in"));
-    cache(7).pin(file_in(&message)).run();
+    assert!(fails_with(cache(2).pin_file(file_in(&message)), "Cache diverges").contains("pinned in"));
+    cache(7).pin_file(file_in(&message)).assert_ok();
 }
 
 #[test]

@@ -26,7 +26,7 @@ fn a_walk_computes_only_its_own_steps() {
                 Some(sum + addend)
             },
         );
-        assert_eq!(sum(model, u64::MAX).max_transitions(10).sample(steps).run().steps, steps);
+        assert_eq!(sum(model, u64::MAX).max_transitions(10).sample(steps).assert_ok().steps, steps);
         CALLS.swap(0, Relaxed)
     };
     assert_eq!(calls_for(600) - calls_for(100), 500);
@@ -69,7 +69,7 @@ fn a_walk_keeps_only_its_latest_states() {
         .max_transitions(1)
         .threads(1)
         .sample(500)
-        .run();
+        .assert_ok();
 }
 
 #[test]
@@ -102,7 +102,7 @@ fn an_endless_log_keeps_the_memory_limit() {
         })
         .sample(2_000)
         .child_process()
-        .run();
+        .assert_ok();
 }
 
 #[test]
@@ -115,7 +115,7 @@ fn a_small_model_keeps_its_tour_if_other_tests_hold_the_memory() {
         .perform(|(), _, step| step.returns(true, |_| true))
         .walk_steps(0)
         .child_process()
-        .run();
+        .assert_ok();
 }
 
 #[test]
@@ -129,9 +129,9 @@ fn early_walks_count_towards_the_steps() {
     };
     let endless = || Machine::new(|_| vec![1], |sum: &u64, addend: u64| Some(sum + addend));
 
-    let sample = counted(endless()).sample(40).run();
+    let sample = counted(endless()).sample(40).assert_ok();
     assert_eq!((sample.steps, sample.actions.values().sum(), STEPS.swap(0, Relaxed)), (40, 40, 40));
-    let toured = counted(endless().within(|&sum| sum <= 1_100)).walk_steps(100).run();
+    let toured = counted(endless().within(|&sum| sum <= 1_100)).walk_steps(100).assert_ok();
     assert_eq!((toured.steps, STEPS.swap(0, Relaxed), toured.is_complete), (1_200, 1_200, true));
 }
 
@@ -148,7 +148,7 @@ fn early_walks_count_towards_the_timeout() {
         })
         .max_transitions(2_000)
         .walk_steps(10)
-        .timeout(TIMEOUT);
+        .time_limit(TIMEOUT);
     fails_with(driver, "Machine is incomplete: the runs reached their `time_limit`");
     assert!(RUNS.load(Relaxed) <= 1);
 }
@@ -164,13 +164,13 @@ fn only_one_check_of_the_model_goes_up_to_max_states() {
         .create(|_| Ok(()))
         .perform(|(), _, step| step.returns(true, |_| true))
         .sample(40)
-        .run();
+        .assert_ok();
     assert_eq!(CHECKS.load(Relaxed), 1);
 }
 
 #[test]
 fn a_deep_model_still_gets_its_tour() {
     let model = Machine::new(|_| vec![1], |sum, addend| Some(sum + addend)).within(|&sum| sum <= 1_100);
-    let coverage = sum(model, u64::MAX).walk_steps(0).run();
+    let coverage = sum(model, u64::MAX).walk_steps(0).assert_ok();
     assert_eq!((coverage.taken, coverage.steps, coverage.is_complete), (1_100, 1_100, true));
 }

@@ -18,19 +18,19 @@ fn file_in(message: &str) -> PathBuf {
 #[test]
 fn a_pin_fails_until_the_code_is_mended() {
     let file = saved_failure();
-    let message = fails_with(lossy().pin(&file), "Log diverges: `records` disagrees with the model after Crash");
+    let message = fails_with(lossy().pin_file(&file), "Log diverges: `records` disagrees with the model after Crash");
     assert_eq!(steps(&message), ["Append", "Append", "Sync", "Crash"]);
     assert!(message.ends_with(&format!("pinned in: {}", file.display())), "{message}");
 
-    assert_eq!(correct().pin(&file).run().taken, 28);
+    assert_eq!(correct().pin_file(&file).assert_ok().taken, 28);
 }
 
 /// Never edit this file: it stands for the pins that users have stored.
 #[test]
 fn a_stored_pin_still_catches_its_bug() {
     let file = "tests/driver/lost-record.json";
-    assert!(fails_with(lossy().pin(file), "Log diverges").contains("pinned in"));
-    correct().pin(file).run();
+    assert!(fails_with(lossy().pin_file(file), "Log diverges").contains("pinned in"));
+    correct().pin_file(file).assert_ok();
 }
 
 #[test]
@@ -44,13 +44,13 @@ fn the_pin_of_a_flaky_failure_is_repeated() {
         })
     };
     let file = file_in(&fails_with(flaky().threads(1), "Log diverges"));
-    assert!(fails_with(flaky().pin(&file), "Log diverges").contains("pinned in"));
-    correct().pin(&file).run();
+    assert!(fails_with(flaky().pin_file(&file), "Log diverges").contains("pinned in"));
+    correct().pin_file(&file).assert_ok();
 }
 
 #[test]
 fn a_pin_whose_steps_are_gone_is_vacuous() {
-    let driver = correct().exclude(|&action| action == Action::Sync).pin(saved_failure());
+    let driver = correct().exclude(|&action| action == Action::Sync).pin_file(saved_failure());
     let message = fails_with(driver, "Log is vacuous: the pin ");
     assert!(message.contains("its step 3, Sync, can no longer be requested"), "{message}");
 }
@@ -68,7 +68,7 @@ fn a_disabled_step_means_fixed_but_a_missing_action_does_not() {
     let with_guard = Machine::new(|_| vec!['a'], up_to_two);
     let not_listed = Machine::new(|&count| if count < 2 { vec!['a'] } else { Vec::new() }, up_to_three);
     for fixed in [with_guard, not_listed] {
-        let coverage = test(fixed).pin(&file).run();
+        let coverage = test(fixed).pin_file(&file).assert_ok();
         assert!(coverage.to_string().contains("in part: the model now disables step 3, 'a'"), "{coverage}");
     }
 
@@ -78,7 +78,7 @@ fn a_disabled_step_means_fixed_but_a_missing_action_does_not() {
         (renamed, "its step 1, 'a', is no longer an action of the model"),
         (smaller, "its step 3, 'a', can no longer be requested"),
     ] {
-        let message = fails_with(test(model).pin(&file), "Machine is vacuous: the pin ");
+        let message = fails_with(test(model).pin_file(&file), "Machine is vacuous: the pin ");
         assert!(message.contains(reason), "{message}");
     }
 }
@@ -88,10 +88,10 @@ fn a_pin_that_an_editor_has_saved_works_or_names_the_cause() {
     let text = fs::read_to_string(saved_failure()).unwrap();
     let directory = tempfile::tempdir().unwrap();
     let file = directory.path().join("pin.json");
-    fails_with(correct().pin(&file), "cannot use the pin ");
+    fails_with(correct().pin_file(&file), "cannot use the pin ");
 
     fs::write(&file, format!("\u{feff}{}", text.replace('\n', "\r\n\r\n"))).unwrap();
-    assert!(fails_with(lossy().pin(&file), "Log diverges").contains("pinned in"));
+    assert!(fails_with(lossy().pin_file(&file), "Log diverges").contains("pinned in"));
 
     let damaged: [(Vec<u8>, &str); 4] = [
         (text.encode_utf16().flat_map(u16::to_le_bytes).collect(), "it is not encoded in UTF-8"),
@@ -101,7 +101,7 @@ fn a_pin_that_an_editor_has_saved_works_or_names_the_cause() {
     ];
     for (bytes, cause) in damaged {
         fs::write(&file, bytes).unwrap();
-        let message = fails_with(correct().pin(&file), "cannot use the pin ");
+        let message = fails_with(correct().pin_file(&file), "cannot use the pin ");
         assert!(message.contains(cause), "{message}");
     }
 }

@@ -43,9 +43,9 @@ fn the_end_of_a_child_process_is_shrunk() {
 
 #[test]
 fn a_child_process_has_the_usual_results() {
-    let coverage = correct().child_process().run();
+    let coverage = correct().child_process().assert_ok();
     let message = fails_with(lossy().child_process(), "Log diverges");
-    assert_eq!(coverage, correct().run());
+    assert_eq!(coverage, correct().assert_ok());
     assert_eq!(message, fails_with(lossy(), "Log diverges"));
 }
 
@@ -101,7 +101,7 @@ fn last_words(output: &Output, start: &str) -> String {
 
 #[test]
 fn a_panic_that_aborts_keeps_its_message_and_steps() {
-    let output = in_own_process(|| drop(ending(|| cannot_unwind()).run()));
+    let output = in_own_process(|| drop(ending(|| cannot_unwind()).assert_ok()));
     let report = last_words(&output, "Log diverges: the code aborts in Crash\n  bad index");
     assert_eq!(steps(&report).last(), Some(&"Crash"));
 }
@@ -109,7 +109,7 @@ fn a_panic_that_aborts_keeps_its_message_and_steps() {
 #[test]
 #[cfg(all(target_os = "linux", target_env = "gnu"))]
 fn an_exit_with_success_is_no_pass() {
-    let output = in_own_process(|| drop(ending(|| process::exit(0)).run()));
+    let output = in_own_process(|| drop(ending(|| process::exit(0)).assert_ok()));
     let report = last_words(&output, "Log diverges: the code exits in Crash\n");
     assert_eq!(steps(&report).last(), Some(&"Crash"));
 }
@@ -129,7 +129,7 @@ fn endless_allocation_is_stopped() {
             }
             Ok(())
         });
-        driver.run();
+        driver.assert_ok();
     });
     let report = last_words(&output, "Log diverges: the code allocates without limit in Sync\n");
     assert_eq!(steps(&report).last(), Some(&"Sync"));
@@ -142,7 +142,7 @@ fn the_warning_about_a_replaced_perform_leaves_the_child_process() {
             code.apply(action);
             Ok(())
         });
-        driver.child_process().run();
+        driver.child_process().assert_ok();
     });
     let text = String::from_utf8_lossy(&output.stderr);
     assert!(output.status.success() && text.contains("passes, but a second `perform` replaced the first"), "{text}");

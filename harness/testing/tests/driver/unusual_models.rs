@@ -84,8 +84,8 @@ fn comparisons_see_the_variable_that_equality_omits() {
             })
             .agree(|code, model| model.equals("previous", code.omitted, |state| state.omitted))
     };
-    assert_eq!(correct().run().taken, 4);
-    assert!(!correct().max_transitions(1).sample(100).run().is_complete);
+    assert_eq!(correct().assert_ok().taken, 4);
+    assert!(!correct().max_transitions(1).sample(100).assert_ok().is_complete);
 
     // The first of all equal states has a 0 there.
     let constant = register().perform(|_, _, step| step.returns(0, |model| model.after.omitted));
@@ -100,7 +100,8 @@ fn an_omitted_variable_that_rarely_differs_blames_no_code() {
         |_, action: u8| Some(Partial { value: 1, omitted: (action == 77, "x".repeat(50_000)) }),
     );
     let driver = drive!(model).create(|_| Ok(())).walk_steps(0);
-    let coverage = driver.perform(|(), &action, step| step.returns(action == 77, |model| model.after.omitted.0)).run();
+    let coverage =
+        driver.perform(|(), &action, step| step.returns(action == 77, |model| model.after.omitted.0)).assert_ok();
     assert_eq!(coverage.taken, 200);
 }
 
@@ -108,7 +109,7 @@ fn an_omitted_variable_that_rarely_differs_blames_no_code() {
 fn an_omitted_counter_may_overflow() {
     let count = |old: &Partial<u8>, value| Some(Partial { value, omitted: old.omitted.checked_add(20).unwrap() });
     let driver = drive!(Machine::new(|_| vec![0, 1], count)).create(|_| Ok(())).walk_steps(48);
-    assert_eq!(driver.perform(|(), &value, step| step.returns(value, |model| model.after.value)).run().taken, 4);
+    assert_eq!(driver.perform(|(), &value, step| step.returns(value, |model| model.after.value)).assert_ok().taken, 4);
 }
 
 #[test]
@@ -122,7 +123,7 @@ fn a_model_without_a_tour_may_panic_only_through_an_omitted_counter() {
     };
     let omitted =
         walks(|old: &Partial<u8>, value| Some(Partial { value, omitted: old.omitted.checked_add(20).unwrap() }));
-    assert_eq!(omitted.run().steps, 200);
+    assert_eq!(omitted.assert_ok().steps, 200);
 
     let compared = walks(|old, _| Some(Partial { value: old.value.checked_add(20).expect("too large"), omitted: 0 }));
     let message = fails_with(compared, "while checking Machine");

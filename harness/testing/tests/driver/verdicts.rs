@@ -9,13 +9,13 @@ use std::time::Duration;
 
 #[test]
 fn correct_code_takes_every_transition() {
-    let coverage = correct().threads(1).run();
+    let coverage = correct().threads(1).assert_ok();
     assert!(coverage.is_complete && coverage.reservations.is_empty());
     assert!(coverage.to_string().starts_with("the code took 28 of 28 transitions, in "), "{coverage}");
     assert_eq!(coverage.actions.values().sum::<u64>(), coverage.steps);
 
-    assert_eq!(correct().threads(5).run(), coverage);
-    assert_ne!(correct().seed(1).run().actions, coverage.actions);
+    assert_eq!(correct().threads(5).assert_ok(), coverage);
+    assert_ne!(correct().seed(1).assert_ok().actions, coverage.actions);
 }
 
 #[test]
@@ -43,7 +43,7 @@ fn lamps(driver: Driver<Lamps, [bool; 4]>) -> Driver<Lamps, [bool; 4]> {
 fn code_that_follows_a_wrong_model_fails() {
     let wrong = || Lamps::new().with(Property::always("one is off", |_, lit: &Lit| lit.count() < 4));
     fails_with(lamps(drive!(wrong())), "Lamps violates `one is off` (always):\n");
-    assert_eq!(lamps(drive!(wrong(), Config::new().expect_failure("one is off"))).run().taken, 64);
+    assert_eq!(lamps(drive!(wrong(), Config::new().expect_failure("one is off"))).assert_ok().taken, 64);
 
     // The model's own check ends before that state, but a walk reaches it.
     let sampled = lamps(drive!(wrong())).max_transitions(2).sample(200);
@@ -61,7 +61,7 @@ fn the_model_keeps_its_fairness() {
 
     let fair = drive!(Adapted::new(model()).weakly_fair_per("each lamp", |&lamp| Some(lamp)));
     let driver = fair.create(|_| Ok(())).perform(|(), &lamp, step| step.returns(true, |model| model.after.0[lamp]));
-    assert_eq!(driver.walk_steps(0).run().taken, 64);
+    assert_eq!(driver.walk_steps(0).assert_ok().taken, 64);
 }
 
 fn counter(boundary: u64, increment: u64) -> Driver<Counter, u64> {
@@ -80,7 +80,7 @@ fn a_model_without_an_end_passes_only_as_a_sample() {
     let endless = || counter(u64::MAX, 1).max_transitions(1_000);
     fails_with(endless(), "Counter is incomplete: the model exceeds `max_transitions` (1,000)");
 
-    let coverage = endless().sample(500).run();
+    let coverage = endless().sample(500).assert_ok();
     assert!(coverage.steps >= 500);
     assert_eq!((coverage.transitions, coverage.is_complete), (None, false));
     assert_eq!(coverage.reservations[0], "this is a sample, not a complete tour");
@@ -91,7 +91,7 @@ fn a_model_without_an_end_passes_only_as_a_sample() {
 fn a_limit_makes_the_result_incomplete() {
     fails_with(correct().time_limit(Duration::ZERO), "Log is incomplete: the runs reached their `time_limit`");
     fails_with(correct().max_transitions(27), "Log is incomplete: the model exceeds `max_transitions` (27)");
-    assert!(correct().max_transitions(28).run().is_complete);
+    assert!(correct().max_transitions(28).assert_ok().is_complete);
 
     let partly_checked = lamps(drive!(Lamps::new(), Config::new().max_depth(2)));
     fails_with(partly_checked, "Lamps is incomplete: the check of the model's own properties was cut short");
@@ -99,7 +99,7 @@ fn a_limit_makes_the_result_incomplete() {
 
 #[test]
 fn the_boundary_is_not_crossed_and_blames_no_code() {
-    let coverage = counter(5, 1).run();
+    let coverage = counter(5, 1).assert_ok();
     assert_eq!(coverage.taken, 5);
     assert_eq!(coverage.reservations, ["not requested: 1 step that leaves the boundary"]);
 
@@ -116,7 +116,7 @@ fn endless_internal_steps_are_incomplete() {
 
 #[test]
 fn a_statement_without_effect_is_named() {
-    let coverage = correct().create(|_| Ok(Code::default())).sample(500).run();
+    let coverage = correct().create(|_| Ok(Code::default())).sample(500).assert_ok();
     assert_eq!(
         coverage.reservations,
         [

@@ -20,13 +20,6 @@ fn a_stored_pin_still_catches_its_bug() {
 }
 
 #[test]
-fn the_older_names_still_work() {
-    let test = || broken().pin(STORED).timeout(std::time::Duration::MAX).run();
-    let report = *std::panic::catch_unwind(test).unwrap_err().downcast::<String>().unwrap();
-    assert!(report.ends_with(&format!("pinned in: {STORED}")), "{report}");
-}
-
-#[test]
 fn a_pin_needs_no_rule_but_the_broken_one() {
     let file = file_in(&violates(broken().invariant("old name", |_| true), RULE));
     catches(broken().invariant("new name", |_| true), &file);

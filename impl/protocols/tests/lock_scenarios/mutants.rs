@@ -55,7 +55,7 @@ fn further_mutants_are_killed() {
 
 #[track_caller]
 fn assert_killed<T, H>(bug: Bug, test: fn(Planted<Bug>) -> Threads<T, H>, evidence: &str) {
-    let Err(panic) = catch_unwind(|| test(Planted::some(bug)).run()) else { panic!("{bug:?} survived") };
+    let Err(panic) = catch_unwind(|| test(Planted::some(bug)).assert_ok()) else { panic!("{bug:?} survived") };
     let report = panic.downcast::<String>().unwrap();
     assert!(report.contains(evidence), "the report of {bug:?} lacks `{evidence}`: {report}");
 }

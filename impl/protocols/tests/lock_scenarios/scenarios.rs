@@ -10,33 +10,33 @@ use std::time::Duration;
 
 #[test]
 fn threads_exclude_each_other() {
-    threads(Planted::none()).run();
+    threads(Planted::none()).assert_ok();
 }
 
 #[test]
 fn tasks_are_woken() {
-    tasks(Planted::none()).run();
+    tasks(Planted::none()).assert_ok();
 }
 
 #[test]
 fn overtaken_waiters_are_woken_again() {
-    overtaking(Planted::none()).run();
+    overtaking(Planted::none()).assert_ok();
 }
 
 #[test]
 fn a_downgrade_or_release_serves_the_queue() {
-    queue(Planted::none()).run();
+    queue(Planted::none()).assert_ok();
 }
 
 #[test]
 fn an_upgrade_waits_only_for_readers() {
-    upgrades(Planted::none()).run();
+    upgrades(Planted::none()).assert_ok();
 }
 
 #[test]
 fn a_deadlock_refuses_the_younger_owner() {
     for policy in [Policy::Detect, Policy::WaitDie, Policy::WoundWait] {
-        two_keys(policy, Planted::none()).run();
+        two_keys(policy, Planted::none()).assert_ok();
     }
 }
 

@@ -23,5 +23,5 @@ fn five_owners_share_a_key() {
         .max_calls(0)
         .random_scenarios(if is_deep() { 200 } else { 20 }, 8)
         .runs(20)
-        .run();
+        .assert_ok();
 }

@@ -53,7 +53,7 @@ fn an_application_that_saves_the_hard_state_only_for_a_new_term_loses_its_vote()
 
 #[track_caller]
 fn assert_conforms(bound: Bound, transitions: u64) {
-    let coverage = link::driver(bound, MemStorageCore::set_hardstate).run();
+    let coverage = link::driver(bound, MemStorageCore::set_hardstate).assert_ok();
 
     assert!(coverage.is_complete);
     assert_eq!(coverage.transitions, Some(transitions));
@@ -63,7 +63,8 @@ fn assert_conforms(bound: Bound, transitions: u64) {
 /// Asserts that a field differs from the model after a restart.
 #[track_caller]
 fn assert_loses(field: &str, save: SaveHardState) {
-    let panic = std::panic::catch_unwind(|| link::driver(CRASHES, save).run()).expect_err("the application is wrong");
+    let panic =
+        std::panic::catch_unwind(|| link::driver(CRASHES, save).assert_ok()).expect_err("the application is wrong");
     let report = panic.downcast_ref::<String>().expect("the report is a text");
 
     // The steps that follow the difference name every field.

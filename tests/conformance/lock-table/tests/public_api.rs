@@ -172,7 +172,7 @@ fn the_table_follows_its_model() {
         (&WOUND_WAIT, 3_235, 1_784, 497),
         (&WOUND_WAIT_TWO_KEYS, 5_992, 4_660, 472),
     ] {
-        let found = driver(rules, Planted::none()).run();
+        let found = driver(rules, Planted::none()).assert_ok();
         assert_eq!((found.transitions, found.taken, found.excluded), (Some(transitions), taken, excluded), "{rules:?}");
     }
 }

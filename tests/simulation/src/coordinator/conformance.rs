@@ -33,7 +33,7 @@ fn test(planted: Planted<Bug>) {
         .perform_async(async |system, action, _| system.perform(*action).await)
         .agree(System::agree)
         .walk_steps(1_000)
-        .run();
+        .assert_ok();
 }
 
 struct Transactions;

@@ -61,7 +61,7 @@ fn test(planted: Planted<Bug>) {
         .atomic_sectors(true)
         .states_per_point(4)
         .max_failures(1)
-        .run();
+        .assert_ok();
 }
 
 struct Transactions {

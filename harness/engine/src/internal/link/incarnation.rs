@@ -172,7 +172,7 @@ impl RecoveringLink {
         })?
     }
 
-    /// Returns a failure for the file that [`pin`](crate::driver::Driver::pin) reads. `ended` is the path's result.
+    /// Returns a failure for [`pin_file`](crate::driver::Driver::pin_file). `ended` is the result of the path.
     pub fn divergence(&self, path: &Path, ended: &Ended, symptom: &Symptom, headline: String) -> Divergence {
         let initial = self.context.graph.states().iter().position(|state| *state == path.initial).unwrap_or(0);
         let cause = Some(Cause::Error(symptom.details.join("\n")));

@@ -92,9 +92,9 @@ fn the_runs_are_incomplete_once_other_processes_have_taken_their_memory() {
         })
         .max_transitions(100)
         .sample(1 << 40)
-        .timeout(HANG);
+        .time_limit(HANG);
 
-    let report = proofmark_check::panics::catch(|| driver.run()).map(drop).unwrap_err();
+    let report = proofmark_check::panics::catch(|| driver.assert_ok()).map(drop).unwrap_err();
     assert!(report.contains("incomplete") && report.contains("the process grew beyond"), "{report}");
 }
 
