@@ -127,7 +127,7 @@ build_once() {
     fi
     # These would make the tests check less, or accept whatever they get.
     unset PROOFMARK_ONLY PROOFMARK_PIN PROOFMARK_PLAN PROOFMARK_SEED PROOFMARK_SEEDS PROOFMARK_TIME_LIMIT
-    unset PROOFMARK_DEEP TRYCMD SNAPSHOTS RECORD_RELEASE
+    unset PROOFMARK_DEEP TRYCMD SNAPSHOTS
 }
 
 # The lock files are the ones that were reviewed.
@@ -249,10 +249,8 @@ benches() {
     step "tests of the benchmark runner" in_workspace benches test -p proofmark-bench-runner
 }
 
-# Frozen files cannot be mended, so they are left out.
 ruff_check() {
-    git grep -z --untracked --files-with-matches '' -- '*.py' ':!tests/released/*/*' |
-        xargs -0 ruff check --no-cache --config .ci/ruff.toml
+    git grep -z --untracked --files-with-matches '' -- '*.py' | xargs -0 ruff check --no-cache --config .ci/ruff.toml
 }
 
 lint_python() {
@@ -277,7 +275,7 @@ links() {
 manual_paths() {
     local path status=0
     local folders='\.ci|\.github|benches|check|core|docs|examples|harness|impl|models|recorders?|ring|tests|vocabulary'
-    local -a sources=('*.rs' '*.py' '*.toml' .ci ':!tests/released')
+    local -a sources=('*.rs' '*.py' '*.toml' .ci)
     for path in $(git ls-files --cached --others --exclude-standard -- 'docs/*.md' ':!docs/SUMMARY.md'); do
         grep -qF "(${path#docs/})" docs/SUMMARY.md || { echo "error: docs/SUMMARY.md lacks $path" >&2 && status=1; }
     done

@@ -29,7 +29,6 @@ mod pictures;
 mod project;
 mod readme;
 mod recorded_runs;
-mod released;
 mod scenes;
 mod scope;
 mod scripts;

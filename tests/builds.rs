@@ -83,9 +83,9 @@ fn the_explorer_of_a_test_builds_only_what_it_needs() {
     assert_lacks(&built, &["cc", "clap", "regex", "utoipa"]);
 }
 
-/// A program with `default-features = false` would lose the released items that a new default feature covers.
+/// A user's program with `default-features = false` would lose the items that a new default feature covers.
 #[test]
-fn the_default_features_are_the_released_ones() {
+fn no_default_feature_is_added_unnoticed() {
     let metadata = MetadataCommand::new().no_deps().exec().unwrap();
     let mut defaults = BTreeSet::new();
     for package in &metadata.packages {

@@ -8,7 +8,6 @@ use std::path::Path;
 /// The allowed imports of each of our crates: our crates by name, and whether Stateright. A crate that is not listed is
 /// a violation, so a new one is entered here before it is built.
 const RULE: &[Row] = &[
-    Row { name: "proofmark-api", ours: &[], stateright: false },
     Row { name: SUPPORT, ours: &[], stateright: false },
     Row { name: "proofmark-core", ours: &[], stateright: false },
     Row { name: "proofmark-ring-core", ours: &[], stateright: false },

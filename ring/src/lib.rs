@@ -24,7 +24,8 @@
 //! # Stability
 //!
 //! Placement is the same on every platform and in every version. An algorithm that places any key differently gets a
-//! new type and a new name (see [`Ring::ALGORITHM`]). `tests/vectors.tsv` has golden vectors for other languages.
+//! new type and a new name (see [`Ring::ALGORITHM`]). The repository has golden vectors for other languages in
+//! `tests/data/placements`.
 //!
 #![doc = include_str!("README.md")]
 

@@ -3,6 +3,8 @@
 use proofmark_ring::{Anchor, BoundedLoads, Member, Ring, hash};
 use std::collections::BTreeSet;
 
+const VECTORS: &str = include_str!("../../tests/data/placements/23e537b/vectors.tsv");
+
 #[test]
 fn placement_matches_the_golden_vectors() {
     assert_eq!([Ring::ALGORITHM, Anchor::ALGORITHM], ["ring-xxh3-v1", "anchor-xxh3-v1"]);
@@ -11,7 +13,7 @@ fn placement_matches_the_golden_vectors() {
     let mut ring = Ring::new([Member::new("unused")]).unwrap();
     let mut anchor = Anchor::new(1, 1).unwrap();
     let mut kinds = BTreeSet::new();
-    for line in include_str!("vectors.tsv").lines().filter(|line| !line.is_empty() && !line.starts_with('#')) {
+    for line in VECTORS.lines().filter(|line| !line.is_empty() && !line.starts_with('#')) {
         let fields: Vec<_> = line.split('\t').collect();
         kinds.insert(fields[0]);
         match fields[..] {

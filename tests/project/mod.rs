@@ -72,22 +72,17 @@ pub(crate) fn workspace() -> PathBuf {
 
 /// Returns the projects that the guides describe, except the members of our workspaces.
 pub(crate) fn of_guides() -> Vec<PathBuf> {
-    let mut projects = in_directory(&root().join("examples"));
+    let is_project = |path: &PathBuf| {
+        fs::read_to_string(path.join("Cargo.toml")).is_ok_and(|text| text.lines().any(workspace::is_marker))
+    };
+    let paths = fs::read_dir(root().join("examples")).unwrap().map(|entry| entry.unwrap().path());
+    let mut projects: Vec<_> = paths.filter(is_project).collect();
+    projects.sort();
+
     // No guide describes this one, and its searches take minutes. `.ci/deep nodes` runs them.
     projects.retain(|project| !project.ends_with("protocols"));
     // This one needs an instrumented build. `.ci/run workspaces` tests it.
     projects.retain(|project| !project.ends_with("unchanged-code"));
-    projects
-}
-
-/// Returns the subdirectories that hold a project outside our workspaces.
-fn in_directory(directory: &Path) -> Vec<PathBuf> {
-    let is_project = |path: &PathBuf| {
-        fs::read_to_string(path.join("Cargo.toml")).is_ok_and(|text| text.lines().any(workspace::is_marker))
-    };
-    let paths = fs::read_dir(directory).unwrap().map(|entry| entry.unwrap().path());
-    let mut projects: Vec<_> = paths.filter(is_project).collect();
-    projects.sort();
     projects
 }
 
@@ -131,7 +126,7 @@ fn printed(output: &Output) -> String {
 }
 
 /// Makes `to` a copy of the directory `from`, without manifests and build artifacts.
-pub(crate) fn copy(from: &Path, to: &Path) {
+fn copy(from: &Path, to: &Path) {
     fs::create_dir_all(to).unwrap();
     for entry in fs::read_dir(to).unwrap().map(Result::unwrap) {
         if !from.join(entry.file_name()).exists() {

@@ -3,9 +3,9 @@
 //! Cargo reuses a compiled crate if its profile, its features and its path from the root of the workspace are the same.
 //! So this workspace has our profile, enables our features, and has symbolic links to our crates at their usual paths.
 
-use super::{copy, in_directory, of_guides, root, workspace, write};
+use super::{copy, of_guides, root, workspace, write};
+use crate::own_crate;
 use crate::scope::is_deep;
-use crate::{own_crate, released};
 use cargo_metadata::{DependencyKind, Metadata, MetadataCommand, Package};
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt::Write as _;
@@ -28,8 +28,7 @@ pub(super) fn generate() -> Vec<PathBuf> {
     let metadata = MetadataCommand::new().manifest_path(root().join("Cargo.toml")).exec().unwrap();
     link_our_crates(&metadata);
 
-    let sources = of_guides().into_iter().chain(released::releases().into_iter().flat_map(|at| in_directory(&at)));
-    let mut projects: Vec<_> = sources.map(|source| add_project(&source)).collect();
+    let mut projects: Vec<_> = of_guides().iter().map(|source| add_project(source)).collect();
     projects.push(own_crate::generate(&metadata));
     let features = shared_features(&metadata) + &reused_dependencies(&metadata);
     write(&directory.join(SHARED_FEATURES).join("Cargo.toml"), features);
@@ -89,10 +88,9 @@ pub(super) fn copy_of(source: &Path) -> PathBuf {
     workspace().join(source.strip_prefix(root()).expect("the project belongs to the repository"))
 }
 
-/// Returns whether a line of a manifest marks a project. Some frozen programs name the workspace that had the simulator
-/// at their release.
+/// Returns whether a line of a manifest marks a project.
 pub(super) fn is_marker(line: &str) -> bool {
-    ["[workspace]", r#"workspace = "../../../../recorders""#].contains(&line)
+    line == "[workspace]"
 }
 
 /// Copies a project. Its manifest loses the marker.

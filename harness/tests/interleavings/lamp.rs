@@ -1,19 +1,16 @@
-//! The lamp of a released program, with a mutant for each result that a case can have.
+//! A lamp, with a mutant for each result that a case can have.
 
-#[rustfmt::skip]
-#[allow(clippy::all, clippy::pedantic, reason = "a released program is never edited")]
-#[path = "../../../tests/released/f218c26/program/src/lamp/lamp.rs"]
-mod released;
+mod parts;
 
-pub(crate) use released::Dark;
+pub(crate) use parts::Dark;
 
 use crate::cases::{Bug, CASES};
+use parts::{Lamp, Silent, Still};
 use proofmark_core::NodeId;
 use proofmark_harness::cluster::{Cluster, System};
 use proofmark_harness::interleave::{ASSERTIONS, HISTORIES, Interleavings, LEAKS, NO_ABORT, NO_DEADLOCK, RACES};
 use proofmark_harness::links::{CodeMutant, Link, Linked};
-use proofmark_vocabulary::{Bound, Constant, ConstantError, Constants, Temporal, Value};
-use released::{Lamp, Silent, Still};
+use proofmark_vocabulary::{Bound, Catalogued, Constant, ConstantError, Constants, Temporal, Value};
 use std::convert::Infallible;
 
 /// One lamp, pressed once.
@@ -53,7 +50,7 @@ impl System for Lamps {
     }
 
     fn bounds() -> Vec<Bound> {
-        released::Lamps::bounds()
+        Dark::bounds()
     }
 
     fn new(_: &Constants, _: Option<Bug>) -> Result<Self, ConstantError> {
@@ -82,7 +79,7 @@ impl Linked for Lamps {
     type Service = Silent;
 
     fn mapping(&self) -> Still {
-        released::Lamps.mapping()
+        Still(Dark)
     }
 
     fn with_model_bug(self, bug: Infallible) -> Self {
