@@ -32,6 +32,7 @@ mod recorded_runs;
 mod scenes;
 mod scope;
 mod scripts;
+mod supported;
 #[path = "claims/models/mod.rs"]
 mod tables;
 mod testing;
