@@ -24,6 +24,7 @@ jobs:
           - tests
           - growth
           - projects
+          - released_examples
           - driver
           - nodes
           - storage
@@ -66,7 +67,7 @@ jobs:
       - uses: actions/checkout@de0fac2e4500dabe0009e67214ff5f5447ce83dd # v6.0.2
         with:
           persist-credentials: false
-          # The test of a rolling upgrade builds a release from the history.
+          # The jobs `released_examples` and `upgrade` take the released commit from the history.
           fetch-depth: 0
       # Ubuntu denies user namespaces to most programs, and the fault tests need them for partitions.
       - run: sudo sysctl -w kernel.apparmor_restrict_unprivileged_userns=0
