@@ -9,8 +9,7 @@
 //! module is unsafe.
 #![doc(hidden)]
 
-#[doc(hidden)]
-pub mod internal;
+mod errno;
 #[cfg(not(all(
     feature = "symbols",
     target_os = "linux",
@@ -32,9 +31,9 @@ cfg_if::cfg_if! {
     ))] {
         #[expect(unsafe_code, reason = "see the documentation of the crate")]
         mod symbols;
-        pub use symbols::fairness::{postpone_handovers, reserve_lock_table};
-        use symbols::{fairness::has_due_handover, fence, mappings::create_memory_file, trap};
-        use symbols::{allocates_with_malloc, interrupt_after, scheduled};
+        pub use symbols::fairness::{has_due_handover, postpone_handovers, reserve_lock_table};
+        pub use symbols::{allocates_with_malloc, interrupt_after, mappings::create_memory_file};
+        use symbols::{fence, scheduled, trap};
         /// Whether this build redirects any calls.
         pub const IS_AVAILABLE: bool = true;
     } else {
@@ -42,17 +41,21 @@ cfg_if::cfg_if! {
         mod unscheduled;
         use no_fence as fence;
         use unscheduled as scheduled;
-        fn has_due_handover() -> bool {
+        /// Returns false, since the hosts of this build have no threads.
+        pub fn has_due_handover() -> bool {
             false
         }
-        fn allocates_with_malloc() -> bool {
+        /// Returns false, since this build cannot tell.
+        pub fn allocates_with_malloc() -> bool {
             false
         }
-        fn interrupt_after(_time: std::time::Duration) {}
+        /// Does nothing, since this build cannot interrupt a thread.
+        pub fn interrupt_after(_time: std::time::Duration) {}
         fn trap() -> bool {
             false
         }
-        fn create_memory_file() -> std::io::Result<(std::fs::File, i32)> {
+        /// Fails, since this build maps no files.
+        pub fn create_memory_file() -> std::io::Result<(std::fs::File, i32)> {
             Err(std::io::ErrorKind::Unsupported.into())
         }
         /// Does nothing, since the hosts of this build have no threads.
@@ -64,6 +67,9 @@ cfg_if::cfg_if! {
     }
 }
 
+pub use errno::Errno;
+pub use fence::Fence;
+pub use scheduler::*;
 pub use system::*;
 
 use std::cell::Cell;

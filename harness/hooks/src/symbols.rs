@@ -61,7 +61,7 @@ cfg_if::cfg_if! {
         mod trap;
         mod vdso;
         mod weak_exchanges;
-        pub(crate) use interrupts::{allocates_with_malloc, interrupt_after};
+        pub use interrupts::{allocates_with_malloc, interrupt_after};
         pub(crate) use trap::trap;
         use weak_exchanges::is_weak_exchange;
         pub use weak_exchanges::{fail_weak_exchanges, find_weak_exchanges};
@@ -70,18 +70,19 @@ cfg_if::cfg_if! {
         fn is_weak_exchange(_caller: usize) -> bool {
             false
         }
-        pub(crate) fn allocates_with_malloc() -> bool {
+        /// Returns false, since this build cannot tell.
+        pub fn allocates_with_malloc() -> bool {
             false
         }
-        pub(crate) fn interrupt_after(_time: std::time::Duration) {}
+        /// Does nothing, since only x86-64 can interrupt a thread.
+        pub fn interrupt_after(_time: std::time::Duration) {}
         pub(crate) fn trap() -> bool {
             false
         }
     }
 }
 
-use crate::internal::{Errno, Linux};
-use crate::{Escape, FIRST_DESCRIPTOR, IS_SIMULATED, SYSTEM, System};
+use crate::{Errno, Escape, FIRST_DESCRIPTOR, IS_SIMULATED, SYSTEM, System};
 use libc::{c_int, c_void};
 use std::io::{self, ErrorKind};
 use std::ptr;
@@ -143,11 +144,6 @@ impl<T> Returned for *mut T {
 /// Returns the system if this thread is simulated.
 fn system() -> Option<&'static dyn System> {
     SYSTEM.get().copied().filter(|_| IS_SIMULATED.get())
-}
-
-/// Like [`system`], for its further calls.
-fn linux() -> Option<&'static dyn Linux> {
-    system()?.linux()
 }
 
 /// Returns the system if a descriptor is simulated.

@@ -3,7 +3,7 @@
 //! A method that returns `None` lets the real call happen. No method may panic. Any thread can call those that take a
 //! simulated descriptor.
 
-use std::ffi::OsString;
+use std::ffi::{CStr, OsString};
 use std::io::{self, SeekFrom};
 use std::net::{IpAddr, Shutdown, SocketAddr};
 use std::ops::Range;
@@ -12,12 +12,7 @@ use std::sync::atomic::AtomicU32;
 use std::time::Duration;
 
 /// A simulated operating system.
-pub trait System: Processes + Descriptors + Events + Files + Sockets + Sync {
-    /// Returns the further calls that the simulator answers.
-    fn linux(&self) -> Option<&dyn crate::internal::Linux> {
-        None
-    }
-}
+pub trait System: Processes + Exits + Descriptors + Events + Files + Mappings + Sockets + Sync {}
 
 /// The result of a call, or `None` if it is to be real.
 pub type Outcome<T> = Option<io::Result<T>>;
@@ -39,10 +34,6 @@ pub trait Processes {
     fn spawn(&self, create: &mut dyn FnMut(Prologue) -> io::Result<u64>) -> Outcome<()>;
     /// Waits for the end of a thread. The real call follows, unless this fails.
     fn join(&self, id: u64) -> io::Result<()>;
-    /// Has no caller, since [`Exits`](crate::internal::Exits) replaces it.
-    fn exit(&self, _code: i32) -> Option<String> {
-        None
-    }
     /// Waits for a wake of a futex, if that has the expected value.
     fn wait(&self, futex: &AtomicU32, expected: u32, timeout: Option<Duration>) -> Outcome<()>;
     /// Wakes some of the threads that wait for a futex. All threads call it, and the real call follows.
@@ -51,6 +42,11 @@ pub trait Processes {
     fn is_process(&self) -> bool;
     /// Notes that the thread tries something that cannot be simulated. Returns `None` if it may do that.
     fn refuse(&self, escape: Escape<'_>) -> Option<io::Error>;
+    /// Returns the ID of the caller's process, unless that is the real one. It must not allocate.
+    fn process_id(&self) -> Option<i32>;
+    /// Handles an interruption, and returns the processor time until the next. It runs in a signal handler, and may
+    /// allocate only if [`allocates_with_malloc`](crate::allocates_with_malloc).
+    fn interrupt(&self) -> Duration;
 }
 
 /// A thing that cannot be simulated.
@@ -68,6 +64,25 @@ pub enum Escape<'a> {
     Unsupported(&'static str, i32),
     /// This call, which would change the real file at a path.
     File(&'static str, &'a Path),
+}
+
+/// The sudden end of a process.
+pub trait Exits {
+    /// Ends the caller's process. It returns only if that is not simulated.
+    fn end_process(&self, exit: Exit<'_>);
+    /// Notes that the caller asks for more memory, or frees some, and returns whether it may. It must not allocate.
+    fn grow_memory(&self, bytes: isize) -> bool;
+}
+
+/// A call that ends a process.
+#[derive(Clone, Copy, Debug)]
+pub enum Exit<'a> {
+    /// `abort`
+    Abort,
+    /// A failure of C's `assert` with this condition.
+    Assertion(&'a CStr),
+    /// `exit`, with its code if that is known.
+    Code(Option<i32>),
 }
 
 /// The calls that all simulated descriptors have.
@@ -142,10 +157,6 @@ pub struct Readiness {
 pub trait Files {
     /// Returns a descriptor for a file or a directory.
     fn open(&self, at: At<'_>, flags: OpenFlags) -> Outcome<i32>;
-    /// Like [`open`](Self::open), and says whether the flags include `O_SYNC` and `O_DIRECT`.
-    fn open_with(&self, at: At<'_>, flags: OpenFlags, _syncs_inode: bool, _is_direct: bool) -> Outcome<i32> {
-        self.open(at, flags)
-    }
     /// Describes a file or a directory.
     fn status(&self, at: At<'_>) -> Outcome<Status>;
     /// Returns the absolute path of a file or a directory, without `.` and `..`.
@@ -157,38 +168,47 @@ pub trait Files {
     /// Returns the names in a directory.
     fn list(&self, descriptor: i32) -> io::Result<Vec<(OsString, Status)>>;
     /// Fails unless a descriptor is that of a directory.
-    fn require_directory(&self, descriptor: i32) -> io::Result<()> {
-        self.list(descriptor).map(drop)
-    }
+    fn require_directory(&self, descriptor: i32) -> io::Result<()>;
     /// Sets the position, and returns it.
     fn seek(&self, descriptor: i32, position: SeekFrom) -> io::Result<u64>;
     /// Makes the changes of a file or a directory durable.
     fn sync(&self, descriptor: i32) -> io::Result<()>;
     /// Like [`sync`](Self::sync), but needs to cover only the metadata that a read needs.
-    fn sync_data(&self, descriptor: i32) -> io::Result<()> {
-        self.sync(descriptor)
-    }
+    fn sync_data(&self, descriptor: i32) -> io::Result<()>;
     /// Makes all changes on the disk of a file durable.
-    fn sync_disk_of(&self, _descriptor: i32) -> io::Result<()> {
-        Err(io::ErrorKind::Unsupported.into())
-    }
+    fn sync_disk_of(&self, descriptor: i32) -> io::Result<()>;
     /// Makes all changes durable.
-    fn sync_all_disks(&self) -> Outcome<()> {
-        None
-    }
+    fn sync_all_disks(&self) -> Outcome<()>;
     /// Reserves the space of a range, and extends the file to its end unless it is to keep its length.
-    fn allocate(&self, descriptor: i32, range: Range<u64>, keeps_length: bool) -> io::Result<()> {
-        let extends = self.status_of(descriptor)?.length < Some(range.end) && !keeps_length;
-        if extends { self.resize(descriptor, range.end) } else { Ok(()) }
-    }
+    fn allocate(&self, descriptor: i32, range: Range<u64>, keeps_length: bool) -> io::Result<()>;
     /// Notes a change of the mode, the owner or the times.
-    fn set_attribute(&self, _descriptor: i32) {}
+    fn set_attribute(&self, descriptor: i32);
     /// Sets the length of a file.
     fn resize(&self, descriptor: i32, length: u64) -> io::Result<()>;
     /// Takes an exclusive or a shared lock, or releases it.
     fn lock(&self, descriptor: i32, is_exclusive: Option<bool>, waits: bool) -> io::Result<()>;
     /// Succeeds if empty memory can stand for a mapping of the file.
     fn map(&self, descriptor: i32) -> io::Result<()>;
+    /// Returns whether a real call for a path would miss the host's files, or change a real one. Has no effect.
+    fn is_simulated(&self, at: At<'_>, changes: bool) -> bool;
+    /// Returns the number of names of an inode on the caller's disk.
+    fn links(&self, inode: u64) -> u64;
+    /// Returns the permission bits of an inode on the caller's disk, unless they have never been set.
+    fn mode(&self, inode: u64) -> Option<u32>;
+    /// Sets the permission bits at a simulated path.
+    fn set_mode(&self, at: At<'_>, mode: u32);
+    /// Sets the permission bits of an open file. Without `replaces`, it keeps those that have been set.
+    fn set_mode_of(&self, descriptor: i32, mode: u32, replaces: bool);
+    /// Returns the flags of a descriptor, or `None` unless it is that of a file.
+    fn flags(&self, descriptor: i32) -> Option<OpenFlags>;
+    /// Sets the flags that `F_SETFL` can change.
+    fn set_flags(&self, descriptor: i32, appends: bool, is_direct: bool);
+    /// Renames a file or a directory, unless the new name exists.
+    fn rename_to_new(&self, from: At<'_>, to: At<'_>) -> Outcome<()>;
+    /// Clears a range of a file, and keeps its length.
+    fn punch_hole(&self, descriptor: i32, range: Range<u64>) -> io::Result<()>;
+    /// Writes as if the file had `O_DSYNC`, or `O_SYNC` if the inode is included.
+    fn write_synced(&self, descriptor: i32, bytes: &[u8], offset: Option<u64>, with_inode: bool) -> io::Result<usize>;
 }
 
 /// A path.
@@ -212,7 +232,11 @@ pub struct OpenFlags {
     pub create: bool,
     pub exclusive: bool,
     pub directory: bool,
+    /// `O_DSYNC`, which `O_SYNC` includes.
     pub sync: bool,
+    /// `O_SYNC`
+    pub sync_inode: bool,
+    pub direct: bool,
 }
 
 /// The properties of a file or a directory.
@@ -247,7 +271,39 @@ pub enum Change<'a> {
     Attributes,
 }
 
-/// TCP and UDP.
+/// Mapped files. Ranges are the addresses of whole pages.
+///
+/// Allocators map memory too, so no method may allocate for addresses at which no simulated file is mapped.
+pub trait Mappings {
+    /// Maps a file, with a function that maps a real descriptor in its place and returns the addresses.
+    fn map_file(&self, descriptor: i32, how: MapOptions, map: &mut RealMap<'_>) -> io::Result<()>;
+    /// Returns whether a simulated file is mapped at an address.
+    fn is_mapped(&self, address: usize) -> bool;
+    /// Notes that pages are about to become writable, or fails if their file forbids that.
+    fn allow_stores(&self, pages: Range<usize>) -> io::Result<()>;
+    /// Notes that a mapping has been moved or resized.
+    fn remap(&self, old: Range<usize>, new: Range<usize>);
+    /// Notes that pages have been unmapped.
+    fn unmap(&self, pages: Range<usize>);
+    /// Makes the parts of files durable that are mapped at some pages.
+    fn sync_pages(&self, pages: Range<usize>) -> io::Result<()>;
+}
+
+/// A function that maps a real descriptor, and returns the addresses.
+pub type RealMap<'a> = dyn FnMut(i32) -> io::Result<Range<usize>> + 'a;
+
+/// The arguments of `mmap` that concern the file.
+#[derive(Clone, Copy, Debug)]
+pub struct MapOptions {
+    /// The position in the file.
+    pub offset: u64,
+    /// `MAP_SHARED`
+    pub is_shared: bool,
+    /// `PROT_WRITE`
+    pub is_writable: bool,
+}
+
+/// TCP and UDP. A call fails for a descriptor that is no socket.
 pub trait Sockets {
     /// Returns the address of a host's name.
     fn resolve(&self, name: &str) -> Outcome<IpAddr>;
@@ -269,6 +325,16 @@ pub trait Sockets {
     fn error(&self, descriptor: i32) -> io::Result<Option<io::Error>>;
     /// Sets an option.
     fn set_option(&self, descriptor: i32, option: SocketOption) -> io::Result<()>;
+    /// Returns whether a socket is for TCP.
+    fn is_stream(&self, descriptor: i32) -> io::Result<bool>;
+    /// Fails unless a socket has a peer, and its connection still exists.
+    fn require_peer(&self, descriptor: i32) -> io::Result<()>;
+    /// Makes an error of the peer pending again, since the call that took it returns data instead.
+    fn restore_error(&self, descriptor: i32, error: &io::Error) -> io::Result<()>;
+    /// Keeps the value of an option for [`stored_option`](Self::stored_option).
+    fn store_option(&self, descriptor: i32, level: i32, name: i32, value: &[u8]) -> io::Result<()>;
+    /// Returns the value to which an option was last set.
+    fn stored_option(&self, descriptor: i32, level: i32, name: i32) -> io::Result<Option<Vec<u8>>>;
 }
 
 /// An option of a socket that has an effect in a simulation.

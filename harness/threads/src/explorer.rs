@@ -201,7 +201,7 @@ impl<'a> Plan<'a> {
 /// Runs code of the object. Our scheduler sees nothing else.
 pub(crate) fn visible<R>(code: impl FnOnce() -> R) -> R {
     #[cfg(feature = "scheduler")]
-    let _visible = proofmark_hooks::internal::set_visible(true);
+    let _visible = proofmark_hooks::set_visible(true);
     code()
 }
 
@@ -209,13 +209,13 @@ pub(crate) fn visible<R>(code: impl FnOnce() -> R) -> R {
 pub(crate) fn hide() -> Hidden {
     Hidden {
         #[cfg(feature = "scheduler")]
-        _restore: proofmark_hooks::internal::set_visible(false),
+        _restore: proofmark_hooks::set_visible(false),
     }
 }
 
 pub(crate) struct Hidden {
     #[cfg(feature = "scheduler")]
-    _restore: proofmark_hooks::internal::Visibility,
+    _restore: proofmark_hooks::Visibility,
 }
 
 /// Makes a weak exchange that would succeed, and returns whether it has failed without an effect. With the user's type

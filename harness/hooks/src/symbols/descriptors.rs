@@ -3,7 +3,6 @@
 use super::pointers::In;
 use super::{fail, owner, status, unsupported, value};
 use crate::System;
-use crate::internal::FileFlags;
 use libc::{c_int, c_ulong, c_void};
 use std::io;
 
@@ -55,20 +54,17 @@ hooks! {
 fn flags(system: &dyn System, descriptor: c_int) -> io::Result<c_int> {
     let flag = |is_set, flag| if is_set { flag } else { 0 };
     let nonblocking = flag(system.nonblocking(descriptor, None)?, libc::O_NONBLOCK);
-    let Some(FileFlags { open, syncs_inode, is_direct }) = system.linux().and_then(|linux| linux.flags(descriptor))
-    else {
+    let Some(open) = system.flags(descriptor) else {
         return Ok(libc::O_RDWR | nonblocking);
     };
 
     let access = flag(open.write, if open.read { libc::O_RDWR } else { libc::O_WRONLY });
-    let sync = flag(open.sync, libc::O_DSYNC) | flag(syncs_inode, libc::O_SYNC);
-    Ok(access | sync | flag(open.append, libc::O_APPEND) | flag(is_direct, libc::O_DIRECT))
+    let sync = flag(open.sync, libc::O_DSYNC) | flag(open.sync_inode, libc::O_SYNC);
+    Ok(access | sync | flag(open.append, libc::O_APPEND) | flag(open.direct, libc::O_DIRECT))
 }
 
 fn set_flags(system: &dyn System, descriptor: c_int, flags: c_int) -> io::Result<()> {
     system.nonblocking(descriptor, Some(flags & libc::O_NONBLOCK != 0))?;
-    if let Some(linux) = system.linux() {
-        linux.set_flags(descriptor, flags & libc::O_APPEND != 0, flags & libc::O_DIRECT != 0);
-    }
+    system.set_flags(descriptor, flags & libc::O_APPEND != 0, flags & libc::O_DIRECT != 0);
     Ok(())
 }

@@ -3,7 +3,7 @@
 use super::fence::changes::check_change;
 use super::files::UMASK;
 use super::pointers::Text;
-use super::{fail, linux, refuse, set_attribute, status, system, unsupported};
+use super::{fail, refuse, set_attribute, status, system, unsupported};
 use crate::{Change, Escape, Status};
 use libc::{AT_FDCWD, c_int, c_uint, off_t};
 
@@ -47,9 +47,9 @@ hooks! {
         let Some(system) = system().filter(|system| system.is_process()) else {
             return change(source, from, Change::Rename(to.at(target)?));
         };
-        match (flags, system.linux()) {
-            (0, _) => change(source, from, Change::Rename(to.at(target)?)),
-            (libc::RENAME_NOREPLACE, Some(linux)) => linux.rename_to_new(from.at(source)?, to.at(target)?).map(status),
+        match flags {
+            0 => change(source, from, Change::Rename(to.at(target)?)),
+            libc::RENAME_NOREPLACE => system.rename_to_new(from.at(source)?, to.at(target)?).map(status),
             // A file system need not know the other flags.
             _ => Some(fail(libc::EINVAL)),
         }
@@ -117,9 +117,9 @@ fn change_attributes(call: &'static str, directory: c_int, path: Text<'_>, flags
 fn change_with_mode(directory: c_int, path: Text<'_>, kind: Change<'_>, mode: c_uint) -> Option<c_int> {
     let result = change(directory, path, kind)?;
     if result == 0
-        && let Some((linux, at)) = linux().zip(path.at(directory))
+        && let Some((system, at)) = system().zip(path.at(directory))
     {
-        linux.set_mode(at, mode);
+        system.set_mode(at, mode);
     }
     Some(result)
 }

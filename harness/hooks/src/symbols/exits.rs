@@ -7,9 +7,8 @@
 //! notices if the main thread is locked out all the same, and fails the program with the reason.
 
 use super::pointers::Text;
-use super::{linux, system};
-use crate::internal::Exit;
-use crate::outside;
+use super::system;
+use crate::{Exit, outside};
 use libc::{c_int, c_uint};
 use std::io::{self, Write};
 use std::os::unix::fs::FileExt;
@@ -62,7 +61,7 @@ hooks! {
 
 /// Returns only if the caller is no host.
 fn end_process(exit: Exit<'_>) -> Option<()> {
-    linux()?.end_process(exit);
+    system()?.end_process(exit);
     None
 }
 

@@ -37,8 +37,9 @@ pub fn postpone_handovers(threads: usize) {
     renew_handovers(1..=12 * threads.max(RESERVED_THREADS), FAR_FUTURE);
 }
 
-/// Returns whether a sample of other keys finds a place whose time is not in the far future.
-pub(crate) fn has_due_handover() -> bool {
+/// Returns whether a lock of `parking_lot` could go directly to a waiting thread, because a sample of other keys finds
+/// a place whose time is not in the far future. This tests the effect of [`postpone_handovers`].
+pub fn has_due_handover() -> bool {
     renew_handovers(SAMPLE_KEYS, FAR_FUTURE / 2)
 }
 

@@ -2,9 +2,7 @@
 
 use super::fence::changes::check_open;
 use super::pointers::{Out, Text};
-use super::{
-    fail, linux, number_of, owner, owner_of_change, owner_or_escape, refuse, set_attribute, status, system, value,
-};
+use super::{fail, number_of, owner, owner_of_change, owner_or_escape, refuse, set_attribute, status, system, value};
 use crate::{Escape, OpenFlags, Outcome, Status, System, outside};
 use libc::{AT_FDCWD, c_char, c_int, c_uint, off_t};
 use std::io::{self, ErrorKind, SeekFrom};
@@ -195,8 +193,8 @@ fn open_with_mode(directory: c_int, path: Text<'_>, flags: c_int, mode: c_uint) 
 }
 
 fn set_mode_of(descriptor: c_int, mode: c_uint, replaces: bool) {
-    if let Some(linux) = owner(descriptor).and_then(System::linux) {
-        linux.set_mode_of(descriptor, mode, replaces);
+    if let Some(system) = owner(descriptor) {
+        system.set_mode_of(descriptor, mode, replaces);
     }
 }
 
@@ -217,8 +215,10 @@ pub(super) fn open_at(directory: c_int, path: Text<'_>, flags: c_int) -> Outcome
         exclusive: has(libc::O_EXCL),
         directory: has(libc::O_DIRECTORY),
         sync: has(libc::O_DSYNC),
+        sync_inode: has(libc::O_SYNC),
+        direct: has(libc::O_DIRECT),
     };
-    let simulated = system().and_then(|system| system.open_with(at, flags, has(libc::O_SYNC), has(libc::O_DIRECT)));
+    let simulated = system().and_then(|system| system.open(at, flags));
     if simulated.is_none() && (flags.write || flags.create || flags.truncate) {
         return check_open(at, flags.create, !flags.read && !flags.exclusive);
     }
@@ -231,9 +231,9 @@ fn allocate(system: &dyn System, descriptor: c_int, mode: c_int, offset: off_t, 
         return Err(ErrorKind::InvalidInput.into());
     }
     let range = offset as u64..offset.saturating_add(length) as u64;
-    match (mode, system.linux()) {
-        (0 | libc::FALLOC_FL_KEEP_SIZE, _) => system.allocate(descriptor, range, mode != 0),
-        (PUNCH_HOLE, Some(linux)) => linux.punch_hole(descriptor, range),
+    match mode {
+        0 | libc::FALLOC_FL_KEEP_SIZE => system.allocate(descriptor, range, mode != 0),
+        PUNCH_HOLE => system.punch_hole(descriptor, range),
         // tmpfs also has no other modes.
         _ => Err(ErrorKind::Unsupported.into()),
     }
@@ -256,9 +256,9 @@ fn as_stat(Status { device, inode, length, time }: Status) -> libc::stat {
     stat.st_gid = outside(|| unsafe { libc::getegid() });
     stat.st_dev = device;
     stat.st_ino = inode;
-    stat.st_nlink = linux().map_or(1, |linux| linux.links(inode)) as _;
+    stat.st_nlink = system().map_or(1, |system| system.links(inode)) as _;
     let (kind, default_mode) = if length.is_some() { (libc::S_IFREG, 0o644) } else { (libc::S_IFDIR, 0o755) };
-    stat.st_mode = kind | linux().and_then(|linux| linux.mode(inode)).unwrap_or(default_mode);
+    stat.st_mode = kind | system().and_then(|system| system.mode(inode)).unwrap_or(default_mode);
     let length = length.unwrap_or(0);
     (stat.st_size, stat.st_blocks, stat.st_blksize) = (length as _, length.div_ceil(512) as _, 4096);
     [stat.st_atime, stat.st_mtime, stat.st_ctime] = [time.as_secs() as _; 3];

@@ -4,7 +4,7 @@
 //! within the C library's `malloc`, and the system may allocate if that is the global allocator.
 
 use super::trap::is_in_program;
-use super::{keeping_errno, linux};
+use super::{keeping_errno, system};
 use crate::outside;
 use libc::{c_int, timer_t, timespec, ucontext_t};
 use std::cell::OnceCell;
@@ -20,7 +20,8 @@ thread_local! {
     static TIMER: OnceCell<Option<Timer>> = const { OnceCell::new() };
 }
 
-pub(crate) fn interrupt_after(time: Duration) {
+/// Calls [`interrupt`](crate::Processes::interrupt) on this thread once that has used this much processor time.
+pub fn interrupt_after(time: Duration) {
     outside(|| {
         _ = TIMER.try_with(|timer| {
             if let Some(timer) = timer.get_or_init(Timer::new) {
@@ -30,7 +31,8 @@ pub(crate) fn interrupt_after(time: Duration) {
     });
 }
 
-pub(crate) fn allocates_with_malloc() -> bool {
+/// Returns whether the global allocator is known to be the `malloc` of a shared library, which is never interrupted.
+pub fn allocates_with_malloc() -> bool {
     // glibc hands out the block that the thread has just freed, unless its cache for that size was full.
     let reuses_block = || {
         let probe = black_box(Box::new([0_u8; PROBE_BYTES]));
@@ -110,8 +112,8 @@ fn install_handler() {
 unsafe extern "C" fn handle(_: c_int, _: *const libc::siginfo_t, context: *const ucontext_t) {
     // SAFETY: The kernel passes the thread's registers.
     let address = unsafe { (*context).uc_mcontext.gregs[libc::REG_RIP as usize] } as usize;
-    keeping_errno(|| match linux() {
-        Some(linux) if is_in_program(address) => interrupt_after(linux.interrupt()),
+    keeping_errno(|| match system() {
+        Some(system) if is_in_program(address) => interrupt_after(system.interrupt()),
         _ => interrupt_after(RETRY),
     });
 }

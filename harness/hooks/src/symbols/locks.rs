@@ -38,7 +38,7 @@ hooks! {
         let mut result = try_lock();
 
         // The holder of a mutex in a mapped file, as in LMDB, is a thread of this process, which needs its turn.
-        if result == libc::EBUSY && system.linux().is_some_and(|linux| linux.is_mapped(lock.addr())) {
+        if result == libc::EBUSY && system.is_mapped(lock.addr()) {
             // The pause grows, or the waiters of an ended process would use up its last turns during a slow sync.
             let mut pause = Duration::from_micros(200);
             while result == libc::EBUSY && system.sleep(pause).is_some() {

@@ -218,15 +218,13 @@ impl Call {
 
     /// Leaves an error for the next call.
     fn postpone(&self, error: &io::Error) {
-        if let Some(linux) = self.system.linux()
-            && error.kind() != ErrorKind::WouldBlock
-        {
-            _ = linux.restore_error(self.descriptor, error);
+        if error.kind() != ErrorKind::WouldBlock {
+            _ = self.system.restore_error(self.descriptor, error);
         }
     }
 
     fn is_stream(&self) -> io::Result<bool> {
-        self.system.linux().map_or(Ok(true), |linux| linux.is_stream(self.descriptor))
+        self.system.is_stream(self.descriptor)
     }
 
     fn has(&self, flags: c_int) -> bool {

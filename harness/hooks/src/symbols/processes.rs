@@ -2,7 +2,7 @@
 
 use super::fence::{lineage, waits};
 use super::pointers::{In, Out, Text};
-use super::{fail, fairness, keeping_errno, linux, number_of, raw, refusal, refuse, status, system, value};
+use super::{fail, fairness, keeping_errno, number_of, raw, refusal, refuse, status, system, value};
 use crate::scheduler::{Scheduler, WaitResult, scheduled};
 use crate::{Escape, Prologue, SYSTEM, outside};
 use libc::{c_int, c_long, c_uint, c_void, clockid_t, pthread_attr_t, pthread_t, time_t, timespec, timeval};
@@ -154,7 +154,7 @@ hooks! {
     }
 
     fn getpid() -> c_int {
-        linux()?.process_id()
+        system()?.process_id()
     }
 
     fn kill(id: c_int, signal: c_int) -> c_int {
@@ -162,7 +162,7 @@ hooks! {
             return None;
         }
         // A process with a simulated ID is alone on its machine. The signal 0 only asks whether a process exists.
-        match linux()?.process_id() {
+        match system()?.process_id() {
             Some(own) if id > 0 && id != own => Some(fail(libc::ESRCH)),
             own if signal == 0 => own.map(|_| 0),
             _ => refuse(Escape::Program),

@@ -5,7 +5,7 @@
 mod table;
 
 use super::pointers::{array, path_at};
-use super::{Original, fail, linux, owner, refuse, set_attribute, system, unsupported};
+use super::{Original, fail, owner, refuse, set_attribute, system, unsupported};
 use crate::{At, Escape, outside};
 use libc::{c_int, c_long, c_void};
 use std::ffi::CStr;
@@ -129,7 +129,7 @@ unsafe fn subject(operand: Operand, arguments: &Arguments) -> Option<Subject<'_>
     if !changes && ["/proc/sys", "/proc/stat", "/proc/meminfo", "/sys"].iter().any(|start| at.path.starts_with(start)) {
         return None;
     }
-    if linux()?.is_simulated(at, changes) { Some(Subject::Path(at)) } else { None }
+    if system()?.is_simulated(at, changes) { Some(Subject::Path(at)) } else { None }
 }
 
 /// Calls a hook, and returns its result as `syscall` does.

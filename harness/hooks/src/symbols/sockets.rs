@@ -91,8 +91,7 @@ hooks! {
 
     fn getpeername(descriptor: c_int, address: *mut sockaddr, size: *mut socklen_t) -> c_int {
         let system = owner(descriptor)?;
-        let connected = system.linux().map_or(Ok(()), |linux| linux.require_peer(descriptor));
-        let peer = connected.and_then(|()| system.address(descriptor, true));
+        let peer = system.require_peer(descriptor).and_then(|()| system.address(descriptor, true));
         // SAFETY: `getpeername` requires that `address` has the room that `size` gives.
         Some(status(peer.map(|peer| unsafe { write_address(Some(peer), address, size) })))
     }
@@ -117,19 +116,17 @@ hooks! {
         // SAFETY: `setsockopt` requires a value of this size.
         let bytes = unsafe { array(&option, size as usize) };
         let applied = read_option(level, name, bytes).map_or(Ok(()), |option| system.set_option(descriptor, option));
-        let store = |()| system.linux().map_or(Ok(()), |linux| linux.store_option(descriptor, level, name, bytes));
-        Some(status(applied.and_then(store)))
+        Some(status(applied.and_then(|()| system.store_option(descriptor, level, name, bytes))))
     }
 }
 
 /// Returns `None` for an option that was never set.
 fn option_value(system: &dyn System, descriptor: c_int, level: c_int, name: c_int) -> io::Result<Option<Vec<u8>>> {
-    let number = match (level, name, system.linux()) {
-        (libc::SOL_SOCKET, libc::SO_ERROR, _) => system.error(descriptor)?.as_ref().map_or(0, number_of),
-        (libc::SOL_SOCKET, libc::SO_TYPE, Some(linux)) if linux.is_stream(descriptor)? => libc::SOCK_STREAM,
-        (libc::SOL_SOCKET, libc::SO_TYPE, Some(_)) => libc::SOCK_DGRAM,
-        (_, _, Some(linux)) => return linux.stored_option(descriptor, level, name),
-        (_, _, None) => return Ok(None),
+    let number = match (level, name) {
+        (libc::SOL_SOCKET, libc::SO_ERROR) => system.error(descriptor)?.as_ref().map_or(0, number_of),
+        (libc::SOL_SOCKET, libc::SO_TYPE) if system.is_stream(descriptor)? => libc::SOCK_STREAM,
+        (libc::SOL_SOCKET, libc::SO_TYPE) => libc::SOCK_DGRAM,
+        _ => return system.stored_option(descriptor, level, name),
     };
     Ok(Some(number.to_ne_bytes().into()))
 }

@@ -196,8 +196,7 @@ unsafe fn write_from(
     if flags & SYNC_FLAGS == 0 {
         return Ok(system.write(descriptor, &bytes, how)? as isize);
     }
-    let linux = system.linux().ok_or(ErrorKind::Unsupported)?;
-    Ok(linux.write_synced(descriptor, &bytes, how.offset, flags & libc::RWF_SYNC != 0)? as isize)
+    Ok(system.write_synced(descriptor, &bytes, how.offset, flags & libc::RWF_SYNC != 0)? as isize)
 }
 
 fn at(offset: Option<off_t>) -> io::Result<Transfer> {

@@ -20,7 +20,7 @@ use crate::kernel::{fs, process, system, threads};
 use proofmark_check::AnyState;
 use proofmark_child::internal::lock;
 use proofmark_engine::internal::link::{Ended, Fatal, Incarnation, Machine, RecoveringLink, Stage, Symptom};
-use proofmark_hooks::internal::Fence;
+use proofmark_hooks::Fence;
 use proofmark_scenario::Plan;
 use std::any::Any;
 use std::panic::{self, AssertUnwindSafe};

@@ -3,7 +3,7 @@
 //! The test's own thread polls that runtime's tasks, so no hook sees a wake. Instead, the work of hosts waits in
 //! its queue until the simulation has ended.
 
-use proofmark_hooks::internal::Fence;
+use proofmark_hooks::Fence;
 use std::path::PathBuf;
 use tokio::runtime::{Handle, RuntimeFlavor};
 use tokio::task;

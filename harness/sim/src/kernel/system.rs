@@ -18,8 +18,7 @@ pub(crate) use exits::Memory;
 use crate::kernel::threads::futex::{self, Outsider};
 use crate::kernel::threads::{self, polling};
 use crate::kernel::{preemption, world};
-use proofmark_hooks::internal::{Fence, Linux, Scheduling};
-use proofmark_hooks::{Escape, Outcome, Processes, Prologue, System, outside};
+use proofmark_hooks::{Escape, Fence, Outcome, Processes, Prologue, System, outside};
 use std::cell::Cell;
 use std::io;
 use std::sync::atomic::{AtomicBool, AtomicU32, Ordering};
@@ -63,15 +62,9 @@ fn enter_from_setup() {
     proofmark_hooks::enter(&Kernel);
 }
 
-impl System for Kernel {
-    fn linux(&self) -> Option<&dyn Linux> {
-        Some(self)
-    }
-}
+impl System for Kernel {}
 
-impl Linux for Kernel {}
-
-impl Scheduling for Kernel {
+impl Processes for Kernel {
     fn process_id(&self) -> Option<i32> {
         world::peek(|world| {
             world.shared.has_read_process_id.store(true, Ordering::Relaxed);
@@ -82,9 +75,7 @@ impl Scheduling for Kernel {
     fn interrupt(&self) -> Duration {
         polling::interrupt()
     }
-}
 
-impl Processes for Kernel {
     fn now(&self, is_wall_clock: bool) -> Option<Duration> {
         if is_wall_clock {
             preemption::switch_threads();

@@ -109,7 +109,7 @@ pub(crate) fn spawn(host: usize, create: &mut dyn FnMut(Prologue) -> io::Result<
 /// Returns whether the locks of `parking_lot` can be kept from making runs differ.
 pub(crate) fn can_postpone_handovers() -> bool {
     proofmark_hooks::postpone_handovers(seat::count() + OTHER_THREADS);
-    !proofmark_hooks::internal::has_due_handover()
+    !proofmark_hooks::has_due_handover()
 }
 
 /// Returns whether so many threads have outlived their processes that Linux may soon refuse further ones.

@@ -26,7 +26,7 @@ use crate::lock;
 use crate::protocol::{Clock, Extent, Job, Kind};
 use crate::schedule::Schedule;
 use crate::test::Options;
-use proofmark_hooks::internal as hooks;
+use proofmark_hooks as hooks;
 use std::ops::Range;
 use std::sync::atomic::{AtomicBool, AtomicUsize, Ordering};
 use std::sync::{Arc, Mutex, OnceLock};

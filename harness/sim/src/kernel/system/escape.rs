@@ -3,8 +3,7 @@
 use super::{Caller, files, paths};
 use crate::kernel::fs::blocking;
 use crate::kernel::world;
-use proofmark_hooks::internal::Fence;
-use proofmark_hooks::{At, Escape, outside};
+use proofmark_hooks::{At, Escape, Fence, outside};
 use std::io::{self, ErrorKind};
 use std::path::{Path, PathBuf};
 

@@ -10,7 +10,6 @@ use crate::kernel::fs::{self};
 use crate::kernel::threads::{overtaking, polling};
 use crate::kernel::world;
 use crate::kernel::{preemption, threads};
-use proofmark_hooks::internal::{FileDetails, FileFlags};
 use proofmark_hooks::{At, Change, Descriptors, Files, OpenFlags, Outcome, Status, Transfer};
 use proofmark_scenario::FaultKind;
 use std::ffi::OsString;
@@ -26,18 +25,12 @@ pub(super) struct OpenFile {
     pub(super) file: Arc<File>,
     /// The flags with which it was opened. The file knows whether it appends now.
     pub(super) flags: OpenFlags,
-    /// Whether the sync of each write includes the inode.
-    syncs_inode: bool,
-    /// Whether transfers bypass the page cache. Duplicates of the descriptor share this.
+    /// Whether transfers bypass the page cache now. Duplicates of the descriptor share this.
     is_direct: Arc<AtomicBool>,
 }
 
 impl Files for Kernel {
     fn open(&self, at: At<'_>, flags: OpenFlags) -> Outcome<i32> {
-        self.open_with(at, flags, false, false)
-    }
-
-    fn open_with(&self, at: At<'_>, flags: OpenFlags, syncs_inode: bool, is_direct: bool) -> Outcome<i32> {
         if at.path == Path::new("/dev/urandom") || at.path == Path::new("/dev/random") {
             return Some(host()?.map(|host| add(host, Object::Random)));
         }
@@ -48,10 +41,7 @@ impl Files for Kernel {
             options.read(read).write(write).truncate(truncate).create(create).create_new(create && exclusive);
             let file = Arc::new(options.open_unchecked(&found.path)?);
             file.set_appends(append);
-            Ok(add(
-                found.host,
-                Object::File(OpenFile { file, flags, syncs_inode, is_direct: Arc::new(is_direct.into()) }),
-            ))
+            Ok(add(found.host, Object::File(OpenFile { file, flags, is_direct: Arc::new(flags.direct.into()) })))
         }))
     }
 
@@ -164,9 +154,7 @@ impl Files for Kernel {
         }
         Err(ErrorKind::Unsupported.into())
     }
-}
 
-impl FileDetails for Kernel {
     fn is_simulated(&self, at: At<'_>, changes: bool) -> bool {
         paths::is_simulated(at, changes)
     }
@@ -197,10 +185,9 @@ impl FileDetails for Kernel {
         });
     }
 
-    fn flags(&self, descriptor: i32) -> Option<FileFlags> {
+    fn flags(&self, descriptor: i32) -> Option<OpenFlags> {
         let (_, Object::File(open)) = find(descriptor).ok()? else { return None };
-        let flags = OpenFlags { append: open.file.appends(), ..open.flags };
-        Some(FileFlags { open: flags, syncs_inode: open.syncs_inode, is_direct: open.is_direct() })
+        Some(OpenFlags { append: open.file.appends(), direct: open.is_direct(), ..open.flags })
     }
 
     fn set_flags(&self, descriptor: i32, appends: bool, is_direct: bool) {
@@ -223,7 +210,7 @@ impl FileDetails for Kernel {
             return self.write(descriptor, bytes, Transfer { offset, ..Transfer::default() });
         };
         open.flags.sync = true;
-        open.syncs_inode |= with_inode;
+        open.flags.sync_inode |= with_inode;
         open.write(host, bytes, offset)
     }
 }
@@ -252,7 +239,7 @@ impl OpenFile {
         let range = self.file.write_range(bytes, offset, self.is_direct())?;
         let count = (range.end - range.start) as usize;
         if self.flags.sync && count > 0 {
-            let scope = SyncScope::Range { range, with_inode: self.syncs_inode };
+            let scope = SyncScope::Range { range, with_inode: self.flags.sync_inode };
             let stamp = world::with(|world| world.hosts[host].disk.begin_synchronous_write(self.file.inode(), &scope));
             let result = sync(host, &self.file, &scope);
             world::try_with(|world| world.hosts[host].disk.end_synchronous_write(stamp));

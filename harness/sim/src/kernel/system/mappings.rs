@@ -6,7 +6,7 @@ use crate::kernel::fs::blocking::File;
 use crate::kernel::fs::call::SyncScope;
 use crate::kernel::guard;
 use crate::kernel::world::{self, Host};
-use proofmark_hooks::internal::{Errno, MapOptions, Mappings, RealMap};
+use proofmark_hooks::{Errno, MapOptions, Mappings, RealMap};
 use std::io::{self, ErrorKind};
 use std::mem::take;
 use std::ops::Range;

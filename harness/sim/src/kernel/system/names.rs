@@ -4,8 +4,7 @@ use super::files::touch;
 use super::paths::{Ending, Located, locate};
 use crate::kernel::fs::blocking::{self, File};
 use crate::kernel::world;
-use proofmark_hooks::internal::Errno;
-use proofmark_hooks::{At, Change, Outcome};
+use proofmark_hooks::{At, Change, Errno, Outcome};
 use std::io::{self, ErrorKind};
 use std::path::Path;
 

@@ -8,8 +8,7 @@ use crate::kernel::preemption;
 use crate::kernel::socket::{Socket, SocketId, Stack};
 use crate::kernel::threads::{self, Cause, Waited};
 use crate::kernel::world::{self, World};
-use proofmark_hooks::internal::{Errno, SocketDetails};
-use proofmark_hooks::{Outcome, SocketOption, Sockets, Transfer};
+use proofmark_hooks::{Errno, Outcome, SocketOption, Sockets, Transfer};
 use std::io::{self, ErrorKind};
 use std::net::{IpAddr, Shutdown, SocketAddr};
 use std::time::Duration;
@@ -61,9 +60,7 @@ impl Sockets for Kernel {
     fn set_option(&self, descriptor: i32, option: SocketOption) -> io::Result<()> {
         call(descriptor, |stack, id| stack.set_option(id, option))
     }
-}
 
-impl SocketDetails for Kernel {
     fn is_stream(&self, descriptor: i32) -> io::Result<bool> {
         call(descriptor, |stack, id| Ok(stack.socket_mut(id)?.is_stream()))
     }

@@ -6,8 +6,7 @@
 
 use super::{Cause, block, is_released, other_waits, stop};
 use crate::kernel::world::{self, World};
-use proofmark_hooks::holds_real_lock;
-use proofmark_hooks::internal::{allocates_with_malloc, interrupt_after};
+use proofmark_hooks::{allocates_with_malloc, holds_real_lock, interrupt_after};
 use std::cell::Cell;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::thread;

@@ -4,7 +4,7 @@ use super::state::MAIN;
 use crate::explorer::frames::{self, Frame};
 use crate::explorer::{Note, Trace};
 use proofmark_check::text::{duration, plural};
-use proofmark_hooks::internal::AtomicKind;
+use proofmark_hooks::AtomicKind;
 use std::backtrace::Backtrace;
 use std::collections::{BTreeSet, HashMap};
 use std::time::Duration;

@@ -6,7 +6,7 @@ use crate::kernel::fs::call::{Call, CallFault, CallKind, SyncScope};
 use crate::kernel::fs::disk::{Inode, LONGEST_FILE};
 use crate::kernel::system::note_large_file;
 use crate::kernel::world::{self, World};
-use proofmark_hooks::internal::Errno;
+use proofmark_hooks::Errno;
 use proofmark_scenario::FaultKind;
 #[rustversion::since(1.89)]
 use std::fs::TryLockError;

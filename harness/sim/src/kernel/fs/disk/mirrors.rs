@@ -5,8 +5,7 @@
 
 use super::Disk;
 use proofmark_disk::{PAGE, Stamp};
-use proofmark_hooks::internal::create_memory_file;
-use proofmark_hooks::outside;
+use proofmark_hooks::{create_memory_file, outside};
 use std::fs::File;
 use std::io::{self, Read, Seek, SeekFrom, Write};
 use std::ops::Range;
