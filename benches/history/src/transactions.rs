@@ -5,7 +5,7 @@
 use crate::timed;
 use adya::r#gen::{GenOpts, Kind};
 use adya::sim::{Isolation, SimOpts};
-use proofmark_history::transactions::{Consistency, Workload, check};
+use proofmark_history::transactions::{Consistency, Options, Workload, check};
 use proofmark_history::{Limits, RecordedHistory, Validity};
 use proofmark_measurement::{Measurement, json};
 use std::time::Duration;
@@ -41,7 +41,8 @@ fn measure(kind: Kind, isolation: Isolation, levels: &[Consistency], size: usize
                 Measurement::of(name, subject, params.clone(), metric, vec![seconds]).print();
             }
         };
-        let (result, seconds) = timed(|| check(&history, ours, level, &Limits::default().with_timeout(LIMIT)));
+        let (result, seconds) =
+            timed(|| check(&history, ours, level, &Options::default(), &Limits::default().with_timeout(LIMIT)));
         let result = result.expect("the writes are unique");
         print(if result.undecided.is_some() { "proofmark, stopped" } else { "proofmark" }, reading_seconds, seconds);
 

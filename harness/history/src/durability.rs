@@ -517,7 +517,6 @@ fn account_name(account: &Value) -> Value {
 /// The name of the anomaly of a set that has lost an element.
 pub const LOST_ELEMENT: &str = "lost-element";
 /// The name of the anomaly of a set that has lost only elements which were read, but never acknowledged.
-#[doc(hidden)]
 pub const DIRTY_READ: &str = "dirty-read";
 /// The name of the anomaly of any other object that has lost an update.
 pub(crate) const LOST_WRITE: &str = "lost-write";

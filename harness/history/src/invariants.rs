@@ -64,11 +64,8 @@ pub struct Options {
 }
 
 impl Invariant {
-    /// The first six invariants. [`EVERY`](Self::EVERY) has the others too.
-    pub const ALL: [Self; 6] = [Self::Set, Self::SetFull, Self::Counter, Self::Bank, Self::UniqueIds, Self::LongFork];
-
-    /// All invariants. Later versions may add more.
-    pub const EVERY: &[Self] = &[
+    /// All invariants.
+    pub const ALL: &[Self] = &[
         Self::Set,
         Self::SetFull,
         Self::Counter,

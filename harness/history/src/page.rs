@@ -213,9 +213,15 @@ mod tests {
 
     #[test]
     fn transactions_have_the_names_that_the_sentences_use() {
-        use crate::transactions::{Consistency, Workload, check};
+        use crate::transactions::{Consistency, Options, Workload, check};
         let history = RecordedHistory::parse("\n0 :invoke :txn [[:r 1 nil]]\n0 :ok :txn [[:r 1 [5]]]").unwrap();
-        let result = check(&history, Workload::ListAppend, Consistency::default(), &crate::Limits::default());
+        let result = check(
+            &history,
+            Workload::ListAppend,
+            Consistency::default(),
+            &Options::default(),
+            &crate::Limits::default(),
+        );
         let page = html("", &history, &result.unwrap());
         assert!(
             page.contains("T2 read key 1") && page.contains(r#"[[0,"T2","#) && page.contains("T2 completes at line 3")

@@ -140,7 +140,6 @@ impl CheckResult {
     }
 
     /// Returns a sentence with the satisfied and the violated levels, if there are any.
-    #[doc(hidden)]
     pub fn describe_levels(&self) -> Option<String> {
         let clauses = [("satisfies", self.satisfied_levels()), ("violates", self.violated_levels())].into_iter();
         let clauses = clauses.filter(|(_, levels)| !levels.is_empty()).map(|(verb, levels)| {
@@ -227,7 +226,6 @@ impl HistoryError {
     }
 
     /// Returns whether a built-in model has refused an operation because it has no function of that name.
-    #[doc(hidden)]
     pub fn is_unknown_function(&self) -> bool {
         self.is_unknown_function
     }

@@ -1,7 +1,7 @@
 //! Checks histories of transactions for the anomalies that a consistency level forbids.
 //!
 //! ```
-//! use proofmark_history::transactions::{Consistency, Workload, check};
+//! use proofmark_history::transactions::{Consistency, Options, Workload, check};
 //! use proofmark_history::{Limits, RecordedHistory, Validity};
 //!
 //! // Each transaction finds one list empty and appends to the other: write skew.
@@ -11,7 +11,7 @@
 //!      {:process 0, :type :ok, :value [[:r 1 []] [:append 2 7]]}
 //!      {:process 1, :type :ok, :value [[:r 2 []] [:append 1 8]]}",
 //! )?;
-//! let at = |level| check(&history, Workload::ListAppend, level, &Limits::default());
+//! let at = |level| check(&history, Workload::ListAppend, level, &Options::default(), &Limits::default());
 //! assert_eq!(at(Consistency::SnapshotIsolation)?.validity(), Validity::Valid);
 //! let anomaly = &at(Consistency::Serializable)?.anomalies[0];
 //! assert_eq!(anomaly.name, "G2-item");
@@ -68,22 +68,9 @@ pub enum Workload {
 /// [vacuous](CheckResult::is_vacuous) unless a read and a write have committed.
 ///
 /// # Errors
-/// If an operation is no transaction of the workload or commits other writes than it invoked, or two writes that did
-/// not fail have the same key and value.
+/// If an operation is no transaction of the workload or commits other writes than it invoked, if two writes that did
+/// not fail have the same key and value, or if such a write has the initial value.
 pub fn check(
-    history: &RecordedHistory,
-    workload: Workload,
-    level: Consistency,
-    limits: &Limits,
-) -> Result<CheckResult, HistoryError> {
-    check_with(history, workload, level, &Options::default(), limits)
-}
-
-/// Like [`check`], with options.
-///
-/// # Errors
-/// As for [`check`], or if a transaction that did not fail writes the initial value.
-pub fn check_with(
     history: &RecordedHistory,
     workload: Workload,
     level: Consistency,

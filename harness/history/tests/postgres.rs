@@ -5,7 +5,7 @@
 #[path = "../examples/postgres/record.rs"]
 mod record;
 
-use proofmark_history::transactions::{Consistency, Workload, check};
+use proofmark_history::transactions::{Consistency, Options, Workload, check};
 use proofmark_history::{Limits, RecordedHistory};
 use proofmark_test_support::Postgres;
 use tempfile::TempDir;
@@ -15,7 +15,13 @@ fn each_isolation_level_of_postgres_shows_its_anomalies() {
     let Some(postgres) = Postgres::create(TempDir::new().unwrap(), "history") else { return };
     let record = |level| record::record(&|| postgres.psql(), level, 300).unwrap();
     let anomalies = |text: &str, level| {
-        let result = check(&RecordedHistory::parse(text).unwrap(), Workload::ListAppend, level, &Limits::default());
+        let result = check(
+            &RecordedHistory::parse(text).unwrap(),
+            Workload::ListAppend,
+            level,
+            &Options::default(),
+            &Limits::default(),
+        );
         let result = result.unwrap();
         assert_eq!(result.undecided, None);
         result.anomalies.into_iter().map(|anomaly| anomaly.name).collect::<Vec<_>>()

@@ -38,9 +38,17 @@ fn a_final_read_may_not_be_stale_at_any_level() {
         (Workload::RwRegister, vec![overlapping.to_owned()], "r 1 1", false),
     ] {
         let events = format!("{}; {}", writes.join("; "), write(2, "final", read));
-        for level in Consistency::ALL {
-            let [unmarked, marked] = [false, true]
-                .map(|mark| transactions::check(&history(&events, mark), workload, level, &Limits::default()).unwrap());
+        for &level in Consistency::ALL {
+            let [unmarked, marked] = [false, true].map(|mark| {
+                transactions::check(
+                    &history(&events, mark),
+                    workload,
+                    level,
+                    &transactions::Options::default(),
+                    &Limits::default(),
+                )
+                .unwrap()
+            });
             assert_eq!(first_name(&marked), if is_lost { "lost-write" } else { "" }, "{level:?}: {events}");
             assert_eq!(unmarked.anomalies.is_empty(), !is_lost || level != Consistency::StrictSerializable, "{events}");
         }
@@ -162,7 +170,14 @@ fn lists_and_registers_cite_the_first_read_of_the_key_that_loses_first() {
     ] {
         let operations = steps.split("; ").map(|step| format!("0 ok txn [[{step}]]; ")).collect::<Vec<_>>().concat();
         let history = sequence(&format!("{operations}1 final txn [[r 1 nil] [r 2 nil]]"));
-        let result = transactions::check(&history, workload, Consistency::ReadCommitted, &Limits::default()).unwrap();
+        let result = transactions::check(
+            &history,
+            workload,
+            Consistency::ReadCommitted,
+            &transactions::Options::default(),
+            &Limits::default(),
+        )
+        .unwrap();
         let text =
             format!("{text} The final read at line 20 still lacks it. The final reads lack 3 acknowledged updates.");
         assert_eq!(citation(&result), (text, Some(6), &[2, 6, 9][..]));

@@ -16,11 +16,13 @@ fn check(model: &str, operations: &str) -> CheckResult {
     let limits = Limits::default();
     let of_objects = Model::ALL.iter().filter(|it| it.name() == model);
     let of_objects = of_objects.map(|&it| objects::check(&history, it, &objects::Options::default(), &limits));
-    let of_invariants = Invariant::ALL.into_iter().filter(|it| it.name() == model);
+    let of_invariants = Invariant::ALL.iter().filter(|it| it.name() == model);
     let of_invariants =
-        of_invariants.map(|it| invariants::check(&history, it, &invariants::Options::default(), &limits));
+        of_invariants.map(|&it| invariants::check(&history, it, &invariants::Options::default(), &limits));
     let of_transactions = Workload::ALL.into_iter().filter(|it| it.name() == model);
-    let of_transactions = of_transactions.map(|it| transactions::check(&history, it, Consistency::default(), &limits));
+    let of_transactions = of_transactions.map(|it| {
+        transactions::check(&history, it, Consistency::default(), &transactions::Options::default(), &limits)
+    });
     of_objects.chain(of_invariants).chain(of_transactions).next().unwrap().unwrap()
 }
 
@@ -65,7 +67,10 @@ const CASES: &[(&str, &str, &[&str])] = &[
 
 #[test]
 fn each_model_needs_its_observations() {
-    assert_eq!(CASES.len(), Model::ALL.len() + Invariant::ALL.len() + Workload::ALL.len());
+    // These need final reads or offsets, so the tests of `invariants` have their vacuous histories.
+    let others =
+        [Invariant::TotalQueue, Invariant::Kafka, Invariant::Broadcast, Invariant::GCounter, Invariant::PnCounter];
+    assert_eq!(CASES.len() + others.len(), Model::ALL.len() + Invariant::ALL.len() + Workload::ALL.len());
     for &(model, enough, lacking) in CASES {
         assert_eq!(check(model, enough), CheckResult::valid(), "{model}");
         for operations in lacking.iter().chain(&[""]) {

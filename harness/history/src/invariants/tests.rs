@@ -181,9 +181,8 @@ fn the_mark_of_maelstrom_does_not_make_a_read_of_a_bank_final() {
 }
 
 #[test]
-fn the_released_invariants_come_first_and_names_are_unique() {
-    assert!(Invariant::EVERY.starts_with(&Invariant::ALL));
-    assert_eq!(Invariant::EVERY.iter().map(|it| it.name()).collect::<BTreeSet<_>>().len(), Invariant::EVERY.len());
+fn the_names_of_invariants_are_unique() {
+    assert_eq!(Invariant::ALL.iter().map(|it| it.name()).collect::<BTreeSet<_>>().len(), Invariant::ALL.len());
 }
 
 #[test]

@@ -83,7 +83,8 @@ fn transactions_stop_within_an_operation() {
         let calls =
             [call("txn", "[]", &format!("[{}]", many(write))), call("txn", "[] :final true", &format!("[{reads}]"))];
         assert_stops(&calls, expected, &|history, limits| {
-            transactions::check(history, workload, Consistency::Serializable, limits).unwrap()
+            transactions::check(history, workload, Consistency::Serializable, &transactions::Options::default(), limits)
+                .unwrap()
         });
     }
 }

@@ -2,41 +2,40 @@
 
 use super::anomaly::{Anomaly, Cycle};
 use super::graph::Shape;
-use std::cmp::Ordering;
 use std::str::FromStr;
 
 /// A consistency level.
 ///
 /// Levels form a partial order, which [`implies`](Self::implies) tests. `Ord` only sorts them as in
-/// [`LEVELS`](Self::LEVELS): a greater level need not imply a lesser one.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+/// [`ALL`](Self::ALL): a greater level need not imply a lesser one.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
 #[non_exhaustive]
 pub enum Consistency {
-    /// Adya's PL-2, which forbids G0, G1a, G1b and G1c.
-    ReadCommitted,
-    /// Forbids every cycle without two adjacent anti-dependencies.
-    SnapshotIsolation,
-    /// Adya's PL-3, which forbids every cycle.
-    Serializable,
-    /// Also orders a transaction after each one that completed before it was invoked.
-    #[default]
-    StrictSerializable,
     /// Adya's PL-1, which forbids G0.
     ReadUncommitted,
+    /// Adya's PL-2, which forbids G0, G1a, G1b and G1c.
+    ReadCommitted,
+    /// Once a transaction has read one write of another, its later reads see all writes of that one.
+    MonotonicAtomicView,
     /// A transaction that reads one write of another sees all its writes.
     ReadAtomic,
     /// A transaction sees all that leads to it through reads and the order of each process.
     Causal,
+    /// Forbids every cycle without two adjacent anti-dependencies.
+    SnapshotIsolation,
     /// Adya's PL-2.99. Without predicate reads, it allows the same histories as `Serializable`.
     RepeatableRead,
+    /// Adya's PL-3, which forbids every cycle.
+    Serializable,
     /// Snapshot isolation in which a snapshot contains the earlier transactions of its process.
     StrongSessionSnapshotIsolation,
-    /// Snapshot isolation in which a snapshot contains each transaction that completed before it was requested.
-    StrongSnapshotIsolation,
     /// Serializable in an order that keeps the order of each process.
     StrongSessionSerializable,
-    /// Once a transaction has read one write of another, its later reads see all writes of that one.
-    MonotonicAtomicView,
+    /// Snapshot isolation in which a snapshot contains each transaction that completed before it was requested.
+    StrongSnapshotIsolation,
+    /// Also orders a transaction after each one that completed before it was invoked.
+    #[default]
+    StrictSerializable,
 }
 
 /// The demands of a level on what transactions read and write. Each includes the ones before it.
@@ -60,12 +59,8 @@ pub(super) enum Timing {
 }
 
 impl Consistency {
-    /// The four basic levels. Each implies the ones before it.
-    pub const ALL: [Self; 4] =
-        [Self::ReadCommitted, Self::SnapshotIsolation, Self::Serializable, Self::StrictSerializable];
-
     /// All levels. None implies a later one.
-    pub const LEVELS: &[Self] = &[
+    pub const ALL: &[Self] = &[
         Self::ReadUncommitted,
         Self::ReadCommitted,
         Self::MonotonicAtomicView,
@@ -155,19 +150,6 @@ impl Consistency {
     }
 }
 
-impl Ord for Consistency {
-    fn cmp(&self, other: &Self) -> Ordering {
-        let position = |level| Self::LEVELS.iter().position(|listed| listed == level);
-        position(self).cmp(&position(other))
-    }
-}
-
-impl PartialOrd for Consistency {
-    fn partial_cmp(&self, other: &Self) -> Option<Ordering> {
-        Some(self.cmp(other))
-    }
-}
-
 /// Parses the name of a level, or another name that Elle has for it, in any letter case.
 ///
 /// The error suggests no similar name, since that is often the name of a weaker level.
@@ -177,7 +159,7 @@ impl FromStr for Consistency {
     fn from_str(text: &str) -> Result<Self, String> {
         let name = text.trim().trim_start_matches(':').replace([' ', '_'], "-");
         let is_meant = |known: &str| known.eq_ignore_ascii_case(&name);
-        let own = Self::LEVELS.iter().map(|&level| (level.name(), level));
+        let own = Self::ALL.iter().map(|&level| (level.name(), level));
         if let Some((_, level)) = own.chain(OTHER_NAMES).find(|(known, _)| is_meant(known)) {
             return Ok(level);
         }
@@ -185,7 +167,7 @@ impl FromStr for Consistency {
             let level = level.name();
             return Err(format!("`{text}` cannot be checked by itself; check `{level}`, which implies it"));
         }
-        let names: Vec<_> = Self::LEVELS.iter().map(|level| level.name()).collect();
+        let names: Vec<_> = Self::ALL.iter().map(|level| level.name()).collect();
         Err(format!("there is no level `{text}`; use one of {}", names.join(", ")))
     }
 }

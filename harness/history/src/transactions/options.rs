@@ -15,7 +15,6 @@ pub struct Options {
     pub tries_other_levels: bool,
     /// Whether a history of more than about 20,000 steps is exempt from that, since each level takes at least as long
     /// as the requested one. The result then names only the levels that were decided anyway.
-    #[doc(hidden)]
     pub skips_other_levels_if_large: bool,
     /// The value of each register before its first write. The default is `nil`. Lists ignore it.
     pub initial: Value,

@@ -29,12 +29,12 @@ pub(super) fn run(task: Task, level: Consistency) -> Result<Survey, RepeatedWrit
     let mut surveyor = Surveyor { task, survey: Survey::default(), known: Vec::new() };
     surveyor.survey.is_decided = surveyor.judge(level)?;
     if task.options.skips_other_levels_if_large && task.table.size() > LARGE {
-        surveyor.survey.has_skipped_levels = Consistency::LEVELS.iter().any(|&level| surveyor.holds(level).is_none());
+        surveyor.survey.has_skipped_levels = Consistency::ALL.iter().any(|&level| surveyor.holds(level).is_none());
     } else if task.options.tries_other_levels {
         surveyor.try_other_levels()?;
     }
     let [satisfied, violated] = [true, false].map(|holds| {
-        Consistency::LEVELS.iter().copied().filter(|&level| surveyor.holds(level) == Some(holds)).collect::<Vec<_>>()
+        Consistency::ALL.iter().copied().filter(|&level| surveyor.holds(level) == Some(holds)).collect::<Vec<_>>()
     });
     let is_strongest = |level: &Consistency| satisfied.iter().all(|other| other == level || !other.implies(*level));
     let is_weakest = |level: &Consistency| violated.iter().all(|other| other == level || !level.implies(*other));
@@ -57,7 +57,7 @@ impl Surveyor<'_> {
     fn judge(&mut self, level: Consistency) -> Result<bool, RepeatedWrite> {
         // An accepted anomaly may hide other anomalies. The weaker levels that allow it do not have that problem.
         let mut passed: Vec<Consistency> = Vec::new();
-        for &weaker in Consistency::LEVELS.iter().rev().filter(|&&weaker| level.implies(weaker)) {
+        for &weaker in Consistency::ALL.iter().rev().filter(|&&weaker| level.implies(weaker)) {
             // Beyond read atomicity, it would find only an accepted `internal` again, under another name.
             let is_redundant = weaker == Consistency::MonotonicAtomicView && weaker != level;
             if is_redundant || passed.iter().any(|other| other.implies(weaker)) {
@@ -91,7 +91,7 @@ impl Surveyor<'_> {
             if decision.end != End::Stopped(Stopped::Work) {
                 return Ok(decision);
             }
-            for &stronger in Consistency::LEVELS.iter().rev() {
+            for &stronger in Consistency::ALL.iter().rev() {
                 if !level.allows_no_more_than(stronger) && stronger.implies(level) && self.holds(stronger).is_none() {
                     self.decide(stronger, work)?;
                 }
@@ -105,7 +105,7 @@ impl Surveyor<'_> {
 
     /// Tries each level that is still open. The strong ones come first, since their searches are the shortest.
     fn try_other_levels(&mut self) -> Result<(), RepeatedWrite> {
-        for &level in Consistency::LEVELS.iter().rev() {
+        for &level in Consistency::ALL.iter().rev() {
             // The check of repeatable read is that of serializability, which has just been tried.
             if self.holds(level).is_none() && level != Consistency::RepeatableRead && !(self.task.must_stop)() {
                 self.decide(level, self.first_work())?;

@@ -128,7 +128,8 @@ fn a_repeated_write_or_an_unknown_step_is_refused_with_its_line() {
     for (step, problem) in [("[:w 1 2]", "2 was already written to key 1 by T1"), ("[:append 1 3]", "[w KEY VALUE]")] {
         let line = |process, step| format!("{{:process {process}, :type :invoke, :value [{step}]}}\n");
         let history = RecordedHistory::parse(&(line(0, "[:w 1 2]") + &line(1, step))).unwrap();
-        let error = check(&history, RwRegister, Serializable, &Limits::default()).unwrap_err().to_string();
+        let error =
+            check(&history, RwRegister, Serializable, &Options::default(), &Limits::default()).unwrap_err().to_string();
         assert!(error.contains("line 2") && error.contains(problem), "{error}");
     }
 }
@@ -137,7 +138,7 @@ fn a_repeated_write_or_an_unknown_step_is_refused_with_its_line() {
 fn a_commit_must_have_the_writes_of_its_invocation() {
     for (committed, is_refused) in [("", true), ("[:w 1 3]", true), ("[:w 2 2] [:w 1 2]", false)] {
         let history = RecordedHistory::parse(&format!("0 :invoke :txn [[:w 1 2]]\n0 :ok :txn [{committed}]")).unwrap();
-        let checked = check(&history, RwRegister, Serializable, &Limits::default());
+        let checked = check(&history, RwRegister, Serializable, &Options::default(), &Limits::default());
         assert_eq!(checked.is_err_and(|error| error.to_string().contains("other writes")), is_refused, "{committed}");
     }
 }
@@ -171,7 +172,7 @@ fn agrees_with_brute_force() {
     for seed in 0..if proofmark_test_support::is_deep() { 300_000 } else { 2_000 } {
         let workload = [ListAppend, RwRegister][seed % 2];
         let mut random = database::Random(seed as u64);
-        let level = Consistency::LEVELS[random.below(Consistency::LEVELS.len())];
+        let level = Consistency::ALL[random.below(Consistency::ALL.len())];
         let bug = bugs[random.below(bugs.len())];
         let [transactions, clients, keys] = [3 + random.below(4), 1 + random.below(3), 1 + random.below(3)];
         let history = database::run(Setup { workload, level, bug, transactions, clients, keys }, seed as u64);
@@ -180,7 +181,7 @@ fn agrees_with_brute_force() {
         options.linearizable_keys = random.below(4) == 0;
         let mut valid = Vec::new();
         // Real time says nothing certain about the order of dirty reads.
-        for &level in &Consistency::LEVELS[usize::from(options.linearizable_keys)..] {
+        for &level in &Consistency::ALL[usize::from(options.linearizable_keys)..] {
             let found = survey(&table, workload, level, &options).anomalies;
             let expected = brute_force::is_valid(&history, workload, level, options.linearizable_keys);
             assert_eq!(found.is_empty(), expected, "seed {seed}, {level:?}, {options:?}: {found:#?} {history:?}");
@@ -188,7 +189,7 @@ fn agrees_with_brute_force() {
                 assert_is_simple_cycle(finding);
             }
             seen.extend(names(&found));
-            let implied = Consistency::LEVELS[1..].iter().filter(|&&other| other != level && level.implies(other));
+            let implied = Consistency::ALL[1..].iter().filter(|&&other| other != level && level.implies(other));
             assert!(!expected || implied.into_iter().all(|other| valid.contains(other)), "seed {seed}, {level:?}");
             valid.extend(expected.then_some(level));
         }
@@ -286,9 +287,9 @@ fn simulate(workload: Workload, level: Consistency, bug: Option<Bug>) -> Vec<Tra
 #[test]
 fn a_correct_database_has_its_level_and_no_stronger_one() {
     for workload in [ListAppend, RwRegister] {
-        for &provided in &Consistency::LEVELS[1..] {
+        for &provided in &Consistency::ALL[1..] {
             let history = simulate(workload, provided, None);
-            for &level in Consistency::LEVELS {
+            for &level in Consistency::ALL {
                 let found = check_run(&history, workload, level);
                 let expected = provided.allows_no_more_than(level);
                 assert_eq!(found.is_empty(), expected, "{workload:?} {provided:?} {level:?}: {found:#?}");
@@ -323,6 +324,6 @@ fn each_planted_bug_causes_its_anomaly() {
 #[test]
 fn a_history_without_a_commit_is_undecided() {
     let history = RecordedHistory::parse("0 :invoke :txn [[:append 1 2]]\n0 :fail :txn [[:append 1 2]]").unwrap();
-    let result = check(&history, ListAppend, Serializable, &Limits::default()).unwrap();
+    let result = check(&history, ListAppend, Serializable, &Options::default(), &Limits::default()).unwrap();
     assert_eq!(result, CheckResult::vacuous("No operation succeeded, so nothing was checked."));
 }

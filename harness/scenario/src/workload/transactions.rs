@@ -106,6 +106,6 @@ impl Workload for Transactions {
                 return objects::check(history, Model::MultiRegister, &objects::Options::default(), limits);
             }
         };
-        transactions::check_with(history, workload, self.options.consistency, &self.options.rules, limits)
+        transactions::check(history, workload, self.options.consistency, &self.options.rules, limits)
     }
 }

@@ -73,7 +73,7 @@ impl Rules {
 impl Checker {
     fn all() -> Vec<Self> {
         let objects = Model::ALL.iter().copied().map(Self::Object);
-        let invariants = Invariant::EVERY.iter().copied().map(Self::Invariant);
+        let invariants = Invariant::ALL.iter().copied().map(Self::Invariant);
         objects.chain(Workload::ALL.map(Self::Transactions)).chain(invariants).collect()
     }
 
@@ -164,7 +164,7 @@ impl Checker {
                 options.tries_other_levels = is_whole;
                 options.skips_other_levels_if_large = !rules.all_levels;
                 rules.accept.iter().try_for_each(|name| options.accept(name)).map_err(HistoryError::new)?;
-                transactions::check_with(history, workload, rules.consistency.unwrap_or_default(), &options, limits)
+                transactions::check(history, workload, rules.consistency.unwrap_or_default(), &options, limits)
             }
             Self::Invariant(invariant) => {
                 let mut options = invariants::Options::default();
@@ -189,7 +189,7 @@ impl TypedValueParser for LevelParser {
     }
 
     fn possible_values(&self) -> Option<Box<dyn Iterator<Item = PossibleValue> + '_>> {
-        Some(Box::new(Consistency::LEVELS.iter().map(|level| PossibleValue::new(level.name()))))
+        Some(Box::new(Consistency::ALL.iter().map(|level| PossibleValue::new(level.name()))))
     }
 }
 

@@ -6,7 +6,7 @@ use super::super::Consistency::{
     StrongSnapshotIsolation,
 };
 use super::super::Workload::{self, ListAppend, RwRegister};
-use super::super::{Options, check, check_with};
+use super::super::{Options, check};
 use super::{check_text, names, parse, survey};
 use crate::{Limits, RecordedHistory, Validity};
 
@@ -68,7 +68,7 @@ fn each_anomaly_is_named_and_forbidden_from_its_levels_on() {
         for &workload in workloads {
             let found = names(&check_text(text, workload, weakest[0]));
             assert!(found.contains(&name.to_owned()), "{text}: {workload:?} {found:?}");
-            for &level in Consistency::LEVELS {
+            for &level in Consistency::ALL {
                 let survey = survey(&parse(text), workload, level, &options);
                 let is_violated = weakest.iter().any(|&weakest| level.implies(weakest));
                 assert_eq!(!survey.anomalies.is_empty(), is_violated, "{text}: {workload:?} {level:?} {survey:?}");
@@ -80,15 +80,16 @@ fn each_anomaly_is_named_and_forbidden_from_its_levels_on() {
 }
 
 #[test]
-fn levels_form_a_partial_order_that_extends_the_basic_four() {
-    for &one in Consistency::LEVELS {
-        for &other in Consistency::LEVELS.iter().filter(|&&other| one.implies(other)) {
+fn levels_form_a_partial_order() {
+    for &one in Consistency::ALL {
+        for &other in Consistency::ALL.iter().filter(|&&other| one.implies(other)) {
             assert!(one >= other);
-            assert!(Consistency::LEVELS.iter().all(|&third| !other.implies(third) || one.implies(third)));
+            assert!(Consistency::ALL.iter().all(|&third| !other.implies(third) || one.implies(third)));
         }
         assert!(one.implies(one) && StrictSerializable.implies(one) && one.implies(ReadUncommitted));
     }
-    assert!(Consistency::ALL.windows(2).all(|pair| pair[1].implies(pair[0])));
+    let chain = [ReadCommitted, SnapshotIsolation, Serializable, StrictSerializable];
+    assert!(chain.windows(2).all(|pair| pair[1].implies(pair[0])));
     for [one, other] in
         [[StrongSnapshotIsolation, Serializable], [RepeatableRead, SnapshotIsolation], [Causal, Serializable]]
     {
@@ -98,13 +99,13 @@ fn levels_form_a_partial_order_that_extends_the_basic_four() {
 
 #[test]
 fn other_names_are_accepted_and_no_hint_leads_to_a_weaker_level() {
-    assert!(Consistency::LEVELS.iter().all(|&level| level.name().parse() == Ok(level)));
+    assert!(Consistency::ALL.iter().all(|&level| level.name().parse() == Ok(level)));
     for name in ["strong-serializable", ":PL-SS", "Strict Serializable", "STRICT_SERIALIZABLE"] {
         assert_eq!(name.parse(), Ok(StrictSerializable));
     }
     let error = |name: &str| name.parse::<Consistency>().unwrap_err();
     assert!(error("strong-read-committed").contains("check `strong-snapshot-isolation`"));
-    assert!(Consistency::LEVELS.iter().all(|level| error("strong-serialisable").contains(level.name())));
+    assert!(Consistency::ALL.iter().all(|level| error("strong-serialisable").contains(level.name())));
 }
 
 #[test]
@@ -140,7 +141,7 @@ fn linearizable_keys_forbid_stale_reads_but_do_not_order_different_keys() {
         let history = "0 :invoke :txn [[:r 1 nil] [:r 2 nil]]\n1 :invoke :txn [[:w 1 1]]\n1 :ok :txn [[:w 1 1]]\n\
                        2 :invoke :txn [[:w 2 1]]\n2 :ok :txn [[:w 2 1]]\n0 :ok :txn [[:r 1 nil] [:r 2 1]]\n";
         let history = RecordedHistory::parse(history).unwrap();
-        let at = |level| check_with(&history, RwRegister, level, &options, &Limits::default()).unwrap().validity();
+        let at = |level| check(&history, RwRegister, level, &options, &Limits::default()).unwrap().validity();
         assert_eq!([at(Serializable), at(StrictSerializable)], [Validity::Valid, Validity::Violated]);
     }
 }
@@ -183,7 +184,9 @@ fn an_accepted_anomaly_does_not_hide_another() {
 fn a_read_may_omit_its_value() {
     let text =
         "0 :invoke :txn [[:append 1 2]]\n0 :ok :txn [[:append 1 2]]\n0 :invoke :txn [[:r 1]]\n0 :ok :txn [[:r 1]]\n";
-    let result = check(&RecordedHistory::parse(text).unwrap(), ListAppend, Causal, &Limits::default()).unwrap();
+    let result =
+        check(&RecordedHistory::parse(text).unwrap(), ListAppend, Causal, &Options::default(), &Limits::default())
+            .unwrap();
     assert_eq!(result.anomalies[0].name, "causality-violation");
 }
 
@@ -193,7 +196,7 @@ fn a_result_names_its_levels_if_they_are_asked_for() {
     let history = RecordedHistory::parse(text).unwrap();
     let mut options = Options::default();
     let levels = |options: &Options| {
-        check_with(&history, RwRegister, ReadCommitted, options, &Limits::default()).unwrap().describe_levels()
+        check(&history, RwRegister, ReadCommitted, options, &Limits::default()).unwrap().describe_levels()
     };
     assert_eq!(levels(&options), None);
     options.tries_other_levels = true;
@@ -210,7 +213,7 @@ fn registers_may_start_with_another_value_than_nil() {
     let found = |steps: &str, level| {
         let text = ["[[:r 1 0] [:w 1 4]]", steps].map(|it| format!("{{:type :invoke}} {{:type :ok :value {it}}}\n"));
         let history = RecordedHistory::parse(&text.concat()).unwrap();
-        check_with(&history, RwRegister, level, &options, &Limits::default()).map(|it| names(&it.anomalies).concat())
+        check(&history, RwRegister, level, &options, &Limits::default()).map(|it| names(&it.anomalies).concat())
     };
     for (steps, level, expected) in [
         ("[[:r 1 4] [:r 2 0]]", StrictSerializable, ""),

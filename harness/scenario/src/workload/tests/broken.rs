@@ -120,7 +120,7 @@ fn variants() -> Vec<(&'static str, Selection)> {
             selection.set(option, value).ok().map(|()| selection)
         };
         if selection.options().contains(&"consistency") {
-            let levels = Consistency::LEVELS.iter().map(|level| level.name());
+            let levels = Consistency::ALL.iter().map(|level| level.name());
             variants.extend(levels.map(|level| (level, with("consistency", level).unwrap())));
         } else {
             variants.push(("", selection.clone()));
