@@ -427,7 +427,14 @@ impl<T, H> Threads<T, H> {
 
     /// Sets the number of random scenarios that follow the small ones, and their calls. The default is none under loom,
     /// and otherwise 100 of 8 calls.
+    ///
+    /// # Panics
+    /// If there are scenarios, but they have fewer than 2 calls.
+    #[track_caller]
     pub fn random_scenarios(mut self, scenarios: usize, calls: usize) -> Self {
+        if scenarios > 0 && calls < 2 {
+            misuse("`random_scenarios` needs at least 2 calls, one for each of two threads");
+        }
         self.test.options.random_scenarios = scenarios;
         self.test.options.random_calls = calls;
         self

@@ -80,12 +80,6 @@ impl Scenario {
         }
     }
 
-    /// Returns whether a pin has no call on one side of a `|`.
-    pub(crate) fn has_empty_thread(pin: &str) -> bool {
-        let threads = pin.split(';').nth(1).unwrap_or_default();
-        threads.contains('|') && threads.split('|').any(|calls| calls.trim().is_empty())
-    }
-
     pub(crate) fn parse(pin: &str, test: &Test) -> Result<Self, PinError> {
         let list = |pin: &str| -> Result<Vec<Step>, PinError> {
             pin.split(',').map(str::trim).filter(|step| !step.is_empty()).map(|step| Step::parse(step, test)).collect()
@@ -106,6 +100,9 @@ impl Scenario {
             return Err(PinError::invalid("it must have the form `BEFORE; THREAD | THREAD; AFTER`"));
         };
         let mut threads = threads.split('|').map(list).collect::<Result<Vec<_>, _>>()?;
+        if threads.len() > 1 && threads.iter().any(Vec::is_empty) {
+            return Err(PinError::invalid("one of its threads has no calls; remove the `|` beside it"));
+        }
         threads.retain(|steps| !steps.is_empty());
         if threads.len() > test.options.max_threads {
             return Err(PinError::invalid("it has more threads than `max_threads`"));

@@ -2,7 +2,7 @@
 
 use crate::coverage::{has_interleaved, has_returned, is_interrupted, uses_value};
 use crate::findings::Findings;
-use crate::pin::{self, Pin, Pinned};
+use crate::pin::{self, Pinned};
 use crate::protocol::{Failure, Job, Kind, Purpose, Report, Summary};
 use crate::report::Reporter;
 use crate::scenario::{PinError, Scenario};
@@ -10,10 +10,10 @@ use crate::shrinking::Shrinker;
 use crate::test::{Body, Test};
 use crate::{Coverage, child, generate, launch, lock, self_test};
 use proofmark_check::text::plural;
+use proofmark_child::internal::output;
 use proofmark_child::internal::progress::{self, Pace};
 use proofmark_child::internal::reservation;
 use proofmark_engine::internal::environment::Environment;
-use proofmark_engine::internal::output;
 use proofmark_engine::internal::page::with_pin_advice;
 use std::cell::RefCell;
 use std::collections::BTreeMap;
@@ -164,14 +164,6 @@ impl Search<'_> {
     /// Returns the statements that had no effect, and the writes that were not checked.
     fn remarks(&self) -> Vec<String> {
         let mut remarks = self.test.ignored.clone();
-        if self.test.options.random_scenarios > 0 && self.test.options.random_calls < 2 {
-            remarks.push("`random_scenarios` has no effect with fewer than 2 calls".to_owned());
-        }
-        for pin in &self.test.options.pins {
-            if matches!(pin, Pin::Text(text) if Scenario::has_empty_thread(text)) {
-                remarks.push(format!("a thread of the pin {pin} has no calls"));
-            }
-        }
         for place in &self.unpaused {
             remarks.push(format!(
                 "a write to a value ({place}) is not checked for races, since it seems to hold a lock or `RefCell` of std"

@@ -16,7 +16,7 @@ pub(crate) struct Test {
     pub operations: Vec<Operation>,
     pub specifications: Vec<Box<dyn Explicit>>,
     pub options: Options,
-    /// Remarks on statements that have no effect. Released versions accept these, so they cannot be refused.
+    /// Remarks on statements that have no effect on their operation. A pass prints them as reservations.
     pub ignored: Vec<String>,
 }
 

@@ -46,9 +46,8 @@ fn a_statement_without_effect_is_named() {
         let test = counter().blocking("wait", |_, _| 2).max_calls(0).pin("; wait;");
         test.nonblocking_form(|_, _| Some(1)).nonblocking_form(|_, _| Some(2)).assert_ok();
         Threads::loom(|| 0).role("user", 1, |_| ()).may_fail(false).pin("; user#0.drop;").assert_ok();
-        counter().random_scenarios(10, 1).assert_ok();
     };
-    assert_warnings(checks, &["last `nonblocking_form` of `wait` is used", "only to `drop`", "fewer than 2 calls"]);
+    assert_warnings(checks, &["last `nonblocking_form` of `wait` is used", "only to `drop`"]);
 }
 
 #[test]
@@ -72,14 +71,6 @@ fn a_pass_says_if_no_second_thread_has_reached_a_guarded_value() {
         test(4).assert_ok();
     };
     assert_warnings(checks, &["`max_calls` is too low for a second thread to use the `Value` of `user.read`"]);
-}
-
-#[test]
-fn a_pin_with_an_empty_thread_is_named() {
-    let checks = || {
-        counter().max_calls(0).pin("add;;").pin("; add | ;").assert_ok();
-    };
-    assert_warnings(checks, &[r#"a thread of the pin "; add | ;" has no calls"#]);
 }
 
 #[test]

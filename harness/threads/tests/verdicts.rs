@@ -70,6 +70,13 @@ fn a_pin_needs_calls_but_no_threads() {
     let test = || Threads::loom(|| ()).operation("rest", |_, _| ()).max_calls(0);
     assert_eq!(test().pin("rest, rest;;").assert_ok().scenarios, 1);
     fails(test().pin(";;"), &["cannot run", "it has no calls"]);
+    fails(test().pin("; rest | ;"), &["cannot run", "one of its threads has no calls"]);
+}
+
+#[test]
+#[should_panic(expected = "`random_scenarios` needs at least 2 calls")]
+fn random_scenarios_need_two_calls() {
+    _ = Threads::loom(|| ()).random_scenarios(10, 1);
 }
 
 #[test]
