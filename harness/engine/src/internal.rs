@@ -19,7 +19,8 @@ pub mod store;
 pub mod verdict;
 
 pub use crate::is_optimised;
-pub use proofmark_child::internal::{output, repeat, reservation};
+pub use proofmark_child::internal::output;
+pub(crate) use proofmark_child::internal::{repeat, reservation};
 
 use crate::Config;
 use proofmark_check::Options;

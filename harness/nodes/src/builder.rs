@@ -8,7 +8,7 @@ use crate::clock::{TICK, nanos};
 use crate::links::MAX_NODES;
 use crate::test::{Code, Test};
 use crate::{Coverage, Fault, Network, Start, search};
-use proofmark_engine::internal::repeat::test_name;
+use proofmark_child::internal::repeat::test_name;
 use std::any::Any;
 use std::fmt::Debug;
 use std::marker::PhantomData;

@@ -6,7 +6,7 @@ use crate::story::Entry;
 use crate::test::Test;
 use crate::{Fault, pin};
 use proofmark_check::text::{abridge, count, plural};
-use proofmark_engine::internal::repeat;
+use proofmark_child::internal::repeat;
 use proofmark_engine::internal::steps::{plain, plain_lines};
 use std::io::{self, Write as _};
 use std::ops::Range;

@@ -4,8 +4,8 @@ use crate::protocol::{Failure, Kind};
 use crate::test::Test;
 use crate::timeline::{Content, Row, Timeline};
 use proofmark_child::internal::panic_text::line_in;
+use proofmark_child::internal::repeat::Repeat;
 use proofmark_engine::internal::page::{Page, Place, Scene, Section, Step, read_source};
-use proofmark_engine::internal::repeat::Repeat;
 use std::collections::{BTreeMap, BTreeSet};
 
 pub(crate) fn of(test: &Test, name: &str, scenario: &str, failure: &Failure) -> Page {

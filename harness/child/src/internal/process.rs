@@ -122,7 +122,7 @@ pub fn test_command(thread: &str) -> io::Result<Command> {
 }
 
 /// Returns the arguments with which the user has started this test program. A child has those of its parent.
-pub fn given_arguments() -> Vec<String> {
+pub(super) fn given_arguments() -> Vec<String> {
     match std::env::var(ARGUMENTS_VARIABLE) {
         Ok(joined) => joined.split_terminator(ARGUMENT_SEPARATOR).map(str::to_owned).collect(),
         Err(_) => std::env::args_os().skip(1).map(|word| word.to_string_lossy().into_owned()).collect(),

@@ -24,7 +24,7 @@ impl Repeat {
     }
 
     /// Returns the command that runs the test with an environment variable, such as `PROOFMARK_SEED`.
-    pub fn with_variable(&self, name: &str, value: &str) -> String {
+    fn with_variable(&self, name: &str, value: &str) -> String {
         let mut words = vec![format!("{name}={}", quote(value))];
         // The seed may choose the faults that a pin's steps get.
         if let ("PROOFMARK_PIN", Ok(seed)) = (name, env::var("PROOFMARK_SEED")) {

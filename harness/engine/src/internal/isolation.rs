@@ -64,7 +64,7 @@ impl Journal {
 /// # Panics
 /// With that message, with the message of a panic of `work`, or if no child gets here.
 #[track_caller]
-pub fn in_children<Task: Serialize + DeserializeOwned, T: Serialize + DeserializeOwned>(
+pub(crate) fn in_children<Task: Serialize + DeserializeOwned, T: Serialize + DeserializeOwned>(
     name: &str,
     work: impl FnOnce(Option<Task>) -> T,
     mut after_death: impl FnMut(Death) -> Result<Task, String>,

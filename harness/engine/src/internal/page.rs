@@ -112,7 +112,7 @@ pub struct Files {
     /// Whether a file was written that the user can pin.
     pub is_saved: bool,
     /// Whether the page was written.
-    pub has_page: bool,
+    pub(super) has_page: bool,
 }
 
 impl Page {

@@ -2,8 +2,8 @@
 
 use super::failure::Failure;
 use super::host::{Hosts, Trial};
+use proofmark_child::internal::output;
 use proofmark_engine::internal::link::RecoveringLink;
-use proofmark_engine::internal::output;
 use std::sync::Arc;
 
 /// The incarnations of a failure, with the hosts whose disks have shown it.

@@ -3,7 +3,7 @@
 use proofmark_check::Progress;
 use std::time::Duration;
 
-/// The progress of the runs. A [`Watch`](proofmark_check::Watch) gets it as a [`Progress`], whose fields are released.
+/// The progress of the runs. A [`Watch`](proofmark_check::Watch) gets it as a [`Progress`] of the phase `runs`.
 pub struct RunsProgress {
     /// Number of steps so far.
     pub steps: u64,

@@ -57,7 +57,7 @@ pub struct Failure {
     /// The nearest of the states that a failed comparison has rejected.
     pub allowed: Vec<Allowed>,
     /// Number of further such states.
-    pub more_allowed: usize,
+    pub(super) more_allowed: usize,
 }
 
 /// A rule for runs.
