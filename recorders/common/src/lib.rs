@@ -17,5 +17,5 @@ pub use finding::Finding;
 pub use machine::Machine;
 pub use object::{Operation, wrong_answer};
 pub use registers::{REGISTERS, Registers};
-pub use seeds::{assert_seeds, on_all_processors};
+pub use seeds::on_all_processors;
 pub use trace::{Trace, check};

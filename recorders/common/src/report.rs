@@ -69,3 +69,29 @@ fn end_with(followed: &mut TraceResult, Finding { evidence, explanation }: &Find
 }
 
 const LAST_EVENT: &str = "the run ends";
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_finding_beside_a_valid_trace_is_reported_with_its_page() {
+        let start = "{\"node\":\"a\",\"action\":\"Start\",\"state\":{\"voters\":[\"a\"]}}\n";
+        assert_eq!(Finding::of_run(start, None, true, "1 s").unwrap().evidence, "vacuous");
+        assert_eq!(Finding::of_run(start, Some("it ends"), true, "1 s").unwrap().evidence, "panic");
+
+        let directory = std::env::temp_dir().join(format!("proofmark-report-{}", std::process::id()));
+        fs::create_dir_all(&directory).unwrap();
+        let file = directory.join("raft.jsonl");
+        let trace = &format!("{start}{}\n", r#"{"node":"a","state":{"role":"candidate","current_term":1}}"#);
+        let report_of = |has_settled| report(trace, Finding::of_run(trace, None, has_settled, "1 s").as_ref(), &file);
+        assert_eq!(report_of(true), None);
+        assert!(!file.exists());
+
+        let message = report_of(false).unwrap();
+        assert!(message.starts_with("liveness: no command") && message.contains("node a: Start"), "{message}");
+        let page = fs::read_to_string(directory.join("raft.jsonl.html")).unwrap();
+        assert!(page.contains("\"verdict\":\"diverges\"") && page.contains("no command is answered"));
+        fs::remove_dir_all(directory).unwrap();
+    }
+}
